@@ -8,7 +8,7 @@ use std::process::Command;
 use std::{env, fs, io};
 
 /// The last file that the console's build writes.
-const BUILT: &str = "dist/app.js.br";
+const LAST_BUILD_OUTPUT: &str = "dist/app.js.br";
 
 fn main() -> io::Result<()> {
     let folder = |name| env::var_os(name).map(PathBuf::from).ok_or_else(|| io::Error::other(name));
@@ -17,7 +17,7 @@ fn main() -> io::Result<()> {
     println!("cargo:rerun-if-changed=../console/dist");
     embed(&api.join("phones"), &out.join("phones.rs"))?;
     let mut console = api.join("../console");
-    if !console.join(BUILT).exists() {
+    if !console.join(LAST_BUILD_OUTPUT).exists() {
         console = build_console(&console, &out.join("console"))?;
     }
     embed(&console.join("dist"), &out.join("console.rs"))
@@ -38,7 +38,7 @@ fn build_console(source: &Path, copy: &Path) -> io::Result<PathBuf> {
         eprintln!("{}{}", String::from_utf8_lossy(&build.stdout), String::from_utf8_lossy(&build.stderr));
         return Err(io::Error::other("npm could not build the web console"));
     }
-    if !copy.join(BUILT).exists() {
+    if !copy.join(LAST_BUILD_OUTPUT).exists() {
         println!("cargo:warning=Node.js 20 or later was not found: this binary has no web console");
     }
     Ok(copy.to_owned())

@@ -15,7 +15,7 @@ pub(crate) use billing::{
     AccountCommand, BlocksCommand, EntryArgs, ExplainCommand, ImportArgs, InvoiceCommand, RatesCommand,
 };
 pub(crate) use cluster::{ClusterCommand, NodeCommand};
-pub(crate) use devices::{DevicesCommand, Usual};
+pub(crate) use devices::{DeviceDefaults, DevicesCommand};
 
 /// A multi-tenant SIP softswitch that runs as a replicated cluster.
 #[derive(Debug, Parser)]
@@ -355,7 +355,7 @@ pub(crate) enum BansCommand {
 /// A token's permissions. One flag is required, so that omitting them all cannot create an operator token.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = true)]
-pub(crate) struct Rights {
+pub(crate) struct TokenScope {
     /// Restrict the token to this tenant. The default role is then `tenant_admin`
     #[arg(long)]
     pub(crate) tenant: Option<String>,
@@ -378,7 +378,7 @@ pub(crate) enum TokenCommand {
     )]
     Create {
         #[command(flatten)]
-        rights: Rights,
+        rights: TokenScope,
         /// The token's public ID. If omitted, a random one is generated
         #[arg(long)]
         id: Option<String>,
@@ -498,24 +498,24 @@ mod tests {
 
     use super::*;
 
-    fn every(command: &clap::Command, path: &str, visit: &mut impl FnMut(&str, &clap::Command)) {
+    fn visit_all(command: &clap::Command, path: &str, visit: &mut impl FnMut(&str, &clap::Command)) {
         visit(path, command);
         for inner in command.get_subcommands() {
-            every(inner, &format!("{path} {}", inner.get_name()), visit);
+            visit_all(inner, &format!("{path} {}", inner.get_name()), visit);
         }
     }
 
     #[test]
-    fn every_command_is_sound_and_its_help_has_an_example() {
+    fn every_command_is_valid_and_its_help_has_an_example() {
         Cli::command().debug_assert();
-        every(&Cli::command(), "tandem", &mut |path, command| {
+        visit_all(&Cli::command(), "tandem", &mut |path, command| {
             let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
             assert!(help.contains("Example"), "{path} has no example");
         });
     }
 
     #[test]
-    fn a_demo_stays_on_the_loopback() {
+    fn the_demo_subnet_must_be_a_loopback_subnet() {
         assert!(loopback_subnet("127.0.1").is_ok());
         assert!(loopback_subnet("10.0.0").is_err());
         assert!(loopback_subnet("127.0").is_err());

@@ -15,18 +15,18 @@ use tandem_api::{List, Problem};
 use tandem_transport::redirect::{self, Follow};
 
 use crate::failure::{refused, usage};
-use crate::output::plain;
+use crate::output::escape_controls;
 
 /// The timeout for a response, and for each chunk of a streamed response.
 const TIMEOUT: Duration = Duration::from_secs(40);
 /// The timeout for a status request. A healthy node responds well within it.
-const LOOK: Duration = Duration::from_secs(8);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(8);
 /// The timeout for establishing a connection.
-const CONNECT: Duration = Duration::from_secs(3);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for a whole file transfer or stream.
-const FETCH: Duration = Duration::from_secs(24 * 3600);
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
 /// The page size for lists.
-const PAGE: usize = 1000;
+const PAGE_SIZE: usize = 1000;
 
 /// A client of one cluster.
 #[derive(Clone)]
@@ -34,7 +34,7 @@ pub(crate) struct Client {
     http: reqwest::Client,
     /// The nodes' base URLs. They are tried in order, starting with the one that responded last.
     bases: Vec<String>,
-    answered: Arc<AtomicUsize>,
+    last_responder: Arc<AtomicUsize>,
     token: String,
 }
 
@@ -51,15 +51,18 @@ impl Client {
         // This fails only if the same provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let is_secure = |url: &String| url.starts_with("https://");
-        if let Some(odd) = bases.iter().find(|url| !url.starts_with("http://") && !is_secure(url)) {
-            let todo = "give --api as http://HOST:PORT or https://HOST:PORT";
-            return Err(usage(format!("invalid API address: {odd:?}"), todo));
+        if let Some(invalid) = bases.iter().find(|url| !url.starts_with("http://") && !is_secure(url)) {
+            let hint = "give --api as http://HOST:PORT or https://HOST:PORT";
+            return Err(usage(format!("invalid API address: {invalid:?}"), hint));
         }
-        let http = reqwest::Client::builder().timeout(TIMEOUT).read_timeout(TIMEOUT).connect_timeout(CONNECT);
+        let http = reqwest::Client::builder()
+            .timeout(TIMEOUT)
+            .read_timeout(TIMEOUT)
+            .connect_timeout(CONNECT_TIMEOUT);
         let http = http.redirect(redirect::policy(Follow::SameRequest, |_| true));
         // Plain HTTP must work on a machine that has no CA certificates.
         let http = if bases.iter().any(is_secure) { http } else { http.tls_certs_only([]) };
-        Ok(Client { http: http.no_proxy().build()?, bases, answered: Arc::default(), token })
+        Ok(Client { http: http.no_proxy().build()?, bases, last_responder: Arc::default(), token })
     }
 
     /// A client of another node, with the same token.
@@ -78,8 +81,8 @@ impl Client {
     }
 
     /// Like `get`, with a short timeout, so that a hung node does not delay a status display.
-    pub(crate) async fn look<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
-        let response = self.send(Method::GET, path, |request| request.timeout(LOOK)).await?;
+    pub(crate) async fn get_status<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
+        let response = self.send(Method::GET, path, |request| request.timeout(STATUS_TIMEOUT)).await?;
         response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
@@ -95,18 +98,18 @@ impl Client {
     }
 
     /// Sends a POST and streams the response into `to`. Returns the number of bytes.
-    pub(crate) async fn fetch(
+    pub(crate) async fn post_download(
         &self,
         path: &str,
         body: &impl Serialize,
         to: &mut impl Write,
     ) -> anyhow::Result<u64> {
-        let endless = |request: RequestBuilder| request.timeout(FETCH).json(body);
-        let mut response = self.send(Method::POST, path, endless).await?;
+        let with_body = |request: RequestBuilder| request.timeout(TRANSFER_TIMEOUT).json(body);
+        let mut response = self.send(Method::POST, path, with_body).await?;
         let mut bytes = 0;
-        while let Some(piece) = response.chunk().await.context("the download was interrupted")? {
-            to.write_all(&piece)?;
-            bytes += piece.len() as u64;
+        while let Some(chunk) = response.chunk().await.context("the download was interrupted")? {
+            to.write_all(&chunk)?;
+            bytes += chunk.len() as u64;
         }
         Ok(bytes)
     }
@@ -117,8 +120,9 @@ impl Client {
         path: &str,
         bytes: Vec<u8>,
     ) -> anyhow::Result<T> {
-        let response =
-            self.send(Method::PUT, path, |request| request.timeout(FETCH).body(bytes.clone())).await?;
+        let response = self
+            .send(Method::PUT, path, |request| request.timeout(TRANSFER_TIMEOUT).body(bytes.clone()))
+            .await?;
         response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
@@ -129,32 +133,33 @@ impl Client {
         query: &[(&str, &str)],
         bytes: Vec<u8>,
     ) -> anyhow::Result<T> {
-        let give = |request: RequestBuilder| request.timeout(FETCH).query(query).body(bytes.clone());
-        let response = self.send(Method::POST, path, give).await?;
+        let with_file =
+            |request: RequestBuilder| request.timeout(TRANSFER_TIMEOUT).query(query).body(bytes.clone());
+        let response = self.send(Method::POST, path, with_file).await?;
         response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
     /// Downloads a file into `to`.
     pub(crate) async fn read_file(&self, path: &str, to: &mut impl Write) -> anyhow::Result<()> {
         let mut response = self.stream(path, &[]).await?;
-        while let Some(piece) = response.chunk().await.context("the download was interrupted")? {
-            to.write_all(&piece)?;
+        while let Some(chunk) = response.chunk().await.context("the download was interrupted")? {
+            to.write_all(&chunk)?;
         }
         Ok(())
     }
 
     /// Opens a long-lived response, such as the event stream.
     pub(crate) async fn stream(&self, path: &str, query: &[(&str, &str)]) -> anyhow::Result<Response> {
-        self.send(Method::GET, path, |request| request.timeout(FETCH).query(query)).await
+        self.send(Method::GET, path, |request| request.timeout(TRANSFER_TIMEOUT).query(query)).await
     }
 
     /// Sends a POST without a body and ignores the response body.
-    pub(crate) async fn act(&self, path: &str) -> anyhow::Result<()> {
+    pub(crate) async fn post_action(&self, path: &str) -> anyhow::Result<()> {
         self.send(Method::POST, path, |request| request).await.map(drop)
     }
 
     /// Sends a POST without a body and parses the JSON response.
-    pub(crate) async fn ask<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
+    pub(crate) async fn post_empty<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let response = self.send(Method::POST, path, |request| request).await?;
         response.json().await.with_context(|| format!("invalid response from {path}"))
     }
@@ -178,7 +183,7 @@ impl Client {
     ) -> anyhow::Result<List<T>> {
         let (mut items, mut cursor) = (Vec::new(), None::<String>);
         loop {
-            let limit = PAGE.min(max - items.len()).max(1).to_string();
+            let limit = PAGE_SIZE.min(max - items.len()).max(1).to_string();
             let mut query = query.to_vec();
             query.push(("limit", &limit));
             if let Some(cursor) = &cursor {
@@ -200,20 +205,20 @@ impl Client {
         shape: impl Fn(RequestBuilder) -> RequestBuilder,
     ) -> anyhow::Result<Response> {
         let mut last = None;
-        let first = self.answered.load(Ordering::Relaxed);
+        let first = self.last_responder.load(Ordering::Relaxed);
         for (nth, base) in self.bases.iter().enumerate().cycle().skip(first).take(self.bases.len()) {
             let request = self.http.request(method.clone(), format!("{base}{path}")).bearer_auth(&self.token);
             match shape(request).send().await {
                 Ok(response) => {
-                    self.answered.store(nth, Ordering::Relaxed);
-                    return judged(response).await;
+                    self.last_responder.store(nth, Ordering::Relaxed);
+                    return check_status(response).await;
                 }
                 Err(error) if error.is_connect() => {
-                    last = Some(distrusted(base, &error).unwrap_or_else(|| unreachable(base)));
+                    last = Some(certificate_error(base, &error).unwrap_or_else(|| connect_error(base)));
                 }
                 // Only a GET is retried on another node. Any other request may already have taken effect.
-                Err(error) if error.is_timeout() && method == Method::GET => last = Some(silent(base)),
-                Err(error) if error.is_timeout() => return Err(silent(base)),
+                Err(error) if error.is_timeout() && method == Method::GET => last = Some(timeout_error(base)),
+                Err(error) if error.is_timeout() => return Err(timeout_error(base)),
                 Err(error) => return Err(error.without_url()).with_context(|| base.clone()),
             }
         }
@@ -222,10 +227,10 @@ impl Client {
 }
 
 /// Returns an error for the user if the connection failed because of TLS.
-fn distrusted(base: &str, error: &reqwest::Error) -> Option<anyhow::Error> {
+fn certificate_error(base: &str, error: &reqwest::Error) -> Option<anyhow::Error> {
     let fault = tls_fault(error)?;
-    let todo = "the host in --api must match the certificate; for a private CA, set SSL_CERT_FILE";
-    Some(refused(format!("{base} is not trusted: {fault}"), todo))
+    let hint = "the host in --api must match the certificate; for a private CA, set SSL_CERT_FILE";
+    Some(refused(format!("{base} is not trusted: {fault}"), hint))
 }
 
 fn tls_fault<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
@@ -236,18 +241,18 @@ fn tls_fault<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> 
     }
 }
 
-fn unreachable(base: &str) -> anyhow::Error {
-    let todo = "is the node running? You can also use another node: --api http://HOST:PORT or TANDEM_API";
-    refused(format!("no node answers at {base}"), todo)
+fn connect_error(base: &str) -> anyhow::Error {
+    let hint = "is the node running? You can also use another node: --api http://HOST:PORT or TANDEM_API";
+    refused(format!("no node answers at {base}"), hint)
 }
 
-fn silent(base: &str) -> anyhow::Error {
-    let todo =
+fn timeout_error(base: &str) -> anyhow::Error {
+    let hint =
         "it is hung or overloaded; check its log, or use another node: --api http://HOST:PORT or TANDEM_API";
-    refused(format!("the node at {base} accepted the connection and did not answer in time"), todo)
+    refused(format!("the node at {base} accepted the connection and did not answer in time"), hint)
 }
 
-async fn judged(response: Response) -> anyhow::Result<Response> {
+async fn check_status(response: Response) -> anyhow::Result<Response> {
     let status = response.status();
     if status.is_success() {
         return Ok(response);
@@ -256,21 +261,21 @@ async fn judged(response: Response) -> anyhow::Result<Response> {
         let what = format!("the API address answered {status} and redirects to {location}; nothing was done");
         return Err(refused(what, "give the new address as --api or TANDEM_API"));
     }
-    let todo = match status {
+    let hint = match status {
         StatusCode::UNAUTHORIZED => "put a valid token in TANDEM_TOKEN or ~/.config/tandem/token",
         StatusCode::SERVICE_UNAVAILABLE => "check `tandem cluster status`, then try again",
         _ => "",
     };
     let what = match response.json::<Problem>().await {
         Ok(Problem { errors, .. }) if !errors.is_empty() => {
-            let lines: Vec<String> = errors.iter().map(|error| plain(error)).collect();
+            let lines: Vec<String> = errors.iter().map(|error| escape_controls(error)).collect();
             return Err(refused("nothing was imported, because these rows are invalid:", lines.join("\n  ")));
         }
         Ok(Problem { title, detail, field: Some(field), .. }) => format!("{title}: {field}: {detail}"),
         Ok(Problem { title, detail, field: None, .. }) => format!("{title}: {detail}"),
         Err(_) => format!("the node answered {status}"),
     };
-    Err(refused(what, todo))
+    Err(refused(what, hint))
 }
 
 /// The user's token, from TANDEM_TOKEN or else from the token file.
@@ -298,13 +303,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_segment_can_not_leave_its_place() {
+    fn a_path_segment_is_percent_encoded() {
         assert_eq!(segment("acme"), "acme");
         assert_eq!(segment("a/b?c=ü"), "a%2Fb%3Fc%3D%C3%BC");
     }
 
     #[tokio::test]
-    async fn a_question_goes_on_to_the_next_node_when_one_hangs_and_a_change_does_not() {
+    async fn only_a_get_fails_over_to_the_next_node_after_a_timeout() {
         let hangs = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let works = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let bases = [&hangs, &works].map(|node| format!("http://{}", node.local_addr().unwrap())).join(",");
@@ -317,17 +322,17 @@ mod tests {
         let mut client = Client::new(&bases, String::new()).unwrap();
         client.http =
             reqwest::Client::builder().timeout(Duration::from_millis(200)).no_proxy().build().unwrap();
-        let (asked, ()) = tokio::join!(client.get::<bool>("/status", &[]), answer(&works));
-        assert!(asked.unwrap());
-        let (asked, ()) = tokio::join!(client.get::<bool>("/status", &[]), answer(&works));
-        assert!(asked.unwrap());
-        client.answered = Arc::default();
-        let told = client.act("/change").await.unwrap_err().to_string();
-        assert!(told.contains("did not answer in time"), "{told}");
+        let (result, ()) = tokio::join!(client.get::<bool>("/status", &[]), answer(&works));
+        assert!(result.unwrap());
+        let (result, ()) = tokio::join!(client.get::<bool>("/status", &[]), answer(&works));
+        assert!(result.unwrap());
+        client.last_responder = Arc::default();
+        let message = client.post_action("/change").await.unwrap_err().to_string();
+        assert!(message.contains("did not answer in time"), "{message}");
     }
 
     #[test]
-    fn addresses_say_what_is_spoken_there() {
+    fn an_api_address_needs_a_scheme() {
         assert!(Client::new("http://127.0.0.1:8080,https://127.0.0.2:8080/", String::new()).is_ok());
         assert!(Client::new("127.0.0.1:8080", String::new()).is_err());
     }

@@ -47,90 +47,94 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         }
         Command::Node(NodeCommand::Drain { node, reason, wait: seconds, remote }) => {
             let wait = Duration::from_secs(seconds);
-            with(&remote, |client| drain::drain(client, node, &reason, wait, remote.format()))
+            with_client(&remote, |client| drain::drain(client, node, &reason, wait, remote.format()))
         }
         Command::Node(NodeCommand::Undrain { node, remote }) => {
-            with(&remote, |client| drain::undrain(client, node, remote.format()))
+            with_client(&remote, |client| drain::undrain(client, node, remote.format()))
         }
         Command::Node(NodeCommand::MoveData { from, to }) => move_data::run(&from, &to),
         Command::Cluster(command) => run_cluster(command),
         Command::Apply { file, dry_run, prune, remote } => {
-            with(&remote, |client| config_file::apply(client, &file, dry_run, prune, remote.format()))
+            with_client(&remote, |client| config_file::apply(client, &file, dry_run, prune, remote.format()))
         }
         Command::Export { with_secrets, remote } => {
-            with(&remote, |client| config_file::export(client, with_secrets, remote.output))
+            with_client(&remote, |client| config_file::export(client, with_secrets, remote.output))
         }
         Command::Calls { tenant, remote } => {
-            with(&remote, |client| calls::list(client, tenant, remote.format()))
+            with_client(&remote, |client| calls::list(client, tenant, remote.format()))
         }
         Command::Call(CallCommand::Show { id, remote }) => {
-            with(&remote, |client| calls::show(client, id, remote.format()))
+            with_client(&remote, |client| calls::show(client, id, remote.format()))
         }
         Command::Call(CallCommand::Hangup { id, remote }) => {
-            with(&remote, |client| calls::hangup(client, id))
+            with_client(&remote, |client| calls::hangup(client, id))
         }
         Command::List { list, tenant, remote } => {
-            with(&remote, |client| resources::list(client, list, tenant, remote.format()))
+            with_client(&remote, |client| resources::list(client, list, tenant, remote.format()))
         }
         Command::Registrations { tenant, refused: true, remote } => {
-            with(&remote, |client| bans::list(client, tenant, remote.format()))
+            with_client(&remote, |client| bans::failed_registrations(client, tenant, remote.format()))
         }
         Command::Registrations { tenant, refused: false, remote } => {
-            with(&remote, |client| registrations::list(client, tenant, remote.format()))
+            with_client(&remote, |client| registrations::list(client, tenant, remote.format()))
         }
         Command::Trunks { remote } => {
-            with(&remote, |client| resources::list(client, "trunks".to_owned(), None, remote.format()))
+            with_client(&remote, |client| resources::list(client, "trunks".to_owned(), None, remote.format()))
         }
         Command::Bans(BansCommand::List { remote }) => {
-            with(&remote, |client| bans::bans(client, remote.format()))
+            with_client(&remote, |client| bans::bans(client, remote.format()))
         }
         Command::Bans(BansCommand::Lift { address, remote }) => {
-            with(&remote, |client| bans::lift(client, address))
+            with_client(&remote, |client| bans::lift(client, address))
         }
         Command::Balance { tenant, remote } => {
-            with(&remote, |client| account::balance(client, tenant, remote.format()))
+            with_client(&remote, |client| account::balance(client, tenant, remote.format()))
         }
         Command::Account(command) => run_account(command),
         Command::Blocks(BlocksCommand::List { tenant, remote }) => {
-            with(&remote, |client| account::blocks(client, tenant, remote.format()))
+            with_client(&remote, |client| account::blocks(client, tenant, remote.format()))
         }
         Command::Blocks(BlocksCommand::Lift { tenant, extension, remote }) => {
-            with(&remote, |client| account::lift_block(client, tenant, extension))
+            with_client(&remote, |client| account::lift_block(client, tenant, extension))
         }
         Command::Rates(RatesCommand::Import(args)) => {
-            with(&args.remote, |client| rates::import(client, &args))
+            with_client(&args.remote, |client| rates::import(client, &args))
         }
         Command::Rates(RatesCommand::Versions { deck, remote }) => {
-            with(&remote, |client| rates::versions(client, deck, remote.format()))
+            with_client(&remote, |client| rates::versions(client, deck, remote.format()))
         }
         Command::Rates(RatesCommand::Rollback { deck, version, remote }) => {
-            with(&remote, |client| rates::rollback(client, deck, version))
+            with_client(&remote, |client| rates::rollback(client, deck, version))
         }
         Command::Invoices { tenant, remote } => {
-            with(&remote, |client| invoices::list(client, tenant, remote.format()))
+            with_client(&remote, |client| invoices::list(client, tenant, remote.format()))
         }
         Command::Invoice(InvoiceCommand::Show { number, pdf, remote }) => {
-            with(&remote, |client| invoices::one(client, number, pdf, remote.format()))
+            with_client(&remote, |client| invoices::one(client, number, pdf, remote.format()))
         }
         Command::Explain(ExplainCommand::Call { tenant, from, to, remote }) => {
-            with(&remote, async |client| rates::explain(client, &tenant, &from, &to, remote.format()).await)
+            with_client(&remote, async |client| {
+                rates::explain(client, &tenant, &from, &to, remote.format()).await
+            })
         }
-        Command::Cdrs(args) => with(&args.remote, |client| cdrs::list(client, &args)),
+        Command::Cdrs(args) => with_client(&args.remote, |client| cdrs::list(client, &args)),
         Command::Devices(DevicesCommand::Import { file, tenant, usual, remote }) => {
-            with(&remote, |client| devices::import(client, file, tenant, usual, remote.format()))
+            with_client(&remote, |client| devices::import(client, file, tenant, usual, remote.format()))
         }
         Command::Objects(command) => run_objects(command),
         Command::Token(command) => run_token(command),
-        Command::Backup { file, remote } => with(&remote, |client| backup::backup(client, file)),
+        Command::Backup { file, remote } => with_client(&remote, |client| backup::backup(client, file)),
         Command::Restore { file, config } => wait(backup::restore(&file, &config)),
         Command::Salvage { data, remote } => {
-            with(&remote, |client| salvage::run(client, data, remote.format()))
+            with_client(&remote, |client| salvage::run(client, data, remote.format()))
         }
-        Command::Sip(SipCommand::Trace(args)) => with(&args.remote, |client| trace::trace(client, &args)),
+        Command::Sip(SipCommand::Trace(args)) => {
+            with_client(&args.remote, |client| trace::trace(client, &args))
+        }
         Command::Runbook { name } => runbook::show(name.as_deref()),
         Command::Manual { name, url, out } => manual::write(&name, url.as_deref(), &out),
         Command::Completion { shell } => completion::show(shell),
-        Command::Doctor { remote } => with(&remote, |client| doctor::run(client, remote.format())),
+        Command::Doctor { remote } => with_client(&remote, |client| doctor::run(client, remote.format())),
     }
 }
 
@@ -139,28 +143,30 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::Init { config, output } => cluster::init(&config, output),
         ClusterCommand::Join { token, config, output } => wait(cluster::join(&token, &config, output)),
         ClusterCommand::Invite { role, remote } => {
-            with(&remote, |client| cluster::invite(client, None, role, remote.format()))
+            with_client(&remote, |client| cluster::invite(client, None, role, remote.format()))
         }
         ClusterCommand::Add { node, role, remote } => {
-            with(&remote, |client| cluster::invite(client, Some(node), role, remote.format()))
+            with_client(&remote, |client| cluster::invite(client, Some(node), role, remote.format()))
         }
         ClusterCommand::Status { watch, remote } => {
-            with(&remote, |client| cluster::status(client, watch, remote.format()))
+            with_client(&remote, |client| cluster::status(client, watch, remote.format()))
         }
         ClusterCommand::Promote { node, remote } => {
-            with(&remote, |client| cluster::promote(client, node, remote.format()))
+            with_client(&remote, |client| cluster::promote(client, node, remote.format()))
         }
         ClusterCommand::Remove { node, remote } => {
-            with(&remote, |client| cluster::remove(client, node, remote.format()))
+            with_client(&remote, |client| cluster::remove(client, node, remote.format()))
         }
         ClusterCommand::TransferLeader { node, remote } => {
-            with(&remote, |client| cluster::transfer_leader(client, node, remote.format()))
+            with_client(&remote, |client| cluster::transfer_leader(client, node, remote.format()))
         }
         ClusterCommand::ForceQuorum { config, lost } => wait(force_quorum::force_quorum(&config, &lost)),
         ClusterCommand::RotateKey { remote } => {
-            with(&remote, |client| cluster::rotate_key(client, remote.format()))
+            with_client(&remote, |client| cluster::rotate_key(client, remote.format()))
         }
-        ClusterCommand::Hash { remote } => with(&remote, |client| cluster::hash(client, remote.format())),
+        ClusterCommand::Hash { remote } => {
+            with_client(&remote, |client| cluster::hash(client, remote.format()))
+        }
     }
 }
 
@@ -170,34 +176,34 @@ fn run_account(command: AccountCommand) -> anyhow::Result<()> {
         AccountCommand::Refund(args) => ("refund", args),
         AccountCommand::Adjust(args) => ("adjustment", args),
         AccountCommand::Rerate { tenant, since, until, reason, dry_run, remote } => {
-            let since = cdrs::moment(Some(&since), "--since")?;
-            let until = cdrs::moment(until.as_deref(), "--until")?;
+            let since = cdrs::parse_time(Some(&since), "--since")?;
+            let until = cdrs::parse_time(until.as_deref(), "--until")?;
             let body =
                 serde_json::json!({"since": since, "until": until, "reason": reason, "dry_run": dry_run});
-            return with(&remote, async |client| {
+            return with_client(&remote, async |client| {
                 account::rerate(client, &tenant, &body, remote.format()).await
             });
         }
         AccountCommand::Ledger { tenant, last, remote } => {
-            return with(&remote, |client| account::ledger(client, tenant, last, remote.format()));
+            return with_client(&remote, |client| account::ledger(client, tenant, last, remote.format()));
         }
     };
-    with(&args.remote, |client| account::enter(client, kind, &args))
+    with_client(&args.remote, |client| account::add_entry(client, kind, &args))
 }
 
 fn run_objects(command: ObjectsCommand) -> anyhow::Result<()> {
     match command {
-        ObjectsCommand::Put { tenant, name, file, remote } => {
-            with(&remote, async |client| objects::put(client, &tenant, &name, &file, remote.format()).await)
-        }
+        ObjectsCommand::Put { tenant, name, file, remote } => with_client(&remote, async |client| {
+            objects::put(client, &tenant, &name, &file, remote.format()).await
+        }),
         ObjectsCommand::Get { tenant, name, file, remote } => {
-            with(&remote, async |client| objects::get(client, &tenant, &name, file).await)
+            with_client(&remote, async |client| objects::get(client, &tenant, &name, file).await)
         }
-        ObjectsCommand::List { tenant, remote } => with(&remote, |client| {
+        ObjectsCommand::List { tenant, remote } => with_client(&remote, |client| {
             resources::list(client, "objects".to_owned(), Some(tenant), remote.format())
         }),
         ObjectsCommand::Remove { tenant, name, remote } => {
-            with(&remote, async |client| objects::remove(client, &tenant, &name).await)
+            with_client(&remote, async |client| objects::remove(client, &tenant, &name).await)
         }
     }
 }
@@ -205,15 +211,15 @@ fn run_objects(command: ObjectsCommand) -> anyhow::Result<()> {
 fn run_token(command: TokenCommand) -> anyhow::Result<()> {
     match command {
         TokenCommand::Create { rights, id, remote } => {
-            with(&remote, |client| token::create(client, rights, id, remote.format()))
+            with_client(&remote, |client| token::create(client, rights, id, remote.format()))
         }
-        TokenCommand::List { remote } => with(&remote, |client| token::list(client, remote.format())),
-        TokenCommand::Revoke { id, remote } => with(&remote, |client| token::revoke(client, id)),
+        TokenCommand::List { remote } => with_client(&remote, |client| token::list(client, remote.format())),
+        TokenCommand::Revoke { id, remote } => with_client(&remote, |client| token::revoke(client, id)),
     }
 }
 
 /// Runs a command that needs an API client.
-fn with<F: Future<Output = anyhow::Result<()>>>(
+fn with_client<F: Future<Output = anyhow::Result<()>>>(
     remote: &Remote,
     command: impl FnOnce(Client) -> F,
 ) -> anyhow::Result<()> {

@@ -16,8 +16,8 @@ use anyhow::Context;
 use rustix::fs::{FlockOperation, flock};
 use serde_json::{Value, json};
 use tandem_api::List;
-use tandem_api::views::{InvitationView, StatusView};
-use tandem_state::config::apply_file::WantedConfig;
+use tandem_api::views::{JoinTokenView, StatusView};
+use tandem_state::config::apply_file::ApplyFile;
 use tandem_state::config::{Number, NumberTarget};
 
 use crate::cli::DemoArgs;
@@ -34,7 +34,7 @@ use crate::output::{print, progress};
 
 /// The time limit for the whole startup.
 const START_MAX: Duration = Duration::from_secs(90);
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs the demo until a signal ends it.
 pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
@@ -42,8 +42,8 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     let layout = Layout::of(&args)?;
     let _lock = lock(&layout)?;
     let wanted = args.file.as_deref().map(config_file::read).transpose()?;
-    let is_made_up = wanted.is_none();
-    processes::none_left(&layout)?;
+    let uses_examples = wanted.is_none();
+    processes::ensure_none_running(&layout)?;
     layout.ports_are_free()?;
     layout.write_configs()?;
     let mut processes = Processes::default();
@@ -54,19 +54,20 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     let done = match started {
         Ok(credentials) => {
             let menu = first_menu(&layout, &credentials).await;
-            let link = voice_phone::link(&layout, &credentials, is_made_up).await.unwrap_or_else(|error| {
-                progress(&format!("cannot create a console link: {error:#}"));
-                None
-            });
+            let link =
+                voice_phone::link(&layout, &credentials, uses_examples).await.unwrap_or_else(|error| {
+                    progress(&format!("cannot create a console link: {error:#}"));
+                    None
+                });
             let console = screen::console(tandem_api::has_console(), link.as_deref());
             if let Err(error) = print(&screen::ready(&layout, &credentials, menu.as_deref(), &console)) {
                 progress(&format!("cannot print the instructions: {error:#}"));
             }
-            let mut orders = controls::open(&layout).await.inspect_err(|error| {
+            let mut commands = controls::open(&layout).await.inspect_err(|error| {
                 progress(&format!("the console's demo controls are unavailable: {error:#}"));
             });
             let people = async {
-                if is_made_up && !args.no_people {
+                if uses_examples && !args.no_people {
                     // The demo continues without the simulated colleague.
                     if let Err(error) = voice_phone::call_guests(&layout, &credentials).await {
                         progress(&format!("cannot start the simulated colleague: {error:#}"));
@@ -75,7 +76,7 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
                 std::future::pending().await
             };
             tokio::select! {
-                () = processes.watch(&layout, orders.as_mut().ok()) => (),
+                () = processes.watch(&layout, commands.as_mut().ok()) => (),
                 () = signals.next() => (),
                 () = people => (),
             }
@@ -95,22 +96,22 @@ fn lock(layout: &Layout) -> anyhow::Result<File> {
     let path = layout.dir.join("demo.lock");
     let file = File::create(&path).with_context(|| path.display().to_string())?;
     flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|_| {
-        let todo = "stop it with Ctrl-C, or use another --dir (and --subnet) for a second one";
-        refused(format!("another demo runs on {}", layout.dir.display()), todo)
+        let hint = "stop it with Ctrl-C, or use another --dir (and --subnet) for a second one";
+        refused(format!("another demo runs on {}", layout.dir.display()), hint)
     })?;
     Ok(file)
 }
 
 async fn bring_up(
     layout: &Layout,
-    wanted: Option<&WantedConfig>,
+    wanted: Option<&ApplyFile>,
     processes: &mut Processes,
 ) -> anyhow::Result<Credentials> {
     let deadline = Instant::now() + START_MAX;
     let (mut credentials, first_hash) = match Credentials::load(layout)? {
         Some(credentials) => (credentials, None),
         None => {
-            let (token, hash) = first_token::draw()?;
+            let (token, hash) = first_token::generate()?;
             (Credentials { admin_token: token, extensions: Vec::new() }, Some(hash))
         }
     };
@@ -128,10 +129,10 @@ async fn bring_up(
         }
     }
     progress("waiting for the quorum and for SIP on all nodes ...");
-    processes.unless_one_exits(layout, all_up(layout, &client, deadline)).await?;
-    fill(&client, wanted, &mut credentials).await?;
+    processes.unless_one_exits(layout, wait_until_ready(layout, &client, deadline)).await?;
+    apply_config(&client, wanted, &mut credentials).await?;
     credentials.save(layout)?;
-    everywhere(layout, &credentials, deadline).await?;
+    wait_for_replication(layout, &credentials, deadline).await?;
     Ok(credentials)
 }
 
@@ -154,20 +155,20 @@ fn start_first(
 async fn join(client: &Client, node: &Node, deadline: Instant) -> anyhow::Result<()> {
     progress(&format!("{} is joining ...", node.name));
     let body = json!({ "role": "full", "valid_s": 300 });
-    let invited = until(deadline, "n1 did not issue a join token", async || {
-        client.post::<InvitationView>("/v1/cluster/invite", &[], &body).await.ok()
+    let invited = poll_until(deadline, "n1 did not issue a join token", async || {
+        client.post::<JoinTokenView>("/v1/cluster/invite", &[], &body).await.ok()
     });
     let token = invited.await?.token;
     let config = Config::load(&node.config())?;
-    let joined = until(deadline, "a node could not join", async || {
+    let joined = poll_until(deadline, "a node could not join", async || {
         tandem_cluster::join(&config.data, &token, &config.name).await.ok()
     });
     joined.await.map(drop)
 }
 
 /// Waits until every node is a reachable voter and is ready for calls.
-async fn all_up(layout: &Layout, client: &Client, deadline: Instant) -> anyhow::Result<()> {
-    let whole = |status: &StatusView| {
+async fn wait_until_ready(layout: &Layout, client: &Client, deadline: Instant) -> anyhow::Result<()> {
+    let is_healthy = |status: &StatusView| {
         let up = |name: &str| {
             let mut nodes = status.nodes.iter();
             nodes.any(|node| {
@@ -178,22 +179,22 @@ async fn all_up(layout: &Layout, client: &Client, deadline: Instant) -> anyhow::
         };
         status.quorum && layout.nodes.iter().all(|node| up(&node.name))
     };
-    until(deadline, "the nodes found no quorum", async || {
-        client.get::<StatusView>("/v1/cluster", &[]).await.ok().filter(&whole)
+    poll_until(deadline, "the nodes found no quorum", async || {
+        client.get::<StatusView>("/v1/cluster", &[]).await.ok().filter(&is_healthy)
     })
     .await?;
     for node in &layout.nodes {
         let client = Client::new(&node.api_url(), String::new())?;
         let why = format!("{} is not ready for calls", node.name);
-        until(deadline, &why, async || client.is_ok("/readyz").await.then_some(())).await?;
+        poll_until(deadline, &why, async || client.is_ok("/readyz").await.then_some(())).await?;
     }
     Ok(())
 }
 
 /// Applies the given file. Without one, creates the example tenants unless the cluster already has tenants.
-async fn fill(
+async fn apply_config(
     client: &Client,
-    wanted: Option<&WantedConfig>,
+    wanted: Option<&ApplyFile>,
     credentials: &mut Credentials,
 ) -> anyhow::Result<()> {
     let body = match wanted {
@@ -217,11 +218,15 @@ async fn fill(
 }
 
 /// Waits until every node has applied all committed changes.
-async fn everywhere(layout: &Layout, credentials: &Credentials, deadline: Instant) -> anyhow::Result<()> {
+async fn wait_for_replication(
+    layout: &Layout,
+    credentials: &Credentials,
+    deadline: Instant,
+) -> anyhow::Result<()> {
     for node in &layout.nodes {
         let client = Client::new(&node.api_url(), credentials.admin_token.clone())?;
         let why = format!("{} is behind", node.name);
-        let seen = until(deadline, &why, async || {
+        let seen = poll_until(deadline, &why, async || {
             client.get::<Value>("/v1/tenants", &[("consistent", "true"), ("limit", "1")]).await.ok()
         });
         seen.await?;
@@ -239,18 +244,18 @@ async fn first_menu(layout: &Layout, credentials: &Credentials) -> Option<String
 }
 
 /// Polls until `poll` returns a value. Fails with `why` at the deadline.
-async fn until<T>(
+async fn poll_until<T>(
     deadline: Instant,
     why: &str,
-    mut look: impl AsyncFnMut() -> Option<T>,
+    mut poll: impl AsyncFnMut() -> Option<T>,
 ) -> anyhow::Result<T> {
     loop {
-        if let Some(found) = look().await {
+        if let Some(found) = poll().await {
             return Ok(found);
         }
         if Instant::now() > deadline {
             return Err(refused(why, "see tandem.log in the demo's directories n1, n2 and n3"));
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

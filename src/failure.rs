@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::output::plain;
+use crate::output::escape_controls;
 
 /// The exit code for a valid command that failed or was refused.
 const REFUSED: u8 = 1;
@@ -12,24 +12,24 @@ const USAGE: u8 = 2;
 /// An error message with a hint for the user.
 #[derive(Debug)]
 pub(crate) struct Failure {
-    what: String,
-    todo: String,
+    message: String,
+    hint: String,
     code: u8,
 }
 
 /// An error for an operation that failed or was refused.
-pub(crate) fn refused(what: impl Into<String>, todo: impl Into<String>) -> anyhow::Error {
-    Failure { what: what.into(), todo: todo.into(), code: REFUSED }.into()
+pub(crate) fn refused(message: impl Into<String>, hint: impl Into<String>) -> anyhow::Error {
+    Failure { message: message.into(), hint: hint.into(), code: REFUSED }.into()
 }
 
 /// A usage error that clap cannot detect.
-pub(crate) fn usage(what: impl Into<String>, todo: impl Into<String>) -> anyhow::Error {
-    Failure { what: what.into(), todo: todo.into(), code: USAGE }.into()
+pub(crate) fn usage(message: impl Into<String>, hint: impl Into<String>) -> anyhow::Error {
+    Failure { message: message.into(), hint: hint.into(), code: USAGE }.into()
 }
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.what)
+        f.write_str(&self.message)
     }
 }
 
@@ -37,12 +37,12 @@ impl std::error::Error for Failure {}
 
 /// Formats the error chain on one line, with the hint below it.
 pub(crate) fn describe(error: &anyhow::Error) -> String {
-    let what = plain(&format!("{error:#}"));
-    let todo =
-        error.chain().find_map(|cause| cause.downcast_ref::<Failure>()).map(|failure| failure.todo.as_str());
-    match todo {
-        Some(todo) if !todo.is_empty() => format!("{what}\n  {todo}"),
-        Some(_) | None => what,
+    let message = escape_controls(&format!("{error:#}"));
+    let hint =
+        error.chain().find_map(|cause| cause.downcast_ref::<Failure>()).map(|failure| failure.hint.as_str());
+    match hint {
+        Some(hint) if !hint.is_empty() => format!("{message}\n  {hint}"),
+        Some(_) | None => message,
     }
 }
 
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_line_says_where_and_what_and_the_next_one_what_to_do() {
+    fn an_error_prints_its_context_and_message_and_then_the_hint() {
         let error =
             Err::<(), _>(usage("no such layout", "choose classic, json or csv")).context("cdrs").unwrap_err();
         assert_eq!(describe(&error), "cdrs: no such layout\n  choose classic, json or csv");

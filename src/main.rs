@@ -32,7 +32,7 @@ fn main() -> ExitCode {
     match commands::run(cli) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            output::complain(&failure::describe(&error));
+            output::print_error(&failure::describe(&error));
             ExitCode::from(failure::exit_code(&error))
         }
     }

@@ -21,24 +21,24 @@ use std::time::Duration;
 
 use anyhow::Context;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
-use tandem_actors::{Service, Services};
+use tandem_actors::{ServiceAddresses, Services};
 use tandem_api::{Api, Limits};
-use tandem_cluster::{Cluster, NodeConfig, StartError, Timing, bound};
+use tandem_cluster::{Cluster, NodeConfig, StartError, Timing, bind_with_retry};
 use tandem_state::Role;
 use tokio::net::TcpListener;
 
 use crate::config::Config;
 use crate::failure::refused;
-use crate::node::limits::Shares;
+use crate::node::limits::FileBudget;
 use crate::node::signals::Signals;
 
 /// The interval of the Prometheus recorder's upkeep.
-const UPKEEP: Duration = Duration::from_secs(5);
+const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Runs a node until a signal stops it. This process is the watchdog, or the worker if `guarded_by` is set.
 pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> anyhow::Result<()> {
-    let Some(guard) = guarded_by else { return watchdog::run(config, log_json) };
-    watchdog::be_guarded(guard)?;
+    let Some(watchdog_pid) = guarded_by else { return watchdog::run(config, log_json) };
+    watchdog::bind_to_watchdog(watchdog_pid)?;
     let config = Config::load(config)?;
     logs::start(log_json);
     let files = limits::raise_open_files();
@@ -50,7 +50,7 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
         "starting"
     );
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-    let done = runtime.block_on(serve(&config, Shares::of(files)));
+    let done = runtime.block_on(serve(&config, FileBudget::of(files)));
     runtime.shutdown_timeout(Duration::from_secs(1));
     done
 }
@@ -58,14 +58,14 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
 /// The histogram buckets for durations in seconds, from a disk flush to a slow request.
 const BUCKETS_S: [f64; 13] = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.5, 10.0];
 
-async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
+async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let mut signals = Signals::listen()?;
     let prometheus = PrometheusBuilder::new()
         .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), &BUCKETS_S)
         .context("metrics")?;
     let prometheus = prometheus.install_recorder().context("metrics")?;
     crate::metric_catalogue::describe();
-    let api_listener = bound(|| TcpListener::bind(config.api))
+    let api_listener = bind_with_retry(|| TcpListener::bind(config.api))
         .await
         .with_context(|| format!("api.listen {}", config.api))?;
     let cluster = Cluster::start(node_config(config)).await;
@@ -73,10 +73,10 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
     let pid_file = pid::PidFile::write(config);
     let service = service(config);
     let services = Services::start().await.context("cannot start the service supervisor")?;
-    let (to_guard, wanted) = (watchdog::ToGuard::new(cluster.clone())?, service.wanted.subscribe());
-    services.spawn_urgent("guard", move || to_guard.clone().speak(wanted.clone()));
+    let (watchdog_link, wanted) = (watchdog::WatchdogLink::new(cluster.clone())?, service.wanted.subscribe());
+    services.spawn_urgent("guard", move || watchdog_link.clone().report_loop(wanted.clone()));
     start_services(&services, config, &cluster, prometheus.clone());
-    let certificate = certificate::kept(config, &cluster, &services)?;
+    let certificate = certificate::reloadable(config, &cluster, &services)?;
     let switch = switch::Switch::new(&cluster, services, service.clone(), shares, certificate.clone());
     let limits = Limits { connections_max: shares.api, ..Limits::default() };
     let api = Api::new(cluster.clone(), switch.for_api(), prometheus, limits);
@@ -99,7 +99,7 @@ async fn serve(config: &Config, shares: Shares) -> anyhow::Result<()> {
         Err(error) => tracing::error!(%error, "this node can't go on"),
     }
     notify::stopping();
-    tokio::spawn(signals.next_ends_all());
+    tokio::spawn(signals.exit_on_next());
     api.stop();
     switch.stop().await;
     let _ = serving.await;
@@ -119,7 +119,7 @@ fn start_services(services: &Services, config: &Config, cluster: &Cluster, prome
         services.spawn(job.name, job.start);
     }
     let (node, config) = (cluster.clone(), config.clone());
-    services.spawn("first-token", move || first_token::hand_over(config.clone(), node.clone()));
+    services.spawn("first-token", move || first_token::commit(config.clone(), node.clone()));
     if cluster.role() == Role::Full {
         let node = cluster.clone();
         services.spawn("fax-check", move || fax_check::serve(node.clone()));
@@ -155,9 +155,9 @@ async fn run_until_ended(
 /// The interval of the warning that this node is still waiting for a quorum.
 const ANNOUNCED_WAIT: Duration = Duration::from_secs(10);
 
-fn service(config: &Config) -> Service {
+fn service(config: &Config) -> ServiceAddresses {
     let own = config.service.as_ref().map(|service| service.addresses.clone());
-    Service::of(own.unwrap_or_default())
+    ServiceAddresses::new(own.unwrap_or_default())
 }
 
 fn node_config(config: &Config) -> NodeConfig {
@@ -205,7 +205,7 @@ fn start_hint(config: &Config, error: &StartError) -> String {
 
 async fn upkeep(prometheus: PrometheusHandle) {
     loop {
-        tokio::time::sleep(UPKEEP).await;
+        tokio::time::sleep(UPKEEP_INTERVAL).await;
         prometheus.run_upkeep();
     }
 }

@@ -7,7 +7,7 @@ use std::io::{self, IsTerminal, Write};
 use serde::Serialize;
 
 pub(crate) use self::table::{Cell, columns, table};
-pub(crate) use tandem_state::escape::{plain, plain_lines};
+pub(crate) use tandem_state::escape::{escape_controls, escape_controls_multiline};
 
 use crate::cli::Format;
 
@@ -35,7 +35,7 @@ pub(crate) fn show<T: Serialize>(
 
 /// Formats a value as JSON. Also escapes characters that JSON allows unescaped, such as C1 controls.
 pub(crate) fn json<T: Serialize>(value: &T) -> anyhow::Result<String> {
-    Ok(plain_lines(&serde_json::to_string_pretty(value)?) + "\n")
+    Ok(escape_controls_multiline(&serde_json::to_string_pretty(value)?) + "\n")
 }
 
 /// A value as YAML.
@@ -55,7 +55,7 @@ pub(crate) fn coloured() -> bool {
 }
 
 /// Prints an error to standard error.
-pub(crate) fn complain(text: &str) {
+pub(crate) fn print_error(text: &str) {
     let _ = writeln!(io::stderr().lock(), "tandem: {text}");
 }
 
@@ -65,6 +65,6 @@ pub(crate) fn progress(text: &str) {
 }
 
 /// `yes` or `no`.
-pub(crate) fn yes(value: bool) -> &'static str {
+pub(crate) fn yes_no(value: bool) -> &'static str {
     if value { "yes" } else { "no" }
 }

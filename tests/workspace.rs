@@ -112,13 +112,13 @@ fn crates() -> Vec<(String, BTreeSet<String>)> {
     let text = |value: &Value| value.as_str().expect("a name").to_owned();
     let normal = |package: &Value| {
         let all = package["dependencies"].as_array().expect("a list").iter();
-        all.filter(|one| one["kind"].is_null()).map(|one| text(&one["name"])).collect()
+        all.filter(|item| item["kind"].is_null()).map(|item| text(&item["name"])).collect()
     };
     metadata["packages"]
         .as_array()
         .expect("a list")
         .iter()
-        .map(|one| (text(&one["name"]), normal(one)))
+        .map(|item| (text(&item["name"]), normal(item)))
         .collect()
 }
 
@@ -132,14 +132,14 @@ fn crates_depend_on_each_other_as_the_design_says() {
         let allowed = allowed.unwrap_or_else(|| panic!("{name} is missing from EDGES"));
         let wrong: Vec<&String> = dependencies
             .iter()
-            .filter(|one| one.starts_with("tandem") && !allowed.contains(&one.as_str()))
+            .filter(|item| item.starts_with("tandem") && !allowed.contains(&item.as_str()))
             .collect();
         assert!(wrong.is_empty(), "{name} must not depend on {wrong:?}");
     }
 }
 
 #[test]
-fn one_crate_alone_names_openraft_sled_and_ractor() {
+fn only_their_owners_depend_on_openraft_sled_and_ractor() {
     for (name, dependencies) in crates() {
         for (dependency, owners) in OWNERS {
             assert!(
@@ -151,11 +151,11 @@ fn one_crate_alone_names_openraft_sled_and_ractor() {
 }
 
 #[test]
-fn pure_crates_name_nothing_that_does_io_or_tells_time() {
+fn pure_crates_have_no_io_or_clock_dependencies() {
     for (name, dependencies) in crates() {
         if PURE.contains(&name.as_str()) {
             let wrong: Vec<&String> =
-                dependencies.iter().filter(|one| IMPURE.contains(&one.as_str())).collect();
+                dependencies.iter().filter(|item| IMPURE.contains(&item.as_str())).collect();
             assert!(wrong.is_empty(), "{name} is pure and must not depend on {wrong:?}");
         }
     }
@@ -178,6 +178,9 @@ fn compiled(selection: &str) -> BTreeSet<String> {
 fn the_demo_and_the_tests_compile_their_shared_dependencies_with_the_same_features() {
     let demo = compiled("-p tandem -e normal,no-proc-macro --features dev");
     let tests = compiled("--workspace -e normal,dev,no-proc-macro --features tandem/faults,tandem/dev");
-    let twice: Vec<&String> = demo.difference(&tests).collect();
-    assert!(twice.is_empty(), "the tests add features to {twice:?}: add them to `dev` in Cargo.toml");
+    let built_twice: Vec<&String> = demo.difference(&tests).collect();
+    assert!(
+        built_twice.is_empty(),
+        "the tests add features to {built_twice:?}: add them to `dev` in Cargo.toml"
+    );
 }

@@ -17,7 +17,7 @@ use tandem_switching::requests::task::WriteCdr;
 use tandem_switching::{Call, Machine, Now, call};
 use tandem_transport::rtp::SessionId;
 
-use crate::calls::webhooks::Servers;
+use crate::calls::webhooks::WebhookClient;
 use crate::environment::Environment;
 use crate::media::Media;
 use crate::node::LocalNode;
@@ -32,9 +32,9 @@ use ports::CallPorts;
 
 /// Calls taken over by this node that may still have a leg whose phone does not know the new owner.
 #[derive(Default)]
-pub(crate) struct Adrift(RwLock<BTreeSet<CallId>>);
+pub(crate) struct UnnotifiedCalls(RwLock<BTreeSet<CallId>>);
 
-impl Adrift {
+impl UnnotifiedCalls {
     pub(crate) fn insert(&self, call: CallId) {
         self.0.write().unwrap_or_else(PoisonError::into_inner).insert(call);
     }
@@ -56,17 +56,17 @@ pub(crate) struct Calls {
     pub(crate) tasks: Arc<Tasks>,
     pub(crate) supervision: Arc<Supervision>,
     pub(crate) media: Media,
-    pub(crate) webhooks: Servers,
+    pub(crate) webhooks: WebhookClient,
     pub(crate) settings: call::Settings,
     pub(crate) registry: Arc<Registry<CallId, CallPorts>>,
-    pub(crate) adrift: Adrift,
+    pub(crate) unnotified: UnnotifiedCalls,
 }
 
 impl Calls {
     /// Registers a new call and starts its actor.
     pub(crate) fn start_call(&self, call: Call, ports: CallPorts) {
         let (id, dialogs) = (call.id(), call.dialogs().collect());
-        self.sockets.trace.call(id, call.dialogs().collect());
+        self.sockets.trace.link_legs(id, call.dialogs().collect());
         let member = Member::new(call, ports);
         self.env.dialogs.insert(dialogs, &member.slot);
         self.registry.insert(id, member.clone());
@@ -84,24 +84,24 @@ impl Calls {
     }
 
     /// The calls that are committed to the Raft log, according to their machines.
-    pub(crate) fn recorded_calls(&self) -> Vec<CallId> {
-        let is_recorded = |id: &CallId| self.call(*id).is_some_and(|slot| slot.with(Call::is_recorded));
-        self.registry.ids().into_iter().filter(is_recorded).collect()
+    pub(crate) fn committed_calls(&self) -> Vec<CallId> {
+        let is_committed = |id: &CallId| self.call(*id).is_some_and(|slot| slot.with(Call::is_replicated));
+        self.registry.ids().into_iter().filter(is_committed).collect()
     }
 
     /// Removes a call's machine and closes its media. A newer machine for the same call is left alone.
-    pub(crate) fn let_go(&self, slot: &Arc<Slot<Call>>) {
+    pub(crate) fn remove_call(&self, slot: &Arc<Slot<Call>>) {
         let (id, dialogs) = slot.with(|call| (call.id(), call.dialogs().collect::<Vec<_>>()));
-        dialogs.into_iter().for_each(|dialog| self.env.dialogs.forget(dialog, slot));
+        dialogs.into_iter().for_each(|dialog| self.env.dialogs.remove(dialog, slot));
         if let Some(member) = self.registry.remove(&id, slot) {
-            self.adrift.remove(id);
+            self.unnotified.remove(id);
             member.ports.close();
         }
     }
 
     /// Drops calls that the Raft log ended or moved without this node: their machines and media stop, and no SIP is
     /// sent. The endpoints get one message for all the calls, because each message makes them scan every transaction.
-    pub(crate) fn lose_calls(&self, ids: impl IntoIterator<Item = CallId>) {
+    pub(crate) fn drop_lost_calls(&self, ids: impl IntoIterator<Item = CallId>) {
         let mut abandoned = Abandoned::default();
         for (id, slot) in ids.into_iter().filter_map(|id| Some((id, self.call(id)?))) {
             if slot.with(Call::is_frozen) {
@@ -111,40 +111,40 @@ impl Calls {
                 tracing::warn!(call = %id, "dropping a call that the cluster ended or moved to another node");
                 metrics::counter!("tandem_calls_lost_total").increment(1);
             }
-            let waited = slot.answer_instead(call::Input::Lost);
-            abandoned.requests.extend(waited.into_iter().filter_map(|input| match input {
+            let pending = slot.replace_inbox(call::Input::OwnershipLost);
+            abandoned.requests.extend(pending.into_iter().filter_map(|input| match input {
                 call::Input::Request { key, .. } => Some(key),
                 _ => None,
             }));
             abandoned.dialogs.extend(slot.with(|call| call.dialogs().collect::<Vec<_>>()));
         }
         if !abandoned.dialogs.is_empty() {
-            self.endpoints.tell(endpoint::Input::Abandon(abandoned));
+            self.endpoints.send(endpoint::Input::Abandon(abandoned));
         }
     }
 
     /// Proposes the CDR of a call that has no machine, and retries until it is committed.
-    pub(crate) fn end_in_log(&self, call: CallId) {
-        let errand = self.env.decide(|known| WriteCdr::of_ended(known, call));
-        tasks::run(&self.tasks, Box::new(errand));
+    pub(crate) fn write_final_cdr(&self, call: CallId) {
+        let task = self.env.decide(|ctx| WriteCdr::of_ended(ctx, call));
+        tasks::run(&self.tasks, Box::new(task));
     }
 }
 
 /// Ends a call whose machine keeps panicking: sends the machine's final signalling, then writes the CDR without it.
 pub(crate) fn abandon(member: &Member<CallPorts>) {
     let (slot, ports) = (&member.slot, &member.ports);
-    for output in last_words(slot, ports.now(), Cause::Internal) {
+    for output in final_outputs(slot, ports.now(), Cause::Internal) {
         match output {
-            call::Output::Do(call::Chore::Propose { .. }) | call::Output::Listen(_) => {}
-            signalling => ports.carry_out(slot, signalling),
+            call::Output::Effect(call::Effect::Propose { .. }) | call::Output::RegisterLeg(_) => {}
+            signalling => ports.execute(slot, signalling),
         }
     }
-    CallPorts::ended(member);
-    ports.calls.end_in_log(ports.call);
+    CallPorts::on_finished(member);
+    ports.calls.write_final_cdr(ports.call);
 }
 
 /// Hangs up a copy of a faulty machine and returns its outputs. Returns none if that panics too.
-fn last_words(slot: &Slot<Call>, now: Now, cause: Cause) -> Vec<call::Output> {
+fn final_outputs(slot: &Slot<Call>, now: Now, cause: Cause) -> Vec<call::Output> {
     let mut machine = slot.machine();
     let ended = std::panic::catch_unwind(std::panic::AssertUnwindSafe(move || {
         machine.handle_input(now, call::Input::HangUp(cause));

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use tandem_state::config::Proxy;
 use tandem_state::{CallId, ClusterTime, FileHash, Flow, PhoneStatus, State};
-use tandem_switching::context::{Known, Surroundings};
+use tandem_switching::context::{DecisionContext, NodeContext};
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::registrar::registration::BindingId;
-use tandem_switching::routing::rating::PriceList;
+use tandem_switching::routing::rating::LoadedRates;
 use tandem_switching::routing::trunks::Hop;
 use tandem_switching::{Call, Registration};
 
@@ -18,42 +18,48 @@ use crate::sip::flow::flow;
 use crate::sip::sockets::Sockets;
 use crate::supervision::registry::Machines;
 use crate::trunks::dns::Hops;
-use crate::trunks::rate_decks::PriceLists;
+use crate::trunks::rate_decks::RateDeckCache;
 
 pub(crate) struct Environment {
     pub(crate) node: Arc<LocalNode>,
     pub(crate) sockets: Arc<Sockets>,
     pub(crate) dialogs: Arc<Dialogs>,
     pub(crate) hops: Arc<Hops>,
-    pub(crate) price_lists: Arc<PriceLists>,
+    pub(crate) rate_decks: Arc<RateDeckCache>,
     pub(crate) calls: Arc<dyn Machines<CallId, Call>>,
     pub(crate) registrations: Arc<dyn Machines<BindingId, Registration>>,
 }
 
 impl Environment {
     /// The context of a decision on this view of the replicated state.
-    pub(crate) fn known<'a>(&'a self, view: &'a State) -> Known<'a> {
+    pub(crate) fn context<'a>(&'a self, view: &'a State) -> NodeContext<'a> {
         let lease = self.node.lease();
-        Known { now: self.node.now(), view, here: self.sockets.here(lease.holds), lease, around: self }
+        NodeContext {
+            now: self.node.now(),
+            view,
+            here: self.sockets.here(lease.is_valid),
+            lease,
+            local: self,
+        }
     }
 
     /// Runs a decision against the current view.
-    pub(crate) fn decide<T>(&self, decide: impl FnOnce(&Known<'_>) -> T) -> T {
+    pub(crate) fn decide<T>(&self, decide: impl FnOnce(&NodeContext<'_>) -> T) -> T {
         let view = self.node.cluster.view();
-        decide(&self.known(&view))
+        decide(&self.context(&view))
     }
 
     /// The exact expiry and reachability of a binding whose flow this node holds.
     pub(crate) fn phone_status(&self, id: &BindingId) -> Option<PhoneStatus> {
         let now = self.node.now();
-        let look = |machine: &Registration| (machine.expires_ms(), machine.is_unreachable());
-        let (expires_ms, unreachable) = self.registrations.slot(id)?.with(look);
+        let read_status = |machine: &Registration| (machine.expires_ms(), machine.is_unreachable());
+        let (expires_ms, unreachable) = self.registrations.slot(id)?.with(read_status);
         let expires = now.cluster.plus_ms(expires_ms.saturating_sub(now.steady_ms));
         Some(PhoneStatus { expires, unreachable })
     }
 }
 
-impl Surroundings for Environment {
+impl DecisionContext for Environment {
     fn has_dialog(&self, dialog: DialogId) -> bool {
         self.dialogs.contains(dialog)
     }
@@ -78,11 +84,11 @@ impl Surroundings for Environment {
         self.node.cluster.has_quorum()
     }
 
-    fn hears_quorum(&self) -> bool {
-        self.node.cluster.hears_quorum()
+    fn has_recent_quorum_contact(&self) -> bool {
+        self.node.cluster.has_recent_quorum()
     }
 
-    fn chance(&self) -> u64 {
+    fn random(&self) -> u64 {
         random()
     }
 
@@ -94,8 +100,8 @@ impl Surroundings for Environment {
         self.hops.of(proxy)
     }
 
-    fn price_list(&self, file: FileHash) -> Option<PriceList> {
-        self.price_lists.get(file)
+    fn rate_deck(&self, file: FileHash) -> Option<LoadedRates> {
+        self.rate_decks.get(file)
     }
 
     fn is_avoided(&self, address: SocketAddr) -> bool {

@@ -8,16 +8,16 @@ use std::sync::Arc;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tandem_cluster::FeedItem;
-use tandem_state::config::{Device, Message, Rows, Text};
+use tandem_state::config::{Device, InstantMessage, Rows, VoicemailMessage};
 use tandem_state::{CallId, EventKind};
 use tandem_switching::call;
-use tandem_switching::failover::follower::{self, Order, Present};
+use tandem_switching::failover::follower::{self, Order, RunningMachines};
 use tandem_switching::registrar::registration::Input;
 
-use crate::calls::takeover::{came_back, flow_node_back, flow_node_lost, take_over};
+use crate::calls::takeover::{on_flow_node_back, on_flow_node_lost, on_phone_registered, take_over};
 use crate::calls::{Calls, drain, scheduled};
 use crate::presence::mwi::{self, Mwi};
-use crate::presence::subscriptions::{self, Watches};
+use crate::presence::subscriptions::{self, Subscriptions};
 use crate::presence::{check_sync, instant_messages};
 use crate::registrations::Registrations;
 use crate::sip::client::Client;
@@ -32,88 +32,90 @@ pub(crate) struct Followers {
     pub(crate) calls: Arc<Calls>,
     pub(crate) registrations: Arc<Registrations>,
     pub(crate) mwi: Arc<Mwi>,
-    pub(crate) watches: Arc<Watches>,
+    pub(crate) subscriptions: Arc<Subscriptions>,
     /// Test builds: the follower panics at its next item.
     #[cfg(feature = "faults")]
     pub(crate) fault: std::sync::atomic::AtomicBool,
 }
 
 impl Followers {
-    async fn follow_addresses(&self) {
+    async fn sync_service_addresses(&self) {
         let sockets = &self.client.sockets;
-        service_addresses::follow(&self.client.node, &sockets.transport, &sockets.service).await;
+        service_addresses::sync(&self.client.node, &sockets.transport, &sockets.service).await;
     }
 }
 
 pub(crate) struct Follower;
 
-pub(crate) struct Following {
+pub(crate) struct FollowerState {
     handles: Arc<Followers>,
     feed: tandem_cluster::Feed,
     /// The voicemail messages as of the last MWI update.
-    messages: Rows<Message>,
-    texts: Rows<Text>,
+    messages: Rows<VoicemailMessage>,
+    texts: Rows<InstantMessage>,
     devices: Rows<Device>,
 }
 
 impl Actor for Follower {
     type Msg = Next;
-    type State = Following;
+    type State = FollowerState;
     type Arguments = Arc<Followers>;
 
     async fn pre_start(
         &self,
         myself: ActorRef<Next>,
         handles: Arc<Followers>,
-    ) -> Result<Following, ActorProcessingErr> {
+    ) -> Result<FollowerState, ActorProcessingErr> {
         let feed = handles.client.node.cluster.feed();
-        handles.follow_addresses().await;
+        handles.sync_service_addresses().await;
         reconcile(&handles);
         myself.cast(Next)?;
         let view = handles.client.node.cluster.view();
         let (messages, texts) = (view.config.messages.clone(), view.config.texts.clone());
         let devices = view.config.devices.clone();
-        Ok(Following { handles, feed, messages, texts, devices })
+        Ok(FollowerState { handles, feed, messages, texts, devices })
     }
 
     async fn handle(
         &self,
         myself: ActorRef<Next>,
         _: Next,
-        following: &mut Following,
+        state: &mut FollowerState,
     ) -> Result<(), ActorProcessingErr> {
-        let item = following.feed.next().await;
+        let item = state.feed.next().await;
         #[cfg(feature = "faults")]
-        broken_if_told(&following.handles);
+        panic_if_injected(&state.handles);
         match item {
             Ok(FeedItem::Applied { events, .. }) => {
-                let handles = &following.handles;
-                if events.iter().any(|event| follower::is_about_addresses(&event.kind)) {
+                let handles = &state.handles;
+                if events.iter().any(|event| follower::affects_service_addresses(&event.kind)) {
                     // Open the addresses first: calls that move with a service address send from it.
-                    handles.follow_addresses().await;
+                    handles.sync_service_addresses().await;
                 }
-                events.iter().for_each(|event| tell_ban(&event.kind));
+                events.iter().for_each(|event| log_ban(&event.kind));
                 let view = handles.client.node.cluster.view();
-                let orders =
-                    follower::follow(handles.client.env.known(&view), events.iter().map(|event| &event.kind));
-                orders.for_each(|order| obey(handles, order));
-                subscriptions::follow(&handles.watches, &view);
-                if !view.config.texts.ptr_eq(&following.texts) {
-                    let before = std::mem::replace(&mut following.texts, view.config.texts.clone());
-                    instant_messages::follow(&handles.client, &view, &before, &following.texts);
+                let orders = follower::follow(
+                    handles.client.env.context(&view),
+                    events.iter().map(|event| &event.kind),
+                );
+                orders.for_each(|order| execute(handles, order));
+                subscriptions::on_state_changed(&handles.subscriptions, &view);
+                if !view.config.texts.ptr_eq(&state.texts) {
+                    let before = std::mem::replace(&mut state.texts, view.config.texts.clone());
+                    instant_messages::on_texts_changed(&handles.client, &view, &before, &state.texts);
                 }
-                if !view.config.messages.ptr_eq(&following.messages) {
-                    let before = std::mem::replace(&mut following.messages, view.config.messages.clone());
-                    mwi::follow(&handles.mwi, &before, &following.messages);
+                if !view.config.messages.ptr_eq(&state.messages) {
+                    let before = std::mem::replace(&mut state.messages, view.config.messages.clone());
+                    mwi::on_messages_changed(&handles.mwi, &before, &state.messages);
                 }
-                if !view.config.devices.ptr_eq(&following.devices) {
-                    let before = std::mem::replace(&mut following.devices, view.config.devices.clone());
-                    check_sync::follow(&handles.client, &before, &following.devices);
+                if !view.config.devices.ptr_eq(&state.devices) {
+                    let before = std::mem::replace(&mut state.devices, view.config.devices.clone());
+                    check_sync::on_devices_changed(&handles.client, &before, &state.devices);
                 }
             }
             Ok(FeedItem::Reset) => {
-                following.handles.follow_addresses().await;
-                reconcile(&following.handles);
+                state.handles.sync_service_addresses().await;
+                reconcile(&state.handles);
             }
             Err(_closed) => {
                 myself.stop(None);
@@ -126,17 +128,17 @@ impl Actor for Follower {
 }
 
 /// Logs bans on every node, so that any node's log explains why a phone gets no response.
-fn tell_ban(event: &EventKind) {
+fn log_ban(event: &EventKind) {
     match event {
         EventKind::BanAdded(host) => {
-            let host = tandem_fair_slots::written(*host);
+            let host = tandem_fair_slots::format_network(*host);
             tracing::warn!(
                 host,
                 "host banned after too many failed logins (see `tandem runbook phones-refused`)"
             );
         }
         EventKind::BanLifted(host) => {
-            tracing::info!(host = tandem_fair_slots::written(*host), "ban lifted")
+            tracing::info!(host = tandem_fair_slots::format_network(*host), "ban lifted")
         }
         _ => {}
     }
@@ -145,47 +147,47 @@ fn tell_ban(event: &EventKind) {
 /// Panics if a test asked for it. The item that was just fetched is lost with the actor.
 #[cfg(feature = "faults")]
 #[expect(clippy::panic, reason = "fault injection in test builds")]
-fn broken_if_told(handles: &Followers) {
+fn panic_if_injected(handles: &Followers) {
     if handles.fault.swap(false, std::sync::atomic::Ordering::Relaxed) {
         panic!("a test injected this panic");
     }
 }
 
 /// Sends an input to a call, if this node still has it.
-fn tell(handles: &Followers, call: CallId, what: call::Input) {
+fn send_to_call(handles: &Followers, call: CallId, input: call::Input) {
     if let Some(slot) = handles.calls.call(call) {
-        let _ = slot.send(what);
+        let _ = slot.send(input);
     }
 }
 
-fn obey(handles: &Arc<Followers>, order: Order) {
+fn execute(handles: &Arc<Followers>, order: Order) {
     match order {
-        Order::Hold(binding) => handles.registrations.hold(&binding, None),
-        Order::LetGo(id) => {
+        Order::StartBinding(binding) => handles.registrations.on_bound(&binding, None),
+        Order::StopBinding(id) => {
             if let Some(slot) = handles.registrations.find_registration(&id) {
                 let _ = slot.send(Input::Gone);
             }
         }
         Order::Close(flow) => handles.client.sockets.close(&flow),
-        Order::CameBack(binding) => came_back(&handles.calls, &binding),
-        Order::Lose(calls) => handles.calls.lose_calls(calls),
-        Order::Turn(..)
-        | Order::Tell(..)
-        | Order::Meet(..)
-        | Order::Tape(..)
-        | Order::Observe(..)
+        Order::PhoneRegistered(binding) => on_phone_registered(&handles.calls, &binding),
+        Order::DropCalls(calls) => handles.calls.drop_lost_calls(calls),
+        Order::QueueEvent(..)
+        | Order::FlowEvent(..)
+        | Order::ConferenceHost(..)
+        | Order::Recording(..)
+        | Order::Monitoring(..)
         | Order::HangUp(_) => {
-            order.into_input().into_iter().for_each(|(call, input)| tell(handles, call, input));
+            order.into_input().into_iter().for_each(|(call, input)| send_to_call(handles, call, input));
         }
-        Order::TakeOver { call, is_proven } => take_over(&handles.calls, call, is_proven),
+        Order::TakeOver { call, exit_confirmed } => take_over(&handles.calls, call, exit_confirmed),
         Order::EndInLog(call) => {
             tracing::warn!(%call, "ending a call that the Raft log assigns here but that has no machine");
-            handles.calls.end_in_log(call);
+            handles.calls.write_final_cdr(call);
         }
-        Order::Call(tenant, id) => scheduled::call(&handles.calls, tenant, &id),
-        Order::FlowNodeLost(node) => flow_node_lost(&handles.calls, node),
-        Order::FlowNodeBack(node) => flow_node_back(&handles.calls, node),
-        Order::Drain(on) => drain::follow(&handles.calls, on),
+        Order::Originate(tenant, id) => scheduled::call(&handles.calls, tenant, &id),
+        Order::FlowNodeLost(node) => on_flow_node_lost(&handles.calls, node),
+        Order::FlowNodeBack(node) => on_flow_node_back(&handles.calls, node),
+        Order::Drain(on) => drain::set_draining(&handles.calls, on),
     }
 }
 
@@ -193,10 +195,11 @@ fn obey(handles: &Arc<Followers>, order: Order) {
 fn reconcile(handles: &Arc<Followers>) {
     // Read this before the view. A call that is committed here is then either in the view, or was ended by another
     // node.
-    let present = Present {
-        recorded: handles.calls.recorded_calls(),
+    let present = RunningMachines {
+        replicated_calls: handles.calls.committed_calls(),
         bindings: handles.registrations.registration_flows(),
     };
     let view = handles.client.node.cluster.view();
-    follower::reconcile(handles.client.env.known(&view), &present).for_each(|order| obey(handles, order));
+    follower::reconcile(handles.client.env.context(&view), &present)
+        .for_each(|order| execute(handles, order));
 }

@@ -10,10 +10,10 @@ const WAKING_MS: u64 = 2_000;
 
 /// The last stall of this process.
 #[derive(Debug, Default)]
-pub(crate) struct Stalls(Mutex<Seen>);
+pub(crate) struct Stalls(Mutex<ClockReadings>);
 
 #[derive(Debug, Default)]
-struct Seen {
+struct ClockReadings {
     read_ms: u64,
     woke_ms: u64,
     stalled_ms: u64,
@@ -21,15 +21,15 @@ struct Seen {
 
 impl Stalls {
     /// Records a reading of the monotonic clock. Returns the length of a stall that has just ended, or 0.
-    pub(crate) fn note(&self, steady_ms: u64) -> u64 {
-        let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let gap_ms = steady_ms.saturating_sub(seen.read_ms);
+    pub(crate) fn record(&self, steady_ms: u64) -> u64 {
+        let mut readings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let gap_ms = steady_ms.saturating_sub(readings.read_ms);
         if gap_ms > STALL_MS {
-            (seen.woke_ms, seen.stalled_ms) = (steady_ms, gap_ms);
+            (readings.woke_ms, readings.stalled_ms) = (steady_ms, gap_ms);
         }
-        seen.read_ms = seen.read_ms.max(steady_ms);
-        let is_waking = (seen.woke_ms..seen.woke_ms + WAKING_MS).contains(&steady_ms);
-        if is_waking { seen.stalled_ms } else { 0 }
+        readings.read_ms = readings.read_ms.max(steady_ms);
+        let is_waking = (readings.woke_ms..readings.woke_ms + WAKING_MS).contains(&steady_ms);
+        if is_waking { readings.stalled_ms } else { 0 }
     }
 }
 
@@ -38,9 +38,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_gap_is_told_for_a_moment_and_not_to_a_reading_from_before_it() {
+    fn a_stall_is_reported_briefly_and_not_to_an_earlier_reading() {
         let stalls = Stalls::default();
-        let told = [250, 2_750, 9_750, 2_749, 11_749, 11_750].map(|steady_ms| stalls.note(steady_ms));
-        assert_eq!(told, [0, 0, 7_000, 0, 7_000, 0]);
+        let reported = [250, 2_750, 9_750, 2_749, 11_749, 11_750].map(|steady_ms| stalls.record(steady_ms));
+        assert_eq!(reported, [0, 0, 7_000, 0, 7_000, 0]);
     }
 }

@@ -38,11 +38,11 @@ mod supervision;
 mod switch;
 mod trunks;
 
-pub use calls::hangup::NotHungUp;
+pub use calls::hangup::CallHangupError;
 pub use media::fax::has_fax_program;
-pub use sip::service_addresses::Service;
-pub use sip::trace::{Traced, Wanted};
+pub use sip::service_addresses::ServiceAddresses;
+pub use sip::trace::{TraceEntry, TraceFilter};
 pub use supervision::services::Services;
 pub use switch::{Config, StartError, Switch, start};
-pub use tandem_switching::routing::explain::{Explained, Outcome};
+pub use tandem_switching::routing::explain::{Explanation, Outcome};
 pub use tandem_transport::sip::{Certificate, Stream};

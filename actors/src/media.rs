@@ -11,12 +11,12 @@ use tandem_media::plan::EndId;
 use tandem_transport::rtp::{Engine, Session};
 
 use self::fax::Faxes;
-use self::prompts::Sounds;
+use self::prompts::PromptCache;
 use self::recordings::Recordings;
 
 pub(crate) struct Media {
     pub(crate) engine: Engine,
-    pub(crate) prompts: Arc<Sounds>,
+    pub(crate) prompts: Arc<PromptCache>,
     pub(crate) recordings: Arc<Recordings>,
     pub(crate) faxes: Arc<Faxes>,
 }

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 
 use tandem_cluster::{Cluster, Lease};
 use tandem_sip::message::Message;
-use tandem_state::config::{ConfigChange, Listed};
+use tandem_state::config::{ConfigChange, ResourceTable};
 use tandem_state::{Command, NodeEpoch, NodeId, Outcome, Principal, TenantId};
-use tandem_switching::failover::authority::is_still_its;
+use tandem_switching::failover::authority::may_send_under_lease;
 use tandem_switching::{Now, context, proposal};
 
 use crate::freezes::Stalls;
@@ -46,15 +46,15 @@ impl LocalNode {
     /// The current monotonic time and cluster time.
     pub(crate) fn now(&self) -> Now {
         let steady_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        Now { steady_ms, cluster: self.cluster.now(), stalled_ms: self.stalls.note(steady_ms) }
+        Now { steady_ms, cluster: self.cluster.now(), stalled_ms: self.stalls.record(steady_ms) }
     }
 
     pub(crate) fn lease(&self) -> context::Lease {
-        context::Lease { epoch: self.lease.epoch(), holds: self.lease.holds() }
+        context::Lease { epoch: self.lease.epoch(), is_valid: self.lease.holds() }
     }
 
     /// Proposes the removal of these rows, without waiting for the outcome.
-    pub(crate) fn remove<T: Listed>(self: &Arc<Self>, rows: Vec<(TenantId, String)>) {
+    pub(crate) fn remove<T: ResourceTable>(self: &Arc<Self>, rows: Vec<(TenantId, String)>) {
         let view = self.cluster.view();
         let change = |(tenant, key): (TenantId, String)| {
             Some(ConfigChange::remove::<T>(view.tenant(tenant)?.name.clone(), &key))
@@ -68,10 +68,10 @@ impl LocalNode {
 
     /// Proposes a command as this node. Returns `None` if the outcome is unknown.
     pub(crate) async fn propose(&self, command: Command) -> Option<Outcome> {
-        if proposal::has_to_wait(&command, self.lease()) {
+        if proposal::must_wait_for_lease(&command, self.lease()) {
             return None;
         }
-        let (once, call) = (proposal::once(&command), command.call());
+        let (once, call) = (proposal::idempotency_key(&command), command.call());
         match self.cluster.propose(Principal::Node(self.id), once, command).await {
             Ok(committed) => Some(committed.outcome),
             Err(error) => {
@@ -88,12 +88,12 @@ impl LocalNode {
     }
 
     /// Whether this node may still send this message for a call that it owns under the lease `epoch`.
-    pub(crate) fn may_say(&self, epoch: NodeEpoch, message: &Message) -> bool {
-        let may = is_still_its(self.lease(), epoch, message);
-        if !may {
+    pub(crate) fn may_send(&self, epoch: NodeEpoch, message: &Message) -> bool {
+        let is_allowed = may_send_under_lease(self.lease(), epoch, message);
+        if !is_allowed {
             metrics::counter!("tandem_sip_fenced_total").increment(1);
         }
-        may
+        is_allowed
     }
 }
 

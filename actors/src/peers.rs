@@ -16,7 +16,7 @@ use crate::media::recordings::Recordings;
 use crate::sip::client::Client;
 use crate::sip::receive::incoming;
 use crate::sip::service_addresses;
-use messages::{Ask, Tell, Told, decode, encode};
+use messages::{CallPeerMessage, CallPeerRequest, CallPeerResponse, decode, encode};
 
 /// The handler for messages from other nodes.
 pub(crate) struct Peers {
@@ -26,42 +26,48 @@ pub(crate) struct Peers {
 
 impl PeerHandler for Peers {
     fn call(&self, _from: NodeId, payload: Bytes) -> PeerFuture {
-        let told = match decode::<Ask>(&payload) {
-            Some(Ask::HangUp { call }) => self.end(call, Cause::AdminHangup),
-            Some(Ask::End { call, cause }) => self.end(call, cause),
-            Some(Ask::PhoneStatus { bindings }) => {
+        let response = match decode::<CallPeerRequest>(&payload) {
+            Some(CallPeerRequest::HangUp { call }) => self.hang_up(call, Cause::AdminHangup),
+            Some(CallPeerRequest::End { call, cause }) => self.hang_up(call, cause),
+            Some(CallPeerRequest::PhoneStatus { bindings }) => {
                 let ids = bindings.into_iter().map(|(tenant, number, key)| BindingId { tenant, number, key });
-                Told::PhoneStatus(ids.map(|id| self.client.env.phone_status(&id)).collect())
+                CallPeerResponse::PhoneStatus(ids.map(|id| self.client.env.phone_status(&id)).collect())
             }
-            Some(Ask::Trace { wanted }) => {
-                Told::Trace(self.client.sockets.trace.find(self.client.node.id, &wanted))
+            Some(CallPeerRequest::Trace { filter }) => {
+                CallPeerResponse::Trace(self.client.sockets.trace.find(self.client.node.id, &filter))
             }
-            None => Told::Refused,
+            None => CallPeerResponse::Refused,
         };
-        Box::pin(std::future::ready(encode(&told)))
+        Box::pin(std::future::ready(encode(&response)))
     }
 
-    fn tell(&self, from: NodeId, payload: Bytes) {
-        match decode::<Tell>(&payload) {
-            Some(Tell::Send { bytes, under: Some(under), .. })
+    fn on_message(&self, from: NodeId, payload: Bytes) {
+        match decode::<CallPeerMessage>(&payload) {
+            Some(CallPeerMessage::Send { bytes, lease_epoch: Some(under), .. })
                 if is_stale_invite(&self.client.node.cluster.view(), from, under, &bytes) =>
             {
                 metrics::counter!("tandem_sip_fenced_total").increment(1);
             }
-            Some(Tell::Send { flow, bytes, .. }) => self.send(from, flow, bytes),
-            Some(Tell::Received { flow, bytes }) => incoming(&self.client, flow, Bytes::from(bytes)),
-            Some(Tell::FlowLost { flow }) => self.client.endpoints.tell(Input::FlowLost { flow }),
-            Some(Tell::Recorded(piece)) => self.recordings.write(&piece),
-            Some(Tell::Kept(name)) => self.recordings.forget(&name),
+            Some(CallPeerMessage::Send { flow, bytes, .. }) => self.send(from, flow, bytes),
+            Some(CallPeerMessage::Received { flow, bytes }) => {
+                incoming(&self.client, flow, Bytes::from(bytes))
+            }
+            Some(CallPeerMessage::FlowLost { flow }) => self.client.endpoints.send(Input::FlowLost { flow }),
+            Some(CallPeerMessage::RecordingPiece(piece)) => self.recordings.write(&piece),
+            Some(CallPeerMessage::RecordingCommitted(name)) => self.recordings.delete(&name),
             None => tracing::warn!(%from, "cannot decode a message from another node"),
         }
     }
 }
 
 impl Peers {
-    fn end(&self, call: CallId, cause: Cause) -> Told {
-        let Some(slot) = self.client.env.calls.slot(&call) else { return Told::NotFound };
-        if slot.send(call::Input::HangUp(cause)).is_ok() { Told::Done } else { Told::Refused }
+    fn hang_up(&self, call: CallId, cause: Cause) -> CallPeerResponse {
+        let Some(slot) = self.client.env.calls.slot(&call) else { return CallPeerResponse::NotFound };
+        if slot.send(call::Input::HangUp(cause)).is_ok() {
+            CallPeerResponse::Done
+        } else {
+            CallPeerResponse::Refused
+        }
     }
 
     /// Relays a message from a call's owner to a phone whose flow this node holds. The gate drops late messages from a
@@ -69,22 +75,22 @@ impl Peers {
     fn send(&self, from: NodeId, flow: Flow, bytes: Vec<u8>) {
         let (client, bytes) = (self.client.clone(), Bytes::from(bytes));
         let address = flow.local.ip();
-        if client.sockets.has(&flow) {
-            send_for(&client, from, flow, bytes);
+        if client.sockets.holds_flow(&flow) {
+            relay_for(&client, from, flow, bytes);
         } else if !flow.is_connection() {
             // The owner may learn before this node does that the service address has moved here.
             tokio::spawn(async move {
-                if service_addresses::is_ready(&client.sockets.service, address).await {
-                    send_for(&client, from, flow, bytes);
+                if service_addresses::wait_until_ready(&client.sockets.service, address).await {
+                    relay_for(&client, from, flow, bytes);
                 }
             });
         }
     }
 }
 
-fn send_for(client: &Client, owner: NodeId, flow: Flow, bytes: Bytes) {
-    if client.sockets.send_here(&flow, bytes).is_err() {
+fn relay_for(client: &Client, owner: NodeId, flow: Flow, bytes: Bytes) {
+    if client.sockets.send_local(&flow, bytes).is_err() {
         // This lets the owner fail its transaction now, without waiting for the timeout.
-        let _ = client.node.cluster.tell_peer(owner, encode(&Tell::FlowLost { flow }));
+        let _ = client.node.cluster.send_to_peer(owner, encode(&CallPeerMessage::FlowLost { flow }));
     }
 }

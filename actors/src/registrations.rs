@@ -14,7 +14,7 @@ use tandem_switching::registrar::registration::{BindingId, Input};
 
 use crate::node::random;
 use crate::presence::mwi::{self, Mwi};
-use crate::registrations::options_pings::Questions;
+use crate::registrations::options_pings::PendingPings;
 use crate::registrations::ports::RegistrationPorts;
 use crate::sip::admission::Admission;
 use crate::sip::client::Client;
@@ -46,7 +46,7 @@ impl Connections {
         }
     }
 
-    fn over(&self, flow: &Flow) -> Vec<Arc<BindingId>> {
+    fn bindings_on(&self, flow: &Flow) -> Vec<Arc<BindingId>> {
         self.lock().get(flow).into_iter().flatten().cloned().collect()
     }
 
@@ -64,25 +64,25 @@ pub(crate) struct Registrations {
     pub(crate) registry: Arc<Registry<Arc<BindingId>, RegistrationPorts>>,
     pub(crate) connections: Connections,
     /// The OPTIONS pings to phones that have no response yet.
-    pub(crate) questions: Questions,
+    pub(crate) pings: PendingPings,
 }
 
 impl Registrations {
     /// Passes a committed binding to its machine, and creates the machine if there is none.
-    pub(crate) fn hold(self: &Arc<Self>, binding: &Binding, granted_s: Option<u32>) {
+    pub(crate) fn on_bound(self: &Arc<Self>, binding: &Binding, granted_s: Option<u32>) {
         let (coarse_ms, input) = Registration::bound(self.client.node.now(), binding, granted_s);
         let id = Arc::new(BindingId::of(binding));
-        let (member, is_new) = self.registry.obtain(&id, || {
-            let (epoch, chance) = (self.client.node.cluster.node_epoch(), random());
-            let machine = Registration::new(Arc::clone(&id), epoch, binding.revision, coarse_ms, chance);
+        let (member, is_new) = self.registry.get_or_insert_with(&id, || {
+            let (epoch, seed) = (self.client.node.cluster.node_epoch(), random());
+            let machine = Registration::new(Arc::clone(&id), epoch, binding.revision, coarse_ms, seed);
             Member::new(machine, RegistrationPorts::new(Arc::clone(self), Arc::clone(&id)))
         });
-        self.client.sockets.proved(&binding.spec.flow);
-        member.ports.reached_by(Some(&binding.spec.flow));
+        self.client.sockets.mark_authenticated(&binding.spec.flow);
+        member.ports.set_flow(Some(&binding.spec.flow));
         let _ = member.slot.send(input);
         // Only a REGISTER triggers MWI, not a binding inherited with a service address or found by reconciliation.
         if granted_s.is_some() {
-            mwi::registered(&self.mwi, &id, true);
+            mwi::on_registered(&self.mwi, &id, true);
         }
         if is_new {
             self.supervision.adopt(member);
@@ -90,8 +90,8 @@ impl Registrations {
     }
 
     /// Handles a re-REGISTER that changed only the expiry.
-    pub(crate) fn refreshed(self: &Arc<Self>, id: &BindingId, expires_s: u32) {
-        mwi::registered(&self.mwi, id, false);
+    pub(crate) fn on_refreshed(self: &Arc<Self>, id: &BindingId, expires_s: u32) {
+        mwi::on_registered(&self.mwi, id, false);
         if let Some(slot) = self.find_registration(id) {
             let _ = slot.send(Input::Refreshed { expires_s });
         }
@@ -108,8 +108,8 @@ impl Registrations {
     }
 
     /// Notifies the bindings of a connection that has closed.
-    pub(crate) fn connection_closed(&self, flow: &Flow) {
-        for slot in self.connections.over(flow).iter().filter_map(|id| self.find_registration(id)) {
+    pub(crate) fn on_connection_closed(&self, flow: &Flow) {
+        for slot in self.connections.bindings_on(flow).iter().filter_map(|id| self.find_registration(id)) {
             let _ = slot.send(Input::ConnectionClosed);
         }
     }
@@ -117,16 +117,16 @@ impl Registrations {
 
 /// Removes a finished machine. A newer machine with the same ID is left alone, and a machine that received an input
 /// while it was stopping is restarted.
-pub(crate) fn ended(member: &Member<RegistrationPorts>) {
+pub(crate) fn on_finished(member: &Member<RegistrationPorts>) {
     let (ports, slot) = (&member.ports, &member.slot);
     let registrations = &ports.registrations;
-    if !registrations.registry.is_present(&ports.id, slot) {
+    if !registrations.registry.is_current(&ports.id, slot) {
         return;
     }
     if !slot.is_idle() {
         return registrations.supervision.adopt(member.clone());
     }
     if registrations.registry.remove(&ports.id, slot).is_some() {
-        ports.reached_by(None);
+        ports.set_flow(None);
     }
 }

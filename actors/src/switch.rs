@@ -12,16 +12,16 @@ use ractor::ActorRef;
 use tandem_state::billing::money::Money;
 use tandem_state::{Binding, CallId, Cause, Cdr, PhoneStatus, TenantId};
 use tandem_switching::call;
-use tandem_switching::routing::explain::{self, Explained};
+use tandem_switching::routing::explain::{self, Explanation};
 use tandem_switching::routing::rating;
 use tandem_transport::sip::Stream;
 
 use crate::calls::drain;
-use crate::calls::hangup::{NotHungUp, hang_up_elsewhere};
+use crate::calls::hangup::{CallHangupError, hang_up_on_owner};
 use crate::follower::Followers;
 use crate::registrations::phone_status;
 use crate::sip::tasks;
-use crate::sip::trace::{self, Traced, Wanted};
+use crate::sip::trace::{self, TraceEntry, TraceFilter};
 use crate::supervision::registry::Children;
 use crate::supervision::root::FromMedia;
 
@@ -34,11 +34,11 @@ pub struct Switch {
 
 impl Switch {
     /// Ends a call on any node. Returns when the owner has accepted the request.
-    pub async fn hang_up(&self, call: CallId) -> Result<(), NotHungUp> {
+    pub async fn hang_up(&self, call: CallId) -> Result<(), CallHangupError> {
         if let Some(slot) = self.handles.calls.call(call) {
-            return slot.send(call::Input::HangUp(Cause::AdminHangup)).map_err(|_| NotHungUp::Refused);
+            return slot.send(call::Input::HangUp(Cause::AdminHangup)).map_err(|_| CallHangupError::Refused);
         }
-        hang_up_elsewhere(&self.handles.client.node, call, Cause::AdminHangup).await
+        hang_up_on_owner(&self.handles.client.node, call, Cause::AdminHangup).await
     }
 
     /// Returns `Ok` if this node may accept calls, or else the reason why not.
@@ -59,23 +59,23 @@ impl Switch {
     }
 
     /// The recent SIP messages of all nodes that match the filter, in time order.
-    pub async fn trace(&self, wanted: Wanted) -> Vec<Traced> {
-        trace::trace(&self.handles.client.node, &self.handles.client.sockets.trace, wanted).await
+    pub async fn trace(&self, filter: TraceFilter) -> Vec<TraceEntry> {
+        trace::trace(&self.handles.client.node, &self.handles.client.sockets.trace, filter).await
     }
 
     /// Explains how a call from a tenant's extension would be routed, without placing it.
-    pub fn explain(&self, tenant: TenantId, from: &str, dialled: &str) -> Explained {
-        self.handles.client.env.decide(|known| explain::explain(known, tenant, from, dialled))
+    pub fn explain(&self, tenant: TenantId, from: &str, dialled: &str) -> Explanation {
+        self.handles.client.env.decide(|ctx| explain::explain(ctx, tenant, from, dialled))
     }
 
     /// Re-rates a CDR with the current rate decks, for the tenant and each reseller above it.
-    pub fn rate_anew(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
-        self.handles.client.env.decide(|known| rating::anew(known, cdr))
+    pub fn rerate(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
+        self.handles.client.env.decide(|ctx| rating::rerate(ctx, cdr))
     }
 
     /// Serves SIP on a WebSocket whose handshake is complete. `read` holds the bytes already received after the
     /// handshake.
-    pub fn serve_phone(&self, stream: impl Stream, read: Vec<u8>) {
+    pub fn serve_websocket(&self, stream: impl Stream, read: Vec<u8>) {
         self.handles.client.sockets.transport.adopt(stream, read);
     }
 
@@ -95,14 +95,14 @@ impl Switch {
         let rtp = self.handles.calls.media.engine.counters();
         let sip = self.handles.client.sockets.transport.counters();
         tasks::refresh_gauges(&self.handles.calls.tasks);
-        metrics::gauge!("tandem_qualify_open").set(self.handles.registrations.questions.len() as f64);
+        metrics::gauge!("tandem_qualify_open").set(self.handles.registrations.pings.len() as f64);
         metrics::gauge!("tandem_calls_active").set(self.calls() as f64);
         metrics::gauge!("tandem_registrations_active").set(self.registrations() as f64);
         for registry in &self.handles.calls.supervision.registries {
             metrics::gauge!("tandem_actors", "kind" => registry.kind()).set(registry.len() as f64);
         }
         metrics::gauge!("tandem_mailbox_depth", "kind" => "endpoint")
-            .set(self.handles.client.endpoints.waiting() as f64);
+            .set(self.handles.client.endpoints.queued() as f64);
         metrics::gauge!("tandem_sip_connections").set(sip.connections as f64);
         metrics::counter!("tandem_sip_dropped_total").absolute(sip.dropped);
         metrics::counter!("tandem_sip_congested_total").absolute(sip.congested);
@@ -129,18 +129,18 @@ impl Switch {
     /// be committed. Then stops the actors and closes the sockets.
     pub async fn shutdown(&self, wait: Duration) {
         self.refuse_new_work();
-        let any = !self.handles.client.node.cluster.view().calls.active.is_empty();
-        let go_on_elsewhere = any && drain::leave(&self.handles.calls).await;
+        let has_calls = !self.handles.client.node.cluster.view().calls.active.is_empty();
+        let has_successor = has_calls && drain::drain_for_shutdown(&self.handles.calls).await;
         let until = Instant::now() + wait;
-        for id in self.handles.calls.registry.ids().into_iter().filter(|_| !go_on_elsewhere) {
+        for id in self.handles.calls.registry.ids().into_iter().filter(|_| !has_successor) {
             if let Some(slot) = self.handles.calls.call(id) {
                 let _ = slot.send(call::Input::HangUp(Cause::NodeShutdown));
             }
         }
-        while self.calls() > 0 && !go_on_elsewhere && Instant::now() < until {
+        while self.calls() > 0 && !has_successor && Instant::now() < until {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
-        drain::stay(&self.handles.calls, until).await;
+        drain::wait_for_other_nodes(&self.handles.calls, until).await;
         self.root.stop(None);
         self.handles.client.sockets.transport.shutdown();
     }

@@ -8,11 +8,11 @@ use tandem_cluster::Cluster;
 use tandem_state::State;
 use tokio::sync::watch;
 
-use crate::audit_queue::Audits;
-use crate::connections::Guests;
-use crate::freshness::SecondLooks;
+use crate::audit_queue::AuditQueue;
+use crate::connections::ClientPool;
+use crate::freshness::ConsistentReads;
 use crate::liveness::Liveness;
-use crate::login::Guesses;
+use crate::login::LoginThrottle;
 use crate::problem::Problem;
 use crate::switch::Switch;
 
@@ -24,7 +24,7 @@ pub struct Limits {
     /// Maximum concurrent event streams. When full, the token that has the most loses one.
     pub streams_max: usize,
     /// Time allowed for receiving a request's headers.
-    pub head_timeout: Duration,
+    pub header_timeout: Duration,
     /// Time allowed for handling a request. Does not apply to streams.
     pub request_timeout: Duration,
     /// Maximum wait for a Raft log position to be applied.
@@ -44,7 +44,7 @@ impl Default for Limits {
         Limits {
             connections_max: 1024,
             streams_max: 256,
-            head_timeout: Duration::from_secs(10),
+            header_timeout: Duration::from_secs(10),
             request_timeout: Duration::from_secs(30),
             wait_timeout: Duration::from_secs(5),
             stream_stall: Duration::from_secs(20),
@@ -62,11 +62,11 @@ pub struct Api {
     pub(crate) switch: Arc<dyn Switch>,
     pub(crate) prometheus: PrometheusHandle,
     pub(crate) limits: Limits,
-    pub(crate) streams: Arc<Guests<String>>,
+    pub(crate) streams: Arc<ClientPool<String>>,
     pub(crate) liveness: Arc<Liveness>,
-    pub(crate) audits: Arc<Audits>,
-    pub(crate) guesses: Arc<Guesses>,
-    looks: Arc<SecondLooks>,
+    pub(crate) audit_queue: Arc<AuditQueue>,
+    pub(crate) login_throttle: Arc<LoginThrottle>,
+    consistent_reads: Arc<ConsistentReads>,
     stopping: Arc<watch::Sender<bool>>,
 }
 
@@ -80,10 +80,10 @@ impl Api {
     ) -> Api {
         Api {
             liveness: Arc::default(),
-            audits: Arc::default(),
-            guesses: Arc::default(),
-            looks: Arc::default(),
-            streams: Guests::of(limits.streams_max),
+            audit_queue: Arc::default(),
+            login_throttle: Arc::default(),
+            consistent_reads: Arc::default(),
+            streams: ClientPool::new(limits.streams_max),
             stopping: Arc::new(watch::Sender::new(false)),
             cluster,
             switch,
@@ -99,8 +99,8 @@ impl Api {
 
     /// Returns a view with every write that any node has acknowledged so far. Used before rejecting an unknown token or
     /// device, because this node may lag.
-    pub(crate) async fn second_look(&self) -> Result<Arc<State>, Problem> {
-        self.looks.take(self).await
+    pub(crate) async fn consistent_view(&self) -> Result<Arc<State>, Problem> {
+        self.consistent_reads.view(self).await
     }
 
     pub(crate) fn is_stopping(&self) -> bool {

@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, header};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
-use tandem_state::bounds::{FILE_MAX, cut};
+use tandem_state::bounds::{FILE_MAX, truncate};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::{Command, Refusal, Reply};
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -25,7 +25,7 @@ const DETAIL_MAX: usize = 300;
 
 /// An authenticated write request with a JSON body.
 #[derive(Debug)]
-pub(crate) struct Change<T> {
+pub(crate) struct JsonRequest<T> {
     pub(crate) session: Session,
     pub(crate) key: Option<IdempotencyKey>,
     pub(crate) body: T,
@@ -33,14 +33,14 @@ pub(crate) struct Change<T> {
 
 /// A small JSON body that is read without authenticating the request, as for a login.
 #[derive(Debug)]
-pub(crate) struct Plain<T>(pub(crate) T);
+pub(crate) struct SmallJson<T>(pub(crate) T);
 
 /// Maximum size of a [`SmallJson`] body.
-const PLAIN_BYTES_MAX: usize = 4_096;
+const SMALL_JSON_BYTES_MAX: usize = 4_096;
 
 /// An authenticated write request that needs no body.
 #[derive(Debug)]
-pub(crate) struct Order {
+pub(crate) struct WriteRequest {
     pub(crate) session: Session,
     pub(crate) key: Option<IdempotencyKey>,
 }
@@ -52,7 +52,7 @@ pub(crate) struct Upload {
     pub(crate) key: Option<IdempotencyKey>,
     pub(crate) bytes: Vec<u8>,
     /// A permit of [`UPLOADS`], held until the file is stored.
-    pub(crate) _place: SemaphorePermit<'static>,
+    pub(crate) _permit: SemaphorePermit<'static>,
 }
 
 /// Limits concurrent uploads, because each is held in memory in full.
@@ -60,44 +60,44 @@ static UPLOADS: Semaphore = Semaphore::const_new(4);
 
 /// The result of a command that was committed and accepted.
 #[derive(Debug)]
-pub(crate) struct Done {
+pub(crate) struct CommandResult {
     pub(crate) position: u64,
     pub(crate) reply: Reply,
 }
 
 /// Proposes a command as the session's principal, and maps a refusal to a problem.
-pub(crate) async fn carry_out(
+pub(crate) async fn execute(
     api: &Api,
     session: &Session,
     key: Option<IdempotencyKey>,
     command: Command,
-) -> Result<Done, Problem> {
+) -> Result<CommandResult, Problem> {
     let committed = api.cluster.propose(session.principal(), key, command).await?;
     let reply = committed.outcome.map_err(|refusal| match refusal {
         // Only operators may learn which tenant owns the value.
-        Refusal::Taken { what, .. } if session.operator().is_err() => {
+        Refusal::Taken { what, .. } if session.require_operator().is_err() => {
             Problem::conflict(format!("{what} is already in use"))
         }
         refusal => refusal.into(),
     })?;
-    Ok(Done { position: committed.position, reply })
+    Ok(CommandResult { position: committed.position, reply })
 }
 
 /// Audits an action that does not change the state. Repeating it at the same log position writes only one record.
 pub(crate) async fn audit(api: &Api, session: &Session, action: String) -> Result<(), Problem> {
-    let key = own_key(&format!("audit of {action} at {}", session.view.position));
-    note(api, session, Some(key), action).await
+    let key = internal_key(&format!("audit of {action} at {}", session.view.position));
+    write_audit_record(api, session, Some(key), action).await
 }
 
 /// Builds an idempotency key for the API's own use. It shares the client's key space, so it starts with a character
 /// that is invalid in a header: no client can claim it first.
-pub(crate) fn own_key(text: &str) -> IdempotencyKey {
+pub(crate) fn internal_key(text: &str) -> IdempotencyKey {
     IdempotencyKey { key: format!("\u{1}{text}"), body_hash: [0; 32] }
 }
 
 /// Writes an audit record. If the state machine version does not support `Command::Audit` yet, as during an upgrade,
 /// the record is skipped and the action is still allowed.
-pub(crate) async fn note(
+pub(crate) async fn write_audit_record(
     api: &Api,
     session: &Session,
     key: Option<IdempotencyKey>,
@@ -110,7 +110,7 @@ pub(crate) async fn note(
     }
 }
 
-impl<T: DeserializeOwned> FromRequest<Api> for Change<T> {
+impl<T: DeserializeOwned> FromRequest<Api> for JsonRequest<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
@@ -119,13 +119,13 @@ impl<T: DeserializeOwned> FromRequest<Api> for Change<T> {
         if !is_json(&parts.headers) {
             return Err(Problem::not_json());
         }
-        let bytes = read(body, session.body_bytes_max(&api.limits)).await?;
+        let bytes = read_body(body, session.body_bytes_max(&api.limits)).await?;
         let key = idempotency_key(&parts, &bytes)?;
-        Ok(Change { session, key, body: from_json(&bytes)? })
+        Ok(JsonRequest { session, key, body: from_json(&bytes)? })
     }
 }
 
-impl<T: DeserializeOwned> FromRequest<Api> for Plain<T> {
+impl<T: DeserializeOwned> FromRequest<Api> for SmallJson<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
@@ -133,19 +133,19 @@ impl<T: DeserializeOwned> FromRequest<Api> for Plain<T> {
         if !is_json(request.headers()) {
             return Err(Problem::not_json());
         }
-        from_json(&read(request.into_body(), PLAIN_BYTES_MAX).await?).map(Plain)
+        from_json(&read_body(request.into_body(), SMALL_JSON_BYTES_MAX).await?).map(SmallJson)
     }
 }
 
-impl FromRequest<Api> for Order {
+impl FromRequest<Api> for WriteRequest {
     type Rejection = Problem;
 
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
         let (mut parts, body) = request.into_parts();
         let session = Session::from_request_parts(&mut parts, api).await?;
-        let bytes = read(body, session.body_bytes_max(&api.limits)).await?;
+        let bytes = read_body(body, session.body_bytes_max(&api.limits)).await?;
         let key = idempotency_key(&parts, &bytes)?;
-        Ok(Order { session, key })
+        Ok(WriteRequest { session, key })
     }
 }
 
@@ -155,16 +155,16 @@ impl FromRequest<Api> for Upload {
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
         let (mut parts, body) = request.into_parts();
         let session = Session::from_request_parts(&mut parts, api).await?;
-        let _place = UPLOADS.acquire().await.map_err(|_| Problem::internal())?;
-        let bytes = read(body, usize::try_from(FILE_MAX).unwrap_or(usize::MAX)).await?;
+        let _permit = UPLOADS.acquire().await.map_err(|_| Problem::internal())?;
+        let bytes = read_body(body, usize::try_from(FILE_MAX).unwrap_or(usize::MAX)).await?;
         let key = idempotency_key(&parts, &bytes)?;
-        Ok(Upload { session, key, bytes, _place })
+        Ok(Upload { session, key, bytes, _permit })
     }
 }
 
-async fn read(body: Body, bytes_max: usize) -> Result<Vec<u8>, Problem> {
+async fn read_body(body: Body, bytes_max: usize) -> Result<Vec<u8>, Problem> {
     match Limited::new(body, bytes_max).collect().await {
-        Ok(whole) => Ok(whole.to_bytes().to_vec()),
+        Ok(collected) => Ok(collected.to_bytes().to_vec()),
         Err(error) if error.is::<LengthLimitError>() => {
             Err(Problem::too_large(format!("the request body exceeds the limit of {bytes_max} bytes")))
         }
@@ -184,19 +184,19 @@ fn from_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
         return Err(Problem::bad_request("the request body must be a JSON object"));
     }
     serde_json::from_slice(bytes).map_err(|error| match error.classify() {
-        serde_json::error::Category::Data => unfit(&error),
+        serde_json::error::Category::Data => schema_mismatch(&error),
         serde_json::error::Category::Io
         | serde_json::error::Category::Syntax
         | serde_json::error::Category::Eof => Problem::bad_request(format!(
             "the request body is not valid JSON: {}",
-            cut(&error.to_string(), DETAIL_MAX)
+            truncate(&error.to_string(), DETAIL_MAX)
         )),
     })
 }
 
 /// The problem for valid JSON that does not match the schema. The error quotes the input, so it is truncated.
-pub(crate) fn unfit(error: &serde_json::Error) -> Problem {
-    Problem::invalid("body", cut(&error.to_string(), DETAIL_MAX))
+pub(crate) fn schema_mismatch(error: &serde_json::Error) -> Problem {
+    Problem::invalid("body", truncate(&error.to_string(), DETAIL_MAX))
 }
 
 fn idempotency_key(parts: &Parts, body: &[u8]) -> Result<Option<IdempotencyKey>, Problem> {
@@ -237,13 +237,13 @@ mod tests {
     }
 
     #[test]
-    fn no_client_can_send_a_key_of_the_apis_own() {
-        let own = own_key("hang up call 1").key;
-        assert!(axum::http::HeaderValue::from_str(&own).is_err(), "{own:?} can be sent");
+    fn a_client_cannot_send_an_internal_idempotency_key() {
+        let internal = internal_key("hang up call 1").key;
+        assert!(axum::http::HeaderValue::from_str(&internal).is_err(), "{internal:?} can be sent");
         let mut parts = parts("PUT", "/", "k");
         // Bytes that are valid in a header value, but are not ASCII.
-        let odd = axum::http::HeaderValue::from_bytes(&[0x80, b'k']).unwrap();
-        parts.headers.insert("idempotency-key", odd);
+        let non_ascii = axum::http::HeaderValue::from_bytes(&[0x80, b'k']).unwrap();
+        parts.headers.insert("idempotency-key", non_ascii);
         assert!(idempotency_key(&parts, b"").is_err());
     }
 

@@ -4,25 +4,25 @@
 use std::time::SystemTime;
 
 use tandem_state::ClusterTime;
-use tandem_state::config::{Digests, Edge};
+use tandem_state::config::{Digests, ResourceEnv};
 
 use crate::login;
 use crate::token::hex;
 
-/// The [`Edge`] that uses this host's randomness, clock and time zone database.
-pub(crate) struct Here;
+/// The [`ResourceEnv`] that uses this host's randomness, clock and time zone database.
+pub(crate) struct HostEnv;
 
-impl Edge for Here {
+impl ResourceEnv for HostEnv {
     fn digests(&self, user: &str, domain: &str, password: &str) -> Digests {
         digests(user, domain, password)
     }
 
-    fn draw(&self) -> String {
+    fn generate_secret(&self) -> String {
         let mut bits = [0_u8; 16];
         getrandom::fill(&mut bits).map_or_else(|_| String::new(), |()| hex(&bits))
     }
 
-    fn derived(&self, secret: &str) -> String {
+    fn derive_secret(&self, secret: &str) -> String {
         use sha2::Digest as _;
         let digest = sha2::Sha256::digest(format!("the phone of {secret}"));
         hex(digest.get(..16).unwrap_or_default())
@@ -33,11 +33,11 @@ impl Edge for Here {
         ClusterTime(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
     }
 
-    fn hashed(&self, password: &str, known: &str) -> String {
-        login::hashed(password, known)
+    fn hash_password(&self, password: &str, known: &str) -> String {
+        login::hash_password(password, known)
     }
 
-    fn knows_zone(&self, name: &str) -> bool {
+    fn is_time_zone(&self, name: &str) -> bool {
         jiff::tz::TimeZone::get(name).is_ok()
     }
 }
@@ -57,10 +57,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn digests_are_those_of_rfc_7616() {
+    fn digests_match_rfc_7616() {
         // The example of RFC 7616 section 3.9.1. The expected values come from md5sum and sha256sum.
-        let made = digests("Mufasa", "http-auth@example.org", "Circle of Life");
-        assert_eq!(made.md5, "3d78807defe7de2157e2b0b6573a855f");
-        assert_eq!(made.sha256, "7987c64c30e25f1b74be53f966b49b90f2808aa92faf9a00262392d7b4794232");
+        let computed = digests("Mufasa", "http-auth@example.org", "Circle of Life");
+        assert_eq!(computed.md5, "3d78807defe7de2157e2b0b6573a855f");
+        assert_eq!(computed.sha256, "7987c64c30e25f1b74be53f966b49b90f2808aa92faf9a00262392d7b4794232");
     }
 }

@@ -5,111 +5,117 @@
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use tandem_fair_slots::{Places, network};
+use tandem_fair_slots::{FairSlots, network};
 use tokio::sync::Notify;
 
 /// A pool of slots with fair eviction. `P` identifies the client: an IP address or a token ID.
-pub(crate) struct Guests<P: Ord + Clone>(Mutex<Places<P, Arc<Notify>>>);
+pub(crate) struct ClientPool<P: Ord + Clone>(Mutex<FairSlots<P, Arc<Notify>>>);
 
 /// A slot in a [`ClientPool`], released on drop.
-pub(crate) struct Place<P: Ord + Clone> {
-    guests: Arc<Guests<P>>,
-    number: u64,
-    needed: Arc<Notify>,
+pub(crate) struct ClientSlot<P: Ord + Clone> {
+    pool: Arc<ClientPool<P>>,
+    id: u64,
+    evicted: Arc<Notify>,
 }
 
-impl<P: Ord + Clone> Guests<P> {
-    pub(crate) fn of(places: usize) -> Arc<Guests<P>> {
-        Arc::new(Guests(Mutex::new(Places::of(places))))
+impl<P: Ord + Clone> ClientPool<P> {
+    pub(crate) fn new(capacity: usize) -> Arc<ClientPool<P>> {
+        Arc::new(ClientPool(Mutex::new(FairSlots::new(capacity))))
     }
 
     /// Takes a slot. `evicted` is notified if the slot is later given to another client.
-    pub(crate) fn enter(self: &Arc<Self>, party: P, needed: Arc<Notify>) -> Place<P> {
-        let (number, gone) = self.lock().enter(party, Arc::clone(&needed));
+    pub(crate) fn acquire(self: &Arc<Self>, client: P, evicted: Arc<Notify>) -> ClientSlot<P> {
+        let (id, gone) = self.lock().admit(client, Arc::clone(&evicted));
         if let Some(gone) = gone {
             gone.notify_one();
         }
-        Place { guests: Arc::clone(self), number, needed }
+        ClientSlot { pool: Arc::clone(self), id, evicted }
     }
 
     pub(crate) fn len(&self) -> usize {
         self.lock().len()
     }
 
-    fn lock(&self) -> MutexGuard<'_, Places<P, Arc<Notify>>> {
+    fn lock(&self) -> MutexGuard<'_, FairSlots<P, Arc<Notify>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl<P: Ord + Clone> Place<P> {
+impl<P: Ord + Clone> ClientSlot<P> {
     /// Completes when the slot is evicted.
-    pub(crate) async fn given_up(&self) {
-        self.needed.notified().await;
+    pub(crate) async fn evicted(&self) {
+        self.evicted.notified().await;
     }
 }
 
-impl<P: Ord + Clone> Drop for Place<P> {
+impl<P: Ord + Clone> Drop for ClientSlot<P> {
     fn drop(&mut self) {
-        let _ = self.guests.lock().leave(self.number);
+        let _ = self.pool.lock().release(self.id);
     }
 }
 
 /// The pools for unauthenticated and authenticated connections.
 #[derive(Clone)]
-pub(crate) struct Doors {
-    strangers: Arc<Guests<IpAddr>>,
-    known: Arc<Guests<String>>,
+pub(crate) struct ConnectionPools {
+    unauthenticated: Arc<ClientPool<IpAddr>>,
+    authenticated: Arc<ClientPool<String>>,
 }
 
 /// A connection's slot. It counts against the source address until the client presents a valid token.
 #[derive(Clone)]
-pub(crate) struct Guest(Arc<Inside>);
+pub(crate) struct ConnectionSlot(Arc<ConnectionState>);
 
-struct Inside {
-    doors: Doors,
-    from: IpAddr,
-    stranger: Mutex<Option<Place<IpAddr>>>,
-    known: OnceLock<Place<String>>,
+struct ConnectionState {
+    pools: ConnectionPools,
+    source: IpAddr,
+    unauthenticated_slot: Mutex<Option<ClientSlot<IpAddr>>>,
+    authenticated_slot: OnceLock<ClientSlot<String>>,
     /// Notified when the connection is evicted.
-    gone: Arc<Notify>,
+    evicted: Arc<Notify>,
 }
 
-impl Doors {
+impl ConnectionPools {
     /// Reserves a quarter of `connections` for unauthenticated clients.
-    pub(crate) fn of(connections: usize) -> Doors {
-        let strangers = (connections / 4).max(1);
-        Doors {
-            strangers: Guests::of(strangers),
-            known: Guests::of(connections.saturating_sub(strangers).max(1)),
+    pub(crate) fn new(connections: usize) -> ConnectionPools {
+        let unauthenticated = (connections / 4).max(1);
+        ConnectionPools {
+            unauthenticated: ClientPool::new(unauthenticated),
+            authenticated: ClientPool::new(connections.saturating_sub(unauthenticated).max(1)),
         }
     }
 
-    pub(crate) fn enter(&self, from: IpAddr) -> Guest {
-        let from = network(from);
-        let place = self.strangers.enter(from, Arc::default());
-        let (gone, known) = (Arc::clone(&place.needed), OnceLock::new());
-        Guest(Arc::new(Inside { doors: self.clone(), from, stranger: Mutex::new(Some(place)), known, gone }))
+    pub(crate) fn admit(&self, from: IpAddr) -> ConnectionSlot {
+        let source = network(from);
+        let slot = self.unauthenticated.acquire(source, Arc::default());
+        let (evicted, authenticated_slot) = (Arc::clone(&slot.evicted), OnceLock::new());
+        ConnectionSlot(Arc::new(ConnectionState {
+            pools: self.clone(),
+            source,
+            unauthenticated_slot: Mutex::new(Some(slot)),
+            authenticated_slot,
+            evicted,
+        }))
     }
 }
 
-impl Guest {
+impl ConnectionSlot {
     /// The network of the client's address.
-    pub(crate) fn from(&self) -> IpAddr {
-        self.0.from
+    pub(crate) fn source(&self) -> IpAddr {
+        self.0.source
     }
 
     /// Moves the connection to the authenticated pool, after it has presented a valid token.
-    pub(crate) fn shows(&self, token: &str) {
-        let Inside { doors, stranger, known, gone, .. } = &*self.0;
-        known.get_or_init(|| {
-            stranger.lock().unwrap_or_else(PoisonError::into_inner).take();
-            doors.known.enter(token.to_owned(), Arc::clone(gone))
+    pub(crate) fn authenticate(&self, token: &str) {
+        let ConnectionState { pools, unauthenticated_slot, authenticated_slot, evicted, .. } = &*self.0;
+        authenticated_slot.get_or_init(|| {
+            unauthenticated_slot.lock().unwrap_or_else(PoisonError::into_inner).take();
+            pools.authenticated.acquire(token.to_owned(), Arc::clone(evicted))
         });
     }
 
     /// Completes when the connection is evicted.
-    pub(crate) async fn given_up(&self) {
-        self.0.gone.notified().await;
+    pub(crate) async fn evicted(&self) {
+        self.0.evicted.notified().await;
     }
 }
 
@@ -117,24 +123,24 @@ impl Guest {
 mod tests {
     use super::*;
 
-    async fn is_gone(guest: &Guest) -> bool {
-        tokio::time::timeout(std::time::Duration::from_millis(5), guest.given_up()).await.is_ok()
+    async fn is_evicted(connection: &ConnectionSlot) -> bool {
+        tokio::time::timeout(std::time::Duration::from_millis(5), connection.evicted()).await.is_ok()
     }
 
     #[tokio::test]
-    async fn strangers_and_a_greedy_tenant_cost_nobody_else_a_place() {
-        let doors = Doors::of(16);
+    async fn an_unauthenticated_flood_or_a_greedy_tenant_evicts_no_other_client() {
+        let pools = ConnectionPools::new(16);
         let host = |last: u8| IpAddr::from([192, 0, 2, last]);
-        let operator = doors.enter(host(1));
-        operator.shows("ops");
-        let health = doors.enter(host(2));
-        let flood: Vec<Guest> = (0..50).map(|_| doors.enter(host(3))).collect();
-        assert!(is_gone(&flood[0]).await && !is_gone(&flood[49]).await);
-        assert!(!is_gone(&health).await);
-        let greedy: Vec<Guest> = (0..50).map(|_| doors.enter(host(3))).collect();
-        greedy.iter().for_each(|guest| guest.shows("acme"));
-        assert!(!is_gone(&operator).await && !is_gone(&health).await);
+        let operator = pools.admit(host(1));
+        operator.authenticate("ops");
+        let health = pools.admit(host(2));
+        let flood: Vec<ConnectionSlot> = (0..50).map(|_| pools.admit(host(3))).collect();
+        assert!(is_evicted(&flood[0]).await && !is_evicted(&flood[49]).await);
+        assert!(!is_evicted(&health).await);
+        let greedy: Vec<ConnectionSlot> = (0..50).map(|_| pools.admit(host(3))).collect();
+        greedy.iter().for_each(|connection| connection.authenticate("acme"));
+        assert!(!is_evicted(&operator).await && !is_evicted(&health).await);
         drop((flood, greedy, operator, health));
-        assert_eq!((doors.strangers.len(), doors.known.len()), (0, 0));
+        assert_eq!((pools.unauthenticated.len(), pools.authenticated.len()), (0, 0));
     }
 }

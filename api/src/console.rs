@@ -28,37 +28,38 @@ pub fn has_console() -> bool {
     !EMBEDDED.is_empty()
 }
 
-const PAGE: &str = "index.html";
+const INDEX_PAGE: &str = "index.html";
 /// The Content Security Policy: only the console's own files run, and no site may frame it. `connect-src` is open
 /// because the browser phone and API requests go to any node.
-const POLICY: &str = "default-src 'self'; connect-src 'self' http: https: ws: wss:; style-src 'self' 'unsafe-inline'; \
+const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; connect-src 'self' http: https: ws: wss:; style-src 'self' 'unsafe-inline'; \
     img-src 'self' data:; media-src 'self' blob:; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
-const SAFE: [(HeaderName, &str); 4] = [
-    (header::CONTENT_SECURITY_POLICY, POLICY),
+const SECURITY_HEADERS: [(HeaderName, &str); 4] = [
+    (header::CONTENT_SECURITY_POLICY, CONTENT_SECURITY_POLICY),
     (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     (header::REFERRER_POLICY, "no-referrer"),
     (header::CACHE_CONTROL, "no-cache"),
 ];
-const NOT_BUILT: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Tandem</title>\
+const NOT_BUILT_PAGE: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Tandem</title>\
     <p>This binary was built without the console: install Node.js 20 or later and build it again.</html>";
 
 /// The fallback for paths that are not API routes: serves a static file, or `index.html` for a client-side route.
 pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let path = uri.path().trim_start_matches('/');
     let is_page = !path.starts_with("v1/") && !path.contains('.');
-    let name = if is_page { PAGE } else { path };
+    let name = if is_page { INDEX_PAGE } else { path };
     let is_read = matches!(method, Method::GET | Method::HEAD);
     match FILES.get(name).filter(|_| is_read) {
-        Some(plain) => found(name, plain, &headers),
+        Some(plain) => file_response(name, plain, &headers),
         None if is_read && path.is_empty() => {
-            (SAFE, [(header::CONTENT_TYPE, "text/html; charset=utf-8")], NOT_BUILT).into_response()
+            (SECURITY_HEADERS, [(header::CONTENT_TYPE, "text/html; charset=utf-8")], NOT_BUILT_PAGE)
+                .into_response()
         }
         None => Problem::not_found(format!("no such path: {}", uri.path())).into_response(),
     }
 }
 
 /// Responds with 304 if the ETag matches, and otherwise with the file, Brotli-compressed if the browser accepts that.
-fn found(name: &str, plain: &File, headers: &HeaderMap) -> Response {
+fn file_response(name: &str, plain: &File, headers: &HeaderMap) -> Response {
     let has = |name: HeaderName, wanted: &str| {
         let values = headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
         values
@@ -77,12 +78,16 @@ fn found(name: &str, plain: &File, headers: &HeaderMap) -> Response {
     if has(header::IF_NONE_MATCH, &tag) {
         return (StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response();
     }
-    let packed = FILES.get(format!("{name}.br").as_str()).filter(|_| has(header::ACCEPT_ENCODING, "br"));
-    match packed {
-        Some(packed) => {
-            (SAFE, about, [(header::ETAG, tag)], [(header::CONTENT_ENCODING, "br")], packed.content)
-                .into_response()
-        }
-        None => (SAFE, about, [(header::ETAG, tag)], plain.content).into_response(),
+    let compressed = FILES.get(format!("{name}.br").as_str()).filter(|_| has(header::ACCEPT_ENCODING, "br"));
+    match compressed {
+        Some(compressed) => (
+            SECURITY_HEADERS,
+            about,
+            [(header::ETAG, tag)],
+            [(header::CONTENT_ENCODING, "br")],
+            compressed.content,
+        )
+            .into_response(),
+        None => (SECURITY_HEADERS, about, [(header::ETAG, tag)], plain.content).into_response(),
     }
 }

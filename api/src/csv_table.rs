@@ -2,22 +2,22 @@
 
 /// Why a CSV file was rejected: one message for the whole file, or one for each invalid row.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct BadTable(pub(crate) Vec<String>);
+pub(crate) struct CsvError(pub(crate) Vec<String>);
 
-impl From<String> for BadTable {
-    fn from(why: String) -> BadTable {
-        BadTable(vec![why])
+impl From<String> for CsvError {
+    fn from(why: String) -> CsvError {
+        CsvError(vec![why])
     }
 }
 
-impl std::fmt::Display for BadTable {
+impl std::fmt::Display for CsvError {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         out.write_str(&self.0.join("; "))
     }
 }
 
 /// Strips a UTF-8 byte order mark, and rejects UTF-16.
-pub(crate) fn plain(text: &[u8]) -> Result<&[u8], String> {
+pub(crate) fn strip_bom(text: &[u8]) -> Result<&[u8], String> {
     match text {
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err("the file is UTF-16; save it as CSV in UTF-8".to_owned()),
         _ => Ok(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text)),

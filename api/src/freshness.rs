@@ -18,7 +18,7 @@ use crate::query::parse;
 /// Query parameters that select the read consistency.
 #[derive(Debug, Clone, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Freshness {
+pub(crate) struct ReadConsistency {
     /// Wait until the node has applied this Raft log position. Pass the `X-Tandem-Applied` header of an earlier
     /// response to read your own writes at any node.
     #[param(value_type = Option<u64>)]
@@ -28,9 +28,9 @@ pub(crate) struct Freshness {
     consistent: Option<String>,
 }
 
-impl Freshness {
+impl ReadConsistency {
     /// Parses the request's query string.
-    pub(crate) fn of(parts: &Parts) -> Result<Freshness, Problem> {
+    pub(crate) fn of(parts: &Parts) -> Result<ReadConsistency, Problem> {
         parse(parts)
     }
 
@@ -48,35 +48,35 @@ impl Freshness {
             Some(_) => return Err(Problem::bad_parameter("consistent", "consistent must be true or false")),
         };
         let position = at_least.max(confirmed);
-        let there = api.cluster.view().position >= position
+        let is_applied = api.cluster.view().position >= position
             || api.cluster.wait_applied(position, api.limits.wait_timeout).await;
-        if there { Ok(()) } else { Err(Problem::behind(position)) }
+        if is_applied { Ok(()) } else { Err(Problem::not_applied(position)) }
     }
 }
 
 /// Batches consistent reads: concurrent callers share one read index request. Holds the time of the last request, and
 /// whether it succeeded.
 #[derive(Debug, Default)]
-pub(crate) struct SecondLooks(Mutex<Option<(Instant, bool)>>);
+pub(crate) struct ConsistentReads(Mutex<Option<(Instant, bool)>>);
 
 /// Delay before a read index request. A node usually catches up within it, and invalid tokens cost the leader at most
 /// one request per delay.
-const PAUSE: Duration = Duration::from_millis(20);
-const PATIENCE: Duration = Duration::from_secs(1);
+const BATCH_DELAY: Duration = Duration::from_millis(20);
+const READ_INDEX_TIMEOUT: Duration = Duration::from_secs(1);
 
-impl SecondLooks {
+impl ConsistentReads {
     /// Returns a view with every write that any node has acknowledged so far. Fails without a quorum.
-    pub(crate) async fn take(&self, api: &Api) -> Result<Arc<State>, Problem> {
-        let wanted = Instant::now();
+    pub(crate) async fn view(&self, api: &Api) -> Result<Arc<State>, Problem> {
+        let arrived_at = Instant::now();
         let mut last = self.0.lock().await;
-        if last.is_none_or(|(asked, _)| asked < wanted) {
-            sleep(PAUSE).await;
-            let asked = Instant::now();
+        if last.is_none_or(|(requested_at, _)| requested_at < arrived_at) {
+            sleep(BATCH_DELAY).await;
+            let requested_at = Instant::now();
             let caught_up = async {
                 let position = api.cluster.read_index().await.ok()?;
-                api.cluster.wait_applied(position, PATIENCE).await.then_some(asked)
+                api.cluster.wait_applied(position, READ_INDEX_TIMEOUT).await.then_some(requested_at)
             };
-            let caught_up = timeout(PATIENCE, caught_up).await.ok().flatten();
+            let caught_up = timeout(READ_INDEX_TIMEOUT, caught_up).await.ok().flatten();
             // After a failure, record the end time, so that callers that arrived meanwhile fail without another wait.
             *last = Some((caught_up.unwrap_or_else(Instant::now), caught_up.is_some()));
         }

@@ -46,6 +46,6 @@ pub use problem::Problem;
 pub use server::serve;
 pub use switch::{
     BindingStatus, BindingsFuture, HangupError, HangupFuture, NoSwitch, PhoneSocket, Switch, TraceFuture,
-    TraceWanted, TracedMessage,
+    TraceSelection, TracedMessage,
 };
 pub use tls::Certificate;

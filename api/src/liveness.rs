@@ -9,7 +9,7 @@ use tandem_cluster::{Cluster, MemberState};
 use tandem_state::NodeId;
 use tokio::sync::Mutex;
 
-const KEPT: Duration = Duration::from_secs(1);
+const CACHE_TTL: Duration = Duration::from_secs(1);
 
 /// The cached member status, with the time at which it was fetched.
 #[derive(Debug, Default)]
@@ -27,7 +27,7 @@ impl Liveness {
     /// Returns the member status, which is at most one second old.
     pub(crate) async fn members(&self, cluster: &Cluster) -> Arc<Members> {
         let mut last = self.last.lock().await;
-        if let Some((_, members)) = last.as_ref().filter(|(at, _)| at.elapsed() < KEPT) {
+        if let Some((_, members)) = last.as_ref().filter(|(at, _)| at.elapsed() < CACHE_TTL) {
             return Arc::clone(members);
         }
         let status = cluster.status().await;

@@ -14,22 +14,22 @@ pub(crate) async fn refresh(api: &Api) {
     let view = api.cluster.view();
     let own = api.cluster.node_id();
     // No tenant labels, because `/metrics` needs no token.
-    gauge!("tandem_state_calls").set(whole(view.calls.active.len()));
-    gauge!("tandem_state_registrations").set(whole(view.registrations.bindings.len()));
+    gauge!("tandem_state_calls").set(saturating_u32(view.calls.active.len()));
+    gauge!("tandem_state_registrations").set(saturating_u32(view.registrations.bindings.len()));
     let calls = view.calls.active.values().filter(|call| call.owner == own).count();
-    gauge!("tandem_node_calls").set(whole(calls));
-    gauge!("tandem_node_registrations").set(view.held_by(own));
+    gauge!("tandem_node_calls").set(saturating_u32(calls));
+    gauge!("tandem_node_registrations").set(view.bindings_at(own));
     gauge!("tandem_state_position").set(u32::try_from(view.position).unwrap_or(u32::MAX));
     let (quorum, members) = (api.cluster.has_quorum(), api.liveness.members(&api.cluster).await);
     gauge!("tandem_quorum").set(u32::from(quorum));
-    gauge!("tandem_members_down").set(whole(members.down.len()));
+    gauge!("tandem_members_down").set(saturating_u32(members.down.len()));
     gauge!("tandem_ready").set(u32::from(quorum && api.switch.readiness().is_ok()));
-    gauge!("tandem_api_audits").set(whole(api.audits.taken()));
-    gauge!("tandem_api_streams").set(whole(api.streams.len()));
+    gauge!("tandem_api_audits").set(saturating_u32(api.audit_queue.slots_in_use()));
+    gauge!("tandem_api_streams").set(saturating_u32(api.streams.len()));
     api.switch.refresh_gauges();
 }
 
-fn whole(count: usize) -> u32 {
+fn saturating_u32(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 

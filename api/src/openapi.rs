@@ -62,7 +62,7 @@ fn complete(mut document: OpenApi) -> OpenApi {
 
 /// Adds the counters and the live state that responses have beside a resource's configuration.
 fn add_read_only_fields(components: &mut Components) {
-    for (name, counters, live) in resources::figures() {
+    for (name, counters, live) in resources::read_only_fields() {
         if let Some(RefOr::T(Schema::Object(list))) = components.schemas.get_mut(&format!("List_{name}")) {
             let items = ArrayBuilder::new().items(Ref::from_schema_name(&name));
             list.properties.insert("items".to_owned(), items.into());
@@ -70,11 +70,13 @@ fn add_read_only_fields(components: &mut Components) {
         let Some(RefOr::T(Schema::Object(schema))) = components.schemas.get_mut(&name) else { continue };
         for counter in counters {
             let count = ObjectBuilder::new().schema_type(Type::Integer).read_only(true);
-            schema.properties.insert(counter.name.to_owned(), count.description(Some(counter.what)).into());
+            schema
+                .properties
+                .insert(counter.name.to_owned(), count.description(Some(counter.description)).into());
         }
         for field in live {
             let value = ObjectBuilder::new().schema_type(SchemaType::AnyValue).read_only(true);
-            let value = value.description(Some(field.what));
+            let value = value.description(Some(field.description));
             schema.properties.entry(field.name.to_owned()).or_insert_with(|| value.into());
         }
     }

@@ -1,7 +1,7 @@
 //! Pagination of lists, with a page size limit and an opaque cursor.
 
 use serde::{Deserialize, Serialize};
-use tandem_encoding::{Record, Rules, decode, encode};
+use tandem_encoding::{ApplyVersion, Record, decode, encode};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use utoipa::{IntoParams, ToSchema};
 
@@ -55,12 +55,12 @@ impl PageQuery {
         let bad =
             || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of a previous response");
         let bytes = unhex(text).ok_or_else(bad)?;
-        decode(&bytes, Rules(NEWEST_APPLY_VERSION)).map(Some).map_err(|_| bad())
+        decode(&bytes, ApplyVersion(NEWEST_APPLY_VERSION)).map(Some).map_err(|_| bad())
     }
 
     /// Takes one page from `following`, the items after the cursor, and builds the next cursor from the last item's
     /// `key`.
-    pub(crate) fn cut<I, K: Record>(
+    pub(crate) fn paginate<I, K: Record>(
         &self,
         mut following: impl Iterator<Item = I>,
         key: impl Fn(&I) -> K,
@@ -100,7 +100,7 @@ mod tests {
             let page = query(Some("3"), cursor);
             let after: Option<u32> = page.after().unwrap();
             let rest = all.iter().copied().filter(|n| after.is_none_or(|after| *n > after));
-            let (items, next) = page.cut(rest, |n| *n).unwrap();
+            let (items, next) = page.paginate(rest, |n| *n).unwrap();
             seen.extend(items);
             cursor = next;
             if cursor.is_none() {
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_out_of_bounds_and_foreign_cursors_are_refused() {
+    fn invalid_limits_and_cursors_are_rejected() {
         assert!(query(Some("0"), None).limit().is_err());
         assert!(query(Some("1001"), None).limit().is_err());
         assert!(query(Some("ten"), None).limit().is_err());

@@ -5,14 +5,14 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use tandem_cluster::archive::ArchiveError;
-use tandem_cluster::{KeepError, ProposeError, ReadError};
+use tandem_cluster::{ProposeError, ReadError, StoreFileError};
 use tandem_state::Refusal;
-use tandem_state::config::Unfit;
+use tandem_state::config::ValidationError;
 use utoipa::ToSchema;
 
 use crate::refusal_text::reword;
 
-use crate::csv_table::BadTable;
+use crate::csv_table::CsvError;
 use crate::switch::HangupError;
 
 /// An error response (RFC 9457), sent as `application/problem+json`.
@@ -56,16 +56,16 @@ impl Problem {
         }
     }
 
-    fn at(self, field: impl Into<String>) -> Problem {
+    fn with_field(self, field: impl Into<String>) -> Problem {
         Problem { field: Some(field.into()), ..self }
     }
 
     /// Appends to the detail.
-    pub(crate) fn and(self, more: &str) -> Problem {
+    pub(crate) fn append_detail(self, more: &str) -> Problem {
         Problem { detail: format!("{}; {more}", self.detail), ..self }
     }
 
-    fn retry(self, after_s: u32) -> Problem {
+    fn with_retry_after(self, after_s: u32) -> Problem {
         Problem { retry_after_s: Some(after_s), ..self }
     }
 
@@ -76,7 +76,7 @@ impl Problem {
 
     /// 400 for a named parameter.
     pub(crate) fn bad_parameter(name: &str, detail: impl Into<String>) -> Problem {
-        Problem::bad_request(detail).at(name)
+        Problem::bad_request(detail).with_field(name)
     }
 
     /// 401: the token is missing or unknown.
@@ -129,7 +129,7 @@ impl Problem {
     /// 422: the request is well-formed, but a value is invalid.
     pub(crate) fn invalid(field: impl Into<String>, detail: impl Into<String>) -> Problem {
         let title = "Invalid value";
-        Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid", title, detail).at(field)
+        Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid", title, detail).with_field(field)
     }
 
     /// 422 with a reason from the replicated state's validation.
@@ -142,12 +142,14 @@ impl Problem {
         let detail =
             "this Idempotency-Key was used with another method, path or body within the last 24 hours";
         let title = "Idempotency key already used";
-        Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "key-reused", title, detail).at("Idempotency-Key")
+        Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "key-reused", title, detail)
+            .with_field("Idempotency-Key")
     }
 
     /// 429.
     pub(crate) fn too_many(detail: impl Into<String>, after_s: u32) -> Problem {
-        Problem::new(StatusCode::TOO_MANY_REQUESTS, "too-many", "Too many requests", detail).retry(after_s)
+        Problem::new(StatusCode::TOO_MANY_REQUESTS, "too-many", "Too many requests", detail)
+            .with_retry_after(after_s)
     }
 
     /// 500. The caller should log the cause.
@@ -158,18 +160,19 @@ impl Problem {
 
     /// 502: another node does not respond.
     pub(crate) fn unreachable(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::BAD_GATEWAY, "unreachable", "Node unreachable", detail).retry(2)
+        Problem::new(StatusCode::BAD_GATEWAY, "unreachable", "Node unreachable", detail).with_retry_after(2)
     }
 
     /// 503: no quorum, or overload.
     pub(crate) fn unavailable(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", "Service unavailable", detail).retry(2)
+        Problem::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", "Service unavailable", detail)
+            .with_retry_after(2)
     }
 
     /// 504: the requested Raft log position was not applied in time.
-    pub(crate) fn behind(position: u64) -> Problem {
+    pub(crate) fn not_applied(position: u64) -> Problem {
         let detail = format!("this node has not yet applied Raft log position {position}");
-        Problem::new(StatusCode::GATEWAY_TIMEOUT, "behind", "Node is lagging", detail).retry(1)
+        Problem::new(StatusCode::GATEWAY_TIMEOUT, "behind", "Node is lagging", detail).with_retry_after(1)
     }
 }
 
@@ -190,8 +193,8 @@ impl IntoResponse for Problem {
     }
 }
 
-impl From<BadTable> for Problem {
-    fn from(bad: BadTable) -> Problem {
+impl From<CsvError> for Problem {
+    fn from(bad: CsvError) -> Problem {
         let problem = Problem::invalid("body", bad.to_string());
         if bad.0.len() > 1 { Problem { errors: bad.0.into(), ..problem } } else { problem }
     }
@@ -236,8 +239,8 @@ impl From<Refusal> for Problem {
     }
 }
 
-impl From<Unfit> for Problem {
-    fn from(Unfit { field, why }: Unfit) -> Problem {
+impl From<ValidationError> for Problem {
+    fn from(ValidationError { field, why }: ValidationError) -> Problem {
         Problem::refused_value(field, &why)
     }
 }
@@ -254,11 +257,11 @@ impl From<ProposeError> for Problem {
     }
 }
 
-impl From<KeepError> for Problem {
-    fn from(error: KeepError) -> Problem {
+impl From<StoreFileError> for Problem {
+    fn from(error: StoreFileError) -> Problem {
         match error {
-            KeepError::TooLong => Problem::too_large(error.to_string()),
-            KeepError::Disk(_) | KeepError::NoSecond => Problem::unavailable(error.to_string()),
+            StoreFileError::TooLong => Problem::too_large(error.to_string()),
+            StoreFileError::Disk(_) | StoreFileError::NoReplica => Problem::unavailable(error.to_string()),
         }
     }
 }
@@ -300,14 +303,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_of_a_missing_thing_is_404_and_of_a_taken_one_409() {
+    fn a_missing_resource_maps_to_404_and_a_conflict_to_409() {
         assert_eq!(Problem::from(Refusal::NoTenant("x".into())).status, 404);
         assert_eq!(Problem::from(Refusal::Taken { what: "a".into(), owner: "b".into() }).status, 409);
         assert_eq!(Problem::from(Refusal::KeyReused).status, 422);
     }
 
     #[test]
-    fn a_503_says_when_to_come_back() {
+    fn a_503_has_a_retry_after_header() {
         let response = Problem::unavailable("no quorum").into_response();
         assert_eq!(response.status(), 503);
         assert_eq!(response.headers()[header::RETRY_AFTER], "2");

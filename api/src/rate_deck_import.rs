@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use csv::{ByteRecord, ReaderBuilder, Trim};
 use tandem_state::NumberClass;
 use tandem_state::billing::money::{Increments, Money};
-use tandem_state::bounds::cut;
+use tandem_state::bounds::truncate;
 use tandem_state::config::Rate;
 
-use crate::csv_table::{BadTable, delimiter, plain};
+use crate::csv_table::{CsvError, delimiter, strip_bom};
 
 /// The meaning of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,15 +18,15 @@ enum Column {
     Country,
     Area,
     PerMinute,
-    Connect,
+    ConnectFee,
     Increments,
-    First,
-    Next,
+    FirstIncrement,
+    NextIncrement,
     Minimum,
     OffPeak,
     Class,
     Currency,
-    Since,
+    EffectiveFrom,
 }
 
 /// Each column, with its name in `map` and the headers that carriers use for it. Headers are compared by their letters
@@ -51,7 +51,7 @@ const COLUMNS: [(Column, &str, &[&str]); 13] = [
         ],
     ),
     (
-        Column::Connect,
+        Column::ConnectFee,
         "connect",
         &["connect", "connectfee", "connectionfee", "connectioncharge", "setup", "setupfee", "setupcharge"],
     ),
@@ -69,7 +69,7 @@ const COLUMNS: [(Column, &str, &[&str]); 13] = [
         ],
     ),
     (
-        Column::First,
+        Column::FirstIncrement,
         "first_s",
         &[
             "firstincrement",
@@ -82,7 +82,7 @@ const COLUMNS: [(Column, &str, &[&str]); 13] = [
         ],
     ),
     (
-        Column::Next,
+        Column::NextIncrement,
         "next_s",
         &[
             "nextincrement",
@@ -98,7 +98,7 @@ const COLUMNS: [(Column, &str, &[&str]); 13] = [
     (Column::Class, "class", &["class"]),
     (Column::Currency, "currency", &["currency"]),
     (
-        Column::Since,
+        Column::EffectiveFrom,
         "since",
         &["effectivedate", "effective", "effectivefrom", "startdate", "validfrom", "date"],
     ),
@@ -109,36 +109,36 @@ const IGNORED: &str = "ignore";
 
 const ROWS_MAX: usize = 1_000_000;
 /// Maximum length of a row's error message, in bytes.
-const WHY_MAX: usize = 200;
+const ERROR_BYTES_MAX: usize = 200;
 /// Maximum number of invalid rows that are reported.
-const NAMED_MAX: usize = 1_000;
+const REPORTED_ROWS_MAX: usize = 1_000;
 /// Maximum number of ignored columns that are reported.
-const UNREAD_MAX: usize = 20;
+const IGNORED_COLUMNS_MAX: usize = 20;
 
 #[derive(Debug)]
-pub(crate) struct PriceList {
+pub(crate) struct ParsedRateDeck {
     pub(crate) rates: Vec<Rate>,
     /// Headers of the columns that were ignored.
-    pub(crate) unread: Vec<String>,
+    pub(crate) ignored_columns: Vec<String>,
 }
 
 /// Parses a rate deck. `mappings` assigns headers to columns, as in `per_minute=Rate USD`. The error lists the invalid
 /// rows with line, column and reason.
-pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<PriceList, BadTable> {
-    let text = plain(text)?;
+pub(crate) fn read(text: &[u8], mappings: &[String], currency: &str) -> Result<ParsedRateDeck, CsvError> {
+    let text = strip_bom(text)?;
     let mut reader =
         ReaderBuilder::new().delimiter(delimiter(text)).flexible(true).trim(Trim::All).from_reader(text);
     let headers: Vec<String> = match reader.byte_headers() {
         Ok(headers) => headers.iter().map(|name| String::from_utf8_lossy(name).into_owned()).collect(),
         Err(error) => return Err(format!("invalid CSV: {error}").into()),
     };
-    let columns = columns(&headers, named)?;
+    let columns = columns(&headers, mappings)?;
     // Carriers use the header "Minimum" for both a minimum charge and a minimum duration.
     let is_unclear = |at: &&usize| headers.get(**at).is_some_and(|name| name.eq_ignore_ascii_case("minimum"));
     let unclear = columns
         .get(&Column::Minimum)
         .filter(is_unclear)
-        .filter(|_| !named.iter().any(|pair| pair.starts_with("minimum=")));
+        .filter(|_| !mappings.iter().any(|pair| pair.starts_with("minimum=")));
     let (mut rates, mut lines, mut bad) = (Vec::new(), BTreeMap::<String, u64>::new(), Vec::new());
     let (mut row, mut bad_count) = (ByteRecord::new(), 0_usize);
     loop {
@@ -174,10 +174,10 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
             Ok(rate) => rates.push(rate),
             Err((column, why)) => {
                 bad_count += 1;
-                if bad.len() < NAMED_MAX {
+                if bad.len() < REPORTED_ROWS_MAX {
                     let name = columns.get(&column).and_then(|at| headers.get(*at));
-                    let name = cut(name.map_or("?", String::as_str), WHY_MAX);
-                    bad.push(format!("line {line}, column {name}: {}", cut(&why, WHY_MAX)));
+                    let name = truncate(name.map_or("?", String::as_str), ERROR_BYTES_MAX);
+                    bad.push(format!("line {line}, column {name}: {}", truncate(&why, ERROR_BYTES_MAX)));
                 }
             }
         }
@@ -188,15 +188,18 @@ pub(crate) fn read(text: &[u8], named: &[String], currency: &str) -> Result<Pric
     if bad_count > bad.len() {
         bad.push(format!("and {} more rows", bad_count - bad.len()));
     }
-    let unread = headers
+    let ignored_columns = headers
         .iter()
         .enumerate()
         .filter(|(at, name)| !name.is_empty() && !columns.values().any(|read| read == at));
-    let unread = unread.take(UNREAD_MAX).map(|(_, name)| cut(name, WHY_MAX).to_owned()).collect();
+    let ignored_columns = ignored_columns
+        .take(IGNORED_COLUMNS_MAX)
+        .map(|(_, name)| truncate(name, ERROR_BYTES_MAX).to_owned())
+        .collect();
     match (bad.is_empty(), rates.is_empty()) {
-        (false, _) => Err(BadTable(bad)),
+        (false, _) => Err(CsvError(bad)),
         (true, true) => Err("the file has no rows".to_owned().into()),
-        (true, false) => Ok(PriceList { rates, unread }),
+        (true, false) => Ok(ParsedRateDeck { rates, ignored_columns }),
     }
 }
 
@@ -207,16 +210,16 @@ fn line_of(text: &[u8], at: &csv::Position) -> u64 {
     at.line() + u64::try_from(empty.count()).unwrap_or(0)
 }
 
-fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usize>, String> {
+fn columns(headers: &[String], mappings: &[String]) -> Result<BTreeMap<Column, usize>, String> {
     let plain = |name: &str| {
         name.chars().filter(|c| c.is_ascii_alphanumeric()).collect::<String>().to_ascii_lowercase()
     };
-    let there = headers.join(", ");
+    let header_list = headers.join(", ");
     let (mut columns, mut taken) = (BTreeMap::new(), Vec::new());
-    for named in named {
-        let (field, header) = named
+    for mappings in mappings {
+        let (field, header) = mappings
             .split_once('=')
-            .ok_or_else(|| format!("{named:?} is not a column mapping such as per_minute=Rate"))?;
+            .ok_or_else(|| format!("{mappings:?} is not a column mapping such as per_minute=Rate"))?;
         if field == IGNORED {
             taken.extend(headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim())));
             continue;
@@ -227,7 +230,7 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
             format!("cannot map a column to {field}; expected one of {}", all.join(", "))
         })?;
         let at = headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim()));
-        let at = at.ok_or_else(|| format!("no column is named {header:?}; found: {there}"))?;
+        let at = at.ok_or_else(|| format!("no column is named {header:?}; found: {header_list}"))?;
         columns.insert(column, at);
         taken.push(at);
     }
@@ -235,8 +238,8 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
         COLUMNS.iter().filter(|(column, ..)| !columns.contains_key(column)).copied().collect::<Vec<_>>()
     {
         let fits = |(_, header): &(usize, &String)| names.contains(&plain(header).as_str());
-        let wanted = headers.iter().enumerate().filter(|(at, _)| !taken.contains(at));
-        let found: Vec<(usize, &String)> = wanted.filter(fits).collect();
+        let candidates = headers.iter().enumerate().filter(|(at, _)| !taken.contains(at));
+        let found: Vec<(usize, &String)> = candidates.filter(fits).collect();
         match found.as_slice() {
             [] => {}
             [(at, _)] => drop(columns.insert(column, *at)),
@@ -251,7 +254,7 @@ fn columns(headers: &[String], named: &[String]) -> Result<BTreeMap<Column, usiz
     for (column, field) in [(Column::Prefix, "prefix"), (Column::PerMinute, "per_minute")] {
         if !(columns.contains_key(&column) || column == Column::Prefix && is_split) {
             return Err(format!(
-                "cannot find the {field} column; map it with {field}=HEADER; found: {there}"
+                "cannot find the {field} column; map it with {field}=HEADER; found: {header_list}"
             ));
         }
     }
@@ -288,13 +291,16 @@ fn rate(
             "is missing because the row is too short; the file may be truncated".to_owned(),
         ));
     }
-    let said = text(Column::Currency)?;
-    if !said.is_empty() && !said.eq_ignore_ascii_case(currency) {
-        return Err((Column::Currency, format!("{said:?} differs from the deck's currency, {currency}")));
+    let row_currency = text(Column::Currency)?;
+    if !row_currency.is_empty() && !row_currency.eq_ignore_ascii_case(currency) {
+        return Err((
+            Column::Currency,
+            format!("{row_currency:?} differs from the deck's currency, {currency}"),
+        ));
     }
-    if !text(Column::Since)?.is_empty() {
+    if !text(Column::EffectiveFrom)?.is_empty() {
         let why = "per-row dates are not supported; import each date's rows separately, with --since and --map ignore=HEADER";
-        return Err((Column::Since, why.to_owned()));
+        return Err((Column::EffectiveFrom, why.to_owned()));
     }
     let prefix = match text(Column::Prefix)? {
         "" => prefix(&[text(Column::Country)?, text(Column::Area)?].concat()),
@@ -302,18 +308,19 @@ fn rate(
     };
     let prefix = prefix.map_err(|why| (Column::Prefix, why))?;
     let per_minute = money(Column::PerMinute)?.ok_or((Column::PerMinute, "is empty".to_owned()))?;
-    let increments = match (text(Column::Increments)?, text(Column::First)?, text(Column::Next)?) {
-        ("", "", "") => Increments::default(),
-        ("", first, next) => {
-            let next = if next.is_empty() { first } else { next };
-            let first = if first.is_empty() { next } else { first };
-            increments(&format!("{first}/{next}")).map_err(|why| (Column::First, why))?
-        }
-        (next, first, "") if !first.is_empty() && next.bytes().all(|b| b.is_ascii_digit()) => {
-            increments(&format!("{first}/{next}")).map_err(|why| (Column::First, why))?
-        }
-        (text, ..) => increments(text).map_err(|why| (Column::Increments, why))?,
-    };
+    let increments =
+        match (text(Column::Increments)?, text(Column::FirstIncrement)?, text(Column::NextIncrement)?) {
+            ("", "", "") => Increments::default(),
+            ("", first, next) => {
+                let next = if next.is_empty() { first } else { next };
+                let first = if first.is_empty() { next } else { first };
+                increments(&format!("{first}/{next}")).map_err(|why| (Column::FirstIncrement, why))?
+            }
+            (next, first, "") if !first.is_empty() && next.bytes().all(|b| b.is_ascii_digit()) => {
+                increments(&format!("{first}/{next}")).map_err(|why| (Column::FirstIncrement, why))?
+            }
+            (text, ..) => increments(text).map_err(|why| (Column::Increments, why))?,
+        };
     let class: Option<NumberClass> = match text(Column::Class)? {
         "" => None,
         text => Some(
@@ -324,7 +331,7 @@ fn rate(
     Ok(Rate {
         prefix,
         per_minute,
-        connect: money(Column::Connect)?.unwrap_or_default(),
+        connect: money(Column::ConnectFee)?.unwrap_or_default(),
         increments,
         minimum: money(Column::Minimum)?.unwrap_or_default(),
         off_peak: money(Column::OffPeak)?,
@@ -334,7 +341,7 @@ fn rate(
 
 /// Normalises a prefix to E.164. `44`, `+44` and `0044` are the same, and `44 20` is `+4420`.
 fn prefix(text: &str) -> Result<String, String> {
-    if is_list(text) {
+    if has_several_prefixes(text) {
         return Err(format!(
             "{text:?} may be several prefixes; put each on its own row, or remove the spaces"
         ));
@@ -349,7 +356,7 @@ fn prefix(text: &str) -> Result<String, String> {
 
 /// Detects several prefixes in one field, such as `4420 4421`: the first group is too long for a country code, or the
 /// next group starts with the same digits.
-fn is_list(text: &str) -> bool {
+fn has_several_prefixes(text: &str) -> bool {
     let mut groups = text.split_whitespace().map(|group| group.trim_start_matches(['+', '0']));
     let Some((first, next)) = groups.next().zip(groups.next()) else { return false };
     first.len() > 3 || (first.len() == 3 && next.len() == 3 && first.get(..2) == next.get(..2))
@@ -376,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn columns_stand_in_any_order_and_under_many_names() {
+    fn columns_may_have_any_order_and_various_headers() {
         let all = vec![pair("+44", "0.012"), pair("+1234", "0.20")];
         for text in [
             "Destination,Code,Rate\nUK,44,0.012\nX,1234,0.2\n",
@@ -387,19 +394,19 @@ mod tests {
         ] {
             assert_eq!(prices(text), Ok(all.clone()), "{text}");
         }
-        let named =
+        let mappings =
             read(b"A,B\n44,0.5\n", &["per_minute=b".to_owned(), "prefix=A".to_owned()], "GBP").unwrap().rates;
-        assert_eq!((named.len(), named[0].per_minute), (1, Money(500_000)));
+        assert_eq!((mappings.len(), mappings[0].per_minute), (1, Money(500_000)));
     }
 
     #[test]
-    fn what_is_split_over_columns_is_put_together_and_what_would_be_misread_is_refused() {
+    fn split_columns_are_joined_and_ambiguous_values_are_rejected() {
         let text = "Country code,Area code,Rate,First increment,Next increment,Currency\n44,20,0.9,60,30,gbp\n49,,0.1,,6,\n";
         let rates = read(text.as_bytes(), &[], "GBP").unwrap().rates;
         let of = |rate: &Rate| (rate.prefix.clone(), rate.increments.to_string());
         assert_eq!(of(&rates[0]), pair("+4420", "60/30"));
         assert_eq!(of(&rates[1]), pair("+49", "6/6"));
-        for (text, told) in [
+        for (text, message) in [
             ("code,rate,name\n44,1,\"UK\n447,9,mobile\n", "line 2: a quote is not closed"),
             ("code,rate,increment,connect\n44,1,60,\n33,0.1", "line 3, column increment: is missing"),
             ("code,rate\n441-449,1\n", "is not a prefix"),
@@ -409,7 +416,7 @@ mod tests {
             ("code,rate,Effective Date\n44,1,2027-01-01\n", "--since"),
         ] {
             let why = prices(text).unwrap_err();
-            assert!(why.contains(told), "{why}");
+            assert!(why.contains(message), "{why}");
         }
         let ignored = read(b"code,rate,date\n44,1,x\n", &["ignore=date".into()], "GBP");
         assert_eq!(ignored.map(|list| list.rates.len()), Ok(1));
@@ -425,44 +432,45 @@ mod tests {
     }
 
     #[test]
-    fn each_bad_row_is_named_by_line_column_and_reason_and_none_is_taken() {
+    fn each_invalid_row_is_reported_by_line_column_and_reason_and_nothing_is_imported() {
         let text = "code,rate\n44,0.01\n\n4420,\"0,02\"\n44,0.03\n04,1\n49,-1\n33,\n1,0.5,7\n";
-        let told = prices(text).unwrap_err();
-        let lines: Vec<&str> = told.split("; ").collect();
-        assert_eq!(lines.len(), 6, "{told}");
-        assert!(lines[0].starts_with("line 4, column rate: \"0,02\" is not an amount"), "{told}");
+        let message = prices(text).unwrap_err();
+        let lines: Vec<&str> = message.split("; ").collect();
+        assert_eq!(lines.len(), 6, "{message}");
+        assert!(lines[0].starts_with("line 4, column rate: \"0,02\" is not an amount"), "{message}");
         assert_eq!(lines[1], "line 5, column code: +44 is already on line 2");
         assert_eq!(lines[2], "line 6, column code: \"04\" is not a prefix such as 4420");
-        assert!(lines[3].starts_with("line 7") && lines[4] == "line 8, column rate: is empty", "{told}");
-        let many: String = (0..NAMED_MAX + 30).map(|_| "x,y\n").collect();
+        assert!(lines[3].starts_with("line 7") && lines[4] == "line 8, column rate: is empty", "{message}");
+        let many: String = (0..REPORTED_ROWS_MAX + 30).map(|_| "x,y\n").collect();
         assert!(prices(&format!("code,rate\n{many}")).unwrap_err().ends_with("and 30 more rows"));
     }
 
     #[test]
-    fn what_can_not_be_told_is_asked_for() {
-        for (text, told) in [
+    fn an_undetectable_column_requires_a_mapping() {
+        for (text, message) in [
             ("a,b\n1,2\n", "cannot find the prefix column"),
             ("code,rate,price\n1,2,3\n", "both match per_minute"),
             ("code,rate\n", "the file has no rows"),
             ("", "cannot find the prefix column"),
         ] {
             let why = prices(text).unwrap_err();
-            assert!(why.contains(told), "{text}: {why}");
+            assert!(why.contains(message), "{text}: {why}");
         }
         assert!(read(b"a,b\n", &["prefix=c".into()], "GBP").unwrap_err().to_string().contains("found: a, b"));
         assert!(read(b"a,b\n", &["prize=a".into()], "GBP").is_err());
     }
 
     #[test]
-    fn a_minimum_that_may_be_seconds_is_asked_about_and_columns_that_are_not_read_are_named() {
+    fn an_ambiguous_minimum_requires_a_mapping_and_ignored_columns_are_reported() {
         let text = "code,rate,Minimum,Increment,Surcharge\n44,0.1,30,6,1\n";
         assert!(prices(text).unwrap_err().contains("line 2, column Minimum: may be seconds or money"));
         for (map, expected) in
             [("first_s=Minimum", pair("30/6", "0.00")), ("minimum=Minimum", pair("6/6", "30.00"))]
         {
-            let PriceList { rates, unread } = read(text.as_bytes(), &[map.into()], "GBP").unwrap();
+            let ParsedRateDeck { rates, ignored_columns } =
+                read(text.as_bytes(), &[map.into()], "GBP").unwrap();
             assert_eq!((rates[0].increments.to_string(), rates[0].minimum.to_string()), expected);
-            assert_eq!(unread, ["Surcharge"]);
+            assert_eq!(ignored_columns, ["Surcharge"]);
         }
     }
 }

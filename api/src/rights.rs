@@ -32,7 +32,7 @@ const RIGHTS: [(&str, UserRole, UserRole); 20] = [
 ];
 
 /// Operations within a tenant that only operators may use.
-const GIVEN: [(Method, &str); 4] = [
+const OPERATOR_ONLY: [(Method, &str); 4] = [
     (Method::PUT, "/v1/tenants/{tenant}"),
     (Method::DELETE, "/v1/tenants/{tenant}"),
     (Method::POST, "/v1/tenants/{tenant}/devices"),
@@ -40,20 +40,21 @@ const GIVEN: [(Method, &str); 4] = [
 ];
 
 /// The minimum role for a method and route.
-pub(crate) fn needed(method: &Method, route: &str) -> UserRole {
-    if GIVEN.iter().any(|(given, of)| given == method && *of == route) {
+pub(crate) fn required_role(method: &Method, route: &str) -> UserRole {
+    if OPERATOR_ONLY.iter().any(|(given, allowed_operations)| given == method && *allowed_operations == route)
+    {
         return Operator;
     }
-    let fits =
+    let matches_route =
         |begin: &str| route.strip_prefix(begin).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
-    let rows = RIGHTS.iter().filter(|(begin, ..)| fits(begin));
+    let rows = RIGHTS.iter().filter(|(begin, ..)| matches_route(begin));
     let is_read = matches!(*method, Method::GET | Method::HEAD);
     rows.max_by_key(|(begin, ..)| begin.len())
         .map_or(Operator, |(_, reads, changes)| if is_read { *reads } else { *changes })
 }
 
 /// Lists the operations that a role may use, such as `GET /v1/calls`. The console shows its pages accordingly.
-pub(crate) fn of(role: UserRole) -> Vec<String> {
+pub(crate) fn allowed_operations(role: UserRole) -> Vec<String> {
     let operations = openapi().paths.paths.iter().flat_map(|(path, item)| {
         let known = [
             (Method::GET, &item.get),
@@ -63,7 +64,7 @@ pub(crate) fn of(role: UserRole) -> Vec<String> {
         ];
         known.into_iter().filter(|(_, operation)| operation.is_some()).map(move |(method, _)| (method, path))
     });
-    let allowed = operations.filter(|(method, path)| needed(method, path) <= role);
+    let allowed = operations.filter(|(method, path)| required_role(method, path) <= role);
     allowed.map(|(method, path)| format!("{method} {path}")).collect()
 }
 
@@ -72,10 +73,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_longest_row_counts_and_the_rest_is_the_operators() {
-        assert_eq!(needed(&Method::GET, "/v1/tenants/{tenant}/calls/{id}"), User);
-        assert_eq!(needed(&Method::PUT, "/v1/tenants/{tenant}/flows/{key}"), TenantAdmin);
-        assert_eq!(needed(&Method::GET, "/v1/tenants/{tenant}/callsigns"), Supervisor);
-        assert_eq!(needed(&Method::GET, "/v1/trunks"), Operator);
+    fn the_longest_prefix_applies_and_other_routes_are_for_operators() {
+        assert_eq!(required_role(&Method::GET, "/v1/tenants/{tenant}/calls/{id}"), User);
+        assert_eq!(required_role(&Method::PUT, "/v1/tenants/{tenant}/flows/{key}"), TenantAdmin);
+        assert_eq!(required_role(&Method::GET, "/v1/tenants/{tenant}/callsigns"), Supervisor);
+        assert_eq!(required_role(&Method::GET, "/v1/trunks"), Operator);
     }
 }

@@ -27,10 +27,10 @@ use crate::routes::{
 pub(crate) fn router(api: Api) -> Router {
     let common = ServiceBuilder::new()
         .layer(axum::middleware::from_fn(crate::metrics::measure))
-        .layer(CatchPanicLayer::custom(panicked))
-        .layer(HandleErrorLayer::new(late))
+        .layer(CatchPanicLayer::custom(on_panic))
+        .layer(HandleErrorLayer::new(on_timeout))
         .timeout(api.limits.request_timeout)
-        .layer(among_nodes(&api));
+        .layer(cors_layer(&api));
     documented()
         .split_for_parts()
         .0
@@ -43,7 +43,7 @@ pub(crate) fn router(api: Api) -> Router {
 }
 
 /// Allows CORS requests from the cluster's own nodes, because a console served by one node also calls the others.
-fn among_nodes(api: &Api) -> CorsLayer {
+fn cors_layer(api: &Api) -> CorsLayer {
     let cluster = api.cluster.clone();
     let is_node = move |origin: &HeaderValue, _: &Parts| {
         cluster.view().nodes.records.values().any(|node| node.api_url.as_bytes() == origin.as_bytes())
@@ -63,14 +63,14 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
     resources::add_to(OpenApiRouter::new())
         .routes(routes!(cluster::status))
         .routes(routes!(cluster::hash))
-        .routes(routes!(cluster::checkup))
+        .routes(routes!(cluster::doctor))
         .routes(routes!(salvage::salvage))
         .routes(routes!(backup::backup))
-        .routes(routes!(cluster::invite))
+        .routes(routes!(cluster::create_join_token))
         .routes(routes!(cluster::rotate_key))
         .routes(routes!(members::remove))
         .routes(routes!(members::promote))
-        .routes(routes!(members::lead))
+        .routes(routes!(members::transfer_leadership))
         .routes(routes!(members::drain))
         .routes(routes!(members::undrain))
         .routes(routes!(config::export, config::apply))
@@ -80,20 +80,20 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(objects::show, objects::put, objects::remove))
         .routes(routes!(voicemail::list))
         .routes(routes!(voicemail::show, voicemail::put, voicemail::remove))
-        .routes(routes!(voicemail::sound))
+        .routes(routes!(voicemail::audio))
         .routes(routes!(scheduled_calls::list))
         .routes(routes!(scheduled_calls::show, scheduled_calls::put, scheduled_calls::remove))
         .routes(routes!(agents::list))
-        .routes(routes!(agents::attend))
-        .routes(routes!(queue_statistics::of_queue))
+        .routes(routes!(agents::set_state))
+        .routes(routes!(queue_statistics::queue_stats))
         .routes(routes!(call_handling::show, call_handling::change))
         .routes(routes!(conferences::lock))
         .routes(routes!(conferences::mute))
         .routes(routes!(recordings::list))
         .routes(routes!(recordings::show, recordings::remove))
-        .routes(routes!(recordings::sound))
-        .routes(routes!(recordings::tape))
-        .routes(routes!(queue_statistics::of_tenant))
+        .routes(routes!(recordings::audio))
+        .routes(routes!(recordings::recording))
+        .routes(routes!(queue_statistics::tenant_stats))
         .routes(routes!(calls::list_all))
         .routes(routes!(calls::show_any, calls::hangup_any))
         .routes(routes!(calls::list))
@@ -106,10 +106,10 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(bans::bans))
         .routes(routes!(bans::lift))
         .routes(routes!(account::show))
-        .routes(routes!(account::ledger, account::enter))
+        .routes(routes!(account::ledger, account::add_entry))
         .routes(routes!(account::list))
         .routes(routes!(rerate::rerate))
-        .routes(routes!(account::blocks_of_all))
+        .routes(routes!(account::list_all_blocks))
         .routes(routes!(explain::explain))
         .routes(routes!(flow_simulation::run))
         .routes(routes!(phone_models::list))
@@ -128,11 +128,11 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(events::stream))
         .routes(routes!(tokens::list, tokens::create))
         .routes(routes!(tokens::remove))
-        .routes(routes!(session::show, session::open, session::close))
+        .routes(routes!(session::show, session::log_in, session::log_out))
         .routes(routes!(credentials::password))
-        .routes(routes!(credentials::draw_factor, credentials::set_factor))
-        .routes(routes!(credentials::lost_factor))
-        .routes(routes!(credentials::lost_factor_of_provider))
+        .routes(routes!(credentials::generate_totp, credentials::set_totp))
+        .routes(routes!(credentials::reset_totp))
+        .routes(routes!(credentials::reset_provider_totp))
         .routes(routes!(audit::list))
         .routes(routes!(trace::trace))
         .routes(routes!(websocket::connect))
@@ -152,11 +152,11 @@ async fn document() -> Response {
     axum::Json(crate::openapi::published()).into_response()
 }
 
-async fn late(_: tower::BoxError) -> Problem {
+async fn on_timeout(_: tower::BoxError) -> Problem {
     Problem::timeout("the request timed out; a change may still be applied")
 }
 
-fn panicked(_: Box<dyn std::any::Any + Send>) -> axum::response::Response {
+fn on_panic(_: Box<dyn std::any::Any + Send>) -> axum::response::Response {
     metrics::counter!("tandem_api_panics_total").increment(1);
     tracing::error!("an API handler panicked");
     Problem::internal().into_response()

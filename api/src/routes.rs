@@ -47,15 +47,15 @@ use crate::problem::Problem;
 pub(crate) type Shared = State<Api>;
 
 /// Limits concurrent file reads. The waiters are bounded by the connection limit and the request timeout.
-static READS: Semaphore = Semaphore::const_new(4);
+static FILE_READS: Semaphore = Semaphore::const_new(4);
 
 /// Runs a file read on the blocking pool, off the threads that serve connections and calls.
 pub(crate) async fn blocking<T: Send + 'static>(
     read: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Problem> {
-    if READS.available_permits() == 0 {
+    if FILE_READS.available_permits() == 0 {
         metrics::counter!("tandem_api_reads_waited_total").increment(1);
     }
-    let _place = READS.acquire().await.map_err(|_| Problem::internal())?;
+    let _permit = FILE_READS.acquire().await.map_err(|_| Problem::internal())?;
     tokio::task::spawn_blocking(read).await.map_err(|_| Problem::internal())
 }

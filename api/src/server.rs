@@ -16,19 +16,19 @@ use tokio::task::JoinSet;
 use tower::ServiceBuilder;
 
 use crate::api::Api;
-use crate::connections::{Doors, Guest};
+use crate::connections::{ConnectionPools, ConnectionSlot};
 use crate::problem::Problem;
 use crate::router::router;
-use crate::tls::{Certificate, Spoken, spoken};
+use crate::tls::{Certificate, DetectedStream, detect_protocol};
 
 /// How long open connections may take to finish at shutdown.
-const GRACE: Duration = Duration::from_secs(3);
+const SHUTDOWN_GRACE: Duration = Duration::from_secs(3);
 /// Delay after a failed accept, such as for lack of file descriptors, to avoid a busy loop.
-const PAUSE: Duration = Duration::from_millis(50);
+const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
 /// Serves the API until [`Api::stop`]. With a certificate it requires HTTPS, except from this host.
 pub async fn serve(api: Api, listener: TcpListener, certificate: Option<Certificate>) {
-    let doors = Doors::of(api.limits.connections_max);
+    let pools = ConnectionPools::new(api.limits.connections_max);
     let service = router(api.clone());
     let mut open = JoinSet::new();
     loop {
@@ -39,24 +39,24 @@ pub async fn serve(api: Api, listener: TcpListener, certificate: Option<Certific
         };
         match accepted {
             Ok((stream, remote)) => {
-                let (api, service, guest) = (api.clone(), service.clone(), doors.enter(remote.ip()));
+                let (api, service, slot) = (api.clone(), service.clone(), pools.admit(remote.ip()));
                 let certificate = certificate.clone();
                 open.spawn(async move {
                     tokio::select! {
-                        () = connection(&api, stream, certificate, service, guest.clone()) => {}
-                        () = guest.given_up() => metrics::counter!("tandem_api_connections_cut_total").increment(1),
+                        () = connection(&api, stream, certificate, service, slot.clone()) => {}
+                        () = slot.evicted() => metrics::counter!("tandem_api_connections_cut_total").increment(1),
                     }
                 });
             }
             Err(error) => {
                 tracing::debug!(%error, "cannot accept an API connection");
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(ACCEPT_RETRY).await;
             }
         }
     }
     drop(listener);
     let finish = async { while open.join_next().await.is_some() {} };
-    let _ = tokio::time::timeout(GRACE, finish).await;
+    let _ = tokio::time::timeout(SHUTDOWN_GRACE, finish).await;
 }
 
 async fn connection(
@@ -64,16 +64,20 @@ async fn connection(
     stream: TcpStream,
     certificate: Option<Certificate>,
     router: Router,
-    guest: Guest,
+    slot: ConnectionSlot,
 ) {
-    if let Err(error) = guard(&stream, api.limits.stream_stall) {
+    if let Err(error) = set_keepalive(&stream, api.limits.stream_stall) {
         tracing::debug!(%error, "cannot set the socket options of an API connection");
     }
-    let spoken = spoken(stream, certificate.as_ref());
-    match tokio::time::timeout(api.limits.head_timeout, spoken).await {
-        Ok(Ok(Spoken::Secure(stream))) => answer(api, stream, router.layer(Extension(OverTls)), guest).await,
-        Ok(Ok(Spoken::Plain(stream))) => answer(api, stream, router, guest).await,
-        Ok(Ok(Spoken::InClear(stream))) => answer(api, stream, in_clear(), guest).await,
+    let detected = detect_protocol(stream, certificate.as_ref());
+    match tokio::time::timeout(api.limits.header_timeout, detected).await {
+        Ok(Ok(DetectedStream::Secure(stream))) => {
+            serve_http(api, stream, router.layer(Extension(OverTls)), slot).await
+        }
+        Ok(Ok(DetectedStream::Plain(stream))) => serve_http(api, stream, router, slot).await,
+        Ok(Ok(DetectedStream::PlainRejected(stream))) => {
+            serve_http(api, stream, https_required(), slot).await
+        }
         Ok(Err(error)) => tracing::debug!(%error, "cannot establish an API connection"),
         Err(_) => {}
     }
@@ -84,23 +88,23 @@ async fn connection(
 pub(crate) struct OverTls;
 
 /// Rejects every plain HTTP request from another host, because its token would be exposed in transit.
-fn in_clear() -> Router {
+fn https_required() -> Router {
     Router::new().fallback(async || Problem::bad_request("this port requires HTTPS; use an https:// URL"))
 }
 
-async fn answer(
+async fn serve_http(
     api: &Api,
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     router: Router,
-    guest: Guest,
+    slot: ConnectionSlot,
 ) {
     let service = ServiceBuilder::new().map_request(move |mut request: Request<Incoming>| {
-        request.extensions_mut().insert(guest.clone());
+        request.extensions_mut().insert(slot.clone());
         request
     });
     let service = TowerToHyperService::new(service.service(router));
     let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(api.limits.head_timeout).max_headers(64);
+    server.timer(TokioTimer::new()).header_read_timeout(api.limits.header_timeout).max_headers(64);
     let serving = server.serve_connection(TokioIo::new(stream), service).with_upgrades();
     tokio::pin!(serving);
     let ended = tokio::select! {
@@ -116,7 +120,7 @@ async fn answer(
 }
 
 /// Sets TCP keep-alive and the user timeout, so that the kernel detects peers that are dead or have stopped reading.
-fn guard(stream: &TcpStream, stall: Duration) -> io::Result<()> {
+fn set_keepalive(stream: &TcpStream, stall: Duration) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let socket = SockRef::from(stream);
     socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(stall))?;

@@ -10,10 +10,10 @@ use tandem_state::config::{Queue, Tenant, Token, User, UserRole};
 use tandem_state::{Principal, State, TenantId};
 
 use crate::api::{Api, Limits};
-use crate::connections::Guest;
-use crate::freshness::Freshness;
+use crate::connections::ConnectionSlot;
+use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::rights;
 use crate::token;
 
@@ -21,13 +21,13 @@ use crate::token;
 #[derive(Debug, Clone)]
 pub(crate) struct Session {
     pub(crate) token_id: String,
-    pub(crate) who: Who,
+    pub(crate) identity: TokenIdentity,
     pub(crate) view: Arc<State>,
 }
 
 /// The identity and permissions behind a token.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Who {
+pub(crate) struct TokenIdentity {
     pub(crate) role: UserRole,
     /// The tenant that the identity belongs to, or the provider.
     pub(crate) owner: TenantId,
@@ -40,9 +40,9 @@ pub(crate) struct Who {
     pub(crate) queues: Vec<String>,
 }
 
-impl Who {
+impl TokenIdentity {
     /// Resolves the identity from the current state, so that a role change takes effect at once.
-    pub(crate) fn of(view: &State, owner: TenantId, token: &Token) -> Who {
+    pub(crate) fn of(view: &State, owner: TenantId, token: &Token) -> TokenIdentity {
         let user = view.find::<User>(owner, &token.user);
         let role = match (user, token.role) {
             (Some(user), _) => user.role,
@@ -58,7 +58,7 @@ impl Who {
         let sells_as = user.and_then(|user| view.tenant_by_name(user.tenant.as_deref()?));
         let extension = token.extension.clone();
         let name = user.map(|user| &user.name).or_else(|| Some(&view.extension(owner, &extension)?.name));
-        Who {
+        TokenIdentity {
             role,
             owner: sells_as.map_or(owner, |(tenant, _)| tenant),
             email: token.user.clone(),
@@ -69,7 +69,7 @@ impl Who {
     }
 
     /// Whether the identity may see this queue of its tenant.
-    pub(crate) fn sees_queue(&self, name: &str) -> bool {
+    pub(crate) fn can_see_queue(&self, name: &str) -> bool {
         self.queues.is_empty() || self.queues.iter().any(|own| own == name)
     }
 }
@@ -77,11 +77,11 @@ impl Who {
 impl Session {
     /// The principal for proposed commands: the user's e-mail address, or else the token ID.
     pub(crate) fn principal(&self) -> Principal {
-        let email = Some(&self.who.email).filter(|email| !email.is_empty());
+        let email = Some(&self.identity.email).filter(|email| !email.is_empty());
         Principal::Token(email.unwrap_or(&self.token_id).clone())
     }
 
-    pub(crate) fn operator(&self) -> Result<(), Problem> {
+    pub(crate) fn require_operator(&self) -> Result<(), Problem> {
         if self.is_operator() {
             Ok(())
         } else {
@@ -90,8 +90,8 @@ impl Session {
     }
 
     /// Fails with 403 unless the token belongs to an operator or to this tenant's reseller.
-    pub(crate) fn seller(&self, to: TenantId) -> Result<(), Problem> {
-        if self.is_operator() || self.sells(to) {
+    pub(crate) fn require_reseller(&self, to: TenantId) -> Result<(), Problem> {
+        if self.is_operator() || self.is_reseller_of(to) {
             return Ok(());
         }
         Err(Problem::forbidden(
@@ -101,8 +101,8 @@ impl Session {
 
     /// Fails with 403 if `email` is the session's own user. Users change their own credentials only on routes that ask
     /// for the current password, so that a stolen session is not enough.
-    pub(crate) fn is_not_his(&self, email: &str) -> Result<(), Problem> {
-        match self.who.email.eq_ignore_ascii_case(email) {
+    pub(crate) fn require_other_user(&self, email: &str) -> Result<(), Problem> {
+        match self.identity.email.eq_ignore_ascii_case(email) {
             true => Err(Problem::forbidden(
                 "change your own credentials at /v1/session/password and /v1/session/second-factor",
             )),
@@ -117,37 +117,38 @@ impl Session {
 
     /// Finds a tenant by name. A tenant that the token may not see gets 404.
     pub(crate) fn tenant(&self, name: &str) -> Result<(TenantId, &Tenant), Problem> {
-        let found = self.view.tenant_by_name(name).filter(|(id, _)| self.sees(*id));
+        let found = self.view.tenant_by_name(name).filter(|(id, _)| self.can_see_tenant(*id));
         found.ok_or_else(|| Problem::not_found(format!("no tenant {name}")))
     }
 
     /// Whether the token may see a tenant's resources.
-    pub(crate) fn sees(&self, tenant: TenantId) -> bool {
-        self.is_operator() || self.who.owner == tenant || self.sells(tenant)
+    pub(crate) fn can_see_tenant(&self, tenant: TenantId) -> bool {
+        self.is_operator() || self.identity.owner == tenant || self.is_reseller_of(tenant)
     }
 
     /// The only extension whose data the role `user` may see. `None` for higher roles.
-    pub(crate) fn only(&self) -> Option<&str> {
-        (self.who.role == UserRole::User).then_some(&self.who.extension)
+    pub(crate) fn only_extension(&self) -> Option<&str> {
+        (self.identity.role == UserRole::User).then_some(&self.identity.extension)
     }
 
     /// Whether the extension is an agent of a queue that the token may see.
-    pub(crate) fn sees_agent(&self, tenant: TenantId, extension: &str) -> bool {
-        let mut queues = self.view.all_of::<Queue>(tenant).filter(|queue| self.who.sees_queue(&queue.name));
-        self.who.queues.is_empty() || queues.any(|queue| queue.is_served_by(extension))
+    pub(crate) fn can_see_agent(&self, tenant: TenantId, extension: &str) -> bool {
+        let mut queues =
+            self.view.all_of::<Queue>(tenant).filter(|queue| self.identity.can_see_queue(&queue.name));
+        self.identity.queues.is_empty() || queues.any(|queue| queue.has_agent(extension))
     }
 
-    fn sells(&self, to: TenantId) -> bool {
-        self.who.role == UserRole::Reseller && self.view.reseller(to) == Some(self.who.owner)
+    fn is_reseller_of(&self, to: TenantId) -> bool {
+        self.identity.role == UserRole::Reseller && self.view.reseller(to) == Some(self.identity.owner)
     }
 
     pub(crate) fn is_operator(&self) -> bool {
-        self.who.role == UserRole::Operator
+        self.identity.role == UserRole::Operator
     }
 
     /// A 200 response at this view's log position.
-    pub(crate) fn answer<T>(&self, body: T) -> Answer<T> {
-        Answer::ok(self.view.position, body)
+    pub(crate) fn respond<T>(&self, body: T) -> JsonResponse<T> {
+        JsonResponse::ok(self.view.position, body)
     }
 }
 
@@ -156,11 +157,11 @@ impl FromRequestParts<Api> for Session {
 
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
         let secret = bearer(parts)?;
-        let freshness = Freshness::of(parts)?;
+        let consistency = ReadConsistency::of(parts)?;
         if token::find(&api.cluster.view(), secret).is_none() {
-            api.second_look().await?;
+            api.consistent_view().await?;
         }
-        freshness.wait(api).await?;
+        consistency.wait(api).await?;
         let view = api.cluster.view();
         let (owner, token) = token::find(&view, secret)
             .ok_or_else(|| Problem::unauthorized("the token is unknown, expired or revoked"))?;
@@ -174,20 +175,20 @@ impl FromRequestParts<Api> for Session {
                 "this is a login link's token; use it to open a session with POST /v1/session",
             ));
         }
-        let who = Who::of(&view, owner, token);
+        let identity = TokenIdentity::of(&view, owner, token);
         let route = parts.extensions.get::<MatchedPath>().map_or("", MatchedPath::as_str);
-        let needed = rights::needed(&parts.method, route);
-        if who.role < needed {
+        let required = rights::required_role(&parts.method, route);
+        if identity.role < required {
             return Err(Problem::forbidden(format!(
-                "this operation requires the role {needed}; your role is {}",
-                who.role
+                "this operation requires the role {required}; your role is {}",
+                identity.role
             )));
         }
         let token_id = token.id.clone();
-        if let Some(guest) = parts.extensions.get::<Guest>() {
-            guest.shows(&token_id);
+        if let Some(connection) = parts.extensions.get::<ConnectionSlot>() {
+            connection.authenticate(&token_id);
         }
-        Ok(Session { token_id, who, view })
+        Ok(Session { token_id, identity, view })
     }
 }
 

@@ -9,7 +9,7 @@ use tandem_state::{Binding, CallId, Cdr, ClusterTime, Flow, NodeId, Principal, T
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 
-use crate::views::ExplainedView;
+use crate::views::ExplanationView;
 
 /// The result of [`Switch::hangup`].
 pub type HangupFuture<'a> = Pin<Box<dyn Future<Output = Result<(), HangupError>> + Send + 'a>>;
@@ -47,16 +47,16 @@ pub trait Switch: Send + Sync {
     fn readiness(&self) -> Result<(), String>;
 
     /// Fetches the bindings' statuses from their flow nodes, in the same order. Waits only briefly for them.
-    fn held(&self, bindings: Vec<Binding>) -> BindingsFuture<'_>;
+    fn binding_statuses(&self, bindings: Vec<Binding>) -> BindingsFuture<'_>;
 
     /// Collects the recent SIP messages that match from all nodes, in chronological order.
-    fn trace(&self, wanted: TraceWanted) -> TraceFuture<'_>;
+    fn trace(&self, filter: TraceSelection) -> TraceFuture<'_>;
 
     /// Explains how a call from a tenant's extension would be routed. `None` if this node does not handle calls.
-    fn explain(&self, tenant: TenantId, from: &str, to: &str) -> Option<ExplainedView>;
+    fn explain(&self, tenant: TenantId, from: &str, to: &str) -> Option<ExplanationView>;
 
     /// Rates a CDR with the current rate decks, for the tenant and its reseller. `None` if the number has no rate.
-    fn rate_anew(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>>;
+    fn rerate(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>>;
 
     /// Hands a phone's WebSocket over to the SIP transport.
     fn serve_phone(&self, socket: PhoneSocket);
@@ -74,7 +74,7 @@ pub enum PhoneSocket {
 
 /// Selects the SIP messages of a trace.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct TraceWanted {
+pub struct TraceSelection {
     pub call: Option<CallId>,
     /// The number of a caller, a callee or a registering extension.
     pub number: Option<String>,
@@ -110,19 +110,19 @@ impl Switch for NoSwitch {
         Err("this node does not handle calls".to_owned())
     }
 
-    fn held(&self, _bindings: Vec<Binding>) -> BindingsFuture<'_> {
+    fn binding_statuses(&self, _bindings: Vec<Binding>) -> BindingsFuture<'_> {
         Box::pin(std::future::ready(Vec::new()))
     }
 
-    fn trace(&self, _wanted: TraceWanted) -> TraceFuture<'_> {
+    fn trace(&self, _filter: TraceSelection) -> TraceFuture<'_> {
         Box::pin(std::future::ready(Vec::new()))
     }
 
-    fn explain(&self, _tenant: TenantId, _from: &str, _to: &str) -> Option<ExplainedView> {
+    fn explain(&self, _tenant: TenantId, _from: &str, _to: &str) -> Option<ExplanationView> {
         None
     }
 
-    fn rate_anew(&self, _cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
+    fn rerate(&self, _cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
         None
     }
 

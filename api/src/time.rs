@@ -19,7 +19,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_utc_with_milliseconds_and_come_back_the_same() {
+    fn times_round_trip_in_utc_with_milliseconds() {
         let time = ClusterTime(1_411_305_382_007);
         assert_eq!(rfc3339(time), "2014-09-21T13:16:22.007Z");
         assert_eq!(parse_rfc3339("2014-09-21T13:16:22.007Z"), Some(time));
@@ -29,7 +29,7 @@ mod tests {
     }
 
     #[test]
-    fn times_past_the_calendar_are_its_last_day() {
+    fn times_out_of_range_are_clamped() {
         assert!(rfc3339(ClusterTime(u64::MAX)).starts_with("9999-12-30"));
     }
 }

@@ -14,35 +14,38 @@ use tokio_rustls::server::TlsStream;
 pub type Certificate = Arc<ArcSwapOption<ServerConfig>>;
 
 /// A connection whose protocol has been detected.
-pub(crate) enum Spoken {
+pub(crate) enum DetectedStream {
     /// HTTPS.
     Secure(Box<TlsStream<TcpStream>>),
     /// Plain HTTP that is allowed: the node has no certificate, or the client is on this host.
     Plain(TcpStream),
     /// Plain HTTP from another host although the node has a certificate. It is rejected, because it exposes the token.
-    InClear(TcpStream),
+    PlainRejected(TcpStream),
 }
 
 /// The first byte of a TLS connection: the record type `handshake` (RFC 8446 section 5.1).
-const HANDSHAKE: u8 = 22;
+const TLS_HANDSHAKE: u8 = 22;
 
 /// Peeks at the first byte, and completes the TLS handshake if one starts.
-pub(crate) async fn spoken(stream: TcpStream, with: Option<&Certificate>) -> io::Result<Spoken> {
+pub(crate) async fn detect_protocol(
+    stream: TcpStream,
+    with: Option<&Certificate>,
+) -> io::Result<DetectedStream> {
     let Some(config) = with.and_then(|certificate| certificate.load_full()) else {
-        return Ok(Spoken::Plain(stream));
+        return Ok(DetectedStream::Plain(stream));
     };
     let mut first = [0];
     stream.peek(&mut first).await?;
-    if first == [HANDSHAKE] {
-        return Ok(Spoken::Secure(Box::new(TlsAcceptor::from(config).accept(stream).await?)));
+    if first == [TLS_HANDSHAKE] {
+        return Ok(DetectedStream::Secure(Box::new(TlsAcceptor::from(config).accept(stream).await?)));
     }
-    match is_from_here(stream.peer_addr()?, stream.local_addr()?) {
-        true => Ok(Spoken::Plain(stream)),
-        false => Ok(Spoken::InClear(stream)),
+    match is_same_host(stream.peer_addr()?, stream.local_addr()?) {
+        true => Ok(DetectedStream::Plain(stream)),
+        false => Ok(DetectedStream::PlainRejected(stream)),
     }
 }
 
-fn is_from_here(remote: SocketAddr, local: SocketAddr) -> bool {
+fn is_same_host(remote: SocketAddr, local: SocketAddr) -> bool {
     let remote = remote.ip().to_canonical();
     remote.is_loopback() || remote == local.ip().to_canonical()
 }
@@ -52,9 +55,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_this_machine_may_ask_in_clear() {
+    fn only_the_local_host_may_use_plain_http() {
         let from = |remote: &str, local: &str| {
-            is_from_here(
+            is_same_host(
                 SocketAddr::new(remote.parse().unwrap(), 40_000),
                 SocketAddr::new(local.parse().unwrap(), 8080),
             )

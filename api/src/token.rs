@@ -34,7 +34,7 @@ pub fn hash(secret: &str) -> [u8; 32] {
 
 /// Finds an unexpired token and its owner. The lookup is by hash, so its timing reveals nothing about valid secrets.
 pub(crate) fn find<'a>(state: &'a State, secret: &str) -> Option<(TenantId, &'a Token)> {
-    state.token_by_hash(&hash(secret)).filter(|(_, token)| token.is_good(state.time))
+    state.token_by_hash(&hash(secret)).filter(|(_, token)| token.is_unexpired(state.time))
 }
 
 /// Encodes bytes as lower-case hexadecimal.
@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_secret_is_shown_once_and_its_hash_kept() {
+    fn only_the_hash_of_a_secret_is_stored() {
         let (secret, token) = generate("one".into(), ClusterTime(0)).unwrap();
         assert_eq!((secret.len(), token.hash), ("tandem_".len() + 64, hash(&secret)));
         assert_eq!(find(&State::default(), &secret), None);

@@ -19,16 +19,16 @@ mod token;
 mod trace;
 mod voicemail;
 
-pub use account::{AccountView, BalanceView, BlockView, EnteredView, LedgerEntryView};
+pub use account::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
 pub use audit::AuditView;
-pub use ban::{BanView, RefusedView};
+pub use ban::{AuthFailureView, BanView};
 pub use call::{BusyView, CallView, LegView};
 pub use cluster::{
-    CheckupView, ClusterKeyView, DrainView, FindingView, HashView, InvitationView, MemberView, NodeHashView,
-    OtherView, SalvageView, StatusView, SurvivesView,
+    ClusterKeyView, DoctorView, DrainView, FaultToleranceView, FindingView, HashView, JoinTokenView,
+    MemberView, NodeHashView, PeerView, SalvageView, StatusView,
 };
 pub use event::{EventCallView, EventView, ResetView};
-pub use explain::{DecisionView, ExplainedView, RehearsalView, StepView};
+pub use explain::{DecisionView, ExplanationView, SimulationView, StepView};
 pub use invoice::{InvoiceDocumentView, InvoiceView};
 pub use object::ObjectView;
 pub use phone_model::{DeviceImportView, PhoneModelView};
@@ -39,9 +39,9 @@ pub use session::{PhoneView, SecondFactorView, SessionView};
 pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};
 pub use token::{NewTokenView, TokenView};
 pub use trace::SipMessageView;
-pub use voicemail::MessageView;
+pub use voicemail::VoicemailView;
 
-pub(crate) use tandem_billing::cdr::word;
+pub(crate) use tandem_billing::cdr::variant_name;
 use tandem_state::{NodeId, Principal, State, TenantId};
 
 /// A tenant's name, or its numeric ID if it was deleted.

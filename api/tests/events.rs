@@ -2,24 +2,25 @@
 
 mod node;
 
-use node::{Node, Sent};
+use node::{Node, SseEvent};
 use serde_json::json;
 
 async fn touch(node: &Node, tenant: &str, number: u32) {
     let path = format!("/v1/tenants/{tenant}/extensions/{number}");
-    let reply =
-        node.ask("PUT", &path, &node.operator, Some(&json!({"password": "a-long-one-please"})), &[]).await;
+    let reply = node
+        .request("PUT", &path, &node.operator, Some(&json!({"password": "a-long-one-please"})), &[])
+        .await;
     assert_eq!(reply.status, 200, "{}", reply.text);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stream_goes_on_where_it_was_left_without_gap_or_double() {
+async fn a_stream_resumes_without_gaps_or_duplicates() {
     let node = Node::with_tenants().await;
     let mut live = node.stream("/v1/events", &node.operator, None).await;
     for number in 500..510 {
         touch(&node, "acme", number).await;
     }
-    let mut all: Vec<Sent> = Vec::new();
+    let mut all: Vec<SseEvent> = Vec::new();
     while all.len() < 10 {
         all.push(live.next().await.unwrap());
     }
@@ -35,7 +36,7 @@ async fn a_stream_goes_on_where_it_was_left_without_gap_or_double() {
         rest.push(resumed.next().await.unwrap());
     }
     assert_eq!(rest[..7], all[3..]);
-    let place = |sent: &Sent| {
+    let place = |sent: &SseEvent| {
         let (position, index) = sent.id.split_once('.').unwrap();
         (position.parse::<u64>().unwrap(), index.parse::<u32>().unwrap())
     };
@@ -47,7 +48,7 @@ async fn a_stream_goes_on_where_it_was_left_without_gap_or_double() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_tenants_stream_tells_of_that_tenant_alone() {
+async fn a_tenant_stream_has_only_that_tenants_events() {
     let node = Node::with_tenants().await;
     let token = node.tenant_token("acme").await;
     let mut stream = node.stream("/v1/tenants/acme/events", &token, Some("0.0")).await;
@@ -69,7 +70,7 @@ async fn a_stream_ends_with_its_token_and_with_the_node() {
     let token = node.tenant_token("acme").await;
     let mut foreign = node.stream("/v1/tenants/acme/events", &token, None).await;
     let mut own = node.stream("/v1/events", &node.operator, None).await;
-    assert_eq!(node.ask("DELETE", "/v1/tokens/acme-admin", &node.operator, None, &[]).await.status, 204);
+    assert_eq!(node.request("DELETE", "/v1/tokens/acme-admin", &node.operator, None, &[]).await.status, 204);
     touch(&node, "acme", 500).await;
     assert_eq!(foreign.next().await, None);
     assert!(own.next().await.is_some());

@@ -13,7 +13,7 @@ use tandem_state::{
 };
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_error_is_a_problem_that_says_what_was_wrong() {
+async fn every_error_is_a_problem_with_a_detail() {
     let node = Node::start_with(Limits { operator_body_bytes_max: 1000, ..Limits::default() }).await;
     let operator = node.operator.clone();
     let long = json!({"tenants": [{"name": "a".repeat(2000)}]});
@@ -36,7 +36,7 @@ async fn every_error_is_a_problem_that_says_what_was_wrong() {
         ("POST", "/v1/config?dryrun=true", Some(&unknown), &[], 400),
         ("PUT", "/v1/tenants/a", Some(&unknown), &[], 422),
     ] {
-        let reply = node.ask(method, path, &operator, body, headers).await;
+        let reply = node.request(method, path, &operator, body, headers).await;
         assert_eq!(reply.status, status, "{method} {path}: {}", reply.text);
         assert_eq!(reply.header("content-type"), Some("application/problem+json"), "{method} {path}");
         assert_eq!(reply.body["status"], status);
@@ -49,23 +49,23 @@ async fn every_error_is_a_problem_that_says_what_was_wrong() {
     );
     let reply = node.raw(broken.as_bytes()).await;
     assert_eq!((reply.status, &reply.body["status"]), (400, &json!(400)));
-    let reply = node.ask("PATCH", "/v1/tenants", &operator, None, &[]).await;
+    let reply = node.request("PATCH", "/v1/tenants", &operator, None, &[]).await;
     assert!(reply.header("allow").is_some_and(|allow| allow.contains("get")));
     node.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_a_valid_token_nothing_is_told() {
+async fn a_request_without_a_valid_token_is_rejected() {
     let node = Node::start().await;
     for token in ["", "wrong", "tandem_0000"] {
-        let reply = node.ask("GET", "/v1/tenants", token, None, &[]).await;
+        let reply = node.request("GET", "/v1/tenants", token, None, &[]).await;
         assert_eq!(reply.status, 401, "{token:?}");
         assert_eq!(reply.header("www-authenticate"), Some("bearer realm=\"tandem\""));
     }
     for path in ["/healthz", "/metrics", "/v1/openapi.json"] {
-        assert_eq!(node.ask("GET", path, "", None, &[]).await.status, 200, "{path}");
+        assert_eq!(node.request("GET", path, "", None, &[]).await.status, 200, "{path}");
     }
-    let reply = node.ask("GET", "/readyz", "", None, &[]).await;
+    let reply = node.request("GET", "/readyz", "", None, &[]).await;
     assert_eq!(
         (reply.status, reply.header("retry-after")),
         (503, Some("2")),
@@ -80,22 +80,22 @@ async fn a_file_is_applied_once_and_exported_without_passwords() {
     let operator = node.operator.clone();
     let file = json!({"tenants": [{"name": "acme", "extensions": [
         {"number": "101", "name": "Ann", "password": "very-secret"}, {"number": "102", "password": "a-long-one-please"}]}]});
-    let dry = node.ask("POST", "/v1/config?dry_run=true", &operator, Some(&file), &[]).await;
+    let dry = node.request("POST", "/v1/config?dry_run=true", &operator, Some(&file), &[]).await;
     assert_eq!(dry.body, json!({"changes": ["+ extension acme/102"], "dry_run": true}));
-    let done = node.ask("POST", "/v1/config", &operator, Some(&file), &[]).await;
+    let done = node.request("POST", "/v1/config", &operator, Some(&file), &[]).await;
     assert_eq!(done.body, json!({"changes": ["+ extension acme/102"], "dry_run": false}));
-    let again = node.ask("POST", "/v1/config", &operator, Some(&file), &[]).await;
+    let again = node.request("POST", "/v1/config", &operator, Some(&file), &[]).await;
     assert_eq!(again.body["changes"], json!([]));
     let exported = node.get("/v1/config").await;
     assert!(!exported.text.contains("very-secret"));
     assert_eq!(exported.body["tenants"][0]["extensions"][1]["number"], "102");
-    let back = node.ask("POST", "/v1/config?prune=true", &operator, Some(&exported.body), &[]).await;
+    let back = node.request("POST", "/v1/config?prune=true", &operator, Some(&exported.body), &[]).await;
     assert_eq!(back.body["changes"], json!([]), "applying an export changes nothing");
     let pruned = json!({"tenants": [{"name": "acme"}]});
-    let pruned = node.ask("POST", "/v1/config?prune=true", &operator, Some(&pruned), &[]).await;
+    let pruned = node.request("POST", "/v1/config?prune=true", &operator, Some(&pruned), &[]).await;
     assert_eq!(pruned.body["changes"], json!(["- tenant globex (1 extension, 1 number)"]));
     let odd = json!({"tenants": [{"name": "acme", "timezone": "Mars/Base"}]});
-    let odd = node.ask("POST", "/v1/config", &operator, Some(&odd), &[]).await;
+    let odd = node.request("POST", "/v1/config", &operator, Some(&odd), &[]).await;
     assert_eq!((odd.status, &odd.body["field"]), (422, &json!("tenants.acme.timezone")));
     let audit = node.get("/v1/audit").await;
     assert!(audit.body["items"].as_array().unwrap().iter().any(|one| one["principal"] == "token:admin"));
@@ -104,23 +104,24 @@ async fn a_file_is_applied_once_and_exported_without_passwords() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn tenants_extensions_and_numbers_are_made_changed_and_removed() {
+async fn tenants_extensions_and_numbers_are_created_updated_and_deleted() {
     let node = Node::with_tenants().await;
     let operator = node.operator.clone();
-    let put = async |path: &str, body| node.ask("PUT", path, &operator, Some(&body), &[]).await;
-    let delete = async |path: &str| node.ask("DELETE", path, &operator, None, &[]).await.status;
+    let put = async |path: &str, body| node.request("PUT", path, &operator, Some(&body), &[]).await;
+    let delete = async |path: &str| node.request("DELETE", path, &operator, None, &[]).await.status;
 
-    let made = put("/v1/tenants/initech", json!({"domain": "initech.example", "limits": {"calls": 3}})).await;
-    assert_eq!((made.status, &made.body["limits"]), (200, &json!({"calls": 3})));
-    assert_eq!(node.get("/v1/tenants/initech").await.body, made.body);
+    let created =
+        put("/v1/tenants/initech", json!({"domain": "initech.example", "limits": {"calls": 3}})).await;
+    assert_eq!((created.status, &created.body["limits"]), (200, &json!({"calls": 3})));
+    assert_eq!(node.get("/v1/tenants/initech").await.body, created.body);
     assert_eq!(put("/v1/tenants/other", json!({"domain": "acme.example"})).await.status, 409);
     assert_eq!(put("/v1/tenants/other", json!({"domain": "not a host"})).await.status, 422);
 
     let path = "/v1/tenants/initech/extensions/7";
     assert_eq!(put(path, json!({"name": "Peter"})).await.status, 422, "a new extension needs a password");
-    let made = put(path, json!({"name": "Peter", "password": "a-long-one-please"})).await;
+    let created = put(path, json!({"name": "Peter", "password": "a-long-one-please"})).await;
     assert_eq!(
-        made.body,
+        created.body,
         json!({"number": "7", "name": "Peter", "caller_id": "", "auth": null, "calls": null, "email": "",
                "group": "", "registrations": 0})
     );
@@ -158,14 +159,14 @@ async fn tenants_extensions_and_numbers_are_made_changed_and_removed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_device_has_a_secret_that_only_the_export_tells_and_holds_its_extension() {
+async fn only_the_export_shows_a_device_secret_and_a_device_keeps_its_extension_in_use() {
     let node = Node::with_tenants().await;
     let operator = node.operator.clone();
     let path = "/v1/tenants/acme/devices/001565aabbcc";
     let phone = json!({"vendor": "yealink", "model": "t54w", "extension": "101"});
     let shown = json!({"mac": "001565aabbcc", "vendor": "yealink", "model": "t54w", "extension": "101"});
-    let made = node.ask("PUT", path, &operator, Some(&phone), &[]).await;
-    assert_eq!((made.status, &made.body), (200, &shown));
+    let created = node.request("PUT", path, &operator, Some(&phone), &[]).await;
+    assert_eq!((created.status, &created.body), (200, &shown));
     assert_eq!(node.get("/v1/tenants/acme/devices").await.body["items"], json!([shown]));
     let secret = async || {
         assert!(!node.get("/v1/config").await.text.contains("\"secret\""));
@@ -175,54 +176,54 @@ async fn a_device_has_a_secret_that_only_the_export_tells_and_holds_its_extensio
     let first = secret().await;
     assert_eq!(first.len(), 32);
 
-    let held = node.ask("DELETE", "/v1/tenants/acme/extensions/101", &operator, None, &[]).await;
+    let held = node.request("DELETE", "/v1/tenants/acme/extensions/101", &operator, None, &[]).await;
     assert_eq!(held.status, 422);
     assert!(held.text.contains("device 001565aabbcc"), "{}", held.text);
     let tenant = node.tenant_token("acme").await;
     let stock = json!({"vendor": "yealink", "model": "t54w"});
-    assert_eq!(node.ask("PUT", path, &tenant, Some(&stock), &[]).await.body["extension"], json!(null));
+    assert_eq!(node.request("PUT", path, &tenant, Some(&stock), &[]).await.body["extension"], json!(null));
     assert_eq!(secret().await, first, "the secret is kept");
     let other = "/v1/tenants/acme/devices/001565aabbcd";
     assert_eq!(
-        node.ask("PUT", other, &tenant, Some(&stock), &[]).await.status,
+        node.request("PUT", other, &tenant, Some(&stock), &[]).await.status,
         403,
         "only operators add devices"
     );
     let taken = "/v1/tenants/globex/devices/001565aabbcc";
     assert_eq!(
-        node.ask("PUT", taken, &operator, Some(&stock), &[]).await.status,
+        node.request("PUT", taken, &operator, Some(&stock), &[]).await.status,
         409,
         "the device belongs to acme"
     );
-    assert_eq!(node.ask("DELETE", path, &operator, None, &[]).await.status, 204);
+    assert_eq!(node.request("DELETE", path, &operator, None, &[]).await.status, 204);
     node.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_trunk_is_the_providers_and_keeps_its_password_to_itself() {
+async fn a_trunk_belongs_to_the_provider_and_hides_its_password() {
     let node = Node::with_tenants().await;
     let operator = node.operator.clone();
     let trunk = json!({"proxy": "sip:carrier.example", "auth": {"username": "us", "password": "topsecret"}, "from": ["192.0.2.7"]});
     let shown = json!({"name": "carrier-a", "proxy": "sip:carrier.example", "auth": {"username": "us"}, "from": ["192.0.2.7/32"], "prefixes": [], "shows": "own"});
-    let figures = json!({"calls": 0, "taken_percent": 100, "answered_percent": 100, "rings_after_ms": 0, "mos_x100": 0, "demoted": 0});
+    let stats = json!({"calls": 0, "taken_percent": 100, "answered_percent": 100, "rings_after_ms": 0, "mos_x100": 0, "demoted": 0});
     let shown: serde_json::Map<_, _> =
-        [shown, figures].iter().flat_map(|part| part.as_object().unwrap().clone()).collect();
-    let made = node.ask("PUT", "/v1/trunks/carrier-a", &operator, Some(&trunk), &[]).await;
-    assert_eq!((made.status, &made.body), (200, &shown.clone().into()));
+        [shown, stats].iter().flat_map(|part| part.as_object().unwrap().clone()).collect();
+    let created = node.request("PUT", "/v1/trunks/carrier-a", &operator, Some(&trunk), &[]).await;
+    assert_eq!((created.status, &created.body), (200, &shown.clone().into()));
     assert_eq!(node.get("/v1/trunks").await.body["items"], json!([shown]));
     let again = json!({"proxy": "sip:other.example", "auth": {"username": "us"}});
-    assert_eq!(node.ask("PUT", "/v1/trunks/carrier-a", &operator, Some(&again), &[]).await.status, 200);
+    assert_eq!(node.request("PUT", "/v1/trunks/carrier-a", &operator, Some(&again), &[]).await.status, 200);
     assert!(!node.get("/v1/config").await.text.contains("topsecret"));
     let exported = node.get("/v1/config?with_secrets=true").await.body;
     assert_eq!(exported["trunks"][0]["auth"]["password"], "topsecret", "an omitted password is kept");
 
     let odd = json!({"proxy": "sip:other.example;transport=smoke"});
-    let refused = node.ask("PUT", "/v1/trunks/odd", &operator, Some(&odd), &[]).await;
+    let refused = node.request("PUT", "/v1/trunks/odd", &operator, Some(&odd), &[]).await;
     assert!(refused.status == 422 && refused.text.contains("transport=udp, tcp and tls"), "{}", refused.text);
     let tenant = node.tenant_token("acme").await;
-    assert_eq!(node.ask("GET", "/v1/trunks", &tenant, None, &[]).await.status, 403);
-    assert_eq!(node.ask("PUT", "/v1/trunks/own", &tenant, Some(&again), &[]).await.status, 403);
-    assert_eq!(node.ask("DELETE", "/v1/trunks/carrier-a", &operator, None, &[]).await.status, 204);
+    assert_eq!(node.request("GET", "/v1/trunks", &tenant, None, &[]).await.status, 403);
+    assert_eq!(node.request("PUT", "/v1/trunks/own", &tenant, Some(&again), &[]).await.status, 403);
+    assert_eq!(node.request("DELETE", "/v1/trunks/carrier-a", &operator, None, &[]).await.status, 204);
     assert_eq!(node.get("/v1/trunks").await.body["items"], json!([]));
     node.stop().await;
 }
@@ -237,24 +238,24 @@ async fn a_file_of_many_extensions_is_written_in_parts_and_its_export_changes_no
     };
     let file = |last| json!({"tenants": [{"name": "acme", "extensions": extensions(last)}]});
     let before = node.cluster.view().config.extensions.len();
-    let refused = node.ask("POST", "/v1/config", &operator, Some(&file("no number")), &[]).await;
+    let refused = node.request("POST", "/v1/config", &operator, Some(&file("no number")), &[]).await;
     assert_eq!(refused.status, 422, "{}", refused.text);
     assert_eq!(node.cluster.view().config.extensions.len(), before, "an invalid file changes nothing");
     let key = [("idempotency-key", "k-1")];
-    let refused = node.ask("POST", "/v1/config", &operator, Some(&file("30000")), &key).await;
+    let refused = node.request("POST", "/v1/config", &operator, Some(&file("30000")), &key).await;
     assert_eq!((refused.status, &refused.body["field"]), (400, &json!("Idempotency-Key")));
 
-    let applied = node.ask("POST", "/v1/config", &operator, Some(&file("30000")), &[]).await;
+    let applied = node.request("POST", "/v1/config", &operator, Some(&file("30000")), &[]).await;
     assert_eq!((applied.status, applied.body["changes"].as_array().map(Vec::len)), (200, Some(20_001)));
     assert_eq!(node.cluster.view().config.extensions.len(), before + 20_001);
     let exported = node.get("/v1/config").await.body;
-    let again = node.ask("POST", "/v1/config", &operator, Some(&exported), &[]).await;
+    let again = node.request("POST", "/v1/config", &operator, Some(&exported), &[]).await;
     assert_eq!((again.status, &again.body["changes"]), (200, &json!([])));
     node.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_repeated_write_under_one_key_gets_the_first_answer_and_another_body_is_refused() {
+async fn an_idempotency_key_replays_the_first_response_and_rejects_another_body() {
     let node = Node::with_tenants().await;
     let operator = node.operator.clone();
     let key = [("idempotency-key", "k-1")];
@@ -262,23 +263,25 @@ async fn a_repeated_write_under_one_key_gets_the_first_answer_and_another_body_i
         json!({"tenants": [{"name": "acme", "numbers": [],
         "extensions": [{"number": number, "password": "a-long-one-please"}]}]})
     };
-    let first = node.ask("POST", "/v1/config", &operator, Some(&file("200")), &key).await;
+    let first = node.request("POST", "/v1/config", &operator, Some(&file("200")), &key).await;
     assert_eq!(first.status, 200, "{}", first.text);
-    let again = node.ask("POST", "/v1/config", &operator, Some(&file("200")), &key).await;
+    let again = node.request("POST", "/v1/config", &operator, Some(&file("200")), &key).await;
     assert_eq!((again.status, &again.body), (200, &first.body));
-    let other = node.ask("POST", "/v1/config", &operator, Some(&file("201")), &key).await;
+    let other = node.request("POST", "/v1/config", &operator, Some(&file("201")), &key).await;
     assert_eq!((other.status, other.body["type"].as_str()), (422, Some("urn:tandem:problem:key-reused")));
     let body = json!({"id": "one", "role": "operator"});
-    let token = node.ask("POST", "/v1/tokens", &operator, Some(&body), &[("idempotency-key", "k-2")]).await;
+    let token =
+        node.request("POST", "/v1/tokens", &operator, Some(&body), &[("idempotency-key", "k-2")]).await;
     assert_eq!(token.status, 201);
-    let again = node.ask("POST", "/v1/tokens", &operator, Some(&body), &[("idempotency-key", "k-2")]).await;
+    let again =
+        node.request("POST", "/v1/tokens", &operator, Some(&body), &[("idempotency-key", "k-2")]).await;
     assert_eq!(again.status, 409, "a secret is shown once");
     assert!(!again.text.contains("tandem_"));
     node.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_read_is_as_fresh_as_asked() {
+async fn a_read_has_the_requested_consistency() {
     let node = Node::with_tenants().await;
     let reply = node.get("/v1/tenants?consistent=true").await;
     let position: u64 = reply.header("x-tandem-applied").unwrap().parse().unwrap();
@@ -289,12 +292,12 @@ async fn a_read_is_as_fresh_as_asked() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn lists_come_in_pages() {
+async fn lists_are_paginated() {
     let node = Node::with_tenants().await;
     let file = json!({"tenants": [{"name": "acme", "numbers": [], "extensions":
         (300..330).map(|n| json!({"number": n.to_string(), "password": "a-long-one-please"})).collect::<Vec<_>>()}]});
     let only = "/v1/config?prune=true";
-    assert_eq!(node.ask("POST", only, &node.operator, Some(&file), &[]).await.status, 200);
+    assert_eq!(node.request("POST", only, &node.operator, Some(&file), &[]).await.status, 200);
     let (mut seen, mut cursor) = (Vec::new(), String::new());
     loop {
         let page = node.get(&format!("/v1/tenants/acme/extensions?limit=7{cursor}")).await;
@@ -318,14 +321,15 @@ async fn lists_come_in_pages() {
 async fn tokens_are_shown_once_and_refused_when_removed() {
     let node = Node::with_tenants().await;
     let operator = node.operator.clone();
-    let made =
-        node.ask("POST", "/v1/tokens", &operator, Some(&json!({"id": "t1", "tenant": "acme"})), &[]).await;
-    assert_eq!((made.status, &made.body["tenant"]), (201, &json!("acme")));
-    let secret = made.body["token"].as_str().unwrap().to_owned();
-    assert_eq!(node.ask("GET", "/v1/tenants/acme", &secret, None, &[]).await.status, 200);
+    let created = node
+        .request("POST", "/v1/tokens", &operator, Some(&json!({"id": "t1", "tenant": "acme"})), &[])
+        .await;
+    assert_eq!((created.status, &created.body["tenant"]), (201, &json!("acme")));
+    let secret = created.body["token"].as_str().unwrap().to_owned();
+    assert_eq!(node.request("GET", "/v1/tenants/acme", &secret, None, &[]).await.status, 200);
     let listed = node.get("/v1/tokens").await;
     assert!(!listed.text.contains(&secret) && listed.text.contains("\"t1\""));
-    let odd = node.ask("POST", "/v1/tokens", &operator, Some(&json!({"tenant": "none"})), &[]).await;
+    let odd = node.request("POST", "/v1/tokens", &operator, Some(&json!({"tenant": "none"})), &[]).await;
     assert_eq!(odd.status, 422);
     for (body, field) in [
         (json!({}), "role"),
@@ -333,31 +337,31 @@ async fn tokens_are_shown_once_and_refused_when_removed() {
         (json!({"role": "tenant_admin"}), "tenant"),
         (json!({"role": "operator", "tenant": "acme"}), "tenant"),
     ] {
-        let refused = node.ask("POST", "/v1/tokens", &operator, Some(&body), &[]).await;
+        let refused = node.request("POST", "/v1/tokens", &operator, Some(&body), &[]).await;
         assert_eq!((refused.status, &refused.body["field"]), (422, &json!(field)), "{body}");
     }
-    assert!((400..500).contains(&node.ask("POST", "/v1/tokens", &operator, None, &[]).await.status));
+    assert!((400..500).contains(&node.request("POST", "/v1/tokens", &operator, None, &[]).await.status));
     assert_eq!(node.get("/v1/tokens").await.body["items"].as_array().unwrap().len(), 2, "admin and t1");
     assert_eq!(
-        node.ask("DELETE", "/v1/tokens/admin", &operator, None, &[]).await.status,
+        node.request("DELETE", "/v1/tokens/admin", &operator, None, &[]).await.status,
         409,
         "a token cannot revoke itself"
     );
-    assert_eq!(node.ask("DELETE", "/v1/tokens/t1", &operator, None, &[]).await.status, 204);
-    assert_eq!(node.ask("DELETE", "/v1/tokens/t1", &operator, None, &[]).await.status, 404);
-    assert_eq!(node.ask("GET", "/v1/tenants/acme", &secret, None, &[]).await.status, 401);
+    assert_eq!(node.request("DELETE", "/v1/tokens/t1", &operator, None, &[]).await.status, 204);
+    assert_eq!(node.request("DELETE", "/v1/tokens/t1", &operator, None, &[]).await.status, 404);
+    assert_eq!(node.request("GET", "/v1/tenants/acme", &secret, None, &[]).await.status, 401);
     node.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_cluster_is_shown_and_its_hash_taken() {
+async fn the_api_reports_cluster_status_and_state_hashes() {
     let node = Node::start().await;
     let status = node.get("/v1/cluster").await;
     assert_eq!((&status.body["quorum"], &status.body["leader"]), (&json!(true), &json!("n1")));
     assert_eq!(status.body["nodes"][0]["state"], "up");
     let hash = node.get("/v1/cluster/hash").await;
     assert_eq!((&hash.body["equal"], hash.body["nodes"].as_array().unwrap().len()), (&json!(true), 1));
-    let invited = node.ask("POST", "/v1/cluster/invite", &node.operator, Some(&json!({})), &[]).await;
+    let invited = node.request("POST", "/v1/cluster/invite", &node.operator, Some(&json!({})), &[]).await;
     assert_eq!((invited.status, &invited.body["role"]), (201, &json!("full")));
     let audit = node.get("/v1/audit").await;
     let first = &audit.body["items"][0];
@@ -370,18 +374,18 @@ async fn the_cluster_is_shown_and_its_hash_taken() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_head_that_comes_too_slowly_is_cut_off() {
+async fn slow_request_headers_time_out() {
     let node =
-        Node::start_with(Limits { head_timeout: Duration::from_millis(200), ..Limits::default() }).await;
+        Node::start_with(Limits { header_timeout: Duration::from_millis(200), ..Limits::default() }).await;
     let reply = tokio::time::timeout(Duration::from_secs(5), node.raw(b"GET / HTTP/1.1\r\nhost:")).await;
     assert!(reply.is_ok(), "the node closes the connection");
     node.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_description_is_openapi_3_1_and_names_every_scheme() {
+async fn the_openapi_3_1_document_defines_every_referenced_schema() {
     let node = Node::start().await;
-    let document = node.ask("GET", "/v1/openapi.json", "", None, &[]).await.body;
+    let document = node.request("GET", "/v1/openapi.json", "", None, &[]).await.body;
     assert!(document["openapi"].as_str().unwrap().starts_with("3.1"), "{}", document["openapi"]);
     let operations = document["paths"].as_object().unwrap().values();
     let operations: Vec<&Value> = operations.flat_map(|path| path.as_object().unwrap().values()).collect();
@@ -430,20 +434,20 @@ fn lost_cdr(tenant: TenantId) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cdr_of_no_tenant_can_be_salvaged_once_there_is_one() {
+async fn a_cdr_can_be_salvaged_once_its_tenant_exists() {
     let node = Node::with_tenants().await;
     let next = TenantId(node.cluster.view().tenants.last_id.0 + 1);
     let body = json!({"cdrs": [lost_cdr(next)]});
     let salvage =
-        async || node.ask("POST", "/v1/cluster/salvage", &node.operator, Some(&body), &[]).await.body;
+        async || node.request("POST", "/v1/cluster/salvage", &node.operator, Some(&body), &[]).await.body;
     let of_no_tenant = salvage().await;
     assert_eq!(
         (&of_no_tenant["imported"], of_no_tenant["of_no_tenant"].as_array().unwrap().len()),
         (&json!(0), 1)
     );
     let domain = json!({"domain": "initech.example"});
-    let made = node.ask("PUT", "/v1/tenants/initech", &node.operator, Some(&domain), &[]).await;
-    assert_eq!(made.status, 200, "{}", made.text);
+    let created = node.request("PUT", "/v1/tenants/initech", &node.operator, Some(&domain), &[]).await;
+    assert_eq!(created.status, 200, "{}", created.text);
     assert!(node.cluster.view().tenant(next).is_some());
     let again = salvage().await;
     assert_eq!(again["imported"], 1, "{again}");

@@ -7,30 +7,33 @@ use node::Node;
 use serde_json::{Value, json};
 
 /// Routes that need no token (`/sip` uses SIP digest authentication), and the tenant list, which is filtered by token.
-const OPEN: [&str; 6] = ["/healthz", "/readyz", "/metrics", "/sip", "/v1/openapi.json", "/v1/tenants"];
+const PUBLIC_ROUTES: [&str; 6] =
+    ["/healthz", "/readyz", "/metrics", "/sip", "/v1/openapi.json", "/v1/tenants"];
 
 /// The roles of tenant tokens, from least to most privileged.
 const ROLES: [&str; 4] = ["user", "supervisor", "tenant_admin", "reseller"];
 
 /// Creates a token of this tenant for each role.
 async fn tokens(node: &Node, tenant: &str) -> Vec<String> {
-    let mut made = Vec::new();
+    let mut created = Vec::new();
     for role in ROLES {
         let mut body = json!({"tenant": tenant, "role": role});
         if role == "user" {
             body["extension"] = "101".into();
         }
-        let reply = node.ask("POST", "/v1/tokens", &node.operator, Some(&body), &[]).await;
+        let reply = node.request("POST", "/v1/tokens", &node.operator, Some(&body), &[]).await;
         assert_eq!((reply.status, &reply.body["role"]), (201, &role.into()), "{}", reply.text);
-        made.push(reply.body["token"].as_str().unwrap().to_owned());
+        created.push(reply.body["token"].as_str().unwrap().to_owned());
     }
-    made
+    created
 }
 
 /// The path and method of each protected operation in the OpenAPI document.
-fn described(document: &Value) -> Vec<(String, String)> {
+fn protected_operations(document: &Value) -> Vec<(String, String)> {
     let paths = document["paths"].as_object().unwrap().iter().filter(|(path, _)| {
-        !OPEN.contains(&path.as_str()) && !path.starts_with("/v1/session") && !path.starts_with("/provision")
+        !PUBLIC_ROUTES.contains(&path.as_str())
+            && !path.starts_with("/v1/session")
+            && !path.starts_with("/provision")
     });
     let methods = |item: &Value| {
         let known = ["get", "put", "post", "delete"];
@@ -50,16 +53,16 @@ async fn status(node: &Node, method: &str, path: &str, tenant: &str, token: &str
     let body = if method == "get" || method == "delete" { None } else { Some(&body) };
     // An invalid event ID makes a stream request return at once.
     let headers: &[(&str, &str)] = if path.ends_with("/events") { &[("last-event-id", "none")] } else { &[] };
-    let reply = node.ask(&method.to_uppercase(), &asked, token, body, headers).await;
+    let reply = node.request(&method.to_uppercase(), &asked, token, body, headers).await;
     (reply.status, reply.text)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_sees_another_tenant_on_any_path() {
+async fn no_route_exposes_another_tenant() {
     let node = Node::with_tenants().await;
     let document = node.get("/v1/openapi.json").await.body;
     let before = node.get("/v1/config").await.body;
-    let walked = described(&document);
+    let walked = protected_operations(&document);
     assert!(walked.len() > 100, "{}", walked.len());
     for token in tokens(&node, "acme").await {
         for (path, method) in &walked {
@@ -68,7 +71,7 @@ async fn nobody_sees_another_tenant_on_any_path() {
             assert!(is_refused, "{method} {path}: {status} {text}");
             assert!(!text.contains("globex.example"), "{method} {path}");
         }
-        let listed = node.ask("GET", "/v1/tenants", &token, None, &[]).await;
+        let listed = node.request("GET", "/v1/tenants", &token, None, &[]).await;
         assert!(!listed.text.contains("globex"), "{}", listed.text);
     }
     assert_eq!(node.get("/v1/config").await.body, before, "nothing was changed");
@@ -77,12 +80,12 @@ async fn nobody_sees_another_tenant_on_any_path() {
 
 /// Run with `TANDEM_REWRITE=1` to regenerate `rights.txt`, and review its diff.
 #[tokio::test(flavor = "multi_thread")]
-async fn each_role_may_do_in_its_tenant_what_rights_txt_says() {
+async fn the_permissions_of_each_role_match_rights_txt() {
     let node = Node::with_tenants().await;
     let document = node.get("/v1/openapi.json").await.body;
     let tokens = tokens(&node, "acme").await;
     let mut table = String::new();
-    for (path, method) in described(&document) {
+    for (path, method) in protected_operations(&document) {
         let mut may = Vec::new();
         for (role, token) in ROLES.iter().zip(&tokens) {
             let (status, _) = status(&node, &method, &path, "acme", token).await;
@@ -100,20 +103,20 @@ async fn each_role_may_do_in_its_tenant_what_rights_txt_says() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_supervisor_sees_the_queues_that_he_is_given() {
+async fn a_supervisor_sees_only_the_assigned_queues() {
     let node = Node::with_tenants().await;
     let queue = |name: &str, agent: &str| json!({"name": name, "agents": [agent]});
     let sue = json!({"email": "sue@acme.example", "role": "supervisor", "queues": ["sales"]});
     let secret = "a-long-one-please";
-    let wanted = json!({"tenants": [{"name": "acme", "queues": [queue("sales", "101"), queue("support", "102")],
+    let expected = json!({"tenants": [{"name": "acme", "queues": [queue("sales", "101"), queue("support", "102")],
         "extensions": [{"number": "101", "password": secret}, {"number": "102", "password": secret}], "users": [sue]}]});
-    let made = node.ask("POST", "/v1/config", &node.operator, Some(&wanted), &[]).await;
-    assert_eq!(made.status, 200, "{}", made.text);
+    let created = node.request("POST", "/v1/config", &node.operator, Some(&expected), &[]).await;
+    assert_eq!(created.status, 200, "{}", created.text);
     let user = json!({"user": "sue@acme.example"});
-    let token = node.ask("POST", "/v1/tokens", &node.operator, Some(&user), &[]).await;
+    let token = node.request("POST", "/v1/tokens", &node.operator, Some(&user), &[]).await;
     let token = token.body["token"].as_str().unwrap_or_default().to_owned();
     let read =
-        async |path: &str| node.ask("GET", &format!("/v1/tenants/acme/{path}"), &token, None, &[]).await;
+        async |path: &str| node.request("GET", &format!("/v1/tenants/acme/{path}"), &token, None, &[]).await;
     let names = |reply: &node::Reply, field: &str| -> Vec<String> {
         let items = reply.body["items"].as_array().unwrap_or_else(|| panic!("{}", reply.text));
         items.iter().map(|one| one[field].as_str().unwrap_or_default().to_owned()).collect()
@@ -125,49 +128,49 @@ async fn a_supervisor_sees_the_queues_that_he_is_given() {
     let pause = json!({"state": "paused"});
     for (agent, status) in [("101", 200), ("102", 404)] {
         let path = format!("/v1/tenants/acme/agents/{agent}");
-        let said = node.ask("PUT", &path, &token, Some(&pause), &[]).await;
-        assert_eq!(said.status, status, "{agent}: {}", said.text);
+        let response = node.request("PUT", &path, &token, Some(&pause), &[]).await;
+        assert_eq!(response.status, status, "{agent}: {}", response.text);
     }
     node.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_reseller_cares_for_the_tenants_that_he_sells_to() {
+async fn a_reseller_manages_only_its_own_tenants() {
     let node = Node::with_tenants().await;
     let put =
-        async |path: &str, token: &str, body: Value| node.ask("PUT", path, token, Some(&body), &[]).await;
+        async |path: &str, token: &str, body: Value| node.request("PUT", path, token, Some(&body), &[]).await;
     let deck = json!({"rate_decks": [{"name": "retail", "currency": "GBP", "rates": []}]});
-    assert_eq!(node.ask("POST", "/v1/config", &node.operator, Some(&deck), &[]).await.status, 200);
+    assert_eq!(node.request("POST", "/v1/config", &node.operator, Some(&deck), &[]).await.status, 200);
     let account = json!({"balance": "0.00", "rate_deck": "retail"});
     let seller = json!({"domain": "globex.example", "currency": "GBP", "account": account});
-    let made = put("/v1/tenants/globex", &node.operator, seller).await;
-    assert_eq!(made.status, 200, "{}", made.text);
+    let created = put("/v1/tenants/globex", &node.operator, seller).await;
+    assert_eq!(created.status, 200, "{}", created.text);
     let sold = json!({"domain": "acme.example", "currency": "GBP", "account": account, "reseller": "globex"});
-    let made = put("/v1/tenants/acme", &node.operator, sold).await;
-    assert_eq!(made.status, 200, "{}", made.text);
+    let created = put("/v1/tenants/acme", &node.operator, sold).await;
+    assert_eq!(created.status, 200, "{}", created.text);
     let rita = json!({"role": "reseller", "tenant": "globex", "password": "a-long-one-please"});
-    let made = put("/v1/users/rita@globex.example", &node.operator, rita).await;
-    assert_eq!(made.status, 200, "{}", made.text);
+    let created = put("/v1/users/rita@globex.example", &node.operator, rita).await;
+    assert_eq!(created.status, 200, "{}", created.text);
     let login = json!({"email": "Rita@globex.example", "password": "a-long-one-please"});
-    let session = node.ask("POST", "/v1/session", "", Some(&login), &[]).await;
+    let session = node.request("POST", "/v1/session", "", Some(&login), &[]).await;
     assert_eq!((session.status, &session.body["role"]), (201, &"reseller".into()), "{}", session.text);
     let token = session.body["token"].as_str().unwrap();
-    let listed = node.ask("GET", "/v1/tenants", token, None, &[]).await;
+    let listed = node.request("GET", "/v1/tenants", token, None, &[]).await;
     assert!(listed.text.contains("acme") && listed.text.contains("globex"), "{}", listed.text);
     let extension = json!({"password": "a-long-one-please"});
     assert_eq!(put("/v1/tenants/acme/extensions/102", token, extension).await.status, 200);
     assert_eq!(put("/v1/tenants/acme", token, json!({"domain": "acme.example"})).await.status, 403);
     let entry = body_for("/v1/tenants/{tenant}/ledger");
-    let own = node.ask("POST", "/v1/tenants/globex/ledger", token, Some(&entry), &[]).await;
+    let own = node.request("POST", "/v1/tenants/globex/ledger", token, Some(&entry), &[]).await;
     assert_eq!(own.status, 403, "a reseller cannot top up its own account: {}", own.text);
-    assert_ne!(node.ask("POST", "/v1/tenants/acme/ledger", token, Some(&entry), &[]).await.status, 403);
-    let gone = node.ask("DELETE", "/v1/tenants/globex", &node.operator, None, &[]).await;
+    assert_ne!(node.request("POST", "/v1/tenants/acme/ledger", token, Some(&entry), &[]).await.status, 403);
+    let gone = node.request("DELETE", "/v1/tenants/globex", &node.operator, None, &[]).await;
     assert!(gone.text.contains("reseller"), "{}", gone.text);
     node.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_tenants_token_does_its_own_work_but_not_the_operators() {
+async fn a_tenant_token_cannot_perform_operator_actions() {
     let node = Node::with_tenants().await;
     let token = node.tenant_token("acme").await;
     for list in [
@@ -180,19 +183,20 @@ async fn a_tenants_token_does_its_own_work_but_not_the_operators() {
         "/registrations",
         "/cdrs",
     ] {
-        let reply = node.ask("GET", &format!("/v1/tenants/acme{list}"), &token, None, &[]).await;
+        let reply = node.request("GET", &format!("/v1/tenants/acme{list}"), &token, None, &[]).await;
         assert_eq!(reply.status, 200, "{list}: {}", reply.text);
         assert!(!reply.text.contains("globex"), "{list}");
     }
-    let put = async |path: &str, body: Value| node.ask("PUT", path, &token, Some(&body), &[]).await.status;
+    let put =
+        async |path: &str, body: Value| node.request("PUT", path, &token, Some(&body), &[]).await.status;
     assert_eq!(put("/v1/tenants/acme/extensions/102", json!({"password": "a-long-one-please"})).await, 200);
     assert_eq!(put("/v1/tenants/acme/numbers/+441", json!({"to": {"extension": "102"}})).await, 200);
     assert_eq!(put("/v1/tenants/acme/numbers/+449", json!({"to": {"extension": "102"}})).await, 403);
     assert_eq!(put("/v1/tenants/acme", json!({"domain": "acme.example"})).await, 403);
     let body = body_for("/v1/tenants/{tenant}/ledger");
-    assert_eq!(node.ask("POST", "/v1/tenants/acme/ledger", &token, Some(&body), &[]).await.status, 403);
-    assert_eq!(node.ask("DELETE", "/v1/tenants/acme", &token, None, &[]).await.status, 403);
-    assert_eq!(node.ask("DELETE", "/v1/tenants/acme/numbers/+441", &token, None, &[]).await.status, 403);
+    assert_eq!(node.request("POST", "/v1/tenants/acme/ledger", &token, Some(&body), &[]).await.status, 403);
+    assert_eq!(node.request("DELETE", "/v1/tenants/acme", &token, None, &[]).await.status, 403);
+    assert_eq!(node.request("DELETE", "/v1/tenants/acme/numbers/+441", &token, None, &[]).await.status, 403);
     node.stop().await;
 }
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 const PASSWORD: &str = "a-long-one-please";
 
 async fn log_in(node: &Node, body: Value, headers: &[(&str, &str)]) -> Reply {
-    node.ask("POST", "/v1/session", "", Some(&body), headers).await
+    node.request("POST", "/v1/session", "", Some(&body), headers).await
 }
 
 /// Starts a node with the user Ann, a supervisor who has an extension.
@@ -17,14 +17,14 @@ async fn with_ann() -> Node {
     let node = Node::with_tenants().await;
     let ann = json!({"name": "Ann", "role": "supervisor", "extension": "101", "password": PASSWORD});
     let path = "/v1/tenants/acme/users/ann@acme.example";
-    let made = node.ask("PUT", path, &node.operator, Some(&ann), &[]).await;
-    assert_eq!(made.status, 200, "{}", made.text);
-    assert!(!made.text.contains("argon") && !made.text.contains(PASSWORD), "{}", made.text);
+    let created = node.request("PUT", path, &node.operator, Some(&ann), &[]).await;
+    assert_eq!(created.status, 200, "{}", created.text);
+    assert!(!created.text.contains("argon") && !created.text.contains(PASSWORD), "{}", created.text);
     node
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_password_opens_a_session_that_ends_when_it_is_changed() {
+async fn a_password_change_ends_the_sessions_of_the_old_password() {
     let node = with_ann().await;
     let right = json!({"email": "Ann@acme.example", "password": PASSWORD});
     let session = log_in(&node, right.clone(), &[]).await;
@@ -32,41 +32,41 @@ async fn a_password_opens_a_session_that_ends_when_it_is_changed() {
     let (role, phone) = (&session.body["role"], &session.body["phone"]["uri"]);
     assert_eq!((role, phone), (&"supervisor".into(), &"sip:101@acme.example".into()));
     let token = session.body["token"].as_str().unwrap();
-    assert_eq!(node.ask("GET", "/v1/tenants/acme/calls", token, None, &[]).await.status, 200);
-    assert_eq!(node.ask("GET", "/v1/tenants/acme/account", token, None, &[]).await.status, 403);
+    assert_eq!(node.request("GET", "/v1/tenants/acme/calls", token, None, &[]).await.status, 200);
+    assert_eq!(node.request("GET", "/v1/tenants/acme/account", token, None, &[]).await.status, 403);
     // The audit log names the user behind a change.
     let hook = json!({"present": "wrong", "password": "another-long-one"});
-    assert_eq!(node.ask("PUT", "/v1/session/password", token, Some(&hook), &[]).await.status, 422);
+    assert_eq!(node.request("PUT", "/v1/session/password", token, Some(&hook), &[]).await.status, 422);
     let change = json!({"present": PASSWORD, "password": "another-long-one"});
-    assert_eq!(node.ask("PUT", "/v1/session/password", token, Some(&change), &[]).await.status, 204);
+    assert_eq!(node.request("PUT", "/v1/session/password", token, Some(&change), &[]).await.status, 204);
     let audit = node.get("/v1/audit").await;
     assert!(audit.text.contains("user:ann@acme.example"), "{}", audit.text);
-    assert_eq!(node.ask("GET", "/v1/session", token, None, &[]).await.status, 401);
+    assert_eq!(node.request("GET", "/v1/session", token, None, &[]).await.status, 401);
     assert_eq!(log_in(&node, right, &[]).await.status, 401);
     // A role change takes effect at once.
     let now = log_in(&node, json!({"email": "ann@acme.example", "password": "another-long-one"}), &[]).await;
     let token = now.body["token"].as_str().unwrap();
     let less = json!({"role": "user", "extension": "101"});
     let path = "/v1/tenants/acme/users/ann@acme.example";
-    assert_eq!(node.ask("PUT", path, &node.operator, Some(&less), &[]).await.status, 200);
-    assert_eq!(node.ask("GET", "/v1/tenants/acme/registrations", token, None, &[]).await.status, 403);
-    assert_eq!(node.ask("GET", "/v1/tenants/acme/calls", token, None, &[]).await.status, 200);
+    assert_eq!(node.request("PUT", path, &node.operator, Some(&less), &[]).await.status, 200);
+    assert_eq!(node.request("GET", "/v1/tenants/acme/registrations", token, None, &[]).await.status, 403);
+    assert_eq!(node.request("GET", "/v1/tenants/acme/calls", token, None, &[]).await.status, 200);
     node.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stranger_who_guesses_has_to_wait_and_ann_does_not() {
+async fn failed_logins_delay_an_unknown_client_but_not_a_trusted_browser() {
     let node = with_ann().await;
     let right = json!({"email": "ann@acme.example", "password": PASSWORD});
     let session = log_in(&node, right.clone(), &[]).await;
     let all = session.cookies();
     assert!(all.contains("tandem_browser="), "{all}");
     let wrong = json!({"email": "ann@acme.example", "password": "wrong"});
-    let mut said = Vec::new();
+    let mut statuses = Vec::new();
     for _ in 0..7 {
-        said.push(log_in(&node, wrong.clone(), &[]).await.status);
+        statuses.push(log_in(&node, wrong.clone(), &[]).await.status);
     }
-    assert_eq!(said, [401, 401, 401, 401, 401, 429, 429]);
+    assert_eq!(statuses, [401, 401, 401, 401, 401, 429, 429]);
     assert_eq!(log_in(&node, right.clone(), &[]).await.status, 429, "an unknown browser is delayed");
     assert_eq!(
         log_in(&node, right, &[("cookie", &all)]).await.status,
@@ -83,21 +83,21 @@ async fn a_stranger_who_guesses_has_to_wait_and_ann_does_not() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_second_factor_is_asked_for_once_it_was_proved() {
+async fn login_requires_a_totp_code_once_it_is_enabled() {
     let node = with_ann().await;
     let right = json!({"email": "ann@acme.example", "password": PASSWORD});
     let session = log_in(&node, right.clone(), &[]).await;
     let token = session.body["token"].as_str().unwrap();
-    let drawn = node.ask("POST", "/v1/session/second-factor", token, None, &[]).await;
-    assert!(drawn.body["uri"].as_str().unwrap().starts_with("otpauth://totp/"), "{}", drawn.text);
-    let secret = drawn.body["secret"].as_str().unwrap();
+    let generated = node.request("POST", "/v1/session/second-factor", token, None, &[]).await;
+    assert!(generated.body["uri"].as_str().unwrap().starts_with("otpauth://totp/"), "{}", generated.text);
+    let secret = generated.body["secret"].as_str().unwrap();
     let bytes = totp_rs::Secret::try_from_base32(secret).unwrap();
     let factor = totp_rs::Builder::new().with_secret(bytes).build().unwrap();
     // Read the clock once, because a new 30 s time step may start during the test.
     let began_s = node.cluster.view().time.0 / 1_000;
     let code = || factor.generate(began_s).to_string();
     let set = async |body: Value| {
-        node.ask("PUT", "/v1/session/second-factor", token, Some(&body), &[]).await.status
+        node.request("PUT", "/v1/session/second-factor", token, Some(&body), &[]).await.status
     };
     assert_eq!(set(json!({"secret": secret, "code": "000000", "password": PASSWORD})).await, 422);
     assert_eq!(set(json!({"secret": secret, "code": code()})).await, 422, "a stolen session is not enough");
@@ -117,17 +117,18 @@ async fn a_second_factor_is_asked_for_once_it_was_proved() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hash_that_would_eat_a_nodes_memory_is_refused() {
+async fn a_password_hash_with_excessive_memory_cost_is_rejected() {
     let node = with_ann().await;
     let token = node.tenant_token("acme").await;
     let greedy = json!({"role": "user", "password_hash": "$argon2id$v=19$m=4294967295,t=1,p=1$c2FsdHNhbHQ$aGFzaGhhc2g"});
     let asked =
-        node.ask("PUT", "/v1/tenants/acme/users/greedy@acme.example", &token, Some(&greedy), &[]).await;
+        node.request("PUT", "/v1/tenants/acme/users/greedy@acme.example", &token, Some(&greedy), &[]).await;
     assert_eq!((asked.status, &asked.body["field"]), (422, &"user greedy@acme.example password_hash".into()));
     // A conflict does not reveal which tenant has the user.
     let globex = node.tenant_token("globex").await;
     let body = json!({"role": "user"});
-    let taken = node.ask("PUT", "/v1/tenants/globex/users/ann@acme.example", &globex, Some(&body), &[]).await;
+    let taken =
+        node.request("PUT", "/v1/tenants/globex/users/ann@acme.example", &globex, Some(&body), &[]).await;
     assert_eq!(taken.status, 409);
     assert!(!taken.text.contains("tenant"), "{}", taken.text);
     node.stop().await;
@@ -137,7 +138,7 @@ async fn a_hash_that_would_eat_a_nodes_memory_is_refused() {
 async fn a_link_logs_its_user_in_once() {
     let node = with_ann().await;
     let body = json!({"user": "ann@acme.example", "once": true});
-    let link = node.ask("POST", "/v1/tokens", &node.operator, Some(&body), &[]).await;
+    let link = node.request("POST", "/v1/tokens", &node.operator, Some(&body), &[]).await;
     assert_eq!(link.status, 201, "{}", link.text);
     let token = json!({"token": link.body["token"]});
     let session = log_in(&node, token.clone(), &[]).await;

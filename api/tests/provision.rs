@@ -17,19 +17,20 @@ async fn with_phone(vendor: &str) -> Node {
 
 async fn put(node: &Node, device: Value) {
     let path = "/v1/tenants/acme/devices/00:15:65:AA:BB:CC";
-    let made = node.ask("PUT", path, &node.operator, Some(&device), &[]).await;
-    assert_eq!(made.status, 200, "{}", made.text);
-    assert!(!made.text.contains("secret"), "{}", made.text);
+    let created = node.request("PUT", path, &node.operator, Some(&device), &[]).await;
+    assert_eq!(created.status, 200, "{}", created.text);
+    assert!(!created.text.contains("secret"), "{}", created.text);
 }
 
-async fn ticket(node: &Node) -> String {
-    let made = node.ask("POST", "/v1/tokens", &node.operator, Some(&json!({"device": MAC})), &[]).await;
-    assert_eq!(made.status, 201, "{}", made.text);
-    made.body["token"].as_str().unwrap().to_owned()
+async fn one_time_token(node: &Node) -> String {
+    let created =
+        node.request("POST", "/v1/tokens", &node.operator, Some(&json!({"device": MAC})), &[]).await;
+    assert_eq!(created.status, 201, "{}", created.text);
+    created.body["token"].as_str().unwrap().to_owned()
 }
 
 async fn file(node: &Node, path: &str) -> (u16, String) {
-    let reply = node.ask("GET", path, "", None, &[]).await;
+    let reply = node.request("GET", path, "", None, &[]).await;
     (reply.status, reply.text)
 }
 
@@ -40,10 +41,14 @@ fn value<'a>(settings: &'a str, name: &str) -> &'a str {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_yealink_gets_its_settings_once_by_its_link_and_then_by_its_own() {
+async fn a_yealink_is_provisioned_by_a_one_time_url_and_then_by_its_permanent_url() {
     let node = with_phone("yealink").await;
-    let link = format!("/provision/{}/{MAC}.cfg", ticket(&node).await);
-    assert_eq!(node.ask("HEAD", &link, "", None, &[]).await.status, 200, "HEAD does not consume the token");
+    let link = format!("/provision/{}/{MAC}.cfg", one_time_token(&node).await);
+    assert_eq!(
+        node.request("HEAD", &link, "", None, &[]).await.status,
+        200,
+        "HEAD does not consume the token"
+    );
     let (status, settings) = file(&node, &link).await;
     assert_eq!(status, 200, "{settings}");
     assert!(settings.starts_with("#!version:1.0.0.1\n"), "{settings}");
@@ -71,14 +76,14 @@ async fn a_yealink_gets_its_settings_once_by_its_link_and_then_by_its_own() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_grandstream_gets_xml_and_strangers_get_nothing() {
+async fn a_grandstream_gets_xml_and_unauthenticated_requests_get_nothing() {
     let node = with_phone("grandstream").await;
     let name = json!({"name": "Ann <&> Ben", "password": "a-long-one-please"});
     assert_eq!(
-        node.ask("PUT", "/v1/tenants/acme/extensions/101", &node.operator, Some(&name), &[]).await.status,
+        node.request("PUT", "/v1/tenants/acme/extensions/101", &node.operator, Some(&name), &[]).await.status,
         200
     );
-    let link = ticket(&node).await;
+    let link = one_time_token(&node).await;
     for odd in [
         format!("/provision/{link}/{MAC}.cfg"),
         format!("/provision/{link}/cfg001565aabbcd.xml"),

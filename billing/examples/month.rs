@@ -6,9 +6,9 @@
 
 use std::time::Instant;
 
-use tandem_billing::invoice::{Calls, Document};
+use tandem_billing::invoice::{CallTotals, Document};
 use tandem_state::billing::money::{Money, Tariff};
-use tandem_state::config::{Billing, ConfigChange, Issuer, RateDeck, Tenant, Terms};
+use tandem_state::config::{AccountSettings, ConfigChange, InvoiceSettings, Issuer, RateDeck, Tenant};
 use tandem_state::*;
 
 const DAY_MS: u64 = 86_400_000;
@@ -19,18 +19,18 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let calls: u32 = args.next().map_or(Ok(1_000), |text| text.parse())?;
     let state = state(tenants)?;
     let (from, until) = (ClusterTime(20_000 * DAY_MS), ClusterTime(20_031 * DAY_MS));
-    let month = Month { from, until, subscriptions: Vec::new() };
+    let month = ClosedMonth { from, until, subscriptions: Vec::new() };
     let (mut bytes, begun) = (0, Instant::now());
     for tenant in 1..=tenants {
-        let mut added = Calls::default();
+        let mut added = CallTotals::default();
         for nth in 0..calls {
             added.add(&cdr(TenantId(tenant), nth), TenantId(tenant));
         }
         let document = Document::of(&state, TenantId(tenant), &month, &added).ok_or("no invoice")?;
-        bytes += document.bytes().len() + document.pdf(&format!("{tenant:08}")).ok_or("no PDF")?.len();
+        bytes += document.to_bytes().len() + document.pdf(&format!("{tenant:08}")).ok_or("no PDF")?.len();
     }
     let ms = begun.elapsed().as_secs_f64() * 1_000.0;
-    say(&format!(
+    print_line(&format!(
         "{{\"invoices\":{tenants},\"calls\":{calls},\"ms\":{ms:.0},\"kilobytes\":{}}}",
         bytes / 1_000
     ));
@@ -38,7 +38,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 }
 
 #[expect(clippy::print_stdout, reason = "the result")]
-fn say(line: &str) {
+fn print_line(line: &str) {
     println!("{line}");
 }
 
@@ -47,10 +47,10 @@ fn state(tenants: u32) -> Result<State, Refusal> {
     let issuer = Issuer { name: "us".into(), address: vec!["Provider Ltd.".into()], ..Issuer::default() };
     let deck = RateDeck { name: "retail".into(), currency: "GBP".into(), ..RateDeck::default() };
     let tenant = |nth: u32| {
-        let invoices = Some(Billing { issuer: "us".into(), ..Billing::default() });
-        let terms = Terms { rate_deck: "retail".into(), invoices, ..Terms::default() };
+        let invoices = Some(InvoiceSettings { issuer: "us".into(), ..InvoiceSettings::default() });
+        let settings = AccountSettings { rate_deck: "retail".into(), invoices, ..AccountSettings::default() };
         let (name, domain) = (format!("t{nth}"), format!("t{nth}.example"));
-        let (currency, account) = ("GBP".into(), Some(Box::new(terms)));
+        let (currency, account) = ("GBP".into(), Some(Box::new(settings)));
         ConfigChange::tenant(Tenant { name, domain, currency, account, ..Tenant::default() })
     };
     let own = [ConfigChange::put("", issuer), ConfigChange::put("", deck)];
@@ -73,9 +73,9 @@ fn cdr(tenant: TenantId, nth: u32) -> Cdr {
         paid_s: 600,
         class: NumberClass::Domestic,
         since: ClusterTime(0),
-        turns: Vec::new(),
+        price_steps: Vec::new(),
         free_s: 0,
-        resold: None,
+        reseller_charge: None,
     };
     Cdr {
         id: format!("{nth}-1"),

@@ -131,7 +131,7 @@ impl CdrView {
             call: cdr.call.to_string(),
             attempt: cdr.attempt,
             tenant: state.tenant_name(cdr.tenant),
-            direction: word(cdr.direction),
+            direction: variant_name(cdr.direction),
             from: cdr.from.number.clone(),
             from_name: cdr.from.name.clone(),
             to: cdr.to.number.clone(),
@@ -144,7 +144,7 @@ impl CdrView {
             cost: cdr.cost.map(|cost| cost.to_string()),
             currency: cdr.currency.clone(),
             status: status.to_owned(),
-            cause: word(cdr.cause),
+            cause: variant_name(cdr.cause),
             trunk: cdr.trunk.clone(),
             node: state.node_name(cdr.node),
             epoch: cdr.epoch.0,
@@ -156,16 +156,18 @@ impl CdrView {
 
 impl TariffView {
     fn of(cdr: &Cdr, charge: &Charge) -> TariffView {
-        let paid_ms = charge.tariff.increments.paid(cdr.billed_s) * 1_000;
-        let later =
-            charge.turns.iter().filter(|turn| cdr.answer.is_some_and(|at| turn.at < at.plus_ms(paid_ms)));
+        let paid_ms = charge.tariff.increments.round_up(cdr.billed_s) * 1_000;
+        let later = charge
+            .price_steps
+            .iter()
+            .filter(|step| cdr.answer.is_some_and(|at| step.at < at.plus_ms(paid_ms)));
         TariffView {
             rate_deck: charge.deck.clone(),
             version: (charge.since.0 > 0).then(|| charge.since.rfc3339()),
             prefix: charge.prefix.clone(),
             class: charge.class.to_string(),
             per_minute: charge.tariff.per_minute.to_string(),
-            later: later.map(|turn| (turn.at.rfc3339(), turn.per_minute.to_string())).collect(),
+            later: later.map(|step| (step.at.rfc3339(), step.per_minute.to_string())).collect(),
             connect: charge.tariff.connect.to_string(),
             minimum: charge.tariff.minimum.to_string(),
             increments: charge.tariff.increments.to_string(),
@@ -188,7 +190,7 @@ impl QualityView {
 }
 
 /// The JSON name of a unit variant, such as `normal_clearing`.
-pub fn word(value: impl Serialize) -> String {
+pub fn variant_name(value: impl Serialize) -> String {
     match serde_json::to_value(value) {
         Ok(serde_json::Value::String(text)) => text,
         Ok(_) | Err(_) => String::new(),

@@ -10,8 +10,8 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::config::{Billing, Issuer};
-use tandem_state::{Cdr, ClusterTime, EntryKind, LedgerEntry, Month, NumberClass, State, TenantId};
+use tandem_state::config::{InvoiceSettings, Issuer};
+use tandem_state::{Cdr, ClosedMonth, ClusterTime, EntryKind, LedgerEntry, NumberClass, State, TenantId};
 
 /// The content of an invoice, without its number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,13 +36,13 @@ pub struct Document {
     /// Calls, by number class.
     pub usage: Vec<Usage>,
     /// The difference, positive or negative, from calls that were re-rated in this month.
-    #[serde(default, skip_serializing_if = "is_nothing")]
+    #[serde(default, skip_serializing_if = "is_zero")]
     pub rated_anew: Money,
     /// Refunds in this month, as a negative amount.
-    #[serde(default, skip_serializing_if = "is_nothing")]
+    #[serde(default, skip_serializing_if = "is_zero")]
     pub refunds: Money,
     /// Monthly fees.
-    pub plans: Vec<Had>,
+    pub plans: Vec<PlanLine>,
     /// Includes tax.
     pub total: Money,
     pub tax_percent: Money,
@@ -63,7 +63,7 @@ pub struct Usage {
 
 /// An invoice line for a plan's monthly fee.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Had {
+pub struct PlanLine {
     pub plan: String,
     /// The plan's first day in this month.
     pub from: String,
@@ -74,20 +74,20 @@ pub struct Had {
 
 /// Accumulates a month's CDRs and ledger corrections.
 #[derive(Debug, Clone, Default)]
-pub struct Calls {
+pub struct CallTotals {
     by_class: BTreeMap<NumberClass, (u64, u64, i64)>,
     /// The additional cost of earlier calls that were re-rated.
-    rated_anew: i64,
+    rerated: i64,
     /// Negative.
     refunds: i64,
 }
 
-impl Calls {
+impl CallTotals {
     /// Adds a CDR at the price for `of`, which is the call's tenant or its reseller. A call that costs nothing and used
     /// no free minutes is not invoiced.
     pub fn add(&mut self, cdr: &Cdr, of: TenantId) {
         let own = cdr.charge.as_ref().filter(|_| cdr.tenant == of).map(|charge| (cdr.cost, charge));
-        let resold = || cdr.charge.as_ref()?.levels().find(|level| level.by == of);
+        let resold = || cdr.charge.as_ref()?.reseller_charges().find(|level| level.reseller == of);
         let found = own.or_else(|| resold().map(|level| (level.cost, &level.charge)));
         let Some((Some(cost), charge)) = found else { return };
         let (calls, seconds, sum) = self.by_class.entry(charge.class).or_default();
@@ -97,9 +97,9 @@ impl Calls {
     }
 
     /// Adds a ledger entry if it corrects an earlier charge: a refund or a re-rated call.
-    pub fn correct(&mut self, LedgerEntry { entry, .. }: &LedgerEntry) {
+    pub fn add_correction(&mut self, LedgerEntry { entry, .. }: &LedgerEntry) {
         let sum = match entry.kind {
-            EntryKind::Call if !entry.reason.is_empty() => &mut self.rated_anew,
+            EntryKind::Call if !entry.reason.is_empty() => &mut self.rerated,
             EntryKind::Refund => &mut self.refunds,
             EntryKind::Call
             | EntryKind::Opening
@@ -112,7 +112,7 @@ impl Calls {
 
     /// The cost of all calls, including corrections.
     pub fn cost(&self) -> Money {
-        let corrections = self.rated_anew.saturating_add(self.refunds);
+        let corrections = self.rerated.saturating_add(self.refunds);
         Money(self.by_class.values().fold(corrections, |sum, (_, _, cost)| sum.saturating_add(*cost)))
     }
 }
@@ -120,12 +120,13 @@ impl Calls {
 impl Document {
     /// Builds the invoice for a month. Returns `None` if there is nothing to invoice or the tenant has no `invoices`
     /// settings.
-    pub fn of(state: &State, tenant: TenantId, month: &Month, calls: &Calls) -> Option<Document> {
+    pub fn of(state: &State, tenant: TenantId, month: &ClosedMonth, calls: &CallTotals) -> Option<Document> {
         let config = state.tenant(tenant)?;
-        let Billing { issuer, address, tax_percent, .. } = config.account.as_ref()?.invoices.as_ref()?;
+        let InvoiceSettings { issuer, address, tax_percent, .. } =
+            config.account.as_ref()?.invoices.as_ref()?;
         let issuer = state.find::<Issuer>(TenantId::PROVIDER, issuer)?;
         let total = Money(calls.cost().0.checked_add(month.cost().0)?);
-        if calls.by_class.is_empty() && calls.rated_anew == 0 && calls.refunds == 0 && total == Money(0) {
+        if calls.by_class.is_empty() && calls.rerated == 0 && calls.refunds == 0 && total == Money(0) {
             return None;
         }
         let zone = TimeZone::get(&config.timezone).unwrap_or(TimeZone::UTC);
@@ -136,7 +137,7 @@ impl Document {
             seconds: *seconds,
             cost: Money(*cost),
         };
-        let had = month.subscriptions.iter().map(|one| Had {
+        let plan_line = month.subscriptions.iter().map(|one| PlanLine {
             plan: one.plan.clone(),
             from: first(one.since.max(month.from)),
             until: last(one.until.unwrap_or(month.until).min(month.until)),
@@ -152,19 +153,19 @@ impl Document {
             from: first(month.from),
             until: last(month.until),
             usage: calls.by_class.iter().map(usage).collect(),
-            rated_anew: Money(calls.rated_anew),
+            rated_anew: Money(calls.rerated),
             refunds: Money(calls.refunds),
-            plans: had.collect(),
+            plans: plan_line.collect(),
             total,
             tax_percent: *tax_percent,
-            tax: contained(total, *tax_percent),
+            tax: included_tax(total, *tax_percent),
         })
     }
 
     /// The labelled correction lines, which follow the calls and plans.
     pub fn corrections(&self) -> impl Iterator<Item = (&'static str, Money)> {
         let all = [("Earlier calls, rated anew", self.rated_anew), ("Refunds", self.refunds)];
-        all.into_iter().filter(|(_, amount)| !is_nothing(amount))
+        all.into_iter().filter(|(_, amount)| !is_zero(amount))
     }
 
     /// The total without tax.
@@ -173,12 +174,12 @@ impl Document {
     }
 
     /// Serialises the document for storage.
-    pub fn bytes(&self) -> Vec<u8> {
+    pub fn to_bytes(&self) -> Vec<u8> {
         serde_json::to_vec_pretty(self).unwrap_or_default()
     }
 
     /// Parses a stored document.
-    pub fn read(bytes: &[u8]) -> Option<Document> {
+    pub fn from_bytes(bytes: &[u8]) -> Option<Document> {
         serde_json::from_slice(bytes).ok()
     }
 
@@ -188,7 +189,7 @@ impl Document {
     }
 }
 
-fn is_nothing(amount: &Money) -> bool {
+fn is_zero(amount: &Money) -> bool {
     *amount == Money(0)
 }
 
@@ -202,14 +203,14 @@ fn day(zone: &TimeZone, at: ClusterTime, is_end: bool) -> String {
 }
 
 /// The tax included in a gross amount, rounded to the nearest 0.000001.
-fn contained(total: Money, percent: Money) -> Money {
+fn included_tax(total: Money, percent: Money) -> Money {
     let (percent, whole) = (i128::from(percent.0), 100_000_000 + i128::from(percent.0));
     let tax = (i128::from(total.0) * percent * 2 + whole).div_euclid(2 * whole);
     Money(i64::try_from(tax).unwrap_or(0))
 }
 
 /// Whether all calls of the month have ended. A call belongs to the month in which it starts.
-pub fn is_complete(view: &State, tenant: TenantId, month: &Month) -> bool {
+pub fn is_complete(view: &State, tenant: TenantId, month: &ClosedMonth) -> bool {
     let all = billed_tenants(view, tenant);
     let uses = all.iter().any(|one| view.tenants.usage.get(one).is_some_and(|usage| usage.calls > 0));
     !uses || !view.calls.active.values().any(|call| all.contains(&call.tenant) && call.start < month.until)
@@ -218,7 +219,7 @@ pub fn is_complete(view: &State, tenant: TenantId, month: &Month) -> bool {
 /// The tenants whose calls `tenant` pays for: itself and, for a reseller, its customers.
 pub fn billed_tenants(view: &State, tenant: TenantId) -> Vec<TenantId> {
     let name = view.tenant(tenant).map_or("", |config| config.name.as_str());
-    std::iter::once(tenant).chain(view.sold_by(name).map(|(id, _)| id)).collect()
+    std::iter::once(tenant).chain(view.resold_by(name).map(|(id, _)| id)).collect()
 }
 
 #[cfg(test)]
@@ -226,7 +227,7 @@ mod tests {
     use super::*;
 
     fn document(plans: usize) -> Document {
-        let had = |nth: usize| Had {
+        let plan_line = |nth: usize| PlanLine {
             plan: format!("plan-{nth}"),
             from: "2026-12-01".into(),
             until: "2026-12-31".into(),
@@ -250,32 +251,32 @@ mod tests {
             }],
             rated_anew: Money(0),
             refunds: Money(0),
-            plans: (0..plans).map(had).collect(),
+            plans: (0..plans).map(plan_line).collect(),
             total,
             tax_percent: Money(20_000_000),
-            tax: contained(total, Money(20_000_000)),
+            tax: included_tax(total, Money(20_000_000)),
         }
     }
 
     #[test]
-    fn the_tax_is_a_part_of_the_price() {
+    fn the_total_includes_tax() {
         let tax = |total: &str, percent: &str| {
-            contained(total.parse().unwrap(), percent.parse().unwrap()).to_string()
+            included_tax(total.parse().unwrap(), percent.parse().unwrap()).to_string()
         };
         assert_eq!([tax("12.00", "20"), tax("1.00", "7.7"), tax("5.00", "0")], ["2.00", "0.071495", "0.00"]);
     }
 
     #[test]
-    fn the_same_document_gives_the_same_bytes_and_comes_back_from_them() {
+    fn a_document_is_serialised_deterministically_and_round_trips() {
         let document = document(2);
-        assert_eq!(Document::read(&document.bytes()).as_ref(), Some(&document));
+        assert_eq!(Document::from_bytes(&document.to_bytes()).as_ref(), Some(&document));
         let first = document.pdf("00000017").unwrap();
         assert!(first.starts_with(b"%PDF-") && first == document.pdf("00000017").unwrap());
         assert_ne!(first, document.pdf("00000018").unwrap());
     }
 
     #[test]
-    fn a_long_one_has_more_pages() {
+    fn a_long_invoice_has_several_pages() {
         let pages = |plans| {
             let pdf = document(plans).pdf("1").unwrap();
             pdf.windows(11).filter(|bytes| *bytes == b"/Type/Page/").count()

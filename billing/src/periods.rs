@@ -3,26 +3,26 @@
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan, Zoned};
-use tandem_state::{Account, ClusterTime, Periods, State, TenantId};
+use tandem_state::{Account, ClusterTime, PeriodBounds, State, TenantId};
 
 /// The most accounts whose periods one command opens.
-const AT_ONCE: usize = 500;
+const BATCH_MAX: usize = 500;
 
 /// The new periods of the accounts whose day or month has ended.
-pub fn due(view: &State, now: ClusterTime) -> Vec<Periods> {
+pub fn due(view: &State, now: ClusterTime) -> Vec<PeriodBounds> {
     let is_over = |account: &Account| account.day.ends.min(account.month.ends) <= now;
-    let over = view.billing.accounts.iter().filter(|(_, account)| is_over(account));
-    over.filter_map(|(tenant, _)| next(view, *tenant, now)).take(AT_ONCE).collect()
+    let ended = view.billing.accounts.iter().filter(|(_, account)| is_over(account));
+    ended.filter_map(|(tenant, _)| next(view, *tenant, now)).take(BATCH_MAX).collect()
 }
 
-fn next(view: &State, tenant: TenantId, now: ClusterTime) -> Option<Periods> {
+fn next(view: &State, tenant: TenantId, now: ClusterTime) -> Option<PeriodBounds> {
     let zone = TimeZone::get(&view.tenant(tenant)?.timezone).unwrap_or(TimeZone::UTC);
     let today = Timestamp::from_millisecond(i64::try_from(now.0).ok()?).ok()?.to_zoned(zone.clone()).date();
     let first = today.first_of_month();
     let begin = |day: jiff::civil::Date| ms(&day.to_zoned(zone.clone()).ok()?);
     let day_ends = begin(today.checked_add(1.day()).ok()?)?;
     let month_ends = begin(first.checked_add(1.month()).ok()?)?;
-    Some(Periods { tenant, day_ends, month_ends, month_begins: begin(first)? })
+    Some(PeriodBounds { tenant, day_ends, month_ends, month_begins: begin(first)? })
 }
 
 fn ms(moment: &Zoned) -> Option<ClusterTime> {
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn a_day_ends_at_midnight_where_the_tenant_is_also_when_clocks_change() {
+    fn a_day_ends_at_the_tenants_midnight_also_across_dst_changes() {
         for (zone, now, day, month, begun) in [
             ("UTC", "2026-12-23T10", "2026-12-24T00", "2027-01-01T00", "2026-12-01T00"),
             ("America/New_York", "2026-12-24T03", "2026-12-24T05", "2027-01-01T05", "2026-12-01T05"),
@@ -71,13 +71,13 @@ mod tests {
             let at = |hour: &str| at(&format!("{hour}:00:00Z"));
             let found = due(&state(zone), at(now));
             let (day_ends, month_ends, month_begins) = (at(day), at(month), at(begun));
-            let expected = Periods { tenant: TenantId(1), day_ends, month_ends, month_begins };
+            let expected = PeriodBounds { tenant: TenantId(1), day_ends, month_ends, month_begins };
             assert_eq!(found, [expected], "{zone} {now}");
         }
     }
 
     #[test]
-    fn what_is_not_over_is_left_alone() {
+    fn a_period_that_has_not_ended_is_unchanged() {
         let mut state = state("UTC");
         let now = at("2026-12-23T10:00:00Z");
         let account = state.billing.accounts.get_mut(&TenantId(1)).unwrap();

@@ -4,17 +4,17 @@ use tandem_encoding::Record;
 
 use crate::duration::Span;
 use crate::prompt::Prompt;
-use crate::step::Wish;
-use crate::variables::Typed;
+use crate::step::Action;
+use crate::variables::MaskedDigits;
 
 /// The progress of a caller's DTMF input.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
-pub struct Typing {
+pub struct DtmfInput {
     /// Tries that ended with a timeout or invalid input.
     #[n(1)]
     missed: u32,
     #[n(2)]
-    typed: Typed,
+    digits: MaskedDigits,
 }
 
 /// Validates the settings that `menu` and `collect` share.
@@ -25,28 +25,28 @@ pub(crate) fn check(prompt: &Prompt, tries: u32, timeout: Span) -> Result<(), St
     if !(1..=10).contains(&tries) {
         return Err("tries are 1 to 10".to_owned());
     }
-    let fits = (Span::seconds(1)..=Span::seconds(60)).contains(&timeout);
-    if fits { Ok(()) } else { Err("the timeout is 1s to 60s".to_owned()) }
+    let is_valid = (Span::seconds(1)..=Span::seconds(60)).contains(&timeout);
+    if is_valid { Ok(()) } else { Err("the timeout is 1s to 60s".to_owned()) }
 }
 
-impl Typing {
-    pub(crate) fn typed(&self) -> &str {
-        &self.typed.0
+impl DtmfInput {
+    pub(crate) fn digits(&self) -> &str {
+        &self.digits.0
     }
 
-    pub(crate) fn press(&mut self, digit: char) {
-        self.typed.0.push(digit);
+    pub(crate) fn push(&mut self, digit: char) {
+        self.digits.0.push(digit);
     }
 
     /// Returns the digits entered so far, and clears them.
     pub(crate) fn take(&mut self) -> String {
-        std::mem::take(&mut self.typed.0)
+        std::mem::take(&mut self.digits.0)
     }
 
     /// Counts a failed try. Plays `again`, or ends the step with `outcome` after the last try.
-    pub(crate) fn missed(&mut self, tries: u32, outcome: &str, again: Vec<Prompt>) -> Vec<Wish> {
+    pub(crate) fn missed(&mut self, tries: u32, outcome: &str, again: Vec<Prompt>) -> Vec<Action> {
         self.missed += 1;
         self.take();
-        if self.missed < tries { vec![Wish::Play(again)] } else { vec![Wish::End(outcome.to_owned())] }
+        if self.missed < tries { vec![Action::Play(again)] } else { vec![Action::End(outcome.to_owned())] }
     }
 }

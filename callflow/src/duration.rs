@@ -36,8 +36,8 @@ impl FromStr for Span {
         let split = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
         let (number, unit) = text.split_at(split);
         let ms = UNITS.into_iter().find(|(name, _)| *name == unit).map(|(_, ms)| ms);
-        let whole = ms.and_then(|ms| number.parse::<u64>().ok()?.checked_mul(ms));
-        whole.map(Span).ok_or_else(|| format!("{text:?} is not a duration such as 20s, 500ms or 2m"))
+        let total_ms = ms.and_then(|ms| number.parse::<u64>().ok()?.checked_mul(ms));
+        total_ms.map(Span).ok_or_else(|| format!("{text:?} is not a duration such as 20s, 500ms or 2m"))
     }
 }
 
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_span_is_read_and_written_as_people_do() {
+    fn a_duration_is_parsed_and_formatted_with_its_unit() {
         for (text, ms) in [
             ("20s", 20_000),
             ("500ms", 500),
@@ -71,8 +71,8 @@ mod tests {
             assert_eq!(text.parse(), Ok(Span(ms)), "{text}");
             assert_eq!(Span(ms).to_string(), text);
         }
-        for odd in ["", "s", "20", "20 s", "-1s", "1.5s", "99999999999999999999h", "20seconds"] {
-            assert!(odd.parse::<Span>().is_err(), "{odd}");
+        for invalid in ["", "s", "20", "20 s", "-1s", "1.5s", "99999999999999999999h", "20seconds"] {
+            assert!(invalid.parse::<Span>().is_err(), "{invalid}");
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::step::{Event, Question, Stand, Step, Wish};
-use crate::variables::Values;
+use crate::step::{Action, Event, Step, StepState, WebhookRequest};
+use crate::variables::Variables;
 
 /// The most steps in one call flow.
 pub const STEPS_MAX: usize = 200;
@@ -40,13 +40,13 @@ pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'stati
             }
         }
     }
-    let given: BTreeSet<&str> = steps.values().flat_map(Step::gives).collect();
+    let defined: BTreeSet<&str> = steps.values().flat_map(Step::sets_variables).collect();
     for (name, step) in steps {
-        if let Some(missing) = step.needs().into_iter().find(|needed| !given.contains(needed)) {
+        if let Some(missing) = step.reads_variables().into_iter().find(|needed| !defined.contains(needed)) {
             return wrong(format!("{name}: no step gives the value {missing:?}"));
         }
     }
-    match circle(steps) {
+    match find_busy_loop(steps) {
         Some(names) => wrong(format!("go round in a circle that takes no time: {}", names.join(" -> "))),
         None => Ok(()),
     }
@@ -60,30 +60,30 @@ pub(crate) fn is_name(text: &str) -> bool {
 
 /// Finds a loop of steps that can repeat without playing a prompt or waiting. The result repeats the first step at its
 /// end.
-fn circle(steps: &BTreeMap<String, Step>) -> Option<Vec<&str>> {
-    let mut harmless = BTreeSet::new();
-    steps.keys().find_map(|name| walk(steps, &mut Vec::new(), &mut harmless, name))
+fn find_busy_loop(steps: &BTreeMap<String, Step>) -> Option<Vec<&str>> {
+    let mut cleared = BTreeSet::new();
+    steps.keys().find_map(|name| walk(steps, &mut Vec::new(), &mut cleared, name))
 }
 
 fn walk<'a>(
     steps: &'a BTreeMap<String, Step>,
     path: &mut Vec<&'a str>,
-    harmless: &mut BTreeSet<&'a str>,
+    cleared: &mut BTreeSet<&'a str>,
     name: &'a str,
 ) -> Option<Vec<&'a str>> {
     if let Some(first) = path.iter().position(|known| *known == name) {
         return Some(path.iter().skip(first).copied().chain([name]).collect());
     }
-    if harmless.contains(name) {
+    if cleared.contains(name) {
         return None;
     }
     path.push(name);
     let found = steps.get(name).and_then(|step| {
-        let mut at_once = step.next_at_once();
-        at_once.find_map(|next| walk(steps, path, harmless, next))
+        let mut at_once = step.immediate_successors();
+        at_once.find_map(|next| walk(steps, path, cleared, next))
     });
     path.pop();
-    harmless.insert(name);
+    cleared.insert(name);
     found
 }
 
@@ -91,19 +91,19 @@ fn walk<'a>(
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Progress {
     at: String,
-    stand: Stand,
-    values: Values,
+    step_state: StepState,
+    variables: Variables,
     /// The steps that were re-entered to recover variables after a takeover. `None` if the call was not taken over.
-    gone_back_to: Option<BTreeSet<String>>,
+    reentered: Option<BTreeSet<String>>,
 }
 
 impl Progress {
     /// Starts at the step `name`. After a takeover, `state` is the step's replicated state.
-    pub fn at(steps: &BTreeMap<String, Step>, name: &str, stand: Option<Stand>) -> Option<Progress> {
+    pub fn at(steps: &BTreeMap<String, Step>, name: &str, state: Option<StepState>) -> Option<Progress> {
         let step = steps.get(name)?;
-        let gone_back_to = stand.as_ref().map(|_| BTreeSet::new());
-        let stand = stand.filter(|stand| step.is_of(stand)).unwrap_or_else(|| step.begin());
-        Some(Progress { at: name.to_owned(), stand, values: Values::default(), gone_back_to })
+        let reentered = state.as_ref().map(|_| BTreeSet::new());
+        let state = state.filter(|state| step.owns_state(state)).unwrap_or_else(|| step.initial_state());
+        Some(Progress { at: name.to_owned(), step_state: state, variables: Variables::default(), reentered })
     }
 
     /// The name of the current step.
@@ -112,59 +112,60 @@ impl Progress {
     }
 
     /// The replicated state of the current step.
-    pub fn stand(&self) -> &Stand {
-        &self.stand
+    pub fn step_state(&self) -> &StepState {
+        &self.step_state
     }
 
     /// Passes an event to the current step. If the step ends and has a next step, that one starts, and
     /// [`Action::Enter`] separates their actions. If it has none, the last action is [`Action::End`].
-    pub fn take(&mut self, steps: &BTreeMap<String, Step>, event: Event) -> Vec<Wish> {
-        let (mut wishes, mut event) = (Vec::new(), event);
+    pub fn handle_event(&mut self, steps: &BTreeMap<String, Step>, event: Event) -> Vec<Action> {
+        let (mut actions, mut event) = (Vec::new(), event);
         // A valid call flow has no immediate loop, so the number of steps bounds this chain.
         for _ in 0..=steps.len() {
-            if event == Event::Began {
-                self.go_back_for_values(steps);
+            if event == Event::Started {
+                self.recover_variables(steps);
             }
             let Some(step) = steps.get(&self.at) else { break };
-            let wished = step.take(&mut self.stand, event);
-            wishes.extend(wished.into_iter().filter_map(|wish| self.with_values(wish)));
-            let Some(Wish::End(outcome)) = wishes.last() else { return wishes };
+            let step_actions = step.handle_event(&mut self.step_state, event);
+            actions.extend(step_actions.into_iter().filter_map(|action| self.resolve_variables(action)));
+            let Some(Action::End(outcome)) = actions.last() else { return actions };
             let Some((name, next)) = step.next(outcome).and_then(|name| steps.get_key_value(name)) else {
-                return wishes;
+                return actions;
             };
-            let entered = Wish::Enter { outcome: outcome.clone(), step: name.clone() };
-            wishes.pop();
-            wishes.push(entered);
-            (self.at, self.stand, event) = (name.clone(), next.begin(), Event::Began);
+            let entered = Action::Enter { outcome: outcome.clone(), step: name.clone() };
+            actions.pop();
+            actions.push(entered);
+            (self.at, self.step_state, event) = (name.clone(), next.initial_state(), Event::Started);
         }
-        wishes
+        actions
     }
 
     /// Variables are not replicated. After a takeover, this goes back to the step that sets a missing variable, at most
     /// once for each such step.
-    fn go_back_for_values(&mut self, steps: &BTreeMap<String, Step>) {
-        let Some(gone_back_to) = &mut self.gone_back_to else { return };
-        while let Some(needed) = steps.get(&self.at).map(Step::needs)
-            && let Some(missing) = needed.into_iter().find(|needed| self.values.get(needed).is_none())
-            && let Some((name, giver)) = steps.iter().find(|(_, step)| step.gives().contains(&missing))
-            && gone_back_to.insert(name.clone())
+    fn recover_variables(&mut self, steps: &BTreeMap<String, Step>) {
+        let Some(reentered) = &mut self.reentered else { return };
+        while let Some(needed) = steps.get(&self.at).map(Step::reads_variables)
+            && let Some(missing) = needed.into_iter().find(|needed| self.variables.get(needed).is_none())
+            && let Some((name, giver)) =
+                steps.iter().find(|(_, step)| step.sets_variables().contains(&missing))
+            && reentered.insert(name.clone())
         {
-            (self.at, self.stand) = (name.clone(), giver.begin());
+            (self.at, self.step_state) = (name.clone(), giver.initial_state());
         }
     }
 
     /// Executes or resolves an action that involves variables, and passes other actions through.
-    fn with_values(&mut self, wish: Wish) -> Option<Wish> {
-        Some(match wish {
-            Wish::Keep(name, value) => {
-                self.values.keep(name, value);
+    fn resolve_variables(&mut self, action: Action) -> Option<Action> {
+        Some(match action {
+            Action::SetVariable(name, value) => {
+                self.variables.set(name, value);
                 return None;
             }
-            Wish::Say(text) => {
-                text.said(&self.values).map_or_else(|| Wish::End("failed".to_owned()), Wish::Play)
+            Action::Say(text) => {
+                text.render(&self.variables).map_or_else(|| Action::End("failed".to_owned()), Action::Play)
             }
-            Wish::Ask(url, told, timeout) => {
-                Wish::Question(Question { url, values: self.values.only(&told), timeout })
+            Action::PrepareWebhook(url, told, timeout) => {
+                Action::SendWebhook(WebhookRequest { url, values: self.variables.subset(&told), timeout })
             }
             other => other,
         })
@@ -179,7 +180,7 @@ mod tests {
         serde_json::from_str(text).unwrap()
     }
 
-    fn fault(start: &str, text: &str) -> String {
+    fn validation_error(start: &str, text: &str) -> String {
         check(start, &steps(text)).unwrap_err().1
     }
 
@@ -187,41 +188,44 @@ mod tests {
         r#""greet": {"menu": {"prompt": "welcome"}, "then": {"1": "sales", "timeout": "greet"}}"#;
 
     #[test]
-    fn a_flow_that_can_be_followed_is_accepted() {
+    fn a_valid_flow_is_accepted() {
         let text =
             format!(r#"{{{MENU}, "sales": {{"dial": {{"to": ["101"]}}, "then": {{"busy": "greet"}}}}}}"#);
         assert_eq!(check("greet", &steps(&text)), Ok(()));
     }
 
     #[test]
-    fn faults_are_named_by_step() {
-        assert_eq!(fault("x", "{}"), "\"x\" is none of the steps");
-        assert!(fault("greet", &format!("{{{MENU}}}")).contains("greet: 1 leads to \"sales\""));
-        let odd = r#"{"a": {"dial": {"to": ["101"]}, "then": {"bussy": "a"}}}"#;
-        assert!(fault("a", odd).starts_with("a: never ends with \"bussy\"; it ends with "));
-        assert!(fault("a b", r#"{"a b": {"hangup": {}}}"#).contains("a name has"));
+    fn validation_errors_name_the_step() {
+        assert_eq!(validation_error("x", "{}"), "\"x\" is none of the steps");
+        assert!(validation_error("greet", &format!("{{{MENU}}}")).contains("greet: 1 leads to \"sales\""));
+        let invalid = r#"{"a": {"dial": {"to": ["101"]}, "then": {"bussy": "a"}}}"#;
+        assert!(validation_error("a", invalid).starts_with("a: never ends with \"bussy\"; it ends with "));
+        assert!(validation_error("a b", r#"{"a b": {"hangup": {}}}"#).contains("a name has"));
     }
 
     #[test]
-    fn a_circle_that_takes_no_time_is_named() {
+    fn a_busy_loop_is_reported() {
         let dial = |next: &str| format!(r#"{{"dial": {{"to": ["101"]}}, "then": {{"busy": "{next}"}}}}"#);
         let text = format!(r#"{{"z": {}, "a": {}, "b": {}}}"#, dial("a"), dial("b"), dial("a"));
-        assert_eq!(fault("z", &text), "go round in a circle that takes no time: a -> b -> a");
+        assert_eq!(validation_error("z", &text), "go round in a circle that takes no time: a -> b -> a");
     }
 
     #[test]
-    fn a_step_that_ends_is_followed_by_the_one_that_its_outcome_names() {
+    fn the_outcome_selects_the_next_step() {
         let steps = steps(&format!(r#"{{{MENU}, "sales": {{"dial": {{"to": ["101"], "ring": "5s"}}}}}}"#));
         let mut progress = Progress::at(&steps, "greet", None).unwrap();
-        assert_eq!(progress.take(&steps, Event::Began), [Wish::Play(vec![Prompt::of_product("welcome")])]);
+        assert_eq!(
+            progress.handle_event(&steps, Event::Started),
+            [Action::Play(vec![Prompt::built_in("welcome")])]
+        );
         let ring = Some(crate::Span::seconds(5));
-        let dial = Wish::Dial { to: vec!["101".into()], ring, is_asked: false, is_heard: true };
-        let entered = Wish::Enter { outcome: "1".into(), step: "sales".into() };
-        assert_eq!(progress.take(&steps, Event::Digit('1')), [Wish::Hush, entered, dial]);
+        let dial = Action::Dial { to: vec!["101".into()], ring, is_screened: false, plays_ringback: true };
+        let entered = Action::Enter { outcome: "1".into(), step: "sales".into() };
+        assert_eq!(progress.handle_event(&steps, Event::Digit('1')), [Action::StopPlayback, entered, dial]);
         assert_eq!(progress.step(), "sales");
         assert_eq!(
-            progress.take(&steps, Event::Unanswered("busy")),
-            [Wish::End("busy".into())],
+            progress.handle_event(&steps, Event::Unanswered("busy")),
+            [Action::End("busy".into())],
             "`sales` has no next step"
         );
     }
@@ -233,68 +237,69 @@ mod tests {
         "read": {"say": {"text": "the-answer-is {mark:number}"}},
         "sorry": {"play": {"prompt": "not-available"}}}"#;
 
-    fn answer(mark: &str) -> Event {
+    fn webhook_reply(mark: &str) -> Event {
         let values = [("mark".to_owned(), mark.to_owned())].into_iter().collect();
-        Event::Answered(Answer { outcome: "passed".into(), values })
+        Event::WebhookReply(WebhookReply { outcome: "passed".into(), values })
     }
 
-    fn heard(wishes: &[Wish]) -> String {
-        let played = wishes.iter().filter_map(|wish| match wish {
-            Wish::Play(prompts) => Some(prompts.iter().map(Prompt::name)),
+    fn played_prompts(actions: &[Action]) -> String {
+        let played = actions.iter().filter_map(|action| match action {
+            Action::Play(prompts) => Some(prompts.iter().map(Prompt::name)),
             _ => None,
         });
         played.flatten().collect::<Vec<_>>().join(" ")
     }
 
     #[test]
-    fn what_a_caller_typed_is_asked_for_and_the_answer_is_read_to_him() {
+    fn collected_digits_go_to_the_webhook_and_its_reply_is_spoken() {
         let steps = steps(EXAMS);
         assert_eq!(check("number", &steps), Ok(()));
         let mut progress = Progress::at(&steps, "number", None).unwrap();
-        let mut take = |event| progress.take(&steps, event);
-        take(Event::Began);
+        let mut take = |event| progress.handle_event(&steps, event);
+        take(Event::Started);
         take(Event::Digit('7'));
-        let asked = take(Event::Digit('#'));
-        let Some(Wish::Question(question)) = asked.last() else { panic!("{asked:?}") };
-        assert_eq!(question.values.get("number"), Some("7"));
-        assert_eq!(heard(&take(answer("42"))), "the-answer-is say-40 say-2");
+        let actions = take(Event::Digit('#'));
+        let Some(Action::SendWebhook(request)) = actions.last() else { panic!("{actions:?}") };
+        assert_eq!(request.values.get("number"), Some("7"));
+        assert_eq!(played_prompts(&take(webhook_reply("42"))), "the-answer-is say-40 say-2");
     }
 
     #[test]
-    fn another_node_asks_again_for_what_only_the_first_one_knew() {
+    fn a_takeover_reruns_the_steps_that_set_lost_variables() {
         let steps = steps(EXAMS);
-        let mut progress = Progress::at(&steps, "read", Some(steps["read"].begin())).unwrap();
-        assert_eq!(heard(&progress.take(&steps, Event::Began)), "enter-number");
-        progress.take(&steps, Event::Digit('7'));
-        progress.take(&steps, Event::Digit('#'));
-        assert_eq!(heard(&progress.take(&steps, answer("3"))), "the-answer-is say-3");
-        let mut unlucky = Progress::at(&steps, "ask", Some(steps["ask"].begin())).unwrap();
-        assert_eq!(unlucky.take(&steps, Event::Began).len(), 1);
-        assert_eq!(unlucky.step(), "number");
+        let mut progress = Progress::at(&steps, "read", Some(steps["read"].initial_state())).unwrap();
+        assert_eq!(played_prompts(&progress.handle_event(&steps, Event::Started)), "enter-number");
+        progress.handle_event(&steps, Event::Digit('7'));
+        progress.handle_event(&steps, Event::Digit('#'));
+        assert_eq!(played_prompts(&progress.handle_event(&steps, webhook_reply("3"))), "the-answer-is say-3");
+        let mut taken_over = Progress::at(&steps, "ask", Some(steps["ask"].initial_state())).unwrap();
+        assert_eq!(taken_over.handle_event(&steps, Event::Started).len(), 1);
+        assert_eq!(taken_over.step(), "number");
     }
 
     #[test]
-    fn a_value_that_no_step_gives_is_named() {
-        let odd = r#"{"a": {"say": {"text": "{mark}"}}}"#;
-        assert_eq!(fault("a", odd), "a: no step gives the value \"mark\"");
+    fn a_variable_that_no_step_sets_is_reported() {
+        let invalid = r#"{"a": {"say": {"text": "{mark}"}}}"#;
+        assert_eq!(validation_error("a", invalid), "a: no step gives the value \"mark\"");
     }
 
     #[test]
-    fn what_a_server_left_out_is_not_read_as_if_it_were_empty() {
+    fn a_variable_that_the_webhook_omits_is_not_spoken_as_empty() {
         let sorry =
             EXAMS.replace("{mark:number}\"}}", "{mark:number}\"}, \"then\": {\"failed\": \"sorry\"}}");
         let steps = steps(&sorry);
         let mut progress = Progress::at(&steps, "ask", None).unwrap();
-        progress.take(&steps, Event::Began);
-        let nothing = Event::Answered(Answer { outcome: "passed".into(), values: Values::default() });
-        assert_eq!(heard(&progress.take(&steps, nothing)), "not-available");
+        progress.handle_event(&steps, Event::Started);
+        let empty_reply =
+            Event::WebhookReply(WebhookReply { outcome: "passed".into(), values: Variables::default() });
+        assert_eq!(played_prompts(&progress.handle_event(&steps, empty_reply)), "not-available");
     }
 
     #[test]
-    fn a_server_that_is_asked_in_a_circle_is_a_circle_that_takes_no_time() {
-        let odd = r#"{"a": {"http": {"url": "https://x.example"}, "then": {"more": "a"}}}"#;
-        assert_eq!(fault("a", odd), "go round in a circle that takes no time: a -> a");
+    fn a_loop_of_webhooks_is_a_busy_loop() {
+        let invalid = r#"{"a": {"http": {"url": "https://x.example"}, "then": {"more": "a"}}}"#;
+        assert_eq!(validation_error("a", invalid), "go round in a circle that takes no time: a -> a");
     }
 
-    use crate::{Answer, Prompt};
+    use crate::{Prompt, WebhookReply};
 }

@@ -21,8 +21,9 @@ pub use graph::{Progress, Then};
 pub use prompt::Prompt;
 pub use speech::Text;
 pub use step::{
-    Answer, Dial, Door, Event, Fax, FaxStand, Forwarded, Hangup, Hold, Joins, Mail, Mailbox, Meet, Menu,
-    Named, Observed, Play, Question, QueueStand, RoomNews, RoomOrder, RoomStand, Setting, Stand, Standing,
-    Step, Supervise, SuperviseStand, Turn, Voicemail, Wait, Wish,
+    Action, AdmissionResult, ConferenceCommand, ConferenceStep, ConferenceStepState, ConferenceUpdate, Dial,
+    Event, Fax, FaxStepState, ForwardCondition, Hangup, Hold, Mailbox, MailboxAction, Menu, MonitorMode,
+    MonitorTarget, Play, QueueDecision, QueueStatus, QueueStep, QueueStepState, ResourceRef, Setting, Step,
+    StepState, Supervise, SuperviseStepState, Voicemail, WebhookReply, WebhookRequest,
 };
-pub use variables::Values;
+pub use variables::Variables;

@@ -8,7 +8,7 @@ use tandem_encoding::Record;
 pub enum Prompt {
     /// No prompt of this name ships, so the tenant must have uploaded one.
     #[n(1)]
-    Own(#[n(1)] String),
+    Uploaded(#[n(1)] String),
     /// A prompt of this name ships. Releases can ship different prompts, so the variant is chosen when the name is
     /// parsed, and is stored in the Raft log.
     #[n(2)]
@@ -99,27 +99,27 @@ pub fn all_shipped() -> impl Iterator<Item = (&'static str, &'static [u8])> {
 }
 
 impl Prompt {
-    pub(crate) fn of_product(name: &str) -> Prompt {
+    pub(crate) fn built_in(name: &str) -> Prompt {
         Prompt::Shipped(name.to_owned())
     }
 
     pub fn name(&self) -> &str {
         match self {
-            Prompt::Own(name) | Prompt::Shipped(name) => name,
+            Prompt::Uploaded(name) | Prompt::Shipped(name) => name,
         }
     }
 }
 
 impl From<String> for Prompt {
     fn from(name: String) -> Prompt {
-        if shipped(&name).is_some() { Prompt::Shipped(name) } else { Prompt::Own(name) }
+        if shipped(&name).is_some() { Prompt::Shipped(name) } else { Prompt::Uploaded(name) }
     }
 }
 
 /// An empty name, which validation rejects.
 impl Default for Prompt {
     fn default() -> Self {
-        Prompt::Own(String::new())
+        Prompt::Uploaded(String::new())
     }
 }
 
@@ -140,9 +140,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_of_a_shipped_prompt_needs_no_recording_of_the_tenants() {
+    fn a_shipped_prompt_needs_no_upload() {
         assert_eq!(Prompt::from("welcome".to_owned()), Prompt::Shipped("welcome".into()));
-        assert_eq!(Prompt::from("our-menu".to_owned()), Prompt::Own("our-menu".into()));
+        assert_eq!(Prompt::from("our-menu".to_owned()), Prompt::Uploaded("our-menu".into()));
         assert!(SHIPPED.iter().all(|(_, file)| file.starts_with(b"RIFF")));
     }
 }

@@ -7,11 +7,11 @@ use jiff::civil::DateTime;
 
 use crate::graph::Progress;
 use crate::prompt::Prompt;
-use crate::step::{Answer, Door, Event, Mail, Step, Turn, Wish};
+use crate::step::{Action, AdmissionResult, Event, MailboxAction, QueueDecision, Step, WebhookReply};
 
 /// The script of a simulated call.
 #[derive(Clone, Copy)]
-pub struct Caller<'a> {
+pub struct SimulatedCaller<'a> {
     /// The time in the tenant's time zone.
     pub at: DateTime,
     /// DTMF input: the caller presses the next key each time that a step waits.
@@ -19,148 +19,177 @@ pub struct Caller<'a> {
     /// The outcome of dialling these numbers, such as `busy`, or `None` if one of them answers.
     pub unanswered: &'a dyn Fn(&[String]) -> Option<&'static str>,
     /// The outcome that webhooks return. `None` uses the first outcome in the step's `then` other than `failed`.
-    pub server: Option<&'a str>,
+    pub webhook_outcome: Option<&'a str>,
 }
 
 /// One line of the simulation's transcript.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Happening {
+pub struct TranscriptLine {
     pub step: String,
     /// Human-readable text.
-    pub what: String,
+    pub text: String,
     /// The numbers that this action dials.
-    pub rung: Vec<String>,
+    pub dialled: Vec<String>,
 }
 
 /// How the simulation continues after an action.
 enum Next {
     Event(Event),
     /// The caller presses the next key. If none is left, the timer expires.
-    Waits,
-    Over,
+    AwaitInput,
+    End,
 }
 
 /// Bounds the simulation, because a call flow can loop until the caller hangs up.
 const EVENTS_MAX: usize = 200;
 
 /// Simulates a call through a call flow and returns the transcript.
-pub fn rehearse(start: &str, steps: &BTreeMap<String, Step>, caller: &Caller<'_>) -> Vec<Happening> {
-    let mut told = Vec::new();
-    let Some(mut progress) = Progress::at(steps, start, None) else { return told };
-    let (mut keys, mut event) = (caller.keys.chars(), Event::Began);
+pub fn simulate(
+    start: &str,
+    steps: &BTreeMap<String, Step>,
+    caller: &SimulatedCaller<'_>,
+) -> Vec<TranscriptLine> {
+    let mut transcript = Vec::new();
+    let Some(mut progress) = Progress::at(steps, start, None) else { return transcript };
+    let (mut keys, mut event) = (caller.keys.chars(), Event::Started);
     for _ in 0..EVENTS_MAX {
         let mut step = progress.step().to_owned();
         let mut next = None;
-        for wish in progress.take(steps, event) {
-            if let Wish::Enter { outcome, step: entered } = wish {
-                told.push(Happening { step, what: format!("ends with {outcome}"), rung: Vec::new() });
+        for action in progress.handle_event(steps, event) {
+            if let Action::Enter { outcome, step: entered } = action {
+                transcript.push(TranscriptLine {
+                    step,
+                    text: format!("ends with {outcome}"),
+                    dialled: Vec::new(),
+                });
                 (step, next) = (entered, None);
                 continue;
             }
-            let rung = if let Wish::Dial { to, .. } = &wish { to.clone() } else { Vec::new() };
-            let (what, then) = happens(wish, caller, steps.get(&step));
-            told.extend(what.map(|what| Happening { step: step.clone(), what, rung }));
+            let dialled = if let Action::Dial { to, .. } = &action { to.clone() } else { Vec::new() };
+            let (what, then) = simulate_action(action, caller, steps.get(&step));
+            transcript.extend(what.map(|text| TranscriptLine { step: step.clone(), text, dialled }));
             next = match (then, next) {
                 (None, next) => next,
                 // The result of a dial takes precedence over a timer that was set after it.
-                (Some(Next::Waits), next @ Some(Next::Over | Next::Event(Event::Unanswered(_)))) => next,
+                (Some(Next::AwaitInput), next @ Some(Next::End | Next::Event(Event::Unanswered(_)))) => next,
                 (then, _) => then,
             };
         }
         event = match next {
             Some(Next::Event(event)) => event,
-            Some(Next::Over) | None => return told,
-            Some(Next::Waits) => match keys.next() {
+            Some(Next::End) | None => return transcript,
+            Some(Next::AwaitInput) => match keys.next() {
                 Some(key) => {
-                    told.push(Happening {
+                    transcript.push(TranscriptLine {
                         step,
-                        what: format!("the caller presses {key}"),
-                        rung: Vec::new(),
+                        text: format!("the caller presses {key}"),
+                        dialled: Vec::new(),
                     });
                     Event::Digit(key)
                 }
-                None => Event::Woke,
+                None => Event::TimerExpired,
             },
         };
     }
     let step = progress.step().to_owned();
-    told.push(Happening {
+    transcript.push(TranscriptLine {
         step,
-        what: "the simulation stops at its event limit".to_owned(),
-        rung: Vec::new(),
+        text: "the simulation stops at its event limit".to_owned(),
+        dialled: Vec::new(),
     });
-    told
+    transcript
 }
 
 /// Returns the transcript text for an action, and how the simulation continues.
-fn happens(wish: Wish, caller: &Caller, step: Option<&Step>) -> (Option<String>, Option<Next>) {
+fn simulate_action(
+    action: Action,
+    caller: &SimulatedCaller,
+    step: Option<&Step>,
+) -> (Option<String>, Option<Next>) {
     let event = |event| Some(Next::Event(event));
-    match wish {
-        Wish::Play(prompts) => (Some(format!("the caller hears {}", names(&prompts))), event(Event::Played)),
-        Wish::PlayOn(prompts) => (Some(format!("the caller hears {} in a loop", names(&prompts))), None),
-        Wish::PlayMessage(..) => {
+    match action {
+        Action::Play(prompts) => {
+            (Some(format!("the caller hears {}", names(&prompts))), event(Event::Played))
+        }
+        Action::PlayLoop(prompts) => (Some(format!("the caller hears {} in a loop", names(&prompts))), None),
+        Action::PlayMessage(..) => {
             (Some("the caller hears a voicemail message".to_owned()), event(Event::Played))
         }
-        Wish::Wake(_) => (None, Some(Next::Waits)),
-        Wish::Dial { to, .. } => {
+        Action::SetTimer(_) => (None, Some(Next::AwaitInput)),
+        Action::Dial { to, .. } => {
             let ring = format!("{} {}", to.join(", "), if to.len() == 1 { "rings" } else { "ring" });
             match (caller.unanswered)(&to) {
                 Some(why) => (Some(ring), event(Event::Unanswered(why))),
-                None => (Some(format!("{ring}, and the call is answered")), Some(Next::Over)),
+                None => (Some(format!("{ring}, and the call is answered")), Some(Next::End)),
             }
         }
-        Wish::Record(extension) => (Some(format!("the caller leaves a voicemail for {extension}")), None),
-        Wish::RecordName => (Some("the caller records a name".to_owned()), None),
-        Wish::Mail(Mail::Next) => {
-            (Some("the mailbox is empty in a simulation".to_owned()), event(Event::Mail(false)))
+        Action::Record(extension) => (Some(format!("the caller leaves a voicemail for {extension}")), None),
+        Action::RecordName => (Some("the caller records a name".to_owned()), None),
+        Action::Mailbox(MailboxAction::Next) => {
+            (Some("the mailbox is empty in a simulation".to_owned()), event(Event::NextMessage(false)))
         }
-        Wish::Set(_) => (
+        Action::ChangeSetting(_) => (
             Some("a setting of the caller's extension would change".to_owned()),
-            event(Event::IsSet(Some("switched-on"))),
+            event(Event::SettingChanged(Some("switched-on"))),
         ),
-        Wish::Time => (
+        Action::GetLocalTime => (
             Some(format!("the local time is {}", caller.at.strftime("%a %H:%M"))),
-            event(Event::Time(caller.at)),
+            event(Event::LocalTime(caller.at)),
         ),
-        Wish::Question(question) => {
-            let returns = step.map(Step::gives).unwrap_or_default();
+        Action::SendWebhook(request) => {
+            let returns = step.map(Step::sets_variables).unwrap_or_default();
             let values = returns.iter().map(|name| ((*name).to_owned(), "1".to_owned())).collect();
             let known = step.and_then(|step| step.then.keys().find(|outcome| *outcome != "failed"));
-            let outcome = caller.server.or(known.map(String::as_str)).unwrap_or("done").to_owned();
-            let what = format!("the webhook {} is assumed to return {outcome:?}", question.url);
-            (Some(what), event(Event::Answered(Answer { outcome, values })))
+            let outcome = caller.webhook_outcome.or(known.map(String::as_str)).unwrap_or("done").to_owned();
+            let what = format!("the webhook {} is assumed to return {outcome:?}", request.url);
+            (Some(what), event(Event::WebhookReply(WebhookReply { outcome, values })))
         }
-        Wish::Queue(queue) => {
-            let ended = (caller.unanswered)(&[]).map(|_| Event::Turn(Turn::Over("timeout".to_owned())));
+        Action::QueryQueue(queue) => {
+            let ended = (caller.unanswered)(&[])
+                .map(|_| Event::QueueDecision(QueueDecision::Ended("timeout".to_owned())));
             let what = format!("the caller waits in the queue {queue}");
             match ended {
                 Some(event) => {
                     (Some(format!("{what} until the maximum wait time is reached")), Some(Next::Event(event)))
                 }
-                None => (Some(format!("{what}, and an agent answers")), Some(Next::Over)),
+                None => (Some(format!("{what}, and an agent answers")), Some(Next::End)),
             }
         }
-        Wish::Knock { room, .. } => {
-            let open =
-                Door::Open { moderates: false, is_first: false, is_muted: false, chimes: true, names: false };
-            (Some(format!("the caller asks to join the conference {room}")), event(Event::Door(open)))
+        Action::RequestAdmission { conference, .. } => {
+            let open = AdmissionResult::Admitted {
+                is_moderator: false,
+                is_first: false,
+                is_muted: false,
+                chimes: true,
+                records_name: false,
+            };
+            (
+                Some(format!("the caller asks to join the conference {conference}")),
+                event(Event::Admission(open)),
+            )
         }
-        Wish::Sit { .. } => (Some("the caller joins the conference".to_owned()), Some(Next::Over)),
-        Wish::Fax(fax) => (Some(format!("a fax is received for {}", fax.of)), event(Event::Faxed(true))),
-        Wish::Observe(of) => (Some(format!("the caller monitors the call of {of}")), Some(Next::Over)),
-        Wish::End(outcome) => (Some(format!("ends with {outcome}, and the call ends")), Some(Next::Over)),
-        Wish::Hush
-        | Wish::StopRecording
-        | Wish::Mail(Mail::Heard | Mail::Delete)
-        | Wish::Note
-        | Wish::Order(_)
-        | Wish::Rise
-        | Wish::Join { .. }
-        | Wish::TakeOver(_)
-        | Wish::Ask(..)
-        | Wish::Say(_)
-        | Wish::Keep(..)
-        | Wish::Enter { .. } => (None, None),
+        Action::JoinConference { .. } => {
+            (Some("the caller joins the conference".to_owned()), Some(Next::End))
+        }
+        Action::Fax(fax) => {
+            (Some(format!("a fax is received for {}", fax.of)), event(Event::FaxFinished(true)))
+        }
+        Action::FindMonitorTarget(of) => {
+            (Some(format!("the caller monitors the call of {of}")), Some(Next::End))
+        }
+        Action::End(outcome) => (Some(format!("ends with {outcome}, and the call ends")), Some(Next::End)),
+        Action::StopPlayback
+        | Action::StopRecording
+        | Action::Mailbox(MailboxAction::MarkHeard | MailboxAction::Delete)
+        | Action::Checkpoint
+        | Action::ControlConference(_)
+        | Action::LeaveConference
+        | Action::Monitor { .. }
+        | Action::ReplaceLeg(_)
+        | Action::PrepareWebhook(..)
+        | Action::Say(_)
+        | Action::SetVariable(..)
+        | Action::Enter { .. } => (None, None),
     }
 }
 
@@ -173,25 +202,30 @@ mod tests {
     use super::*;
     use jiff::civil::date;
 
-    const DESK: &str = r#"{
+    const FRONT_DESK: &str = r#"{
         "hours": {"schedule": {"open": ["Mon-Fri 09:00-17:00"]}, "then": {"open": "menu", "closed": "message"}},
         "menu": {"menu": {"prompt": "welcome"}, "then": {"1": "sales", "timeout": "message"}},
         "sales": {"dial": {"to": ["101", "102"], "delay": "5s"}, "then": {"no_answer": "message"}},
         "message": {"voicemail": {"of": "101"}}}"#;
 
-    fn walk(flow: &str, start: &str, caller: &Caller<'_>) -> Vec<String> {
+    fn walk(flow: &str, start: &str, caller: &SimulatedCaller<'_>) -> Vec<String> {
         let steps = serde_json::from_str(flow).unwrap();
-        let told = rehearse(start, &steps, caller);
-        told.into_iter().map(|Happening { step, what, .. }| format!("{step}: {what}")).collect()
+        let transcript = simulate(start, &steps, caller);
+        transcript.into_iter().map(|TranscriptLine { step, text, .. }| format!("{step}: {text}")).collect()
     }
 
-    fn caller(keys: &str) -> Caller<'_> {
-        Caller { at: date(2026, 12, 24).at(10, 30, 0, 0), keys, unanswered: &|_| None, server: None }
+    fn caller(keys: &str) -> SimulatedCaller<'_> {
+        SimulatedCaller {
+            at: date(2026, 12, 24).at(10, 30, 0, 0),
+            keys,
+            unanswered: &|_| None,
+            webhook_outcome: None,
+        }
     }
 
     #[test]
-    fn a_caller_is_led_by_the_clock_his_keys_and_who_answers() {
-        let told = walk(DESK, "hours", &caller("1"));
+    fn the_time_dtmf_and_dial_results_route_the_caller() {
+        let transcript = walk(FRONT_DESK, "hours", &caller("1"));
         let expected = [
             "hours: the local time is Thu 10:30",
             "hours: ends with open",
@@ -200,8 +234,9 @@ mod tests {
             "menu: ends with 1",
             "sales: 101 rings, and the call is answered",
         ];
-        assert_eq!(told, expected);
-        let told = walk(DESK, "hours", &Caller { unanswered: &|_| Some("busy"), ..caller("1") });
+        assert_eq!(transcript, expected);
+        let transcript =
+            walk(FRONT_DESK, "hours", &SimulatedCaller { unanswered: &|_| Some("busy"), ..caller("1") });
         let expected = [
             "sales: 101 rings",
             "sales: 102 rings",
@@ -211,33 +246,33 @@ mod tests {
             "message: the caller hears message-saved",
             "message: ends with done, and the call ends",
         ];
-        assert_eq!(told[5..], expected);
-        let night = Caller { at: date(2026, 12, 24).at(23, 0, 0, 0), ..caller("") };
-        assert_eq!(walk(DESK, "hours", &night)[1], "hours: ends with closed");
+        assert_eq!(transcript[5..], expected);
+        let night = SimulatedCaller { at: date(2026, 12, 24).at(23, 0, 0, 0), ..caller("") };
+        assert_eq!(walk(FRONT_DESK, "hours", &night)[1], "hours: ends with closed");
     }
 
     #[test]
-    fn a_server_is_not_asked_and_says_what_is_wished() {
+    fn a_webhook_is_not_called_and_returns_the_scripted_outcome() {
         let exams = r#"{
             "number": {"collect": {"prompt": "enter-number", "as": "number"}, "then": {"done": "ask"}},
             "ask": {"http": {"url": "https://exams.example", "sends": ["number"], "returns": ["mark"]}, "then": {"passed": "read"}},
             "read": {"say": {"text": "the-answer-is {mark:number}"}}}"#;
-        let told = walk(exams, "number", &caller("42#"));
+        let transcript = walk(exams, "number", &caller("42#"));
         assert!(
-            told.contains(
+            transcript.contains(
                 &r#"ask: the webhook https://exams.example is assumed to return "passed""#.to_owned()
             ),
-            "{told:?}"
+            "{transcript:?}"
         );
-        assert_eq!(told[told.len() - 2], "read: the caller hears the-answer-is, say-1");
+        assert_eq!(transcript[transcript.len() - 2], "read: the caller hears the-answer-is, say-1");
     }
 
     #[test]
-    fn who_goes_round_and_round_is_left_there() {
-        let circle = r#"{"a": {"play": {"prompt": "welcome"}, "then": {"done": "a"}}}"#;
-        let told = walk(circle, "a", &caller(""));
+    fn an_endless_loop_stops_at_the_event_limit() {
+        let endless = r#"{"a": {"play": {"prompt": "welcome"}, "then": {"done": "a"}}}"#;
+        let transcript = walk(endless, "a", &caller(""));
         assert_eq!(
-            (told.len(), told.last().unwrap().as_str()),
+            (transcript.len(), transcript.last().unwrap().as_str()),
             (2 * EVENTS_MAX, "a: the simulation stops at its event limit")
         );
     }

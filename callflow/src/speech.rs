@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 
 use crate::prompt::Prompt;
-use crate::variables::{Values, is_name};
+use crate::variables::{Variables, is_name};
 
 /// A sequence of prompt names and variables, such as `the-answer-is {mark:number}`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
@@ -23,12 +23,12 @@ enum Part {
     #[n(1)]
     Prompt(#[n(1)] Prompt),
     #[n(2)]
-    Value(#[n(1)] String, #[n(2)] Sort),
+    Variable(#[n(1)] String, #[n(2)] SayFormat),
 }
 
 /// How a variable is spoken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-enum Sort {
+enum SayFormat {
     /// Spelled letter by letter. Also the fallback for a value that does not match its format.
     #[n(1)]
     Characters,
@@ -46,12 +46,12 @@ enum Sort {
     Amount,
 }
 
-const SORTS: [(&str, Sort); 5] = [
-    ("characters", Sort::Characters),
-    ("number", Sort::Number),
-    ("date", Sort::Date),
-    ("time", Sort::Time),
-    ("amount", Sort::Amount),
+const FORMATS: [(&str, SayFormat); 5] = [
+    ("characters", SayFormat::Characters),
+    ("number", SayFormat::Number),
+    ("date", SayFormat::Date),
+    ("time", SayFormat::Time),
+    ("amount", SayFormat::Amount),
 ];
 
 /// The most prompts and variables in one text.
@@ -65,57 +65,60 @@ impl Text {
     pub(crate) fn prompts(&self) -> impl Iterator<Item = &Prompt> {
         self.parts.iter().filter_map(|part| match part {
             Part::Prompt(prompt) => Some(prompt),
-            Part::Value(..) => None,
+            Part::Variable(..) => None,
         })
     }
 
     /// The names of the variables in the text.
-    pub(crate) fn values(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn variables(&self) -> impl Iterator<Item = &str> {
         self.parts.iter().filter_map(|part| match part {
             Part::Prompt(_) => None,
-            Part::Value(name, _) => Some(name.as_str()),
+            Part::Variable(name, _) => Some(name.as_str()),
         })
     }
 
     /// The prompts to play, or `None` if a variable is unset.
-    pub(crate) fn said(&self, values: &Values) -> Option<Vec<Prompt>> {
-        let said = self.parts.iter().map(|part| match part {
+    pub(crate) fn render(&self, values: &Variables) -> Option<Vec<Prompt>> {
+        let rendered = self.parts.iter().map(|part| match part {
             Part::Prompt(prompt) => Some(vec![prompt.clone()]),
-            Part::Value(name, sort) => Some(spoken(*sort, values.get(name)?.trim())),
+            Part::Variable(name, format) => Some(speak(*format, values.get(name)?.trim())),
         });
-        said.collect::<Option<Vec<Vec<Prompt>>>>().map(|said| said.concat())
+        rendered.collect::<Option<Vec<Vec<Prompt>>>>().map(|rendered| rendered.concat())
     }
 }
 
 /// The announcement of a caller's queue position and estimated wait.
-pub(crate) fn place_in_queue(place: u32, minutes: Option<u32>) -> Vec<Prompt> {
-    let told = |prompt, number: u32| {
-        let number = spoken(Sort::Number, &number.to_string());
-        [Prompt::of_product(prompt)].into_iter().chain(number)
+pub(crate) fn queue_position(position: u32, minutes: Option<u32>) -> Vec<Prompt> {
+    let announce = |prompt, number: u32| {
+        let number = speak(SayFormat::Number, &number.to_string());
+        [Prompt::built_in(prompt)].into_iter().chain(number)
     };
-    let place = if place <= 1 {
-        vec![Prompt::of_product("queue-next")]
+    let position = if position <= 1 {
+        vec![Prompt::built_in("queue-next")]
     } else {
-        told("queue-place", place).collect()
+        announce("queue-place", position).collect()
     };
-    place.into_iter().chain(minutes.into_iter().flat_map(|minutes| told("queue-minutes", minutes))).collect()
+    position
+        .into_iter()
+        .chain(minutes.into_iter().flat_map(|minutes| announce("queue-minutes", minutes)))
+        .collect()
 }
 
 /// The confirmation of a wake-up call.
-pub(crate) fn wake_up_at(time: &str) -> Vec<Prompt> {
-    [Prompt::of_product("wake-up-at")].into_iter().chain(spoken(Sort::Time, time)).collect()
+pub(crate) fn wake_up_confirmation(time: &str) -> Vec<Prompt> {
+    [Prompt::built_in("wake-up-at")].into_iter().chain(speak(SayFormat::Time, time)).collect()
 }
 
-fn spoken(sort: Sort, value: &str) -> Vec<Prompt> {
-    let words = match sort {
-        Sort::Characters => None,
-        Sort::Number => english::number(value),
-        Sort::Date => english::date(value),
-        Sort::Time => english::time(value),
-        Sort::Amount => english::amount(value),
+fn speak(format: SayFormat, value: &str) -> Vec<Prompt> {
+    let words = match format {
+        SayFormat::Characters => None,
+        SayFormat::Number => english::number(value),
+        SayFormat::Date => english::date(value),
+        SayFormat::Time => english::time(value),
+        SayFormat::Amount => english::amount(value),
     };
     let words = words.unwrap_or_else(|| english::characters(value));
-    words.iter().map(|word| Prompt::of_product(&format!("say-{word}"))).collect()
+    words.iter().map(|word| Prompt::built_in(&format!("say-{word}"))).collect()
 }
 
 impl TryFrom<String> for Text {
@@ -134,13 +137,13 @@ impl TryFrom<String> for Text {
 fn part(word: &str) -> Result<Part, String> {
     let Some(value) = word.strip_prefix('{') else { return Ok(Part::Prompt(word.to_owned().into())) };
     let why = || {
-        let sorts = SORTS.map(|(name, _)| name).join(", ");
-        format!("{word:?} is not a variable such as {{mark:number}}; the formats are {sorts}")
+        let formats = FORMATS.map(|(name, _)| name).join(", ");
+        format!("{word:?} is not a variable such as {{mark:number}}; the formats are {formats}")
     };
     let value = value.strip_suffix('}').ok_or_else(why)?;
-    let (name, sort) = value.split_once(':').unwrap_or((value, "characters"));
-    let sort = SORTS.into_iter().find(|(known, _)| *known == sort).filter(|_| is_name(name));
-    sort.map(|(_, sort)| Part::Value(name.to_owned(), sort)).ok_or_else(why)
+    let (name, format) = value.split_once(':').unwrap_or((value, "characters"));
+    let format = FORMATS.into_iter().find(|(known, _)| *known == format).filter(|_| is_name(name));
+    format.map(|(_, format)| Part::Variable(name.to_owned(), format)).ok_or_else(why)
 }
 
 impl From<Text> for String {
@@ -153,9 +156,9 @@ impl fmt::Display for Text {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let word = |part: &Part| match part {
             Part::Prompt(prompt) => prompt.name().to_owned(),
-            Part::Value(name, Sort::Characters) => format!("{{{name}}}"),
-            Part::Value(name, sort) => {
-                let known = SORTS.into_iter().find(|(_, known)| known == sort);
+            Part::Variable(name, SayFormat::Characters) => format!("{{{name}}}"),
+            Part::Variable(name, format) => {
+                let known = FORMATS.into_iter().find(|(_, known)| known == format);
                 format!("{{{name}:{}}}", known.map(|(name, _)| name).unwrap_or_default())
             }
         };
@@ -168,18 +171,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_recordings_and_values_between_them() {
+    fn a_text_is_a_sequence_of_prompts_and_variables() {
         let text = Text::try_from("the-answer-is  {mark:number} {grade}".to_owned()).unwrap();
         assert_eq!(text.to_string(), "the-answer-is {mark:number} {grade}");
-        assert_eq!(text.values().collect::<Vec<_>>(), ["mark", "grade"]);
+        assert_eq!(text.variables().collect::<Vec<_>>(), ["mark", "grade"]);
         let values =
             [("mark", "42"), ("grade", "B+")].map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let said = text.said(&values.into_iter().collect()).unwrap();
-        let names: Vec<&str> = said.iter().map(Prompt::name).collect();
+        let rendered = text.render(&values.into_iter().collect()).unwrap();
+        let names: Vec<&str> = rendered.iter().map(Prompt::name).collect();
         assert_eq!(names, ["the-answer-is", "say-40", "say-2", "say-b"]);
-        assert_eq!(text.said(&Values::default()), None);
-        for odd in ["{mark", "{Mark}", "{}", "{mark:roman}", "{mark:}"] {
-            assert!(Text::try_from(odd.to_owned()).is_err(), "{odd}");
+        assert_eq!(text.render(&Variables::default()), None);
+        for invalid in ["{mark", "{Mark}", "{}", "{mark:roman}", "{mark:}"] {
+            assert!(Text::try_from(invalid.to_owned()).is_err(), "{invalid}");
         }
     }
 }

@@ -33,27 +33,29 @@ use crate::speech::Text;
 
 pub use collect::Collect;
 pub use dial::Dial;
-pub use fax::{Fax, Stand as FaxStand};
+pub use fax::{Fax, StepState as FaxStepState};
 pub use follow::Follow;
 pub use hangup::Hangup;
 pub use hold::Hold;
-pub use http::{Answer, Http, Question};
+pub use http::{Http, WebhookReply, WebhookRequest};
 pub use mailbox::Mailbox;
 pub use menu::Menu;
 pub use play::Play;
-pub use queue::{Stand as QueueStand, Standing, Turn, Wait};
-pub use room::{Door, Meet, RoomNews, RoomOrder, Stand as RoomStand};
+pub use queue::{QueueDecision, QueueStatus, QueueStep, StepState as QueueStepState};
+pub use room::{
+    AdmissionResult, ConferenceCommand, ConferenceStep, ConferenceUpdate, StepState as ConferenceStepState,
+};
 pub use say::Say;
 pub use schedule::Schedule;
-pub use set::{Forwarded, Setting};
-pub use supervise::{Joins, Observed, Stand as SuperviseStand, Supervise};
+pub use set::{ForwardCondition, Setting};
+pub use supervise::{MonitorMode, MonitorTarget, StepState as SuperviseStepState, Supervise};
 pub use transfer::Transfer;
 pub use voicemail::Voicemail;
 
 /// A kind of step, implemented by the type of its settings.
 pub trait Kind: Clone + Debug + Eq + Record {
     /// The replicated state of a running step, from which another node resumes it after a takeover.
-    type Stand: Clone + Debug + Default + PartialEq + Record;
+    type StepState: Clone + Debug + Default + PartialEq + Record;
 
     /// The outcomes, as validation errors list them: `busy, no_answer`.
     const OUTCOMES: &'static str;
@@ -69,93 +71,93 @@ pub trait Kind: Clone + Debug + Eq + Record {
     }
 
     /// The outcome whose next step applies if `then` has no entry for this one.
-    fn instead_of(_outcome: &str) -> Option<&'static str> {
+    fn fallback_outcome(_outcome: &str) -> Option<&'static str> {
         None
     }
 
     /// Whether the step can end with this outcome without any time passing. Loop detection uses this.
-    fn is_at_once(_outcome: &str) -> bool {
+    fn is_immediate(_outcome: &str) -> bool {
         false
     }
 
     /// The tenant's resources that the step refers to, which must exist.
-    fn names(&self) -> Vec<Named<'_>> {
+    fn references(&self) -> Vec<ResourceRef<'_>> {
         Vec::new()
     }
 
     /// The variables that the step reads.
-    fn needs(&self) -> Vec<&str> {
+    fn reads_variables(&self) -> Vec<&str> {
         Vec::new()
     }
 
     /// The variables that the step sets.
-    fn gives(&self) -> Vec<&str> {
+    fn sets_variables(&self) -> Vec<&str> {
         Vec::new()
     }
 
     /// Handles an event, and returns the actions to execute in order.
-    fn take(&self, stand: &mut Self::Stand, event: Event, then: &Then) -> Vec<Wish>;
+    fn handle_event(&self, state: &mut Self::StepState, event: Event, then: &Then) -> Vec<Action>;
 }
 
 /// A step's reference to a resource of the tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Named<'a> {
+pub enum ResourceRef<'a> {
     /// By number.
     Extension(&'a str),
     Prompt(&'a Prompt),
     Queue(&'a str),
-    Room(&'a str),
+    Conference(&'a str),
 }
 
 /// An input to a step.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// The step starts, or resumes from its replicated state after a takeover.
-    Began,
+    Started,
     /// DTMF from the caller: 0 to 9, `*`, `#` or A to D.
     Digit(char),
     /// The last [`Action::Play`] has played to its end.
     Played,
     /// The last [`Action::SetTimer`] has expired.
-    Woke,
+    TimerExpired,
     /// There is no space for the message of [`Action::Record`].
-    Full,
+    MailboxFull,
     /// Answers [`MailboxAction::Next`]: whether there is another message.
-    Mail(bool),
+    NextMessage(bool),
     /// The last [`Action::Dial`] failed: `busy`, `declined`, `no_answer` or `unreachable`.
     Unanswered(&'static str),
     /// Answers [`Action::GetLocalTime`] with the time in the tenant's time zone.
-    Time(DateTime),
+    LocalTime(DateTime),
     /// Answers [`Action::SendWebhook`].
-    Answered(Answer),
+    WebhookReply(WebhookReply),
     /// Answers [`Action::QueryQueue`].
-    Standing(Standing),
+    QueueStatus(QueueStatus),
     /// The queue has offered the caller to agents, or has ended the wait.
-    Turn(Turn),
+    QueueDecision(QueueDecision),
     /// Answers [`Action::RequestAdmission`].
-    Door(Door),
+    Admission(AdmissionResult),
     /// A change in the caller's conference.
-    Room(RoomNews),
+    Conference(ConferenceUpdate),
     /// Answers [`Action::FindMonitorTarget`]. `None` if there is no call that the caller may monitor.
-    Observed(Option<Observed>),
-    Gone,
+    MonitorTarget(Option<MonitorTarget>),
+    MonitoredCallEnded,
     /// Answers [`Action::Fax`]: whether all pages were transferred.
-    Faxed(bool),
+    FaxFinished(bool),
     /// Answers [`Action::ChangeSetting`] with the shipped prompt that confirms the change, or `None` if it was refused.
-    IsSet(Option<&'static str>),
+    SettingChanged(Option<&'static str>),
 }
 
 /// An output of a step, which the call executes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Wish {
+pub enum Action {
     /// Plays these prompts in sequence, replacing any current playback. Answers the call first if necessary, and
     /// cancels the timer.
     Play(Vec<Prompt>),
     /// Like [`Action::Play`], but repeats endlessly.
-    PlayOn(Vec<Prompt>),
-    Hush,
+    PlayLoop(Vec<Prompt>),
+    StopPlayback,
     /// Requests [`Event::TimerExpired`] after this time. Replaces any earlier timer.
-    Wake(Span),
+    SetTimer(Span),
     /// Rings these numbers in parallel, in addition to any that already ring, and restarts the ring timeout for all of
     /// them. The first answer connects the call and ends the call flow.
     Dial {
@@ -163,9 +165,9 @@ pub enum Wish {
         /// The ring timeout. `None` uses the node's default.
         ring: Option<Span>,
         /// Call screening: the callee hears who is calling, and must press 1 to accept.
-        is_asked: bool,
+        is_screened: bool,
         /// The caller hears ringback. If false, the current playback continues.
-        is_heard: bool,
+        plays_ringback: bool,
     },
     /// Records the caller's name, for call screening or a conference announcement.
     RecordName,
@@ -175,53 +177,53 @@ pub enum Wish {
     StopRecording,
     /// Like [`Action::Play`], with the caller's current voicemail message between the two prompts.
     PlayMessage(Prompt, Prompt),
-    Mail(Mail),
+    Mailbox(MailboxAction),
     /// Requests [`Event::LocalTime`]. Must be the last action in the list.
-    Time,
+    GetLocalTime,
     /// Requests [`Event::QueueStatus`] for the caller in this queue. Must be the last action in the list.
-    Queue(String),
+    QueryQueue(String),
     /// Changes a setting of the caller's extension. [`Event::SettingChanged`] follows. Must be the last action in the
     /// list.
-    Set(Setting),
+    ChangeSetting(Setting),
     /// Asks whether the caller may join a conference. [`Event::Admission`] follows. Must be the last action in the
     /// list.
-    Knock {
-        room: String,
+    RequestAdmission {
+        conference: String,
         /// The digits entered so far.
         pin: String,
     },
     /// Connects the caller's audio to a conference.
-    Sit {
-        room: String,
+    JoinConference {
+        conference: String,
         is_muted: bool,
         /// Plays join and leave tones for this participant.
         chimes: bool,
     },
-    Rise,
+    LeaveConference,
     /// Looks up this extension's call for a supervisor. [`Event::MonitorTarget`] follows. Must be the last action in
     /// the list.
-    Observe(String),
+    FindMonitorTarget(String),
     /// Joins a call as a supervisor, or changes the mode: monitor, whisper or barge.
-    Join {
+    Monitor {
         call: u128,
-        joins: Joins,
+        mode: MonitorMode,
     },
     /// Replaces this leg of the monitored call with the supervisor.
-    TakeOver(u128),
+    ReplaceLeg(u128),
     /// Sends or receives a fax. [`Event::FaxFinished`] follows.
     Fax(Fax),
     /// Mutes or locks in the caller's conference. [`Event::Conference`] reports the result.
-    Order(RoomOrder),
+    ControlConference(ConferenceCommand),
     /// Sends an HTTP request. [`Event::WebhookReply`] follows.
-    Question(Question),
+    SendWebhook(WebhookRequest),
     /// A webhook's URL, variable names and timeout. The runner of the graph resolves it into [`Action::SendWebhook`].
-    Ask(String, Vec<String>, Span),
+    PrepareWebhook(String, Vec<String>, Span),
     /// Speaks a text. The runner of the graph resolves it into [`Action::Play`].
     Say(Text),
     /// Sets a variable: name and value.
-    Keep(String, String),
+    SetVariable(String, String),
     /// Replicates the step's state.
-    Note,
+    Checkpoint,
     /// Ends the step with an outcome. [`Progress::handle_event`](crate::Progress::handle_event) returns it only if
     /// there is no next step.
     End(String),
@@ -236,12 +238,12 @@ pub enum Wish {
 
 /// An operation on the caller's own mailbox.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Mail {
+pub enum MailboxAction {
     /// Advances to the next message, initially the first. [`Event::NextMessage`] follows. Must be the last action in
     /// the list.
     Next,
     /// Marks the current message as heard.
-    Heard,
+    MarkHeard,
     /// Deletes the current message.
     Delete,
 }
@@ -264,9 +266,9 @@ macro_rules! for_each_kind {
             11 transfer Transfer,
             12 follow Follow,
             13 hold Hold,
-            14 queue Wait,
+            14 queue QueueStep,
             15 set Setting,
-            16 room Meet,
+            16 room ConferenceStep,
             17 supervise Supervise,
             18 fax Fax,
         }
@@ -277,21 +279,21 @@ macro_rules! table {
     ($($number:tt $name:ident $type:ident,)*) => {
         /// The settings of a step of any kind.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
-        enum Does {
+        enum StepSettings {
             $(#[n($number)] $type(#[n(1)] $type),)*
         }
 
         /// The replicated state of a running step.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
-        pub enum Stand {
-            $(#[doc = concat!("The state of a [`", stringify!($type), "`].")] #[n($number)] $type(#[n(1)] <$type as Kind>::Stand),)*
+        pub enum StepState {
+            $(#[n($number)] $type(#[n(1)] <$type as Kind>::StepState),)*
         }
 
         /// One step of a call flow. It has exactly one key that names the kind of step and holds its settings, and
         /// `then`, which maps outcomes to next steps. An outcome without a next step ends the call.
         #[derive(Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
-        struct Written {
+        struct StepJson {
             $(
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 $name: Option<$type>,
@@ -301,25 +303,25 @@ macro_rules! table {
             then: Then,
         }
 
-        impl TryFrom<Written> for Step {
+        impl TryFrom<StepJson> for Step {
             type Error = String;
 
-            fn try_from(written: Written) -> Result<Step, String> {
-                let mut kinds = [$(written.$name.map(Does::$type)),*].into_iter().flatten();
+            fn try_from(json: StepJson) -> Result<Step, String> {
+                let mut kinds = [$(json.$name.map(StepSettings::$type)),*].into_iter().flatten();
                 match (kinds.next(), kinds.next()) {
-                    (Some(does), None) => Ok(Step { does, then: written.then }),
-                    _ => Err(concat!("a step must have exactly one of these keys:" $(, " ", stringify!($name))*).to_owned()),
+                    (Some(settings), None) => Ok(Step { settings, then: json.then }),
+                    _ => Err(format!("a step must have exactly one of these keys: {}", Step::KINDS.join(" "))),
                 }
             }
         }
 
-        impl From<Step> for Written {
-            fn from(step: Step) -> Written {
-                let mut written = Written { $($name: None,)* then: step.then };
-                match step.does {
-                    $(Does::$type(settings) => written.$name = Some(settings),)*
+        impl From<Step> for StepJson {
+            fn from(step: Step) -> StepJson {
+                let mut json = StepJson { $($name: None,)* then: step.then };
+                match step.settings {
+                    $(StepSettings::$type(settings) => json.$name = Some(settings),)*
                 }
-                written
+                json
             }
         }
 
@@ -327,7 +329,7 @@ macro_rules! table {
             /// A step with an empty `then`.
             impl From<$type> for Step {
                 fn from(settings: $type) -> Step {
-                    Step { does: Does::$type(settings), then: Then::new() }
+                    Step { settings: StepSettings::$type(settings), then: Then::new() }
                 }
             }
         )*
@@ -338,85 +340,85 @@ macro_rules! table {
 
             /// The name of this step's kind.
             pub fn kind(&self) -> &'static str {
-                match &self.does {
-                    $(Does::$type(_) => stringify!($name),)*
+                match &self.settings {
+                    $(StepSettings::$type(_) => stringify!($name),)*
                 }
             }
 
             /// Validates the settings.
             pub(crate) fn check(&self) -> Result<(), String> {
-                match &self.does {
-                    $(Does::$type(step) => step.check(&self.then),)*
+                match &self.settings {
+                    $(StepSettings::$type(step) => step.check(&self.then),)*
                 }
             }
 
             /// The tenant's resources that the step refers to, which must exist.
-            pub fn names(&self) -> Vec<Named<'_>> {
-                match &self.does {
-                    $(Does::$type(step) => step.names(),)*
+            pub fn references(&self) -> Vec<ResourceRef<'_>> {
+                match &self.settings {
+                    $(StepSettings::$type(step) => step.references(),)*
                 }
             }
 
             /// The variables that the step reads.
-            pub(crate) fn needs(&self) -> Vec<&str> {
-                match &self.does {
-                    $(Does::$type(step) => step.needs(),)*
+            pub(crate) fn reads_variables(&self) -> Vec<&str> {
+                match &self.settings {
+                    $(StepSettings::$type(step) => step.reads_variables(),)*
                 }
             }
 
             /// The variables that the step sets.
-            pub(crate) fn gives(&self) -> Vec<&str> {
-                match &self.does {
-                    $(Does::$type(step) => step.gives(),)*
+            pub(crate) fn sets_variables(&self) -> Vec<&str> {
+                match &self.settings {
+                    $(StepSettings::$type(step) => step.sets_variables(),)*
                 }
             }
 
             pub(crate) fn outcomes(&self) -> &'static str {
-                match &self.does {
-                    $(Does::$type(_) => $type::OUTCOMES,)*
+                match &self.settings {
+                    $(StepSettings::$type(_) => $type::OUTCOMES,)*
                 }
             }
 
             pub(crate) fn ends_with(&self, outcome: &str) -> bool {
-                match &self.does {
-                    $(Does::$type(step) => step.ends_with(outcome),)*
+                match &self.settings {
+                    $(StepSettings::$type(step) => step.ends_with(outcome),)*
                 }
             }
 
-            fn instead_of(&self, outcome: &str) -> Option<&'static str> {
-                match &self.does {
-                    $(Does::$type(_) => $type::instead_of(outcome),)*
+            fn fallback_outcome(&self, outcome: &str) -> Option<&'static str> {
+                match &self.settings {
+                    $(StepSettings::$type(_) => $type::fallback_outcome(outcome),)*
                 }
             }
 
-            fn is_at_once(&self, outcome: &str) -> bool {
-                match &self.does {
-                    $(Does::$type(_) => $type::is_at_once(outcome),)*
+            fn is_immediate(&self, outcome: &str) -> bool {
+                match &self.settings {
+                    $(StepSettings::$type(_) => $type::is_immediate(outcome),)*
                 }
             }
 
             /// The initial state.
-            pub(crate) fn begin(&self) -> Stand {
-                match &self.does {
-                    $(Does::$type(_) => Stand::$type(Default::default()),)*
+            pub(crate) fn initial_state(&self) -> StepState {
+                match &self.settings {
+                    $(StepSettings::$type(_) => StepState::$type(Default::default()),)*
                 }
             }
 
             /// Whether the state belongs to this kind of step.
-            pub(crate) fn is_of(&self, stand: &Stand) -> bool {
-                match (&self.does, stand) {
-                    $((Does::$type(_), Stand::$type(_)) => true,)*
+            pub(crate) fn owns_state(&self, state: &StepState) -> bool {
+                match (&self.settings, state) {
+                    $((StepSettings::$type(_), StepState::$type(_)) => true,)*
                     _ => false,
                 }
             }
 
             /// Handles an event. A state of another kind of step is first reset to the initial state.
-            pub(crate) fn take(&self, stand: &mut Stand, event: Event) -> Vec<Wish> {
-                if !self.is_of(stand) {
-                    *stand = self.begin();
+            pub(crate) fn handle_event(&self, state: &mut StepState, event: Event) -> Vec<Action> {
+                if !self.owns_state(state) {
+                    *state = self.initial_state();
                 }
-                match (&self.does, stand) {
-                    $((Does::$type(step), Stand::$type(stand)) => step.take(stand, event, &self.then),)*
+                match (&self.settings, state) {
+                    $((StepSettings::$type(step), StepState::$type(state)) => step.handle_event(state, event, &self.then),)*
                     _ => Vec::new(),
                 }
             }
@@ -428,10 +430,10 @@ for_each_kind!(table);
 
 /// A step of a call flow.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
-#[serde(try_from = "Written", into = "Written")]
+#[serde(try_from = "StepJson", into = "StepJson")]
 pub struct Step {
     #[n(1)]
-    does: Does,
+    settings: StepSettings,
     #[n(2)]
     pub then: Then,
 }
@@ -439,25 +441,25 @@ pub struct Step {
 impl Step {
     /// The name of the next step for an outcome, or for its fallback outcome.
     pub(crate) fn next(&self, outcome: &str) -> Option<&str> {
-        let instead = || self.then.get(self.instead_of(outcome)?);
+        let instead = || self.then.get(self.fallback_outcome(outcome)?);
         self.then.get(outcome).or_else(instead).map(String::as_str)
     }
 
     /// The steps that can follow without any time passing.
-    pub(crate) fn next_at_once(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn immediate_successors(&self) -> impl Iterator<Item = &str> {
         let known = self.outcomes().split(", ").chain(self.then.keys().map(String::as_str));
-        known.filter(|outcome| self.is_at_once(outcome)).filter_map(|outcome| self.next(outcome))
+        known.filter(|outcome| self.is_immediate(outcome)).filter_map(|outcome| self.next(outcome))
     }
 }
 
 impl PartialSchema for Step {
     fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::schema::Schema> {
-        Written::schema()
+        StepJson::schema()
     }
 }
 
 impl ToSchema for Step {
     fn schemas(all: &mut Vec<(String, utoipa::openapi::RefOr<utoipa::openapi::schema::Schema>)>) {
-        Written::schemas(all);
+        StepJson::schemas(all);
     }
 }

@@ -4,16 +4,16 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use tandem_encoding::{Reader, Record, Shape, Unreadable, Writer};
+use tandem_encoding::{DecodeError, Reader, Record, Shape, Writer};
 
 /// The longest value, in bytes.
 const VALUE_MAX: usize = 200;
 
 /// A call's variables, by name.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Values(BTreeMap<String, String>);
+pub struct Variables(BTreeMap<String, String>);
 
-impl Values {
+impl Variables {
     pub fn get(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(String::as_str)
     }
@@ -24,7 +24,7 @@ impl Values {
     }
 
     /// The subset with these names. Unset variables are left out.
-    pub(crate) fn only(&self, names: &[String]) -> Values {
+    pub(crate) fn subset(&self, names: &[String]) -> Variables {
         names
             .iter()
             .filter_map(|name| self.0.get_key_value(name))
@@ -32,24 +32,24 @@ impl Values {
             .collect()
     }
 
-    pub(crate) fn keep(&mut self, name: String, value: String) {
+    pub(crate) fn set(&mut self, name: String, value: String) {
         self.0.insert(name, value);
     }
 }
 
 /// Truncates each value to `VALUE_MAX` bytes.
-impl FromIterator<(String, String)> for Values {
+impl FromIterator<(String, String)> for Variables {
     fn from_iter<T: IntoIterator<Item = (String, String)>>(values: T) -> Self {
-        let fitting = |(name, value): (String, String)| {
+        let truncated = |(name, value): (String, String)| {
             let end = (0..=VALUE_MAX.min(value.len())).rev().find(|end| value.is_char_boundary(*end));
             (name, value.get(..end.unwrap_or(0)).unwrap_or_default().to_owned())
         };
-        Values(values.into_iter().map(fitting).collect())
+        Variables(values.into_iter().map(truncated).collect())
     }
 }
 
 /// Prints only the names.
-impl fmt::Debug for Values {
+impl fmt::Debug for Variables {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_set().entries(self.0.keys()).finish()
     }
@@ -63,27 +63,27 @@ pub(crate) fn is_name(text: &str) -> bool {
 
 /// DTMF digits that are being entered. They are masked in `Debug` output and encoded as empty.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub(crate) struct Typed(pub(crate) String);
+pub(crate) struct MaskedDigits(pub(crate) String);
 
-impl fmt::Debug for Typed {
+impl fmt::Debug for MaskedDigits {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("***")
     }
 }
 
-impl Record for Typed {
+impl Record for MaskedDigits {
     const SHAPE: Shape = Shape::Bytes;
 
     fn put(&self, to: &mut Writer) {
         String::new().put(to);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
-        String::take(from).map(|_| Typed::default())
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        String::take(from).map(|_| MaskedDigits::default())
     }
 
     fn absent() -> Option<Self> {
-        Some(Typed::default())
+        Some(MaskedDigits::default())
     }
 
     fn is_absent(&self) -> bool {
@@ -96,12 +96,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_typed_is_neither_printed_nor_written() {
-        let values: Values = [("pin".to_owned(), "4711".to_owned())].into_iter().collect();
+    fn dtmf_input_is_neither_logged_nor_replicated() {
+        let values: Variables = [("pin".to_owned(), "4711".to_owned())].into_iter().collect();
         assert_eq!((values.get("pin"), format!("{values:?}")), (Some("4711"), "{\"pin\"}".to_owned()));
-        let typed = Typed("4711".to_owned());
-        assert!(!format!("{typed:?}").contains("4711"));
-        assert!(!String::from_utf8_lossy(&tandem_encoding::encode(&typed)).contains("4711"));
+        let digits = MaskedDigits("4711".to_owned());
+        assert!(!format!("{digits:?}").contains("4711"));
+        assert!(!String::from_utf8_lossy(&tandem_encoding::encode(&digits)).contains("4711"));
         assert!(is_name("exam_number") && !is_name("Exam") && !is_name("") && !is_name(&"a".repeat(33)));
     }
 }

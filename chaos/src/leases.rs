@@ -12,7 +12,7 @@ mod world;
 
 pub use mutant::Mutant;
 use world::Idle;
-pub(crate) use world::{Happening, Work, World};
+pub(crate) use world::{SimEvent, Work, World};
 
 /// The parameters of a run, apart from its seed.
 #[derive(Debug, Clone, Copy)]
@@ -65,12 +65,15 @@ pub struct Failure {
     /// The seed that reproduces the failure.
     pub seed: u64,
     /// The violation.
-    pub what: String,
+    pub message: String,
 }
 
 /// Runs one seed.
 pub fn run(seed: u64, options: Options) -> Result<Report, Failure> {
-    World::new(seed, options, Idle).run().map(|(report, _)| report).map_err(|what| Failure { seed, what })
+    World::new(seed, options, Idle)
+        .run()
+        .map(|(report, _)| report)
+        .map_err(|message| Failure { seed, message })
 }
 
 #[cfg(test)]

@@ -6,13 +6,13 @@ use crate::world::Random;
 
 /// The current leader, term and pending proposals.
 #[derive(Debug, Default)]
-pub struct Office {
+pub struct Leadership {
     term: u64,
     leader: Option<NodeId>,
-    gathered: Vec<Proposal>,
+    pending: Vec<Proposal>,
 }
 
-impl Office {
+impl Leadership {
     /// The current leader.
     pub fn leader(&self) -> Option<NodeId> {
         self.leader
@@ -24,9 +24,9 @@ impl Office {
     }
 
     /// Queues a proposal. For the first of a batch, returns the term in which to schedule the commit.
-    pub fn gather(&mut self, proposal: Proposal) -> Option<u64> {
-        self.gathered.push(proposal);
-        (self.gathered.len() == 1).then_some(self.term)
+    pub fn enqueue(&mut self, proposal: Proposal) -> Option<u64> {
+        self.pending.push(proposal);
+        (self.pending.len() == 1).then_some(self.term)
     }
 
     /// The leader, if `term` is still current.
@@ -36,7 +36,7 @@ impl Office {
 
     /// Takes the pending proposals for a commit.
     pub fn take(&mut self) -> Vec<Proposal> {
-        std::mem::take(&mut self.gathered)
+        std::mem::take(&mut self.pending)
     }
 
     /// Removes the leader and returns the number of proposals lost. Returns `None` if there was no leader.
@@ -52,11 +52,11 @@ impl Office {
     }
 
     /// Elects one of `candidates` at random, if they are a majority of all nodes.
-    pub fn elect(&mut self, able: &[NodeId], nodes: usize, random: &mut Random) -> Option<NodeId> {
-        if able.len() * 2 <= nodes {
+    pub fn elect(&mut self, candidates: &[NodeId], nodes: usize, random: &mut Random) -> Option<NodeId> {
+        if candidates.len() * 2 <= nodes {
             return None;
         }
-        self.leader = random.pick(able).copied();
+        self.leader = random.pick(candidates).copied();
         self.leader
     }
 }

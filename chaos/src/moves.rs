@@ -61,7 +61,7 @@ pub struct Report {
     /// Calls that waited for their lost node and returned to it.
     pub waited: usize,
     /// Messages that nodes sent for calls and that need a valid lease.
-    pub acts: usize,
+    pub owner_messages: usize,
     /// Messages that fencing blocked.
     pub fenced: usize,
     /// Proposals with an unknown outcome.
@@ -74,7 +74,7 @@ pub struct Failure {
     /// The seed that reproduces the failure.
     pub seed: u64,
     /// The violation.
-    pub what: String,
+    pub message: String,
 }
 
 /// Runs one seed.
@@ -82,8 +82,8 @@ pub fn run(seed: u64, options: Options) -> Result<Report, Failure> {
     let leases =
         leases::Options { length_ms: options.length_ms, mutant: leases::Mutant::None, faults: Faults::All };
     let world = World::new(seed, leases, Calls::new(options.mutant)).run();
-    let (_, work) = world.map_err(|what| Failure { seed, what })?;
-    Ok(Report { acts: work.witness.acts, ..work.report })
+    let (_, work) = world.map_err(|message| Failure { seed, message })?;
+    Ok(Report { owner_messages: work.observer.owner_messages, ..work.report })
 }
 
 #[cfg(test)]

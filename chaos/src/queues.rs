@@ -9,7 +9,7 @@ mod people;
 mod records;
 
 use self::observer::Caller;
-use self::people::People;
+use self::people::QueueSimulation;
 
 /// The size of a run.
 #[derive(Debug, Clone, Copy)]
@@ -42,61 +42,61 @@ pub struct Report {
     /// Offers to agents.
     pub offers: u32,
     /// The peak number of waiting callers.
-    pub most: usize,
+    pub peak_waiting: usize,
     /// Callers who were called back and resumed their position.
     pub returned: u32,
 }
 
 /// A benchmark fixture: one queue with many waiting callers, whose agents are all busy.
-pub struct Crowd(People);
+pub struct FullQueue(QueueSimulation);
 
-impl Crowd {
+impl FullQueue {
     /// Creates a queue with these numbers of waiting callers and agents.
-    pub fn new(waiting: u32, agents: u32) -> Result<Crowd, String> {
+    pub fn new(waiting: u32, agents: u32) -> Result<FullQueue, String> {
         let options = Options { agents, queues: 1, steps: 0, callers_percent: 0, wrap_up_s: 0 };
-        let mut people = People::new(1, options);
-        people.open()?;
+        let mut simulation = QueueSimulation::new(1, options);
+        simulation.set_up()?;
         for _ in 0..agents {
-            people.comes()?;
+            simulation.caller_arrives()?;
         }
-        let mut crowd = Crowd(people);
-        crowd.all_answer()?;
+        let mut queue = FullQueue(simulation);
+        queue.all_answer()?;
         for _ in 0..waiting {
-            crowd.0.comes()?;
+            queue.0.caller_arrives()?;
         }
-        Ok(crowd)
+        Ok(queue)
     }
 
     fn all_answer(&mut self) -> Result<(), String> {
-        while self.0.some_caller(|one| matches!(one, Caller::Offered(_))).is_some() {
-            self.0.is_rung()?;
+        while self.0.random_caller(|one| matches!(one, Caller::Offered(_))).is_some() {
+            self.0.resolve_offer()?;
         }
         Ok(())
     }
 
     /// Ends one answered call, so that its agent is offered the next caller.
     pub fn one_hangs_up(&mut self) -> Result<(), String> {
-        match self.0.some_caller(|one| matches!(one, Caller::Answered(_))) {
-            Some((id, ..)) => self.0.hangs_up(id),
+        match self.0.random_caller(|one| matches!(one, Caller::Answered(_))) {
+            Some((id, ..)) => self.0.hang_up(id),
             None => Err("no call is answered".to_owned()),
         }
     }
 
     /// The numbers of waiting callers and of offers made.
     pub fn counts(&self) -> (usize, u32) {
-        (self.0.witness.waiting(), self.0.witness.report.offers)
+        (self.0.observer.waiting(), self.0.observer.report.offers)
     }
 }
 
 /// Runs one seed. An error describes the violation.
 pub fn run(seed: u64, options: Options) -> Result<Report, String> {
-    let mut people = People::new(seed, options);
-    people.open()?;
+    let mut simulation = QueueSimulation::new(seed, options);
+    simulation.set_up()?;
     for _ in 0..options.steps {
-        people.step()?;
+        simulation.step()?;
     }
-    people.witness.check_figures(&people.state)?;
-    Ok(people.witness.report)
+    simulation.observer.check_stats(&simulation.state)?;
+    Ok(simulation.observer.report)
 }
 
 #[cfg(test)]
@@ -105,12 +105,13 @@ mod tests {
     use crate::seeds::seeds;
 
     #[test]
-    fn callers_are_served_in_order_and_nobody_is_offered_two() {
+    fn callers_are_served_in_order_and_no_agent_is_offered_two() {
         let mut all = Report::default();
         for seed in seeds(60) {
             let report = run(seed, Options::default()).unwrap_or_else(|what| panic!("SEED={seed}: {what}"));
             (all.joined, all.answered) = (all.joined + report.joined, all.answered + report.answered);
-            (all.offers, all.most) = (all.offers + report.offers, all.most.max(report.most));
+            (all.offers, all.peak_waiting) =
+                (all.offers + report.offers, all.peak_waiting.max(report.peak_waiting));
             all.returned += report.returned;
         }
         println!("queues: {all:?}");
@@ -118,12 +119,12 @@ mod tests {
     }
 
     #[test]
-    fn thousands_wait_for_hundreds() {
+    fn the_invariants_hold_with_thousands_of_callers_and_hundreds_of_agents() {
         let options = Options { agents: 300, queues: 6, steps: 6_000, callers_percent: 85, wrap_up_s: 10 };
         for seed in seeds(1) {
             let report = run(seed, options).unwrap_or_else(|what| panic!("SEED={seed}: {what}"));
             println!("queues: {report:?}");
-            assert!(report.most > 1_000, "{report:?}");
+            assert!(report.peak_waiting > 1_000, "{report:?}");
         }
     }
 }

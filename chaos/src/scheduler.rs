@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 
 /// A queue of future events, and the simulated clock.
 #[derive(Debug)]
-pub struct Agenda<H> {
+pub struct Scheduler<H> {
     now_ms: u64,
     queue: BTreeMap<(u64, u64), H>,
-    entered: u64,
+    next_seq: u64,
 }
 
-impl<H> Agenda<H> {
+impl<H> Scheduler<H> {
     /// An empty queue at time 0.
     #[expect(clippy::new_without_default, reason = "no caller needs a default scheduler")]
     pub fn new() -> Self {
-        Agenda { now_ms: 0, queue: BTreeMap::new(), entered: 0 }
+        Scheduler { now_ms: 0, queue: BTreeMap::new(), next_seq: 0 }
     }
 
     /// Simulated time.
@@ -23,9 +23,9 @@ impl<H> Agenda<H> {
     }
 
     /// Schedules an event after a delay.
-    pub fn enter(&mut self, delay_ms: u64, happening: H) {
-        self.entered += 1;
-        self.queue.insert((self.now_ms + delay_ms, self.entered), happening);
+    pub fn schedule(&mut self, delay_ms: u64, event: H) {
+        self.next_seq += 1;
+        self.queue.insert((self.now_ms + delay_ms, self.next_seq), event);
     }
 
     /// Pops the next event up to `end_ms`, and advances the clock to it. If there is none, the clock advances to

@@ -4,14 +4,14 @@
 use std::ops::RangeInclusive;
 
 /// The seed in `SEED` if it is set, and otherwise `1..=count`.
-pub(crate) fn seeds(ordinary: u64) -> RangeInclusive<u64> {
-    match repeated() {
+pub(crate) fn seeds(count: u64) -> RangeInclusive<u64> {
+    match seed_from_env() {
         Some(seed) => seed..=seed,
-        None => 1..=ordinary,
+        None => 1..=count,
     }
 }
 
 /// The value of the environment variable `SEED`.
-pub(crate) fn repeated() -> Option<u64> {
+pub(crate) fn seed_from_env() -> Option<u64> {
     std::env::var("SEED").ok().and_then(|seed| seed.parse().ok())
 }

@@ -52,7 +52,7 @@ pub struct Failure {
     /// The name of the violated invariant.
     pub check: &'static str,
     /// The details of the violation.
-    pub what: String,
+    pub message: String,
     /// The trace, if it was requested.
     pub trace: Vec<String>,
 }
@@ -62,7 +62,7 @@ impl std::fmt::Display for Failure {
         write!(
             f,
             "seed {}: violated \"{}\": {}\n  repeat it: make sim SEED={}",
-            self.seed, self.check, self.what, self.seed
+            self.seed, self.check, self.message, self.seed
         )
     }
 }

@@ -61,32 +61,32 @@ async fn prepare(data: &Path, name: &str, first: Option<&Cluster>) -> Result<(),
     Ok(())
 }
 
-async fn measure(nodes: &[Cluster], span: Duration) -> Result<String, Failed> {
+async fn measure(nodes: &[Cluster], duration: Duration) -> Result<String, Failed> {
     for node in nodes {
         if !node.announced(Duration::from_secs(20)).await {
             return Err("a node did not join in time".into());
         }
     }
     let first = nodes.first().ok_or("no nodes")?;
-    let acting = Principal::Node(first.node_id());
+    let principal = Principal::Node(first.node_id());
     for range in 0..4_u32 {
         first
-            .propose(acting.clone(), None, support::configure("acme", 1000 + range * 100, 100))
+            .propose(principal.clone(), None, support::configure("acme", 1000 + range * 100, 100))
             .await?
             .outcome?;
     }
     let mut steps = Vec::new();
     for writers in [1_usize, 16, 256] {
-        steps.push(step(nodes, writers, span).await?);
+        steps.push(step(nodes, writers, duration).await?);
     }
     Ok(format!(
         "{{\"bench\":\"commits\",\"nodes\":3,\"seconds\":{},\"steps\":[{}]}}",
-        span.as_secs(),
+        duration.as_secs(),
         steps.join(",")
     ))
 }
 
-async fn step(nodes: &[Cluster], writers: usize, span: Duration) -> Result<String, Failed> {
+async fn step(nodes: &[Cluster], writers: usize, duration: Duration) -> Result<String, Failed> {
     let stop = Arc::new(AtomicBool::new(false));
     let cpu = cpu_seconds();
     let started = Instant::now();
@@ -97,7 +97,7 @@ async fn step(nodes: &[Cluster], writers: usize, span: Duration) -> Result<Strin
         .enumerate()
         .map(|(writer, node)| tokio::spawn(write(node.clone(), writer, Arc::clone(&stop))))
         .collect();
-    tokio::time::sleep(span).await;
+    tokio::time::sleep(duration).await;
     stop.store(true, Ordering::Relaxed);
     let mut latencies = Vec::new();
     for task in tasks {
@@ -141,8 +141,8 @@ async fn write(node: Cluster, writer: usize, stop: Arc<AtomicBool>) -> Result<Ve
 }
 
 fn bind(node: &Cluster, number: &str, cseq: u32, replaces: Option<tandem_state::Revision>) -> Command {
-    let acting = (node.node_id(), node.node_epoch());
-    support::bind(acting, (TenantId(1), number), cseq, ClusterTime(node.now().0 + 3_600_000), replaces)
+    let principal = (node.node_id(), node.node_epoch());
+    support::bind(principal, (TenantId(1), number), cseq, ClusterTime(node.now().0 + 3_600_000), replaces)
 }
 
 /// Removes the binding, so that the next step starts without any.

@@ -14,12 +14,12 @@ use std::time::{Duration, Instant};
 
 use support::Failed;
 use tandem_cluster::{Cluster, init};
-use tandem_encoding::Rules;
+use tandem_encoding::ApplyVersion;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{
-    Attempt, Batch, CallChange, CallDirection, CallEpoch, CallId, ClusterTime, Command, Incarnation,
-    InteractionId, Mark, NewCall, NodeEpoch, NodeId, NodeRecord, Origin, Party, Principal, Program, Proposal,
-    Reply, Revision, Role, State, TenantId,
+    Attempt, Batch, CallChange, CallDirection, CallEpoch, CallId, ClusterTime, Command, DiskProgress,
+    Incarnation, InteractionId, NewCall, NodeEpoch, NodeId, NodeRecord, Origin, Party, Principal, Program,
+    Proposal, Reply, Revision, Role, State, TenantId,
 };
 
 /// Concurrent proposals.
@@ -33,14 +33,14 @@ async fn main() -> Result<(), Failed> {
     let commands = args.next().map_or(Ok(1_000_000), |text| text.parse())?;
     let calls = args.next().map_or(Ok(20_000), |text| text.parse())?;
     let scratch = tempfile::tempdir()?;
-    say(&snapshot(scratch.path())?);
-    say(&restart(&scratch.path().join("restart"), commands).await?);
-    say(&cdrs(&scratch.path().join("cdrs"), calls).await?);
+    print_line(&snapshot(scratch.path())?);
+    print_line(&restart(&scratch.path().join("restart"), commands).await?);
+    print_line(&cdrs(&scratch.path().join("cdrs"), calls).await?);
     Ok(())
 }
 
 #[expect(clippy::print_stdout, reason = "the result")]
-fn say(line: &str) {
+fn print_line(line: &str) {
     println!("{line}");
 }
 
@@ -50,9 +50,9 @@ async fn start(data: &Path) -> Result<Cluster, Failed> {
         return Err("the single node did not reach a quorum".into());
     }
     // A node may not act until it holds a lease.
-    let begun = Instant::now();
+    let started = Instant::now();
     while !node.lease().holds() {
-        if begun.elapsed() > WAIT {
+        if started.elapsed() > WAIT {
             return Err("the node has no lease".into());
         }
         tokio::time::sleep(Duration::from_millis(5)).await;
@@ -60,7 +60,7 @@ async fn start(data: &Path) -> Result<Cluster, Failed> {
     Ok(node)
 }
 
-async fn begin(data: &Path) -> Result<Cluster, Failed> {
+async fn bootstrap(data: &Path) -> Result<Cluster, Failed> {
     init(data)?;
     let node = start(data).await?;
     let acting = Principal::Node(node.node_id());
@@ -70,7 +70,7 @@ async fn begin(data: &Path) -> Result<Cluster, Failed> {
 
 /// Commits `commands` registration refreshes, then measures a restart.
 async fn restart(data: &Path, commands: u64) -> Result<String, Failed> {
-    let node = begin(data).await?;
+    let node = bootstrap(data).await?;
     let tasks: Vec<_> =
         (0..WRITERS).map(|writer| tokio::spawn(register(node.clone(), writer, commands / WRITERS))).collect();
     for task in tasks {
@@ -80,9 +80,9 @@ async fn restart(data: &Path, commands: u64) -> Result<String, Failed> {
     node.shutdown().await;
     drop(node);
     let (log, snapshots) = (bytes_in(&data.join("raft"))?, bytes_in(&data.join("snapshots"))?);
-    let begun = Instant::now();
+    let started = Instant::now();
     let node = start(data).await?;
-    let took = begun.elapsed().as_secs_f64();
+    let took = started.elapsed().as_secs_f64();
     node.shutdown().await;
     Ok(format!(
         "{{\"measure\":\"restart\",\"commands\":{commands},\"entries\":{entries},\"log_mb\":{:.1},\"snapshots_mb\":{:.1},\"start_s\":{took:.2}}}",
@@ -109,9 +109,9 @@ async fn register(node: Cluster, writer: u64, times: u64) -> Result<(), Failed> 
 /// Commits `calls` answered calls from several concurrent callers, then measures the archive's size.
 async fn cdrs(data: &Path, calls: u64) -> Result<String, Failed> {
     const LINES: u64 = 64;
-    let node = begin(data).await?;
+    let node = bootstrap(data).await?;
     let tasks: Vec<_> =
-        (0..LINES).map(|line| tokio::spawn(call_often(node.clone(), line, calls / LINES))).collect();
+        (0..LINES).map(|line| tokio::spawn(place_calls(node.clone(), line, calls / LINES))).collect();
     for task in tasks {
         task.await??;
     }
@@ -126,7 +126,7 @@ async fn cdrs(data: &Path, calls: u64) -> Result<String, Failed> {
     ))
 }
 
-async fn call_often(node: Cluster, line: u64, times: u64) -> Result<(), Failed> {
+async fn place_calls(node: Cluster, line: u64, times: u64) -> Result<(), Failed> {
     let acting = Principal::Node(node.node_id());
     for at in 0..times {
         let id = CallId(u128::from(line * times + at) + 1);
@@ -173,7 +173,7 @@ fn new_call(owner: NodeId, id: CallId, start: ClusterTime) -> NewCall {
         from: party("100"),
         to: party("101"),
         start,
-        program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
+        program: Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None },
         change: CallChange { attempts: vec![attempt(start, None)], ..CallChange::default() },
     }
 }
@@ -184,15 +184,15 @@ fn snapshot(directory: &Path) -> Result<String, Failed> {
     let state = large_state()?;
     let held_kb = memory_kb("VmRSS:")?;
     let path = directory.join("snapshot");
-    forget_peak()?;
-    let begun = Instant::now();
+    reset_peak_rss()?;
+    let started = Instant::now();
     let file = File::create(&path)?;
     state.write_snapshot(BufWriter::new(&file))?;
     file.sync_all()?;
-    let (written_s, written_kb) = (begun.elapsed().as_secs_f64(), memory_kb("VmHWM:")?);
-    let begun = Instant::now();
-    let read = State::decode_snapshot(&std::fs::read(&path)?, Rules(NEWEST_APPLY_VERSION))?;
-    let read_s = begun.elapsed().as_secs_f64();
+    let (written_s, written_kb) = (started.elapsed().as_secs_f64(), memory_kb("VmHWM:")?);
+    let started = Instant::now();
+    let read = State::decode_snapshot(&std::fs::read(&path)?, ApplyVersion(NEWEST_APPLY_VERSION))?;
+    let read_s = started.elapsed().as_secs_f64();
     if read.registrations.bindings.len() != state.registrations.bindings.len() {
         return Err("the decoded snapshot differs from the state".into());
     }
@@ -218,13 +218,18 @@ fn large_state() -> Result<State, Failed> {
         state.apply_unchecked(position, &batch).outcomes.into_iter().collect::<Result<Vec<_>, _>>()
     };
     apply(Command::NodeStarted { node: record(NODE) })?;
-    apply(Command::Renew { node_epoch: NodeEpoch(1), attempt: 1, lease_ms: 1_800, mark: Mark::default() })?;
+    apply(Command::Renew {
+        node_epoch: NodeEpoch(1),
+        attempt: 1,
+        lease_ms: 1_800,
+        mark: DiskProgress::default(),
+    })?;
     for tenant in 1..=TENANTS {
         apply(support::configure(&format!("t{tenant}"), 100, PHONES))?;
         for number in 100..100 + PHONES {
-            let whose = (TenantId(tenant), number.to_string());
+            let extension = (TenantId(tenant), number.to_string());
             let expires = ClusterTime(3_600_000);
-            apply(support::bind((NODE, NodeEpoch(1)), (whose.0, &whose.1), 1, expires, None))?;
+            apply(support::bind((NODE, NodeEpoch(1)), (extension.0, &extension.1), 1, expires, None))?;
         }
     }
     Ok(state)
@@ -256,7 +261,7 @@ fn memory_kb(name: &str) -> Result<u64, Failed> {
 }
 
 /// Resets `VmHWM`, the peak resident set size.
-fn forget_peak() -> std::io::Result<()> {
+fn reset_peak_rss() -> std::io::Result<()> {
     std::fs::write("/proc/self/clear_refs", "5")
 }
 

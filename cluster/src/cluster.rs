@@ -16,12 +16,12 @@ use tandem_state::{
 
 use crate::config::NodeConfig;
 use crate::feed::Feed;
-use crate::files::KeepError;
+use crate::files::StoreFileError;
 use crate::leadership::clock::wall_s;
-use crate::leadership::death_notice::Testament;
+use crate::leadership::death_notice::ExitNotice;
 use crate::leadership::lease::Lease;
 use crate::membership::invitation::JoinToken;
-use crate::membership::member::MemberAsk;
+use crate::membership::member::MemberRequest;
 use crate::node::Node;
 use crate::recovery::backup::{BackupError, BackupHead};
 use crate::reports::doctor::Finding;
@@ -29,7 +29,7 @@ use crate::reports::status::{HashReport, Status};
 use crate::rpc::Method;
 use crate::rpc::peer::{PeerError, PeerHandler};
 use crate::storage::archive::Archive;
-use crate::storage::files::has_room;
+use crate::storage::files::has_free_space;
 use start::Running;
 
 /// A handle to this node's cluster runtime. Clones share it. Call [`Cluster::shutdown`] before dropping the last one.
@@ -114,7 +114,7 @@ pub enum StartError {
     },
     /// The lease and election intervals are inconsistent.
     #[error("invalid cluster timing: {0}")]
-    Timing(#[from] tandem_state::nodes::lease::BadTerms),
+    Timing(#[from] tandem_state::nodes::lease::LeaseTimingError),
     /// Raft failed to start.
     #[error("raft: {0}")]
     Raft(String),
@@ -189,7 +189,7 @@ pub enum RotateError {
     },
     /// This node could not store the new key.
     #[error("cannot store the key: {0}")]
-    NotKept(String),
+    NotStored(String),
     /// The system's random number generator failed.
     #[error("the system's random number generator failed")]
     NoRandomness,
@@ -236,7 +236,7 @@ impl Cluster {
     /// This node's certificate chain from the cluster CA (DER) and its private key (PKCS #8). A fallback for listeners
     /// that have no certificate from a public CA.
     pub fn own_certificate(&self) -> (Vec<Vec<u8>>, Vec<u8>) {
-        let held = self.node().secrets.held();
+        let held = self.node().secrets.current();
         (vec![held.certificate.certificate, held.authority.certificate], held.certificate.key)
     }
 
@@ -267,8 +267,8 @@ impl Cluster {
     }
 
     /// The notice that the watchdog sends to the members if this process dies. It changes with the membership.
-    pub fn testament(&self) -> Testament {
-        self.node().testament()
+    pub fn exit_notice(&self) -> ExitNotice {
+        self.node().exit_notice()
     }
 
     /// This node's lease. Check it before acting.
@@ -320,8 +320,8 @@ impl Cluster {
     }
 
     /// A stricter [`Cluster::has_quorum`] for work that cannot wait: it is also false during an election.
-    pub fn hears_quorum(&self) -> bool {
-        self.node().hears_quorum()
+    pub fn has_recent_quorum(&self) -> bool {
+        self.node().has_recent_quorum()
     }
 
     /// A log position that includes everything acknowledged before this call, confirmed by a quorum.
@@ -346,8 +346,8 @@ impl Cluster {
 
     /// Fetches all files that the state references and this node lacks, as a backup requires. The error is the hash of
     /// a file that no node could supply.
-    pub async fn gather_files(&self) -> Result<(), FileHash> {
-        self.node().gather_files().await
+    pub async fn fetch_missing_files(&self) -> Result<(), FileHash> {
+        self.node().fetch_missing_files().await
     }
 
     /// Writes a backup of the state and the archive, encrypted with a passphrase. Blocks the calling thread.
@@ -356,8 +356,8 @@ impl Cluster {
     }
 
     /// Runs the health checks of this node and its peers. Works without a quorum.
-    pub async fn checkup(&self) -> Vec<Finding> {
-        self.node().checkup().await
+    pub async fn doctor(&self) -> Vec<Finding> {
+        self.node().doctor().await
     }
 
     /// Replaces the warnings that [`Cluster::doctor`] reports for `check`.
@@ -382,7 +382,7 @@ impl Cluster {
         role: Role,
         ttl: Duration,
     ) -> Result<String, InviteError> {
-        let authority = self.node().secrets.held().authority;
+        let authority = self.node().secrets.current().authority;
         if authority.key.is_none() {
             return Err(InviteError::NoAuthority);
         }
@@ -402,17 +402,17 @@ impl Cluster {
 
     /// Transfers leadership to a node.
     pub async fn transfer_leader(&self, node: NodeId) -> Result<(), MemberError> {
-        self.node().change_membership(MemberAsk::Lead(node)).await
+        self.node().change_membership(MemberRequest::Lead(node)).await
     }
 
     /// Promotes a learner to voter. Nodes that join are promoted automatically.
     pub async fn promote(&self, node: NodeId) -> Result<(), MemberError> {
-        self.node().change_membership(MemberAsk::Promote(node)).await
+        self.node().change_membership(MemberRequest::Promote(node)).await
     }
 
     /// Removes a node from the cluster.
     pub async fn remove(&self, node: NodeId) -> Result<(), MemberError> {
-        self.node().change_membership(MemberAsk::Remove(node)).await
+        self.node().change_membership(MemberRequest::Remove(node)).await
     }
 
     /// Read access to this node's archive.
@@ -422,8 +422,8 @@ impl Cluster {
 
     /// Stores a file of at most [`FILE_MAX`](tandem_state::bounds::FILE_MAX) bytes. On success it is on two nodes'
     /// disks, unless the cluster has only one node. A file that the state does not reference within an hour is deleted.
-    pub async fn keep_file(&self, bytes: Vec<u8>) -> Result<FileHash, KeepError> {
-        self.node().keep_file(bytes).await
+    pub async fn store_file(&self, bytes: Vec<u8>) -> Result<FileHash, StoreFileError> {
+        self.node().store_file(bytes).await
     }
 
     /// Whether this node is the leader, as far as it knows.
@@ -432,8 +432,8 @@ impl Cluster {
     }
 
     /// Whether this node's disk has free space beyond what the Raft log needs.
-    pub fn has_room(&self) -> bool {
-        has_room(&self.node().data)
+    pub fn has_free_space(&self) -> bool {
+        has_free_space(&self.node().data)
     }
 
     /// The file's total size and one chunk that starts at `offset`. `None` as for [`Cluster::file`].
@@ -457,8 +457,8 @@ impl Cluster {
     }
 
     /// Sends a one-way message, in order after earlier ones to the same node. `Ok` means queued, not delivered.
-    pub fn tell_peer(&self, node: NodeId, payload: Bytes) -> Result<(), PeerError> {
-        self.node().peers.tell(node, Method::Tell, payload)
+    pub fn send_to_peer(&self, node: NodeId, payload: Bytes) -> Result<(), PeerError> {
+        self.node().peers.send_one_way(node, Method::Message, payload)
     }
 
     /// Sets the handler for messages from other nodes.
@@ -474,7 +474,7 @@ impl Cluster {
 
     /// Whether this node considers itself the leader. The answer may be stale.
     #[cfg(feature = "faults")]
-    pub fn seems_to_lead(&self) -> bool {
+    pub fn considers_itself_leader(&self) -> bool {
         self.node().leader_hint() == Some(self.node_id())
     }
 

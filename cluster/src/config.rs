@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use tandem_state::nodes::lease::Terms;
+use tandem_state::nodes::lease::LeaseTiming;
 
 /// A node's local settings. All other configuration is replicated.
 #[derive(Debug, Clone)]
@@ -64,7 +64,7 @@ pub struct Timing {
     /// How long peers wait beyond a node's lease before they declare it down.
     pub lease_margin: Duration,
     /// How long a leader outside the site with most voters waits before it transfers leadership there.
-    pub home_after: Duration,
+    pub preferred_site_after: Duration,
     /// A proposal without an answer becomes [`crate::ProposeError::Unknown`] after this.
     pub propose_deadline: Duration,
     /// An unanswered proposal is retried after this.
@@ -91,11 +91,11 @@ impl Default for Timing {
             heartbeat: Duration::from_millis(75),
             election_min: Duration::from_millis(300),
             election_max: Duration::from_millis(350),
-            certificate: CERTIFICATE,
+            certificate: CERTIFICATE_LIFETIME,
             lease: Duration::from_millis(1800),
             lease_renew: Duration::from_millis(400),
             lease_margin: Duration::from_millis(200),
-            home_after: Duration::from_secs(30),
+            preferred_site_after: Duration::from_secs(30),
             propose_deadline: Duration::from_secs(10),
             propose_retry: Duration::from_millis(1500),
             tick: Duration::from_secs(1),
@@ -110,7 +110,7 @@ impl Default for Timing {
 }
 
 /// The lifetime of a node certificate.
-pub(crate) const CERTIFICATE: Duration = Duration::from_secs(90 * 24 * 3600);
+pub(crate) const CERTIFICATE_LIFETIME: Duration = Duration::from_secs(90 * 24 * 3600);
 /// The assumed 99th-percentile commit latency on supported disks and links.
 const COMMIT_P99: Duration = Duration::from_millis(250);
 
@@ -127,9 +127,9 @@ impl Timing {
 
     /// The intervals that leases depend on. An election takes up to two election timeouts: the dead leader's Raft
     /// leader lease, then the candidate's timeout.
-    pub fn terms(&self) -> Terms {
+    pub fn terms(&self) -> LeaseTiming {
         let ms = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
-        Terms {
+        LeaseTiming {
             lease_ms: ms(self.lease),
             renew_ms: ms(self.lease_renew),
             margin_ms: ms(self.lease_margin),
@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_spans_of_leases_fit_those_of_elections() {
+    fn lease_intervals_are_consistent_with_election_timeouts() {
         for timing in [Timing::default(), Timing::test()] {
             assert_eq!(timing.terms().check(), Ok(()));
         }
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn slow_elections_want_longer_leases() {
+    fn slow_elections_require_longer_leases() {
         let slow = Timing { election_max: Duration::from_millis(500), ..Timing::default() };
         assert!(slow.terms().check().is_err());
     }

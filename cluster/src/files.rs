@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tandem_encoding::{Record, encode};
 use tandem_state::bounds::FILE_MAX;
-use tandem_state::config::{Invoice, Message, Object, RateTable, Recording, Resources, Rows};
+use tandem_state::config::{Invoice, Object, RateTable, Recording, Resources, Rows, VoicemailMessage};
 use tandem_state::{FileHash, NodeId, Role, State};
 use tokio::time::Instant;
 
@@ -20,7 +20,7 @@ use crate::version::read_message;
 
 /// A file replication request.
 #[derive(Debug, Clone, Record)]
-pub(crate) enum FileAsk {
+pub(crate) enum FileRequest {
     /// Asks for one chunk and the file's total size.
     #[n(1)]
     Part {
@@ -31,7 +31,7 @@ pub(crate) enum FileAsk {
     },
     /// Asks the receiver to fetch the file from the sender, and to respond once it is stored.
     #[n(2)]
-    Keep {
+    Replicate {
         #[n(1)]
         hash: FileHash,
     },
@@ -39,7 +39,7 @@ pub(crate) enum FileAsk {
 
 /// Why a file was not stored.
 #[derive(Debug, thiserror::Error)]
-pub enum KeepError {
+pub enum StoreFileError {
     /// Longer than [`FILE_MAX`].
     #[error("the file exceeds the limit of {FILE_MAX} bytes")]
     TooLong,
@@ -48,55 +48,61 @@ pub enum KeepError {
     Disk(#[from] io::Error),
     /// No second node stored it, so it would be lost with this node.
     #[error("cannot replicate the file to a second node; try again later")]
-    NoSecond,
+    NoReplica,
 }
 
 /// The chunk size: small enough not to delay call traffic on the same connection.
 const PART: usize = 128 * 1024;
 /// The timeout for one chunk.
-const PART_WAIT: Duration = Duration::from_secs(5);
+const PART_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long another node may take to fetch a file.
-const KEEP_WAIT: Duration = Duration::from_secs(30);
+const REPLICATE_TIMEOUT: Duration = Duration::from_secs(30);
 /// How often the state is checked for changed references.
-const LOOK: Duration = Duration::from_secs(1);
+const SCAN_INTERVAL: Duration = Duration::from_secs(1);
 /// The retry interval for missing files.
-const AGAIN: Duration = Duration::from_secs(30);
+const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 /// How long an unreferenced file is kept. A file can arrive before the entry that references it.
-const UNNEEDED: Duration = Duration::from_secs(3_600);
+const UNREFERENCED_TTL: Duration = Duration::from_secs(3_600);
 
 impl Node {
     /// Handles a peer's request.
-    pub(crate) async fn file_asked(self: &Arc<Self>, from: NodeId, ask: FileAsk) -> Result<Bytes, String> {
-        match ask {
-            FileAsk::Part { hash, offset } => {
+    pub(crate) async fn on_file_request(
+        self: &Arc<Self>,
+        from: NodeId,
+        request: FileRequest,
+    ) -> Result<Bytes, String> {
+        match request {
+            FileRequest::Part { hash, offset } => {
                 let node = Arc::clone(self);
                 let part = move || node.files.part(hash, offset, PART);
                 let part = blocking(part).await.map_err(|error| error.to_string())?;
                 Ok(encode(&part).into())
             }
-            FileAsk::Keep { hash } => Ok(encode(&self.fetch_file(hash, vec![from]).await.is_some()).into()),
+            FileRequest::Replicate { hash } => {
+                Ok(encode(&self.fetch_file(hash, vec![from]).await.is_some()).into())
+            }
         }
     }
 
     /// See `Cluster::store_file`.
-    pub(crate) async fn keep_file(self: &Arc<Self>, bytes: Vec<u8>) -> Result<FileHash, KeepError> {
+    pub(crate) async fn store_file(self: &Arc<Self>, bytes: Vec<u8>) -> Result<FileHash, StoreFileError> {
         if u64::try_from(bytes.len()).unwrap_or(u64::MAX) > FILE_MAX {
-            return Err(KeepError::TooLong);
+            return Err(StoreFileError::TooLong);
         }
         let node = Arc::clone(self);
         let hash = blocking(move || node.files.write(&bytes)).await?;
-        let others = self.keepers();
+        let others = self.replica_nodes();
         if others.is_empty() {
             return Ok(hash);
         }
         for other in others {
-            let ask = encode(&FileAsk::Keep { hash }).into();
-            let told = self.peers.call(other, Method::File, ask, KEEP_WAIT).await;
-            if told.is_ok_and(|told| read_message::<bool>(&told).unwrap_or(false)) {
+            let request = encode(&FileRequest::Replicate { hash }).into();
+            let response = self.peers.call(other, Method::File, request, REPLICATE_TIMEOUT).await;
+            if response.is_ok_and(|response| read_message::<bool>(&response).unwrap_or(false)) {
                 return Ok(hash);
             }
         }
-        Err(KeepError::NoSecond)
+        Err(StoreFileError::NoReplica)
     }
 
     /// See `Cluster::file`.
@@ -104,15 +110,15 @@ impl Node {
         let node = Arc::clone(self);
         match blocking(move || node.files.read(hash)).await? {
             Some(bytes) => Ok(Some(bytes)),
-            None => Ok(self.fetch_file(hash, self.keepers()).await),
+            None => Ok(self.fetch_file(hash, self.replica_nodes()).await),
         }
     }
 
     /// See `Cluster::fetch_missing_files`.
-    pub(crate) async fn gather_files(self: &Arc<Self>) -> Result<(), FileHash> {
+    pub(crate) async fn fetch_missing_files(self: &Arc<Self>) -> Result<(), FileHash> {
         let needed: BTreeSet<FileHash> = self.shared.view.load_full().files().collect();
         for hash in needed.into_iter().filter(|hash| !self.files.has(*hash)) {
-            if self.fetch_file(hash, self.keepers()).await.is_none() {
+            if self.fetch_file(hash, self.replica_nodes()).await.is_none() {
                 return Err(hash);
             }
         }
@@ -125,7 +131,7 @@ impl Node {
         hash: FileHash,
         offset: u64,
     ) -> io::Result<Option<(u64, Vec<u8>)>> {
-        if !self.files.has(hash) && self.fetch_file(hash, self.keepers()).await.is_none() {
+        if !self.files.has(hash) && self.fetch_file(hash, self.replica_nodes()).await.is_none() {
             return Ok(None);
         }
         let node = Arc::clone(self);
@@ -133,11 +139,11 @@ impl Node {
     }
 
     /// The other nodes in order of preference: other sites first, witnesses last.
-    fn keepers(&self) -> Vec<NodeId> {
+    fn replica_nodes(&self) -> Vec<NodeId> {
         let (view, others) = (self.shared.view.load(), self.others());
-        let mut keepers: Vec<_> = others.iter().filter_map(|id| view.nodes.records.get(id)).collect();
-        keepers.sort_by_key(|record| (record.role == Role::Witness, record.site == self.record.site));
-        keepers.into_iter().map(|record| record.id).collect()
+        let mut replica_nodes: Vec<_> = others.iter().filter_map(|id| view.nodes.records.get(id)).collect();
+        replica_nodes.sort_by_key(|record| (record.role == Role::Witness, record.site == self.record.site));
+        replica_nodes.into_iter().map(|record| record.id).collect()
     }
 
     /// Fetches and stores a file from the first of these nodes that has an intact copy.
@@ -164,9 +170,9 @@ impl Node {
         let mut bytes = Vec::new();
         loop {
             let offset = u64::try_from(bytes.len()).ok()?;
-            let ask = encode(&FileAsk::Part { hash, offset }).into();
-            let told = self.peers.call(source, Method::File, ask, PART_WAIT).await.ok()?;
-            let (length, part) = read_message::<Option<(u64, Vec<u8>)>>(&told).ok()??;
+            let request = encode(&FileRequest::Part { hash, offset }).into();
+            let response = self.peers.call(source, Method::File, request, PART_TIMEOUT).await.ok()?;
+            let (length, part) = read_message::<Option<(u64, Vec<u8>)>>(&response).ok()??;
             if length > FILE_MAX || (part.is_empty() && offset < length) {
                 return None;
             }
@@ -191,17 +197,24 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send
 
 /// The tables that reference files, as of the last scan.
 #[derive(PartialEq)]
-struct Seen(Rows<Object>, Rows<Message>, Rows<Recording>, Rows<RateTable>, Rows<Invoice>);
+struct ScannedTables(Rows<Object>, Rows<VoicemailMessage>, Rows<Recording>, Rows<RateTable>, Rows<Invoice>);
 
-impl Seen {
-    fn of(state: &State) -> Seen {
+impl ScannedTables {
+    fn of(state: &State) -> ScannedTables {
         let Resources { objects, messages, recordings, rate_tables, invoices, .. } = &state.config;
-        Seen(objects.clone(), messages.clone(), recordings.clone(), rate_tables.clone(), invoices.clone())
+        ScannedTables(
+            objects.clone(),
+            messages.clone(),
+            recordings.clone(),
+            rate_tables.clone(),
+            invoices.clone(),
+        )
     }
 
-    fn is_of(&self, state: &State) -> bool {
+    fn matches(&self, state: &State) -> bool {
         let Resources { objects, messages, recordings, rate_tables, invoices, .. } = &state.config;
-        let Seen(objects_then, messages_then, recordings_then, rate_tables_then, invoices_then) = self;
+        let ScannedTables(objects_then, messages_then, recordings_then, rate_tables_then, invoices_then) =
+            self;
         objects_then.ptr_eq(objects)
             && messages_then.ptr_eq(messages)
             && recordings_then.ptr_eq(recordings)
@@ -211,29 +224,32 @@ impl Seen {
 }
 
 /// Fetches missing files, and deletes files that have been unreferenced for [`UNREFERENCED_TTL`].
-pub(crate) async fn tend(node: Arc<Node>) {
-    let mut unneeded = BTreeMap::<FileHash, Instant>::new();
-    let mut seen: Option<(Seen, Instant)> = None;
+pub(crate) async fn run(node: Arc<Node>) {
+    let mut unreferenced = BTreeMap::<FileHash, Instant>::new();
+    let mut seen: Option<(ScannedTables, Instant)> = None;
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(SCAN_INTERVAL).await;
         let view = node.shared.view.load_full();
-        if seen.as_ref().is_some_and(|(seen, at)| seen.is_of(&view) && at.elapsed() < AGAIN) {
+        if seen.as_ref().is_some_and(|(seen, at)| seen.matches(&view) && at.elapsed() < RETRY_INTERVAL) {
             continue;
         }
-        seen = Some((Seen::of(&view), Instant::now()));
+        seen = Some((ScannedTables::of(&view), Instant::now()));
         let needed: BTreeSet<FileHash> = view.files().collect();
         drop(view);
         for hash in needed.iter().filter(|hash| !node.files.has(**hash)) {
-            if node.fetch_file(*hash, node.keepers()).await.is_none() {
+            if node.fetch_file(*hash, node.replica_nodes()).await.is_none() {
                 tracing::warn!(%hash, "a referenced file is missing, and no reachable node has it");
             }
         }
         let here = node.files.all().into_iter().filter(|hash| !needed.contains(hash));
-        unneeded =
-            here.map(|hash| (hash, unneeded.get(&hash).copied().unwrap_or_else(Instant::now))).collect();
-        let over: Vec<FileHash> =
-            unneeded.iter().filter(|(_, since)| since.elapsed() > UNNEEDED).map(|(hash, _)| *hash).collect();
-        for hash in over {
+        unreferenced =
+            here.map(|hash| (hash, unreferenced.get(&hash).copied().unwrap_or_else(Instant::now))).collect();
+        let expired: Vec<FileHash> = unreferenced
+            .iter()
+            .filter(|(_, since)| since.elapsed() > UNREFERENCED_TTL)
+            .map(|(hash, _)| *hash)
+            .collect();
+        for hash in expired {
             node.remove_file(hash).await;
         }
         metrics::gauge!("tandem_files").set(node.files.all().len() as f64);

@@ -30,17 +30,19 @@ pub use cluster::{
 };
 pub use config::{NodeConfig, Timing};
 pub use feed::{Feed, FeedClosed, FeedItem};
-pub use files::KeepError;
+pub use files::StoreFileError;
 #[cfg(feature = "faults")]
-pub use leadership::clock::set_wall_off;
-pub use leadership::death_notice::{Testament, tell_death};
+pub use leadership::clock::set_wall_clock_offset;
+pub use leadership::death_notice::{ExitNotice, send_exit_notice};
 pub use leadership::lease::Lease;
 pub use membership::invitation::invited_node;
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, init, init_with, join};
 pub use recovery::backup::{BackupError, BackupHead, RestoreError, Restored, restore};
-pub use recovery::force_quorum::{Forced, Other, Remains, RescueError, examine, force_quorum};
+pub use recovery::force_quorum::{
+    ForceQuorumError, ForcedQuorum, OtherVoter, SurvivorInfo, examine, force_quorum,
+};
 pub use recovery::relocate::{MoveError, move_data};
-pub use recovery::salvage::{Salvaged, cdr_of_text, cdr_to_text, salvage};
+pub use recovery::salvage::{Salvaged, cdr_from_text, cdr_to_text, salvage};
 pub use reports::doctor::{Finding, Level};
 pub use reports::status::{
     HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState,
@@ -48,7 +50,7 @@ pub use reports::status::{
 };
 #[cfg(any(test, feature = "faults"))]
 pub use rpc::faults::{LinkFault, heal_links, set_link_fault};
-pub use rpc::net::bound;
+pub use rpc::net::bind_with_retry;
 pub use rpc::peer::{PeerError, PeerFuture, PeerHandler};
 pub use storage::archive::Archive;
 pub use storage::{archive, disk};

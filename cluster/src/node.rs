@@ -15,29 +15,29 @@ use tokio::time::Instant;
 use crate::cluster::ReadError;
 use crate::config::Timing;
 use crate::leadership::clock::wall_ms;
-use crate::leadership::election::Observed;
+use crate::leadership::election::SharedLossReports;
 use crate::leadership::leader::Submission;
-use crate::leadership::quorum::Heard;
+use crate::leadership::quorum::LastContact;
 use crate::membership::identity::Identity;
 use crate::membership::invitation::Invitations;
 use crate::membership::lost::Forks;
 use crate::membership::newest_seen::NewestSeen;
 use crate::proposals::propose::Proposer;
 use crate::raft::log::Log;
-use crate::raft::snapshot::{Incoming, SnapshotFiles};
+use crate::raft::snapshot::{IncomingSnapshot, SnapshotFiles};
 use crate::raft::{Raft, Types};
 use crate::reports::doctor::Warnings;
-use crate::reports::reconciliation::Verdict;
+use crate::reports::reconciliation::ReconciliationResult;
 use crate::reports::status::{JoinStep, Joining};
 use crate::rpc::Method;
 use crate::rpc::client::Peers;
-use crate::rpc::handshake::Start;
+use crate::rpc::handshake::ProcessStart;
 use crate::rpc::peer::PeerHandler;
 use crate::rpc::service::Pong;
 use crate::security::secrets::Secrets;
 use crate::shared::Shared;
 use crate::storage::archive::Archive;
-use crate::storage::archive::record::Stored;
+use crate::storage::archive::record::StoredRecord;
 use crate::storage::fetch::{Fetch, Fetched};
 use crate::storage::files::Files;
 use crate::storage::health::Health;
@@ -63,24 +63,24 @@ pub(crate) struct Node {
     pub(crate) invitations: Invitations,
     pub(crate) handler: RwLock<Option<Arc<dyn PeerHandler>>>,
     /// The snapshot being received from the leader.
-    pub(crate) incoming: Mutex<Option<Incoming>>,
+    pub(crate) incoming: Mutex<Option<IncomingSnapshot>>,
     pub(crate) snapshots: SnapshotFiles,
     pub(crate) files: Files,
     /// When this node last heard from its leader.
-    pub(crate) heard: Heard,
+    pub(crate) last_contact: LastContact,
     /// The voters' reports that the leader is gone.
-    pub(crate) observed: Observed,
+    pub(crate) loss_reports: SharedLossReports,
     pub(crate) newest_seen: Arc<NewestSeen>,
     pub(crate) forks: Forks,
-    pub(crate) books: Verdict,
+    pub(crate) reconciliation: ReconciliationResult,
     pub(crate) warnings: Warnings,
     pub(crate) secrets: Arc<Secrets>,
     /// This process's identity and its log position at startup.
-    pub(crate) start: Start,
+    pub(crate) start: ProcessStart,
     /// Used to read the durable log position.
     pub(crate) log: Log,
     /// Set to the reason when a peer rejects this node as a stale copy or as removed.
-    pub(crate) condemned: watch::Receiver<Option<String>>,
+    pub(crate) rejection: watch::Receiver<Option<String>>,
     /// Members removed since startup, whose connections must be closed.
     pub(crate) removed: watch::Sender<Vec<NodeId>>,
     pub(crate) stop: watch::Sender<bool>,
@@ -134,24 +134,24 @@ impl Node {
     }
 
     /// Pings a node, and measures the round-trip time and the clock offset.
-    pub(crate) async fn measure(&self, node: NodeId) -> Option<Measured> {
-        let asked = Instant::now();
+    pub(crate) async fn probe(&self, node: NodeId) -> Option<PeerProbe> {
+        let started = Instant::now();
         let pong = self.ping(node).await?;
-        let took = asked.elapsed();
-        let half_ms = u64::try_from(took.as_millis() / 2).unwrap_or(0);
+        let rtt = started.elapsed();
+        let half_ms = u64::try_from(rtt.as_millis() / 2).unwrap_or(0);
         let ahead_ms = signed(pong.wall_ms.saturating_add(half_ms)).saturating_sub(signed(wall_ms()));
-        Some(Measured { pong, took, ahead_ms })
+        Some(PeerProbe { pong, rtt, ahead_ms })
     }
 
     /// Probes all other members, and returns the results of those that respond.
-    pub(crate) async fn measured(&self) -> Vec<(NodeId, Measured)> {
-        let asks =
-            self.others().into_iter().map(|node| async move { Some((node, self.measure(node).await?)) });
-        futures_util::future::join_all(asks).await.into_iter().flatten().collect()
+    pub(crate) async fn probe_peers(&self) -> Vec<(NodeId, PeerProbe)> {
+        let requests =
+            self.others().into_iter().map(|node| async move { Some((node, self.probe(node).await?)) });
+        futures_util::future::join_all(requests).await.into_iter().flatten().collect()
     }
 
     /// The current wall-clock times of this node and of the probed nodes.
-    pub(crate) fn walls(&self, measured: &[(NodeId, Measured)]) -> Vec<(NodeId, u64)> {
+    pub(crate) fn wall_clocks(&self, measured: &[(NodeId, PeerProbe)]) -> Vec<(NodeId, u64)> {
         let now_ms = wall_ms();
         let others = measured.iter().map(|(node, measured)| (*node, measured.ahead_ms));
         let all = others.chain([(self.id(), 0)]);
@@ -166,7 +166,7 @@ impl Node {
 
     /// See `Cluster::read_index`.
     pub(crate) async fn read_index(&self) -> Result<u64, ReadError> {
-        const TRY: Duration = Duration::from_secs(1);
+        const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
         let deadline = Instant::now() + Duration::from_secs(3);
         while Instant::now() < deadline {
             if self.stopping() {
@@ -174,9 +174,9 @@ impl Node {
             }
             let found = match self.leader_hint() {
                 Some(leader) if leader == self.id() => {
-                    tokio::time::timeout(TRY, self.leader_read_index()).await.ok().flatten()
+                    tokio::time::timeout(ATTEMPT_TIMEOUT, self.leader_read_index()).await.ok().flatten()
                 }
-                Some(leader) => self.peer_read_index(leader, TRY).await,
+                Some(leader) => self.peer_read_index(leader, ATTEMPT_TIMEOUT).await,
                 None => None,
             };
             if let Some(position) = found {
@@ -201,15 +201,15 @@ impl Node {
 
     /// See `Cluster::failed`.
     pub(crate) async fn failed(&self) -> String {
-        let mut condemned = self.condemned.clone();
-        let condemned = async {
-            match condemned.wait_for(Option::is_some).await.map(|why| why.clone()) {
+        let mut rejection = self.rejection.clone();
+        let rejection = async {
+            match rejection.wait_for(Option::is_some).await.map(|why| why.clone()) {
                 Ok(Some(why)) => format!("another member refuses this node: {why}"),
                 Ok(None) | Err(_) => std::future::pending().await,
             }
         };
         tokio::select! {
-            why = condemned => why,
+            why = rejection => why,
             why = self.raft_failed() => why,
             generation = self.peers.superseded() => format!(
                 "generation {generation} of this cluster was forced without this node, which is of generation {}: \
@@ -243,8 +243,8 @@ impl Node {
         metrics::gauge!("tandem_raft_applied").set(*self.shared.applied.borrow() as f64);
         metrics::gauge!("tandem_raft_leader").set(f64::from(u8::from(leads)));
         self.gauge_lease();
-        self.health.gauge();
-        metrics::gauge!("tandem_cluster_other_forks").set(self.forks.up().len() as f64);
+        self.health.update_gauges();
+        metrics::gauge!("tandem_cluster_other_forks").set(self.forks.running().len() as f64);
         metrics::gauge!("tandem_raft_voters").set(metrics.membership_config.voter_ids().count() as f64);
     }
 
@@ -272,9 +272,9 @@ impl Node {
 
 /// The result of probing a node.
 #[derive(Debug, Clone)]
-pub(crate) struct Measured {
+pub(crate) struct PeerProbe {
     pub(crate) pong: Pong,
-    pub(crate) took: Duration,
+    pub(crate) rtt: Duration,
     /// How far its wall clock is ahead of this node's, accurate to half the round-trip time.
     pub(crate) ahead_ms: i64,
 }
@@ -284,7 +284,7 @@ fn signed(ms: u64) -> i64 {
 }
 
 /// Keeps peer addresses in sync with the state, and publishes removed members.
-pub(crate) async fn follow_addresses(node: Arc<Node>) {
+pub(crate) async fn sync_addresses(node: Arc<Node>) {
     let mut applied = node.shared.applied.subscribe();
     let mut seen = None;
     loop {
@@ -328,11 +328,11 @@ impl Fetch for PeerFetch {
             sources.dedup();
             let mut answers = Vec::new();
             for source in sources.into_iter().filter(|id| *id != self.shared.node) {
-                let question = encode(&(stream, seq)).into();
-                let answer = self.peers.call(source, Method::Records, question, TIMEOUT).await;
+                let request = encode(&(stream, seq)).into();
+                let answer = self.peers.call(source, Method::Records, request, TIMEOUT).await;
                 let records = answer.ok().and_then(|bytes| read_message::<Vec<Vec<u8>>>(&bytes).ok());
                 if let Some(records) = records.filter(|records| !records.is_empty()) {
-                    answers.push(records.into_iter().map(Stored).collect());
+                    answers.push(records.into_iter().map(StoredRecord).collect());
                     // One source normally suffices; the second is a fallback if the first is bad.
                     if answers.len() >= 2 {
                         break;
@@ -344,7 +344,7 @@ impl Fetch for PeerFetch {
     }
 
     fn progress(&self, have: u64, of: u64) {
-        self.shared.fetches(Some(Joining::at(JoinStep::Archive, have, of)));
+        self.shared.set_join_progress(Some(Joining::at(JoinStep::Archive, have, of)));
     }
 
     fn stopping(&self) -> bool {

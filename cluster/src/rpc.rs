@@ -50,18 +50,18 @@ pub(crate) enum Method {
     Records,
     Member,
     Call,
-    Tell,
+    Message,
     Lease,
-    Gone,
+    LeaderLost,
     /// Issues a certificate to the requesting member.
     Certify,
     /// Stores a new cluster key.
-    KeepKey,
+    StoreKey,
     /// Returns the stored cluster keys.
     Keys,
-    Held,
+    ArchiveHeads,
     /// An exit notice: the requesting node's process has died.
-    Dead,
+    ProcessExited,
     /// Replicates a file, outside the Raft log.
     File,
 }
@@ -81,14 +81,14 @@ impl Method {
             Method::Records => 10,
             Method::Member => 11,
             Method::Call => 12,
-            Method::Tell => 13,
+            Method::Message => 13,
             Method::Lease => 14,
-            Method::Gone => 15,
+            Method::LeaderLost => 15,
             Method::Certify => 16,
-            Method::KeepKey => 17,
+            Method::StoreKey => 17,
             Method::Keys => 18,
-            Method::Held => 19,
-            Method::Dead => 20,
+            Method::ArchiveHeads => 19,
+            Method::ProcessExited => 20,
             Method::File => 21,
         }
     }
@@ -107,14 +107,14 @@ impl Method {
             Method::Records,
             Method::Member,
             Method::Call,
-            Method::Tell,
+            Method::Message,
             Method::Lease,
-            Method::Gone,
+            Method::LeaderLost,
             Method::Certify,
-            Method::KeepKey,
+            Method::StoreKey,
             Method::Keys,
-            Method::Held,
-            Method::Dead,
+            Method::ArchiveHeads,
+            Method::ProcessExited,
             Method::File,
         ];
         ALL.into_iter().find(|method| method.byte() == byte)
@@ -128,8 +128,8 @@ impl Method {
             | Method::PreVote
             | Method::Transfer
             | Method::Lease
-            | Method::Gone
-            | Method::Dead => Lane::Raft,
+            | Method::LeaderLost
+            | Method::ProcessExited => Lane::Raft,
             _ => Lane::Application,
         }
     }

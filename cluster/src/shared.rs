@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
-use tandem_state::nodes::lease::Terms;
+use tandem_state::nodes::lease::LeaseTiming;
 use tandem_state::{Batch, ClusterTime, Event, Incarnation, NodeId, Outcome, State};
 use tokio::sync::{broadcast, watch};
 
@@ -36,16 +36,16 @@ pub(crate) struct Shared {
     /// The names of present and former nodes. Held while `view` is replaced.
     names: Mutex<Names>,
     /// The states right after the last few `Tick`s. Nodes compare their hashes at these positions.
-    kept: Mutex<VecDeque<(u64, State)>>,
+    retained: Mutex<VecDeque<(u64, State)>>,
 }
 
 /// How many feed items a reader may lag.
 const FEED_ITEMS: usize = 8192;
 /// States kept for comparison.
-const KEPT_MAX: usize = 8;
+const RETAINED_MAX: usize = 8;
 
 impl Shared {
-    pub(crate) fn new(node: NodeId, incarnation: Incarnation, terms: Terms) -> Shared {
+    pub(crate) fn new(node: NodeId, incarnation: Incarnation, terms: LeaseTiming) -> Shared {
         Shared {
             node,
             incarnation,
@@ -60,12 +60,12 @@ impl Shared {
             deaths: Mutex::default(),
             clock: Mutex::default(),
             names: Mutex::default(),
-            kept: Mutex::default(),
+            retained: Mutex::default(),
         }
     }
 
     /// Sets the progress of a snapshot or archive transfer; `None` if there is none.
-    pub(crate) fn fetches(&self, joining: Option<Joining>) {
+    pub(crate) fn set_join_progress(&self, joining: Option<Joining>) {
         *self.joining.lock().unwrap_or_else(PoisonError::into_inner) = joining;
     }
 
@@ -88,7 +88,7 @@ impl Shared {
     /// Makes a new state visible.
     pub(crate) fn publish(&self, state: &State, applied: u64, membership: &StoredMembership) {
         if state.time != self.view.load().time {
-            self.clock().saw(state.time, boot_us());
+            self.clock().observe(state.time, boot_us());
         }
         self.leases.applied(state);
         self.store_view(state);
@@ -120,10 +120,10 @@ impl Shared {
     }
 
     /// Completes this node's proposals in the batch with their outcomes.
-    pub(crate) fn answer(&self, position: u64, batch: &Batch, outcomes: Vec<Outcome>) {
+    pub(crate) fn complete_proposals(&self, position: u64, batch: &Batch, outcomes: Vec<Outcome>) {
         for (proposal, outcome) in batch.proposals.iter().zip(outcomes) {
             if proposal.origin.node == self.node && proposal.origin.incarnation == self.incarnation {
-                self.pending.answer(proposal.origin.seq, position, outcome);
+                self.pending.complete(proposal.origin.seq, position, outcome);
             }
         }
     }
@@ -137,13 +137,13 @@ impl Shared {
 
     /// Called after a snapshot is installed. Completes the pending proposals that it covers from the deduplication
     /// window, and resets the feed's subscribers.
-    pub(crate) fn installed(&self, state: &State) {
+    pub(crate) fn on_snapshot_installed(&self, state: &State) {
         if let Some(window) =
             state.nodes.windows.get(&self.node).filter(|w| w.incarnation == self.incarnation)
         {
             for seq in self.pending.waiting() {
                 if let Some(outcome) = window.outcomes.get(&seq) {
-                    self.pending.answer(seq, state.position, outcome.clone());
+                    self.pending.complete(seq, state.position, outcome.clone());
                 }
             }
         }
@@ -151,18 +151,18 @@ impl Shared {
     }
 
     /// Retains the state at a position at which every node does so.
-    pub(crate) fn keep_for_hash(&self, position: u64, state: &State) {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        kept.push_back((position, state.clone()));
-        if kept.len() > KEPT_MAX {
-            kept.pop_front();
+    pub(crate) fn retain_for_hash(&self, position: u64, state: &State) {
+        let mut retained = self.retained.lock().unwrap_or_else(PoisonError::into_inner);
+        retained.push_back((position, state.clone()));
+        if retained.len() > RETAINED_MAX {
+            retained.pop_front();
         }
     }
 
     /// The state retained at a position.
-    pub(crate) fn kept(&self, position: u64) -> Option<State> {
-        let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        kept.iter().find(|(at, _)| *at == position).map(|(_, state)| state.clone())
+    pub(crate) fn retained(&self, position: u64) -> Option<State> {
+        let retained = self.retained.lock().unwrap_or_else(PoisonError::into_inner);
+        retained.iter().find(|(at, _)| *at == position).map(|(_, state)| state.clone())
     }
 
     /// Cluster time by this node's estimate.
@@ -177,12 +177,12 @@ impl Shared {
 
     /// Steps cluster time forward to `to`.
     pub(crate) fn step(&self, to: ClusterTime) {
-        self.clock().saw(to, boot_us());
+        self.clock().observe(to, boot_us());
     }
 
     /// How far cluster time is behind this node's wall clock.
-    pub(crate) fn missing_ms(&self) -> u64 {
-        self.clock().missing_ms(boot_us(), wall_ms())
+    pub(crate) fn lag_ms(&self) -> u64 {
+        self.clock().lag_ms(boot_us(), wall_ms())
     }
 
     fn clock(&self) -> std::sync::MutexGuard<'_, Clock> {

@@ -45,7 +45,7 @@ pub struct Clocks {
 }
 
 thread_local! {
-    static HERE: RefCell<Option<Host>> = const { RefCell::new(None) };
+    static CURRENT_HOST: RefCell<Option<Host>> = const { RefCell::new(None) };
 }
 
 /// While this guard lives, the current thread runs as a host.
@@ -54,7 +54,7 @@ pub struct Entered(Option<Host>);
 
 impl Drop for Entered {
     fn drop(&mut self) {
-        HERE.set(self.0.take());
+        CURRENT_HOST.set(self.0.take());
     }
 }
 
@@ -68,7 +68,7 @@ impl Host {
     /// Makes the current thread run as this host.
     #[must_use]
     pub fn enter(&self) -> Entered {
-        Entered(HERE.replace(Some(self.clone())))
+        Entered(CURRENT_HOST.replace(Some(self.clone())))
     }
 
     /// Fault injection for the host's disk.
@@ -119,18 +119,18 @@ impl Host {
 
 /// The current thread's host.
 pub(crate) fn host() -> Option<Host> {
-    HERE.with_borrow(Clone::clone)
+    CURRENT_HOST.with_borrow(Clone::clone)
 }
 
 /// The current host's boot-time clock, in microseconds.
 pub(crate) fn boot_us() -> Option<u64> {
-    HERE.with_borrow(|here| here.as_ref().map(Host::boot_us))
+    CURRENT_HOST.with_borrow(|current| current.as_ref().map(Host::boot_us))
 }
 
 /// The current host's wall clock, in milliseconds.
 pub(crate) fn wall_ms() -> Option<u64> {
-    HERE.with_borrow(|here| {
-        let host = here.as_ref()?;
+    CURRENT_HOST.with_borrow(|current| {
+        let host = current.as_ref()?;
         let ahead_ms = host.clocks().wall_ahead_ms;
         Some(host.0.network.wall_ms().saturating_add_signed(ahead_ms))
     })
@@ -138,11 +138,11 @@ pub(crate) fn wall_ms() -> Option<u64> {
 
 /// The current host's disk faults.
 pub(crate) fn disk_faults() -> Option<Faults> {
-    HERE.with_borrow(|here| here.as_ref().map(|host| host.faults().clone()))
+    CURRENT_HOST.with_borrow(|current| current.as_ref().map(|host| host.faults().clone()))
 }
 
 /// Sleeps for the simulated duration of a log sync.
-pub(crate) async fn sync_takes_time() {
+pub(crate) async fn sleep_for_sync() {
     let delay = host().map(|host| host.faults().sync_delay()).unwrap_or_default();
     tokio::time::sleep(delay).await;
 }

@@ -1,63 +1,63 @@
 //! The newest state machine version that this process supports, and version-aware decoding.
 
-use tandem_encoding::{Record, Rules, Unreadable, decode, decode_skipping};
+use tandem_encoding::{ApplyVersion, DecodeError, Record, decode, decode_skipping};
 use tandem_state::snapshot::SnapshotError;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, Principal, Refusal};
 
 /// Decodes data that is stored and applied. Fields that a later release added are an error.
-pub(crate) fn read_stored<T: Record>(bytes: &[u8]) -> Result<T, Unreadable> {
-    decode(bytes, Rules(newest()))
+pub(crate) fn read_stored<T: Record>(bytes: &[u8]) -> Result<T, DecodeError> {
+    decode(bytes, ApplyVersion(newest()))
 }
 
 /// Whether decoding failed on a field or variant of a later release.
-pub(crate) fn is_newer(error: &Unreadable) -> bool {
-    matches!(error, Unreadable::UnknownField { .. } | Unreadable::UnknownVariant { .. })
+pub(crate) fn is_newer(error: &DecodeError) -> bool {
+    matches!(error, DecodeError::UnknownField { .. } | DecodeError::UnknownVariant { .. })
 }
 
 /// Whether a snapshot cannot be read because a later release wrote it.
 pub(crate) fn is_newer_snapshot(error: &SnapshotError) -> bool {
     match error {
-        SnapshotError::UnknownLayout(_) | SnapshotError::UnknownRules(_) | SnapshotError::UnknownTable(_) => {
-            true
-        }
+        SnapshotError::UnknownLayout(_)
+        | SnapshotError::UnknownApplyVersion(_)
+        | SnapshotError::UnknownTable(_) => true,
         SnapshotError::Unreadable(error) => is_newer(error),
-        SnapshotError::Damaged(_) => false,
+        SnapshotError::Corrupt(_) => false,
     }
 }
 
 /// Decodes a message from a peer. Fields that a later release added are skipped.
-pub(crate) fn read_message<T: Record>(bytes: &[u8]) -> Result<T, Unreadable> {
-    decode_skipping(bytes, Rules(newest()))
+pub(crate) fn read_message<T: Record>(bytes: &[u8]) -> Result<T, DecodeError> {
+    decode_skipping(bytes, ApplyVersion(newest()))
 }
 
 /// Downgrades a command to the active state machine version before it enters the Raft log, so that every member can
 /// apply it. Newer fields are reset to their defaults, or the command is refused.
-pub(crate) fn follow(command: &mut Command, in_force: u16) -> Result<(), Refusal> {
+pub(crate) fn downgrade(command: &mut Command, active: u16) -> Result<(), Refusal> {
     // A test build that emulates an older release also omits the fields that this release would not have.
-    if in_force >= NEWEST_APPLY_VERSION {
+    if active >= NEWEST_APPLY_VERSION {
         return Ok(());
     }
-    let refused = |Rules(needs)| Refusal::NotInForce { needs, current: in_force };
-    command.follow(Rules(in_force)).map_err(refused)
+    let refused = |ApplyVersion(needs)| Refusal::NotInForce { needs, current: active };
+    command.downgrade(ApplyVersion(active)).map_err(refused)
 }
 
 /// The state machine version that a request needs if it is to lose no field, where that is above the active one.
 ///
 /// This covers all that a user asks for. A node's own records of calls and registrations do without newer fields
 /// instead, and so does a drain's reason: an upgrade must be able to drain a node.
-pub(crate) fn needed_by(principal: &Principal, command: &Command, in_force: u16) -> Option<u16> {
+pub(crate) fn needed_by(principal: &Principal, command: &Command, active: u16) -> Option<u16> {
     let is_request = match command {
         Command::Configure { .. } => true,
         Command::Drain { .. } => false,
         _ => !matches!(principal, Principal::Node(_)),
     };
-    let is_whole = |version: &u16| {
+    let is_lossless = |version: &u16| {
         let mut known = command.clone();
-        known.follow(Rules(*version)).is_ok() && known == *command
+        known.downgrade(ApplyVersion(*version)).is_ok() && known == *command
     };
-    let needed = || (in_force..NEWEST_APPLY_VERSION).find(is_whole).unwrap_or(NEWEST_APPLY_VERSION);
-    is_request.then(needed).filter(|needed| *needed > in_force)
+    let needed = || (active..NEWEST_APPLY_VERSION).find(is_lossless).unwrap_or(NEWEST_APPLY_VERSION);
+    is_request.then(needed).filter(|needed| *needed > active)
 }
 
 /// The newest state machine version of this release.
@@ -73,8 +73,8 @@ pub(crate) fn newest() -> u16 {
     use std::sync::LazyLock;
     use tandem_state::tables::FIRST_APPLY_VERSION;
     static NEWEST: LazyLock<u16> = LazyLock::new(|| {
-        let asked = std::env::var("TANDEM_APPLY_VERSION").ok().and_then(|text| text.parse().ok());
-        asked.unwrap_or(NEWEST_APPLY_VERSION).clamp(FIRST_APPLY_VERSION, NEWEST_APPLY_VERSION)
+        let requested = std::env::var("TANDEM_APPLY_VERSION").ok().and_then(|text| text.parse().ok());
+        requested.unwrap_or(NEWEST_APPLY_VERSION).clamp(FIRST_APPLY_VERSION, NEWEST_APPLY_VERSION)
     });
     *NEWEST
 }

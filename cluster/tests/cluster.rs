@@ -10,7 +10,7 @@ use std::time::Duration;
 use tandem_cluster::archive::{CdrQuery, EventsRead};
 use tandem_cluster::{FeedItem, MemberError, MemberState, ProposeError, RaftRole};
 use tandem_state::Principal;
-use world::{Wire, World, create_call, end_call, extensions, tenant};
+use world::{BreakingProxy, World, create_call, end_call, extensions, tenant};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_command_proposed_on_any_node_is_applied_on_all() {
@@ -39,7 +39,7 @@ async fn a_command_proposed_on_any_node_is_applied_on_all() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn status_says_who_is_there_with_and_without_a_quorum() {
+async fn status_lists_the_members_with_and_without_a_quorum() {
     let mut world = World::three().await;
     let status = world.node(0).status().await;
     assert!(status.quorum && status.survives.any_one_node);
@@ -96,7 +96,7 @@ async fn leader_and_follower_may_die_and_come_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn proposals_under_way_when_the_leader_dies_apply_exactly_once() {
+async fn proposals_in_flight_when_the_leader_dies_apply_exactly_once() {
     let mut world = World::three().await;
     world.propose(0, tenant("acme")).await;
     world.settle().await;
@@ -158,8 +158,8 @@ async fn a_node_that_fell_far_behind_gets_snapshot_and_archive() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_snapshot_whose_connection_breaks_goes_on_where_it_was() {
-    const LIFE: u64 = 256 * 1024;
+async fn a_snapshot_transfer_resumes_after_a_broken_connection() {
+    const BYTES_PER_CONNECTION: u64 = 256 * 1024;
     let mut world = World::three().await;
     for at in 0..3 {
         // Keep enough log that, however long the transfer takes, no second snapshot is needed.
@@ -181,15 +181,15 @@ async fn a_snapshot_whose_connection_breaks_goes_on_where_it_was() {
         world.propose(writer, end_call(id)).await.outcome.unwrap();
     }
     let whole = world.snapshot_bytes(writer);
-    assert!(whole > 4 * LIFE, "the snapshot is too small for this test: {whole}");
+    assert!(whole > 4 * BYTES_PER_CONNECTION, "the snapshot is too small for this test: {whole}");
 
-    let wire = Wire::that_breaks_after(LIFE).await;
-    world.restart_behind(lagging, &wire).await;
+    let proxy = BreakingProxy::that_breaks_after(BYTES_PER_CONNECTION).await;
+    world.restart_behind(lagging, &proxy).await;
     let position = world.node(writer).read_index().await.unwrap();
     assert!(world.node(lagging).wait_applied(position, Duration::from_secs(60)).await);
     // A transfer that restarted from zero would never finish. Each break costs one chunk, and heartbeats add some
     // bytes.
-    let (bytes, breaks) = wire.carried();
+    let (bytes, breaks) = proxy.stats();
     assert!(breaks >= 4 && bytes < 2 * whole, "{breaks} breaks, {bytes} bytes, the snapshot has {whole}");
     world.assert_equal().await;
     world.stop().await;
@@ -279,7 +279,7 @@ async fn leadership_moves_when_asked_and_a_removed_node_is_gone() {
 async fn leadership_goes_back_to_the_site_with_most_voters() {
     let mut world = World::three().await;
     for at in 0..3 {
-        world.timing[at].home_after = Duration::from_millis(500);
+        world.timing[at].preferred_site_after = Duration::from_millis(500);
         world.kill(at).await;
         world.restart(at).await;
     }
@@ -298,8 +298,8 @@ async fn leadership_goes_back_to_the_site_with_most_voters() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_whose_name_is_taken_never_votes() {
     let world = World::three().await;
-    let (_dir, stranger) = world.start_another("n1").await;
-    let id = stranger.node_id();
+    let (_dir, duplicate) = world.start_another("n1").await;
+    let id = duplicate.node_id();
     let refused = loop {
         match world.node(0).promote(id).await {
             Err(MemberError::NoNode) => tokio::time::sleep(Duration::from_millis(20)).await,
@@ -307,15 +307,15 @@ async fn a_node_whose_name_is_taken_never_votes() {
         }
     };
     assert!(refused.to_string().contains("does not know it by a name"), "{refused}");
-    let said = loop {
+    let reason = loop {
         let status = world.node(0).status().await;
         match status.nodes.into_iter().find(|node| node.id == id).and_then(|node| node.refused) {
-            Some(said) => break said,
+            Some(reason) => break reason,
             None => tokio::time::sleep(Duration::from_millis(20)).await,
         }
     };
-    assert!(said.contains("node name n1"), "{said}");
-    stranger.shutdown().await;
+    assert!(reason.contains("node name n1"), "{reason}");
+    duplicate.shutdown().await;
     world.stop().await;
 }
 
@@ -360,16 +360,16 @@ async fn without_a_quorum_the_outcome_is_unknown_and_names_the_request() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn messages_between_nodes_arrive_in_order_and_requests_are_answered() {
     let world = World::three().await;
-    let heard = world.listen(1);
+    let inbox = world.listen(1);
     let (from, to) = (world.node(0), world.node(1).node_id());
     for number in 0..200_u8 {
-        from.tell_peer(to, bytes::Bytes::from(vec![number])).unwrap();
+        from.send_to_peer(to, bytes::Bytes::from(vec![number])).unwrap();
     }
     let answer =
         from.call_peer(to, bytes::Bytes::from_static(b"ping"), Duration::from_secs(2)).await.unwrap();
     assert_eq!(&answer[..], b"gnip");
-    let heard = heard.wait(200).await;
-    assert_eq!(heard, (0..200_u8).map(|n| (from.node_id(), vec![n])).collect::<Vec<_>>());
+    let inbox = inbox.wait(200).await;
+    assert_eq!(inbox, (0..200_u8).map(|n| (from.node_id(), vec![n])).collect::<Vec<_>>());
     assert_eq!(
         world.node(1).call_peer(from.node_id(), bytes::Bytes::new(), Duration::from_secs(2)).await,
         Err(tandem_cluster::PeerError::NoHandler)
@@ -390,24 +390,24 @@ async fn a_node_that_comes_back_at_another_address_is_found() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_torn_log_is_cut_and_caught_up_but_a_rotten_one_stops_the_node_by_name() {
+async fn a_torn_log_is_repaired_but_a_corrupt_log_stops_the_node_and_names_the_file() {
     let mut world = World::three().await;
-    let hurt = (world.leader().await + 1) % 3;
-    world.propose(hurt, tenant("acme")).await;
-    world.kill(hurt).await;
-    world.tear_log(hurt);
-    world.restart(hurt).await;
+    let victim = (world.leader().await + 1) % 3;
+    world.propose(victim, tenant("acme")).await;
+    world.kill(victim).await;
+    world.tear_log(victim);
+    world.restart(victim).await;
     world.settle().await;
     world.assert_equal().await;
-    world.kill(hurt).await;
-    let file = world.rot_log(hurt);
-    let refused = world.start_error(hurt).await;
+    world.kill(victim).await;
+    let file = world.corrupt_log(victim);
+    let refused = world.start_error(victim).await;
     assert!(refused.contains(&file) && refused.contains("damaged at byte"), "{refused}");
     world.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_voter_stays_while_too_few_others_have_the_archive_whole() {
+async fn a_voter_cannot_be_removed_while_too_few_others_have_an_intact_archive() {
     let mut world = World::three().await;
     world.propose(0, tenant("acme")).await.outcome.unwrap();
     for id in 1..=500 {
@@ -421,9 +421,9 @@ async fn a_voter_stays_while_too_few_others_have_the_archive_whole() {
     let file = world.old_events(damaged);
     let whole = std::fs::read(&file).unwrap();
     // Not at the file's start, which was verified when the node was promoted and is not read again.
-    let mut rotten = whole.clone();
-    rotten[whole.len() / 2] ^= 1;
-    std::fs::write(&file, rotten).unwrap();
+    let mut corrupt = whole.clone();
+    corrupt[whole.len() / 2] ^= 1;
+    std::fs::write(&file, corrupt).unwrap();
 
     let gone = world.node(leaving).node_id();
     world.kill(leaving).await;
@@ -436,18 +436,18 @@ async fn a_voter_stays_while_too_few_others_have_the_archive_whole() {
     world.stop().await;
 }
 
-fn stands(view: &tandem_state::State, node: tandem_state::NodeId) -> bool {
-    view.nodes.leases.get(&node).is_some_and(|lease| lease.stands)
+fn has_lease(view: &tandem_state::State, node: tandem_state::NodeId) -> bool {
+    view.nodes.leases.get(&node).is_some_and(|lease| lease.is_active)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_that_falls_silent_is_called_down_and_the_election_after_it_fences_nobody_else() {
+async fn a_silent_leader_is_declared_down_and_the_election_fences_no_other_node() {
     let mut world = World::three().await;
     let leader = world.leader().await;
     let (lost, survivors) = (world.node(leader).node_id(), [(leader + 1) % 3, (leader + 2) % 3]);
     let all_hold = |view: &tandem_state::State| {
         view.nodes.leases.len() == 3
-            && view.nodes.leases.values().all(|lease| lease.stands && lease.attempt > 0)
+            && view.nodes.leases.values().all(|lease| lease.is_active && lease.attempt > 0)
     };
     world.until_known("every node holds a lease", lost, all_hold).await;
     world.propose(leader, tenant("acme")).await;
@@ -455,10 +455,10 @@ async fn a_node_that_falls_silent_is_called_down_and_the_election_after_it_fence
     assert!(world.propose(leader, call).await.outcome.is_ok());
     world.settle().await;
     let mut feed = world.node(survivors[0]).feed();
-    world.cut(leader);
+    world.crash(leader);
     world.until_known("the silent node is down", lost, |view| view.nodes.records[&lost].epoch.0 == 2).await;
     let view = world.node(survivors[0]).view();
-    assert!(!stands(&view, lost) && view.calls.active.is_empty());
+    assert!(!has_lease(&view, lost) && view.calls.active.is_empty());
     for at in survivors {
         let node = world.node(at);
         assert_eq!((node.node_epoch().0, node.lease().holds()), (1, true));
@@ -479,11 +479,11 @@ async fn a_node_that_falls_silent_is_called_down_and_the_election_after_it_fence
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_goodbye_ends_a_lease_at_once_and_the_next_start_gains_one_under_the_next_epoch() {
+async fn a_clean_shutdown_releases_the_lease_and_a_restart_gets_one_in_the_next_epoch() {
     let mut world = World::three().await;
     let leaving = (world.leader().await + 1) % 3;
     let id = world.node(leaving).node_id();
-    world.until_known("the node holds a lease", id, |view| stands(view, id)).await;
+    world.until_known("the node holds a lease", id, |view| has_lease(view, id)).await;
     let lease = world.node(leaving).lease();
     assert!(lease.holds() && lease.remaining() > Duration::from_secs(1));
     let mut feed = world.node((leaving + 1) % 3).feed();
@@ -491,7 +491,7 @@ async fn a_goodbye_ends_a_lease_at_once_and_the_next_start_gains_one_under_the_n
     assert!(!lease.holds());
     world
         .until_known("its lease has ended", id, |view| {
-            view.nodes.records[&id].epoch.0 == 2 && !stands(view, id)
+            view.nodes.records[&id].epoch.0 == 2 && !has_lease(view, id)
         })
         .await;
     let mut names = Vec::new();
@@ -502,17 +502,17 @@ async fn a_goodbye_ends_a_lease_at_once_and_the_next_start_gains_one_under_the_n
     }
     assert!(!names.contains(&"node.fenced"), "the lease expired instead: {names:?}");
     world.restart(leaving).await;
-    world.until_known("the node holds a lease again", id, |view| stands(view, id)).await;
+    world.until_known("the node holds a lease again", id, |view| has_lease(view, id)).await;
     assert_eq!((world.node(leaving).node_epoch().0, world.node(leaving).lease().holds()), (2, true));
     world.assert_equal().await;
     world.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn without_a_quorum_a_node_stops_believing_in_its_lease_and_has_it_back_with_the_quorum() {
+async fn a_lease_expires_without_a_quorum_and_is_renewed_when_the_quorum_returns() {
     let mut world = World::three().await;
     let id = world.node(0).node_id();
-    world.until_known("the node holds a lease", id, |view| stands(view, id)).await;
+    world.until_known("the node holds a lease", id, |view| has_lease(view, id)).await;
     world.kill(1).await;
     world.kill(2).await;
     let lease = world.node(0).lease();

@@ -46,7 +46,7 @@ async fn a_copied_directory_does_not_start_and_the_original_does() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_directory_is_for_one_process_and_a_wiped_one_holds_no_node() {
+async fn a_locked_or_wiped_data_directory_does_not_start() {
     let mut world = World::three().await;
     let error = world.start_at(2, &world.data(2)).await.err().unwrap();
     assert!(matches!(error, StartError::InUse(_)), "{error}");
@@ -64,7 +64,7 @@ async fn a_directory_is_for_one_process_and_a_wiped_one_holds_no_node() {
 
 /// If the first node accepted an empty log, it would bootstrap the cluster a second time, alone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_that_lost_its_log_does_not_start_not_even_the_one_that_began_the_cluster() {
+async fn a_node_that_lost_its_log_does_not_start_even_if_it_bootstrapped_the_cluster() {
     let mut world = World::three().await;
     for at in [0, 2] {
         world.kill(at).await;
@@ -93,7 +93,7 @@ async fn a_node_that_lost_its_log_does_not_start_not_even_the_one_that_began_the
 
 /// Covers another node's secrets in the data directory, and secrets that are world-readable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_starts_with_secrets_of_its_own_alone_and_shuts_them() {
+async fn a_node_starts_only_with_its_own_secrets_and_restricts_their_permissions() {
     use std::os::unix::fs::PermissionsExt;
     let mut world = World::three().await;
     let [own, others] = [2, 1].map(|at| world.data(at).join("secrets.json"));
@@ -113,14 +113,14 @@ async fn a_node_starts_with_secrets_of_its_own_alone_and_shuts_them() {
 /// The directory is restored into the same files, so neither birth time nor inode reveals it. It is then started as
 /// often as the original was, so the incarnation does not reveal it either.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_directory_restored_from_before_is_told_to_join_as_new() {
+async fn a_restored_data_directory_must_join_as_a_new_node() {
     let mut world = World::three().await;
     let restored = world.node(2).node_id();
     world.kill(2).await;
     let backup = tempfile::tempdir().unwrap();
     copy(&world.data(2), backup.path());
     world.restart(2).await;
-    world.until_rules_are_newest().await;
+    world.until_apply_version_is_newest().await;
     let committed = world.propose(0, tenant("acme")).await;
     world
         .until_known("the cluster knows the node's durable position", restored, |state| {
@@ -140,16 +140,16 @@ async fn a_directory_restored_from_before_is_told_to_join_as_new() {
 /// The tail of the newest log file is lost. The node had just acknowledged it, and no lease renewal has reported it
 /// yet.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_that_lost_the_end_of_its_log_is_told_to_join_as_new() {
+async fn a_node_that_lost_its_log_tail_must_join_as_a_new_node() {
     let mut world = World::three().await;
-    world.until_rules_are_newest().await;
+    world.until_apply_version_is_newest().await;
     world.propose(0, tenant("acme")).await;
     world.settle().await;
-    let hurt = (world.leader().await + 1) % 3;
-    world.kill(hurt).await;
+    let victim = (world.leader().await + 1) % 3;
+    world.kill(victim).await;
     // Losing only unacknowledged entries, such as the lease release or a renewal, would be harmless.
-    world.cut_log(hurt, 600);
-    let node = world.start_at(hurt, &world.data(hurt)).await.unwrap();
+    world.truncate_log(victim, 600);
+    let node = world.start_at(victim, &world.data(victim)).await.unwrap();
     let why = tokio::time::timeout(Duration::from_secs(20), node.failed()).await.unwrap();
     assert!(why.contains("has lost writes"), "{why}");
     assert!(why.contains("join it as a new node"), "{why}");
@@ -158,7 +158,7 @@ async fn a_node_that_lost_the_end_of_its_log_is_told_to_join_as_new() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_that_was_removed_is_heard_by_nobody_although_its_certificate_is_good() {
+async fn a_removed_node_is_refused_although_its_certificate_is_valid() {
     let mut world = World::three().await;
     let leader = world.leader().await;
     let (gone, stays) = ((leader + 1) % 3, (leader + 2) % 3);
@@ -168,8 +168,8 @@ async fn a_node_that_was_removed_is_heard_by_nobody_although_its_certificate_is_
     let node = world.start_at(gone, &world.data(gone)).await.unwrap();
     let mut last = None;
     for _ in 0..200 {
-        let asked = node.call_peer(world.node(stays).node_id(), "hello".into(), MINUTE / 60);
-        last = Some(asked.await);
+        let request = node.call_peer(world.node(stays).node_id(), "hello".into(), MINUTE / 60);
+        last = Some(request.await);
         match &last {
             Some(Err(PeerError::Unreachable(why))) if why.contains("was removed from the cluster") => {
                 node.shutdown().await;
@@ -183,9 +183,9 @@ async fn a_node_that_was_removed_is_heard_by_nobody_although_its_certificate_is_
 
 /// Opens more than 1,000 silent connections a second from fifty loopback addresses, until the result is dropped.
 fn flood(to: [SocketAddr; 3]) -> tokio::task::JoinSet<()> {
-    let mut strangers = tokio::task::JoinSet::new();
+    let mut flooders = tokio::task::JoinSet::new();
     for (number, to) in (0..150_u8).zip(to.into_iter().cycle()) {
-        strangers.spawn(async move {
+        flooders.spawn(async move {
             loop {
                 let socket = TcpSocket::new_v4().unwrap();
                 socket.bind(([127, 0, 2, number % 50 + 1], 0).into()).unwrap();
@@ -195,26 +195,26 @@ fn flood(to: [SocketAddr; 3]) -> tokio::task::JoinSet<()> {
             }
         });
     }
-    strangers
+    flooders
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_comes_back_and_a_new_one_joins_under_a_flood_of_strangers() {
+async fn nodes_restart_and_join_during_a_flood_of_unauthenticated_connections() {
     let mut world = World::three().await;
-    let strangers = flood([0, 1, 2].map(|at| world.node(at).address()));
+    let flooders = flood([0, 1, 2].map(|at| world.node(at).address()));
     world.kill(2).await;
     world.propose(0, tenant("acme")).await.outcome.unwrap();
     world.restart(2).await;
     let (_dir, joined) = world.start_another("n4").await;
     assert!(joined.announced(Duration::from_secs(20)).await);
-    drop(strangers);
+    drop(flooders);
     joined.shutdown().await;
     world.stop().await;
 }
 
 /// The result of a node's `forks` health check.
 async fn forks(node: &Cluster) -> Option<(Level, String)> {
-    let found = node.checkup().await.into_iter().find(|finding| finding.check == "forks")?;
+    let found = node.doctor().await.into_iter().find(|finding| finding.check == "forks")?;
     Some((found.level, found.what))
 }
 
@@ -230,7 +230,7 @@ async fn until_it_sees_another_fork(node: &Cluster, name: &str) {
 
 /// Two survivors are forced separately, which gives two clusters with the same ID and generation.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn survivors_that_were_forced_apart_never_mix_and_both_say_so() {
+async fn separately_forced_survivors_never_merge_and_both_report_the_fork() {
     let mut world = World::three().await;
     world.propose(0, tenant("before")).await.outcome.unwrap();
     world.settle().await;
@@ -279,7 +279,7 @@ fn force_once_more(data: &std::path::Path) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn survivors_that_were_forced_apart_unequally_often_say_so_too() {
+async fn separately_forced_survivors_of_different_generations_report_the_fork() {
     let mut world = World::three().await;
     world.settle().await;
     for at in 0..3 {
@@ -298,17 +298,17 @@ async fn survivors_that_were_forced_apart_unequally_often_say_so_too() {
 }
 
 /// Replaces the address in a token with another node's.
-fn sent_to(token: &str, made_by: &Cluster, other: &Cluster) -> String {
+fn redirect_token(token: &str, made_by: &Cluster, other: &Cluster) -> String {
     let hex = |node: &Cluster| -> String {
         node.address().to_string().bytes().map(|byte| format!("{byte:02x}")).collect()
     };
-    let astray = token.replace(&hex(made_by), &hex(other));
-    assert_ne!(astray, token);
-    astray
+    let redirected = token.replace(&hex(made_by), &hex(other));
+    assert_ne!(redirected, token);
+    redirected
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn each_fault_of_a_token_is_told_to_who_joins() {
+async fn each_invalid_join_token_gets_a_specific_error() {
     let world = World::three().await;
     let dir = tempfile::tempdir().unwrap();
     let mut tries = 0;
@@ -329,12 +329,12 @@ async fn each_fault_of_a_token_is_told_to_who_joins() {
     let made_by_two = world.node(1).invite(Role::Full, MINUTE).await.unwrap();
     let of_other = World::one().await;
     let other = of_other.node(0).invite(Role::Full, MINUTE).await.unwrap();
-    let astray = sent_to(&other, of_other.node(0), world.node(0));
-    let wrong = join(&astray).await.unwrap_err();
+    let redirected = redirect_token(&other, of_other.node(0), world.node(0));
+    let wrong = join(&redirected).await.unwrap_err();
     assert!(matches!(wrong, JoinError::Unreachable { .. }), "{wrong}");
     assert!(wrong.to_string().contains("not the one that the token names"), "{wrong}");
-    let astray = sent_to(&made_by_two, world.node(1), world.node(0));
-    let unknown = join(&astray).await.unwrap_err().to_string();
+    let redirected = redirect_token(&made_by_two, world.node(1), world.node(0));
+    let unknown = join(&redirected).await.unwrap_err().to_string();
     assert!(unknown.contains("unknown to the node that issued it"), "{unknown}");
     assert!(matches!(join("hello").await, Err(JoinError::BadToken)));
     of_other.stop().await;
@@ -344,7 +344,7 @@ async fn each_fault_of_a_token_is_told_to_who_joins() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn the_cluster_key_is_changed_once_every_member_has_the_new_one() {
     let mut world = World::three().await;
-    world.until_rules_are_newest().await;
+    world.until_apply_version_is_newest().await;
     let keys = |world: &World| [0, 1, 2].map(|at| world.node(at).derived_key("test"));
     let first = keys(&world);
     assert_eq!(first, [first[0]; 3]);
@@ -374,7 +374,7 @@ async fn the_cluster_key_is_changed_once_every_member_has_the_new_one() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn certificates_renew_by_themselves_and_nodes_go_on_talking() {
+async fn certificates_renew_automatically_and_nodes_stay_connected() {
     let mut world = World::three().await;
     // This lifetime is far longer than that of the certificates from `init` and `join`, so all are due for renewal at
     // once.

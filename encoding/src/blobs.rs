@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::{Reader, Record, Shape, Unreadable, Writer};
+use crate::{DecodeError, Reader, Record, Shape, Writer};
 
 impl Record for String {
     const SHAPE: Shape = Shape::Bytes;
@@ -11,9 +11,9 @@ impl Record for String {
         to.bytes(self.as_bytes());
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let text = std::str::from_utf8(from.bytes()?);
-        text.map(str::to_owned).map_err(|_| Unreadable::Malformed("a string is not valid UTF-8"))
+        text.map(str::to_owned).map_err(|_| DecodeError::Malformed("a string is not valid UTF-8"))
     }
 
     fn absent() -> Option<Self> {
@@ -32,7 +32,7 @@ impl Record for Bytes {
         to.bytes(self);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         from.bytes().map(Bytes::copy_from_slice)
     }
 

@@ -17,7 +17,7 @@
 //!
 //! - Equal values give equal bytes: fields are written in order of their numbers, and default values are omitted.
 //! - [`decode`] rejects unknown fields. Only [`decode_skipping`], for messages between nodes, skips them.
-//! - [`Record::follow`] resets fields that are newer than the cluster's state machine version to their defaults.
+//! - [`Record::downgrade`] resets fields that are newer than the cluster's state machine version to their defaults.
 //!
 //! A field is encoded as a key (`number << 2 | shape`) and a value of that [`Shape`]. All integers are LEB128.
 //!
@@ -35,13 +35,13 @@ mod reader;
 mod wrappers;
 mod writer;
 
-pub use reader::{Field, Reader, Unreadable, or_absent};
+pub use reader::{DecodeError, Field, Reader, or_absent};
 pub use tandem_encoding_derive::Record;
 pub use writer::Writer;
 
 /// The state machine version: it selects how all replicas apply the Raft log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Rules(pub u16);
+pub struct ApplyVersion(pub u16);
 
 /// The wire type of a value. It lets a reader skip an unknown field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -64,7 +64,7 @@ pub trait Record: Sized {
     fn put(&self, to: &mut Writer);
 
     /// Decodes a value.
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable>;
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError>;
 
     /// The value of an omitted field, or `None` if the field is required.
     fn absent() -> Option<Self> {
@@ -78,7 +78,7 @@ pub trait Record: Sized {
 
     /// Downgrades the value to a state machine version: resets all newer fields to their defaults. A newer variant
     /// cannot be reset, so the error is the version that it requires.
-    fn follow(&mut self, _in_force: Rules) -> Result<(), Rules> {
+    fn downgrade(&mut self, _version: ApplyVersion) -> Result<(), ApplyVersion> {
         Ok(())
     }
 
@@ -91,7 +91,7 @@ pub trait Record: Sized {
     }
 
     /// Decodes the value of a field.
-    fn take_field(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take_field(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         Self::take(from)
     }
 
@@ -101,7 +101,7 @@ pub trait Record: Sized {
     }
 
     /// Decodes list elements until the reader is exhausted.
-    fn take_all(from: &mut Reader<'_>) -> Result<Vec<Self>, Unreadable> {
+    fn take_all(from: &mut Reader<'_>) -> Result<Vec<Self>, DecodeError> {
         let mut list = Vec::new();
         while !from.is_at_end() {
             list.push(Self::take(from)?);
@@ -118,18 +118,18 @@ pub fn encode<T: Record>(value: &T) -> Vec<u8> {
 }
 
 /// Decodes a value. A field or variant that is unknown in version `newest` is an error.
-pub fn decode<T: Record>(bytes: &[u8], newest: Rules) -> Result<T, Unreadable> {
-    whole(Reader::strict(bytes, newest))
+pub fn decode<T: Record>(bytes: &[u8], newest: ApplyVersion) -> Result<T, DecodeError> {
+    decode_exact(Reader::strict(bytes, newest))
 }
 
 /// Decodes a value, and skips fields that are unknown in version `newest`.
-pub fn decode_skipping<T: Record>(bytes: &[u8], newest: Rules) -> Result<T, Unreadable> {
-    whole(Reader::skipping(bytes, newest))
+pub fn decode_skipping<T: Record>(bytes: &[u8], newest: ApplyVersion) -> Result<T, DecodeError> {
+    decode_exact(Reader::skipping(bytes, newest))
 }
 
-fn whole<T: Record>(mut from: Reader<'_>) -> Result<T, Unreadable> {
+fn decode_exact<T: Record>(mut from: Reader<'_>) -> Result<T, DecodeError> {
     let value = T::take(&mut from)?;
-    if from.is_at_end() { Ok(value) } else { Err(Unreadable::Malformed("trailing bytes after the value")) }
+    if from.is_at_end() { Ok(value) } else { Err(DecodeError::Malformed("trailing bytes after the value")) }
 }
 
 #[cfg(test)]

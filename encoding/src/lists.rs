@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::{Reader, Record, Rules, Shape, Unreadable, Writer};
+use crate::{ApplyVersion, DecodeError, Reader, Record, Shape, Writer};
 
 impl<T: Record> Record for Vec<T> {
     const SHAPE: Shape = Shape::Bytes;
@@ -13,7 +13,7 @@ impl<T: Record> Record for Vec<T> {
         to.end(begun);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         T::take_all(&mut from.inner()?)
     }
 
@@ -25,8 +25,8 @@ impl<T: Record> Record for Vec<T> {
         self.is_empty()
     }
 
-    fn follow(&mut self, in_force: Rules) -> Result<(), Rules> {
-        self.iter_mut().try_for_each(|element| element.follow(in_force))
+    fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
+        self.iter_mut().try_for_each(|element| element.downgrade(version))
     }
 }
 
@@ -40,8 +40,8 @@ impl<T: Record, const N: usize> Record for [T; N] {
         to.end(begun);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
-        let wrong = |_| Unreadable::Malformed("an array has the wrong length");
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        let wrong = |_| DecodeError::Malformed("an array has the wrong length");
         T::take_all(&mut from.inner()?)?.try_into().map_err(wrong)
     }
 
@@ -53,8 +53,8 @@ impl<T: Record, const N: usize> Record for [T; N] {
         self.iter().all(T::is_absent)
     }
 
-    fn follow(&mut self, in_force: Rules) -> Result<(), Rules> {
-        self.iter_mut().try_for_each(|element| element.follow(in_force))
+    fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
+        self.iter_mut().try_for_each(|element| element.downgrade(version))
     }
 }
 
@@ -65,7 +65,7 @@ impl Record for Arc<[u8]> {
         to.bytes(self);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         from.bytes().map(Arc::from)
     }
 
@@ -79,24 +79,24 @@ impl Record for Arc<[u8]> {
 }
 
 macro_rules! tuple {
-    ($($kind:ident $place:tt),*) => {
+    ($($kind:ident $index:tt),*) => {
         impl<$($kind: Record),*> Record for ($($kind,)*) {
             const SHAPE: Shape = Shape::Bytes;
 
             fn put(&self, to: &mut Writer) {
                 let begun = to.begin();
-                $(self.$place.put(to);)*
+                $(self.$index.put(to);)*
                 to.end(begun);
             }
 
-            fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+            fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
                 let mut from = from.inner()?;
                 let tuple = ($($kind::take(&mut from)?,)*);
-                if from.is_at_end() { Ok(tuple) } else { Err(Unreadable::Malformed("a tuple is too long")) }
+                if from.is_at_end() { Ok(tuple) } else { Err(DecodeError::Malformed("a tuple is too long")) }
             }
 
-            fn follow(&mut self, in_force: Rules) -> Result<(), Rules> {
-                $(self.$place.follow(in_force)?;)*
+            fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
+                $(self.$index.downgrade(version)?;)*
                 Ok(())
             }
         }
@@ -113,10 +113,10 @@ impl Record for () {
         to.number(0);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         match from.number()? {
             0 => Ok(()),
-            _ => Err(Unreadable::Malformed("a unit value is not 0")),
+            _ => Err(DecodeError::Malformed("a unit value is not 0")),
         }
     }
 

@@ -4,19 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use imbl::OrdMap;
 
-use crate::{Reader, Record, Rules, Shape, Unreadable, Writer};
+use crate::{ApplyVersion, DecodeError, Reader, Record, Shape, Writer};
 
 /// Decodes an entry, and checks that its key is greater than the previous one.
-fn next<K: Record + Ord, V: Record>(from: &mut Reader<'_>, last: Option<&K>) -> Result<(K, V), Unreadable> {
+fn next<K: Record + Ord, V: Record>(from: &mut Reader<'_>, last: Option<&K>) -> Result<(K, V), DecodeError> {
     let (key, value) = (K::take(from)?, V::take(from)?);
     if last.is_some_and(|last| *last >= key) {
-        return Err(Unreadable::Malformed("rows are out of order"));
+        return Err(DecodeError::Malformed("rows are out of order"));
     }
     Ok((key, value))
 }
 
 macro_rules! map {
-    ($map:ident, $last:ident, $follow:ident $(, $more:ident)*) => {
+    ($map:ident, $last:ident, $downgrade:ident $(, $more:ident)*) => {
         impl<K: Record + Ord $(+ $more)*, V: Record $(+ $more)*> Record for $map<K, V> {
             const SHAPE: Shape = Shape::Bytes;
 
@@ -29,7 +29,7 @@ macro_rules! map {
                 to.end(begun);
             }
 
-            fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+            fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
                 let (mut from, mut map) = (from.inner()?, $map::new());
                 while !from.is_at_end() {
                     let (key, value) = next(&mut from, map.$last().map(|(key, _)| key))?;
@@ -46,26 +46,26 @@ macro_rules! map {
                 self.is_empty()
             }
 
-            fn follow(&mut self, in_force: Rules) -> Result<(), Rules> {
-                $follow(self, in_force)
+            fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
+                $downgrade(self, version)
             }
         }
     };
 }
 
-map!(BTreeMap, last_key_value, follow_each);
-map!(OrdMap, get_max, follow_shared, Clone);
+map!(BTreeMap, last_key_value, downgrade_each);
+map!(OrdMap, get_max, downgrade_shared, Clone);
 
-fn follow_each<K, V: Record>(map: &mut BTreeMap<K, V>, in_force: Rules) -> Result<(), Rules> {
-    map.values_mut().try_for_each(|value| value.follow(in_force))
+fn downgrade_each<K, V: Record>(map: &mut BTreeMap<K, V>, version: ApplyVersion) -> Result<(), ApplyVersion> {
+    map.values_mut().try_for_each(|value| value.downgrade(version))
 }
 
-fn follow_shared<K: Ord + Clone, V: Record + Clone>(
+fn downgrade_shared<K: Ord + Clone, V: Record + Clone>(
     map: &mut OrdMap<K, V>,
-    in_force: Rules,
-) -> Result<(), Rules> {
+    version: ApplyVersion,
+) -> Result<(), ApplyVersion> {
     for (key, mut value) in map.clone() {
-        value.follow(in_force)?;
+        value.downgrade(version)?;
         map.insert(key, value);
     }
     Ok(())
@@ -80,12 +80,12 @@ impl<K: Record + Ord> Record for BTreeSet<K> {
         to.end(begun);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let (mut from, mut set) = (from.inner()?, BTreeSet::new());
         while !from.is_at_end() {
             let key = K::take(&mut from)?;
             if set.last().is_some_and(|last| *last >= key) {
-                return Err(Unreadable::Malformed("rows are out of order"));
+                return Err(DecodeError::Malformed("rows are out of order"));
             }
             set.insert(key);
         }

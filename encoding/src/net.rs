@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use crate::{Reader, Record, Shape, Unreadable, Writer};
+use crate::{DecodeError, Reader, Record, Shape, Writer};
 
 impl Record for SocketAddr {
     const SHAPE: Shape = Shape::Bytes;
@@ -14,8 +14,8 @@ impl Record for SocketAddr {
         to.end(begun);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
-        let (ip, port) = from.bytes()?.split_last_chunk::<2>().ok_or(NO_LENGTH)?;
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        let (ip, port) = from.bytes()?.split_last_chunk::<2>().ok_or(INVALID_LENGTH)?;
         Ok(SocketAddr::new(take_ip(ip)?, u16::from_be_bytes(*port)))
     }
 }
@@ -29,12 +29,12 @@ impl Record for IpAddr {
         to.end(begun);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         take_ip(from.bytes()?)
     }
 }
 
-const NO_LENGTH: Unreadable = Unreadable::Malformed("an IP address has an invalid length");
+const INVALID_LENGTH: DecodeError = DecodeError::Malformed("an IP address has an invalid length");
 
 fn put_ip(ip: IpAddr, to: &mut Writer) {
     match ip {
@@ -43,10 +43,10 @@ fn put_ip(ip: IpAddr, to: &mut Writer) {
     }
 }
 
-fn take_ip(bytes: &[u8]) -> Result<IpAddr, Unreadable> {
+fn take_ip(bytes: &[u8]) -> Result<IpAddr, DecodeError> {
     match (<[u8; 4]>::try_from(bytes), <[u8; 16]>::try_from(bytes)) {
         (Ok(ip), _) => Ok(IpAddr::V4(Ipv4Addr::from(ip))),
         (_, Ok(ip)) => Ok(IpAddr::V6(Ipv6Addr::from(ip))),
-        (Err(_), Err(_)) => Err(NO_LENGTH),
+        (Err(_), Err(_)) => Err(INVALID_LENGTH),
     }
 }

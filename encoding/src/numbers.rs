@@ -1,6 +1,6 @@
 //! The encoding of integers and booleans. Signed integers use zigzag encoding: 0, -1, 1, -2.
 
-use crate::{Reader, Record, Shape, Unreadable, Writer};
+use crate::{DecodeError, Reader, Record, Shape, Writer};
 
 macro_rules! number {
     ($kind:ident $($more:tt)*) => {
@@ -11,8 +11,8 @@ macro_rules! number {
                 to.number(u64::from(*self));
             }
 
-            fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
-                <$kind>::try_from(from.number()?).map_err(|_| Unreadable::Malformed("a number is too large"))
+            fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
+                <$kind>::try_from(from.number()?).map_err(|_| DecodeError::Malformed("a number is too large"))
             }
 
             fn absent() -> Option<Self> {
@@ -37,7 +37,7 @@ number!(u8
         to.raw(list);
     }
 
-    fn take_all(from: &mut Reader<'_>) -> Result<Vec<Self>, Unreadable> {
+    fn take_all(from: &mut Reader<'_>) -> Result<Vec<Self>, DecodeError> {
         Ok(from.rest().to_vec())
     }
 );
@@ -49,7 +49,7 @@ impl Record for i64 {
         to.number((self << 1 ^ self >> 63).cast_unsigned());
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let number = from.number()?;
         Ok((number >> 1).cast_signed() ^ -(number & 1).cast_signed())
     }
@@ -70,11 +70,11 @@ impl Record for bool {
         to.number(u64::from(*self));
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         match from.number()? {
             0 => Ok(false),
             1 => Ok(true),
-            _ => Err(Unreadable::Malformed("a boolean is neither 0 nor 1")),
+            _ => Err(DecodeError::Malformed("a boolean is neither 0 nor 1")),
         }
     }
 
@@ -95,9 +95,9 @@ impl Record for u128 {
         to.bytes(&self.to_be_bytes());
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let bytes = from.bytes()?.try_into();
-        bytes.map(u128::from_be_bytes).map_err(|_| Unreadable::Malformed("an ID is not 16 bytes long"))
+        bytes.map(u128::from_be_bytes).map_err(|_| DecodeError::Malformed("an ID is not 16 bytes long"))
     }
 
     fn absent() -> Option<Self> {

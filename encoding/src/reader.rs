@@ -1,16 +1,16 @@
 //! The decoder. It treats its input as untrusted: it checks each length against the remaining bytes before anything is
 //! allocated.
 
-use crate::{Record, Rules, Shape};
+use crate::{ApplyVersion, Record, Shape};
 
 /// A cursor over encoded bytes.
 #[derive(Debug, Clone)]
 pub struct Reader<'a> {
     bytes: &'a [u8],
-    newest: Rules,
-    skips: bool,
+    newest: ApplyVersion,
+    skips_unknown: bool,
     /// The number of the previous field. Field numbers must strictly increase.
-    last: u32,
+    last_field: u32,
 }
 
 /// A field's key.
@@ -22,7 +22,7 @@ pub struct Field {
 
 /// A decoding error.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Unreadable {
+pub enum DecodeError {
     /// The input ends in the middle of a value.
     #[error("unexpected end of data")]
     Short,
@@ -54,13 +54,13 @@ pub enum Unreadable {
 
 impl<'a> Reader<'a> {
     /// A reader that rejects unknown fields.
-    pub fn strict(bytes: &'a [u8], newest: Rules) -> Reader<'a> {
-        Reader { bytes, newest, skips: false, last: 0 }
+    pub fn strict(bytes: &'a [u8], newest: ApplyVersion) -> Reader<'a> {
+        Reader { bytes, newest, skips_unknown: false, last_field: 0 }
     }
 
     /// A reader that skips unknown fields.
-    pub fn skipping(bytes: &'a [u8], newest: Rules) -> Reader<'a> {
-        Reader { skips: true, ..Reader::strict(bytes, newest) }
+    pub fn skipping(bytes: &'a [u8], newest: ApplyVersion) -> Reader<'a> {
+        Reader { skips_unknown: true, ..Reader::strict(bytes, newest) }
     }
 
     pub fn is_at_end(&self) -> bool {
@@ -74,7 +74,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a varint, which must be in its shortest form.
-    pub fn number(&mut self) -> Result<u64, Unreadable> {
+    pub fn number(&mut self) -> Result<u64, DecodeError> {
         // Fast path: nearly all varints are one byte.
         if let Some((digit @ 0..0x80, rest)) = self.bytes.split_first() {
             self.bytes = rest;
@@ -83,13 +83,13 @@ impl<'a> Reader<'a> {
         self.long_number()
     }
 
-    fn long_number(&mut self) -> Result<u64, Unreadable> {
+    fn long_number(&mut self) -> Result<u64, DecodeError> {
         let mut number = 0_u64;
         for (at, byte) in self.bytes.iter().enumerate().take(10) {
             let low = u64::from(byte & 0x7f);
             let place = 7 * at;
             if low << place >> place != low || (*byte == 0 && at > 0) {
-                return Err(Unreadable::Malformed("a number is not in its shortest form"));
+                return Err(DecodeError::Malformed("a number is not in its shortest form"));
             }
             number |= low << place;
             if byte & 0x80 == 0 {
@@ -98,16 +98,16 @@ impl<'a> Reader<'a> {
             }
         }
         Err(if self.bytes.len() < 10 {
-            Unreadable::Short
+            DecodeError::Short
         } else {
-            Unreadable::Malformed("a number is too long")
+            DecodeError::Malformed("a number is too long")
         })
     }
 
     /// Reads length-prefixed bytes.
-    pub fn bytes(&mut self) -> Result<&'a [u8], Unreadable> {
-        let length = usize::try_from(self.number()?).map_err(|_| Unreadable::Short)?;
-        let (found, rest) = self.bytes.split_at_checked(length).ok_or(Unreadable::Short)?;
+    pub fn bytes(&mut self) -> Result<&'a [u8], DecodeError> {
+        let length = usize::try_from(self.number()?).map_err(|_| DecodeError::Short)?;
+        let (found, rest) = self.bytes.split_at_checked(length).ok_or(DecodeError::Short)?;
         self.bytes = rest;
         Ok(found)
     }
@@ -118,23 +118,24 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns a reader for the next length-prefixed value.
-    pub fn inner(&mut self) -> Result<Reader<'a>, Unreadable> {
-        Ok(Reader { bytes: self.bytes()?, last: 0, ..*self })
+    pub fn inner(&mut self) -> Result<Reader<'a>, DecodeError> {
+        Ok(Reader { bytes: self.bytes()?, last_field: 0, ..*self })
     }
 
     /// Reads a variant's number, and returns it with a reader for the variant's fields.
-    pub fn variant(&mut self) -> Result<(u32, Reader<'a>), Unreadable> {
+    pub fn variant(&mut self) -> Result<(u32, Reader<'a>), DecodeError> {
         let number = self.number()?;
-        let fields = if number & 1 == 1 { self.inner()? } else { Reader { bytes: &[], last: 0, ..*self } };
+        let fields =
+            if number & 1 == 1 { self.inner()? } else { Reader { bytes: &[], last_field: 0, ..*self } };
         if number & 1 == 1 && fields.is_at_end() {
-            return Err(Unreadable::Malformed("a variant is marked as having fields but has none"));
+            return Err(DecodeError::Malformed("a variant is marked as having fields but has none"));
         }
         let number = u32::try_from(number >> 1);
-        Ok((number.map_err(|_| Unreadable::Malformed("a variant's number is too large"))?, fields))
+        Ok((number.map_err(|_| DecodeError::Malformed("a variant's number is too large"))?, fields))
     }
 
     /// Reads the next field's key. Returns `None` at the end of the record.
-    pub fn field(&mut self) -> Result<Option<Field>, Unreadable> {
+    pub fn field(&mut self) -> Result<Option<Field>, DecodeError> {
         if self.is_at_end() {
             return Ok(None);
         }
@@ -143,29 +144,29 @@ impl<'a> Reader<'a> {
             0 => Shape::Number,
             1 => Shape::Bytes,
             2 => Shape::Variant,
-            _ => return Err(Unreadable::Malformed("a field has an unknown wire type")),
+            _ => return Err(DecodeError::Malformed("a field has an unknown wire type")),
         };
         let number = u32::try_from(key >> 2);
-        let number = number.map_err(|_| Unreadable::Malformed("a field's number is too large"))?;
-        if number <= self.last {
-            return Err(Unreadable::Malformed("fields are out of order"));
+        let number = number.map_err(|_| DecodeError::Malformed("a field's number is too large"))?;
+        if number <= self.last_field {
+            return Err(DecodeError::Malformed("fields are out of order"));
         }
-        self.last = number;
+        self.last_field = number;
         Ok(Some(Field { number, shape }))
     }
 
     /// Reads a field's value, after checking its wire type.
-    pub fn value<T: Record>(&mut self, field: Field) -> Result<T, Unreadable> {
+    pub fn value<T: Record>(&mut self, field: Field) -> Result<T, DecodeError> {
         if field.shape != T::FIELD_SHAPE {
-            return Err(Unreadable::Malformed("a field has the wrong wire type"));
+            return Err(DecodeError::Malformed("a field has the wrong wire type"));
         }
         T::take_field(self)
     }
 
     /// Skips an unknown field, or fails if the reader is strict.
-    pub fn unknown(&mut self, of: &'static str, field: Field) -> Result<(), Unreadable> {
-        if !self.skips {
-            return Err(Unreadable::UnknownField { of, number: field.number });
+    pub fn unknown(&mut self, of: &'static str, field: Field) -> Result<(), DecodeError> {
+        if !self.skips_unknown {
+            return Err(DecodeError::UnknownField { of, number: field.number });
         }
         match field.shape {
             Shape::Number => self.number().map(drop),
@@ -176,6 +177,6 @@ impl<'a> Reader<'a> {
 }
 
 /// The decoded value of a field, or its default if it was omitted.
-pub fn or_absent<T: Record>(found: Option<T>, of: &'static str, number: u32) -> Result<T, Unreadable> {
-    found.or_else(T::absent).ok_or(Unreadable::Missing { of, number })
+pub fn or_absent<T: Record>(found: Option<T>, of: &'static str, number: u32) -> Result<T, DecodeError> {
+    found.or_else(T::absent).ok_or(DecodeError::Missing { of, number })
 }

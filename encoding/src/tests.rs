@@ -63,7 +63,7 @@ struct Marked {
 #[derive(Debug, Clone, Copy, PartialEq, Record)]
 struct Id(u128);
 
-const SECOND: Rules = Rules(2);
+const VERSION_2: ApplyVersion = ApplyVersion(2);
 
 fn parcel(label: Option<Label>) -> Parcel {
     Parcel { to: "Ann".into(), grams: Some(0), inner: Vec::new(), label }
@@ -81,7 +81,7 @@ fn marked() -> Marked {
 }
 
 #[test]
-fn the_bytes_are_those_of_the_description() {
+fn the_encoding_matches_the_documented_format() {
     let label = Some(Label::Stamped(300, String::new()));
     // Length 13; field 1 with 3 bytes; field 2 is variant 2 with 3 bytes (its field 1 is 300); field 3 is 0.
     let expected =
@@ -92,48 +92,48 @@ fn the_bytes_are_those_of_the_description() {
 }
 
 #[test]
-fn a_field_that_is_added_leaves_old_bytes_readable_and_is_not_written_before_its_rules() {
+fn a_new_field_keeps_old_bytes_readable_and_is_not_written_before_its_version() {
     let old = OldParcel { to: "Ann".into(), grams: Some(0), inner: vec![] };
-    assert_eq!(decode(&encode(&old), SECOND), Ok(parcel(None)));
+    assert_eq!(decode(&encode(&old), VERSION_2), Ok(parcel(None)));
     let mut new = parcel(Some(Label::Plain));
     new.inner = vec![new.clone()];
-    assert_eq!(new.follow(SECOND), Ok(()));
+    assert_eq!(new.downgrade(VERSION_2), Ok(()));
     assert!(new.inner[0].label.is_some());
-    assert_eq!(new.follow(Rules(1)), Ok(()));
+    assert_eq!(new.downgrade(ApplyVersion(1)), Ok(()));
     assert_eq!((&new.label, &new.inner[0].label), (&None, &None));
-    assert_eq!(decode(&encode(&new), Rules(1)), Ok(OldParcel { inner: vec![old.clone()], ..old }));
+    assert_eq!(decode(&encode(&new), ApplyVersion(1)), Ok(OldParcel { inner: vec![old.clone()], ..old }));
 }
 
 #[test]
-fn a_variant_of_later_rules_says_which_it_needs() {
+fn a_newer_variant_reports_the_version_that_it_needs() {
     let mut mark = Marked { mark: Label::Coloured { rgb: [1, 2, 3] }, ..marked() };
-    assert_eq!((mark.follow(Rules(1)), mark.follow(SECOND)), (Err(SECOND), Ok(())));
+    assert_eq!((mark.downgrade(ApplyVersion(1)), mark.downgrade(VERSION_2)), (Err(VERSION_2), Ok(())));
 }
 
 #[test]
-fn what_a_later_release_wrote_is_refused_by_name_or_skipped() {
+fn unknown_fields_are_rejected_by_name_or_skipped() {
     let bytes = encode(&parcel(Some(Label::Stamped(7, "x".into()))));
-    let unknown = |of| Unreadable::UnknownField { of, number: 2 };
-    assert_eq!(decode::<OldParcel>(&bytes, Rules(1)), Err(unknown("OldParcel")));
+    let unknown = |of| DecodeError::UnknownField { of, number: 2 };
+    assert_eq!(decode::<OldParcel>(&bytes, ApplyVersion(1)), Err(unknown("OldParcel")));
     // A newer build that acts as version 1 rejects it too.
-    assert_eq!(decode::<Parcel>(&bytes, Rules(1)), Err(unknown("Parcel")));
-    assert_eq!(decode_skipping::<Parcel>(&bytes, Rules(1)), Ok(parcel(None)));
-    assert_eq!(decode_skipping::<OldParcel>(&bytes, Rules(1)).unwrap().to, "Ann");
+    assert_eq!(decode::<Parcel>(&bytes, ApplyVersion(1)), Err(unknown("Parcel")));
+    assert_eq!(decode_skipping::<Parcel>(&bytes, ApplyVersion(1)), Ok(parcel(None)));
+    assert_eq!(decode_skipping::<OldParcel>(&bytes, ApplyVersion(1)).unwrap().to, "Ann");
     let coloured = encode(&Label::Coloured { rgb: [0; 3] });
-    let unknown = Err(Unreadable::UnknownVariant { of: "Label", number: 5 });
-    assert_eq!(decode::<Label>(&coloured, Rules(1)), unknown);
-    assert_eq!(decode_skipping::<Label>(&coloured, Rules(1)), unknown);
+    let unknown = Err(DecodeError::UnknownVariant { of: "Label", number: 5 });
+    assert_eq!(decode::<Label>(&coloured, ApplyVersion(1)), unknown);
+    assert_eq!(decode_skipping::<Label>(&coloured, ApplyVersion(1)), unknown);
 }
 
 #[test]
-fn a_field_without_a_default_must_be_there() {
-    assert_eq!(decode::<Marked>(&[0], SECOND), Err(Unreadable::Missing { of: "Marked", number: 1 }));
+fn a_field_without_a_default_is_required() {
+    assert_eq!(decode::<Marked>(&[0], VERSION_2), Err(DecodeError::Missing { of: "Marked", number: 1 }));
     assert_eq!(Marked::absent(), None);
-    assert_eq!(Parcel::absent(), decode(&[0], SECOND).ok());
+    assert_eq!(Parcel::absent(), decode(&[0], VERSION_2).ok());
 }
 
 #[test]
-fn bytes_that_no_writer_makes_are_refused() {
+fn non_canonical_encodings_are_rejected() {
     let odd: [(&[u8], &str); 8] = [
         (&[2, 5, 9], "a truncated string"),
         (&[4, 12, 1, 5, 0], "fields out of order"),
@@ -145,11 +145,11 @@ fn bytes_that_no_writer_makes_are_refused() {
         (&[0, 0], "bytes after the value"),
     ];
     for (bytes, what) in odd {
-        assert!(decode::<Parcel>(bytes, SECOND).is_err(), "{what}");
+        assert!(decode::<Parcel>(bytes, VERSION_2).is_err(), "{what}");
     }
     let endless = [0xff; 9].into_iter().chain([1]).collect::<Vec<u8>>();
-    assert_eq!(decode::<Parcel>(&endless, SECOND), Err(Unreadable::Short));
-    assert!(decode::<u64>(&[0xff; 11], SECOND).is_err());
+    assert_eq!(decode::<Parcel>(&endless, VERSION_2), Err(DecodeError::Short));
+    assert!(decode::<u64>(&[0xff; 11], VERSION_2).is_err());
 }
 
 fn label() -> impl Strategy<Value = Label> {
@@ -178,11 +178,11 @@ fn marks() -> impl Strategy<Value = Marked> {
 
 proptest! {
     #[test]
-    fn what_is_written_is_read_again(parcel in parcels(), mut marked in marks()) {
-        prop_assert_eq!(decode::<Parcel>(&encode(&parcel), SECOND), Ok(parcel));
+    fn records_round_trip(parcel in parcels(), mut marked in marks()) {
+        prop_assert_eq!(decode::<Parcel>(&encode(&parcel), VERSION_2), Ok(parcel));
         // The flow label and scope ID of an IPv6 address are not encoded.
         marked.at = marked.at.map(|at| std::net::SocketAddr::new(at.ip(), at.port()));
-        prop_assert_eq!(decode::<Marked>(&encode(&marked), SECOND), Ok(marked));
+        prop_assert_eq!(decode::<Marked>(&encode(&marked), VERSION_2), Ok(marked));
     }
 
     #[test]
@@ -190,14 +190,14 @@ proptest! {
         for mut bytes in [encode(&parcel), encode(&marked)] {
             let at = at.index(bytes.len());
             bytes[at] = with;
-            let _ = decode::<Parcel>(&bytes, SECOND);
-            let _ = decode_skipping::<Marked>(&bytes, Rules(1));
+            let _ = decode::<Parcel>(&bytes, VERSION_2);
+            let _ = decode_skipping::<Marked>(&bytes, ApplyVersion(1));
         }
     }
 
     #[test]
     fn any_bytes_never_panic(bytes: Vec<u8>) {
-        let _ = decode::<Parcel>(&bytes, SECOND);
-        let _ = decode_skipping::<Marked>(&bytes, SECOND);
+        let _ = decode::<Parcel>(&bytes, VERSION_2);
+        let _ = decode_skipping::<Marked>(&bytes, VERSION_2);
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::reader::or_absent;
-use crate::{Reader, Record, Rules, Shape, Unreadable, Writer};
+use crate::{ApplyVersion, DecodeError, Reader, Record, Shape, Writer};
 
 /// As a field, `None` is omitted and `Some` is encoded as its inner value, even a default one. Elsewhere, an option is
 /// a list of zero or one elements.
@@ -17,13 +17,13 @@ impl<T: Record> Record for Option<T> {
         to.end(begun);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let mut from = from.inner()?;
         let value = if from.is_at_end() { None } else { Some(T::take(&mut from)?) };
         if from.is_at_end() {
             Ok(value)
         } else {
-            Err(Unreadable::Malformed("an option has more than one value"))
+            Err(DecodeError::Malformed("an option has more than one value"))
         }
     }
 
@@ -35,8 +35,8 @@ impl<T: Record> Record for Option<T> {
         self.is_none()
     }
 
-    fn follow(&mut self, in_force: Rules) -> Result<(), Rules> {
-        self.as_mut().map_or(Ok(()), |value| value.follow(in_force))
+    fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
+        self.as_mut().map_or(Ok(()), |value| value.downgrade(version))
     }
 
     fn put_field(&self, number: u32, to: &mut Writer) {
@@ -46,7 +46,7 @@ impl<T: Record> Record for Option<T> {
         }
     }
 
-    fn take_field(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take_field(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         T::take(from).map(Some)
     }
 }
@@ -61,7 +61,7 @@ macro_rules! pointer {
                 T::put(self, to);
             }
 
-            fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+            fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
                 T::take(from).map($pointer::new)
             }
 
@@ -73,15 +73,15 @@ macro_rules! pointer {
                 T::is_absent(self)
             }
 
-            fn follow(&mut self, in_force: Rules) -> Result<(), Rules> {
-                $to_change(self).follow(in_force)
+            fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
+                $to_change(self).downgrade(version)
             }
 
             fn put_field(&self, number: u32, to: &mut Writer) {
                 T::put_field(self, number, to);
             }
 
-            fn take_field(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+            fn take_field(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
                 T::take_field(from).map($pointer::new)
             }
         }
@@ -104,25 +104,25 @@ impl<T: Record, E: Record> Record for Result<T, E> {
         to.end_variant(begun);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let (variant, mut fields) = from.variant()?;
         match variant {
-            1 => alone(&mut fields).map(Ok),
-            2 => alone(&mut fields).map(Err),
-            number => Err(Unreadable::UnknownVariant { of: "Result", number }),
+            1 => take_only_field(&mut fields).map(Ok),
+            2 => take_only_field(&mut fields).map(Err),
+            number => Err(DecodeError::UnknownVariant { of: "Result", number }),
         }
     }
 
-    fn follow(&mut self, in_force: Rules) -> Result<(), Rules> {
+    fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
         match self {
-            Ok(value) => value.follow(in_force),
-            Err(error) => error.follow(in_force),
+            Ok(value) => value.downgrade(version),
+            Err(error) => error.downgrade(version),
         }
     }
 }
 
 /// Decodes the only field of a `Result` variant.
-fn alone<T: Record>(from: &mut Reader<'_>) -> Result<T, Unreadable> {
+fn take_only_field<T: Record>(from: &mut Reader<'_>) -> Result<T, DecodeError> {
     let mut found = None;
     while let Some(field) = from.field()? {
         match field.number {

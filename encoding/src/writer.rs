@@ -14,7 +14,7 @@ pub struct Mark(usize);
 
 impl Writer {
     /// Appends to an existing buffer.
-    pub fn after(bytes: Vec<u8>) -> Writer {
+    pub fn appending_to(bytes: Vec<u8>) -> Writer {
         Writer { bytes }
     }
 
@@ -71,7 +71,7 @@ impl Writer {
     pub fn end(&mut self, Mark(at): Mark) {
         let length = self.bytes.len().saturating_sub(at + 1);
         // One byte was reserved for the length. A longer varint shifts the body.
-        let more = digits(length as u64) - 1;
+        let more = varint_len(length as u64) - 1;
         let body = at + 1..self.bytes.len();
         self.bytes.resize(self.bytes.len() + more, 0);
         self.bytes.copy_within(body, at + 1 + more);
@@ -96,7 +96,7 @@ impl Writer {
     /// Completes a variant. If all fields have their defaults, it is encoded like a unit variant, so that a unit
     /// variant can gain fields compatibly.
     pub fn end_variant(&mut self, (variant, Mark(before)): (u32, Mark)) {
-        let body = before + digits(u64::from(variant) << 1);
+        let body = before + varint_len(u64::from(variant) << 1);
         if self.bytes.len() == body + 1 {
             self.bytes.truncate(before);
             self.number(u64::from(variant) << 1);
@@ -107,7 +107,7 @@ impl Writer {
 }
 
 /// The number of bytes in a varint.
-fn digits(number: u64) -> usize {
+fn varint_len(number: u64) -> usize {
     let bits = u64::BITS - (number | 1).leading_zeros();
     bits.div_ceil(7) as usize
 }

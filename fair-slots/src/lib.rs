@@ -10,75 +10,75 @@ use std::net::{IpAddr, Ipv6Addr};
 
 /// `P` identifies a source. `T` is the handle that closes an evicted connection.
 #[derive(Debug)]
-pub struct Places<P, T> {
-    places: usize,
+pub struct FairSlots<P, T> {
+    slots: usize,
     next: u64,
-    taken: BTreeMap<u64, (P, T)>,
-    by_party: BTreeMap<P, BTreeSet<u64>>,
+    occupied: BTreeMap<u64, (P, T)>,
+    by_source: BTreeMap<P, BTreeSet<u64>>,
     /// Sources, ordered by the number of their slots and then by the age of their oldest one.
-    most: BTreeSet<(usize, Reverse<u64>, P)>,
+    by_load: BTreeSet<(usize, Reverse<u64>, P)>,
 }
 
-impl<P: Ord + Clone, T> Places<P, T> {
-    pub fn of(places: usize) -> Places<P, T> {
-        let (taken, by_party, most) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
-        Places { places, next: 0, taken, by_party, most }
+impl<P: Ord + Clone, T> FairSlots<P, T> {
+    pub fn new(slots: usize) -> FairSlots<P, T> {
+        let (occupied, by_source, by_load) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
+        FairSlots { slots, next: 0, occupied, by_source, by_load }
     }
 
     /// Admits a connection. Returns its slot number, and the handle of the evicted connection if the table was full.
-    pub fn enter(&mut self, party: P, with: T) -> (u64, Option<T>) {
+    pub fn admit(&mut self, source: P, with: T) -> (u64, Option<T>) {
         let number = self.next;
         self.next += 1;
-        self.change(&party, |numbers| numbers.insert(number));
-        self.taken.insert(number, (party, with));
-        let gone = (self.taken.len() > self.places).then(|| self.drive_out()).flatten();
-        (number, gone)
+        self.change(&source, |numbers| numbers.insert(number));
+        self.occupied.insert(number, (source, with));
+        let evictions = (self.occupied.len() > self.slots).then(|| self.evict()).flatten();
+        (number, evictions)
     }
 
     /// Evicts the oldest connection of the source with the most slots, counting the new one. Among equal sources, the
     /// oldest connection overall is evicted.
-    fn drive_out(&mut self) -> Option<T> {
-        let Reverse(number) = self.most.last()?.1;
-        self.leave(number)
+    fn evict(&mut self) -> Option<T> {
+        let Reverse(number) = self.by_load.last()?.1;
+        self.release(number)
     }
 
     /// Frees a slot. Returns `None` if it was already freed or evicted.
-    pub fn leave(&mut self, number: u64) -> Option<T> {
-        let (party, with) = self.taken.remove(&number)?;
-        self.change(&party, |numbers| numbers.remove(&number));
+    pub fn release(&mut self, number: u64) -> Option<T> {
+        let (source, with) = self.occupied.remove(&number)?;
+        self.change(&source, |numbers| numbers.remove(&number));
         Some(with)
     }
 
-    fn change(&mut self, party: &P, change: impl FnOnce(&mut BTreeSet<u64>) -> bool) {
-        let mut numbers = self.by_party.remove(party).unwrap_or_default();
+    fn change(&mut self, source: &P, change: impl FnOnce(&mut BTreeSet<u64>) -> bool) {
+        let mut numbers = self.by_source.remove(source).unwrap_or_default();
         if let Some(first) = numbers.first() {
-            self.most.remove(&(numbers.len(), Reverse(*first), party.clone()));
+            self.by_load.remove(&(numbers.len(), Reverse(*first), source.clone()));
         }
         change(&mut numbers);
         if let Some(first) = numbers.first() {
-            self.most.insert((numbers.len(), Reverse(*first), party.clone()));
-            self.by_party.insert(party.clone(), numbers);
+            self.by_load.insert((numbers.len(), Reverse(*first), source.clone()));
+            self.by_source.insert(source.clone(), numbers);
         }
     }
 
     /// The oldest connection of a source.
-    pub fn oldest_of(&self, party: &P) -> Option<&T> {
-        let number = self.by_party.get(party)?.first()?;
-        self.taken.get(number).map(|(_, with)| with)
+    pub fn oldest_of(&self, source: &P) -> Option<&T> {
+        let number = self.by_source.get(source)?.first()?;
+        self.occupied.get(number).map(|(_, with)| with)
     }
 
     /// The oldest connection of all.
     pub fn oldest(&self) -> Option<&T> {
-        self.taken.values().next().map(|(_, with)| with)
+        self.occupied.values().next().map(|(_, with)| with)
     }
 
     /// The number of occupied slots.
     pub fn len(&self) -> usize {
-        self.taken.len()
+        self.occupied.len()
     }
 
     pub fn is_empty(&self) -> bool {
-        self.taken.is_empty()
+        self.occupied.is_empty()
     }
 }
 
@@ -91,7 +91,7 @@ pub fn network(from: IpAddr) -> IpAddr {
 }
 
 /// Formats a result of [`network`]: `192.0.2.7` or `2001:db8::/64`.
-pub fn written(network: IpAddr) -> String {
+pub fn format_network(network: IpAddr) -> String {
     if network.is_ipv6() { format!("{network}/64") } else { network.to_string() }
 }
 
@@ -100,36 +100,36 @@ mod tests {
     use super::*;
 
     /// Admits a connection from each host into four slots. Returns the slot number that each admission evicts.
-    fn gone(hosts: &[u8]) -> Vec<Option<u64>> {
-        let mut places = Places::of(4);
-        hosts.iter().zip(0..).map(|(host, number)| places.enter(*host, number).1).collect()
+    fn evictions(hosts: &[u8]) -> Vec<Option<u64>> {
+        let mut slots = FairSlots::new(4);
+        hosts.iter().zip(0..).map(|(host, number)| slots.admit(*host, number).1).collect()
     }
 
     #[test]
-    fn a_flood_of_one_party_drives_out_itself_alone() {
-        let asked = gone(&[1, 2, 1, 1, 1, 1, 3, 1]);
-        assert_eq!(asked, [None, None, None, None, Some(0), Some(2), Some(3), Some(4)]);
+    fn a_flooding_source_evicts_only_its_own_connections() {
+        let evicted = evictions(&[1, 2, 1, 1, 1, 1, 3, 1]);
+        assert_eq!(evicted, [None, None, None, None, Some(0), Some(2), Some(3), Some(4)]);
     }
 
     #[test]
-    fn of_many_parties_the_oldest_goes() {
-        assert_eq!(gone(&[1, 2, 3, 4, 5, 6]), [None, None, None, None, Some(0), Some(1)]);
-        assert_eq!(gone(&[1, 2, 3, 4, 3, 3]), [None, None, None, None, Some(2), Some(4)]);
+    fn among_equal_sources_the_oldest_connection_is_evicted() {
+        assert_eq!(evictions(&[1, 2, 3, 4, 5, 6]), [None, None, None, None, Some(0), Some(1)]);
+        assert_eq!(evictions(&[1, 2, 3, 4, 3, 3]), [None, None, None, None, Some(2), Some(4)]);
     }
 
     #[test]
-    fn who_left_costs_nobody_a_place() {
-        let mut places = Places::of(1);
-        let (number, _) = places.enter(1, 'a');
-        assert_eq!((places.leave(number), places.leave(number), places.is_empty()), (Some('a'), None, true));
-        assert_eq!(places.enter(2, 'b').1, None);
-        assert_eq!((places.oldest_of(&2), places.oldest_of(&3)), (Some(&'b'), None));
-        assert_eq!(places.enter(3, 'c').1, Some('b'));
-        assert_eq!((places.len(), places.by_party.len(), places.most.len()), (1, 1, 1));
+    fn a_released_slot_is_reused_without_eviction() {
+        let mut slots = FairSlots::new(1);
+        let (number, _) = slots.admit(1, 'a');
+        assert_eq!((slots.release(number), slots.release(number), slots.is_empty()), (Some('a'), None, true));
+        assert_eq!(slots.admit(2, 'b').1, None);
+        assert_eq!((slots.oldest_of(&2), slots.oldest_of(&3)), (Some(&'b'), None));
+        assert_eq!(slots.admit(3, 'c').1, Some('b'));
+        assert_eq!((slots.len(), slots.by_source.len(), slots.by_load.len()), (1, 1, 1));
     }
 
     #[test]
-    fn a_host_of_ipv6_has_one_network_whatever_address_of_it_it_takes() {
+    fn addresses_in_one_ipv6_64_are_one_source() {
         let [one, other, elsewhere] =
             ["2001:db8::1", "2001:db8::ffff:2", "2001:db8:0:1::1"].map(|text| network(text.parse().unwrap()));
         assert_eq!(one, other);

@@ -10,17 +10,17 @@ use std::time::Duration;
 use tandem_cluster::Cluster;
 use tandem_state::config::Calendar;
 use tandem_state::{ClusterTime, Command, State, TenantId};
-use tandem_transport::http::{Web, WebError};
+use tandem_transport::http::{HttpClientError, SafeHttpClient};
 
-use self::icalendar::Busy;
+use self::icalendar::BusyInterval;
 use crate::runner::{Failure, Job};
 
 /// The timeout of one HTTP request.
-const WITHIN: Duration = Duration::from_secs(20);
+const HTTP_TIMEOUT: Duration = Duration::from_secs(20);
 /// The most concurrent fetches per tenant, so that its unresponsive servers delay no other tenant.
-const AT_ONCE_OF_TENANT: usize = 5;
+const CONCURRENCY_PER_TENANT: usize = 5;
 /// How far ahead events are read. They still apply while the calendar server is down.
-const AHEAD_MS: u64 = 24 * 3_600_000;
+const LOOKAHEAD_MS: u64 = 24 * 3_600_000;
 
 /// An extension and the source of its calendar. A changed source is a new key, which is fetched at once.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,40 +32,41 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    fn of(tenant: TenantId, number: &str, calendar: &Calendar) -> Source {
+    fn new(tenant: TenantId, number: &str, calendar: &Calendar) -> Source {
         let auth = calendar.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
         Source { tenant, number: number.to_owned(), url: calendar.url.clone(), auth }
     }
 
     fn is_configured(&self, view: &State) -> bool {
         let calendar = view.extension(self.tenant, &self.number).and_then(|one| one.calendar.as_deref());
-        calendar.is_some_and(|calendar| Source::of(self.tenant, &self.number, calendar) == *self)
+        calendar.is_some_and(|calendar| Source::new(self.tenant, &self.number, calendar) == *self)
     }
 }
 
 /// The state that [`Fetch`] and [`Status`] share.
 pub(crate) struct Calendars {
     cluster: Cluster,
-    web: OnceLock<Web>,
+    http: OnceLock<SafeHttpClient>,
     /// The busy times of the last successful fetch.
-    busy: Mutex<BTreeMap<Source, Vec<Busy>>>,
+    busy: Mutex<BTreeMap<Source, Vec<BusyInterval>>>,
 }
 
 impl Calendars {
     pub(crate) fn new(cluster: Cluster) -> Arc<Calendars> {
-        Arc::new(Calendars { cluster, web: OnceLock::new(), busy: Mutex::default() })
+        Arc::new(Calendars { cluster, http: OnceLock::new(), busy: Mutex::default() })
     }
 
-    fn web(&self) -> Result<&Web, WebError> {
-        if let Some(web) = self.web.get() {
-            return Ok(web);
+    fn http(&self) -> Result<&SafeHttpClient, HttpClientError> {
+        if let Some(http) = self.http.get() {
+            return Ok(http);
         }
         let cluster = self.cluster.clone();
-        let web = Web::new(Arc::new(move |address| cluster.view().allows_inner_address(address)))?;
-        Ok(self.web.get_or_init(|| web))
+        let http =
+            SafeHttpClient::new(Arc::new(move |address| cluster.view().allows_inner_address(address)))?;
+        Ok(self.http.get_or_init(|| http))
     }
 
-    fn busy(&self) -> MutexGuard<'_, BTreeMap<Source, Vec<Busy>>> {
+    fn busy(&self) -> MutexGuard<'_, BTreeMap<Source, Vec<BusyInterval>>> {
         self.busy.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -73,7 +74,7 @@ impl Calendars {
     fn update(&self, source: &Source) -> Option<Command> {
         let view = self.cluster.view();
         let busy = self.busy().get(source).filter(|_| source.is_configured(&view))?.clone();
-        icalendar::told(&view, (source.tenant, &source.number), &busy, self.cluster.now())
+        icalendar::update_command(&view, (source.tenant, &source.number), &busy, self.cluster.now())
     }
 }
 
@@ -93,12 +94,14 @@ impl Job for Fetch {
         let view = self.0.cluster.view();
         let extensions = view.config.extensions.iter();
         extensions
-            .filter_map(|((tenant, number), one)| Some(Source::of(*tenant, number, one.calendar.as_deref()?)))
+            .filter_map(|((tenant, number), one)| {
+                Some(Source::new(*tenant, number, one.calendar.as_deref()?))
+            })
             .collect()
     }
 
     fn may_start<'a>(source: &Source, running: impl Iterator<Item = &'a Source>) -> bool {
-        running.filter(|other| other.tenant == source.tenant).count() < AT_ONCE_OF_TENANT
+        running.filter(|other| other.tenant == source.tenant).count() < CONCURRENCY_PER_TENANT
     }
 
     async fn run(&self, source: &Source, _: u32) -> Result<(), String> {
@@ -106,11 +109,12 @@ impl Job for Fetch {
         let zone = calendars.cluster.view().tenant(source.tenant).map(|tenant| tenant.timezone.clone());
         let Some(zone) = zone else { return Ok(()) };
         // If this fetch fails, earlier busy times stay in force. Without any, the extension is not busy.
-        let text = async { fetch(calendars.web()?, source, now).await }.await;
+        let text = async { fetch(calendars.http()?, source, now).await }.await;
         calendars.busy().entry(source.clone()).or_default();
         let text = text.map_err(|error| error.to_string())?;
-        let parsed =
-            tokio::task::spawn_blocking(move || icalendar::busy(&text, &zone, (now, now.plus_ms(AHEAD_MS))));
+        let parsed = tokio::task::spawn_blocking(move || {
+            icalendar::busy(&text, &zone, (now, now.plus_ms(LOOKAHEAD_MS)))
+        });
         let busy = parsed.await.map_err(|error| error.to_string())?;
         calendars.busy().insert(source.clone(), busy);
         if let Some(command) = calendars.update(source).filter(|_| calendars.cluster.is_leader()) {
@@ -161,15 +165,15 @@ impl Job for Status {
 }
 
 /// Tries a plain GET for an iCalendar file first. If the URL has none, sends a CalDAV query for the upcoming events.
-async fn fetch(web: &Web, of: &Source, now: ClusterTime) -> Result<String, WebError> {
-    let auth = of.auth.as_ref().map(|(user, password)| (user.as_str(), password.as_str()));
-    let file = web.calendar(&of.url, auth, None, WITHIN).await;
+async fn fetch(http: &SafeHttpClient, source: &Source, now: ClusterTime) -> Result<String, HttpClientError> {
+    let auth = source.auth.as_ref().map(|(user, password)| (user.as_str(), password.as_str()));
+    let file = http.calendar(&source.url, auth, None, HTTP_TIMEOUT).await;
     match file {
         Ok(text) if text.contains("BEGIN:VCALENDAR") => return Ok(text),
-        Ok(_) | Err(WebError::Status(404..=405 | 501)) => {}
+        Ok(_) | Err(HttpClientError::Status(404..=405 | 501)) => {}
         Err(error) => return Err(error),
     }
-    let query = icalendar::query((now, now.plus_ms(AHEAD_MS)));
-    let found = web.calendar(&of.url, auth, Some(query), WITHIN).await?;
-    icalendar::in_answer(&found).ok_or(WebError::Answer)
+    let query = icalendar::query((now, now.plus_ms(LOOKAHEAD_MS)));
+    let found = http.calendar(&source.url, auth, Some(query), HTTP_TIMEOUT).await?;
+    icalendar::calendars_in_response(&found).ok_or(HttpClientError::InvalidResponse)
 }

@@ -16,9 +16,9 @@ use tandem_transport::redirect::{self, Follow};
 use crate::runner::{Failure, Job};
 
 /// The most CDRs in one request.
-const AT_ONCE: usize = 500;
+const BATCH_MAX: usize = 500;
 /// The timeout of one HTTP request.
-const PATIENCE: Duration = Duration::from_secs(20);
+const HTTP_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) struct Feeds {
     cluster: Cluster,
@@ -41,7 +41,7 @@ impl Job for Feeds {
 
     fn keys(&self) -> Vec<String> {
         let view = self.cluster.view();
-        let posted = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.is_of_files());
+        let posted = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.writes_files());
         posted.map(|feed| feed.name.clone()).collect()
     }
 
@@ -76,7 +76,7 @@ impl Job for Feeds {
 fn client() -> reqwest::Result<reqwest::Client> {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let redirects = || redirect::policy(Follow::SameRequest, |_| true);
-    let builder = || reqwest::Client::builder().no_proxy().timeout(PATIENCE).redirect(redirects());
+    let builder = || reqwest::Client::builder().no_proxy().timeout(HTTP_TIMEOUT).redirect(redirects());
     // A host without CA certificates can still use plain HTTP.
     builder().build().or_else(|_| builder().tls_certs_only([]).build())
 }
@@ -87,7 +87,7 @@ async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Resu
         let view = cluster.view();
         let Some(from) = view.billing.feed_positions.get(&feed.name).copied() else { return Ok(()) };
         let archive = cluster.archive();
-        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, AT_ONCE)).await;
+        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, BATCH_MAX)).await;
         let cdrs =
             read.map_err(|error| error.to_string())?.map_err(|error: ArchiveError| error.to_string())?;
         if cdrs.is_empty() {
@@ -95,8 +95,8 @@ async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Resu
         }
         let next = from + cdrs.len() as u64;
         let views: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::of(&view, cdr)).collect();
-        let (kind, body) = written(&view, feed.format, views)?;
-        let (time, signature) = signed(feed, &body);
+        let (kind, body) = format_body(&view, feed.format, views)?;
+        let (time, signature) = sign(feed, &body);
         let request = http
             .post(&feed.url)
             .header("content-type", kind)
@@ -104,22 +104,22 @@ async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Resu
             .header("x-tandem-first", from.to_string())
             .header("x-tandem-time", time)
             .header("x-tandem-signature", signature);
-        let answer = request.body(body).send().await.map_err(|error| error.without_url().to_string())?;
-        if let Some(location) = redirect::location(&answer) {
+        let response = request.body(body).send().await.map_err(|error| error.without_url().to_string())?;
+        if let Some(location) = redirect::location(&response) {
             return Err(format!(
                 "the server returned {} and redirects to {location}: correct the feed's `url`",
-                answer.status()
+                response.status()
             ));
         }
-        if !answer.status().is_success() {
-            return Err(format!("the server returned {}", answer.status()));
+        if !response.status().is_success() {
+            return Err(format!("the server returned {}", response.status()));
         }
-        let command = Command::FeedRead { feed: feed.name.clone(), next };
+        let command = Command::AdvanceFeed { feed: feed.name.clone(), next };
         crate::commit(cluster, command).await?;
     }
 }
 
-pub(super) fn written(
+pub(super) fn format_body(
     view: &State,
     format: CdrFormat,
     cdrs: Vec<CdrView>,
@@ -139,7 +139,7 @@ pub(super) fn written(
 }
 
 /// Returns the Unix time, and the hexadecimal HMAC-SHA256 of that time, a dot and the body.
-fn signed(feed: &CdrFeed, body: &str) -> (String, String) {
+fn sign(feed: &CdrFeed, body: &str) -> (String, String) {
     let time = jiff::Timestamp::now().as_second().to_string();
     let key = hmac::Key::new(hmac::HMAC_SHA256, feed.secret.0.as_bytes());
     let tag = hmac::sign(&key, format!("{time}.{body}").as_bytes());

@@ -19,11 +19,11 @@ use crate::cdr_feeds;
 use crate::runner::{Failure, Job};
 
 /// The most CDRs in one write.
-const AT_ONCE: usize = 1_000;
+const BATCH_MAX: usize = 1_000;
 
 /// A feed's progress, stored in the file `place`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct Place {
+struct FeedProgress {
     /// The sequence number of the next CDR in the archive.
     next: u64,
     /// The name of the current file.
@@ -47,7 +47,7 @@ impl Job for Files {
 
     fn keys(&self) -> Vec<String> {
         let view = self.cluster.view();
-        let written = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| feed.is_of_files());
+        let written = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| feed.writes_files());
         written.map(|feed| feed.name.clone()).collect()
     }
 
@@ -75,27 +75,29 @@ impl Job for Files {
 }
 
 /// Prefixes an error with the path.
-fn at(path: &Path, error: impl std::fmt::Display) -> io::Error {
+fn with_path(path: &Path, error: impl std::fmt::Display) -> io::Error {
     io::Error::other(format!("{}: {error}", path.display()))
 }
 
 fn write_all(archive: &Archive, view: &State, feed: &CdrFeed, folder: &Path, first: u64) -> io::Result<()> {
-    fs::create_dir_all(folder).map_err(|error| at(folder, error))?;
-    let mut place = read(folder)?.unwrap_or(Place { next: first, file: String::new(), bytes: 0 });
+    fs::create_dir_all(folder).map_err(|error| with_path(folder, error))?;
+    let mut progress =
+        read_progress(folder)?.unwrap_or(FeedProgress { next: first, file: String::new(), bytes: 0 });
     loop {
-        let cdrs = archive.cdrs_from(place.next, AT_ONCE).map_err(io::Error::other)?;
+        let cdrs = archive.cdrs_from(progress.next, BATCH_MAX).map_err(io::Error::other)?;
         let cdrs: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::of(view, cdr)).collect();
         let Some(first) = cdrs.first() else { return Ok(()) };
         // A CDR that ended just before midnight can follow CDRs of the next day. It goes into the current file.
-        let file = file_of(first, feed.format).max(place.file.clone());
+        let file = file_of(first, feed.format).max(progress.file.clone());
         let same_day = cdrs.iter().take_while(|cdr| file_of(cdr, feed.format) <= file).count();
         let cdrs = cdrs.get(..same_day).unwrap_or_default().to_vec();
-        let from = if file == place.file { place.bytes } else { 0 };
+        let from = if file == progress.file { progress.bytes } else { 0 };
         let text = text(view, feed.format, cdrs, from == 0)?;
-        append(&folder.join(&file), from, text.as_bytes()).map_err(|error| at(Path::new(&file), error))?;
-        let (next, bytes) = (place.next + same_day as u64, from + text.len() as u64);
-        place = Place { next, file, bytes };
-        write(folder, &place)?;
+        append(&folder.join(&file), from, text.as_bytes())
+            .map_err(|error| with_path(Path::new(&file), error))?;
+        let (next, bytes) = (progress.next + same_day as u64, from + text.len() as u64);
+        progress = FeedProgress { next, file, bytes };
+        write_progress(folder, &progress)?;
     }
 }
 
@@ -114,7 +116,7 @@ fn text(view: &State, format: CdrFormat, cdrs: Vec<CdrView>, is_first: bool) -> 
         let lines = cdrs.iter().map(serde_json::to_string).collect::<Result<Vec<_>, _>>()?;
         return Ok(lines.join("\n") + "\n");
     }
-    let (_, text) = cdr_feeds::written(view, format, cdrs).map_err(io::Error::other)?;
+    let (_, text) = cdr_feeds::format_body(view, format, cdrs).map_err(io::Error::other)?;
     let rows = text.split_once('\n').map_or("", |(_, rows)| rows).to_owned();
     Ok(if is_first { text } else { rows })
 }
@@ -127,19 +129,19 @@ fn append(path: &Path, from: u64, bytes: &[u8]) -> io::Result<()> {
     file.sync_data()
 }
 
-fn read(folder: &Path) -> io::Result<Option<Place>> {
+fn read_progress(folder: &Path) -> io::Result<Option<FeedProgress>> {
     let path = folder.join("place");
     match fs::read(&path) {
-        Ok(bytes) => Ok(Some(serde_json::from_slice(&bytes).map_err(|error| at(&path, error))?)),
+        Ok(bytes) => Ok(Some(serde_json::from_slice(&bytes).map_err(|error| with_path(&path, error))?)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(at(&path, error)),
+        Err(error) => Err(with_path(&path, error)),
     }
 }
 
-fn write(folder: &Path, place: &Place) -> io::Result<()> {
+fn write_progress(folder: &Path, progress: &FeedProgress) -> io::Result<()> {
     let (new, path) = (folder.join("place.new"), folder.join("place"));
     let mut file = File::create(&new)?;
-    file.write_all(&serde_json::to_vec(place)?)?;
+    file.write_all(&serde_json::to_vec(progress)?)?;
     file.sync_data()?;
     fs::rename(new, path)?;
     File::open(folder)?.sync_all()
@@ -155,19 +157,22 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_before_a_crash_is_written_once() {
+    fn a_crash_does_not_duplicate_cdrs() {
         let folder = std::env::temp_dir().join(format!("tandem-feed-{}", std::process::id()));
         fs::create_dir_all(&folder).unwrap();
         let (state, path) = (State::default(), folder.join("2014-09-21.csv"));
         let text = |is_first| text(&state, CdrFormat::Csv, vec![cdr()], is_first).unwrap();
         append(&path, 0, text(true).as_bytes()).unwrap();
-        let place =
-            Place { next: 1, file: "2014-09-21.csv".into(), bytes: fs::metadata(&path).unwrap().len() };
-        write(&folder, &place).unwrap();
+        let progress = FeedProgress {
+            next: 1,
+            file: "2014-09-21.csv".into(),
+            bytes: fs::metadata(&path).unwrap().len(),
+        };
+        write_progress(&folder, &progress).unwrap();
         // Simulates a crash before the cursor is updated.
-        append(&path, place.bytes, b"half a li").unwrap();
-        assert_eq!(read(&folder).unwrap(), Some(place.clone()));
-        append(&path, place.bytes, text(false).as_bytes()).unwrap();
+        append(&path, progress.bytes, b"half a li").unwrap();
+        assert_eq!(read_progress(&folder).unwrap(), Some(progress.clone()));
+        append(&path, progress.bytes, text(false).as_bytes()).unwrap();
         let lines: Vec<String> = fs::read_to_string(&path).unwrap().lines().map(str::to_owned).collect();
         assert!(lines.len() == 3 && lines[0].starts_with("id,") && lines[1] == lines[2], "{lines:?}");
         assert_eq!(file_of(&cdr(), CdrFormat::Csv), "2014-09-21.csv");

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use tandem_billing::invoice::{self, Calls, Document};
+use tandem_billing::invoice::{self, CallTotals, Document};
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::CdrQuery;
-use tandem_state::{ClusterTime, Command, Month, State, TenantId};
+use tandem_state::{ClosedMonth, ClusterTime, Command, State, TenantId};
 
 use crate::runner::{Failure, Job};
 
@@ -28,16 +28,16 @@ impl Job for Invoicing {
             .billing
             .accounts
             .iter()
-            .filter_map(|(tenant, account)| Some((*tenant, account.closed.first()?)));
+            .filter_map(|(tenant, account)| Some((*tenant, account.closed_months.first()?)));
         let complete = closed.filter(|(tenant, month)| invoice::is_complete(&view, *tenant, month));
         complete.map(|(tenant, month)| (tenant, month.until)).collect()
     }
 
     async fn run(&self, &(tenant, until): &Self::Key, _: u32) -> Result<(), String> {
         let view = self.0.view();
-        let oldest = view.billing.accounts.get(&tenant).and_then(|account| account.closed.first());
+        let oldest = view.billing.accounts.get(&tenant).and_then(|account| account.closed_months.first());
         let Some(month) = oldest.filter(|month| month.until == until) else { return Ok(()) };
-        write(&self.0, &view, tenant, month).await
+        issue(&self.0, &view, tenant, month).await
     }
 
     fn log_failure(&self, (tenant, _): &Self::Key, failure: &Failure, _: bool) {
@@ -45,26 +45,28 @@ impl Job for Invoicing {
     }
 }
 
-async fn write(cluster: &Cluster, view: &State, tenant: TenantId, month: &Month) -> Result<(), String> {
-    let calls = added_up(cluster, tenant, invoice::billed_tenants(view, tenant), month).await?;
+async fn issue(cluster: &Cluster, view: &State, tenant: TenantId, month: &ClosedMonth) -> Result<(), String> {
+    let calls = sum_calls(cluster, tenant, invoice::billed_tenants(view, tenant), month).await?;
     let document = Document::of(view, tenant, month, &calls);
     let document = match document {
-        Some(document) => Some(cluster.keep_file(document.bytes()).await.map_err(|error| error.to_string())?),
+        Some(document) => {
+            Some(cluster.store_file(document.to_bytes()).await.map_err(|error| error.to_string())?)
+        }
         None => None,
     };
     crate::commit(cluster, Command::Invoice { tenant, until: month.until, document, usage: calls.cost() })
         .await
 }
 
-async fn added_up(
+async fn sum_calls(
     cluster: &Cluster,
     payer: TenantId,
     tenants: Vec<TenantId>,
-    month: &Month,
-) -> Result<Calls, String> {
+    month: &ClosedMonth,
+) -> Result<CallTotals, String> {
     let (archive, from, until) = (cluster.archive(), month.from, month.until);
     let add = move || {
-        let mut calls = Calls::default();
+        let mut calls = CallTotals::default();
         for tenant in tenants {
             let mut cursor = None;
             loop {
@@ -81,7 +83,7 @@ async fn added_up(
         loop {
             let page = archive.ledger(payer, cursor.as_deref(), PAGE)?;
             let of_month = page.items.iter().filter(|entry| entry.at >= from && entry.at < until);
-            of_month.for_each(|entry| calls.correct(entry));
+            of_month.for_each(|entry| calls.add_correction(entry));
             let is_before = page.items.last().is_none_or(|entry| entry.at < from);
             cursor = page.next_cursor.filter(|_| !is_before);
             if cursor.is_none() {
@@ -90,7 +92,7 @@ async fn added_up(
         }
         Ok(calls)
     };
-    let added: Result<Result<Calls, tandem_cluster::archive::ArchiveError>, _> =
+    let added: Result<Result<CallTotals, tandem_cluster::archive::ArchiveError>, _> =
         tokio::task::spawn_blocking(add).await;
     added.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
 }

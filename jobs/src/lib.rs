@@ -23,20 +23,20 @@ use tandem_state::{Command, Outcome, Principal};
 
 use crate::runner::Job;
 
-type Work = Pin<Box<dyn Future<Output = ()> + Send>>;
+type JobFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// A job with its runner, for a supervisor.
 pub struct Service {
     /// The `service` label in metrics.
     pub name: &'static str,
     /// Starts the job from the beginning. The future never ends.
-    pub start: Box<dyn Fn() -> Work + Send + Sync>,
+    pub start: Box<dyn Fn() -> JobFuture + Send + Sync>,
 }
 
 impl Service {
     fn of<J: Job>(cluster: &Cluster, job: J) -> Service {
         let (cluster, job) = (cluster.clone(), Arc::new(job));
-        let start = move || -> Work {
+        let start = move || -> JobFuture {
             let cluster = cluster.clone();
             Box::pin(runner::run(Arc::clone(&job), move || cluster.is_leader()))
         };
@@ -45,7 +45,7 @@ impl Service {
 }
 
 /// The jobs of a full node.
-pub fn back_office(cluster: &Cluster) -> Vec<Service> {
+pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
     let calendars = calendars::Calendars::new(cluster.clone());
     vec![
         Service::of(cluster, mail::Outbox::new(cluster.clone())),

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use tandem_billing::invoice::Document;
 use tandem_cluster::Cluster;
-use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, MailTls, Message};
+use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, MailTls, VoicemailMessage};
 use tandem_state::{Command, State, TenantId};
-use tandem_transport::smtp::{self, Letter, MailError, Relay};
+use tandem_transport::smtp::{self, Email, MailError, Relay};
 
 use crate::runner::{Failure, Job};
 
@@ -20,24 +20,24 @@ use crate::runner::{Failure, Job};
 const TIMEOUT: Duration = Duration::from_secs(20);
 const TIMEOUT_MAX: Duration = Duration::from_secs(160);
 /// A relay that timed out is tried last for this long.
-const DEMOTED: Duration = Duration::from_secs(300);
+const DEMOTION: Duration = Duration::from_secs(300);
 
 /// A mail's tenant and id.
-type Row = (TenantId, String);
+type MailKey = (TenantId, String);
 
 pub(crate) struct Outbox {
     cluster: Cluster,
-    silent: SilentRelays,
+    timed_out: TimedOutRelays,
 }
 
 impl Outbox {
     pub(crate) fn new(cluster: Cluster) -> Outbox {
-        Outbox { cluster, silent: SilentRelays::default() }
+        Outbox { cluster, timed_out: TimedOutRelays::default() }
     }
 }
 
 impl Job for Outbox {
-    type Key = Row;
+    type Key = MailKey;
     const NAME: &'static str = "mail";
     const INTERVAL: Duration = Duration::from_secs(1);
     /// A mail whose attachment is gone stays in the state, and must not be started in every round.
@@ -46,44 +46,47 @@ impl Job for Outbox {
     const RETRY_MAX: Duration = Duration::from_secs(1_800);
     const CONCURRENCY: usize = 8;
 
-    fn keys(&self) -> Vec<Row> {
+    fn keys(&self) -> Vec<MailKey> {
         self.cluster.view().config.mails.keys().cloned().collect()
     }
 
-    async fn run(&self, row: &Row, failures: u32) -> Result<(), String> {
+    async fn run(&self, key: &MailKey, failures: u32) -> Result<(), String> {
         let timeout = TIMEOUT.saturating_mul(1 << failures.min(8)).min(TIMEOUT_MAX);
-        send(&self.cluster, row, &self.silent, timeout).await
+        send(&self.cluster, key, &self.timed_out, timeout).await
     }
 
-    fn log_failure(&self, (tenant, id): &Row, failure: &Failure, _: bool) {
+    fn log_failure(&self, (tenant, id): &MailKey, failure: &Failure, _: bool) {
         metrics::counter!("tandem_mails_refused_total").increment(1);
         let retry_s = failure.wait.as_secs();
         tracing::warn!(%tenant, message = id, why = failure.error, retry_s, "cannot send an e-mail; will retry");
     }
 
-    fn report(&self, failures: Vec<(&Row, &Failure)>) {
+    fn report(&self, failures: Vec<(&MailKey, &Failure)>) {
         let next = failures.iter().map(|(_, failure)| failure).min_by_key(|failure| failure.wait);
         let waiting =
             next.map(|failure| format!("{} waiting for a retry: {}", failures.len(), failure.error));
-        let silent =
-            self.silent.names().into_iter().map(|relay| format!("relay {relay} timed out and is tried last"));
+        let timed_out = self
+            .timed_out
+            .names()
+            .into_iter()
+            .map(|relay| format!("relay {relay} timed out and is tried last"));
         let advice = "check the relays under `mail_relays`; no mail is lost";
-        self.cluster.warn("e-mail", waiting.into_iter().chain(silent), advice);
+        self.cluster.warn("e-mail", waiting.into_iter().chain(timed_out), advice);
     }
 }
 
 /// When each relay last timed out.
 #[derive(Default)]
-struct SilentRelays(Mutex<HashMap<String, Instant>>);
+struct TimedOutRelays(Mutex<HashMap<String, Instant>>);
 
-impl SilentRelays {
+impl TimedOutRelays {
     fn add(&self, relay: &str) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(relay.to_owned(), Instant::now());
     }
 
     fn names(&self) -> Vec<String> {
         let mut relays = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        relays.retain(|_, since| since.elapsed() < DEMOTED);
+        relays.retain(|_, since| since.elapsed() < DEMOTION);
         relays.keys().cloned().collect()
     }
 }
@@ -92,39 +95,39 @@ impl SilentRelays {
 /// sent again with the same `Message-ID`.
 async fn send(
     cluster: &Cluster,
-    (tenant, id): &Row,
-    silent: &SilentRelays,
+    (tenant, id): &MailKey,
+    timed_out: &TimedOutRelays,
     timeout: Duration,
 ) -> Result<(), String> {
     let view = cluster.view();
-    let Some(due) = view.find::<Mail>(*tenant, id) else { return Ok(()) };
-    let invoice = due.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
-    let message = view.find::<Message>(*tenant, id);
+    let Some(mail) = view.find::<Mail>(*tenant, id) else { return Ok(()) };
+    let invoice = mail.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
+    let message = view.find::<VoicemailMessage>(*tenant, id);
     let Some(file) = invoice.map(|invoice| invoice.document).or(message.map(|message| message.sound)) else {
         return Ok(());
     };
     let bytes = cluster.file(file).await.map_err(|error| error.to_string())?;
     let bytes = bytes.ok_or("the attachment is not on any reachable node")?;
     let written = |relay: &MailRelay| match (invoice, message) {
-        (Some(invoice), _) => letter_with_invoice(&view, *tenant, invoice, relay, due, &bytes),
-        (None, message) => letter(&view, *tenant, message?, relay, due, &bytes),
+        (Some(invoice), _) => invoice_email(&view, *tenant, invoice, relay, mail, &bytes),
+        (None, message) => voicemail_email(&view, *tenant, message?, relay, mail, &bytes),
     };
     let mut why = "no mail relay is configured: add one under `mail_relays`".to_owned();
     let (mut relays, demoted) =
-        (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), silent.names());
+        (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), timed_out.names());
     relays.sort_by_key(|relay| demoted.contains(&relay.name));
     for relay in relays {
-        let Some((server, letter)) = server_of(relay).zip(written(relay)) else { continue };
-        match smtp::send(&server, letter, timeout).await {
+        let Some((server, voicemail_email)) = server_of(relay).zip(written(relay)) else { continue };
+        match smtp::send(&server, voicemail_email, timeout).await {
             Ok(()) => {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 tracing::info!(%tenant, message = id, relay = relay.name, "an e-mail was sent");
-                return forget(cluster, &view, *tenant, id).await;
+                return remove_from_outbox(cluster, &view, *tenant, id).await;
             }
             Err(error) => {
                 if matches!(error, MailError::TimedOut(_)) {
                     tracing::warn!(relay = relay.name, %error, "a mail relay timed out; trying the other relays first");
-                    silent.add(&relay.name);
+                    timed_out.add(&relay.name);
                 }
                 why = format!("{}: {error}", relay.name);
             }
@@ -134,63 +137,68 @@ async fn send(
 }
 
 fn server_of(relay: &MailRelay) -> Option<Relay> {
-    let (tls, host, port) = relay.place()?;
+    let (tls, host, port) = relay.endpoint()?;
     let tls = match tls {
         MailTls::None => smtp::MailTls::None,
-        MailTls::Later => smtp::MailTls::Later,
-        MailTls::AtOnce => smtp::MailTls::AtOnce,
+        MailTls::StartTls => smtp::MailTls::StartTls,
+        MailTls::Implicit => smtp::MailTls::Implicit,
     };
     let login = relay.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
     Some(Relay { host: host.to_owned(), port, tls, login })
 }
 
-fn letter(
+fn voicemail_email(
     view: &State,
     tenant: TenantId,
-    message: &Message,
+    message: &VoicemailMessage,
     relay: &MailRelay,
-    due: &Mail,
-    sound: &[u8],
-) -> Option<Letter> {
-    let words = voicemail::words(view, tenant, message)?;
-    Some(Letter {
-        id: words.id,
+    mail: &Mail,
+    audio: &[u8],
+) -> Option<Email> {
+    let notification = voicemail::compose(view, tenant, message)?;
+    Some(Email {
+        id: notification.id,
         from: relay.from.clone(),
-        from_name: words.sender,
-        to: due.to.clone(),
-        subject: words.subject,
-        text: words.text,
-        file: (words.file, message.media_type(), sound.to_vec()),
+        from_name: notification.sender,
+        to: mail.to.clone(),
+        subject: notification.subject,
+        text: notification.text,
+        attachment: (notification.file, message.media_type(), audio.to_vec()),
     })
 }
 
-fn letter_with_invoice(
+fn invoice_email(
     view: &State,
     tenant: TenantId,
     invoice: &Invoice,
     relay: &MailRelay,
-    due: &Mail,
+    mail: &Mail,
     document: &[u8],
-) -> Option<Letter> {
+) -> Option<Email> {
     let (number, domain) = (&invoice.number, &view.tenant(tenant)?.domain);
-    let document = Document::read(document)?;
+    let document = Document::from_bytes(document)?;
     let text = format!(
         "Invoice {number} for {} to {} is attached: {} {}.\n",
         document.from, document.until, document.currency, document.total
     );
     let pdf = document.pdf(number)?;
-    Some(Letter {
+    Some(Email {
         id: format!("<invoice-{number}@{domain}>"),
         from: relay.from.clone(),
         from_name: document.issuer.first().cloned().unwrap_or_default(),
-        to: due.to.clone(),
+        to: mail.to.clone(),
         subject: format!("Invoice {number}"),
         text,
-        file: (format!("invoice-{number}.pdf"), "application/pdf", pdf),
+        attachment: (format!("invoice-{number}.pdf"), "application/pdf", pdf),
     })
 }
 
-async fn forget(cluster: &Cluster, view: &State, tenant: TenantId, id: &str) -> Result<(), String> {
+async fn remove_from_outbox(
+    cluster: &Cluster,
+    view: &State,
+    tenant: TenantId,
+    id: &str,
+) -> Result<(), String> {
     let Some(tenant) = view.tenant(tenant) else { return Ok(()) };
     let changes = vec![ConfigChange::remove::<Mail>(tenant.name.clone(), id)];
     // A refusal means that the mail was deleted together with its voicemail.

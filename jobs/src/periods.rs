@@ -11,7 +11,7 @@ use crate::runner::{Failure, Job};
 pub(crate) struct Periods(pub(crate) Cluster);
 
 impl Periods {
-    fn due(&self) -> Vec<tandem_state::Periods> {
+    fn due(&self) -> Vec<tandem_state::PeriodBounds> {
         let view = self.0.view();
         periods::due(&view, view.time)
     }

@@ -121,8 +121,8 @@ impl<J: Job> Runner<J> {
 
     fn start(&mut self, key: J::Key) {
         let failures = self.last_failure(&key).map_or(0, |failure| failure.count);
-        let (job, own) = (Arc::clone(&self.job), key.clone());
-        let task = self.tasks.spawn(async move { job.run(&own, failures).await });
+        let (job, task_key) = (Arc::clone(&self.job), key.clone());
+        let task = self.tasks.spawn(async move { job.run(&task_key, failures).await });
         self.running.insert(task.id(), key);
     }
 
@@ -211,8 +211,8 @@ mod tests {
                 reported: Mutex::default(),
                 is_leader: AtomicBool::new(true),
             });
-            let asked = Arc::clone(&job);
-            tokio::spawn(run(Arc::clone(&job), move || asked.is_leader.load(Ordering::SeqCst)));
+            let shared_job = Arc::clone(&job);
+            tokio::spawn(run(Arc::clone(&job), move || shared_job.is_leader.load(Ordering::SeqCst)));
             job
         }
 

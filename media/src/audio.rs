@@ -12,7 +12,7 @@ pub const SECONDS_MAX: usize = 3_600;
 pub enum WavError {
     /// The file has another format or is truncated.
     #[error("the file is not a valid WAV file")]
-    NoWav,
+    NotWav,
     /// The file is compressed, has more than two channels, or has an unsupported sample rate.
     #[error(
         "unsupported WAV format: use 8, 16 or 24-bit PCM, A-law or mu-law, mono or stereo, at 8 to 48 kHz"
@@ -40,19 +40,19 @@ enum Coding {
 }
 
 /// Decodes a WAV file to 8 kHz mono samples.
-pub fn of_wav(file: &[u8]) -> Result<Vec<i16>, WavError> {
-    let rest = file.strip_prefix(b"RIFF").and_then(|rest| rest.get(4..)).ok_or(WavError::NoWav)?;
-    let mut chunks = rest.strip_prefix(b"WAVE").ok_or(WavError::NoWav)?;
+pub fn decode_wav(file: &[u8]) -> Result<Vec<i16>, WavError> {
+    let rest = file.strip_prefix(b"RIFF").and_then(|rest| rest.get(4..)).ok_or(WavError::NotWav)?;
+    let mut chunks = rest.strip_prefix(b"WAVE").ok_or(WavError::NotWav)?;
     let mut format = None;
     while let Some((name, body, following)) = chunk(chunks) {
         match name {
-            b"fmt " => format = Some(format_of(body).ok_or(WavError::Format)?),
-            b"data" => return samples(&format.ok_or(WavError::NoWav)?, body),
+            b"fmt " => format = Some(parse_format(body).ok_or(WavError::Format)?),
+            b"data" => return samples(&format.ok_or(WavError::NotWav)?, body),
             _ => {}
         }
         chunks = following;
     }
-    Err(WavError::NoWav)
+    Err(WavError::NotWav)
 }
 
 /// Splits off the first chunk as (ID, body, remainder). The length is clamped, because a file that is still being
@@ -66,7 +66,7 @@ fn chunk(bytes: &[u8]) -> Option<(&[u8; 4], &[u8], &[u8])> {
     Some((name, body, following.get(length % 2..).unwrap_or_default()))
 }
 
-fn format_of(body: &[u8]) -> Option<Format> {
+fn parse_format(body: &[u8]) -> Option<Format> {
     let word = |at: usize| body.get(at..at + 2)?.try_into().ok().map(u16::from_le_bytes);
     let rate = u32::from_le_bytes(body.get(4..8)?.try_into().ok()?);
     // WAVE_FORMAT_EXTENSIBLE has the real format tag at the start of its subformat GUID.
@@ -102,42 +102,44 @@ fn samples(format: &Format, data: &[u8]) -> Result<Vec<i16>, WavError> {
         .map(|frame| frame.chunks_exact(width).map(|octets| f32::from(one(octets))).sum::<f32>())
         .map(|sum| if format.channels == 2 { sum / 2.0 } else { sum })
         .collect();
-    let sound = resampled(&mixed, format.rate);
-    if sound.is_empty() { Err(WavError::Empty) } else { Ok(sound) }
+    let audio = resampled(&mixed, format.rate);
+    if audio.is_empty() { Err(WavError::Empty) } else { Ok(audio) }
 }
 
 /// Half the length of the low-pass filter, in output samples.
-const REACH: f64 = 16.0;
+const FILTER_HALF_LEN: f64 = 16.0;
 
 /// Downsamples to [`RATE`] with a Hann-windowed sinc low-pass filter at 3.8 kHz.
-fn resampled(sound: &[f32], rate: u32) -> Vec<i16> {
+fn resampled(audio: &[f32], rate: u32) -> Vec<i16> {
     if rate == RATE {
-        return sound.iter().map(|sample| whole(*sample)).collect();
+        return audio.iter().map(|sample| round_to_i16(*sample)).collect();
     }
     let step = f64::from(rate) / f64::from(RATE);
     let cutoff = 2.0 * 3_800.0 / f64::from(rate);
-    let reach = REACH * step;
-    let len = sound.len() as f64 / step;
+    let half_len = FILTER_HALF_LEN * step;
+    let len = audio.len() as f64 / step;
     let weigh = |distance: f64| {
         let at = std::f64::consts::PI * distance * cutoff;
-        let window = 0.5 + 0.5 * (std::f64::consts::PI * distance / reach).cos();
+        let window = 0.5 + 0.5 * (std::f64::consts::PI * distance / half_len).cos();
         let sinc = if at.abs() < 1e-9 { 1.0 } else { at.sin() / at };
         cutoff * sinc * window
     };
     // Polyphase filter: the fractional position between two input samples repeats, and so do the weights.
-    let places = RATE / common_factor(rate, RATE);
-    let around = index(reach) + 1;
+    let phases = RATE / gcd(rate, RATE);
+    let around = index(half_len) + 1;
     let weights = |number: u32| -> Vec<f32> {
         let between = f64::from(number * rate % RATE) / f64::from(RATE);
         let distances = (0..=2 * around).map(|at| at as f64 - around as f64 - between);
-        distances.map(|distance| if distance.abs() < reach { weigh(distance) as f32 } else { 0.0 }).collect()
+        distances
+            .map(|distance| if distance.abs() < half_len { weigh(distance) as f32 } else { 0.0 })
+            .collect()
     };
-    let weights: Vec<Vec<f32>> = (0..places).map(weights).collect();
+    let weights: Vec<Vec<f32>> = (0..phases).map(weights).collect();
     let new = |(number, weights): (u32, &Vec<f32>)| {
         let centre =
             usize::try_from(u64::from(number) * u64::from(rate) / u64::from(RATE)).unwrap_or(usize::MAX);
-        let old = sound.get(centre.saturating_sub(around)..).unwrap_or_default();
-        whole(dot_product(old, weights.get(around.saturating_sub(centre)..).unwrap_or_default()))
+        let old = audio.get(centre.saturating_sub(around)..).unwrap_or_default();
+        round_to_i16(dot_product(old, weights.get(around.saturating_sub(centre)..).unwrap_or_default()))
     };
     (0..u32::try_from(index(len)).unwrap_or(0)).zip(weights.iter().cycle()).map(new).collect()
 }
@@ -156,8 +158,8 @@ fn dot_product(samples: &[f32], weights: &[f32]) -> f32 {
     lanes.into_iter().chain(last).sum()
 }
 
-fn common_factor(one: u32, other: u32) -> u32 {
-    if other == 0 { one } else { common_factor(other, one % other) }
+fn gcd(one: u32, other: u32) -> u32 {
+    if other == 0 { one } else { gcd(other, one % other) }
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "clamped to the target range")]
@@ -166,16 +168,16 @@ fn index(value: f64) -> usize {
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "clamped to the target range")]
-fn whole(sample: f32) -> i16 {
+fn round_to_i16(sample: f32) -> i16 {
     sample.round().clamp(f32::from(i16::MIN), f32::from(i16::MAX)) as i16
 }
 
 /// Builds a WAV file from interleaved mu-law octets at [`RATE`].
-pub fn wav_of(sound: &[u8], channels: u8) -> Vec<u8> {
+pub fn encode_wav(audio: &[u8], channels: u8) -> Vec<u8> {
     let length = |octets: usize| u32::try_from(octets).unwrap_or(u32::MAX).to_le_bytes();
-    let mut file = Vec::with_capacity(sound.len() + 60);
+    let mut file = Vec::with_capacity(audio.len() + 60);
     file.extend(b"RIFF");
-    file.extend(length(sound.len() + sound.len() % 2 + 50));
+    file.extend(length(audio.len() + audio.len() % 2 + 50));
     file.extend(b"WAVEfmt ");
     file.extend(length(18));
     // Format tag (mu-law), channels, sample rate, byte rate, block alignment, 8 bits per sample, no extension.
@@ -185,11 +187,11 @@ pub fn wav_of(sound: &[u8], channels: u8) -> Vec<u8> {
     file.extend([channels, 0, 8, 0, 0, 0]);
     file.extend(b"fact");
     file.extend(length(4));
-    file.extend(length(sound.len() / usize::from(channels.max(1))));
+    file.extend(length(audio.len() / usize::from(channels.max(1))));
     file.extend(b"data");
-    file.extend(length(sound.len()));
-    file.extend(sound);
-    file.extend(std::iter::repeat_n(0, sound.len() % 2));
+    file.extend(length(audio.len()));
+    file.extend(audio);
+    file.extend(std::iter::repeat_n(0, audio.len() % 2));
     file
 }
 
@@ -216,14 +218,14 @@ mod tests {
         let tone = |at: u32| {
             (10_000.0 * (f64::from(at) / f64::from(rate) * hz * std::f64::consts::TAU).sin()) as i16
         };
-        let sound = of_wav(&pcm(rate, 1, &(0..rate).map(tone).collect::<Vec<i16>>())).unwrap();
-        assert!(sound.len().abs_diff(8_000) <= 1, "{}", sound.len());
-        let middle = &sound[1_000..7_000];
+        let audio = decode_wav(&pcm(rate, 1, &(0..rate).map(tone).collect::<Vec<i16>>())).unwrap();
+        assert!(audio.len().abs_diff(8_000) <= 1, "{}", audio.len());
+        let middle = &audio[1_000..7_000];
         (middle.iter().map(|sample| f64::from(*sample).powi(2)).sum::<f64>() / 6_000.0).sqrt()
     }
 
     #[test]
-    fn a_higher_rate_is_brought_down_without_tones_that_were_not_there() {
+    fn downsampling_keeps_the_level_and_does_not_alias() {
         for rate in [16_000, 22_050, 44_100, 48_000] {
             assert!((level(rate, 1_000.0) - 7_071.0).abs() < 150.0, "{rate}: {}", level(rate, 1_000.0));
             assert!(level(rate, 6_000.0) < 100.0, "{rate}: {}", level(rate, 6_000.0));
@@ -231,20 +233,20 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn an_encoded_wav_file_decodes_to_the_same_samples() {
         let octets: Vec<u8> = (0..=254).collect();
-        let sound = of_wav(&wav_of(&octets, 1)).unwrap();
-        assert_eq!(sound, octets.iter().map(|octet| Law::Mu.decode(*octet)).collect::<Vec<i16>>());
-        assert_eq!(of_wav(&wav_of(&[Law::Mu.encode(1_000); 80], 2)).unwrap().len(), 40);
+        let audio = decode_wav(&encode_wav(&octets, 1)).unwrap();
+        assert_eq!(audio, octets.iter().map(|octet| Law::Mu.decode(*octet)).collect::<Vec<i16>>());
+        assert_eq!(decode_wav(&encode_wav(&[Law::Mu.encode(1_000); 80], 2)).unwrap().len(), 40);
     }
 
     #[test]
-    fn two_channels_are_mixed_and_odd_files_are_named() {
-        assert_eq!(of_wav(&pcm(8_000, 2, &[100, 300, -50, 50])), Ok(vec![200, 0]));
-        assert_eq!(of_wav(b"ID3"), Err(WavError::NoWav));
-        assert_eq!(of_wav(&pcm(8_000, 1, &[])), Err(WavError::Empty));
-        assert_eq!(of_wav(&pcm(96_000, 1, &[1])), Err(WavError::Format));
-        assert_eq!(of_wav(&pcm(8_000, 6, &[1])), Err(WavError::Format));
+    fn stereo_is_mixed_to_mono_and_invalid_files_are_rejected() {
+        assert_eq!(decode_wav(&pcm(8_000, 2, &[100, 300, -50, 50])), Ok(vec![200, 0]));
+        assert_eq!(decode_wav(b"ID3"), Err(WavError::NotWav));
+        assert_eq!(decode_wav(&pcm(8_000, 1, &[])), Err(WavError::Empty));
+        assert_eq!(decode_wav(&pcm(96_000, 1, &[1])), Err(WavError::Format));
+        assert_eq!(decode_wav(&pcm(8_000, 6, &[1])), Err(WavError::Format));
     }
 
     proptest::proptest! {
@@ -253,7 +255,7 @@ mod tests {
             let mut file = pcm(11_025, 1, &[5; 20]);
             file[at] = with;
             file.truncate(cut);
-            let _ = of_wav(&file);
+            let _ = decode_wav(&file);
         }
     }
 }

@@ -22,7 +22,7 @@ pub enum Coding {
 }
 
 /// Maximum size of an encoded 20 ms frame, in octets.
-pub(crate) const CODED_MAX: usize = 400;
+pub(crate) const ENCODED_MAX: usize = 400;
 /// Maximum number of samples decoded from one packet: 120 ms.
 const SAMPLES_MAX: usize = 6 * FRAME;
 
@@ -42,7 +42,7 @@ impl Coding {
     }
 
     /// RTP clock ticks per 8 kHz sample.
-    pub(crate) fn ticks(self) -> u32 {
+    pub(crate) fn ticks_per_sample(self) -> u32 {
         if self == Coding::Opus { 6 } else { 1 }
     }
 }
@@ -131,21 +131,21 @@ mod tests {
     }
 
     #[test]
-    fn a_tone_goes_through_every_codec() {
+    fn a_tone_survives_a_round_trip_through_every_codec() {
         let codec = |name: &str, clock_rate, channels| Codec { name: name.into(), clock_rate, channels };
         for codec in
             [codec("pcma", 8000, 1), codec("PCMU", 8000, 1), codec("G722", 8000, 1), codec("opus", 48_000, 2)]
         {
             let coding = Coding::of(&codec).unwrap();
             let (mut encoder, mut decoder) = (Encoder::new(coding), Decoder::new(coding));
-            let (mut coded, mut samples, mut heard) = ([0; CODED_MAX], Vec::new(), Vec::new());
+            let (mut coded, mut samples, mut decoded) = ([0; ENCODED_MAX], Vec::new(), Vec::new());
             for frame in 0..50 {
                 let length = encoder.encode(&tone(700.0, frame * FRAME), &mut coded);
                 decoder.decode(&coded[..length], &mut samples);
                 assert_eq!(samples.len(), FRAME, "{codec:?}");
-                heard.extend_from_slice(&samples);
+                decoded.extend_from_slice(&samples);
             }
-            let late = &heard[4_000..];
+            let late = &decoded[4_000..];
             assert!(share(late, 700.0) > 0.95, "{codec:?}: {}", share(late, 700.0));
             let loudest = late.iter().map(|sample| sample.unsigned_abs()).max().unwrap();
             assert!((6_000..=10_000).contains(&loudest), "{codec:?}: {loudest}");
@@ -154,11 +154,11 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_sound_of_a_codec_harms_nobody() {
+    fn decoders_tolerate_invalid_payloads() {
         for coding in [Coding::G711(Law::A), Coding::G722, Coding::Opus] {
             let (mut decoder, mut samples) = (Decoder::new(coding), Vec::new());
-            for odd in [&[][..], &[0xff; 3], &[0x55; 1_400]] {
-                decoder.decode(odd, &mut samples);
+            for garbage in [&[][..], &[0xff; 3], &[0x55; 1_400]] {
+                decoder.decode(garbage, &mut samples);
                 assert!(samples.len() <= SAMPLES_MAX);
             }
         }

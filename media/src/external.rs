@@ -18,15 +18,15 @@ pub struct T38 {
 }
 
 /// The external program's side of the link. Media workers call these methods, so they must not block or allocate.
-pub trait Speaks: Debug + Send + Sync {
+pub trait ExternalMedia: Debug + Send + Sync {
     /// Delivers 20 ms of received audio and returns the next 20 ms to send, or `None` if none is ready.
-    fn pass(&self, heard: Samples) -> Option<Samples>;
+    fn exchange_audio(&self, received: Samples) -> Option<Samples>;
 
     /// Called every 20 ms while T.38 datagrams replace audio.
-    fn tick(&self, agreed: T38);
+    fn tick(&self, params: T38);
 
     /// Delivers a datagram from the remote party.
-    fn hear_datagram(&self, datagram: &[u8]);
+    fn receive_datagram(&self, datagram: &[u8]);
 
     /// Writes the next datagram to send into `out` and returns its length.
     fn next_datagram(&self, out: &mut [u8]) -> Option<usize>;
@@ -34,12 +34,12 @@ pub trait Speaks: Debug + Send + Sync {
 
 /// A shared handle to an [`ExternalMedia`]. Clones compare equal.
 #[derive(Debug, Clone)]
-pub struct Wire(pub Arc<dyn Speaks>);
+pub struct ExternalLink(pub Arc<dyn ExternalMedia>);
 
-impl PartialEq for Wire {
+impl PartialEq for ExternalLink {
     fn eq(&self, other: &Self) -> bool {
         std::ptr::addr_eq(Arc::as_ptr(&self.0), Arc::as_ptr(&other.0))
     }
 }
 
-impl Eq for Wire {}
+impl Eq for ExternalLink {}

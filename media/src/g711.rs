@@ -74,13 +74,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn known_octets_are_known_samples() {
+    fn reference_octets_decode_to_reference_samples() {
         assert_eq!([0xff, 0x7f, 0x80, 0x00].map(|octet| Law::Mu.decode(octet)), [0, 0, 32_124, -32_124]);
         assert_eq!([0xd5, 0x55, 0xaa, 0x2a].map(|octet| Law::A.decode(octet)), [8, -8, 32_256, -32_256]);
     }
 
     #[test]
-    fn an_octet_comes_back_as_it_was() {
+    fn every_octet_survives_a_round_trip() {
         for law in [Law::A, Law::Mu] {
             for octet in 0..=255 {
                 let again = law.encode(law.decode(octet));
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sample_loses_no_more_than_its_segment_allows() {
+    fn the_quantization_error_stays_within_the_segment_step() {
         for law in [Law::A, Law::Mu] {
             for sample in (i16::MIN..=i16::MAX).step_by(7) {
                 let error = i32::from(sample) - i32::from(law.decode(law.encode(sample)));

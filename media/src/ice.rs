@@ -25,20 +25,25 @@ impl fmt::Debug for Credentials {
 
 /// The result of an authenticated connectivity check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Checked {
+pub(crate) struct CheckResponse {
     /// The check nominates this candidate pair (USE-CANDIDATE).
-    pub(crate) is_chosen: bool,
+    pub(crate) is_nominated: bool,
     /// Length of the response in octets.
     pub(crate) len: usize,
 }
 
 /// Whether a datagram is STUN, judged by its first octet (RFC 7983).
-pub fn is_check(datagram: &[u8]) -> bool {
+pub fn is_stun(datagram: &[u8]) -> bool {
     matches!(datagram.first(), Some(0..=3))
 }
 
 /// Writes the response to a connectivity check into `out`. Returns `None` if it is malformed or fails authentication.
-pub(crate) fn answer(ours: &Credentials, from: SocketAddr, check: &[u8], out: &mut [u8]) -> Option<Checked> {
+pub(crate) fn answer(
+    ours: &Credentials,
+    from: SocketAddr,
+    check: &[u8],
+    out: &mut [u8],
+) -> Option<CheckResponse> {
     let check = StunMessage::parse(check).ok().filter(StunMessage::is_binding_request)?;
     let (ufrag, _) = check.split_username()?;
     let password = ours.password.as_bytes();
@@ -47,7 +52,7 @@ pub(crate) fn answer(ours: &Credentials, from: SocketAddr, check: &[u8], out: &m
     }
     let answer = StunMessage::binding_reply(check.trans_id(), from);
     let len = answer.to_bytes(Some(password), out, hmac_sha1).ok()?;
-    Some(Checked { is_chosen: check.use_candidate(), len })
+    Some(CheckResponse { is_nominated: check.use_candidate(), len })
 }
 
 /// Builds a nominating connectivity check, as a browser sends it. `theirs` holds the credentials of the recipient.
@@ -74,18 +79,19 @@ mod tests {
         Credentials { ufrag: "ours".into(), password: "a password of 22 octets".into() }
     }
 
-    fn check(username: &str, password: &str, is_chosen: bool) -> Vec<u8> {
-        let message = StunMessage::binding_request(username, TransId::new(), true, 7, 99, is_chosen);
+    fn check(username: &str, password: &str, is_nominated: bool) -> Vec<u8> {
+        let message = StunMessage::binding_request(username, TransId::new(), true, 7, 99, is_nominated);
         let mut out = [0; 200];
         let len = message.to_bytes(Some(password.as_bytes()), &mut out, hmac_sha1).unwrap();
         out[..len].to_vec()
     }
 
     #[test]
-    fn only_who_knows_the_password_is_answered() {
+    fn only_a_check_with_valid_credentials_is_answered() {
         let from = "192.0.2.7:4000".parse().unwrap();
         let mut out = [0; 200];
-        let mut ask = |check: &[u8]| answer(&ours(), from, check, &mut out).map(|checked| checked.is_chosen);
+        let mut ask =
+            |check: &[u8]| answer(&ours(), from, check, &mut out).map(|checked| checked.is_nominated);
         let password = ours().password;
         assert_eq!(ask(&check("ours:theirs", &password, true)), Some(true));
         assert_eq!(ask(&check("ours:theirs", &password, false)), Some(false));
@@ -97,12 +103,15 @@ mod tests {
     }
 
     #[test]
-    fn the_answer_names_the_address_and_bears_our_password() {
+    fn the_response_has_the_mapped_address_and_valid_message_integrity() {
         let from = "192.0.2.7:4000".parse().unwrap();
         let mut out = [0; 200];
         let checked = answer(&ours(), from, &check("ours:theirs", &ours().password, true), &mut out).unwrap();
-        let said = StunMessage::parse(&out[..checked.len]).unwrap();
-        assert_eq!(said.mapped_address(), Some(from));
-        assert!(said.is_successful_binding_response() && said.verify(ours().password.as_bytes(), hmac_sha1));
+        let response = StunMessage::parse(&out[..checked.len]).unwrap();
+        assert_eq!(response.mapped_address(), Some(from));
+        assert!(
+            response.is_successful_binding_response()
+                && response.verify(ours().password.as_bytes(), hmac_sha1)
+        );
     }
 }

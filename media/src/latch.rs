@@ -31,37 +31,37 @@ pub const REBIND_US: u64 = 200_000;
 /// Silence after which any valid stream from a known host is accepted.
 pub const RELEARN_US: u64 = 2_000_000;
 /// How long known hosts must be silent before an unknown host is considered.
-pub const STRANGER_US: u64 = 3_000_000;
+pub const UNKNOWN_HOST_US: u64 = 3_000_000;
 /// Packets in sequence that an unknown host must send. A phone with a ptime of 60 ms sends 16 per second; an attacker
 /// who sprays all ports of a node sends one or two to each.
-pub const ROW_LEN: u8 = 12;
+pub const PROBATION_PACKETS: u8 = 12;
 /// Time limit for passing probation. Other unknown hosts are ignored meanwhile.
-pub const ROW_US: u64 = 1_000_000;
+pub const PROBATION_US: u64 = 1_000_000;
 /// The largest sequence number step that probation tolerates, to allow for loss and reordering.
 const STEP_MAX: u16 = 3;
 
 /// The signalled and the learned address of one end's remote party.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Latch {
-    told: Told,
+    signalled: SignalledPeer,
     /// When the latch was reset or a known host last sent RTCP.
     since_us: u64,
     learned: Option<Learned>,
     /// The unknown host that is on probation while no address is latched.
-    row: Option<Row>,
+    probation: Option<Probation>,
 }
 
 /// The properties of a remote party that are known from signalling.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Told {
+pub struct SignalledPeer {
     /// The RTP address in its SDP.
-    pub described: Option<SocketAddr>,
+    pub sdp_address: Option<SocketAddr>,
     /// Its SIP source host.
-    pub signals_from: Option<IpAddr>,
+    pub sip_source: Option<IpAddr>,
     /// Send RTP to the source address of its packets.
     pub symmetric: bool,
     /// The party uses ICE.
-    pub checks: bool,
+    pub uses_ice: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,7 +72,7 @@ struct Learned {
 
 /// The progress of an unknown host's stream through probation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Row {
+struct Probation {
     address: SocketAddr,
     ssrc: u32,
     since_us: u64,
@@ -84,12 +84,13 @@ struct Row {
 impl Latch {
     /// Updates the signalled properties. A change of SDP address or mode resets the latch; hold and session refresh do
     /// not.
-    pub fn describe(&mut self, now_us: u64, told: Told) {
-        let is_same = self.told.described == told.described && self.told.symmetric == told.symmetric;
-        if !is_same || self.told.checks != told.checks {
-            *self = Self { told, since_us: now_us, learned: None, row: None };
+    pub fn set_signalled(&mut self, now_us: u64, signalled: SignalledPeer) {
+        let is_same = self.signalled.sdp_address == signalled.sdp_address
+            && self.signalled.symmetric == signalled.symmetric;
+        if !is_same || self.signalled.uses_ice != signalled.uses_ice {
+            *self = Self { signalled, since_us: now_us, learned: None, probation: None };
         }
-        self.told = told;
+        self.signalled = signalled;
     }
 
     /// Decides whether a valid packet from `from` belongs to the remote party, and if so latches onto that address.
@@ -101,90 +102,94 @@ impl Latch {
         header: Header,
         continues: impl FnOnce() -> bool,
     ) -> bool {
-        let believed = self.believes(now_us, from, header, continues);
-        if believed {
+        let accepted = self.is_acceptable(now_us, from, header, continues);
+        if accepted {
             self.learned = Some(Learned { address: from, last_us: now_us });
         }
-        believed
+        accepted
     }
 
     /// Latches onto the address of an authenticated ICE check.
-    pub fn choose(&mut self, now_us: u64, address: SocketAddr) {
+    pub fn nominate(&mut self, now_us: u64, address: SocketAddr) {
         self.learned = Some(Learned { address, last_us: now_us });
     }
 
     /// The address to send to.
     pub fn target(&self) -> Option<SocketAddr> {
         match self.learned {
-            Some(learned) if self.told.symmetric => Some(learned.address),
-            _ => self.told.described,
+            Some(learned) if self.signalled.symmetric => Some(learned.address),
+            _ => self.signalled.sdp_address,
         }
     }
 
     /// The latched address, if any.
-    pub fn seen(&self) -> Option<SocketAddr> {
+    pub fn latched(&self) -> Option<SocketAddr> {
         self.learned.map(|learned| learned.address)
     }
 
     /// Whether this is the SDP host or the SIP source host. If neither is known, every host qualifies.
     pub fn is_known(&self, host: IpAddr) -> bool {
-        let hosts = [self.told.described.map(|address| address.ip()), self.told.signals_from];
+        let hosts = [self.signalled.sdp_address.map(|address| address.ip()), self.signalled.sip_source];
         hosts == [None, None] || hosts.contains(&Some(host))
     }
 
     /// Records RTCP from a known host, which restarts the wait before an unknown host is considered.
-    pub fn is_there(&mut self, now_us: u64) {
+    pub fn note_known_host(&mut self, now_us: u64) {
         self.since_us = now_us;
     }
 
-    fn believes(
+    fn is_acceptable(
         &mut self,
         now_us: u64,
         from: SocketAddr,
         header: Header,
         continues: impl FnOnce() -> bool,
     ) -> bool {
-        if self.told.checks {
-            return self.seen() == Some(from);
+        if self.signalled.uses_ice {
+            return self.latched() == Some(from);
         }
-        if !self.told.symmetric {
-            return self.told.described.is_some_and(|described| described.ip() == from.ip());
+        if !self.signalled.symmetric {
+            return self.signalled.sdp_address.is_some_and(|sdp_address| sdp_address.ip() == from.ip());
         }
         let is_known = self.is_known(from.ip());
         let Some(learned) = self.learned else {
-            return is_known || self.believes_stranger(now_us, from, header);
+            return is_known || self.passes_probation(now_us, from, header);
         };
         let quiet_us = now_us.saturating_sub(learned.last_us);
         learned.address == from
-            || self.told.described == Some(from)
+            || self.signalled.sdp_address == Some(from)
             || (is_known && (quiet_us >= RELEARN_US || !self.is_known(learned.address.ip())))
             || (quiet_us >= REBIND_US && continues())
     }
 
-    fn believes_stranger(&mut self, now_us: u64, from: SocketAddr, header: Header) -> bool {
-        if now_us.saturating_sub(self.since_us) < STRANGER_US {
+    fn passes_probation(&mut self, now_us: u64, from: SocketAddr, header: Header) -> bool {
+        if now_us.saturating_sub(self.since_us) < UNKNOWN_HOST_US {
             return false;
         }
-        match self.row.as_mut().filter(|row| now_us.saturating_sub(row.since_us) < ROW_US) {
+        match self
+            .probation
+            .as_mut()
+            .filter(|probation| now_us.saturating_sub(probation.since_us) < PROBATION_US)
+        {
             // Ignore other hosts, or sprayed packets would keep resetting a real phone's probation.
-            Some(row) if row.address != from => false,
-            Some(row) => row.grow(header),
+            Some(probation) if probation.address != from => false,
+            Some(probation) => probation.count(header),
             None => {
-                self.row = Some(Row::new(now_us, from, header));
+                self.probation = Some(Probation::new(now_us, from, header));
                 false
             }
         }
     }
 }
 
-impl Row {
+impl Probation {
     fn new(since_us: u64, address: SocketAddr, header: Header) -> Self {
         Self { address, ssrc: header.ssrc, since_us, sequence: header.sequence, len: 1 }
     }
 
     /// Counts a packet and returns whether probation is passed. Late and duplicate packets do not count. A packet out
     /// of sequence restarts the count but not the time limit.
-    fn grow(&mut self, header: Header) -> bool {
+    fn count(&mut self, header: Header) -> bool {
         let ahead = header.sequence.wrapping_sub(self.sequence);
         let is_late = ahead.wrapping_neg() <= STEP_MAX;
         if header.ssrc != self.ssrc || (ahead > STEP_MAX && !is_late) {
@@ -193,7 +198,7 @@ impl Row {
             self.sequence = header.sequence;
             self.len += 1;
         }
-        self.len >= ROW_LEN
+        self.len >= PROBATION_PACKETS
     }
 }
 
@@ -205,12 +210,12 @@ mod tests {
         text.parse().expect("a literal address")
     }
 
-    fn told(described: &str, symmetric: bool) -> Told {
-        Told {
-            described: Some(address(described)),
-            signals_from: Some(address("192.0.2.7:5060").ip()),
+    fn signalled(sdp_address: &str, symmetric: bool) -> SignalledPeer {
+        SignalledPeer {
+            sdp_address: Some(address(sdp_address)),
+            sip_source: Some(address("192.0.2.7:5060").ip()),
             symmetric,
-            checks: false,
+            uses_ice: false,
         }
     }
 
@@ -219,7 +224,7 @@ mod tests {
     }
 
     /// Sends packets from an unknown host every `step_us` from `start_us`. Returns the index of the first accepted one.
-    fn believed(latch: &mut Latch, start_us: u64, step_us: u64, sequences: &[u16]) -> Option<usize> {
+    fn accepted(latch: &mut Latch, start_us: u64, step_us: u64, sequences: &[u16]) -> Option<usize> {
         let mut times = (0..).map(|number| start_us + number * step_us);
         sequences.iter().position(|sequence| {
             let now_us = times.next().expect("the iterator is endless");
@@ -230,27 +235,30 @@ mod tests {
     /// A latch for a phone behind the NAT 192.0.2.7.
     fn symmetric(remote: &str) -> Latch {
         let mut latch = Latch::default();
-        latch.describe(0, told(remote, true));
+        latch.set_signalled(0, signalled(remote, true));
         latch
     }
 
     #[test]
-    fn who_checks_is_believed_where_he_chose_to_be_and_nowhere_else() {
+    fn with_ice_only_the_nominated_address_is_accepted() {
         let mut latch = Latch::default();
-        latch.describe(0, Told { described: None, checks: true, ..told("192.0.2.7:4000", true) });
+        latch.set_signalled(
+            0,
+            SignalledPeer { sdp_address: None, uses_ice: true, ..signalled("192.0.2.7:4000", true) },
+        );
         let (one, other) = (address("192.0.2.7:4000"), address("192.0.2.7:4002"));
         assert!(!latch.accept(0, one, packet(1, 1), || true));
         assert_eq!(latch.target(), None);
-        latch.choose(0, one);
+        latch.nominate(0, one);
         assert!(latch.accept(0, one, packet(1, 1), || true));
         assert!(!latch.accept(9_000_000, other, packet(1, 2), || true));
-        latch.choose(9_000_000, other);
+        latch.nominate(9_000_000, other);
         assert_eq!(latch.target(), Some(other));
         assert!(!latch.accept(9_000_000, one, packet(1, 2), || true));
     }
 
     #[test]
-    fn the_first_packet_of_a_known_host_is_believed_and_a_stray_is_not() {
+    fn the_first_packet_of_a_known_host_is_accepted_and_a_stray_is_not() {
         let mut latch = symmetric("10.0.0.1:4000");
         assert_eq!(latch.target(), Some(address("10.0.0.1:4000")));
         assert!(
@@ -263,60 +271,60 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_is_believed_late_and_only_until_a_known_host_is_heard() {
-        let row: Vec<u16> = (1..=12).collect();
+    fn an_unknown_host_is_accepted_late_and_only_until_a_known_host_sends() {
+        let probation: Vec<u16> = (1..=12).collect();
         let mut latch = symmetric("10.0.0.1:4000");
-        assert_eq!(believed(&mut latch, STRANGER_US - 240_000, 20_000, &row), None);
-        latch.is_there(1_000_000);
-        assert_eq!(believed(&mut latch, STRANGER_US, 20_000, &row), None, "a known host sent RTCP");
-        let late_us = STRANGER_US + 1_000_000;
-        assert_eq!(believed(&mut latch, late_us, 20_000, &row), Some(11));
+        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US - 240_000, 20_000, &probation), None);
+        latch.note_known_host(1_000_000);
+        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 20_000, &probation), None, "a known host sent RTCP");
+        let late_us = UNKNOWN_HOST_US + 1_000_000;
+        assert_eq!(accepted(&mut latch, late_us, 20_000, &probation), Some(11));
         assert!(latch.accept(late_us + 300_000, address("192.0.2.7:61000"), packet(2, 1), || false));
         assert!(!latch.accept(late_us + 300_001, address("192.0.2.66:5"), packet(1, 13), || false));
         assert_eq!(latch.target(), Some(address("192.0.2.7:61000")));
     }
 
     #[test]
-    fn a_stranger_who_sprays_at_all_ports_is_never_believed() {
+    fn a_host_that_sprays_all_ports_is_never_accepted() {
         for step_us in [100_000, 500_000, 1_000_000] {
             let mut latch = symmetric("10.0.0.1:4000");
             let sequences: Vec<u16> = (0..1_000).collect();
-            assert_eq!(believed(&mut latch, STRANGER_US, step_us, &sequences), None, "{step_us}");
+            assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, step_us, &sequences), None, "{step_us}");
         }
         let mut latch = symmetric("10.0.0.1:4000");
         let scattered: Vec<u16> = (0..1_000).map(|number| number * 60).collect();
         assert_eq!(
-            believed(&mut latch, STRANGER_US, 1_000, &scattered),
+            accepted(&mut latch, UNKNOWN_HOST_US, 1_000, &scattered),
             None,
             "the sprayer uses one sequence counter for all ports"
         );
     }
 
     #[test]
-    fn a_strangers_row_may_be_slow_and_have_lost_doubled_and_swapped_packets() {
+    fn probation_tolerates_slow_lost_duplicate_and_reordered_packets() {
         let mut latch = symmetric("10.0.0.1:4000");
-        let row: Vec<u16> = (1..=12).collect();
-        assert_eq!(believed(&mut latch, STRANGER_US, 60_000, &row), Some(11));
+        let probation: Vec<u16> = (1..=12).collect();
+        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 60_000, &probation), Some(11));
         let mut latch = symmetric("10.0.0.1:4000");
-        let row = [65_533, 65_534, 65_534, 0, 65_535, 1, 4, 5, 6, 7, 8, 9, 10, 11, 12];
-        assert_eq!(believed(&mut latch, STRANGER_US, 20_000, &row), Some(13));
+        let probation = [65_533, 65_534, 65_534, 0, 65_535, 1, 4, 5, 6, 7, 8, 9, 10, 11, 12];
+        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 20_000, &probation), Some(13));
     }
 
     #[test]
-    fn a_spray_does_not_keep_a_strangers_stream_out() {
+    fn sprayed_packets_do_not_block_a_real_stream_from_an_unknown_host() {
         let mut latch = symmetric("10.0.0.1:4000");
-        let believed = (0..100_u16).find(|number| {
-            let now_us = STRANGER_US + u64::from(*number) * 60_000;
+        let accepted = (0..100_u16).find(|number| {
+            let now_us = UNKNOWN_HOST_US + u64::from(*number) * 60_000;
             if number % 8 == 0 {
                 assert!(!latch.accept(now_us, address("192.0.2.99:9"), packet(9, *number), || true));
             }
             latch.accept(now_us + 1, address("192.0.2.66:5"), packet(1, *number), || true)
         });
-        assert!(believed.is_some_and(|number| number < 40), "the stream is accepted within 40 packets");
+        assert!(accepted.is_some_and(|number| number < 40), "the stream is accepted within 40 packets");
     }
 
     #[test]
-    fn a_stranger_never_takes_the_place_of_a_stream_that_was_heard() {
+    fn an_unknown_host_never_replaces_a_latched_stream() {
         let mut latch = symmetric("10.0.0.1:4000");
         assert!(latch.accept(0, address("192.0.2.7:1"), packet(1, 1), || false));
         for quiet_s in [3, 60, 3_600] {
@@ -332,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn the_described_address_wins_over_whoever_came_first() {
+    fn the_sdp_address_overrides_an_earlier_latch() {
         let mut latch = symmetric("10.0.0.1:4000");
         assert!(latch.accept(0, address("192.0.2.7:5"), packet(1, 1), || false));
         assert!(latch.accept(1_000, address("10.0.0.1:4000"), packet(1, 1), || false));
@@ -351,19 +359,19 @@ mod tests {
     }
 
     #[test]
-    fn a_new_description_forgets_and_the_same_one_does_not() {
+    fn a_new_sdp_address_resets_the_latch_and_the_same_one_does_not() {
         let mut latch = symmetric("10.0.0.1:4000");
         assert!(latch.accept(0, address("192.0.2.7:1"), packet(1, 1), || false));
-        latch.describe(1, told("10.0.0.1:4000", true));
+        latch.set_signalled(1, signalled("10.0.0.1:4000", true));
         assert_eq!(latch.target(), Some(address("192.0.2.7:1")));
-        latch.describe(2, told("10.0.0.2:4000", true));
+        latch.set_signalled(2, signalled("10.0.0.2:4000", true));
         assert_eq!(latch.target(), Some(address("10.0.0.2:4000")));
     }
 
     #[test]
-    fn without_symmetry_only_the_described_host_is_heard_and_it_is_sent_to_as_described() {
+    fn without_symmetric_rtp_only_the_sdp_address_is_used() {
         let mut latch = Latch::default();
-        latch.describe(0, told("10.0.0.1:4000", false));
+        latch.set_signalled(0, signalled("10.0.0.1:4000", false));
         assert!(!latch.accept(0, address("192.0.2.7:1"), packet(1, 1), || true));
         assert!(latch.accept(0, address("10.0.0.1:9"), packet(1, 1), || false));
         assert_eq!(latch.target(), Some(address("10.0.0.1:4000")));

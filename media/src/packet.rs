@@ -95,7 +95,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn what_is_cut_short_or_of_another_version_is_not_rtp() {
+    fn a_truncated_packet_or_another_version_is_not_rtp() {
         let whole = packet(Header { marker: false, payload_type: 0, sequence: 1, timestamp: 1, ssrc: 1 });
         assert_eq!(read(&whole[..11]), None);
         assert_eq!(read(&[0x40; 40]), None);
@@ -103,7 +103,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn rtcp_is_told_from_rtp_by_its_packet_type() {
+    fn rtcp_is_distinguished_from_rtp_by_packet_type() {
         assert!(is_rtcp(&[0x80, 200, 0, 6]));
         assert!(!is_rtcp(&[0x80, 0x80 | 8, 0, 6]));
         assert!(!is_rtcp(&[0x80]));

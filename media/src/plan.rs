@@ -7,7 +7,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use crate::external::{T38, Wire};
+use crate::external::{ExternalLink, T38};
 
 /// The index of an end in its session, assigned from 0 when its ports are opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -15,7 +15,7 @@ pub struct EndId(pub u32);
 
 impl EndId {
     /// A pseudo-end that stands for the other participants of a conference.
-    pub const ROOM: EndId = EndId(u32::MAX - 1);
+    pub const CONFERENCE: EndId = EndId(u32::MAX - 1);
 }
 
 /// The complete media configuration of one session. Each plan replaces the previous one.
@@ -26,9 +26,9 @@ pub struct MediaPlan {
     /// Forwarding between ends. A source may have several sinks. A sink has one source: the last link to it wins.
     pub links: Vec<Link>,
     /// The audio processors. An end that gets its audio from a processor has no incoming link, except to relay DTMF.
-    pub nodes: Vec<NodePlan>,
+    pub processors: Vec<ProcessorPlan>,
     /// Report a media timeout when no end has sent media for the configured time. Off before answer and on hold.
-    pub watch_silence: bool,
+    pub detect_media_timeout: bool,
     /// Streams that have not sent yet start at this [sequence number](crate::stream::first_sequence) instead of a
     /// random one.
     pub first_sequence: Option<u16>,
@@ -36,12 +36,12 @@ pub struct MediaPlan {
 
 /// The kind of media that an end carries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Carries {
+pub enum MediaKind {
     /// Audio. Only audio counts for call quality and for per-end media timeouts.
     #[default]
-    Sound,
+    Audio,
     /// Video or text over RTP, in addition to the audio.
-    Beside,
+    VideoOrText,
     /// Datagrams that are relayed unchanged: T.38 fax over UDPTL.
     Datagrams,
 }
@@ -52,11 +52,11 @@ pub struct EndPlan {
     /// The end that these parameters apply to.
     pub end: EndId,
     /// The kind of media.
-    pub carries: Carries,
+    pub carries: MediaKind,
     /// The RTP address in the remote party's SDP; `None` until it is known.
     pub remote: Option<SocketAddr>,
     /// The remote party's SIP source host. Behind NAT, its RTP may come from there.
-    pub signals_from: Option<IpAddr>,
+    pub sip_source: Option<IpAddr>,
     /// The RTCP address from `a=rtcp` (RFC 3605). Defaults to the RTP port plus one.
     pub remote_rtcp: Option<SocketAddr>,
     /// RTCP shares the RTP port (`a=rtcp-mux`, RFC 5761).
@@ -71,7 +71,7 @@ pub struct EndPlan {
     /// The payload types negotiated on this leg. If empty, payload type numbers are relayed unchanged.
     pub payloads: Vec<PayloadType>,
     /// DTMF events (RFC 4733) with this payload type are reported as well as relayed. This needs no processor.
-    pub keys: Option<u8>,
+    pub dtmf_payload_type: Option<u8>,
     /// SRTP keys, if the media is encrypted.
     pub srtp: Option<crate::srtp::Keys>,
     /// Local ICE credentials, if the remote party uses ICE. Media then goes to the nominated address, not to `remote`.
@@ -103,7 +103,7 @@ pub struct Codec {
 
 /// A processor that generates or consumes audio in the session. Its ends need [payload types](EndPlan::payloads).
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum NodePlan {
+pub enum ProcessorPlan {
     /// Sends audio to an end continuously: a clip, or silence if there is none.
     Player {
         /// The end that receives the audio.
@@ -112,7 +112,7 @@ pub enum NodePlan {
         clip: Option<Clip>,
     },
     /// Detects DTMF, as RFC 4733 events or in-band tones.
-    Digits {
+    DtmfDetector {
         /// The end to listen to.
         of: EndId,
     },
@@ -124,33 +124,33 @@ pub enum NodePlan {
         to: EndId,
     },
     /// Joins the remote party to a [conference](crate::conference), which spans sessions.
-    Seat {
+    Participant {
         /// The participant's end.
         end: EndId,
         /// The conference to join.
-        room: RoomId,
+        conference: ConferenceId,
         /// The participants who hear this one.
-        says: Says,
+        says: SpeakMode,
         /// The audio that this participant receives. With `Nothing`, a link may supply its audio instead.
-        hears: Hears,
+        hears: ListenMode,
         /// Play a chime to the conference when this participant joins or leaves.
         chimes: bool,
         /// A recorded name to announce on joining.
-        name: Option<Sound>,
+        name: Option<AudioSegment>,
     },
     /// Records both sides of a call in stereo.
-    Conversation {
+    CallRecorder {
         /// The ends for the left and the right channel. [`EndId::CONFERENCE`] is the mix that a participant hears.
         of: [EndId; 2],
         /// The recording's ID.
         recording: u128,
     },
     /// Exchanges the remote party's media with an external program.
-    Wired {
+    External {
         /// The remote party's end.
         end: EndId,
         /// The link to the program. The plan's author leaves it `None`; the code that applies the plan fills it in.
-        wire: Option<Wire>,
+        link: Option<ExternalLink>,
         /// If set, T.38 datagrams replace audio.
         t38: Option<T38>,
     },
@@ -165,28 +165,28 @@ pub enum NodePlan {
 
 /// Identifies a conference.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RoomId(pub Arc<str>);
+pub struct ConferenceId(pub Arc<str>);
 
 /// The audience of a conference participant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Says {
+pub enum SpeakMode {
     /// The participant is muted.
     Nothing,
     /// All participants.
     All,
     /// Only participants who hear whispers.
-    Aside,
+    Whisper,
 }
 
 /// The part of a conference that a participant hears. Its own audio is never included.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Hears {
+pub enum ListenMode {
     /// No conference audio.
     Nothing,
     /// All audio except whispers.
     All,
     /// All audio, including whispers.
-    Asides,
+    AllAndWhispers,
 }
 
 /// A sequence of audio segments to play.
@@ -195,21 +195,21 @@ pub struct Clip {
     /// A new ID restarts playback; the same ID continues it.
     pub id: u32,
     /// The segments, in order.
-    pub sounds: Vec<Sound>,
+    pub segments: Vec<AudioSegment>,
     /// Play in a loop.
     pub repeats: bool,
 }
 
 /// One audio file of a clip. The plan's author sets the name; the code that applies the plan fills in the samples.
 #[derive(Debug, Clone, Eq, Default)]
-pub struct Sound {
+pub struct AudioSegment {
     /// The name by which the samples are looked up.
     pub name: String,
     /// Samples at 8 kHz. `None` is treated as empty.
     pub samples: Option<Arc<[i16]>>,
 }
 
-impl PartialEq for Sound {
+impl PartialEq for AudioSegment {
     fn eq(&self, other: &Self) -> bool {
         self.name == other.name
     }
@@ -228,7 +228,7 @@ impl MediaPlan {
     /// A two-way bridge between two ends.
     pub fn bridge(a: EndPlan, b: EndPlan) -> Self {
         let links = vec![Link { from: a.end, to: b.end }, Link { from: b.end, to: a.end }];
-        Self { ends: vec![a, b], links, watch_silence: true, ..Self::default() }
+        Self { ends: vec![a, b], links, detect_media_timeout: true, ..Self::default() }
     }
 
     /// The plan of one end.
@@ -237,29 +237,30 @@ impl MediaPlan {
     }
 
     /// Plays a clip to an end in place of any other audio.
-    pub fn speak_to(&mut self, end: EndId, clip: Clip) {
+    pub fn play_to(&mut self, end: EndId, clip: Clip) {
         self.unlink(end);
-        for node in &mut self.nodes {
-            if let NodePlan::Seat { end: seated, hears, .. } = node
-                && *seated == end
+        for processor in &mut self.processors {
+            if let ProcessorPlan::Participant { end: participant, hears, .. } = processor
+                && *participant == end
             {
-                *hears = Hears::Nothing;
+                *hears = ListenMode::Nothing;
             }
         }
-        self.nodes.push(NodePlan::Player { to: end, clip: Some(clip) });
+        self.processors.push(ProcessorPlan::Player { to: end, clip: Some(clip) });
     }
 
     /// Removes the links and transcoders that feed an end.
     pub fn unlink(&mut self, end: EndId) {
         self.links.retain(|link| link.to != end);
-        self.nodes.retain(|node| !matches!(node, NodePlan::Transcoder { to, .. } if *to == end));
+        self.processors
+            .retain(|processor| !matches!(processor, ProcessorPlan::Transcoder { to, .. } if *to == end));
     }
 
     /// Replaces all clips with silence.
     #[must_use]
     pub fn without_clips(mut self) -> Self {
-        for node in &mut self.nodes {
-            if let NodePlan::Player { clip, .. } = node {
+        for processor in &mut self.processors {
+            if let ProcessorPlan::Player { clip, .. } = processor {
                 *clip = None;
             }
         }
@@ -267,10 +268,10 @@ impl MediaPlan {
     }
 
     /// The audio segments of all clips and recorded names.
-    pub fn sounds_mut(&mut self) -> impl Iterator<Item = &mut Sound> {
-        self.nodes.iter_mut().flat_map(|node| match node {
-            NodePlan::Player { clip: Some(clip), .. } => &mut clip.sounds[..],
-            NodePlan::Seat { name, .. } => name.as_mut_slice(),
+    pub fn segments_mut(&mut self) -> impl Iterator<Item = &mut AudioSegment> {
+        self.processors.iter_mut().flat_map(|processor| match processor {
+            ProcessorPlan::Player { clip: Some(clip), .. } => &mut clip.segments[..],
+            ProcessorPlan::Participant { name, .. } => name.as_mut_slice(),
             _ => &mut [],
         })
     }
@@ -286,16 +287,16 @@ impl EndPlan {
     pub fn symmetric(end: EndId, remote: Option<SocketAddr>) -> Self {
         Self {
             end,
-            carries: Carries::Sound,
+            carries: MediaKind::Audio,
             remote,
-            signals_from: None,
+            sip_source: None,
             remote_rtcp: None,
             rtcp_mux: false,
             symmetric: true,
             may_send: true,
             may_receive: true,
             payloads: Vec::new(),
-            keys: None,
+            dtmf_payload_type: None,
             srtp: None,
             ice: None,
             keepalive: None,
@@ -332,14 +333,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codecs_are_compared_without_case_and_with_their_clock() {
+    fn codecs_are_compared_by_case_insensitive_name_and_clock_rate() {
         let a = PayloadType::new(0, "PCMU", 8000).codec;
         assert_eq!(a, PayloadType::new(96, "pcmu", 8000).codec);
         assert_ne!(a, PayloadType::new(96, "pcmu", 16000).codec);
     }
 
     #[test]
-    fn the_last_link_to_a_sink_is_the_one_that_counts() {
+    fn the_last_link_to_a_sink_wins() {
         let mut plan =
             MediaPlan::bridge(EndPlan::symmetric(EndId(0), None), EndPlan::symmetric(EndId(1), None));
         plan.links.push(Link { from: EndId(2), to: EndId(1) });

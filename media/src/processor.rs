@@ -11,13 +11,13 @@ mod player;
 mod recorder;
 mod transcoder;
 
-pub(crate) use dtmf::named as digit_named;
+pub(crate) use dtmf::event_digit as digit_named;
 
 use std::collections::VecDeque;
 use std::fmt::Debug;
 
-use crate::external::Wire;
-use crate::plan::{EndId, NodePlan};
+use crate::external::ExternalLink;
+use crate::plan::{EndId, ProcessorPlan};
 
 /// Samples in a frame of 20 ms.
 pub const FRAME: usize = 160;
@@ -38,7 +38,7 @@ pub enum Event {
         /// The recording's ID.
         recording: u128,
         /// Mu-law audio: 8,000 octets per second, or twice that, interleaved, for a stereo call recording.
-        sound: Vec<u8>,
+        audio: Vec<u8>,
         /// This is the final chunk.
         is_last: bool,
     },
@@ -46,20 +46,20 @@ pub enum Event {
 
 /// A received RTP packet, decoded for the processors.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Heard<'a> {
+pub(crate) struct DecodedPacket<'a> {
     pub(crate) end: EndId,
     /// The RTP timestamp, converted to 8 kHz samples.
     pub(crate) time: u32,
     pub(crate) payload: &'a [u8],
     /// The decoded audio.
     pub(crate) samples: &'a [i16],
-    pub(crate) kind: HeardKind,
+    pub(crate) kind: PayloadKind,
 }
 
 /// The kind of payload in a packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum HeardKind {
-    Sound,
+pub(crate) enum PayloadKind {
+    Audio,
     /// RFC 4733. A party that has negotiated these events sends no in-band tones.
     TelephoneEvent,
     Other,
@@ -75,50 +75,52 @@ pub(crate) struct Frame {
 }
 
 /// The interface of all processors.
-pub(crate) trait Node: Debug + Send {
+pub(crate) trait Processor: Debug + Send {
     /// Adopts a new plan. Returns false if the plan describes a different processor.
-    fn follow(&mut self, plan: &NodePlan) -> bool;
+    fn update(&mut self, plan: &ProcessorPlan) -> bool;
 
     /// Handles a packet received at any end of the session.
-    fn hear(&mut self, _heard: Heard<'_>, _events: &mut VecDeque<Event>) {}
+    fn on_packet(&mut self, _packet: DecodedPacket<'_>, _events: &mut VecDeque<Event>) {}
 
     /// Returns the next frame that is due. Call every 20 ms until it returns `None`.
-    fn speak(&mut self, _now_us: u64, _events: &mut VecDeque<Event>) -> Option<Frame> {
+    fn poll_frame(&mut self, _now_us: u64, _events: &mut VecDeque<Event>) -> Option<Frame> {
         None
     }
 
     /// The end whose T.38 datagrams go to an external program, and the link to that program.
-    fn datagram_wire(&self) -> Option<(EndId, &Wire)> {
+    fn datagram_link(&self) -> Option<(EndId, &ExternalLink)> {
         None
     }
 
     /// Returns `self` if this is a [conference](crate::conference) participant.
-    fn seat(&mut self) -> Option<&mut participant::Seat> {
+    fn as_participant(&mut self) -> Option<&mut participant::Participant> {
         None
     }
 
     /// Whether this processor needs the conference mix that its session's participant hears.
-    fn hears_room(&self) -> bool {
+    fn needs_conference_mix(&self) -> bool {
         false
     }
 
     /// Called when the processor is removed from the plan.
-    fn end(&mut self, _events: &mut VecDeque<Event>) {}
+    fn finish(&mut self, _events: &mut VecDeque<Event>) {}
 }
 
 /// A node of a plan.
-pub(crate) fn new(plan: &NodePlan) -> Box<dyn Node> {
+pub(crate) fn new(plan: &ProcessorPlan) -> Box<dyn Processor> {
     match plan {
-        NodePlan::Player { to, clip } => Box::new(player::Player::new(*to, clip.clone())),
-        NodePlan::Digits { of } => Box::new(dtmf::Digits::new(*of)),
-        NodePlan::Seat { end, room, says, hears, chimes, name } => {
-            Box::new(participant::Seat::new(*end, (room.clone(), *says, *hears, *chimes), name.as_ref()))
+        ProcessorPlan::Player { to, clip } => Box::new(player::Player::new(*to, clip.clone())),
+        ProcessorPlan::DtmfDetector { of } => Box::new(dtmf::DtmfDetector::new(*of)),
+        ProcessorPlan::Participant { end, conference, says, hears, chimes, name } => Box::new(
+            participant::Participant::new(*end, (conference.clone(), *says, *hears, *chimes), name.as_ref()),
+        ),
+        ProcessorPlan::Transcoder { from, to } => Box::new(transcoder::Transcoder::new(*from, *to)),
+        ProcessorPlan::CallRecorder { of, recording } => {
+            Box::new(call_recorder::CallRecorder::new(*of, *recording))
         }
-        NodePlan::Transcoder { from, to } => Box::new(transcoder::Transcoder::new(*from, *to)),
-        NodePlan::Conversation { of, recording } => {
-            Box::new(call_recorder::Conversation::new(*of, *recording))
+        ProcessorPlan::External { end, link, t38 } => {
+            Box::new(external::ExternalProcessor::new(*end, link.clone(), *t38))
         }
-        NodePlan::Wired { end, wire, t38 } => Box::new(external::Wired::new(*end, wire.clone(), *t38)),
-        NodePlan::Recorder { of, recording } => Box::new(recorder::Recorder::new(*of, *recording)),
+        ProcessorPlan::Recorder { of, recording } => Box::new(recorder::Recorder::new(*of, *recording)),
     }
 }

@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn the_score_falls_with_loss_and_delay_and_ends_at_one() {
+    fn mos_falls_with_loss_and_delay_to_a_minimum_of_one() {
         let of_loss =
             [0, 10_000, 50_000, 100_000, 300_000, 1_000_000].map(|p| mos_x100(p, 40, Impairment::G711));
         assert_eq!(of_loss, [439, 430, 388, 336, 209, 115]);
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_received_has_no_quality_and_the_worse_direction_counts() {
+    fn quality_needs_received_packets_and_the_worse_direction_counts() {
         assert_eq!(quality(&Received::default(), 0, Impairment::G711), None);
         let good = Received { packets: 1000, longest_gap_ms: 900, ..Received::default() };
         let bad =

@@ -21,11 +21,11 @@ use std::net::SocketAddr;
 
 use crate::ice;
 use crate::packet::{self, Header};
-use crate::plan::{Carries, EndId, MediaPlan};
-use crate::processor::{self, Node};
-use crate::stream::{Received, Sent, Source, StreamSeed, Verdict};
+use crate::plan::{EndId, MediaKind, MediaPlan};
+use crate::processor::{self, Processor};
+use crate::stream::{Received, Sent, SequenceStatus, Source, StreamSeed};
 use end::End;
-use payloads::{Payloads, Translation};
+use payloads::{PayloadMap, Payloads};
 
 /// Maximum number of ends in a session.
 pub const ENDS_MAX: usize = 64;
@@ -34,18 +34,18 @@ pub const ENDS_MAX: usize = 64;
 #[derive(Debug)]
 pub struct Relay {
     ends: Vec<End>,
-    nodes: Vec<Box<dyn Node>>,
+    processors: Vec<Box<dyn Processor>>,
     /// Scratch buffer for the decoded audio of the current packet.
     samples: Vec<i16>,
     events: VecDeque<processor::Event>,
     cname: u64,
-    watch_since_us: Option<u64>,
-    last_heard_us: Option<u64>,
+    timeout_armed_us: Option<u64>,
+    last_received_us: Option<u64>,
 }
 
 /// An accepted packet that is being forwarded to its sinks.
 #[derive(Debug, Clone, Copy)]
-pub struct Fan {
+pub struct FanOut {
     header: Header,
     source: Source,
     now_us: u64,
@@ -65,11 +65,11 @@ pub struct Forward {
 
 /// The route of a non-RTP (UDPTL) datagram.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Passed {
+pub enum DatagramRoute {
     /// Forward it to another remote party.
-    On(Forward),
+    Forward(Forward),
     /// It was delivered to an external program.
-    ToWire,
+    External,
 }
 
 /// An instruction to send the first `len` octets of the output buffer as RTCP.
@@ -111,12 +111,12 @@ impl Relay {
     pub fn new(cname: u64) -> Self {
         Self {
             ends: Vec::new(),
-            nodes: Vec::new(),
+            processors: Vec::new(),
             samples: Vec::new(),
             events: VecDeque::new(),
             cname,
-            watch_since_us: None,
-            last_heard_us: None,
+            timeout_armed_us: None,
+            last_received_us: None,
         }
     }
 
@@ -136,55 +136,55 @@ impl Relay {
         let payloads: Vec<Payloads> = self.ends.iter().map(|end| end.payloads.clone()).collect();
         for (id, payload) in (0..).map(EndId).zip(&payloads) {
             let sinks = (0..).map(EndId).zip(&payloads).filter(|(sink, _)| plan.source_of(*sink) == Some(id));
-            let sinks = sinks.map(|(sink, theirs)| (sink, Translation::new(payload, theirs))).collect();
+            let sinks = sinks.map(|(sink, theirs)| (sink, PayloadMap::new(payload, theirs))).collect();
             if let Some(end) = self.end_mut(id) {
                 end.sinks = sinks;
             }
         }
-        self.plan_nodes(&plan.nodes);
-        self.watch_since_us = plan.watch_silence.then_some(now_us);
+        self.apply_processors(&plan.processors);
+        self.timeout_armed_us = plan.detect_media_timeout.then_some(now_us);
     }
 
     /// Handles a datagram from the RTP port of `end`. If it is accepted, pass the result to [`Relay::forward`] until
     /// that returns `None`. The caller must first separate multiplexed RTCP with [`packet::is_rtcp`].
-    pub fn handle_rtp(&mut self, now_us: u64, end: EndId, from: SocketAddr, packet: &[u8]) -> Option<Fan> {
+    pub fn handle_rtp(&mut self, now_us: u64, end: EndId, from: SocketAddr, packet: &[u8]) -> Option<FanOut> {
         let end_state = self.end_mut(end)?;
         let Some(header) = packet::read(packet) else {
-            end_state.refused.invalid += 1;
+            end_state.dropped.invalid += 1;
             return None;
         };
         let clock_rate = end_state.admit(now_us, from, header)?;
-        let verdict = end_state.incoming.receive(now_us, header, packet.len(), clock_rate);
-        let restarted = match verdict {
-            Verdict::OutOfBounds | Verdict::Duplicate => return None,
-            Verdict::Restarted => true,
-            Verdict::First | Verdict::Next | Verdict::Late => false,
+        let status = end_state.incoming.receive(now_us, header, packet.len(), clock_rate);
+        let restarted = match status {
+            SequenceStatus::OutOfBounds | SequenceStatus::Duplicate => return None,
+            SequenceStatus::Restarted => true,
+            SequenceStatus::First | SequenceStatus::Next | SequenceStatus::Late => false,
         };
-        (end_state.heard_us, end_state.rtp_us) = (Some(now_us), Some(now_us));
-        let pressed = end_state.pressed(header, packet);
-        self.last_heard_us = Some(now_us);
-        self.events.extend(pressed.map(|key| processor::Event::Digit(end, key)));
-        if !self.nodes.is_empty() {
-            self.have_nodes_hear(end, header, packet);
+        (end_state.last_received_us, end_state.last_rtp_us) = (Some(now_us), Some(now_us));
+        let digit = end_state.new_dtmf_digit(header, packet);
+        self.last_received_us = Some(now_us);
+        self.events.extend(digit.map(|key| processor::Event::Digit(end, key)));
+        if !self.processors.is_empty() {
+            self.feed_processors(end, header, packet);
         }
         let source = Source { end, ssrc: header.ssrc };
-        Some(Fan { header, source, now_us, clock_rate, restarted, next_sink: 0 })
+        Some(FanOut { header, source, now_us, clock_rate, restarted, next_sink: 0 })
     }
 
     /// Rewrites the packet in place for its next sink. Send it, then call again with the same buffer.
-    pub fn forward(&mut self, fan: &mut Fan, packet: &mut [u8]) -> Option<Forward> {
+    pub fn forward(&mut self, fan_out: &mut FanOut, packet: &mut [u8]) -> Option<Forward> {
         loop {
-            let source = self.end_mut(fan.source.end)?;
-            let (sink, translation) = source.sinks.get(fan.next_sink)?;
-            let (end, payload_type) = (*sink, translation.number(fan.header.payload_type));
-            fan.next_sink += 1;
+            let source = self.end_mut(fan_out.source.end)?;
+            let (sink, translation) = source.sinks.get(fan_out.next_sink)?;
+            let (end, payload_type) = (*sink, translation.number(fan_out.header.payload_type));
+            fan_out.next_sink += 1;
             let Some(payload_type) = payload_type else {
-                source.refused.unmapped += 1;
+                source.dropped.unmapped += 1;
                 continue;
             };
             let Some(sink) = self.end_mut(end) else { continue };
             let Some(to) = sink.target() else { continue };
-            let header = sink.rewrite(fan, payload_type, packet.len());
+            let header = sink.rewrite(fan_out, payload_type, packet.len());
             packet::write(header, packet);
             return Some(Forward { end, to });
         }
@@ -192,21 +192,27 @@ impl Relay {
 
     /// Whether datagrams on this end's RTP port are UDPTL, for [`Relay::handle_datagram`].
     pub fn carries_datagrams(&self, end: EndId) -> bool {
-        self.end(end).is_some_and(|end| end.carries == Carries::Datagrams)
+        self.end(end).is_some_and(|end| end.carries == MediaKind::Datagrams)
     }
 
     /// Handles a UDPTL datagram, which is relayed unchanged. Returns `None` if it is dropped.
-    pub fn pass(&mut self, now_us: u64, end: EndId, from: SocketAddr, datagram: &[u8]) -> Option<Passed> {
+    pub fn handle_datagram(
+        &mut self,
+        now_us: u64,
+        end: EndId,
+        from: SocketAddr,
+        datagram: &[u8],
+    ) -> Option<DatagramRoute> {
         if !self.end_mut(end)?.admit_datagram(now_us, from, datagram) {
             return None;
         }
-        self.last_heard_us = Some(now_us);
-        if self.have_wire_hear(end, datagram) {
-            return Some(Passed::ToWire);
+        self.last_received_us = Some(now_us);
+        if self.deliver_to_external(end, datagram) {
+            return Some(DatagramRoute::External);
         }
         let (sink, _) = self.end(end)?.sinks.first()?;
-        let to = self.end(*sink).filter(|sink| sink.carries == Carries::Datagrams)?.target()?;
-        Some(Passed::On(Forward { end: *sink, to }))
+        let to = self.end(*sink).filter(|sink| sink.carries == MediaKind::Datagrams)?.target()?;
+        Some(DatagramRoute::Forward(Forward { end: *sink, to }))
     }
 
     /// Decrypts a packet in place and returns its new length. On an end without SRTP the packet is unchanged. Returns
@@ -214,22 +220,22 @@ impl Relay {
     pub fn unprotect(&mut self, end: EndId, packet: &mut [u8]) -> Option<usize> {
         let state = self.end_mut(end)?;
         let Some(srtp) = &mut state.srtp else { return Some(packet.len()) };
-        let opened =
+        let decrypted =
             if packet::is_rtcp(packet) { srtp.unprotect_rtcp(packet) } else { srtp.unprotect(packet) };
-        if opened.is_none() {
-            state.refused.invalid += 1;
+        if decrypted.is_none() {
+            state.dropped.invalid += 1;
         }
-        opened
+        decrypted
     }
 
     /// Whether this end uses ICE.
-    pub fn has_checks(&self, end: EndId) -> bool {
+    pub fn uses_ice(&self, end: EndId) -> bool {
         self.end(end).is_some_and(|end| end.ice.is_some())
     }
 
     /// Whether this end is latched onto `address`.
-    pub fn is_at(&self, end: EndId, address: SocketAddr) -> bool {
-        self.end(end).is_some_and(|end| end.latch.seen() == Some(address))
+    pub fn is_latched_to(&self, end: EndId, address: SocketAddr) -> bool {
+        self.end(end).is_some_and(|end| end.latch.latched() == Some(address))
     }
 
     /// Writes the response to an [ICE connectivity check](crate::ice::is_stun) into `out` and returns its length. Send
@@ -244,11 +250,11 @@ impl Relay {
     ) -> Option<usize> {
         let state = self.end_mut(end)?;
         let Some(checked) = ice::answer(state.ice.as_deref()?, from, check, out) else {
-            state.refused.strays += 1;
+            state.dropped.strays += 1;
             return None;
         };
-        if checked.is_chosen || state.latch.seen().is_none() {
-            state.latch.choose(now_us, from);
+        if checked.is_nominated || state.latch.latched().is_none() {
+            state.latch.nominate(now_us, from);
         }
         Some(checked.len)
     }
@@ -267,16 +273,16 @@ impl Relay {
     /// The time since which no end has sent anything, or `None` if media timeout detection is off. Each new plan
     /// restarts the timer.
     pub fn silent_since_us(&self) -> Option<u64> {
-        let watch_since = self.watch_since_us?;
-        Some(self.last_heard_us.map_or(watch_since, |last| last.max(watch_since)))
+        let armed_us = self.timeout_armed_us?;
+        Some(self.last_received_us.map_or(armed_us, |last| last.max(armed_us)))
     }
 
     /// Like [`Relay::silent_since_us`] for one end. Applies only to audio ends whose party may send: a fax receiver is
     /// legitimately silent.
     pub fn end_silent_since_us(&self, end: EndId) -> Option<u64> {
-        let watch_since = self.watch_since_us?;
-        let end = self.end(end).filter(|end| end.may_send() && end.carries == Carries::Sound)?;
-        Some(end.heard_us.map_or(watch_since, |last| last.max(watch_since)))
+        let armed_us = self.timeout_armed_us?;
+        let end = self.end(end).filter(|end| end.may_send() && end.carries == MediaKind::Audio)?;
+        Some(end.last_received_us.map_or(armed_us, |last| last.max(armed_us)))
     }
 
     /// The counters of one end.

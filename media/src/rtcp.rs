@@ -11,14 +11,14 @@ mod read;
 mod write;
 
 pub use read::{Compound, Malformed, Packet, ReportBlock, read};
-pub use write::{Feedback, Report, Request, SenderPart, write_feedback, write_report};
+pub use write::{Feedback, Report, Request, SenderInfo, write_feedback, write_report};
 
 /// Sender report.
 pub(crate) const SENDER_REPORT: u8 = 200;
 /// Receiver report.
 pub(crate) const RECEIVER_REPORT: u8 = 201;
 /// Source description.
-pub(crate) const DESCRIPTION: u8 = 202;
+pub(crate) const SDES: u8 = 202;
 /// Goodbye.
 pub(crate) const BYE: u8 = 203;
 /// Application-defined.

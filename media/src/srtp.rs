@@ -46,26 +46,26 @@ pub struct MasterKey(pub [u8; MASTER_LEN]);
 pub enum Suite {
     /// AES-128 in counter mode with a 10-octet HMAC-SHA1 tag.
     #[default]
-    Long,
+    AesCm80,
     /// The same with a 4-octet tag on RTP packets.
-    Short,
+    AesCm32,
     /// AES-128-GCM.
-    Gcm,
+    Gcm128,
     /// AES-256-GCM.
     Gcm256,
 }
 
 /// The suite names in SDP (RFC 4568, RFC 7714).
 const SUITES: [(Suite, &str); 4] = [
-    (Suite::Long, "AES_CM_128_HMAC_SHA1_80"),
-    (Suite::Short, "AES_CM_128_HMAC_SHA1_32"),
-    (Suite::Gcm, "AEAD_AES_128_GCM"),
+    (Suite::AesCm80, "AES_CM_128_HMAC_SHA1_80"),
+    (Suite::AesCm32, "AES_CM_128_HMAC_SHA1_32"),
+    (Suite::Gcm128, "AEAD_AES_128_GCM"),
     (Suite::Gcm256, "AEAD_AES_256_GCM"),
 ];
 
 impl Suite {
     /// Looks up a suite by its SDP name.
-    pub fn named(name: &str) -> Option<Suite> {
+    pub fn from_name(name: &str) -> Option<Suite> {
         SUITES.iter().find(|(_, known)| *known == name).map(|(suite, _)| *suite)
     }
 
@@ -76,17 +76,17 @@ impl Suite {
 
     fn tag_len(self) -> usize {
         match self {
-            Suite::Long => TAG_LEN,
-            Suite::Short => SHORT_TAG_LEN,
-            Suite::Gcm | Suite::Gcm256 => GCM_TAG_LEN,
+            Suite::AesCm80 => TAG_LEN,
+            Suite::AesCm32 => SHORT_TAG_LEN,
+            Suite::Gcm128 | Suite::Gcm256 => GCM_TAG_LEN,
         }
     }
 
     /// The lengths of the master key and the master salt.
     pub fn lengths(self) -> (usize, usize) {
         match self {
-            Suite::Long | Suite::Short => (16, 14),
-            Suite::Gcm => (16, GCM_SALT_LEN),
+            Suite::AesCm80 | Suite::AesCm32 => (16, 14),
+            Suite::Gcm128 => (16, GCM_SALT_LEN),
             Suite::Gcm256 => (32, GCM_SALT_LEN),
         }
     }
@@ -105,7 +105,7 @@ pub struct Keys {
 
 impl Keys {
     /// Splits DTLS keying material (RFC 5764 section 4.2): client key, server key, client salt, server salt.
-    pub fn agreed(material: &[u8], suite: Suite, are_client: bool) -> Option<Keys> {
+    pub fn from_dtls(material: &[u8], suite: Suite, is_client: bool) -> Option<Keys> {
         let (key_len, salt_len) = suite.lengths();
         let (keys, salts) = material.split_at_checked(2 * key_len)?;
         let master = |nth: usize| {
@@ -116,7 +116,7 @@ impl Keys {
             Some(MasterKey(whole))
         };
         let (client, server) = (master(0)?, master(1)?);
-        let (ours, theirs) = if are_client { (client, server) } else { (server, client) };
+        let (ours, theirs) = if is_client { (client, server) } else { (server, client) };
         Some(Keys { ours, theirs, suite })
     }
 }
@@ -133,7 +133,7 @@ impl Secret {
             let mut mac = Hmac::<Sha1>::new_from_slice(&self.0).expect("HMAC takes keys of any length");
             mac.update(&[u8::try_from(nth).unwrap_or(0)]);
             mac.update(name);
-            part.iter_mut().zip(mac.finalize().into_bytes()).for_each(|(octet, made)| *octet = made);
+            part.iter_mut().zip(mac.finalize().into_bytes()).for_each(|(octet, computed)| *octet = computed);
         }
         MasterKey(key)
     }
@@ -158,7 +158,7 @@ pub struct Srtp {
     ours: Ciphers,
     theirs: Ciphers,
     sent: Sources,
-    heard: Sources,
+    received: Sources,
     rtcp_sent: u32,
 }
 
@@ -186,13 +186,13 @@ struct Gcm {
 }
 
 enum GcmCipher {
-    Short(Aes128Gcm),
-    Long(Aes256Gcm),
+    Aes128(Aes128Gcm),
+    Aes256(Aes256Gcm),
 }
 
 /// The position of a packet in its stream.
 #[derive(Clone, Copy)]
-struct Place {
+struct PacketPosition {
     ssrc: u32,
     index: u64,
     /// The number of leading octets that stay unencrypted.
@@ -209,11 +209,11 @@ impl Srtp {
     /// Creates a context with no packets sent or received.
     pub fn new(keys: Keys) -> Srtp {
         let (ours, theirs) = (Ciphers::of(&keys.ours, keys.suite), Ciphers::of(&keys.theirs, keys.suite));
-        Srtp { keys, ours, theirs, sent: Sources::default(), heard: Sources::default(), rtcp_sent: 0 }
+        Srtp { keys, ours, theirs, sent: Sources::default(), received: Sources::default(), rtcp_sent: 0 }
     }
 
     /// Whether this context uses these keys.
-    pub fn has(&self, keys: Keys) -> bool {
+    pub fn has_keys(&self, keys: Keys) -> bool {
         self.keys == keys
     }
 
@@ -221,12 +221,17 @@ impl Srtp {
     pub fn protect(&mut self, packet: &[u8], out: &mut [u8]) -> Option<usize> {
         let (header, clear_len) = (packet::read(packet)?, clear_len(packet)?);
         let index = self.sent.index(header.ssrc, header.sequence);
-        self.sent.note(header.ssrc, index);
-        let sealed = out.get_mut(..packet.len() + self.keys.suite.tag_len())?;
-        let (body, tag) = sealed.split_at_mut(packet.len());
+        self.sent.record(header.ssrc, index);
+        let encrypted = out.get_mut(..packet.len() + self.keys.suite.tag_len())?;
+        let (body, tag) = encrypted.split_at_mut(packet.len());
         body.copy_from_slice(packet);
-        self.ours.rtp.seal(Place { ssrc: header.ssrc, index, clear_len }, body, &rollovers(index), tag)?;
-        Some(sealed.len())
+        self.ours.rtp.encrypt(
+            PacketPosition { ssrc: header.ssrc, index, clear_len },
+            body,
+            &rollover_counter(index),
+            tag,
+        )?;
+        Some(encrypted.len())
     }
 
     /// Decrypts an SRTP packet in place and returns its new length. Returns `None` if authentication fails or the
@@ -236,32 +241,34 @@ impl Srtp {
         let len = packet.len().checked_sub(tag_len).filter(|len| *len >= HEADER_LEN)?;
         let (body, tag) = packet.split_at_mut(len);
         let (header, clear_len) = (packet::read(body)?, clear_len(body)?);
-        let mut opens = |index: u64| {
-            let place = Place { ssrc: header.ssrc, index, clear_len };
-            self.theirs.rtp.open(place, body, &rollovers(index), tag).is_some()
+        let mut decrypts = |index: u64| {
+            let position = PacketPosition { ssrc: header.ssrc, index, clear_len };
+            self.theirs.rtp.decrypt(position, body, &rollover_counter(index), tag).is_some()
         };
-        let guessed = self.heard.index(header.ssrc, header.sequence);
-        let index = match self.heard.is_empty() {
-            _ if opens(guessed) => guessed,
+        let estimated = self.received.index(header.ssrc, header.sequence);
+        let index = match self.received.is_empty() {
+            _ if decrypts(estimated) => estimated,
             false => return None,
-            true => (1..ROLLOVERS_MAX).map(|times| guessed + (times << 16)).find(|index| opens(*index))?,
+            true => {
+                (1..ROLLOVERS_MAX).map(|times| estimated + (times << 16)).find(|index| decrypts(*index))?
+            }
         };
-        self.heard.note(header.ssrc, index).then_some(len)
+        self.received.record(header.ssrc, index).then_some(len)
     }
 
     /// Like [`Srtp::protect`], for RTCP.
     pub fn protect_rtcp(&mut self, packet: &[u8], out: &mut [u8]) -> Option<usize> {
         let ssrc = rtcp_ssrc(packet)?;
         self.rtcp_sent = (self.rtcp_sent + 1) % ENCRYPTED;
-        let sealed = out.get_mut(..packet.len() + self.rtcp_tag_len() + INDEX_LEN)?;
-        let (body, rest) = sealed.split_at_mut(packet.len());
+        let encrypted = out.get_mut(..packet.len() + self.rtcp_tag_len() + INDEX_LEN)?;
+        let (body, rest) = encrypted.split_at_mut(packet.len());
         body.copy_from_slice(packet);
-        let place = Place { ssrc, index: self.rtcp_sent.into(), clear_len: RTCP_CLEAR_LEN };
-        let said = (self.rtcp_sent | ENCRYPTED).to_be_bytes();
+        let position = PacketPosition { ssrc, index: self.rtcp_sent.into(), clear_len: RTCP_CLEAR_LEN };
+        let index_field = (self.rtcp_sent | ENCRYPTED).to_be_bytes();
         let (index, tag) = self.index_and_tag(rest)?;
-        index.copy_from_slice(&said);
-        self.ours.rtcp.seal(place, body, &said, tag)?;
-        Some(sealed.len())
+        index.copy_from_slice(&index_field);
+        self.ours.rtcp.encrypt(position, body, &index_field, tag)?;
+        Some(encrypted.len())
     }
 
     /// Authenticates and decrypts an SRTCP packet in place, and returns its new length.
@@ -269,12 +276,12 @@ impl Srtp {
         let len = packet.len().checked_sub(self.rtcp_tag_len() + INDEX_LEN)?;
         let (body, rest) = packet.split_at_mut(len);
         let (index, tag) = self.index_and_tag(rest)?;
-        let said = *index.first_chunk()?;
-        let (ssrc, index) = (rtcp_ssrc(body)?, u32::from_be_bytes(said));
+        let index_field = *index.first_chunk()?;
+        let (ssrc, index) = (rtcp_ssrc(body)?, u32::from_be_bytes(index_field));
         // Unencrypted SRTCP is still authenticated.
         let clear_len = if index & ENCRYPTED == 0 { len } else { RTCP_CLEAR_LEN };
-        let place = Place { ssrc, index: (index & !ENCRYPTED).into(), clear_len };
-        self.theirs.rtcp.open(place, body, &said, tag)?;
+        let position = PacketPosition { ssrc, index: (index & !ENCRYPTED).into(), clear_len };
+        self.theirs.rtcp.decrypt(position, body, &index_field, tag)?;
         Some(len)
     }
 
@@ -284,7 +291,7 @@ impl Srtp {
 
     /// Splits the SRTCP trailer into index and tag. With AES-GCM the tag comes first (RFC 7714 section 9).
     fn index_and_tag<'a>(&self, rest: &'a mut [u8]) -> Option<(&'a mut [u8], &'a mut [u8])> {
-        if matches!(self.keys.suite, Suite::Gcm | Suite::Gcm256) {
+        if matches!(self.keys.suite, Suite::Gcm128 | Suite::Gcm256) {
             let (tag, index) = rest.split_at_mut_checked(GCM_TAG_LEN)?;
             return Some((index, tag));
         }
@@ -314,12 +321,12 @@ impl Cipher {
             Cipher::Gcm(Box::new(Gcm { cipher, salt: own }))
         };
         match suite {
-            Suite::Gcm => gcm(GcmCipher::Short(Aes128Gcm::new(&key.into()))),
+            Suite::Gcm128 => gcm(GcmCipher::Aes128(Aes128Gcm::new(&key.into()))),
             Suite::Gcm256 => {
                 derive(0, &mut long_key);
-                gcm(GcmCipher::Long(Aes256Gcm::new(&long_key.into())))
+                gcm(GcmCipher::Aes256(Aes256Gcm::new(&long_key.into())))
             }
-            Suite::Long | Suite::Short => {
+            Suite::AesCm80 | Suite::AesCm32 => {
                 derive(1, &mut auth);
                 let mac = Hmac::<Sha1>::new_from_slice(&auth).expect("HMAC takes keys of any length");
                 Cipher::Counter(Counter { key, salt, mac })
@@ -328,60 +335,72 @@ impl Cipher {
     }
 
     /// Encrypts a packet in place and writes its tag. `trailer` (the ROC or SRTCP index) is authenticated with it.
-    fn seal(&self, place: Place, body: &mut [u8], behind: &[u8; 4], tag: &mut [u8]) -> Option<()> {
+    fn encrypt(
+        &self,
+        position: PacketPosition,
+        body: &mut [u8],
+        trailer: &[u8; 4],
+        tag: &mut [u8],
+    ) -> Option<()> {
         match self {
             Cipher::Counter(counter) => {
-                counter.apply(place, body.get_mut(place.clear_len..)?);
-                tag.copy_from_slice(counter.mac_of(body, behind).finalize().into_bytes().get(..tag.len())?);
+                counter.apply(position, body.get_mut(position.clear_len..)?);
+                tag.copy_from_slice(counter.mac_of(body, trailer).finalize().into_bytes().get(..tag.len())?);
             }
             Cipher::Gcm(gcm) => {
-                let (clear, text) = body.split_at_mut_checked(place.clear_len)?;
-                let known = known_to_gcm(clear, behind);
-                let (nonce, text) = (gcm.nonce(place), text.into());
-                let made = match &gcm.cipher {
-                    GcmCipher::Short(cipher) => cipher.encrypt_inout_detached(&nonce, &known, text),
-                    GcmCipher::Long(cipher) => cipher.encrypt_inout_detached(&nonce, &known, text),
+                let (clear, text) = body.split_at_mut_checked(position.clear_len)?;
+                let known = gcm_associated_data(clear, trailer);
+                let (nonce, text) = (gcm.nonce(position), text.into());
+                let computed = match &gcm.cipher {
+                    GcmCipher::Aes128(cipher) => cipher.encrypt_inout_detached(&nonce, &known, text),
+                    GcmCipher::Aes256(cipher) => cipher.encrypt_inout_detached(&nonce, &known, text),
                 };
-                let made = made.ok()?;
-                tag.copy_from_slice(&made);
+                let computed = computed.ok()?;
+                tag.copy_from_slice(&computed);
             }
         }
         Some(())
     }
 
     /// Authenticates and decrypts in place. With a wrong key or index, returns `None` and leaves the packet unchanged.
-    fn open(&self, place: Place, body: &mut [u8], behind: &[u8; 4], tag: &[u8]) -> Option<()> {
+    fn decrypt(
+        &self,
+        position: PacketPosition,
+        body: &mut [u8],
+        trailer: &[u8; 4],
+        tag: &[u8],
+    ) -> Option<()> {
         match self {
             Cipher::Counter(counter) => {
-                counter.mac_of(body, behind).verify_truncated_left(tag).ok()?;
-                counter.apply(place, body.get_mut(place.clear_len..)?);
+                counter.mac_of(body, trailer).verify_truncated_left(tag).ok()?;
+                counter.apply(position, body.get_mut(position.clear_len..)?);
                 Some(())
             }
             Cipher::Gcm(gcm) => {
-                let (clear, text) = body.split_at_mut_checked(place.clear_len)?;
-                let (known, tag) = (known_to_gcm(clear, behind), Tag::try_from(tag).ok()?);
-                let (nonce, text) = (gcm.nonce(place), text.into());
-                let opened = match &gcm.cipher {
-                    GcmCipher::Short(cipher) => cipher.decrypt_inout_detached(&nonce, &known, text, &tag),
-                    GcmCipher::Long(cipher) => cipher.decrypt_inout_detached(&nonce, &known, text, &tag),
+                let (clear, text) = body.split_at_mut_checked(position.clear_len)?;
+                let (known, tag) = (gcm_associated_data(clear, trailer), Tag::try_from(tag).ok()?);
+                let (nonce, text) = (gcm.nonce(position), text.into());
+                let decrypted = match &gcm.cipher {
+                    GcmCipher::Aes128(cipher) => cipher.decrypt_inout_detached(&nonce, &known, text, &tag),
+                    GcmCipher::Aes256(cipher) => cipher.decrypt_inout_detached(&nonce, &known, text, &tag),
                 };
-                opened.ok()
+                decrypted.ok()
             }
         }
     }
 }
 
 /// The associated data for GCM: the RTP header, or the RTCP header and the SRTCP index.
-fn known_to_gcm<'a>(clear: &'a [u8], behind: &[u8; 4]) -> Cow<'a, [u8]> {
+fn gcm_associated_data<'a>(clear: &'a [u8], trailer: &[u8; 4]) -> Cow<'a, [u8]> {
     match clear.get(1) {
-        Some(192..=223) => Cow::Owned([clear, behind].concat()),
+        Some(192..=223) => Cow::Owned([clear, trailer].concat()),
         _ => Cow::Borrowed(clear),
     }
 }
 
 impl Counter {
     /// Encrypts or decrypts; counter mode is symmetric (section 4.1.1).
-    fn apply(&self, Place { ssrc, index, .. }: Place, body: &mut [u8]) {
+    fn apply(&self, PacketPosition { ssrc, index, .. }: PacketPosition, body: &mut [u8]) {
         let mut iv = [0; 16];
         iv[..14].copy_from_slice(&self.salt);
         let [_, _, index @ ..] = index.to_be_bytes();
@@ -390,17 +409,17 @@ impl Counter {
         key_stream(&self.key, &iv, body);
     }
 
-    fn mac_of(&self, body: &[u8], behind: &[u8; 4]) -> Hmac<Sha1> {
+    fn mac_of(&self, body: &[u8], trailer: &[u8; 4]) -> Hmac<Sha1> {
         let mut mac = self.mac.clone();
         mac.update(body);
-        mac.update(behind);
+        mac.update(trailer);
         mac
     }
 }
 
 impl Gcm {
     /// RFC 7714 sections 8.1 and 9.1.
-    fn nonce(&self, Place { ssrc, index, .. }: Place) -> Nonce<aes_gcm::aead::consts::U12> {
+    fn nonce(&self, PacketPosition { ssrc, index, .. }: PacketPosition) -> Nonce<aes_gcm::aead::consts::U12> {
         let mut iv = self.salt;
         let [_, _, index @ ..] = index.to_be_bytes();
         iv[2..6].iter_mut().zip(ssrc.to_be_bytes()).for_each(|(octet, other)| *octet ^= other);
@@ -424,7 +443,7 @@ fn key_stream(key: &[u8; 16], iv: &[u8; 16], over: &mut [u8]) {
 }
 
 /// The rollover counter (ROC) of a packet index.
-fn rollovers(index: u64) -> [u8; 4] {
+fn rollover_counter(index: u64) -> [u8; 4] {
     u32::try_from(index >> 16).unwrap_or(u32::MAX).to_be_bytes()
 }
 
@@ -436,12 +455,12 @@ fn rtcp_ssrc(packet: &[u8]) -> Option<u32> {
 /// decryption.
 fn clear_len(packet: &[u8]) -> Option<usize> {
     let first = *packet.first()?;
-    let behind_sources = HEADER_LEN + usize::from(first & 0x0f) * 4;
+    let after_csrcs = HEADER_LEN + usize::from(first & 0x0f) * 4;
     if first & 0x10 == 0 {
-        return Some(behind_sources);
+        return Some(after_csrcs);
     }
-    let words = packet.get(behind_sources + 2..behind_sources + 4)?.first_chunk()?;
-    Some(behind_sources + 4 + usize::from(u16::from_be_bytes(*words)) * 4)
+    let words = packet.get(after_csrcs + 2..after_csrcs + 4)?.first_chunk()?;
+    Some(after_csrcs + 4 + usize::from(u16::from_be_bytes(*words)) * 4)
 }
 
 #[cfg(test)]
@@ -466,7 +485,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_derived_as_the_rfc_has_it() {
+    fn key_derivation_matches_the_rfc_3711_test_vectors() {
         // RFC 3711 appendix B.3.
         let master = hex("E1F97A0D3E018BE0D64FA32C06DE41390EC675AD498AFEEBB6960B3AABE6");
         let (master, rest) = master.split_at(16);
@@ -481,8 +500,8 @@ mod tests {
     }
 
     #[test]
-    fn what_one_end_seals_the_other_opens_and_nobody_else() {
-        for suite in [Suite::Long, Suite::Short, Suite::Gcm, Suite::Gcm256] {
+    fn srtp_round_trips_and_tampered_packets_are_rejected() {
+        for suite in [Suite::AesCm80, Suite::AesCm32, Suite::Gcm128, Suite::Gcm256] {
             let (mut one, mut other) = ends(suite);
             let (packet, mut out) = (rtp(5), [0; 400]);
             let len = one.protect(&packet, &mut out).unwrap();
@@ -498,8 +517,8 @@ mod tests {
     }
 
     #[test]
-    fn sequence_numbers_begin_anew_and_whoever_goes_on_with_a_stream_finds_out_how_often() {
-        for suite in [Suite::Long, Suite::Gcm] {
+    fn the_rollover_counter_survives_a_wrap_and_is_recovered_after_a_takeover() {
+        for suite in [Suite::AesCm80, Suite::Gcm128] {
             let (mut one, mut other) = ends(suite);
             let mut out = [0; 400];
             for sequence in [65_533, 65_534, 0, 1, 65_535] {
@@ -513,26 +532,26 @@ mod tests {
     }
 
     #[test]
-    fn aes_gcm_is_as_the_rfc_has_it() {
+    fn aes_gcm_matches_the_rfc_7714_test_vector() {
         // RFC 7714 section 16.1.1.
         let key: [u8; 16] = std::array::from_fn(|at| u8::try_from(at).unwrap());
         let salt = hex("517569642070726f2071756f").try_into().unwrap();
         let cipher =
-            Cipher::Gcm(Box::new(Gcm { cipher: GcmCipher::Short(Aes128Gcm::new(&key.into())), salt }));
+            Cipher::Gcm(Box::new(Gcm { cipher: GcmCipher::Aes128(Aes128Gcm::new(&key.into())), salt }));
         let mut packet = hex(
             "8040f17b8041f8d35501a0b247616c6c696120657374206f6d6e69732064697669736120696e207061727465732074726573",
         );
         let mut tag = [0; GCM_TAG_LEN];
-        let place = Place { ssrc: 0x5501_a0b2, index: 0xf17b, clear_len: HEADER_LEN };
-        cipher.seal(place, &mut packet, &[0; 4], &mut tag).unwrap();
-        let sealed = "f24de3a3fb34de6cacba861c9d7e4bcabe633bd50d294e6f42a5f47a51c7d19b36de3adf8833";
-        assert_eq!(packet[HEADER_LEN..], hex(sealed));
+        let position = PacketPosition { ssrc: 0x5501_a0b2, index: 0xf17b, clear_len: HEADER_LEN };
+        cipher.encrypt(position, &mut packet, &[0; 4], &mut tag).unwrap();
+        let encrypted = "f24de3a3fb34de6cacba861c9d7e4bcabe633bd50d294e6f42a5f47a51c7d19b36de3adf8833";
+        assert_eq!(packet[HEADER_LEN..], hex(encrypted));
         assert_eq!(tag.to_vec(), hex("899d7f27beb16a9152cf765ee4390cce"));
     }
 
     #[test]
-    fn reports_are_sealed_too() {
-        for (suite, more) in [(Suite::Short, 14), (Suite::Gcm, 20), (Suite::Gcm256, 20)] {
+    fn srtcp_round_trips_and_tampered_packets_are_rejected() {
+        for (suite, more) in [(Suite::AesCm32, 14), (Suite::Gcm128, 20), (Suite::Gcm256, 20)] {
             let (mut one, mut other) = ends(suite);
             let report: Vec<u8> = [[0x80, 201, 0, 1, 1, 2, 3, 4], [9; 8]].concat();
             let mut out = [0; 64];
@@ -548,32 +567,32 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_a_handshake_are_cut_as_the_rfcs_have_them() {
+    fn dtls_keying_material_is_split_as_in_rfc_5764() {
         for (suite, key_len, salt_len) in
-            [(Suite::Long, 16, 14), (Suite::Gcm, 16, 12), (Suite::Gcm256, 32, 12)]
+            [(Suite::AesCm80, 16, 14), (Suite::Gcm128, 16, 12), (Suite::Gcm256, 32, 12)]
         {
             let parts = [vec![1; key_len], vec![2; key_len], vec![3; salt_len], vec![4; salt_len]];
-            let keys = Keys::agreed(&parts.concat(), suite, false).unwrap();
+            let keys = Keys::from_dtls(&parts.concat(), suite, false).unwrap();
             let whole = |key: u8, salt: u8| {
                 let parts =
                     [vec![key; key_len], vec![salt; salt_len], vec![0; MASTER_LEN - key_len - salt_len]];
                 MasterKey(parts.concat().try_into().unwrap())
             };
             assert_eq!((keys.theirs, keys.ours), (whole(1, 3), whole(2, 4)));
-            assert_eq!(Keys::agreed(&parts.concat(), suite, true).unwrap().ours, keys.theirs);
-            assert!(Keys::agreed(&parts.concat()[..40], suite, false).is_none());
+            assert_eq!(Keys::from_dtls(&parts.concat(), suite, true).unwrap().ours, keys.theirs);
+            assert!(Keys::from_dtls(&parts.concat()[..40], suite, false).is_none());
         }
     }
 
     #[test]
-    fn a_packet_that_is_sent_again_is_not_heard_again_and_a_late_one_is_heard() {
-        let (mut one, mut other) = ends(Suite::Long);
-        let is_heard = |sequence| {
+    fn a_replayed_packet_is_rejected_and_a_late_one_is_accepted() {
+        let (mut one, mut other) = ends(Suite::AesCm80);
+        let is_accepted = |sequence| {
             let mut out = [0; 400];
             let len = one.protect(&rtp(sequence), &mut out).unwrap();
             other.unprotect(&mut out[..len]).is_some()
         };
-        let heard = [10, 12, 10, 11, 11, 500, 12, 499].map(is_heard);
-        assert_eq!(heard, [true, true, false, true, false, true, false, true]);
+        let received = [10, 12, 10, 11, 11, 500, 12, 499].map(is_accepted);
+        assert_eq!(received, [true, true, false, true, false, true, false, true]);
     }
 }

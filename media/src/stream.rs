@@ -6,4 +6,4 @@ mod sequence;
 
 pub use incoming::{IncomingStream, Received};
 pub use outgoing::{OutgoingStream, Sent, Source, StreamSeed, first_sequence};
-pub use sequence::Verdict;
+pub use sequence::SequenceStatus;

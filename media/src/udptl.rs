@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn parity_is_passed_over_and_sound_is_no_fax() {
+    fn fec_is_skipped_and_rtp_is_not_valid_udptl() {
         let mut receiver = Receiver::default();
         assert_eq!(receiver.take(&[0, 9, 1, 6, PARITY, 1, 3, 1, 2, 7, 7]), [(9, &[6][..])]);
         for sequence in 0..=u16::MAX {
@@ -143,22 +143,22 @@ mod tests {
 
     proptest! {
         #[test]
-        fn three_lost_in_a_row_lose_nothing_and_nothing_comes_twice(
-            rows in vec(vec(vec(any::<u8>(), 1..300), 1..=REDUNDANCY + 1), 1..20),
+        fn redundancy_recovers_three_lost_datagrams_without_duplicates(
+            bursts in vec(vec(vec(any::<u8>(), 1..300), 1..=REDUNDANCY + 1), 1..20),
             first in 65_500..=u16::MAX,
         ) {
             let mut sender = Sender { sequence: first, ..Sender::default() };
             let mut receiver = Receiver { expected: Some(first) };
-            for row in rows {
-                let sent: Vec<_> = row.iter().map(|packet| sender.wrap(packet, 1_400)).collect();
-                let came = receiver.take(sent.last().unwrap());
-                prop_assert_eq!(came.into_iter().map(|(_, packet)| packet).collect::<Vec<_>>(), row);
+            for burst in bursts {
+                let sent: Vec<_> = burst.iter().map(|packet| sender.wrap(packet, 1_400)).collect();
+                let received = receiver.take(sent.last().unwrap());
+                prop_assert_eq!(received.into_iter().map(|(_, packet)| packet).collect::<Vec<_>>(), burst);
                 prop_assert!(sent.iter().all(|late| receiver.take(late).is_empty()));
             }
         }
 
         #[test]
-        fn no_datagram_makes_it_panic(datagram in vec(prop_oneof![0..4_u8, any::<u8>()], 0..40)) {
+        fn no_datagram_makes_the_receiver_panic(datagram in vec(prop_oneof![0..4_u8, any::<u8>()], 0..40)) {
             prop_assert_eq!(Receiver::default().take(&datagram).is_empty(), !is_valid(&datagram));
         }
     }

@@ -8,7 +8,7 @@ use crate::histogram::Histogram;
 use crate::leg::{Leg, Phase};
 use crate::measure::{self, Usage};
 use crate::media::{Media, Report};
-use crate::monitor::Watch;
+use crate::monitor::Monitor;
 use crate::register::{self, Phones};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 /// The side that sends BYE.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Ends {
+pub enum HangupSide {
     /// Always the caller.
     Caller,
     /// Always the callee.
@@ -55,24 +55,24 @@ pub struct Options {
     /// How long the called phone rings.
     pub ring: Duration,
     /// The side that sends BYE.
-    pub ends: Ends,
+    pub hangup_side: HangupSide,
     /// Registers the called phones first.
     pub register: bool,
     /// The process trees whose CPU and memory are measured.
     pub pids: Vec<u32>,
     /// How long a request waits for its final response.
-    pub patience: Duration,
+    pub timeout: Duration,
     /// Records events while the run is in progress.
-    pub watch: Option<Watch>,
+    pub monitor: Option<Monitor>,
 }
 
 /// The timers of a call.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Due {
+pub(crate) enum CallTimer {
     /// The called phone answers.
     Answer(usize),
     /// The callee retransmits its 200 OK.
-    Repeat(usize),
+    RetransmitOk(usize),
     /// The call of this pair is hung up.
     Hangup(usize),
 }
@@ -87,7 +87,7 @@ struct Pair {
 
 struct Run<'a> {
     options: &'a Options,
-    endpoint: Endpoint<Due>,
+    endpoint: Endpoint<CallTimer>,
     media: Option<Media>,
     legs: Vec<Leg>,
     by_tag: HashMap<String, usize>,
@@ -97,7 +97,7 @@ struct Run<'a> {
     answered: usize,
     finished: usize,
     ok: usize,
-    ends: usize,
+    hangups: usize,
     setup: Histogram,
     failures: BTreeMap<String, u64>,
     up_seconds: f64,
@@ -128,7 +128,7 @@ pub fn run(options: &Options) -> io::Result<Value> {
         "seconds": seconds,
         "setup_ms": run.setup.json(),
         "retransmissions": run.endpoint.retransmissions,
-        "surprises": run.endpoint.surprises,
+        "surprises": run.endpoint.anomalies,
         "registered": registered,
         "own_cpu_s": own,
         "peer_cpu_s_whole": after.cpu_s - start.cpu_s,
@@ -189,11 +189,11 @@ impl Run<'_> {
     fn new(options: &Options) -> io::Result<Run<'_>> {
         let pairs = options.callees.count.min(options.callers.count);
         let ip = *options.callees.local.ip();
-        let open = || Media::open(ip, options.rtp_port, pairs * 2, options.watch.clone());
+        let open = || Media::open(ip, options.rtp_port, pairs * 2, options.monitor.clone());
         let media = if options.rtp { Some(open()?) } else { None };
         let mut endpoint = Endpoint::bind(options.callees.local)?;
-        endpoint.set_life(options.patience);
-        endpoint.watch.clone_from(&options.watch);
+        endpoint.set_transaction_timeout(options.timeout);
+        endpoint.monitor.clone_from(&options.monitor);
         Ok(Run {
             options,
             endpoint,
@@ -206,7 +206,7 @@ impl Run<'_> {
             answered: 0,
             finished: 0,
             ok: 0,
-            ends: 0,
+            hangups: 0,
             setup: Histogram::default(),
             failures: BTreeMap::new(),
             up_seconds: 0.0,
@@ -216,8 +216,8 @@ impl Run<'_> {
     /// Places and ends calls at the configured rate. CPU time is measured from the first call to the last.
     fn stream(&mut self, began: Instant, start: Usage) -> Window {
         self.media_reset();
-        self.place(began);
-        let limit = Instant::now() + self.options.hold + self.options.patience + Duration::from_secs(10);
+        self.place_calls(began);
+        let limit = Instant::now() + self.options.hold + self.options.timeout + Duration::from_secs(10);
         while self.finished < self.started && Instant::now() < limit {
             self.step(Instant::now() + Duration::from_millis(50));
         }
@@ -235,36 +235,36 @@ impl Run<'_> {
 
     /// Sets up all calls, waits one second, measures for the hold time, and ends all calls.
     fn plateau(&mut self, began: Instant) -> Window {
-        self.place(began);
-        let limit = Instant::now() + self.options.patience;
+        self.place_calls(began);
+        let limit = Instant::now() + self.options.timeout;
         while self.answered + self.finished < self.started && Instant::now() < limit {
             self.step(Instant::now() + Duration::from_millis(20));
         }
-        self.until(Instant::now() + Duration::from_secs(1));
-        let calls = self.up();
+        self.run_until(Instant::now() + Duration::from_secs(1));
+        let calls = self.calls_up();
         self.media_reset();
         let (start, from) = (measure::usage(&self.options.pids), Instant::now());
-        self.until(from + self.options.hold);
+        self.run_until(from + self.options.hold);
         let (end, seconds) = (measure::usage(&self.options.pids), from.elapsed().as_secs_f64());
         let report = self.media.as_ref().map(Media::report);
-        if self.up() != calls {
-            self.endpoint.surprise("calls ended on the plateau");
+        if self.calls_up() != calls {
+            self.endpoint.count_anomaly("calls ended on the plateau");
         }
         for pair in 0..self.pairs.len() {
             self.hang_up(pair);
-            self.until(Instant::now() + Duration::from_secs_f64(1.0 / self.options.rate));
+            self.run_until(Instant::now() + Duration::from_secs_f64(1.0 / self.options.rate));
         }
-        let limit = Instant::now() + self.options.patience + Duration::from_secs(1);
+        let limit = Instant::now() + self.options.timeout + Duration::from_secs(1);
         while self.finished < self.started && Instant::now() < limit {
             self.step(Instant::now() + Duration::from_millis(20));
         }
         self.abandon();
-        self.until(Instant::now() + Duration::from_secs(2));
+        self.run_until(Instant::now() + Duration::from_secs(2));
         Window { seconds, calls, call_minutes: calls as f64 * seconds / 60.0, start, end, report }
     }
 
     /// Places all calls at the configured rate. Waits while no pair is free.
-    fn place(&mut self, began: Instant) {
+    fn place_calls(&mut self, began: Instant) {
         while self.started < self.options.calls {
             let at = began + Duration::from_secs_f64(self.started as f64 / self.options.rate);
             if at <= Instant::now() {
@@ -283,7 +283,7 @@ impl Run<'_> {
         }
     }
 
-    fn until(&mut self, at: Instant) {
+    fn run_until(&mut self, at: Instant) {
         while Instant::now() < at {
             self.step(at);
         }
@@ -291,15 +291,16 @@ impl Run<'_> {
 
     fn step(&mut self, until: Instant) {
         // Wake up often enough to give the monitor its samples, even without traffic.
-        let until = match &self.options.watch {
+        let until = match &self.options.monitor {
             Some(_) => until.min(Instant::now() + Duration::from_millis(20)),
             None => until,
         };
         for event in self.endpoint.poll(until) {
             self.handle(event);
         }
-        if let Some(watch) = self.options.watch.as_ref().filter(|watch| watch.is_due()) {
-            watch.count(self.up(), self.media.as_ref().map(Media::audible).unwrap_or_default());
+        if let Some(monitor) = self.options.monitor.as_ref().filter(|monitor| monitor.is_due()) {
+            monitor
+                .record_sample(self.calls_up(), self.media.as_ref().map(Media::audible).unwrap_or_default());
         }
     }
 
@@ -310,7 +311,7 @@ impl Run<'_> {
     }
 
     /// The number of calls that are answered on both sides.
-    fn up(&self) -> usize {
+    fn calls_up(&self) -> usize {
         let is_up = |leg: Option<usize>| {
             leg.and_then(|leg| self.legs.get(leg)).is_some_and(|leg| leg.phase == Phase::Up)
         };

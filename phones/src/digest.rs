@@ -72,9 +72,9 @@ impl Challenge {
     }
 
     /// Returns the name and value of the authorization header for a request, and increments the nonce count.
-    pub fn answer(&mut self, who: &Credentials, method: &str, uri: &str) -> (&'static str, String) {
+    pub fn answer(&mut self, credentials: &Credentials, method: &str, uri: &str) -> (&'static str, String) {
         self.count += 1;
-        let ha1 = self.hash(&format!("{}:{}:{}", who.user, self.realm, who.password));
+        let ha1 = self.hash(&format!("{}:{}:{}", credentials.user, self.realm, credentials.password));
         let ha2 = self.hash(&format!("{method}:{uri}"));
         let (nonce, count, cnonce) = (&self.nonce, self.count, "6f2d9a41");
         let response = if self.qop {
@@ -85,7 +85,7 @@ impl Challenge {
         let name = if self.algorithm == Algorithm::Sha256 { "SHA-256" } else { "MD5" };
         let mut value = format!(
             "Digest username=\"{}\", realm=\"{}\", nonce=\"{nonce}\", uri=\"{uri}\", response=\"{response}\", algorithm={name}",
-            who.user, self.realm
+            credentials.user, self.realm
         );
         if self.qop {
             value.push_str(&format!(", qop=auth, nc={count:08x}, cnonce=\"{cnonce}\""));
@@ -149,13 +149,13 @@ mod tests {
             qop: false,
             count: 0,
         };
-        let who = Credentials { user: "Mufasa".into(), password: "Circle Of Life".into() };
-        let (_, value) = challenge.answer(&who, "GET", "/dir/index.html");
+        let credentials = Credentials { user: "Mufasa".into(), password: "Circle Of Life".into() };
+        let (_, value) = challenge.answer(&credentials, "GET", "/dir/index.html");
         assert!(value.contains("response=\"670fd8c2df070c60b045671b8b24ff02\""), "{value}");
     }
 
     #[test]
-    fn the_first_known_challenge_is_taken_unless_one_is_wanted() {
+    fn the_first_supported_challenge_is_used_unless_an_algorithm_is_selected() {
         let response = unauthorized(&[
             "Digest realm=\"r\", nonce=\"a\", algorithm=SHA-512-256, qop=\"auth\"",
             "Digest realm=\"r\", nonce=\"b\", algorithm=SHA-256, qop=\"auth,auth-int\"",

@@ -2,7 +2,7 @@
 //! of responses for retransmitted requests, and a timer queue. It is single-threaded: `poll` returns the events.
 
 use crate::message::Message;
-use crate::monitor::Watch;
+use crate::monitor::Monitor;
 use rustix::event::{PollFd, PollFlags, Timespec};
 use std::collections::{BTreeMap, HashMap};
 use std::io;
@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 const T1: Duration = Duration::from_millis(500);
 const T2: Duration = Duration::from_secs(4);
 /// How long a response stays cached (Timer J), and the default timeout of a client transaction (Timer B).
-const LIFE: Duration = Duration::from_secs(32);
+const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(32);
 
 /// An event that `poll` returns.
 #[derive(Debug)]
@@ -51,14 +51,14 @@ enum Timer<Due> {
     Due(Due),
 }
 
-struct Client {
+struct ClientTransaction {
     bytes: Vec<u8>,
     to: SocketAddrV4,
     owner: usize,
     method: String,
     interval: Duration,
     sent: Instant,
-    give_up: Instant,
+    deadline: Instant,
     provisional: bool,
 }
 
@@ -69,17 +69,17 @@ static ENDPOINTS: AtomicU64 = AtomicU64::new(0);
 pub struct Endpoint<Due> {
     socket: UdpSocket,
     local: SocketAddrV4,
-    clients: HashMap<String, Client>,
+    clients: HashMap<String, ClientTransaction>,
     servers: HashMap<String, (Vec<u8>, SocketAddrV4)>,
     timers: BTreeMap<(Instant, u64), Timer<Due>>,
     serial: u64,
-    life: Duration,
+    transaction_timeout: Duration,
     /// Records each received message.
-    pub watch: Option<Watch>,
+    pub monitor: Option<Monitor>,
     /// The number of retransmissions.
     pub retransmissions: u64,
     /// Counts of events that a correct peer does not cause, by kind.
-    pub surprises: BTreeMap<String, u64>,
+    pub anomalies: BTreeMap<String, u64>,
 }
 
 impl<Due> Endpoint<Due> {
@@ -101,10 +101,10 @@ impl<Due> Endpoint<Due> {
             servers: HashMap::new(),
             timers: BTreeMap::new(),
             serial: u64::from(std::process::id()) << 40 | ENDPOINTS.fetch_add(1, Ordering::Relaxed) << 24,
-            life: LIFE,
-            watch: None,
+            transaction_timeout: TRANSACTION_TIMEOUT,
+            monitor: None,
             retransmissions: 0,
-            surprises: BTreeMap::new(),
+            anomalies: BTreeMap::new(),
         })
     }
 
@@ -114,25 +114,25 @@ impl<Due> Endpoint<Due> {
     }
 
     /// Sets how long a request waits for its final response.
-    pub fn set_life(&mut self, life: Duration) {
-        self.life = life;
+    pub fn set_transaction_timeout(&mut self, transaction_timeout: Duration) {
+        self.transaction_timeout = transaction_timeout;
     }
 
     /// Returns a unique string for a tag, a branch or a Call-ID.
-    pub fn word(&mut self) -> String {
+    pub fn unique_id(&mut self) -> String {
         self.serial += 1;
         format!("{:x}", self.serial.wrapping_mul(0x9e37_79b9_7f4a_7c15))
     }
 
     /// The topmost Via of a new request, with its branch.
     pub fn via(&mut self) -> (String, String) {
-        let branch = format!("z9hG4bK{}", self.word());
+        let branch = format!("z9hG4bK{}", self.unique_id());
         (format!("SIP/2.0/UDP {};branch={branch};rport", self.local), branch)
     }
 
     /// Counts an event that a correct peer does not cause.
-    pub fn surprise(&mut self, what: impl Into<String>) {
-        *self.surprises.entry(what.into()).or_default() += 1;
+    pub fn count_anomaly(&mut self, what: impl Into<String>) {
+        *self.anomalies.entry(what.into()).or_default() += 1;
     }
 
     /// Adds a Via and sends the request in a new client transaction. Returns the request as sent.
@@ -140,18 +140,18 @@ impl<Due> Endpoint<Due> {
         let (via, branch) = self.via();
         request.headers.insert(0, ("Via".into(), via));
         let now = Instant::now();
-        let client = Client {
+        let client = ClientTransaction {
             bytes: request.to_bytes(),
             to,
             owner,
             method: request.method().unwrap_or_default().to_owned(),
             interval: T1,
             sent: now,
-            give_up: now + self.life,
+            deadline: now + self.transaction_timeout,
             provisional: false,
         };
         self.send_raw(&client.bytes, to);
-        self.set(now + T1, Timer::Retransmit(branch.clone()));
+        self.schedule(now + T1, Timer::Retransmit(branch.clone()));
         self.clients.insert(branch, client);
         request
     }
@@ -159,7 +159,7 @@ impl<Due> Endpoint<Due> {
     /// Sends bytes outside any transaction, such as the ACK of a 2xx.
     pub fn send_raw(&mut self, bytes: &[u8], to: SocketAddrV4) {
         if let Err(error) = self.socket.send_to(bytes, to) {
-            self.surprise(format!("send: {:?}", error.kind()));
+            self.count_anomaly(format!("send: {:?}", error.kind()));
         }
     }
 
@@ -169,16 +169,16 @@ impl<Due> Endpoint<Due> {
         self.send_raw(&bytes, to);
         let Some(key) = server_key(request) else { return };
         if self.servers.insert(key.clone(), (bytes, to)).is_none() {
-            self.set(Instant::now() + LIFE, Timer::Forget(key));
+            self.schedule(Instant::now() + TRANSACTION_TIMEOUT, Timer::Forget(key));
         }
     }
 
     /// Sets a timer.
     pub fn after(&mut self, delay: Duration, due: Due) {
-        self.set(Instant::now() + delay, Timer::Due(due));
+        self.schedule(Instant::now() + delay, Timer::Due(due));
     }
 
-    fn set(&mut self, at: Instant, timer: Timer<Due>) {
+    fn schedule(&mut self, at: Instant, timer: Timer<Due>) {
         self.serial += 1;
         self.timers.insert((at, self.serial), timer);
     }
@@ -204,11 +204,11 @@ impl<Due> Endpoint<Due> {
                     let message = buffer.get(..length).and_then(Message::parse);
                     match message {
                         Some(message) => {
-                            self.show(&message, from);
-                            self.take(message, from, &mut events);
+                            self.report_to_monitor(&message, from);
+                            self.on_message(message, from, &mut events);
                         }
                         None if length < 5 => {}
-                        None => self.surprise("not SIP"),
+                        None => self.count_anomaly("not SIP"),
                     }
                 }
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => break,
@@ -219,13 +219,13 @@ impl<Due> Endpoint<Due> {
         events
     }
 
-    fn show(&self, message: &Message, from: SocketAddrV4) {
-        if let Some(watch) = &self.watch {
-            watch.hear(message, from);
+    fn report_to_monitor(&self, message: &Message, from: SocketAddrV4) {
+        if let Some(monitor) = &self.monitor {
+            monitor.record_message(message, from);
         }
     }
 
-    fn take(&mut self, message: Message, from: SocketAddrV4, events: &mut Vec<Event<Due>>) {
+    fn on_message(&mut self, message: Message, from: SocketAddrV4, events: &mut Vec<Event<Due>>) {
         let Some(status) = message.status() else {
             let known = server_key(&message).and_then(|key| self.servers.get(&key).cloned());
             match known {
@@ -235,7 +235,7 @@ impl<Due> Endpoint<Due> {
             return;
         };
         let Some(branch) = message.branch().map(str::to_owned) else {
-            return self.surprise("response without branch");
+            return self.count_anomaly("response without branch");
         };
         let Some(client) = self.clients.get_mut(&branch) else {
             // The peer retransmits the 2xx to an INVITE until it gets the ACK, so the ACK must be sent again.
@@ -269,20 +269,20 @@ impl<Due> Endpoint<Due> {
 
     fn retransmit(&mut self, branch: String, now: Instant, events: &mut Vec<Event<Due>>) {
         let Some(client) = self.clients.get_mut(&branch) else { return };
-        if now >= client.give_up {
+        if now >= client.deadline {
             events.push(Event::Timeout { owner: client.owner, method: client.method.clone() });
             self.clients.remove(&branch);
             return;
         }
         let invite = client.method == "INVITE";
         client.interval = if invite { client.interval * 2 } else { (client.interval * 2).min(T2) };
-        let again = now + client.interval;
+        let next_at = now + client.interval;
         if !(invite && client.provisional) {
             let (bytes, to) = (client.bytes.clone(), client.to);
             self.retransmissions += 1;
             self.send_raw(&bytes, to);
         }
-        self.set(again, Timer::Retransmit(branch));
+        self.schedule(next_at, Timer::Retransmit(branch));
     }
 }
 

@@ -1,19 +1,19 @@
 //! A histogram of durations with logarithmic buckets about 3% wide. Adding a sample does not allocate.
 
 const PER_OCTAVE: f64 = 24.0;
-const CLASSES: usize = 24 * 40;
+const BUCKETS: usize = 24 * 40;
 
 /// The count of each bucket and the largest sample, in nanoseconds.
 #[derive(Debug, Clone)]
 pub struct Histogram {
-    classes: Vec<u64>,
+    buckets: Vec<u64>,
     count: u64,
     max_ns: u64,
 }
 
 impl Default for Histogram {
     fn default() -> Self {
-        Histogram { classes: vec![0; CLASSES], count: 0, max_ns: 0 }
+        Histogram { buckets: vec![0; BUCKETS], count: 0, max_ns: 0 }
     }
 }
 
@@ -26,8 +26,8 @@ impl Histogram {
         reason = "bounded by BUCKETS"
     )]
     pub fn add(&mut self, ns: u64) {
-        let class = ((ns.max(1) as f64).log2() * PER_OCTAVE) as usize;
-        if let Some(slot) = self.classes.get_mut(class.min(CLASSES - 1)) {
+        let bucket = ((ns.max(1) as f64).log2() * PER_OCTAVE) as usize;
+        if let Some(slot) = self.buckets.get_mut(bucket.min(BUCKETS - 1)) {
             *slot += 1;
         }
         self.count += 1;
@@ -49,10 +49,10 @@ impl Histogram {
     pub fn percentile_ms(&self, share: f64) -> f64 {
         let rank = ((self.count as f64 * share).ceil() as u64).max(1);
         let mut seen = 0;
-        for (class, number) in self.classes.iter().enumerate() {
+        for (bucket, number) in self.buckets.iter().enumerate() {
             seen += number;
             if seen >= rank {
-                return (((class + 1) as f64 / PER_OCTAVE).exp2()).min(self.max_ns as f64) / 1e6;
+                return (((bucket + 1) as f64 / PER_OCTAVE).exp2()).min(self.max_ns as f64) / 1e6;
             }
         }
         0.0
@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn percentiles_are_within_the_width_of_a_class() {
+    fn percentiles_are_accurate_to_one_bucket() {
         let mut histogram = Histogram::default();
         (1..=1000).for_each(|n| histogram.add(n * 1_000_000));
         assert!((histogram.percentile_ms(0.5) - 500.0).abs() < 20.0);

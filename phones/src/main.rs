@@ -134,8 +134,8 @@ struct CallArgs {
     #[arg(long, default_value_t = 0)]
     ring_ms: u64,
     /// Side that sends BYE; `both` alternates
-    #[arg(long, value_enum, default_value_t = EndsArg::Both)]
-    ends: EndsArg,
+    #[arg(long, value_enum, default_value_t = HangupSideArg::Both)]
+    ends: HangupSideArg,
     /// Do not register the called phones: they are already registered at --local
     #[arg(long)]
     no_register: bool,
@@ -145,7 +145,7 @@ struct CallArgs {
 }
 
 #[derive(Clone, Copy, ValueEnum)]
-enum EndsArg {
+enum HangupSideArg {
     Caller,
     Callee,
     Both,
@@ -193,7 +193,7 @@ fn main() -> std::io::Result<()> {
             pids: args.phones.pids,
         })?,
         Command::Calls(args) => calls::run(&call_options(&args))?,
-        Command::Measure(args) => measured(&args),
+        Command::Measure(args) => run_measure(&args),
     };
     writeln!(std::io::stdout(), "{result}")
 }
@@ -220,19 +220,19 @@ fn call_options(args: &CallArgs) -> calls::Options {
         browsers: args.browsers,
         rtp_port: args.rtp_port,
         ring: Duration::from_millis(args.ring_ms),
-        ends: match args.ends {
-            EndsArg::Caller => calls::Ends::Caller,
-            EndsArg::Callee => calls::Ends::Callee,
-            EndsArg::Both => calls::Ends::Both,
+        hangup_side: match args.ends {
+            HangupSideArg::Caller => calls::HangupSide::Caller,
+            HangupSideArg::Callee => calls::HangupSide::Callee,
+            HangupSideArg::Both => calls::HangupSide::Both,
         },
         register: !args.no_register,
         pids: args.phones.pids.clone(),
-        patience: Duration::from_secs_f64(args.patience),
-        watch: None,
+        timeout: Duration::from_secs_f64(args.patience),
+        monitor: None,
     }
 }
 
-fn measured(args: &MeasureArgs) -> serde_json::Value {
+fn run_measure(args: &MeasureArgs) -> serde_json::Value {
     let (start, began) = (measure::usage(&args.pids), Instant::now());
     std::thread::sleep(Duration::from_secs_f64(args.seconds));
     let end = measure::usage(&args.pids);

@@ -8,8 +8,8 @@ pub mod browser;
 mod receive;
 
 use crate::histogram::Histogram;
-use crate::monitor::{AUDIBLE_MS, Watch};
-use browser::{Browsers, News, Way};
+use crate::monitor::{AUDIBLE_MS, Monitor};
+use browser::{BrowserEvent, Browsers, IceRemote};
 use receive::Receiver;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
@@ -23,7 +23,7 @@ const PACKET_MS: usize = 20;
 const HEADER: usize = 12;
 const PACKET: usize = HEADER + 160;
 /// The most bytes that SRTP adds to a packet.
-const SEAL: usize = 16;
+const SRTP_OVERHEAD: usize = 16;
 
 /// One phone's RTP socket.
 pub(crate) struct Side {
@@ -34,7 +34,7 @@ pub(crate) struct Side {
     /// Set when a call starts, so that the time since the previous call does not count as a gap.
     fresh: AtomicBool,
     /// When the phone last received a packet or started to send, in nanoseconds since the base time.
-    heard_at: AtomicU64,
+    last_received_at: AtomicU64,
     /// The phone uses WebRTC and never sends unencrypted RTP.
     is_browser: AtomicBool,
     keys: Mutex<Option<Srtp>>,
@@ -81,9 +81,9 @@ pub(crate) enum Command {
 pub struct Media {
     sides: Arc<Vec<Side>>,
     commands: mpsc::Sender<Command>,
-    news: mpsc::Sender<News>,
+    browser_events: mpsc::Sender<BrowserEvent>,
     base: Instant,
-    watch: Option<Watch>,
+    monitor: Option<Monitor>,
     stop: Arc<AtomicBool>,
     threads: Vec<thread::JoinHandle<()>>,
 }
@@ -93,7 +93,7 @@ impl Media {
     ///
     /// # Errors
     /// Fails if there are not enough free ports, or if epoll is unavailable.
-    pub fn open(ip: Ipv4Addr, port: u16, count: usize, watch: Option<Watch>) -> io::Result<Media> {
+    pub fn open(ip: Ipv4Addr, port: u16, count: usize, monitor: Option<Monitor>) -> io::Result<Media> {
         let mut sides = Vec::with_capacity(count);
         for port in (port..u16::MAX).step_by(2) {
             if sides.len() == count {
@@ -102,9 +102,17 @@ impl Media {
             let address = SocketAddrV4::new(ip, port);
             let Ok(socket) = UdpSocket::bind(address) else { continue };
             socket.set_nonblocking(true)?;
-            let (fresh, heard_at) = (AtomicBool::new(true), AtomicU64::new(0));
+            let (fresh, last_received_at) = (AtomicBool::new(true), AtomicU64::new(0));
             let (is_browser, keys) = (AtomicBool::new(false), Mutex::new(None));
-            sides.push(Side { socket, address, to: AtomicU64::new(0), fresh, heard_at, is_browser, keys });
+            sides.push(Side {
+                socket,
+                address,
+                to: AtomicU64::new(0),
+                fresh,
+                last_received_at,
+                is_browser,
+                keys,
+            });
         }
         if sides.len() < count {
             return Err(io::Error::other("not enough free ports for the phones' media"));
@@ -114,8 +122,9 @@ impl Media {
         let base = Instant::now();
         let run = RUNS.fetch_add(1, Ordering::Relaxed);
         let (commands, inbox) = mpsc::channel();
-        let (browsers, news) = Browsers::new(Arc::clone(&sides))?;
-        let receiver = Receiver::new(Arc::clone(&sides), inbox, news.clone(), (base, run), watch.clone())?;
+        let (browsers, browser_events) = Browsers::new(Arc::clone(&sides))?;
+        let receiver =
+            Receiver::new(Arc::clone(&sides), inbox, browser_events.clone(), (base, run), monitor.clone())?;
         let threads = vec![
             thread::spawn({
                 let stop = Arc::clone(&stop);
@@ -130,7 +139,7 @@ impl Media {
                 move || send(&sides, &stop, base, run)
             }),
         ];
-        Ok(Media { sides, commands, news, base, watch, stop, threads })
+        Ok(Media { sides, commands, browser_events, base, monitor, stop, threads })
     }
 
     /// The address of a phone's socket, for its SDP.
@@ -139,36 +148,36 @@ impl Media {
     }
 
     /// Starts ICE and DTLS for a WebRTC phone. The phone sends media once the handshake has produced keys.
-    pub fn meet(&self, index: usize, way: Way) {
+    pub fn start_ice(&self, index: usize, remote: IceRemote) {
         if let Some(side) = self.sides.get(index) {
             side.is_browser.store(true, Ordering::Relaxed);
-            let _ = self.news.send(News::Found(index, way));
+            let _ = self.browser_events.send(BrowserEvent::RemoteSdp(index, remote));
         }
     }
 
     /// Sets the destination of a phone's RTP. `None` stops sending.
-    pub fn talk(&self, index: usize, to: Option<SocketAddrV4>) {
+    pub fn set_destination(&self, index: usize, to: Option<SocketAddrV4>) {
         let Some(side) = self.sides.get(index) else { return };
         let packed = to.map_or(0, |to| (u64::from(u32::from(*to.ip())) << 16) | u64::from(to.port()));
         let before = side.to.swap(packed, Ordering::Relaxed);
         if before == 0 && packed != 0 {
             side.fresh.store(true, Ordering::Relaxed);
-            side.heard_at.store(nanos(self.base), Ordering::Relaxed);
+            side.last_received_at.store(nanos(self.base), Ordering::Relaxed);
         }
-        if let (Some(watch), true, 0) = (&self.watch, before != 0, packed) {
-            let since = self.base + Duration::from_nanos(side.heard_at.load(Ordering::Relaxed));
-            watch.silent(index, since, Instant::now());
+        if let (Some(monitor), true, 0) = (&self.monitor, before != 0, packed) {
+            let since = self.base + Duration::from_nanos(side.last_received_at.load(Ordering::Relaxed));
+            monitor.record_silence(index, since, Instant::now());
         }
     }
 
     /// The number of phones that are in a call and currently receive audio.
     pub fn audible(&self) -> usize {
         let now = nanos(self.base);
-        let talking = self.sides.iter().filter(|side| side.to.load(Ordering::Relaxed) != 0);
-        let heard = |side: &&Side| {
-            now.saturating_sub(side.heard_at.load(Ordering::Relaxed)) <= AUDIBLE_MS * 1_000_000
+        let in_call = self.sides.iter().filter(|side| side.to.load(Ordering::Relaxed) != 0);
+        let is_receiving = |side: &&Side| {
+            now.saturating_sub(side.last_received_at.load(Ordering::Relaxed)) <= AUDIBLE_MS * 1_000_000
         };
-        talking.filter(heard).count()
+        in_call.filter(is_receiving).count()
     }
 
     /// Resets the receive statistics.
@@ -228,9 +237,9 @@ fn send(sides: &[Side], stop: &AtomicBool, base: Instant, run: u32) {
             } else if let Ok(mut keys) = side.keys.lock()
                 && let Some(keys) = &mut *keys
             {
-                let mut sealed = [0; PACKET + SEAL];
-                let len = keys.protect(&packet, &mut sealed).unwrap_or_default();
-                let _ = side.socket.send_to(sealed.get(..len).unwrap_or_default(), to);
+                let mut encrypted = [0; PACKET + SRTP_OVERHEAD];
+                let len = keys.protect(&packet, &mut encrypted).unwrap_or_default();
+                let _ = side.socket.send_to(encrypted.get(..len).unwrap_or_default(), to);
             }
         }
         tick += 1;
@@ -269,10 +278,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_phones_that_talk_directly_hear_each_other_without_loss() {
+    fn two_phones_exchange_rtp_directly_without_loss() {
         let media = Media::open(Ipv4Addr::new(127, 0, 0, 1), 42_000, 2, None).unwrap();
-        media.talk(0, media.address(1));
-        media.talk(1, media.address(0));
+        media.set_destination(0, media.address(1));
+        media.set_destination(1, media.address(0));
         let deadline = Instant::now() + Duration::from_secs(5);
         while media.report().received < 20 && Instant::now() < deadline {
             thread::sleep(Duration::from_millis(10));

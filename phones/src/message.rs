@@ -242,7 +242,7 @@ mod tests {
         CSeq: 7 INVITE\r\nSubject: one\r\n two\r\nl: 0\r\n\r\n";
 
     #[test]
-    fn a_message_with_short_and_folded_headers_is_read() {
+    fn the_parser_reads_compact_and_folded_headers() {
         let message = Message::parse(INVITE).unwrap();
         assert_eq!(message.method(), Some("INVITE"));
         assert_eq!(message.uri(), Some("sip:102@acme.example"));
@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn a_response_copies_what_it_must_and_tags_to() {
+    fn a_response_copies_the_required_headers_and_adds_a_to_tag() {
         let response = Message::response(&Message::parse(INVITE).unwrap(), 180, "Ringing", "b2");
         let again = Message::parse(&response.to_bytes()).unwrap();
         assert_eq!(again.status(), Some(180));
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_come_from_uris_and_descriptions() {
+    fn addresses_are_read_from_uris_and_sdp() {
         assert_eq!(address_of("<sip:x@127.0.0.9:5080;transport=udp>"), "127.0.0.9:5080".parse().ok());
         assert_eq!(address_of("sip:127.0.0.9"), "127.0.0.9:5060".parse().ok());
         let sdp = audio_sdp("127.0.0.7:4000".parse().unwrap(), 1, "sendrecv");
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_sip_is_nothing() {
+    fn the_parser_rejects_input_that_is_not_sip() {
         assert_eq!(Message::parse(b"GET / HTTP/1.1\r\n\r\n"), None);
         assert_eq!(Message::parse(&[0xff, 0xfe]), None);
     }

@@ -21,18 +21,18 @@ const SILENCE_MS: u64 = 30;
 
 /// A handle to the observations. Clones share them.
 #[derive(Debug, Clone)]
-pub struct Watch {
+pub struct Monitor {
     began: Instant,
-    seen: Arc<Mutex<Seen>>,
+    seen: Arc<Mutex<Observations>>,
 }
 
 /// Everything recorded so far.
 #[derive(Debug, Clone, Default)]
-pub struct Seen {
+pub struct Observations {
     /// The samples in time order.
     pub samples: Vec<Sample>,
     /// The received messages in time order.
-    pub heard: Vec<Heard>,
+    pub received: Vec<ReceivedMessage>,
     /// The calls, ordered by start.
     pub calls: Vec<Call>,
     /// The silences, ordered by end.
@@ -54,7 +54,7 @@ pub struct Sample {
 
 /// A SIP message that a phone received.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Heard {
+pub struct ReceivedMessage {
     /// The time of arrival.
     pub at_ms: u64,
     /// The source address.
@@ -124,7 +124,7 @@ pub struct Silence {
     pub until_ms: u64,
 }
 
-impl Heard {
+impl ReceivedMessage {
     /// Whether the message belongs to a dialog of this call.
     pub fn is_of(&self, call: &Call) -> bool {
         self.call_id == call.caller_id || Some(&self.call_id) == call.callee_id.as_ref()
@@ -138,10 +138,10 @@ impl Silence {
     }
 }
 
-impl Watch {
+impl Monitor {
     /// Creates a monitor. Monitors with the same `began` have comparable times.
-    pub fn since(began: Instant) -> Watch {
-        Watch { began, seen: Arc::default() }
+    pub fn since(began: Instant) -> Monitor {
+        Monitor { began, seen: Arc::default() }
     }
 
     /// The time since the monitor started.
@@ -150,7 +150,7 @@ impl Watch {
     }
 
     /// A copy of everything recorded so far.
-    pub fn seen(&self) -> Seen {
+    pub fn seen(&self) -> Observations {
         self.lock().clone()
     }
 
@@ -164,17 +164,17 @@ impl Watch {
         self.now_ms() >= last + SAMPLE_MS
     }
 
-    pub(crate) fn count(&self, up: usize, audible: usize) {
+    pub(crate) fn record_sample(&self, up: usize, audible: usize) {
         let at_ms = self.now_ms();
         self.lock().samples.push(Sample { at_ms, up, audible });
     }
 
-    pub(crate) fn hear(&self, message: &Message, from: SocketAddrV4) {
+    pub(crate) fn record_message(&self, message: &Message, from: SocketAddrV4) {
         let heard = heard(message, from, self.now_ms());
-        self.lock().heard.push(heard);
+        self.lock().received.push(heard);
     }
 
-    pub(crate) fn silent(&self, side: usize, since: Instant, until: Instant) {
+    pub(crate) fn record_silence(&self, side: usize, since: Instant, until: Instant) {
         let ms = |at: Instant| {
             let passed = at.saturating_duration_since(self.began).as_millis();
             u64::try_from(passed).unwrap_or(u64::MAX)
@@ -186,17 +186,17 @@ impl Watch {
         }
     }
 
-    pub(crate) fn crossed(&self) {
+    pub(crate) fn record_crossed_packet(&self) {
         self.lock().crossed += 1;
     }
 
     /// Records the start of a call.
-    pub(crate) fn begun(&self, call: Call) {
+    pub(crate) fn record_call(&self, call: Call) {
         self.lock().calls.push(call);
     }
 
     /// Updates the current call of a pair.
-    pub(crate) fn note(&self, pair: usize, note: impl FnOnce(&mut Call, u64)) {
+    pub(crate) fn update_call(&self, pair: usize, note: impl FnOnce(&mut Call, u64)) {
         let now = self.now_ms();
         let mut seen = self.lock();
         if let Some(call) = seen.calls.iter_mut().rev().find(|call| call.pair == pair) {
@@ -204,16 +204,16 @@ impl Watch {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Seen> {
+    fn lock(&self) -> MutexGuard<'_, Observations> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-fn heard(message: &Message, from: SocketAddrV4, at_ms: u64) -> Heard {
+fn heard(message: &Message, from: SocketAddrV4, at_ms: u64) -> ReceivedMessage {
     let text = |name: &str| message.get(name).unwrap_or_default();
     let user = |name: &str| crate::message::user_of(crate::message::uri_of(text(name))).to_owned();
     let (cseq, method) = message.cseq().unwrap_or_default();
-    Heard {
+    ReceivedMessage {
         at_ms,
         from,
         call_id: text("Call-ID").to_owned(),
@@ -239,7 +239,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_a_message_the_sender_dialog_number_and_media_are_kept() {
+    fn the_monitor_records_the_source_call_id_cseq_and_media_address() {
         let text = "INVITE sip:2001-x@127.0.0.9:5060 SIP/2.0\r\nVia: SIP/2.0/UDP 127.0.0.2;branch=z9hG4bK7\r\n\
             From: <sip:1001@town.example;user=phone>;tag=a\r\nTo: <sip:2001@town.example>;tag=b\r\nCall-ID: c1\r\n\
             CSeq: 131073 INVITE\r\nContact: <sip:token@127.0.0.2:5060>\r\nContent-Length: 0\r\n\r\n\
@@ -254,23 +254,23 @@ mod tests {
     }
 
     #[test]
-    fn a_silence_is_longer_than_the_pauses_of_a_busy_machine() {
+    fn scheduling_jitter_is_not_recorded_as_silence() {
         let began = Instant::now();
-        let watch = Watch::since(began);
+        let monitor = Monitor::since(began);
         let at = |ms| began + std::time::Duration::from_millis(ms);
-        watch.silent(3, at(100), at(125));
-        watch.silent(3, at(200), at(700));
+        monitor.record_silence(3, at(100), at(125));
+        monitor.record_silence(3, at(200), at(700));
         let silence = Silence { pair: 1, caller: false, from_ms: 200, until_ms: 700 };
-        assert_eq!(watch.seen().silences, [silence]);
+        assert_eq!(monitor.seen().silences, [silence]);
     }
 
     #[test]
-    fn what_becomes_known_of_a_pair_is_of_its_present_call() {
-        let watch = Watch::since(Instant::now());
-        watch.begun(Call { pair: 1, caller_id: "one".into(), ..Call::default() });
-        watch.begun(Call { pair: 1, caller_id: "two".into(), ..Call::default() });
-        watch.note(1, |call, _| call.failure = Some("lost".into()));
-        let calls = watch.seen().calls;
+    fn an_update_applies_to_the_latest_call_of_the_pair() {
+        let monitor = Monitor::since(Instant::now());
+        monitor.record_call(Call { pair: 1, caller_id: "one".into(), ..Call::default() });
+        monitor.record_call(Call { pair: 1, caller_id: "two".into(), ..Call::default() });
+        monitor.update_call(1, |call, _| call.failure = Some("lost".into()));
+        let calls = monitor.seen().calls;
         let failures: Vec<_> = calls.iter().map(|call| call.failure.as_deref()).collect();
         assert_eq!(failures, [None, Some("lost")]);
     }

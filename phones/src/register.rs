@@ -107,7 +107,7 @@ pub fn run(options: &Options) -> io::Result<serde_json::Value> {
     };
     let start = measure::usage(&options.pids);
     let avalanche = match options.avalanche {
-        Some(patience) => Some(run.avalanche(patience)),
+        Some(time_limit) => Some(run.avalanche(time_limit)),
         None => {
             if !options.fresh {
                 run.round(0, options.expires);
@@ -140,7 +140,7 @@ pub fn run(options: &Options) -> io::Result<serde_json::Value> {
         "per_second": registered as f64 / seconds,
         "latency_ms": run.latency.json(),
         "retransmissions": run.endpoint.retransmissions,
-        "surprises": run.endpoint.surprises,
+        "surprises": run.endpoint.anomalies,
         "peer_cpu_s": cpu,
         "peer_cpu_s_per_1000": if registered == 0 { 0.0 } else { cpu * 1000.0 / registered as f64 },
         "own_cpu_s": own,
@@ -179,16 +179,16 @@ impl Run<'_> {
         self.latency = Histogram::default();
         self.registered = 0;
         if !self.failures.is_empty() {
-            self.endpoint.surprise(format!("first round: {:?}", std::mem::take(&mut self.failures)));
+            self.endpoint.count_anomaly(format!("first round: {:?}", std::mem::take(&mut self.failures)));
         }
     }
 
     fn begin(&mut self, index: usize, contact: u32, expires: u32) {
-        let word = self.endpoint.word();
+        let id = self.endpoint.unique_id();
         if let Some(phone) = self.phones.get_mut(index) {
             if phone.call_id.is_empty() {
-                phone.call_id = format!("{word}@phones");
-                phone.tag = word;
+                phone.call_id = format!("{id}@phones");
+                phone.tag = id;
             }
             if !self.options.keep_nonce {
                 phone.challenge = None;
@@ -201,10 +201,10 @@ impl Run<'_> {
 
     fn send(&mut self, index: usize, contact: u32, expires: u32) {
         let Some(phone) = self.phones.get_mut(index) else { return };
-        let who = self.options.phones.credentials(index);
+        let credentials = self.options.phones.credentials(index);
         let (domain, local) = (&self.options.phones.domain, self.endpoint.local());
         let uri = format!("sip:{domain}");
-        let aor = format!("<sip:{}@{domain}>", who.user);
+        let aor = format!("<sip:{}@{domain}>", credentials.user);
         phone.cseq += 1;
         let suffix = if contact == 0 { String::new() } else { format!("-{contact}") };
         let mut request = Message::request("REGISTER", &uri)
@@ -213,10 +213,10 @@ impl Run<'_> {
             .with("To", &aor)
             .with("Call-ID", &phone.call_id)
             .with("CSeq", &format!("{} REGISTER", phone.cseq))
-            .with("Contact", &format!("<sip:{}{suffix}@{local}>", who.user))
+            .with("Contact", &format!("<sip:{}{suffix}@{local}>", credentials.user))
             .with("Expires", &expires.to_string());
         if let Some(challenge) = &mut phone.challenge {
-            let (name, value) = challenge.answer(&who, "REGISTER", &uri);
+            let (name, value) = challenge.answer(&credentials, "REGISTER", &uri);
             request.add(name, &value);
         }
         self.endpoint.send(request, self.options.phones.target(index), index);
@@ -224,20 +224,20 @@ impl Run<'_> {
 
     fn handle(&mut self, event: Event<usize>, contact: u32, expires: u32) {
         match event {
-            Event::Response { owner, message, .. } => self.response(owner, &message, contact, expires),
+            Event::Response { owner, message, .. } => self.on_response(owner, &message, contact, expires),
             Event::Timeout { .. } => self.fail("timeout"),
-            Event::Request { message, from } => self.requested(&message, from),
+            Event::Request { message, from } => self.on_request(&message, from),
             Event::Due(_) => {}
         }
     }
 
     /// Answers any request from the server, such as an OPTIONS ping, with 200 OK.
-    fn requested(&mut self, message: &Message, from: SocketAddrV4) {
+    fn on_request(&mut self, message: &Message, from: SocketAddrV4) {
         let response = Message::response(message, 200, "OK", "phones");
         self.endpoint.respond(message, &response, from);
     }
 
-    fn response(&mut self, owner: usize, message: &Message, contact: u32, expires: u32) {
+    fn on_response(&mut self, owner: usize, message: &Message, contact: u32, expires: u32) {
         let Some(phone) = self.phones.get_mut(owner) else { return };
         match message.status().unwrap_or(0) {
             0..200 => {}

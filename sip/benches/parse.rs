@@ -34,7 +34,7 @@ impl Peer for Phone {
     }
 }
 
-fn scanning(c: &mut Criterion) {
+fn bench_parse(c: &mut Criterion) {
     for (name, text) in [("REGISTER", REGISTER), ("INVITE", INVITE)] {
         let bytes = Bytes::from_static(text.as_bytes());
         let mut group = c.benchmark_group(format!("scan {name} and read its Call-ID, tag and branch"));
@@ -56,7 +56,7 @@ fn scanning(c: &mut Criterion) {
     }
 }
 
-fn answering(c: &mut Criterion) {
+fn bench_response(c: &mut Criterion) {
     let invite = Message::parse(Bytes::from_static(INVITE.as_bytes())).unwrap();
     c.bench_function("build a 180", |b| {
         b.iter(|| {
@@ -67,7 +67,7 @@ fn answering(c: &mut Criterion) {
         });
     });
     c.bench_function("stamp the source", |b| {
-        b.iter(|| black_box(&invite).stamped(([10, 0, 0, 9], 7).into()))
+        b.iter(|| black_box(&invite).with_received(([10, 0, 0, 9], 7).into()))
     });
 }
 
@@ -110,5 +110,5 @@ fn transaction(c: &mut Criterion) {
     );
 }
 
-criterion_group!(benches, scanning, answering, transaction);
+criterion_group!(benches, bench_parse, bench_response, transaction);
 criterion_main!(benches);

@@ -25,17 +25,17 @@ pub enum BuildError {
 
 /// A message under construction.
 #[derive(Clone, Debug)]
-struct Draft {
+struct MessageWriter {
     text: Vec<u8>,
     injected: bool,
 }
 
-impl Draft {
+impl MessageWriter {
     fn new(start_line: &[&str]) -> Self {
-        let mut draft = Self { text: Vec::with_capacity(1024), injected: false };
-        start_line.iter().for_each(|part| draft.put(part));
-        draft.text.extend_from_slice(b"\r\n");
-        draft
+        let mut writer = Self { text: Vec::with_capacity(1024), injected: false };
+        start_line.iter().for_each(|part| writer.put(part));
+        writer.text.extend_from_slice(b"\r\n");
+        writer
     }
 
     fn put(&mut self, value: &str) {

@@ -100,7 +100,7 @@ impl Dialog {
     }
 
     /// True when an incoming request or a response to ours belongs to this dialog (section 12.2.2).
-    pub fn holds(&self, message: &Message) -> bool {
+    pub fn matches(&self, message: &Message) -> bool {
         let (from, to) = (message.from(), message.to());
         let (local, remote) = if message.is_request() { (to, from) } else { (from, to) };
         message.call_id() == self.call_id
@@ -127,8 +127,8 @@ impl Dialog {
     pub fn refresh_target(&mut self, message: &Message) {
         let refreshes =
             matches!(message.method(), Method::Invite | Method::Update | Method::Subscribe | Method::Refer);
-        let counts = message.status().is_none_or(|status| (200..300).contains(&status));
-        if let Some(contact) = message.contact().filter(|_| refreshes && counts) {
+        let is_accepted = message.status().is_none_or(|status| (200..300).contains(&status));
+        if let Some(contact) = message.contact().filter(|_| refreshes && is_accepted) {
             self.remote_target = contact.uri.to_owned();
         }
     }

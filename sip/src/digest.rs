@@ -13,8 +13,8 @@ mod used;
 use md5::{Digest, Md5};
 use sha2::Sha256;
 
-pub use client::{ChallengeError, ClientAnswer, ServerChallenge};
-pub use credentials::{Credentials, CredentialsError, StoredHa1, Verdict};
+pub use client::{ChallengeError, ClientCredentials, ServerChallenge};
+pub use credentials::{Credentials, CredentialsError, DigestResult, StoredHa1};
 pub use nonce::{NonceKey, NonceState};
 pub use used::UsedNonces;
 
@@ -43,8 +43,8 @@ impl Algorithm {
 
     fn hash(self, parts: &[&str]) -> String {
         match self {
-            Self::Sha256 => joined::<Sha256>(parts),
-            Self::Md5 => joined::<Md5>(parts),
+            Self::Sha256 => hash_parts::<Sha256>(parts),
+            Self::Md5 => hash_parts::<Md5>(parts),
         }
     }
 }
@@ -78,7 +78,7 @@ pub fn challenge(realm: &str, nonce: &str, algorithm: Algorithm, stale: bool) ->
 }
 
 /// The hash of the parts joined by colons, lowercase hex.
-fn joined<D: Digest>(parts: &[&str]) -> String {
+fn hash_parts<D: Digest>(parts: &[&str]) -> String {
     let mut hash = D::new();
     for (at, part) in parts.iter().enumerate() {
         if at > 0 {
@@ -95,8 +95,8 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// RFC 7616 section 3.4.1 with qop=auth.
-fn response(algorithm: Algorithm, ha1: &str, fresh: [&str; 3], method: &str, uri: &str) -> String {
-    let [nonce, nc, cnonce] = fresh;
+fn response(algorithm: Algorithm, ha1: &str, nonce_parts: [&str; 3], method: &str, uri: &str) -> String {
+    let [nonce, nc, cnonce] = nonce_parts;
     let ha2 = algorithm.hash(&[method, uri]);
     algorithm.hash(&[ha1, nonce, nc, cnonce, "auth", &ha2])
 }

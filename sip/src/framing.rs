@@ -84,7 +84,7 @@ impl Framer {
             if let Some(frame) = self.keep_alive() {
                 return Ok(Some(frame));
             }
-            self.expected = self.measure()?;
+            self.expected = self.message_length()?;
         }
         match self.expected {
             Some(length) if self.buffer.len() >= length => {
@@ -98,7 +98,7 @@ impl Framer {
 
     /// After an error, takes the headers that lack a usable Content-Length, so that the request can get an error
     /// response.
-    pub fn uncut(&mut self) -> Option<Bytes> {
+    pub fn take_unframed(&mut self) -> Option<Bytes> {
         let end = memmem::find(self.buffer.get(..HEAD_MAX.min(self.buffer.len()))?, b"\r\n\r\n")?;
         Some(self.buffer.split_to(end.saturating_add(4)).freeze())
     }
@@ -120,7 +120,7 @@ impl Framer {
     }
 
     /// The length of the first message in the buffer, once its headers are complete.
-    fn measure(&mut self) -> Result<Option<usize>, FrameError> {
+    fn message_length(&mut self) -> Result<Option<usize>, FrameError> {
         let from = self.searched.saturating_sub(3);
         let unseen = self.buffer.get(from..).unwrap_or_default();
         let Some(end) = memmem::find(unseen, b"\r\n\r\n") else {
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_and_keep_alives_are_cut_wherever_the_reads_fall() {
+    fn framing_is_independent_of_read_boundaries() {
         let stream = [ONE, b"\r\n\r\n", TWO, ONE, b"\r\n\r\n\r\n\r\n"].concat();
         let whole = {
             let mut framer = Framer::new();
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn on_a_connection_that_we_opened_a_line_end_is_a_pong() {
+    fn a_crlf_on_an_outbound_connection_is_a_pong() {
         let mut framer = Framer::opened();
         framer.push(b"\r\n");
         assert_eq!(frames(&mut framer), [Frame::Pong]);
@@ -208,14 +208,14 @@ mod tests {
     }
 
     #[test]
-    fn a_single_line_end_before_a_message_is_dropped() {
+    fn a_single_crlf_before_a_message_is_dropped() {
         let mut framer = Framer::new();
         framer.push(&[b"\r\n", TWO].concat());
         assert_eq!(frames(&mut framer), [Frame::Message(TWO.into())]);
     }
 
     #[test]
-    fn half_a_message_is_told_from_half_a_keep_alive() {
+    fn a_partial_message_is_distinguished_from_a_partial_keep_alive() {
         let mut framer = Framer::new();
         let mut after = |bytes: &[u8]| {
             framer.push(bytes);
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn streams_that_cannot_be_cut_are_refused() {
+    fn streams_that_cannot_be_framed_are_rejected() {
         let refused = |bytes: &[u8]| {
             let mut framer = Framer::new();
             framer.push(bytes);

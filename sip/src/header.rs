@@ -104,10 +104,10 @@ headers! {
 impl Id {
     pub(crate) fn parse(name: &[u8]) -> Self {
         let mut lower = [0u8; KNOWN_MAX];
-        let Some(room) = lower.get_mut(..name.len()) else { return Self::Other };
-        room.copy_from_slice(name);
-        room.make_ascii_lowercase();
-        Self::of_lower(room)
+        let Some(buffer) = lower.get_mut(..name.len()) else { return Self::Other };
+        buffer.copy_from_slice(name);
+        buffer.make_ascii_lowercase();
+        Self::of_lower(buffer)
     }
 }
 

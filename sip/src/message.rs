@@ -254,8 +254,8 @@ impl Message {
 
     /// Returns this request with `received` and `rport` in its top Via (RFC 3261 section 18.2.1, RFC 3581 section 4),
     /// for NAT traversal. Copies the bytes only if they change.
-    pub fn stamped(&self, source: SocketAddr) -> Self {
-        edit::stamp(self, source)
+    pub fn with_received(&self, source: SocketAddr) -> Self {
+        edit::add_received(self, source)
     }
 
     /// Returns this message with its top Via replaced, for a flow node that sends on behalf of a call's owner. A value

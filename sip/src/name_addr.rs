@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use crate::params::{Params, closing_quote, find_outside};
+use crate::params::{Params, closing_quote, find_unquoted};
 use crate::uri::{Uri, UriError};
 
 /// An address with an optional display name and header parameters, borrowed from its header value.
@@ -60,7 +60,7 @@ impl<'a> NameAddr<'a> {
 
     /// Without brackets every `;` belongs to the header, not to the URI (RFC 3261 section 20.10).
     fn bare(value: &'a str) -> Result<Self, NameAddrError> {
-        let end = find_outside(value, b';').unwrap_or(value.len());
+        let end = find_unquoted(value, b';').unwrap_or(value.len());
         let (uri, params) = value.split_at_checked(end).ok_or(NameAddrError)?;
         Self::checked("", uri.trim(), params)
     }
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn contact_numbers_are_bounded() {
+    fn contact_expires_and_q_are_bounded() {
         let contact = NameAddr::parse("<sip:a@b>;expires=99999999999999;q=0.25").unwrap();
         assert_eq!(contact.expires(), Some(u32::MAX));
         assert_eq!(contact.q_thousandths(), 250);

@@ -70,7 +70,7 @@ impl<'a> Iterator for Split<'a> {
 
     fn next(&mut self) -> Option<&'a str> {
         while !self.rest.is_empty() {
-            let end = find_outside(self.rest, self.separator);
+            let end = find_unquoted(self.rest, self.separator);
             let (item, rest) = match end {
                 Some(at) => (self.rest.get(..at)?, self.rest.get(at.saturating_add(1)..)?),
                 None => (self.rest, ""),
@@ -86,7 +86,7 @@ impl<'a> Iterator for Split<'a> {
 }
 
 /// The first position of `wanted` outside quotes and angle brackets.
-pub(crate) fn find_outside(text: &str, wanted: u8) -> Option<usize> {
+pub(crate) fn find_unquoted(text: &str, wanted: u8) -> Option<usize> {
     let bytes = text.as_bytes();
     let mut at = 0_usize;
     loop {

@@ -103,7 +103,7 @@ mod tests {
     use super::reason_phrase;
 
     #[test]
-    fn phrases_are_those_of_the_rfcs_and_unknown_codes_have_one_too() {
+    fn phrases_match_the_rfcs_and_unknown_codes_use_their_class() {
         assert_eq!(reason_phrase(486), "Busy Here");
         assert_eq!(reason_phrase(100), "Trying");
         assert_eq!(reason_phrase(430), "Flow Failed");

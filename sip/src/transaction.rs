@@ -22,7 +22,7 @@ pub use key::{ClientKey, Key, ServerKey};
 pub use machine::{ClientInput, Output as MachineOutput, ServerInput, Timers};
 pub use server_invite::ServerInvite;
 pub use server_non_invite::ServerNonInvite;
-pub use table::{Gone, Limits, Output, Refusal, Table};
+pub use table::{Limits, NoTransaction, Output, SendError, Table};
 
 /// Where messages come from and go to: a flow or an address.
 pub trait Peer: Clone + Eq + std::hash::Hash {

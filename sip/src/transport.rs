@@ -15,7 +15,7 @@ pub enum Transport {
 }
 
 /// The properties of a transport.
-struct Row {
+struct TransportProperties {
     /// The name in a Via.
     via: &'static str,
     /// The `transport` parameter of a URI, which is `ws` with or without TLS (RFC 7118 section 5.2.1).
@@ -26,34 +26,34 @@ struct Row {
 }
 
 impl Transport {
-    const fn row(self) -> Row {
+    const fn properties(self) -> TransportProperties {
         match self {
-            Self::Udp => Row { via: "UDP", uri: "udp", label: "udp", is_reliable: false },
-            Self::Tcp => Row { via: "TCP", uri: "tcp", label: "tcp", is_reliable: true },
-            Self::Tls => Row { via: "TLS", uri: "tls", label: "tls", is_reliable: true },
-            Self::Ws => Row { via: "WS", uri: "ws", label: "ws", is_reliable: true },
-            Self::Wss => Row { via: "WSS", uri: "ws", label: "wss", is_reliable: true },
+            Self::Udp => TransportProperties { via: "UDP", uri: "udp", label: "udp", is_reliable: false },
+            Self::Tcp => TransportProperties { via: "TCP", uri: "tcp", label: "tcp", is_reliable: true },
+            Self::Tls => TransportProperties { via: "TLS", uri: "tls", label: "tls", is_reliable: true },
+            Self::Ws => TransportProperties { via: "WS", uri: "ws", label: "ws", is_reliable: true },
+            Self::Wss => TransportProperties { via: "WSS", uri: "ws", label: "wss", is_reliable: true },
         }
     }
 
     /// The name as in a Via header (RFC 3261 section 18).
     pub const fn name(self) -> &'static str {
-        self.row().via
+        self.properties().via
     }
 
     /// The name as in the `transport` parameter of a URI.
     pub const fn uri_name(self) -> &'static str {
-        self.row().uri
+        self.properties().uri
     }
 
     /// The name in metric labels.
     pub const fn label(self) -> &'static str {
-        self.row().label
+        self.properties().label
     }
 
     /// Whether delivery is reliable, so that transactions need not retransmit.
     pub const fn is_reliable(self) -> bool {
-        self.row().is_reliable
+        self.properties().is_reliable
     }
 }
 

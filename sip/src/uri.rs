@@ -67,7 +67,7 @@ impl<'a> Uri<'a> {
         let (scheme, rest) = text.split_once(':').ok_or(UriError::Scheme)?;
         let scheme = scheme_of(scheme).ok_or(UriError::Scheme)?;
         if rest.bytes().any(|b| b <= b' ' || b == 0x7f || matches!(b, b'<' | b'>' | b'"'))
-            || !escapes_hold(rest)
+            || !has_valid_escapes(rest)
         {
             return Err(UriError::Character);
         }
@@ -286,7 +286,7 @@ fn split_at(text: &str, separator: char) -> (&str, &str) {
     text.split_at_checked(text.find(separator).unwrap_or(text.len())).unwrap_or((text, ""))
 }
 
-fn escapes_hold(text: &str) -> bool {
+fn has_valid_escapes(text: &str) -> bool {
     text.split('%').skip(1).all(|after| {
         let mut two = after.bytes().take(2);
         two.next().and_then(hex).is_some() && two.next().and_then(hex).is_some()
@@ -312,10 +312,10 @@ fn same_opt(a: Option<&str>, b: Option<&str>) -> bool {
 
 /// A parameter in both must agree; `user`, `ttl`, `method`, `maddr` and `transport` must be in both or in neither.
 fn same_params(a: &Uri<'_>, b: &Uri<'_>) -> bool {
-    let telling = ["user", "ttl", "method", "maddr", "transport"];
+    let significant = ["user", "ttl", "method", "maddr", "transport"];
     let agrees = |name: &str, one: &Uri<'_>, other: &Uri<'_>| match (one.param(name), other.param(name)) {
         (Some(here), Some(there)) => unescape(there).eq_ignore_ascii_case(&unescape(here)),
-        _ => !telling.iter().any(|t| t.eq_ignore_ascii_case(name)),
+        _ => !significant.iter().any(|t| t.eq_ignore_ascii_case(name)),
     };
     a.params.iter().all(|(name, _)| agrees(name, a, b)) && b.params.iter().all(|(name, _)| agrees(name, b, a))
 }
@@ -337,7 +337,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_number_is_its_digits_and_a_name_stays_as_it_is() {
+    fn visual_separators_are_removed_from_numbers_but_not_from_names() {
         for (uri, number) in [
             ("sip:102;phone-context=acme.example@acme.example;user=phone", "102"),
             ("tel:+44-20-7586-6660", "+442075866660"),
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn every_part_is_found() {
+    fn every_component_is_parsed() {
         let uri = Uri::parse("SIP:j%40s;x=1:pw@[2001:db8::1]:5070;transport=tcp;lr?subject=a&b=c").unwrap();
         assert_eq!((uri.scheme, uri.user, uri.password), (Scheme::Sip, Some("j%40s;x=1"), Some("pw")));
         assert_eq!((uri.host, uri.port, uri.transport()), ("[2001:db8::1]", Some(5070), Some("tcp")));
@@ -375,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn broken_uris_say_why() {
+    fn invalid_uris_give_a_specific_error() {
         assert_eq!(Uri::parse("http://a"), Err(UriError::Scheme));
         assert_eq!(Uri::parse("sip"), Err(UriError::Scheme));
         assert_eq!(Uri::parse("sip:a b@c"), Err(UriError::Character));
@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn the_examples_of_rfc_3261_compare_as_it_says() {
+    fn uri_comparison_matches_the_examples_of_rfc_3261() {
         assert!(same("sip:%61lice@atlanta.com;transport=TCP", "sip:alice@AtLanTa.CoM;Transport=tcp"));
         assert!(same("sip:carol@chicago.com", "sip:carol@chicago.com;newparam=5"));
         assert!(same("sip:carol@chicago.com;security=on", "sip:carol@chicago.com;newparam=5"));

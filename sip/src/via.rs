@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr};
 
 use crate::message::is_token;
-use crate::params::{Params, find_outside};
+use crate::params::{Params, find_unquoted};
 use crate::uri::{host_port, unbracketed};
 
 /// One hop that a request took.
@@ -31,7 +31,7 @@ pub enum Rport {
     /// Responses go to the port of sent-by.
     Absent,
     /// Present without a value: the client requests symmetric response routing.
-    Asked,
+    Requested,
     /// Filled in by a server.
     Port(u16),
 }
@@ -47,7 +47,7 @@ pub const MAGIC_COOKIE: &str = "z9hG4bK";
 impl<'a> Via<'a> {
     /// Parses one value.
     pub fn parse(value: &'a str) -> Result<Self, ViaError> {
-        let end = find_outside(value, b';').unwrap_or(value.len());
+        let end = find_unquoted(value, b';').unwrap_or(value.len());
         let (head, params) = value.split_at_checked(end).ok_or(ViaError)?;
         let params = Params::new(params);
         let (transport, sent_by) = protocol(head)?;
@@ -68,7 +68,7 @@ impl<'a> Via<'a> {
             } else if name.eq_ignore_ascii_case("rport") {
                 self.rport = match value {
                     Some(port) => Rport::Port(port.parse().map_err(|_| ViaError)?),
-                    None => Rport::Asked,
+                    None => Rport::Requested,
                 };
             }
         }
@@ -94,7 +94,7 @@ impl<'a> Via<'a> {
     pub fn response_address(&self, source: SocketAddr) -> SocketAddr {
         match self.rport {
             Rport::Absent => SocketAddr::new(source.ip(), self.port.unwrap_or(5060)),
-            Rport::Asked | Rport::Port(_) => source,
+            Rport::Requested | Rport::Port(_) => source,
         }
     }
 
@@ -126,12 +126,12 @@ mod tests {
         let via =
             Via::parse("SIP / 2.0 / UDP [2001:db8::1]:5090 ; branch = z9hG4bK1;rport;received=::1").unwrap();
         assert_eq!((via.transport, via.host, via.port), ("UDP", "[2001:db8::1]", Some(5090)));
-        assert_eq!((via.branch, via.received, via.rport), (Some("z9hG4bK1"), Some("::1"), Rport::Asked));
+        assert_eq!((via.branch, via.received, via.rport), (Some("z9hG4bK1"), Some("::1"), Rport::Requested));
         assert!(via.is_from("2001:db8::1".parse().unwrap()));
     }
 
     #[test]
-    fn nonsense_is_refused() {
+    fn invalid_values_are_rejected() {
         for value in ["", "SIP/2.0/UDP", "SIP/2.0 h", "SIP/3.0/UDP h", "SIP/2.0/UDP h:99999", "SIP/2.0/U(P h"]
         {
             assert_eq!(Via::parse(value), Err(ViaError), "{value}");
@@ -140,11 +140,11 @@ mod tests {
     }
 
     #[test]
-    fn a_response_goes_back_to_the_source_port_only_when_asked() {
+    fn a_response_goes_to_the_source_port_only_with_rport() {
         let source: SocketAddr = "192.0.2.9:1024".parse().unwrap();
         let plain = Via::parse("SIP/2.0/UDP 10.0.0.1:5070;branch=z9hG4bK1").unwrap();
         assert_eq!(plain.response_address(source), "192.0.2.9:5070".parse().unwrap());
-        let asked = Via::parse("SIP/2.0/UDP 10.0.0.1:5070;rport;branch=z9hG4bK1").unwrap();
-        assert_eq!(asked.response_address(source), source);
+        let with_rport = Via::parse("SIP/2.0/UDP 10.0.0.1:5070;rport;branch=z9hG4bK1").unwrap();
+        assert_eq!(with_rport.response_address(source), source);
     }
 }

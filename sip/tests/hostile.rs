@@ -7,7 +7,7 @@ use tandem_sip::digest::{Credentials, NonceKey, ServerChallenge};
 use tandem_sip::framing::{Frame, Framer, HEAD_MAX};
 use tandem_sip::message::{MESSAGE_MAX, refuse_malformed};
 use tandem_sip::sdp::Sdp;
-use tandem_sip::sdp::relay::{Ours, rewrite};
+use tandem_sip::sdp::relay::{LocalMedia, rewrite};
 use tandem_sip::transaction::{Limits, Output, Peer, Table, Timers};
 use tandem_sip::{Dialog, Header, Message, NameAddr, ResponseBuilder, Uri, Via};
 
@@ -33,7 +33,7 @@ enum Edit {
     Copy(prop::sample::Index, prop::sample::Index, usize),
 }
 
-fn telling_bytes() -> impl Strategy<Value = Vec<u8>> {
+fn delimiter_bytes() -> impl Strategy<Value = Vec<u8>> {
     let pieces =
         ["\r\n", "\r", "\n", "\0", ":", ";", ",", "\"", "<", ">", "\\", "=", "%", "@", "[", "]", " ", "\t"];
     let more = [
@@ -60,7 +60,7 @@ fn edit() -> impl Strategy<Value = Edit> {
     prop_oneof![
         (at(), any::<u8>()).prop_map(|(at, byte)| Edit::Set(at, byte)),
         (at(), 1..40_usize).prop_map(|(at, length)| Edit::Cut(at, length)),
-        (at(), telling_bytes()).prop_map(|(at, bytes)| Edit::Insert(at, bytes)),
+        (at(), delimiter_bytes()).prop_map(|(at, bytes)| Edit::Insert(at, bytes)),
         (at(), at(), 1..80_usize).prop_map(|(from, to, length)| Edit::Copy(from, to, length)),
     ]
 }
@@ -100,14 +100,14 @@ fn lines(message: &Message) -> Vec<String> {
 }
 
 /// Calls every accessor of a message.
-fn use_up(message: &Message) {
+fn call_all_accessors(message: &Message) {
     let again = Message::parse(message.bytes().clone()).expect("a parsed message parses again");
     assert_eq!(lines(&again), lines(message));
     let (from, to, via) = (message.from(), message.to(), message.via_top());
     let _ = (from.tag(), to.display_text(), to.parse_uri(), via.has_magic_cookie(), message.contacts());
     let _ = (message.expires(), message.max_forwards(), message.routes(Header::RecordRoute).count());
     let _ = (message.body_text(), message.has_body_of("application/sdp"), Uri::parse(message.request_uri()));
-    let stamped = message.stamped("192.0.2.1:9".parse().unwrap());
+    let stamped = message.with_received("192.0.2.1:9".parse().unwrap());
     assert_eq!(lines(&Message::parse(stamped.bytes().clone()).unwrap()), lines(&stamped));
     assert_eq!(stamped.body(), message.body());
     if message.is_request() {
@@ -132,11 +132,11 @@ impl Peer for Flow {
 #[derive(Clone, Debug)]
 enum Step {
     Receive(&'static str, u8, bool),
-    Answer(u16),
-    Ask(&'static str, u8, bool),
+    Respond(u16),
+    SendRequest(&'static str, u8, bool),
     Cancel,
-    Reply(u16),
-    Lose(bool),
+    ReceiveResponse(u16),
+    TransportError(bool),
     Wait(u64),
 }
 
@@ -145,11 +145,11 @@ fn step() -> impl Strategy<Value = Step> {
     let status = || prop::sample::select(vec![100_u16, 180, 200, 302, 486, 503, 603]);
     prop_oneof![
         4 => (method(), 0..4_u8, any::<bool>()).prop_map(|(m, b, r)| Step::Receive(m, b, r)),
-        3 => status().prop_map(Step::Answer),
-        3 => (method(), 0..4_u8, any::<bool>()).prop_map(|(m, b, r)| Step::Ask(m, b, r)),
+        3 => status().prop_map(Step::Respond),
+        3 => (method(), 0..4_u8, any::<bool>()).prop_map(|(m, b, r)| Step::SendRequest(m, b, r)),
         1 => Just(Step::Cancel),
-        3 => status().prop_map(Step::Reply),
-        1 => any::<bool>().prop_map(Step::Lose),
+        3 => status().prop_map(Step::ReceiveResponse),
+        1 => any::<bool>().prop_map(Step::TransportError),
         3 => (0..40_000_u64).prop_map(Step::Wait),
     ]
 }
@@ -163,16 +163,16 @@ fn request(method: &str, branch: u8) -> Message {
 }
 
 /// Polls all outputs, and keeps the sent and received requests for later steps.
-fn drain(table: &mut Table<Flow>, asked: &mut Vec<Message>, told: &mut Vec<Message>) {
+fn drain(table: &mut Table<Flow>, sent_requests: &mut Vec<Message>, received_requests: &mut Vec<Message>) {
     while let Some(output) = table.poll_output() {
         match output {
             Output::Send { bytes, .. } => {
                 let sent = Message::parse(bytes).expect("every sent message parses");
                 if sent.is_request() {
-                    asked.push(sent);
+                    sent_requests.push(sent);
                 }
             }
-            Output::Request { message, .. } => told.push(message),
+            Output::Request { message, .. } => received_requests.push(message),
             _ => {}
         }
     }
@@ -185,7 +185,7 @@ proptest! {
     fn mutated_messages_are_refused_or_usable(bytes in mutated(INVITE)) {
         let bytes = Bytes::from(bytes);
         match Message::parse(bytes.clone()) {
-            Ok(message) => use_up(&message),
+            Ok(message) => call_all_accessors(&message),
             Err(error) => {
                 let source = "192.0.2.1:5060".parse().unwrap();
                 if let Some(answer) = refuse_malformed(&bytes, error, source, "Tandem") {
@@ -212,7 +212,7 @@ proptest! {
     }
 
     #[test]
-    fn uris_that_are_read_are_the_same_when_written(bytes in mutated("sip:a%20b;c=d:pw@[2001:db8::1]:5060;transport=tcp;lr;x=y?s=1&t=%41")) {
+    fn parsed_uris_round_trip(bytes in mutated("sip:a%20b;c=d:pw@[2001:db8::1]:5060;transport=tcp;lr;x=y?s=1&t=%41")) {
         let text = lossy(&bytes);
         if let Ok(uri) = Uri::parse(&text) {
             let written = uri.to_string();
@@ -222,15 +222,15 @@ proptest! {
     }
 
     #[test]
-    fn mutated_descriptions_are_refused_or_read_the_same_again(bytes in mutated(SDP)) {
+    fn mutated_sdp_is_rejected_or_round_trips(bytes in mutated(SDP)) {
         let text = lossy(&bytes);
         if let Ok(sdp) = Sdp::parse(&text) {
             prop_assert_eq!(&Sdp::parse(&sdp.to_string()).unwrap(), &sdp);
-            let ours = Ours { session_id: 1, version: 2, address: "192.0.2.1", ports: &[Some(2), Some(4)] };
+            let ours = LocalMedia { session_id: 1, version: 2, address: "192.0.2.1", ports: &[Some(2), Some(4)] };
             let relayed = rewrite(&sdp, &ours);
             prop_assert_eq!(&Sdp::parse(&relayed.to_string()).unwrap(), &relayed);
             prop_assert_eq!(relayed.media.len(), sdp.media.len());
-            let _ = (sdp.is_hold(), sdp.audio().map(|audio| (audio.codecs(), audio.chosen(), audio.ptime_ms())));
+            let _ = (sdp.is_hold(), sdp.audio().map(|audio| (audio.codecs(), audio.primary_codec(), audio.ptime_ms())));
         }
     }
 
@@ -245,7 +245,7 @@ proptest! {
     }
 
     #[test]
-    fn a_stream_is_cut_the_same_wherever_the_reads_fall(sizes in prop::collection::vec(1..200_usize, 1..40)) {
+    fn framing_is_independent_of_read_boundaries(sizes in prop::collection::vec(1..200_usize, 1..40)) {
         let message = INVITE.replace("f: ", "From: ").into_bytes();
         let stream = [&message[..], b"\r\n\r\n", &message, &message].concat();
         let mut framer = Framer::new();
@@ -284,52 +284,52 @@ proptest! {
     fn a_table_survives_anything_and_empties_with_time(steps in prop::collection::vec(step(), 1..120)) {
         let limits = Limits { server_max: 6, client_max: 6 };
         let mut table = Table::new(limits, Timers::default(), 3);
-        let (mut now, mut asked, mut told) = (0, Vec::new(), Vec::new());
+        let (mut now, mut sent_requests, mut received_requests) = (0, Vec::new(), Vec::new());
         for step in steps {
             match step {
                 Step::Receive(method, branch, reliable) => table.receive(now, Flow(reliable), request(method, branch)),
-                Step::Answer(status) => {
-                    if let Some(request) = told.last() {
+                Step::Respond(status) => {
+                    if let Some(request) = received_requests.last() {
                         let response = ResponseBuilder::to(request, status, "t").build().unwrap();
                         let _ = table.respond(now, &tandem_sip::transaction::ServerKey::of(request), response);
                     }
                 }
-                Step::Ask(method, branch, reliable) => {
+                Step::SendRequest(method, branch, reliable) => {
                     let _ = table.send_request(now, request(method, branch), Flow(reliable));
                 }
                 Step::Cancel => {
-                    if let Some(request) = asked.last() {
+                    if let Some(request) = sent_requests.last() {
                         let _ = table.cancel(now, &tandem_sip::transaction::ClientKey::of(request), None);
                     }
                 }
-                Step::Reply(status) => {
-                    if let Some(request) = asked.last() {
+                Step::ReceiveResponse(status) => {
+                    if let Some(request) = sent_requests.last() {
                         let response = ResponseBuilder::to(request, status, "t").build().unwrap();
                         table.receive(now, Flow(false), response);
                     }
                 }
-                Step::Lose(reliable) => table.transport_error(now, &Flow(reliable)),
+                Step::TransportError(reliable) => table.transport_error(now, &Flow(reliable)),
                 Step::Wait(time) => {
                     now += time;
                     table.handle_timeout(now);
                 }
             }
-            drain(&mut table, &mut asked, &mut told);
+            drain(&mut table, &mut sent_requests, &mut received_requests);
             prop_assert!(table.len() <= 12);
             prop_assert!(table.poll_timeout().is_none_or(|at| at > now));
         }
         // An unanswered INVITE has no timeout of its own: the call ends it.
-        for request in &told {
+        for request in &received_requests {
             let response = ResponseBuilder::to(request, 500, "t").build().unwrap();
             let _ = table.respond(now, &tandem_sip::transaction::ServerKey::of(request), response);
         }
-        for request in &asked {
+        for request in &sent_requests {
             let response = ResponseBuilder::to(request, 500, "t").build().unwrap();
             table.receive(now, Flow(false), response);
         }
         while let Some(at) = table.poll_timeout() {
             table.handle_timeout(at);
-            drain(&mut table, &mut asked, &mut told);
+            drain(&mut table, &mut sent_requests, &mut received_requests);
         }
         prop_assert_eq!(table.len(), 0);
     }

@@ -32,7 +32,7 @@ fn register(user: &str, host: &str, branch: &str, cseq: u32, expires: u32) -> rs
 
 proptest! {
     #[test]
-    fn what_rsip_generates_we_read_alike(
+    fn tandem_parses_what_rsip_generates(
         user in "[a-z0-9]{1,12}",
         host in "[a-z]{1,10}\\.example",
         branch in "[a-zA-Z0-9]{1,16}",
@@ -57,7 +57,7 @@ proptest! {
     }
 
     #[test]
-    fn what_we_build_rsip_reads_alike(
+    fn rsip_parses_what_tandem_builds(
         user in "[a-z0-9]{1,12}",
         host in "[a-z]{1,10}\\.example",
         branch in "[a-zA-Z0-9]{1,16}",

@@ -20,7 +20,7 @@ fn valid(name: &str) -> Message {
 }
 
 #[test]
-fn every_valid_message_is_read_and_reads_the_same_again() {
+fn every_valid_message_parses_and_round_trips() {
     let files = files("valid");
     assert!(files.len() >= 28);
     for (name, bytes) in files {
@@ -140,7 +140,7 @@ fn bodies_are_bytes_and_reasons_are_text() {
 }
 
 #[test]
-fn numbers_out_of_range_are_the_largest() {
+fn numbers_out_of_range_saturate() {
     assert_eq!(valid("broken_date_and_unknown_extensions").expires(), Some(u32::MAX));
     assert!(
         valid("broken_date_and_unknown_extensions").has_token(Header::Require, "nothingSupportsThisEither")
@@ -149,7 +149,7 @@ fn numbers_out_of_range_are_the_largest() {
 }
 
 #[test]
-fn uris_that_the_message_does_not_judge_are_judged_as_uris() {
+fn the_uri_parser_validates_uris_that_the_message_parser_accepts() {
     use tandem_sip::uri::UriError;
     let error = |name: &str| Uri::parse(valid(name).request_uri()).map(|_| ()).unwrap_err();
     assert_eq!(error("unknown_scheme_in_request_uri"), UriError::Scheme);
@@ -159,7 +159,7 @@ fn uris_that_the_message_does_not_judge_are_judged_as_uris() {
 }
 
 #[test]
-fn addresses_of_ipv6_are_read_everywhere() {
+fn ipv6_addresses_are_parsed_everywhere() {
     let m = valid("ipv6_with_port");
     assert_eq!((m.via_top().host, m.via_top().port), ("[2001:db8::9:1]", Some(5090)));
     let contact = m.contact().unwrap();

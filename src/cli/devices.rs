@@ -20,7 +20,7 @@ pub(crate) enum DevicesCommand {
         #[arg(long)]
         tenant: String,
         #[command(flatten)]
-        usual: Usual,
+        usual: DeviceDefaults,
         #[command(flatten)]
         remote: Remote,
     },
@@ -28,7 +28,7 @@ pub(crate) enum DevicesCommand {
 
 /// Defaults for columns that the file lacks.
 #[derive(Debug, Args)]
-pub(crate) struct Usual {
+pub(crate) struct DeviceDefaults {
     /// The vendor, for rows that have none
     #[arg(long, default_value = "")]
     pub(crate) vendor: String,

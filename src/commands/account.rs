@@ -3,12 +3,12 @@
 use serde_json::{Value, json};
 use tandem_api::List;
 use tandem_api::views::{
-    AccountView, BalanceView, BlockView, EnteredView, LedgerEntryView, RerateView, RerateViewItem,
+    AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView, RerateView, RerateViewItem,
 };
 
 use crate::cli::{EntryArgs, Format};
 use crate::client::{Client, segment};
-use crate::output::{plain, print, show, table};
+use crate::output::{escape_controls, print, show, table};
 
 pub(super) async fn balance(client: Client, tenant: Option<String>, format: Format) -> anyhow::Result<()> {
     let Some(tenant) = tenant else { return balances(client, format).await };
@@ -64,10 +64,10 @@ pub(super) async fn rerate(client: Client, tenant: &str, body: &Value, format: F
 }
 
 /// Adds an entry of this kind to a tenant's ledger.
-pub(super) async fn enter(client: Client, kind: &str, args: &EntryArgs) -> anyhow::Result<()> {
+pub(super) async fn add_entry(client: Client, kind: &str, args: &EntryArgs) -> anyhow::Result<()> {
     let path = format!("/v1/tenants/{}/ledger", segment(&args.tenant));
     let body = json!({"kind": kind, "amount": args.amount, "reason": args.reason, "cdr": args.cdr});
-    let entered: EnteredView = client.post(&path, &[], &body).await?;
+    let entered: NewLedgerEntryView = client.post(&path, &[], &body).await?;
     show(args.remote.format(), &entered, |entered| {
         format!("{} has {} now (entry {})\n", args.tenant, entered.balance, entered.id)
     })
@@ -93,7 +93,7 @@ pub(super) async fn ledger(
 
 pub(super) async fn blocks(client: Client, tenant: Option<String>, format: Format) -> anyhow::Result<()> {
     let path = super::scoped(tenant.as_deref(), "blocks");
-    let blocks: List<BlockView> = client.list(&path, &[], usize::MAX).await?;
+    let blocks: List<FraudBlockView> = client.list(&path, &[], usize::MAX).await?;
     show(format, &blocks, |blocks| {
         let rows = blocks.items.iter().cloned();
         match blocks.items.is_empty() {
@@ -108,11 +108,14 @@ pub(super) async fn blocks(client: Client, tenant: Option<String>, format: Forma
 
 pub(super) async fn lift_block(client: Client, tenant: String, extension: String) -> anyhow::Result<()> {
     let path = super::scoped(Some(&tenant), "blocks");
-    let blocks: List<BlockView> = client.list(&path, &[], usize::MAX).await?;
+    let blocks: List<FraudBlockView> = client.list(&path, &[], usize::MAX).await?;
     client.delete(&format!("{path}/{}", segment(&extension))).await?;
     print(&format!("{extension} of {tenant} can make outbound calls again\n"))?;
     let lifted = blocks.items.iter().filter(|block| block.extension == extension);
     lifted.flat_map(|block| &block.forwards).try_for_each(|to| {
-        print(&format!("it forwards calls to {}: ask its user whether an attacker set this up\n", plain(to)))
+        print(&format!(
+            "it forwards calls to {}: ask its user whether an attacker set this up\n",
+            escape_controls(to)
+        ))
     })
 }

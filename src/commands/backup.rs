@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use serde_json::json;
 use tandem_cluster::{BackupHead, RestoreError, Restored};
 
-use super::owner::go_on_as_owner;
+use super::owner::switch_to_owner;
 use crate::client::Client;
 use crate::config::Config;
 use crate::failure::refused;
@@ -16,26 +16,27 @@ use crate::output::{print, progress};
 /// Writes a backup to a file that must not exist yet.
 pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> {
     let passphrase = passphrase()?;
-    let beside = file.with_extension("part");
+    let partial = file.with_extension("part");
     let mut options = File::options();
     std::os::unix::fs::OpenOptionsExt::mode(options.write(true).create_new(true), 0o600);
     if file.exists() {
         return Err(refused(format!("{} is there already", file.display()), "choose another file name"));
     }
-    let mut to = options.open(&beside).map_err(|error| {
-        refused(format!("{}: {error}", beside.display()), "if an earlier attempt left this file, delete it")
+    let mut to = options.open(&partial).map_err(|error| {
+        refused(format!("{}: {error}", partial.display()), "if an earlier attempt left this file, delete it")
     })?;
-    let fetched = client.fetch("/v1/cluster/backup", &json!({ "passphrase": passphrase }), &mut to).await;
+    let fetched =
+        client.post_download("/v1/cluster/backup", &json!({ "passphrase": passphrase }), &mut to).await;
     let done = fetched.and_then(|bytes| {
         to.sync_all()?;
-        std::fs::rename(&beside, &file)?;
+        std::fs::rename(&partial, &file)?;
         Ok(bytes)
     });
     match done {
         Ok(bytes) => print(&format!("{}: {bytes} bytes\n", file.display())),
         Err(error) => {
             // A partial backup is useless.
-            let _ = std::fs::remove_file(&beside);
+            let _ = std::fs::remove_file(&partial);
             Err(error)
         }
     }
@@ -46,18 +47,18 @@ pub(super) async fn restore(file: &Path, config: &Path) -> anyhow::Result<()> {
     let config = Config::load(config)?;
     let passphrase = passphrase()?;
     let from = File::open(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""))?;
-    go_on_as_owner(&config.data)?;
+    switch_to_owner(&config.data)?;
     let restored = tandem_cluster::restore(&config.data, BufReader::new(from), &passphrase).await;
-    let Restored { node, head, is_migrated } = restored.map_err(explained)?;
+    let Restored { node, head, is_migrated } = restored.map_err(with_hint)?;
     print(&format!("{}\n", node.cluster_id))?;
     if is_migrated {
         progress("migrated the backup from format 0 (commit e41f597) to the current format");
     }
-    progress(&told(&head, &config));
+    progress(&restore_summary(&head, &config));
     Ok(())
 }
 
-fn told(head: &BackupHead, config: &Config) -> String {
+fn restore_summary(head: &BackupHead, config: &Config) -> String {
     let names = ["CDRs", "events", "audit records", "ledger entries"];
     let records = head.records.iter().zip(names).map(|(count, name)| format!("{count} {name}"));
     let records = records.collect::<Vec<_>>().join(", ");
@@ -71,10 +72,10 @@ fn told(head: &BackupHead, config: &Config) -> String {
     )
 }
 
-fn explained(error: RestoreError) -> anyhow::Error {
-    let todo = match &error {
+fn with_hint(error: RestoreError) -> anyhow::Error {
+    let hint = match &error {
         RestoreError::Directory(_) => "restore creates a new node: give it an empty data directory",
-        RestoreError::Io(_) | RestoreError::Sealed(_) => {
+        RestoreError::Io(_) | RestoreError::Decryption(_) => {
             "check the passphrase and the file; nothing was restored"
         }
         RestoreError::Newer(_) => {
@@ -82,7 +83,7 @@ fn explained(error: RestoreError) -> anyhow::Error {
         }
         RestoreError::Damaged(_) => "use another backup file; nothing was restored",
     };
-    refused(error.to_string(), todo)
+    refused(error.to_string(), hint)
 }
 
 /// Reads the passphrase from TANDEM_PASSPHRASE, or else one line of standard input.

@@ -1,17 +1,21 @@
 //! `tandem registrations --refused`, `tandem bans list`, `lift`.
 
 use tandem_api::List;
-use tandem_api::views::{BanView, RefusedView};
+use tandem_api::views::{AuthFailureView, BanView};
 
 use crate::cli::Format;
 use crate::client::{Client, segment};
 use crate::output::{print, show, table};
 
-pub(super) async fn list(client: Client, tenant: Option<String>, format: Format) -> anyhow::Result<()> {
+pub(super) async fn failed_registrations(
+    client: Client,
+    tenant: Option<String>,
+    format: Format,
+) -> anyhow::Result<()> {
     let path = super::scoped(tenant.as_deref(), "registrations/refused");
-    let refused: List<RefusedView> = client.list(&path, &[], usize::MAX).await?;
+    let refused: List<AuthFailureView> = client.list(&path, &[], usize::MAX).await?;
     show(format, &refused, |refused| {
-        let row = |one: RefusedView| {
+        let row = |one: AuthFailureView| {
             let (tenant, count) = (one.tenant.unwrap_or_default(), one.count.to_string());
             [tenant, one.user, one.from, one.user_agent, one.node, count, one.last, one.advice]
         };

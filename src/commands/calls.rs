@@ -5,7 +5,7 @@ use tandem_api::views::CallView;
 
 use crate::cli::Format;
 use crate::client::{Client, segment};
-use crate::output::{plain, print, show as print_value, table, yes};
+use crate::output::{escape_controls, print, show as print_value, table, yes_no};
 
 pub(super) async fn list(client: Client, tenant: Option<String>, format: Format) -> anyhow::Result<()> {
     let path = super::scoped(tenant.as_deref(), "calls");
@@ -34,7 +34,7 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
 
 pub(super) async fn show(client: Client, id: String, format: Format) -> anyhow::Result<()> {
     let call: CallView = client.get(&format!("/v1/calls/{}", segment(&id)), &[]).await?;
-    print_value(format, &call, described)
+    print_value(format, &call, format_call)
 }
 
 pub(super) async fn hangup(client: Client, id: String) -> anyhow::Result<()> {
@@ -42,13 +42,13 @@ pub(super) async fn hangup(client: Client, id: String) -> anyhow::Result<()> {
     print(&format!("hanging up {id}\n"))
 }
 
-fn described(call: &CallView) -> String {
+fn format_call(call: &CallView) -> String {
     let answer = call.answer.as_deref().unwrap_or("not yet");
     let head = [
         format!("call    {}", call.id),
         format!("tenant  {}", call.tenant),
-        format!("from    {}", plain(&call.from)),
-        format!("to      {}", plain(&call.to)),
+        format!("from    {}", escape_controls(&call.from)),
+        format!("to      {}", escape_controls(&call.to)),
         format!("state   {}", call.state),
         format!("start   {}", call.start),
         format!("answer  {answer}"),
@@ -56,7 +56,7 @@ fn described(call: &CallView) -> String {
     ];
     let rows = call.legs.iter().map(|leg| {
         let (direction, party, transport) = (leg.direction.clone(), leg.party.clone(), leg.transport.clone());
-        let (remote, codec, held) = (leg.remote.clone(), leg.codec.clone(), yes(leg.held).to_owned());
+        let (remote, codec, held) = (leg.remote.clone(), leg.codec.clone(), yes_no(leg.held).to_owned());
         [leg.id.clone(), direction, party, transport, remote, codec, held]
     });
     let legs = table(["LEG", "DIRECTION", "PARTY", "TRANSPORT", "REMOTE", "CODEC", "HELD"], rows);

@@ -17,7 +17,7 @@ use crate::output::{print, show, table};
 
 pub(super) async fn list(client: Client, args: &CdrsArgs) -> anyhow::Result<()> {
     let (since, until) =
-        (moment(args.since.as_deref(), "--since")?, moment(args.until.as_deref(), "--until")?);
+        (parse_time(args.since.as_deref(), "--since")?, parse_time(args.until.as_deref(), "--until")?);
     let given = [("since", since.as_deref()), ("until", until.as_deref())];
     let query: Vec<(&str, &str)> =
         given.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
@@ -66,7 +66,7 @@ fn overview(cdrs: &[CdrView]) -> String {
 }
 
 /// Converts an RFC 3339 time, a date (midnight UTC) or a duration before now into a timestamp for the API.
-pub(super) fn moment(text: Option<&str>, option: &str) -> anyhow::Result<Option<String>> {
+pub(super) fn parse_time(text: Option<&str>, option: &str) -> anyhow::Result<Option<String>> {
     let Some(text) = text else { return Ok(None) };
     let date = || text.parse::<Date>().ok()?.to_zoned(TimeZone::UTC).ok().map(|start| start.timestamp());
     let back = || text.parse::<Span>().ok().and_then(ago);
@@ -88,8 +88,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_stamps_dates_or_spans_back() {
-        let of = |text| moment(Some(text), "--since").ok().flatten();
+    fn a_time_is_a_timestamp_a_date_or_a_duration_before_now() {
+        let of = |text| parse_time(Some(text), "--since").ok().flatten();
         assert_eq!(of("2026-11-22T13:00:00+01:00").unwrap(), "2026-11-22T12:00:00Z");
         assert_eq!(of("2026-11-22").unwrap(), "2026-11-22T00:00:00Z");
         assert!(of("7d").unwrap() < of("90m").unwrap());

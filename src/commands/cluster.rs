@@ -9,15 +9,15 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::json;
-use tandem_api::views::{ClusterKeyView, HashView, InvitationView, MemberView, StatusView};
+use tandem_api::views::{ClusterKeyView, HashView, JoinTokenView, MemberView, StatusView};
 
-use super::owner::go_on_as_owner;
+use super::owner::switch_to_owner;
 use crate::cli::{Format, RoleArg};
 use crate::client::{Client, segment};
 use crate::config::Config;
 use crate::failure::refused;
 use crate::node::first_token;
-use crate::output::{bold, coloured, plain, print, progress, show, table, yes};
+use crate::output::{bold, coloured, escape_controls, print, progress, show, table, yes_no};
 
 /// Moves the cursor to the top left and clears the screen.
 const CLEAR: &str = "\u{1b}[H\u{1b}[2J";
@@ -36,8 +36,8 @@ struct Joined {
 
 pub(super) fn init(config: &Path, format: Format) -> anyhow::Result<()> {
     let config = Config::load(config)?;
-    go_on_as_owner(&config.data)?;
-    let (admin_token, hash) = first_token::draw()?;
+    switch_to_owner(&config.data)?;
+    let (admin_token, hash) = first_token::generate()?;
     let cluster_id = prepare(&config, hash)?;
     let made = Initialised { cluster_id, admin_token };
     if format == Format::Table {
@@ -53,16 +53,16 @@ pub(super) fn init(config: &Path, format: Format) -> anyhow::Result<()> {
 
 /// Initialises the first node's data directory. `hash` is that of the operator token. Returns the cluster's ID.
 pub(crate) fn prepare(config: &Config, hash: [u8; 32]) -> anyhow::Result<String> {
-    let todo = "if the node is already initialised, start it with `tandem node run`";
-    nobody_listens(config)?;
-    let made = tandem_cluster::init_with(&config.data, || first_token::keep(config, hash));
-    let made = made.map_err(|error| refused(error.to_string(), todo))?;
-    warn_of_copies(config, made.tells_copies);
+    let hint = "if the node is already initialised, start it with `tandem node run`";
+    ensure_not_running(config)?;
+    let made = tandem_cluster::init_with(&config.data, || first_token::store(config, hash));
+    let made = made.map_err(|error| refused(error.to_string(), hint))?;
+    warn_if_copies_undetectable(config, made.detects_copies);
     Ok(made.cluster_id.to_string())
 }
 
 /// Fails if `cluster.listen` is in use: a node with this configuration is running, perhaps on another data directory.
-fn nobody_listens(config: &Config) -> anyhow::Result<()> {
+fn ensure_not_running(config: &Config) -> anyhow::Result<()> {
     match TcpListener::bind(config.cluster) {
         Err(error) if error.kind() == ErrorKind::AddrInUse => {
             let what = format!("a node runs at {} already (cluster.listen)", config.cluster);
@@ -72,7 +72,7 @@ fn nobody_listens(config: &Config) -> anyhow::Result<()> {
     }
 }
 
-fn warn_of_copies(config: &Config, tells_copies: bool) {
+fn warn_if_copies_undetectable(config: &Config, tells_copies: bool) {
     if !tells_copies {
         progress(&format!(
             "the file system of {} reports neither creation times nor file identities: Tandem cannot detect a \
@@ -84,16 +84,16 @@ fn warn_of_copies(config: &Config, tells_copies: bool) {
 
 pub(super) async fn join(token: &str, config: &Path, format: Format) -> anyhow::Result<()> {
     let config = Config::load(config)?;
-    go_on_as_owner(&config.data)?;
-    nobody_listens(&config)?;
+    switch_to_owner(&config.data)?;
+    ensure_not_running(&config)?;
     if let Some(name) = tandem_cluster::invited_node(token).filter(|name| *name != config.name) {
         let what = format!("this token is for a node named {name}, but node.name is {}", config.name);
         return Err(refused(what, "correct node.name, or create another token"));
     }
     let joined = tandem_cluster::join(&config.data, token, &config.name).await;
-    let todo = "a join token works once and expires; create another with `tandem cluster invite`";
-    let joined = joined.map_err(|error| refused(error.to_string(), todo))?;
-    warn_of_copies(&config, joined.tells_copies);
+    let hint = "a join token works once and expires; create another with `tandem cluster invite`";
+    let joined = joined.map_err(|error| refused(error.to_string(), hint))?;
+    warn_if_copies_undetectable(&config, joined.detects_copies);
     let joined = Joined { cluster_id: joined.cluster_id.to_string(), node_id: joined.node_id.to_string() };
     show(format, &joined, |joined| {
         let next = format!("next: tandem node run --config {}", config.path.display());
@@ -111,7 +111,7 @@ pub(super) async fn invite(
         RoleArg::Full => "full",
         RoleArg::Witness => "witness",
     };
-    let made: InvitationView =
+    let made: JoinTokenView =
         client.post("/v1/cluster/invite", &[], &json!({ "role": role, "node": node })).await?;
     if format == Format::Table {
         progress(&format!("join token for one {} node, valid for {} minutes:", made.role, made.valid_s / 60));
@@ -121,54 +121,54 @@ pub(super) async fn invite(
 
 pub(super) async fn status(client: Client, watch: bool, format: Format) -> anyhow::Result<()> {
     if watch {
-        return watched(client, format).await;
+        return watch_status(client, format).await;
     }
-    let status: StatusView = client.look("/v1/cluster").await?;
-    show(format, &status, described)
+    let status: StatusView = client.get_status("/v1/cluster").await?;
+    show(format, &status, format_status)
 }
 
 /// Prints the status every second. The table format also shows recent events.
-async fn watched(client: Client, format: Format) -> anyhow::Result<()> {
+async fn watch_status(client: Client, format: Format) -> anyhow::Result<()> {
     let mut events = (format == Format::Table).then(|| watch::follow(client.clone()));
-    let mut happened = watch::Happened::default();
+    let mut recent = watch::RecentEvents::default();
     loop {
-        let status = client.look::<StatusView>("/v1/cluster").await;
+        let status = client.get_status::<StatusView>("/v1/cluster").await;
         if coloured() {
             print(CLEAR)?;
         }
         match status {
-            Ok(status) => show(format, &status, described)?,
+            Ok(status) => show(format, &status, format_status)?,
             Err(error) => progress(&crate::failure::describe(&error)),
         }
         while let Some(event) = events.as_mut().and_then(|events| events.try_recv().ok()) {
-            happened.take(&event);
+            recent.record(&event);
         }
-        print(&happened.told())?;
+        print(&recent.render())?;
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 
 pub(super) async fn promote(client: Client, node: String, format: Format) -> anyhow::Result<()> {
-    client.act(&format!("/v1/cluster/nodes/{}/promote", segment(&node))).await?;
-    done(format, &node, "votes")
+    client.post_action(&format!("/v1/cluster/nodes/{}/promote", segment(&node))).await?;
+    print_done(format, &node, "votes")
 }
 
 pub(super) async fn transfer_leader(client: Client, node: String, format: Format) -> anyhow::Result<()> {
-    client.act(&format!("/v1/cluster/nodes/{}/lead", segment(&node))).await?;
-    done(format, &node, "leads")
+    client.post_action(&format!("/v1/cluster/nodes/{}/lead", segment(&node))).await?;
+    print_done(format, &node, "leads")
 }
 
 pub(super) async fn remove(client: Client, node: String, format: Format) -> anyhow::Result<()> {
     client.delete(&format!("/v1/cluster/nodes/{}", segment(&node))).await?;
-    done(format, &node, "is removed")
+    print_done(format, &node, "is removed")
 }
 
 pub(super) async fn rotate_key(client: Client, format: Format) -> anyhow::Result<()> {
-    let made: ClusterKeyView = client.ask("/v1/cluster/key").await?;
+    let made: ClusterKeyView = client.post_empty("/v1/cluster/key").await?;
     show(format, &made, |made| format!("every member has cluster key {}, and it is in use\n", made.key_id))
 }
 
-fn done(format: Format, node: &str, what: &str) -> anyhow::Result<()> {
+fn print_done(format: Format, node: &str, what: &str) -> anyhow::Result<()> {
     show(format, &json!({ "node": node, "done": what }), |_| format!("{node} {what}\n"))
 }
 
@@ -201,10 +201,10 @@ pub(super) async fn hash(client: Client, format: Format) -> anyhow::Result<()> {
     }
 }
 
-fn described(status: &StatusView) -> String {
+fn format_status(status: &StatusView) -> String {
     let survives = &status.survives;
     let sites: Vec<String> =
-        survives.site.iter().map(|(site, survives)| format!("site {site}: {}", yes(*survives))).collect();
+        survives.site.iter().map(|(site, survives)| format!("site {site}: {}", yes_no(*survives))).collect();
     let head = format!(
         "cluster   {} (generation {}{})\nseen by   {}\nquorum    {}\nleader    {}\nsurvives  any one node: {}; {}\n\n",
         status.cluster_id,
@@ -213,7 +213,7 @@ fn described(status: &StatusView) -> String {
         status.nodes.iter().find(|node| node.rtt_ms == Some(0.0)).map_or("-", |node| node.name.as_str()),
         if status.quorum { "yes".to_owned() } else { bold("NO") },
         status.leader.as_deref().unwrap_or("none"),
-        yes(survives.any_one_node),
+        yes_no(survives.any_one_node),
         sites.join("; "),
     );
     let columns = [
@@ -235,7 +235,7 @@ fn notes(node: &MemberView) -> Vec<String> {
     notes.extend(node.refused.as_ref().map(|why| format!("{name}: the cluster refuses it: {why}")));
     notes.extend(
         (!node.drain_reason.is_empty())
-            .then(|| format!("{name}: drained for: {}", plain(&node.drain_reason))),
+            .then(|| format!("{name}: drained for: {}", escape_controls(&node.drain_reason))),
     );
     notes
         .extend((!node.addresses.is_empty()).then(|| format!("{name}: holds {}", node.addresses.join(", "))));
@@ -275,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_status_is_told_with_quorum_and_what_it_survives() {
+    fn the_status_shows_the_quorum_and_the_survivable_failures() {
         let text = r#"{"cluster_id":"c","generation":1,"leader":"n1","quorum":true,
             "survives":{"any_one_node":true,"site":{"east":false,"west":true}},
             "nodes":[{"name":"n1","id":"1","site":"east","role":"full","state":"up","raft":"leader","term":3,
@@ -298,6 +298,6 @@ n2    west  full  down   1      -        unreachable  0    0        0      0    
 n1: its disk is full: 0.seg: no space
 n1: rebuilding the archive index, 40 % done
 ";
-        assert_eq!(described(&status), golden);
+        assert_eq!(format_status(&status), golden);
     }
 }

@@ -21,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_shell_that_the_package_serves_knows_the_commands() {
+    fn the_script_of_each_packaged_shell_contains_the_commands() {
         for shell in [Shell::Bash, Shell::Zsh, Shell::Fish] {
             assert!(script(shell).contains("force-quorum"), "{shell}");
         }

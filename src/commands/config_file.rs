@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
-use tandem_state::config::apply_file::WantedConfig;
+use tandem_state::config::apply_file::ApplyFile;
 
 use crate::cli::Format;
 use crate::client::Client;
@@ -28,30 +28,30 @@ pub(super) async fn apply(
 ) -> anyhow::Result<()> {
     let wanted = read(file)?;
     let send = async |dry_run: bool| -> anyhow::Result<Applied> {
-        let query = [("dry_run", word(dry_run)), ("prune", word(prune))];
+        let query = [("dry_run", bool_param(dry_run)), ("prune", bool_param(prune))];
         client.post("/v1/config", &query, &wanted).await.with_context(|| file.display().to_string())
     };
     if prune && !dry_run {
-        say_what_goes(&send(true).await?);
+        print_deletions(&send(true).await?);
     }
-    show(format, &send(dry_run).await?, told)
+    show(format, &send(dry_run).await?, format_changes)
 }
 
-fn word(value: bool) -> &'static str {
+fn bool_param(value: bool) -> &'static str {
     if value { "true" } else { "false" }
 }
 
 /// Prints the planned deletions before they happen. They go to standard error, so that standard output remains one
 /// document.
-fn say_what_goes(planned: &Applied) {
-    let goes: Vec<&str> = planned.changes.iter().filter_map(|line| line.strip_prefix("- ")).collect();
-    if !goes.is_empty() {
-        progress(&format!("deleting resources that are not in the file: {}", goes.join(", ")));
+fn print_deletions(planned: &Applied) {
+    let deletions: Vec<&str> = planned.changes.iter().filter_map(|line| line.strip_prefix("- ")).collect();
+    if !deletions.is_empty() {
+        progress(&format!("deleting resources that are not in the file: {}", deletions.join(", ")));
     }
 }
 
 pub(super) async fn export(client: Client, with_secrets: bool, format: Option<Format>) -> anyhow::Result<()> {
-    let config: WantedConfig = client.get("/v1/config", &[("with_secrets", word(with_secrets))]).await?;
+    let config: ApplyFile = client.get("/v1/config", &[("with_secrets", bool_param(with_secrets))]).await?;
     if config.rate_decks.as_ref().is_some_and(|decks| !decks.is_empty()) {
         progress(
             "an export omits imported rates, fraud blocks and ledgers; to move a cluster, use `tandem backup`",
@@ -63,7 +63,7 @@ pub(super) async fn export(client: Client, with_secrets: bool, format: Option<Fo
     })
 }
 
-fn told(applied: &Applied) -> String {
+fn format_changes(applied: &Applied) -> String {
     let changes: String = applied.changes.iter().map(|line| format!("{line}\n")).collect();
     match (applied.changes.len(), applied.dry_run) {
         (0, _) => "nothing to change\n".to_owned(),
@@ -73,7 +73,7 @@ fn told(applied: &Applied) -> String {
 }
 
 /// Reads an apply file. Errors name the file, line and key.
-pub(crate) fn read(file: &Path) -> anyhow::Result<WantedConfig> {
+pub(crate) fn read(file: &Path) -> anyhow::Result<ApplyFile> {
     let shown = file.display();
     let mut text = String::new();
     if file == Path::new("-") {
@@ -84,7 +84,7 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<WantedConfig> {
     parse(&text).map_err(|(line, why)| refused(format!("{shown}:{line}: {why}"), ""))
 }
 
-fn parse(text: &str) -> Result<WantedConfig, (u64, String)> {
+fn parse(text: &str) -> Result<ApplyFile, (u64, String)> {
     // The parser's size budget protects against untrusted input. This is the operator's own file, and an export can
     // have any size.
     let options = serde_saphyr::options! { with_snippet: false, budget: None };
@@ -98,7 +98,7 @@ fn parse(text: &str) -> Result<WantedConfig, (u64, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tandem_state::config::submitted::Given;
+    use tandem_state::config::submitted::Submitted;
     use tandem_state::config::{Digests, Extension};
 
     const FILE: &str = "tenants:\n  - name: acme\n    domain: acme.example\n    limits: {calls: 100}\n    extensions:\n      \
@@ -106,7 +106,7 @@ mod tests {
                         - {number: \"+442075866660\", to: {extension: \"101\"}}\n";
 
     #[test]
-    fn a_file_is_sent_with_its_passwords_and_without_what_it_leaves_out() {
+    fn a_file_is_sent_with_its_passwords_and_without_omitted_fields() {
         let sent = serde_json::to_value(parse(FILE).unwrap()).unwrap();
         let expected = serde_json::json!({"tenants": [{"name": "acme", "domain": "acme.example", "limits": {"calls": 100},
             "extensions": [{"number": "101", "name": "John Doe", "password": "hush"}],
@@ -133,7 +133,7 @@ mod tests {
         let extensions = file.tenants.as_mut().unwrap()[0].extensions.as_mut().unwrap();
         extensions.extend((10_000..60_000).map(|number| {
             let secret = Digests { md5: "a".repeat(32), sha256: "b".repeat(64) };
-            Given::all(&Extension { number: number.to_string(), secret, ..Extension::default() })
+            Submitted::all(&Extension { number: number.to_string(), secret, ..Extension::default() })
         }));
         assert_eq!(parse(&yaml(&file).unwrap()).unwrap(), file);
     }

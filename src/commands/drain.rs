@@ -9,7 +9,7 @@ use crate::client::{Client, segment};
 use crate::failure::refused;
 use crate::output::{progress, show};
 
-const LOOK: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 fn takes_work(node: &MemberView) -> bool {
     node.role == "full" && node.state == "up"
@@ -23,14 +23,14 @@ pub(super) async fn drain(
     wait: Duration,
     format: Format,
 ) -> anyhow::Result<()> {
-    let emptied = ordered(&client, node, &format!("drain?reason={}", segment(reason))).await?;
+    let drained = post_node_action(&client, node, &format!("drain?reason={}", segment(reason))).await?;
     let deadline = Instant::now() + wait;
-    let mut told = None;
+    let mut reported = None;
     loop {
         let status: StatusView = client.get("/v1/cluster", &[]).await?;
-        let left = status.nodes.iter().find(|node| node.name == emptied.node).map_or(0, |node| node.calls);
+        let left = status.nodes.iter().find(|node| node.name == drained.node).map_or(0, |node| node.calls);
         if left == 0 {
-            let has_no_reason = |node: &MemberView| node.name == emptied.node && node.drain_reason.is_empty();
+            let has_no_reason = |node: &MemberView| node.name == drained.node && node.drain_reason.is_empty();
             if !reason.trim().is_empty() && status.nodes.iter().any(has_no_reason) {
                 progress("the reason was not stored: a node of an older release could not read it");
             }
@@ -39,26 +39,26 @@ pub(super) async fn drain(
                     "no node takes calls and registrations now; to return one to service: `tandem node undrain NAME`",
                 );
             }
-            return show(format, &emptied, |it| format!("{} has no calls and takes no work\n", it.node));
+            return show(format, &drained, |view| format!("{} has no calls and takes no work\n", view.node));
         }
-        if told.replace(left) != Some(left) {
+        if reported.replace(left) != Some(left) {
             progress(&format!("{left} calls are left"));
         }
         if Instant::now() > deadline {
-            let todo = "they are ringing, or no other node takes them; retry, stop the node, or undrain it";
-            return Err(refused(format!("{left} calls are still there"), todo));
+            let hint = "they are ringing, or no other node takes them; retry, stop the node, or undrain it";
+            return Err(refused(format!("{left} calls are still there"), hint));
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 /// Returns a drained node to service.
 pub(super) async fn undrain(client: Client, node: Option<String>, format: Format) -> anyhow::Result<()> {
-    let told = ordered(&client, node, "undrain").await?;
-    show(format, &told, |it| format!("{} takes work again\n", it.node))
+    let reported = post_node_action(&client, node, "undrain").await?;
+    show(format, &reported, |view| format!("{} takes work again\n", view.node))
 }
 
 /// Posts a drain or undrain request. Without a name, it applies to the node that receives it.
-async fn ordered(client: &Client, node: Option<String>, what: &str) -> anyhow::Result<DrainView> {
-    client.ask(&format!("/v1/cluster/nodes/{}/{what}", segment(node.as_deref().unwrap_or("-")))).await
+async fn post_node_action(client: &Client, node: Option<String>, what: &str) -> anyhow::Result<DrainView> {
+    client.post_empty(&format!("/v1/cluster/nodes/{}/{what}", segment(node.as_deref().unwrap_or("-")))).await
 }

@@ -19,8 +19,8 @@ pub(super) async fn put(
     format: Format,
 ) -> anyhow::Result<()> {
     let bytes = std::fs::read(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""))?;
-    let kept: ObjectView = client.put_file(&path(tenant, name), bytes).await?;
-    show(format, &kept, |kept| format!("{}: {} bytes\n", kept.name, kept.bytes))
+    let stored: ObjectView = client.put_file(&path(tenant, name), bytes).await?;
+    show(format, &stored, |stored| format!("{}: {} bytes\n", stored.name, stored.bytes))
 }
 
 pub(super) async fn get(

@@ -8,7 +8,7 @@ use rustix::thread::{set_thread_gid, set_thread_groups, set_thread_uid};
 
 /// If run as root, switches to the owner of the data directory, or of its nearest existing ancestor. This affects only
 /// the calling thread and the threads that it starts later, so call it before starting any.
-pub(super) fn go_on_as_owner(data: &Path) -> anyhow::Result<()> {
+pub(super) fn switch_to_owner(data: &Path) -> anyhow::Result<()> {
     use std::os::unix::fs::MetadataExt;
 
     let owner = data.ancestors().find_map(|folder| folder.metadata().ok());
@@ -30,14 +30,14 @@ mod tests {
     use crate::testing::Scratch;
 
     #[test]
-    fn what_root_prepares_belongs_to_the_owner_of_the_folder_around_it() {
+    fn a_directory_created_by_root_belongs_to_the_owner_of_its_parent() {
         if !geteuid().is_root() {
             return;
         }
         let scratch = Scratch::new();
         chown(scratch.path(), Some(1234), Some(1234)).unwrap();
         let data = scratch.path().join("data");
-        let make = || go_on_as_owner(&data).and_then(|()| Ok(std::fs::create_dir(&data)?));
+        let make = || switch_to_owner(&data).and_then(|()| Ok(std::fs::create_dir(&data)?));
         thread::scope(|scope| scope.spawn(make).join().unwrap()).unwrap();
         assert_eq!(data.metadata().unwrap().uid(), 1234);
         assert!(geteuid().is_root());

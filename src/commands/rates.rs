@@ -1,17 +1,17 @@
 //! `tandem rates` and `tandem explain`.
 
 use tandem_api::List;
-use tandem_api::views::{ExplainedView, RateImportView, RateVersionView};
+use tandem_api::views::{ExplanationView, RateImportView, RateVersionView};
 use tandem_state::billing::money::{Increments, Money};
 use tandem_state::config::Rate;
 
 use crate::cli::{Format, ImportArgs};
 use crate::client::{Client, segment};
 use crate::failure::refused;
-use crate::output::{plain, print, show, table};
+use crate::output::{escape_controls, print, show, table};
 
 /// Formats a rate: `0.02`, or with increments and a connect fee, `0.02 60/1 +0.05`.
-fn price(rate: Option<Rate>) -> String {
+fn format_rate(rate: Option<Rate>) -> String {
     let Some(rate) = rate else { return "-".to_owned() };
     let mut text = rate.per_minute.to_string();
     if rate.increments != Increments::default() {
@@ -27,7 +27,7 @@ fn price(rate: Option<Rate>) -> String {
 }
 
 /// The maximum number of changes in the table.
-const SHOWN: usize = 20;
+const CHANGES_SHOWN_MAX: usize = 20;
 
 fn path(deck: &str) -> String {
     format!("/v1/rate-decks/{}/versions", segment(deck))
@@ -41,17 +41,17 @@ pub(super) async fn import(client: Client, args: &ImportArgs) -> anyhow::Result<
     query.extend(args.since.as_deref().map(|since| ("since", since)));
     let view: RateImportView = client.post_file(&path(&args.deck), &query, bytes).await?;
     show(args.remote.format(), &view, |view| {
-        let rows = view.changes.iter().take(SHOWN).cloned();
+        let rows = view.changes.iter().take(CHANGES_SHOWN_MAX).cloned();
         let changes = table(
             ["PREFIX", "BEFORE", "AFTER"],
-            rows.map(|one| [one.prefix, price(one.before), price(one.after)]),
+            rows.map(|one| [one.prefix, format_rate(one.before), format_rate(one.after)]),
         );
         let RateImportView { rows, new, ending, dearer, cheaper, since, .. } = view;
-        let more = (new + ending + dearer + cheaper).saturating_sub(SHOWN);
+        let more = (new + ending + dearer + cheaper).saturating_sub(CHANGES_SHOWN_MAX);
         let more = if more > 0 { format!("and {more} more\n") } else { String::new() };
         let unread = match view.unread_columns.as_slice() {
             [] => String::new(),
-            some => format!("ignored columns: {}\n", plain(&some.join(", "))),
+            some => format!("ignored columns: {}\n", escape_controls(&some.join(", "))),
         };
         let done = if args.dry_run { "would apply" } else { "apply" };
         format!(
@@ -92,7 +92,7 @@ pub(super) async fn explain(
     format: Format,
 ) -> anyhow::Result<()> {
     let path = format!("/v1/tenants/{}/explain", segment(tenant));
-    let explained: ExplainedView = client.get(&path, &[("from", from), ("to", to)]).await?;
+    let explained: ExplanationView = client.get(&path, &[("from", from), ("to", to)]).await?;
     show(format, &explained, |explained| {
         let steps = explained.steps.iter().cloned().map(|one| [one.step, one.found]);
         let decision = &explained.decision;

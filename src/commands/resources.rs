@@ -36,22 +36,22 @@ pub(super) async fn list(
             let fields = std::iter::once(key).chain(first.keys().chain(all).map(String::as_str));
             let fields: Vec<&str> = fields.filter(|field| known.insert(*field)).collect();
             let head: Vec<String> = fields.iter().map(|field| field.to_uppercase()).collect();
-            let row = |one: &Value| fields.iter().map(|field| words(one.get(field)).into()).collect();
+            let row = |one: &Value| fields.iter().map(|field| format_value(one.get(field)).into()).collect();
             columns(head.iter().map(String::as_str).collect(), found.items.iter().map(row))
         }
     })
 }
 
 /// Formats a field's value for a table cell.
-fn words(value: Option<&Value>) -> String {
+fn format_value(value: Option<&Value>) -> String {
     match value {
         None | Some(Value::Null) => String::new(),
         Some(Value::String(text)) => text.clone(),
         Some(Value::Array(items)) => {
-            items.iter().map(|item| words(Some(item))).collect::<Vec<String>>().join(", ")
+            items.iter().map(|item| format_value(Some(item))).collect::<Vec<String>>().join(", ")
         }
         Some(Value::Object(fields)) => {
-            let fields = fields.iter().map(|(name, value)| format!("{name} {}", words(Some(value))));
+            let fields = fields.iter().map(|(name, value)| format!("{name} {}", format_value(Some(value))));
             fields.collect::<Vec<String>>().join(", ")
         }
         Some(value @ (Value::Bool(_) | Value::Number(_))) => value.to_string(),

@@ -24,18 +24,18 @@ pub(super) async fn run(client: Client, data: PathBuf, format: Format) -> anyhow
         let what = format!("the directory belongs to cluster {ours}, the API to {}", status.cluster_id);
         return Err(refused(what, "point --api at the lost node's cluster"));
     }
-    let mut told = SalvageView::default();
+    let mut totals = SalvageView::default();
     for batch in found.cdrs.chunks(BATCH) {
         let cdrs: Vec<String> = batch.iter().map(tandem_cluster::cdr_to_text).collect();
         let body = json!({ "cdrs": cdrs });
         let one: SalvageView = client.post("/v1/cluster/salvage", &[], &body).await?;
-        told.imported += one.imported;
-        told.known += one.known;
-        told.different.extend(one.different);
-        told.of_no_tenant.extend(one.of_no_tenant);
+        totals.imported += one.imported;
+        totals.known += one.known;
+        totals.different.extend(one.different);
+        totals.of_no_tenant.extend(one.of_no_tenant);
     }
-    show(format, &told, described)?;
-    match told.different.is_empty() && told.of_no_tenant.is_empty() {
+    show(format, &totals, format_totals)?;
+    match totals.different.is_empty() && totals.of_no_tenant.is_empty() {
         true => Ok(()),
         false => Err(refused("not all CDRs could be imported", "compare the listed CDRs manually")),
     }
@@ -49,10 +49,10 @@ fn advice(error: &StartError) -> &'static str {
     }
 }
 
-fn described(told: &SalvageView) -> String {
+fn format_totals(totals: &SalvageView) -> String {
     let list =
         |what: &str, ids: &[String]| ids.iter().map(|id| format!("{what}  {id}\n")).collect::<String>();
-    format!("{} CDRs brought over, {} were known\n", told.imported, told.known)
-        + &list("differs from the cluster's CDR:", &told.different)
-        + &list("belongs to a deleted tenant:", &told.of_no_tenant)
+    format!("{} CDRs brought over, {} were known\n", totals.imported, totals.known)
+        + &list("differs from the cluster's CDR:", &totals.different)
+        + &list("belongs to a deleted tenant:", &totals.of_no_tenant)
 }

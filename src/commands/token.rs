@@ -4,17 +4,17 @@ use serde_json::json;
 use tandem_api::List;
 use tandem_api::views::{NewTokenView, TokenView};
 
-use crate::cli::{Format, Rights};
+use crate::cli::{Format, TokenScope};
 use crate::client::{Client, segment};
 use crate::output::{print, progress, show, table};
 
 pub(super) async fn create(
     client: Client,
-    rights: Rights,
+    rights: TokenScope,
     id: Option<String>,
     format: Format,
 ) -> anyhow::Result<()> {
-    let Rights { tenant, role, user, device } = rights;
+    let TokenScope { tenant, role, user, device } = rights;
     let once = user.is_some() || device.is_some();
     let body =
         json!({ "tenant": tenant, "role": role, "user": user, "device": device, "id": id, "once": once });

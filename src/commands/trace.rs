@@ -10,7 +10,7 @@ use tandem_api::views::SipMessageView;
 
 use crate::cli::TraceArgs;
 use crate::client::Client;
-use crate::output::{plain, plain_lines, progress, show};
+use crate::output::{escape_controls, escape_controls_multiline, progress, show};
 
 /// The width of a column of the diagram.
 const RUNG: usize = 26;
@@ -39,7 +39,7 @@ fn ladder(messages: &[SipMessageView], full: bool) -> String {
             ends.push(&message.remote);
         }
     }
-    let place = |end: &str| match ends.iter().position(|other| *other == end).unwrap_or(0) {
+    let column_of = |end: &str| match ends.iter().position(|other| *other == end).unwrap_or(0) {
         0 => 0,
         other => other + 1,
     };
@@ -50,11 +50,11 @@ fn ladder(messages: &[SipMessageView], full: bool) -> String {
     text = text.trim_end().to_owned() + "\n";
     for message in messages {
         let (from, to) = match message.direction.as_str() {
-            "in" => (place(&message.remote), 1),
-            _ => (1, place(&message.remote)),
+            "in" => (column_of(&message.remote), 1),
+            _ => (1, column_of(&message.remote)),
         };
         let time = message.at.get(11..23).unwrap_or(&message.at);
-        let _ = writeln!(text, "{time} {:6}{}", message.node, rung(from, to, &said(&message.text)));
+        let _ = writeln!(text, "{time} {:6}{}", message.node, rung(from, to, &sip_text(&message.text)));
     }
     if full {
         for message in messages {
@@ -63,7 +63,7 @@ fn ladder(messages: &[SipMessageView], full: bool) -> String {
             let _ = write!(
                 text,
                 "\n{at} {node} {transport} {local} {arrow} {remote}\n{}",
-                plain_lines(&whole.replace('\r', ""))
+                escape_controls_multiline(&whole.replace('\r', ""))
             );
         }
     }
@@ -71,16 +71,16 @@ fn ladder(messages: &[SipMessageView], full: bool) -> String {
 }
 
 /// A short label for a message: its method, or its status such as `200 OK`.
-fn said(message: &str) -> String {
+fn sip_text(message: &str) -> String {
     let first = message.lines().next().unwrap_or_default();
     let words = first.strip_prefix("SIP/2.0 ").unwrap_or_else(|| first.split(' ').next().unwrap_or_default());
-    plain(words).chars().take(RUNG - 6).collect()
+    escape_controls(words).chars().take(RUNG - 6).collect()
 }
 
-fn rung(from: usize, to: usize, said: &str) -> String {
+fn rung(from: usize, to: usize, sip_text: &str) -> String {
     let (left, right) = (from.min(to), from.max(to));
     let inner = ((right - left) * RUNG).saturating_sub(2);
-    let line = format!("{said:-^inner$}");
+    let line = format!("{sip_text:-^inner$}");
     let line = if from < to {
         format!("|{}>", line.get(1..).unwrap_or_default())
     } else {
@@ -112,8 +112,8 @@ fn capture(messages: &[SipMessageView]) -> Vec<u8> {
     file
 }
 
-fn packet(from: SocketAddr, to: SocketAddr, said: &[u8]) -> Option<Vec<u8>> {
-    let length = u16::try_from(said.len() + 8).ok()?;
+fn packet(from: SocketAddr, to: SocketAddr, sip_text: &[u8]) -> Option<Vec<u8>> {
+    let length = u16::try_from(sip_text.len() + 8).ok()?;
     let udp = [from.port().to_be_bytes(), to.port().to_be_bytes(), length.to_be_bytes(), [0, 0]].concat();
     let mut packet = match (from.ip(), to.ip()) {
         (IpAddr::V4(from), IpAddr::V4(to)) => {
@@ -127,7 +127,7 @@ fn packet(from: SocketAddr, to: SocketAddr, said: &[u8]) -> Option<Vec<u8>> {
         _ => return None,
     };
     packet.extend(udp);
-    packet.extend(said);
+    packet.extend(sip_text);
     Some(packet)
 }
 

@@ -38,7 +38,7 @@ const NAMES: [[&str; 10]; 2] = [
 ];
 
 /// The number of each tenant's IVR menu.
-const RECEPTION: &str = "600";
+const IVR_NUMBER: &str = "600";
 
 /// The password alphabet, without characters that are easy to confuse.
 const LETTERS: &[u8; 54] = b"abcdefghijkmnpqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXY3456789";
@@ -66,14 +66,14 @@ pub(super) fn file(logins: &[Login]) -> Value {
             .collect();
         json!({
             "name": name, "domain": domain, "timezone": timezone, "currency": currency, "extensions": extensions,
-            "flows": [reception()], "numbers": [{"number": RECEPTION, "to": {"flow": "reception"}}],
+            "flows": [ivr_flow()], "numbers": [{"number": IVR_NUMBER, "to": {"flow": "reception"}}],
         })
     });
     json!({ "tenants": tenants.collect::<Vec<Value>>() })
 }
 
 /// The IVR menu at [`IVR_NUMBER`]: 1 dials the first extension, and 2 goes to its voicemail.
-fn reception() -> Value {
+fn ivr_flow() -> Value {
     json!({"name": "reception", "start": "greet", "steps": {
         "greet": {
             "menu": {"prompt": "welcome"},
@@ -112,7 +112,7 @@ mod tests {
         passwords.dedup();
         assert_eq!(passwords.len(), 20);
         let file = file(&logins);
-        let wanted: tandem_state::config::apply_file::WantedConfig =
+        let wanted: tandem_state::config::apply_file::ApplyFile =
             serde_json::from_value(file.clone()).unwrap();
         let tenants = wanted.tenants.unwrap();
         assert_eq!(tenants.len(), 2);

@@ -27,23 +27,23 @@ use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use super::content;
 use super::layout::Layout;
-use super::scenarios::{self, Scene, Show};
+use super::scenarios::{self, Scenario, ScenarioRunner};
 use crate::client::Client;
 
 /// The capacity of the queue of node commands.
-const ORDERS_MAX: usize = 16;
+const COMMANDS_MAX: usize = 16;
 /// The last octet of the address of the scenarios' phones.
 const HOST: u8 = 105;
 const SIP: u16 = 5060;
 
 /// The timeout of a TLS handshake, and the limit on concurrent handshakes.
-const HANDSHAKE: Duration = Duration::from_secs(2);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
 const HANDSHAKES_MAX: usize = 256;
 
 /// An operation on a node's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Act {
+pub(super) enum NodeOperation {
     /// Sends SIGKILL.
     Kill,
     /// Stops the process with SIGSTOP for 30 s.
@@ -53,35 +53,35 @@ pub(super) enum Act {
 }
 
 /// A node's name and the operation to perform on it.
-pub(super) type Order = (String, Act);
+pub(super) type NodeControl = (String, NodeOperation);
 
 #[derive(Clone)]
-struct Stage {
-    orders: Sender<Order>,
+struct ControlState {
+    commands: Sender<NodeControl>,
     apis: String,
     /// Only one scenario runs at a time.
-    scene: Arc<Mutex<Scene>>,
+    runner: Arc<Mutex<ScenarioRunner>>,
 }
 
 /// Starts the server. Returns the receiver of the node commands that operators send.
-pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<Order>> {
-    let (orders, taken) = channel(ORDERS_MAX);
+pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<NodeControl>> {
+    let (commands, receiver) = channel(COMMANDS_MAX);
     let urls: Vec<String> = layout.nodes.iter().map(|node| node.api_url()).collect();
-    let (own, public) = layout.stages()?;
+    let (own, public) = layout.control_addresses()?;
     let listener = TcpListener::bind(own).await.with_context(|| own.to_string())?;
-    let secure = match public {
-        Some(address) => Some(Secure::bind(address, layout).await.with_context(|| address.to_string())?),
+    let tls_listener = match public {
+        Some(address) => Some(TlsListener::bind(address, layout).await.with_context(|| address.to_string())?),
         None => None,
     };
     // With a public address, the console is served over HTTPS.
     let origins = urls.iter().flat_map(|url| [url.clone(), url.replacen("http:", "https:", 1)]);
     let origins = origins.filter_map(|url| HeaderValue::from_str(&url).ok()).collect::<Vec<HeaderValue>>();
-    let pages = CorsLayer::new()
+    let cors = CorsLayer::new()
         .allow_origin(AllowOrigin::list(origins))
         .allow_methods([Method::POST])
         .allow_headers([header::AUTHORIZATION]);
-    let scene = Scene {
-        own: SocketAddrV4::new(layout.host(HOST)?, SIP),
+    let runner = ScenarioRunner {
+        local: SocketAddrV4::new(layout.host(HOST)?, SIP),
         servers: layout.nodes.iter().filter_map(|node| node.sip().parse().ok()).collect(),
         school: own,
         password: content::password()?,
@@ -89,48 +89,48 @@ pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<Order>> {
     let router = Router::new()
         .route("/{node}/{act}", post(order))
         .route("/show/{show}", post(show))
-        .route("/school", post(async |Json(question): Json<Value>| Json(scenarios::mark(&question))))
-        .layer(pages)
-        .with_state(Stage { orders, apis: urls.join(","), scene: Arc::new(Mutex::new(scene)) });
-    if let Some(secure) = secure {
-        tokio::spawn(serve(secure, router.clone()).into_future());
+        .route("/school", post(async |Json(request): Json<Value>| Json(scenarios::mark(&request))))
+        .layer(cors)
+        .with_state(ControlState { commands, apis: urls.join(","), runner: Arc::new(Mutex::new(runner)) });
+    if let Some(tls_listener) = tls_listener {
+        tokio::spawn(serve(tls_listener, router.clone()).into_future());
     }
     tokio::spawn(serve(listener, router).into_future());
-    Ok(taken)
+    Ok(receiver)
 }
 
 /// A TLS listener with the nodes' certificate. Handshakes run concurrently, so an idle client does not block others.
-struct Secure {
+struct TlsListener {
     address: SocketAddr,
     open: Receiver<(TlsStream<TcpStream>, SocketAddr)>,
 }
 
-impl Secure {
-    async fn bind(address: SocketAddr, layout: &Layout) -> anyhow::Result<Secure> {
+impl TlsListener {
+    async fn bind(address: SocketAddr, layout: &Layout) -> anyhow::Result<TlsListener> {
         let (certificate, key) = layout.certificate();
         let chain = CertificateDer::pem_file_iter(certificate)?.collect::<Result<Vec<_>, _>>()?;
         let config = ServerConfig::builder().with_no_client_auth();
         let config = config.with_single_cert(chain, PrivateKeyDer::from_pem_file(key)?)?;
         let (listener, acceptor) = (TcpListener::bind(address).await?, TlsAcceptor::from(Arc::new(config)));
-        let (ready, open) = channel(ORDERS_MAX);
+        let (ready, open) = channel(COMMANDS_MAX);
         tokio::spawn(async move {
-            let places = Arc::new(Semaphore::new(HANDSHAKES_MAX));
-            while let Ok(place) = Arc::clone(&places).acquire_owned().await {
+            let permits = Arc::new(Semaphore::new(HANDSHAKES_MAX));
+            while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
                 let Ok((stream, from)) = listener.accept().await else { continue };
                 let (acceptor, ready) = (acceptor.clone(), ready.clone());
                 tokio::spawn(async move {
-                    if let Ok(Ok(stream)) = timeout(HANDSHAKE, acceptor.accept(stream)).await {
+                    if let Ok(Ok(stream)) = timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
                         let _ = ready.send((stream, from)).await;
                     }
-                    drop(place);
+                    drop(permit);
                 });
             }
         });
-        Ok(Secure { address, open })
+        Ok(TlsListener { address, open })
     }
 }
 
-impl Listener for Secure {
+impl Listener for TlsListener {
     type Io = TlsStream<TcpStream>;
     type Addr = SocketAddr;
 
@@ -146,33 +146,38 @@ impl Listener for Secure {
     }
 }
 
-async fn order(State(stage): State<Stage>, Path(order): Path<Order>, headers: HeaderMap) -> StatusCode {
-    if let Err(refused) = stage.operator(&headers).await {
+async fn order(
+    State(state): State<ControlState>,
+    Path(order): Path<NodeControl>,
+    headers: HeaderMap,
+) -> StatusCode {
+    if let Err(refused) = state.authorize_operator(&headers).await {
         return refused;
     }
-    match stage.orders.try_send(order) {
+    match state.commands.try_send(order) {
         Ok(()) => StatusCode::ACCEPTED,
         Err(_) => StatusCode::SERVICE_UNAVAILABLE,
     }
 }
 
-async fn show(State(stage): State<Stage>, Path(show): Path<Show>, headers: HeaderMap) -> Response {
-    let client = match stage.operator(&headers).await {
+async fn show(State(state): State<ControlState>, Path(show): Path<Scenario>, headers: HeaderMap) -> Response {
+    let client = match state.authorize_operator(&headers).await {
         Ok(client) => client,
         Err(refused) => return refused.into_response(),
     };
-    let Ok(scene) = stage.scene.try_lock() else { return StatusCode::CONFLICT.into_response() };
-    match scene.play(show, &client).await {
-        Ok(told) => Json(told).into_response(),
+    let Ok(runner) = state.runner.try_lock() else { return StatusCode::CONFLICT.into_response() };
+    match runner.run(show, &client).await {
+        Ok(result) => Json(result).into_response(),
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, format!("{error:#}")).into_response(),
     }
 }
 
-impl Stage {
+impl ControlState {
     /// Returns an API client with the request's token, if that is an operator token.
-    async fn operator(&self, headers: &HeaderMap) -> Result<Client, StatusCode> {
-        let shown = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let token = shown.and_then(|value| value.strip_prefix("Bearer ")).ok_or(StatusCode::UNAUTHORIZED)?;
+    async fn authorize_operator(&self, headers: &HeaderMap) -> Result<Client, StatusCode> {
+        let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+        let token =
+            authorization.and_then(|value| value.strip_prefix("Bearer ")).ok_or(StatusCode::UNAUTHORIZED)?;
         let client = Client::new(&self.apis, token.to_owned()).map_err(|_| StatusCode::FORBIDDEN)?;
         // Only an operator can read this path.
         if client.is_ok("/v1/cluster").await { Ok(client) } else { Err(StatusCode::FORBIDDEN) }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
-use tandem_state::config::apply_file::WantedConfig;
+use tandem_state::config::apply_file::ApplyFile;
 
 use super::layout::Layout;
 
@@ -54,7 +54,7 @@ impl Credentials {
 
     /// Updates the logins from an apply file. For each tenant whose extensions the file lists, keeps only those with a
     /// known password.
-    pub(super) fn take_from(&mut self, wanted: &WantedConfig) {
+    pub(super) fn take_from(&mut self, wanted: &ApplyFile) {
         for tenant in wanted.tenants.iter().flatten() {
             let name = tenant.own.key();
             let known = self.extensions.iter().find(|login| login.tenant == name).map(|login| &login.domain);
@@ -87,10 +87,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_s_passwords_are_listed_and_known_ones_kept() {
+    fn logins_take_passwords_from_the_apply_file_and_keep_known_ones() {
         let file = serde_json::json!({"tenants": [{"name": "acme", "domain": "acme.example", "extensions": [
             {"number": "1", "password": "new"}, {"number": "2"}, {"number": "3", "password_digest": {"md5": "d", "sha256": ""}}]}]});
-        let wanted: WantedConfig = serde_json::from_value(file).unwrap();
+        let wanted: ApplyFile = serde_json::from_value(file).unwrap();
         let login = |tenant: &str, number: &str, password: &str| Login {
             tenant: tenant.into(),
             domain: format!("{tenant}.example"),

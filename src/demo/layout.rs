@@ -15,10 +15,10 @@ const SIP: u16 = 5060;
 const API: u16 = 8080;
 const CLUSTER: u16 = 7400;
 /// The port of the demo controls, on the first node's address.
-const STAGE: u16 = 8081;
+const CONTROLS: u16 = 8081;
 const RTP: (u16, u16) = (20_000, 29_999);
 /// The number of RTP ports per node when the nodes share one public address.
-const RTP_EACH: u16 = 3_000;
+const RTP_PORTS_PER_NODE: u16 = 3_000;
 
 /// The demo's nodes.
 #[derive(Debug)]
@@ -36,7 +36,7 @@ pub(super) struct Node {
     pub(super) name: String,
     pub(super) site: &'static str,
     /// The node's loopback address, which cluster traffic always uses.
-    own: Ipv4Addr,
+    loopback: Ipv4Addr,
     /// The address for phones and browsers.
     pub(super) address: Ipv4Addr,
     sip: u16,
@@ -55,18 +55,20 @@ impl Layout {
         for (number, site) in [(1, "east"), (2, "east"), (3, "west")] {
             let name = format!("n{number}");
             let folder = dir.join(&name);
-            let own: Ipv4Addr = format!("{}.{number}", args.subnet).parse()?;
+            let loopback: Ipv4Addr = format!("{}.{number}", args.subnet).parse()?;
             fs::create_dir_all(&folder).with_context(shown)?;
             let before = number - 1;
             nodes.push(match args.public {
-                None => Node { name, site, own, address: own, sip: SIP, api: API, media: RTP, folder },
+                None => {
+                    Node { name, site, loopback, address: loopback, sip: SIP, api: API, media: RTP, folder }
+                }
                 Some(address) => {
-                    let first = RTP.0 + before * RTP_EACH;
+                    let first = RTP.0 + before * RTP_PORTS_PER_NODE;
                     // Ports step by two: the port after SIP is SIP over TLS, and the one after n1's API is the demo
                     // controls.
                     let (sip, api, media) =
-                        (SIP + 2 * before, API + 2 * before, (first, first + RTP_EACH - 1));
-                    Node { name, site, own, address, sip, api, media, folder }
+                        (SIP + 2 * before, API + 2 * before, (first, first + RTP_PORTS_PER_NODE - 1));
+                    Node { name, site, loopback, address, sip, api, media, folder }
                 }
             });
         }
@@ -80,14 +82,14 @@ impl Layout {
 
     /// An address in the nodes' subnet, for a simulated phone.
     pub(super) fn host(&self, last: u8) -> anyhow::Result<Ipv4Addr> {
-        let [a, b, c, _] = self.first()?.own.octets();
+        let [a, b, c, _] = self.first()?.loopback.octets();
         Ok(Ipv4Addr::new(a, b, c, last))
     }
 
     /// The local and the public listen address of the demo controls.
-    pub(super) fn stages(&self) -> anyhow::Result<(SocketAddr, Option<SocketAddr>)> {
-        let own = self.first()?.own;
-        Ok(((own, STAGE).into(), self.public.map(|address| (address, STAGE).into())))
+    pub(super) fn control_addresses(&self) -> anyhow::Result<(SocketAddr, Option<SocketAddr>)> {
+        let own = self.first()?.loopback;
+        Ok(((own, CONTROLS).into(), self.public.map(|address| (address, CONTROLS).into())))
     }
 
     /// The paths of the public address's certificate and key.
@@ -136,11 +138,11 @@ impl Layout {
                 "`ip addr` lists its addresses",
             ));
         }
-        let taken: Vec<String> = self.nodes.iter().flat_map(Node::taken).collect();
+        let taken: Vec<String> = self.nodes.iter().flat_map(Node::ports_in_use).collect();
         if taken.is_empty() {
             return Ok(());
         }
-        let todo =
+        let hint =
             "stop the process that uses them (see `ss -tulpn`), or use other addresses: --subnet 127.0.1";
         let shown: Vec<String> = taken.iter().take(4).cloned().collect();
         let more = if taken.len() > shown.len() {
@@ -148,7 +150,7 @@ impl Layout {
         } else {
             String::new()
         };
-        Err(refused(format!("in use already: {}{more}", shown.join(", ")), todo))
+        Err(refused(format!("in use already: {}{more}", shown.join(", ")), hint))
     }
 }
 
@@ -167,7 +169,7 @@ impl Node {
 
     /// Whether the node has been initialised or has joined.
     pub(super) fn is_prepared(&self) -> bool {
-        holds_something(&self.folder.join("data"))
+        is_non_empty(&self.folder.join("data"))
     }
 
     /// The API's URL for clients on this machine.
@@ -184,12 +186,15 @@ impl Node {
     }
 
     fn config_text(&self) -> String {
-        let Node { name, site, own, address, sip, api, media: (first, last), .. } = self;
-        let tls =
-            if own == address { "" } else { "[tls]\ncertificate = \"../cert.pem\"\nkey = \"../key.pem\"\n" };
+        let Node { name, site, loopback, address, sip, api, media: (first, last), .. } = self;
+        let tls = if loopback == address {
+            ""
+        } else {
+            "[tls]\ncertificate = \"../cert.pem\"\nkey = \"../key.pem\"\n"
+        };
         format!(
             "[node]\nname = \"{name}\"\nsite = \"{site}\"\ndata = \"data\"\n\
-             [cluster]\nlisten = \"{own}:{CLUSTER}\"\n\
+             [cluster]\nlisten = \"{loopback}:{CLUSTER}\"\n\
              [sip]\nudp = [\"{address}:{sip}\"]\ntcp = [\"{address}:{sip}\"]\ntls = [\"{address}:{}\"]\nadvertise = \"{address}\"\n\
              [rtp]\nlisten = \"{address}\"\nports = \"{first}-{last}\"\n\
              [api]\nlisten = \"{address}:{api}\"\n{tls}",
@@ -197,10 +202,10 @@ impl Node {
         )
     }
 
-    fn taken(&self) -> Vec<String> {
+    fn ports_in_use(&self) -> Vec<String> {
         let in_use = |error: std::io::Error| error.kind() == ErrorKind::AddrInUse;
         let public = [self.sip, self.sip + 1, self.api].map(|port| format!("{}:{port}", self.address));
-        let tcp = public.into_iter().chain([format!("{}:{CLUSTER}", self.own)]);
+        let tcp = public.into_iter().chain([format!("{}:{CLUSTER}", self.loopback)]);
         let tcp = tcp.filter(|at| TcpListener::bind(at).is_err_and(in_use)).map(|at| at + "/tcp");
         let udp = [self.sip()].into_iter().filter(|at| UdpSocket::bind(at).is_err_and(in_use));
         tcp.chain(udp.map(|at| at + "/udp")).collect()
@@ -214,7 +219,7 @@ fn write_secret(path: &Path, text: &str) -> anyhow::Result<()> {
     file.and_then(|mut file| file.write_all(text.as_bytes())).with_context(|| path.display().to_string())
 }
 
-fn holds_something(folder: &Path) -> bool {
+fn is_non_empty(folder: &Path) -> bool {
     fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some())
 }
 
@@ -224,7 +229,7 @@ mod tests {
     use crate::testing::Scratch;
 
     #[test]
-    fn the_written_configs_are_read_without_complaint() {
+    fn the_generated_configs_are_valid() {
         let dir = Scratch::new();
         let args = DemoArgs {
             dir: dir.path().join("demo"),

@@ -11,17 +11,17 @@ use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 use tokio::sync::mpsc::Receiver;
 
-use super::controls::{Act, Order};
+use super::controls::{NodeControl, NodeOperation};
 use super::layout::{Layout, Node};
 use crate::failure::refused;
 use crate::node::pid::RUNTIME_DIRECTORY;
 use crate::output::progress;
 
 /// The time that nodes get to end calls and close files before they are killed.
-const ORDERLY: Duration = Duration::from_secs(12);
-const LOOK: Duration = Duration::from_millis(50);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(12);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long a frozen node stays stopped.
-const FROZEN: Duration = Duration::from_secs(30);
+const FREEZE_DURATION: Duration = Duration::from_secs(30);
 
 /// The nodes that this demo started.
 #[derive(Default)]
@@ -30,7 +30,7 @@ pub(super) struct Processes {
 }
 
 /// Fails if nodes of an earlier demo are still running in this directory.
-pub(super) fn none_left(layout: &Layout) -> anyhow::Result<()> {
+pub(super) fn ensure_none_running(layout: &Layout) -> anyhow::Result<()> {
     let running: Vec<String> = layout
         .nodes
         .iter()
@@ -78,20 +78,20 @@ impl Processes {
             for (name, child) in &mut self.children {
                 let Ok(Some(status)) = child.try_wait() else { continue };
                 let Some(node) = layout.nodes.iter().find(|node| node.name == *name) else { continue };
-                let what = last_error(node).unwrap_or_else(|| how_ended(status));
+                let what = last_error(node).unwrap_or_else(|| describe_exit(status));
                 return refused(
                     format!("{name} did not start: {what}"),
                     format!("see {}", node.log().display()),
                 );
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Reports each node that exits, and runs the commands from the demo controls. Never returns.
-    pub(super) async fn watch(&mut self, layout: &Layout, mut orders: Option<&mut Receiver<Order>>) {
+    pub(super) async fn watch(&mut self, layout: &Layout, mut commands: Option<&mut Receiver<NodeControl>>) {
         loop {
-            while let Some(Ok((name, act))) = orders.as_mut().map(|orders| orders.try_recv()) {
+            while let Some(Ok((name, act))) = commands.as_mut().map(|commands| commands.try_recv()) {
                 let node = layout.nodes.iter().find(|node| node.name == name);
                 node.into_iter().for_each(|node| self.act(node, act));
             }
@@ -106,43 +106,43 @@ impl Processes {
             for (name, status) in ended {
                 let node = layout.nodes.iter().find(|node| node.name == name);
                 let config = node.map(|node| node.config().display().to_string()).unwrap_or_default();
-                let how = how_ended(status);
+                let how = describe_exit(status);
                 progress(&format!("{name} {how}; start it again: tandem node run --config {config}"));
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    fn act(&mut self, node: &Node, act: Act) {
+    fn act(&mut self, node: &Node, act: NodeOperation) {
         match (running(node), act) {
-            (Some(pid), Act::Kill) => signal(pid, Signal::KILL),
-            (Some(pid), Act::Freeze) => {
+            (Some(pid), NodeOperation::Kill) => signal(pid, Signal::KILL),
+            (Some(pid), NodeOperation::Freeze) => {
                 signal(pid, Signal::STOP);
                 tokio::spawn(async move {
-                    tokio::time::sleep(FROZEN).await;
+                    tokio::time::sleep(FREEZE_DURATION).await;
                     signal(pid, Signal::CONT);
                 });
             }
-            (None, Act::Start) => {
+            (None, NodeOperation::Start) => {
                 if let Err(error) = self.start(node) {
                     progress(&format!("cannot start {}: {error:#}", node.name));
                 }
             }
-            (None, Act::Kill | Act::Freeze) | (Some(_), Act::Start) => {}
+            (None, NodeOperation::Kill | NodeOperation::Freeze) | (Some(_), NodeOperation::Start) => {}
         }
     }
 
     /// Stops every node in the directory, including manually started ones.
     pub(super) async fn stop_all(mut self, layout: &Layout) {
-        let deadline = Instant::now() + ORDERLY;
+        let deadline = Instant::now() + SHUTDOWN_TIMEOUT;
         self.signal_all(layout, Signal::TERM);
         while self.any_runs(layout) && Instant::now() < deadline {
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         if self.any_runs(layout) {
             progress("a node did not stop in time; killing it");
             self.signal_all(layout, Signal::KILL);
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         self.any_runs(layout);
     }
@@ -176,7 +176,7 @@ fn last_error(node: &Node) -> Option<String> {
     latest_run.find_map(|line| line.strip_prefix("tandem: ")).map(str::to_owned)
 }
 
-fn how_ended(status: ExitStatus) -> String {
+fn describe_exit(status: ExitStatus) -> String {
     match (status.signal(), status.code()) {
         (Some(signal), _) => format!("was killed by signal {signal}"),
         (None, Some(0)) => "has stopped".to_owned(),
@@ -220,7 +220,7 @@ mod tests {
     use crate::testing::Scratch;
 
     #[test]
-    fn only_a_node_of_this_very_config_is_taken_for_one() {
+    fn a_process_counts_as_the_node_only_if_it_runs_the_same_config() {
         let dir = Scratch::new();
         let folder = dir.path().canonicalize().unwrap();
         let config = folder.join("tandem.toml");

@@ -8,8 +8,8 @@ use anyhow::Context;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tandem_api::List;
-use tandem_api::views::{AccountView, BlockView};
-use tandem_phones::calls::{self, Ends, Options};
+use tandem_api::views::{AccountView, FraudBlockView};
+use tandem_phones::calls::{self, HangupSide, Options};
 use tandem_phones::digest::Algorithm;
 use tandem_phones::register::Phones;
 use tandem_state::billing::money::Money;
@@ -19,9 +19,9 @@ use crate::client::Client;
 
 /// The addresses and the password that the scenarios use.
 #[derive(Debug, Clone)]
-pub(super) struct Scene {
+pub(super) struct ScenarioRunner {
     /// The address of the simulated phones, and of the simulated carrier that answers their calls.
-    pub(super) own: SocketAddrV4,
+    pub(super) local: SocketAddrV4,
     pub(super) servers: Vec<SocketAddrV4>,
     /// The address of the school's webhook server.
     pub(super) school: SocketAddr,
@@ -32,7 +32,7 @@ pub(super) struct Scene {
 /// A scenario.
 #[derive(Debug, Clone, Copy, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Show {
+pub(super) enum Scenario {
     /// Fifty concurrent calls on a balance of 1.00.
     Credit,
     /// Calls to satellite numbers with a stolen password.
@@ -62,48 +62,48 @@ const PEOPLE: usize = 50;
 const GERMANY: u64 = 14_930_123_000;
 const SATELLITE: u64 = 1_870_776_000_000;
 /// The duration of each call. Any duration up to a minute costs the same.
-const HELD: Duration = Duration::from_secs(2);
-const THIEFS_CALLS: usize = 30;
+const CALL_DURATION: Duration = Duration::from_secs(2);
+const FRAUD_CALLS: usize = 30;
 /// The time limit for settling all calls.
-const SETTLED: Duration = Duration::from_secs(10);
-const LOOK: Duration = Duration::from_millis(25);
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// The school's number and the name of its call flow.
 const SCHOOL: &str = "700";
 const RESULTS: &str = "results";
 
-impl Scene {
-    pub(super) async fn play(&self, show: Show, client: &Client) -> anyhow::Result<Value> {
-        match show {
-            Show::Credit => self.credit(client).await,
-            Show::Theft => self.theft(client).await,
-            Show::Results => self.results(client).await,
+impl ScenarioRunner {
+    pub(super) async fn run(&self, scenario: Scenario, client: &Client) -> anyhow::Result<Value> {
+        match scenario {
+            Scenario::Credit => self.credit(client).await,
+            Scenario::Theft => self.theft(client).await,
+            Scenario::Results => self.results(client).await,
         }
     }
 
     async fn credit(&self, client: &Client) -> anyhow::Result<Value> {
-        let before = self.open(client, "1.00").await?;
+        let before = self.reset_account(client, "1.00").await?;
         let options = self.options(PEOPLE, GERMANY, PEOPLE, 500.0);
-        let found = tokio::task::spawn_blocking(move || calls::run(&options)).await??;
-        Ok(serde_json::to_value(spent(client, before, &found).await?)?)
+        let report = tokio::task::spawn_blocking(move || calls::run(&options)).await??;
+        Ok(serde_json::to_value(spent(client, before, &report).await?)?)
     }
 
     async fn theft(&self, client: &Client) -> anyhow::Result<Value> {
-        let before = self.open(client, "100.00").await?;
+        let before = self.reset_account(client, "100.00").await?;
         let blocks = format!("/v1/tenants/{PREPAID}/blocks");
         // Lift the block from the previous run.
         let _none = client.delete(&format!("{blocks}/{FIRST}")).await;
         let begun = Instant::now();
-        let options = self.options(1, SATELLITE, THIEFS_CALLS, 30.0);
-        let thief = tokio::task::spawn_blocking(move || calls::run(&options));
+        let options = self.options(1, SATELLITE, FRAUD_CALLS, 30.0);
+        let fraud_run = tokio::task::spawn_blocking(move || calls::run(&options));
         let mut alert_ms = None;
-        while alert_ms.is_none() && begun.elapsed() < SETTLED {
-            tokio::time::sleep(LOOK).await;
-            let blocked: List<BlockView> = client.get(&blocks, &[]).await?;
+        while alert_ms.is_none() && begun.elapsed() < SETTLE_TIMEOUT {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            let blocked: List<FraudBlockView> = client.get(&blocks, &[]).await?;
             alert_ms = blocked.items.first().map(|_| begun.elapsed().as_millis());
         }
-        let found = thief.await??;
-        Ok(serde_json::to_value(Spent { alert_ms, ..spent(client, before, &found).await? })?)
+        let report = fraud_run.await??;
+        Ok(serde_json::to_value(Spent { alert_ms, ..spent(client, before, &report).await? })?)
     }
 
     async fn results(&self, client: &Client) -> anyhow::Result<Value> {
@@ -128,14 +128,14 @@ impl Scene {
     }
 
     /// Creates or updates the prepaid tenant and sets its balance.
-    async fn open(&self, client: &Client, balance: &str) -> anyhow::Result<Money> {
+    async fn reset_account(&self, client: &Client, balance: &str) -> anyhow::Result<Money> {
         let rate = |prefix: &str, per_minute: &str| json!({"prefix": prefix, "per_minute": per_minute, "increments": "60/60"});
         let people: Vec<Value> = (FIRST..).take(PEOPLE).map(|number| {
             json!({"number": number.to_string(), "name": format!("Caller {number}"), "password": self.password})
         }).collect();
         let config = json!({
             "rate_decks": [{"name": "demo", "currency": "GBP", "rates": [rate("+49", "0.10"), rate("+870", "9.00")]}],
-            "trunks": [{"name": "demo-carrier", "proxy": format!("sip:{}", self.own), "prefixes": ["+49", "+870"], "number_prefix": "1"}],
+            "trunks": [{"name": "demo-carrier", "proxy": format!("sip:{}", self.local), "prefixes": ["+49", "+870"], "number_prefix": "1"}],
             "tenants": [{"name": PREPAID, "domain": DOMAIN, "currency": "GBP", "extensions": people,
                          "dial_rules": {"country": "44", "international": "1", "national": "0"},
                          "account": {"balance": "0.00", "rate_deck": "demo"}}],
@@ -152,7 +152,7 @@ impl Scene {
 
     fn options(&self, people: usize, dialled: u64, calls: usize, rate: f64) -> Options {
         let phones = |first| Phones {
-            local: self.own,
+            local: self.local,
             targets: self.servers.clone(),
             domain: DOMAIN.to_owned(),
             first,
@@ -166,17 +166,17 @@ impl Scene {
             callees: phones(dialled),
             calls,
             rate,
-            hold: HELD,
+            hold: CALL_DURATION,
             plateau: false,
             rtp: false,
             browsers: false,
             rtp_port: 0,
             ring: Duration::ZERO,
-            ends: Ends::Caller,
+            hangup_side: HangupSide::Caller,
             register: false,
             pids: Vec::new(),
-            patience: Duration::from_secs(5),
-            watch: None,
+            timeout: Duration::from_secs(5),
+            monitor: None,
         }
     }
 }
@@ -190,16 +190,16 @@ async fn account(client: &Client) -> anyhow::Result<(Money, Money)> {
 }
 
 /// Waits until all calls are settled, and returns the result.
-async fn spent(client: &Client, before: Money, found: &Value) -> anyhow::Result<Spent> {
-    let deadline = Instant::now() + SETTLED;
+async fn spent(client: &Client, before: Money, report: &Value) -> anyhow::Result<Spent> {
+    let deadline = Instant::now() + SETTLE_TIMEOUT;
     let balance = loop {
         let (balance, reserved) = account(client).await?;
         if reserved == Money(0) || Instant::now() > deadline {
             break balance;
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     };
-    let count = |name: &str| found.get(name).and_then(Value::as_u64).unwrap_or_default();
+    let count = |name: &str| report.get(name).and_then(Value::as_u64).unwrap_or_default();
     let lost = Money(before.0.saturating_sub(balance.0)).to_string();
     Ok(Spent {
         calls: count("calls"),
@@ -211,8 +211,8 @@ async fn spent(client: &Client, before: Money, found: &Value) -> anyhow::Result<
 }
 
 /// The school's webhook: returns a student's mark.
-pub(super) fn mark(question: &Value) -> Value {
-    let number = question.pointer("/values/number").and_then(Value::as_str).unwrap_or_default();
+pub(super) fn mark(request: &Value) -> Value {
+    let number = request.pointer("/values/number").and_then(Value::as_str).unwrap_or_default();
     let sum: u32 = number.chars().filter_map(|digit| digit.to_digit(10)).sum();
     match number {
         "" => json!({"outcome": "unknown"}),

@@ -12,7 +12,7 @@ pub(super) fn ready(layout: &Layout, credentials: &Credentials, menu: Option<&st
         + &nodes(layout)
         + &phones(layout, credentials, menu)
         + &failures(layout)
-        + &looking(layout)
+        + &inspection_commands(layout)
 }
 
 /// The paragraph about the console. `link` logs the reader in.
@@ -75,7 +75,7 @@ fn failures(layout: &Layout) -> String {
         )
 }
 
-fn looking(layout: &Layout) -> String {
+fn inspection_commands(layout: &Layout) -> String {
     let credentials = layout.dir.join("credentials.json");
     let apis: Vec<String> = layout.nodes.iter().map(|node| node.api_url()).collect();
     let first = apis.first().cloned().unwrap_or_default();

@@ -8,7 +8,7 @@ use tandem_api::List;
 use tandem_api::views::{NewTokenView, RegistrationView};
 use tandem_media::audio;
 use tandem_media::g711::Law;
-use tandem_phones::voice_phone::{AtWork, Colleague};
+use tandem_phones::voice_phone::{VoicePhone, VoicePhoneHandle};
 
 use super::credentials::{Credentials, Login};
 use super::layout::Layout;
@@ -18,29 +18,29 @@ use crate::client::Client;
 const GUEST: &str = "103";
 const COLLEAGUE: &str = "104";
 /// The user that the link logs in.
-const READER: &str = "you@demo.example";
+const USER_EMAIL: &str = "you@demo.example";
 /// The last octet of the colleague's address.
 const HOST: u8 = 104;
 /// The interval for polling the browser's registration.
-const LOOK: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 const VOICE: &[u8] = include_bytes!("../../prompts/en/colleague.wav");
 
 /// Creates a single-use console login link, with the first node's URL.
 pub(super) async fn link(
     layout: &Layout,
     credentials: &Credentials,
-    is_made_up: bool,
+    uses_examples: bool,
 ) -> anyhow::Result<Option<String>> {
-    let guest = if is_made_up { find(credentials, GUEST) } else { credentials.extensions.first() };
+    let guest = if uses_examples { find(credentials, GUEST) } else { credentials.extensions.first() };
     let Some(guest) = guest else { return Ok(None) };
     let url = layout.first()?.api_url();
     let client = Client::new(&url, credentials.admin_token.clone())?;
-    let body = if is_made_up {
+    let body = if uses_examples {
         // The demo's user is an operator and has an extension.
         let (tenant, extension) = (&guest.tenant, &guest.number);
-        let reader = json!({"email": READER, "name": "You", "role": "operator", "tenant": tenant, "extension": extension});
-        let _: Value = client.post("/v1/config", &[], &json!({"users": [reader]})).await?;
-        json!({"user": READER, "once": true})
+        let user = json!({"email": USER_EMAIL, "name": "You", "role": "operator", "tenant": tenant, "extension": extension});
+        let _: Value = client.post("/v1/config", &[], &json!({"users": [user]})).await?;
+        json!({"user": USER_EMAIL, "once": true})
     } else {
         json!({"tenant": guest.tenant, "extension": guest.number, "once": true})
     };
@@ -61,24 +61,24 @@ pub(super) async fn call_guests(layout: &Layout, credentials: &Credentials) -> a
     let client = Client::new(&apis.join(","), credentials.admin_token.clone())?;
     let phone = start(layout, colleague)?;
     let path = format!("/v1/tenants/{}/registrations", guest.tenant);
-    let mut met: Vec<String> = Vec::new();
+    let mut called: Vec<String> = Vec::new();
     loop {
         let found: anyhow::Result<List<RegistrationView>> = client.get(&path, &[]).await;
         let browsers = found.into_iter().flat_map(|list| list.items);
         let browsers = browsers.filter(|row| row.number == GUEST && row.transport.starts_with("ws"));
         for browser in browsers.filter(|row| row.state == "ok") {
-            if !met.contains(&browser.contact) {
+            if !called.contains(&browser.contact) {
                 phone.call(GUEST);
-                met.push(browser.contact);
+                called.push(browser.contact);
             }
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-fn start(layout: &Layout, login: &Login) -> anyhow::Result<AtWork> {
-    let samples = audio::of_wav(VOICE).context("invalid colleague.wav")?;
-    let colleague = Colleague {
+fn start(layout: &Layout, login: &Login) -> anyhow::Result<VoicePhoneHandle> {
+    let samples = audio::decode_wav(VOICE).context("invalid colleague.wav")?;
+    let colleague = VoicePhone {
         number: login.number.clone(),
         domain: login.domain.clone(),
         password: login.password.clone(),

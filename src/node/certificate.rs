@@ -17,35 +17,40 @@ use crate::config::{Config, Tls};
 use crate::failure::refused;
 
 /// The interval for checking whether the certificate has changed.
-const LOOK: Duration = Duration::from_secs(5);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(5);
 
 /// A certificate chain and its key, unparsed.
 #[derive(Clone, PartialEq, Eq)]
-enum Read {
+enum RawCertificate {
     Pem(Vec<u8>, Vec<u8>),
     Der(Vec<Vec<u8>>, Vec<u8>),
 }
 
 /// Loads the certificate and starts reloading it. If a new one is invalid, the node logs an error and keeps the old
 /// one.
-pub(super) fn kept(config: &Config, cluster: &Cluster, services: &Services) -> anyhow::Result<Certificate> {
+pub(super) fn reloadable(
+    config: &Config,
+    cluster: &Cluster,
+    services: &Services,
+) -> anyhow::Result<Certificate> {
     let certificate = Certificate::default();
     if config.sip_tls.is_empty() && config.tls.is_none() {
         return Ok(certificate);
     }
     let used = read(config.tls.as_ref(), cluster)?;
-    put(&certificate, used.clone())
+    install(&certificate, used.clone())
         .map_err(|error| refused(error.to_string(), "check [tls] in the configuration file"))?;
-    let (config, cluster, kept) = (config.tls.clone(), cluster.clone(), certificate.clone());
-    services
-        .spawn("certificate", move || reload(config.clone(), cluster.clone(), kept.clone(), used.clone()));
+    let (config, cluster, reloadable) = (config.tls.clone(), cluster.clone(), certificate.clone());
+    services.spawn("certificate", move || {
+        reload(config.clone(), cluster.clone(), reloadable.clone(), used.clone())
+    });
     Ok(certificate)
 }
 
 /// Puts a renewed certificate into use.
-async fn reload(config: Option<Tls>, cluster: Cluster, kept: Certificate, mut used: Read) {
+async fn reload(config: Option<Tls>, cluster: Cluster, reloadable: Certificate, mut used: RawCertificate) {
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(RELOAD_INTERVAL).await;
         let now = match read(config.as_ref(), &cluster) {
             Ok(now) if now != used => now,
             Ok(_) => continue,
@@ -55,33 +60,33 @@ async fn reload(config: Option<Tls>, cluster: Cluster, kept: Certificate, mut us
             }
         };
         used = now.clone();
-        match put(&kept, now) {
+        match install(&reloadable, now) {
             Ok(()) => tracing::info!("reloaded the TLS certificate"),
             Err(error) => tracing::error!(%error, "the new certificate is invalid: keeping the previous one"),
         }
     }
 }
 
-fn read(tls: Option<&Tls>, cluster: &Cluster) -> anyhow::Result<Read> {
+fn read(tls: Option<&Tls>, cluster: &Cluster) -> anyhow::Result<RawCertificate> {
     let Some(Tls { certificate, key }) = tls else {
         let (chain, key) = cluster.own_certificate();
-        return Ok(Read::Der(chain, key));
+        return Ok(RawCertificate::Der(chain, key));
     };
     let file = |path: &Path| {
-        let todo = "tls.certificate and tls.key must be PEM files that the node can read";
-        std::fs::read(path).map_err(|error| refused(format!("{}: {error}", path.display()), todo))
+        let hint = "tls.certificate and tls.key must be PEM files that the node can read";
+        std::fs::read(path).map_err(|error| refused(format!("{}: {error}", path.display()), hint))
     };
-    Ok(Read::Pem(file(certificate)?, file(key)?))
+    Ok(RawCertificate::Pem(file(certificate)?, file(key)?))
 }
 
-fn put(to: &Certificate, read: Read) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+fn install(to: &Certificate, read: RawCertificate) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
     let (chain, key) = match read {
-        Read::Pem(chain, key) => {
+        RawCertificate::Pem(chain, key) => {
             let chain = CertificateDer::pem_slice_iter(&chain).collect::<Result<Vec<_>, _>>();
             let chain = chain.map_err(|error| format!("tls.certificate: {error}"))?;
             (chain, PrivateKeyDer::from_pem_slice(&key).map_err(|error| format!("tls.key: {error}"))?)
         }
-        Read::Der(chain, key) => {
+        RawCertificate::Der(chain, key) => {
             let chain = chain.into_iter().map(CertificateDer::from).collect();
             (chain, PrivatePkcs8KeyDer::from(key).into())
         }

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use tandem_actors::{Services, Switch};
 use tandem_cluster::disk::faults::Faults;
-use tandem_cluster::{Cluster, heal_links, set_link_fault, set_wall_off};
+use tandem_cluster::{Cluster, heal_links, set_link_fault, set_wall_clock_offset};
 use tandem_state::NodeId;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
@@ -62,18 +62,20 @@ async fn answer(
             }
             ["panic", call] if call.parse().is_ok_and(|call| switch.inject_fault(call)) => b"done\n",
             ["panic", _] => b"no such call here\n",
-            ["disk", order @ ..] if carried_out(order, disk) => b"done\n",
+            ["disk", command @ ..] if inject_disk_fault(command, disk) => b"done\n",
             ["power"] => power_cut(disk, 0),
             ["power", torn] if torn.parse::<u64>().is_ok() => power_cut(disk, torn.parse().unwrap_or(0)),
             ["clock", ms] if ms.parse::<i64>().is_ok() => {
-                set_wall_off(ms.parse().unwrap_or(0));
+                set_wall_clock_offset(ms.parse().unwrap_or(0));
                 b"done\n"
             }
             ["heal"] => {
                 heal_links();
                 b"done\n"
             }
-            [fault, node, size @ ..] if way_changed(fault, node_of(cluster, node), size.first()) => b"done\n",
+            [fault, node, size @ ..] if inject_link_fault(fault, node_of(cluster, node), size.first()) => {
+                b"done\n"
+            }
             _ => b"no such order\n",
         };
         write.write_all(answer).await?;
@@ -91,7 +93,7 @@ fn node_of(cluster: &Cluster, name: &str) -> Option<NodeId> {
     cluster.view().nodes.records.values().find(|node| node.name == name).map(|node| node.id)
 }
 
-fn way_changed(fault: &str, node: Option<NodeId>, size: Option<&&str>) -> bool {
+fn inject_link_fault(fault: &str, node: Option<NodeId>, size: Option<&&str>) -> bool {
     let Some(node) = node else { return false };
     let size = size.and_then(|size| size.parse::<u32>().ok());
     match (fault, size) {
@@ -109,8 +111,8 @@ fn way_changed(fault: &str, node: Option<NodeId>, size: Option<&&str>) -> bool {
     true
 }
 
-fn carried_out(order: &[&str], disk: &Faults) -> bool {
-    match *order {
+fn inject_disk_fault(command: &[&str], disk: &Faults) -> bool {
+    match *command {
         ["full"] => disk.full(true),
         ["slow", ms] => match ms.parse() {
             Ok(ms) => disk.slow_sync(Duration::from_millis(ms)),

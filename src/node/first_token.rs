@@ -19,24 +19,24 @@ use crate::failure::refused;
 /// The token's public ID.
 const ID: &str = "admin";
 /// The retry delay while there is no quorum.
-const AGAIN: Duration = Duration::from_millis(200);
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 #[derive(Serialize, Deserialize)]
-struct Kept {
+struct StoredToken {
     id: String,
     sha256: [u8; 32],
 }
 
 /// Generates an operator token and returns it with its hash.
-pub(crate) fn draw() -> anyhow::Result<(String, [u8; 32])> {
-    let drawn = tandem_api::token::generate(ID.to_owned(), ClusterTime::default());
-    let (secret, token) = drawn.map_err(|_| refused("the system's random source failed", ""))?;
+pub(crate) fn generate() -> anyhow::Result<(String, [u8; 32])> {
+    let generated = tandem_api::token::generate(ID.to_owned(), ClusterTime::default());
+    let (secret, token) = generated.map_err(|_| refused("the system's random source failed", ""))?;
     Ok((secret, token.hash))
 }
 
 /// Stores the hash in the data directory.
-pub(crate) fn keep(config: &Config, hash: [u8; 32]) -> std::io::Result<()> {
-    let text = serde_json::to_string(&Kept { id: ID.to_owned(), sha256: hash })?;
+pub(crate) fn store(config: &Config, hash: [u8; 32]) -> std::io::Result<()> {
+    let text = serde_json::to_string(&StoredToken { id: ID.to_owned(), sha256: hash })?;
     let mut options = OpenOptions::new();
     let mut file = options.write(true).create_new(true).mode(0o600).open(path(config))?;
     file.write_all(text.as_bytes())?;
@@ -44,19 +44,20 @@ pub(crate) fn keep(config: &Config, hash: [u8; 32]) -> std::io::Result<()> {
 }
 
 /// Commits the stored token, if there is one. Retries until there is a quorum.
-pub(crate) async fn hand_over(config: Config, cluster: Cluster) {
+pub(crate) async fn commit(config: Config, cluster: Cluster) {
     let path = path(&config);
-    let Some(kept) = std::fs::read(&path).ok().and_then(|bytes| serde_json::from_slice::<Kept>(&bytes).ok())
+    let Some(stored) =
+        std::fs::read(&path).ok().and_then(|bytes| serde_json::from_slice::<StoredToken>(&bytes).ok())
     else {
         return;
     };
-    let Kept { id, sha256: hash } = kept;
+    let StoredToken { id, sha256: hash } = stored;
     let token = Token { id, hash, created: cluster.view().time, ..Token::default() };
-    let give = Command::Configure { changes: vec![ConfigChange::put("", token)] };
+    let command = Command::Configure { changes: vec![ConfigChange::put("", token)] };
     let principal = Principal::Node(cluster.node_id());
-    while let Err(error) = cluster.propose(principal.clone(), None, give.clone()).await {
+    while let Err(error) = cluster.propose(principal.clone(), None, command.clone()).await {
         tracing::debug!(%error, "the first token waits for a quorum");
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
     // If the command was refused, the token already exists: an earlier run stopped after proposing it.
     if let Err(error) = std::fs::remove_file(&path) {

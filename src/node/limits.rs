@@ -5,7 +5,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// The limit for each kind of file descriptor user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Shares {
+pub(super) struct FileBudget {
     /// Concurrent calls. Each has four media sockets.
     pub(super) calls: usize,
     /// SIP connections.
@@ -20,11 +20,11 @@ const CALLS_MAX: usize = 4_000;
 const PHONES_MAX: usize = 66_000;
 const API_MAX: usize = 1_024;
 
-impl Shares {
+impl FileBudget {
     /// Divides a limit of `files` descriptors. The remainder is for cluster connections and disk files.
-    pub(super) fn of(files: u64) -> Shares {
+    pub(super) fn of(files: u64) -> FileBudget {
         let share = |percent: u64| usize::try_from(files / 100 * percent).unwrap_or(usize::MAX).max(4);
-        Shares {
+        FileBudget {
             calls: CALLS_MAX.min(share(40) / 4),
             phones: PHONES_MAX.min(share(40)),
             api: API_MAX.min(share(5)),
@@ -47,12 +47,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_shares_together_leave_some_files() {
+    fn the_budget_leaves_spare_file_descriptors() {
         for files in [1_024, 20_000, 262_144, u64::MAX] {
-            let Shares { calls, phones, api } = Shares::of(files);
+            let FileBudget { calls, phones, api } = FileBudget::of(files);
             let used = u64::try_from(calls * 4 + phones + api).unwrap();
             assert!(used <= files / 100 * 85 && calls > 0, "{files}: {used}");
         }
-        assert_eq!(Shares::of(262_144), Shares { calls: CALLS_MAX, phones: PHONES_MAX, api: API_MAX });
+        assert_eq!(
+            FileBudget::of(262_144),
+            FileBudget { calls: CALLS_MAX, phones: PHONES_MAX, api: API_MAX }
+        );
     }
 }

@@ -14,7 +14,7 @@ use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, field::RecordFields};
 
-use crate::output::{plain, plain_lines};
+use crate::output::{escape_controls, escape_controls_multiline};
 
 /// Installs the logger.
 pub(super) fn start(json: bool) {
@@ -39,7 +39,7 @@ fn log(
 /// Pairs of a formatted node ID and the node's name.
 static NAMES: RwLock<Vec<(String, String)>> = RwLock::new(Vec::new());
 /// The interval for refreshing the names.
-const LOOK: Duration = Duration::from_secs(1);
+const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Keeps the table of node names up to date.
 pub(super) async fn name_nodes(cluster: Cluster) {
@@ -50,11 +50,11 @@ pub(super) async fn name_nodes(cluster: Cluster) {
         if *NAMES.read().unwrap_or_else(PoisonError::into_inner) != names {
             *NAMES.write().unwrap_or_else(PoisonError::into_inner) = names;
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(REFRESH_INTERVAL).await;
     }
 }
 
-fn named(text: String) -> String {
+fn with_node_names(text: String) -> String {
     let names = NAMES.read().unwrap_or_else(PoisonError::into_inner);
     let known = names.iter().filter(|(id, _)| text.contains(id.as_str())).collect::<Vec<_>>();
     known.into_iter().fold(text, |text, (id, name)| renamed(&text, id, name))
@@ -84,7 +84,7 @@ impl<'writer> FormatFields<'writer> for PlainFields {
     fn format_fields<R: RecordFields>(&self, mut writer: Writer<'writer>, fields: R) -> fmt::Result {
         let mut text = String::new();
         DefaultFields::new().format_fields(Writer::new(&mut text), fields)?;
-        writer.write_str(&named(plain(&text)))
+        writer.write_str(&with_node_names(escape_controls(&text)))
     }
 }
 
@@ -104,7 +104,7 @@ where
     ) -> fmt::Result {
         let mut line = String::new();
         self.0.format_event(context, Writer::new(&mut line), event)?;
-        writer.write_str(&named(plain_lines(&line)))
+        writer.write_str(&with_node_names(escape_controls_multiline(&line)))
     }
 }
 
@@ -116,9 +116,9 @@ mod tests {
     use super::*;
 
     #[derive(Clone, Default)]
-    struct Kept(Arc<Mutex<Vec<u8>>>);
+    struct Captured(Arc<Mutex<Vec<u8>>>);
 
-    impl Write for Kept {
+    impl Write for Captured {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
             self.0.lock().unwrap().write(bytes)
         }
@@ -129,18 +129,18 @@ mod tests {
     }
 
     fn logged(json: bool, event: impl FnOnce()) -> String {
-        let kept = Kept::default();
-        let writer = kept.clone();
+        let captured = Captured::default();
+        let writer = captured.clone();
         let log = log(json, EnvFilter::new("info"), false, move || writer.clone());
         tracing::subscriber::with_default(log, event);
-        String::from_utf8(kept.0.lock().unwrap().clone()).unwrap()
+        String::from_utf8(captured.0.lock().unwrap().clone()).unwrap()
     }
 
     /// A dialled number with a forged log line and terminal escape sequences.
     const DIALLED: &str = "0\r\n2026-01-01T00:00:00Z  WARN n2 is down\u{1b}[31m\u{9b}2J";
 
     #[test]
-    fn nothing_that_a_phone_says_begins_a_line_or_reaches_a_terminal() {
+    fn input_from_a_phone_cannot_inject_log_lines_or_terminal_escapes() {
         let text = logged(false, || {
             let _call = tracing::info_span!("call", from = %DIALLED).entered();
             tracing::info!(number = %DIALLED, "refused {DIALLED}");
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn json_is_one_object_a_line_with_the_very_text() {
+    fn a_json_log_has_one_object_per_line_and_preserves_the_text() {
         let text = logged(true, || tracing::info!(number = %DIALLED, "refused"));
         assert_eq!(text.chars().filter(|c| c.is_control()).collect::<String>(), "\n", "{text:?}");
         let event: serde_json::Value = serde_json::from_str(&text).unwrap();

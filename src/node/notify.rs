@@ -6,7 +6,7 @@ use sd_notify::NotifyState;
 
 /// Reports readiness and starts feeding systemd's watchdog.
 pub(super) fn ready() {
-    tell(NotifyState::Ready);
+    notify(NotifyState::Ready);
     if let Some(limit) = sd_notify::watchdog_enabled() {
         tokio::spawn(feed(limit / 2));
     }
@@ -14,18 +14,18 @@ pub(super) fn ready() {
 
 /// Reports that the node is stopping.
 pub(super) fn stopping() {
-    tell(NotifyState::Stopping);
+    notify(NotifyState::Stopping);
 }
 
 /// Runs on the node's runtime, so the keep-alives stop if that runtime hangs.
 async fn feed(every: Duration) {
     loop {
-        tell(NotifyState::Watchdog);
+        notify(NotifyState::Watchdog);
         tokio::time::sleep(every).await;
     }
 }
 
-fn tell(state: NotifyState<'_>) {
+fn notify(state: NotifyState<'_>) {
     if let Err(error) = sd_notify::notify(&[state]) {
         tracing::debug!(%error, "cannot notify systemd");
     }

@@ -26,7 +26,7 @@ impl Signals {
     }
 
     /// Exits the process on the next signal.
-    pub(crate) async fn next_ends_all(mut self) {
+    pub(crate) async fn exit_on_next(mut self) {
         self.next().await;
         tracing::warn!("stopped at once by a second signal");
         std::process::exit(1);

@@ -3,10 +3,12 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use tandem_actors::{Certificate, Explained, NotHungUp, Outcome, Service, Services, Traced, Wanted};
-use tandem_api::views::{DecisionView, ExplainedView, StepView};
+use tandem_actors::{
+    CallHangupError, Certificate, Explanation, Outcome, ServiceAddresses, Services, TraceEntry, TraceFilter,
+};
+use tandem_api::views::{DecisionView, ExplanationView, StepView};
 use tandem_api::{
-    BindingStatus, BindingsFuture, HangupError, HangupFuture, PhoneSocket, TraceFuture, TraceWanted,
+    BindingStatus, BindingsFuture, HangupError, HangupFuture, PhoneSocket, TraceFuture, TraceSelection,
     TracedMessage,
 };
 use tandem_cluster::Cluster;
@@ -14,17 +16,17 @@ use tandem_state::billing::money::Money;
 use tandem_state::{Binding, CallId, Cdr, Principal, Role, TenantId};
 
 use crate::config::Config;
-use crate::node::limits::Shares;
+use crate::node::limits::FileBudget;
 
 /// The time that calls get at shutdown to end and commit their CDRs.
-const CALLS_END: Duration = Duration::from_secs(4);
+const SHUTDOWN_GRACE: Duration = Duration::from_secs(4);
 
 /// The switch. It starts once the cluster has committed this node's start.
 pub(super) struct Switch {
-    shown: Arc<Shown>,
+    adapter: Arc<ApiAdapter>,
     services: Services,
-    service: Service,
-    shares: Shares,
+    service: ServiceAddresses,
+    shares: FileBudget,
     certificate: Certificate,
 }
 
@@ -60,12 +62,12 @@ impl Switch {
     pub(super) fn new(
         cluster: &Cluster,
         services: Services,
-        service: Service,
-        shares: Shares,
+        service: ServiceAddresses,
+        shares: FileBudget,
         certificate: Certificate,
     ) -> Switch {
-        let shown = Shown { cluster: cluster.clone(), running: OnceLock::new() };
-        Switch { shown: Arc::new(shown), services, service, shares, certificate }
+        let shown = ApiAdapter { cluster: cluster.clone(), running: OnceLock::new() };
+        Switch { adapter: Arc::new(shown), services, service, shares, certificate }
     }
 
     /// Starts SIP, media and the supervision tree.
@@ -73,7 +75,7 @@ impl Switch {
         let running =
             tandem_actors::start(cluster.clone(), &self.services, switch_config(config, cluster, self))
                 .await?;
-        for job in tandem_jobs::back_office(cluster) {
+        for job in tandem_jobs::full_node_jobs(cluster) {
             self.services.spawn(job.name, job.start);
         }
         #[cfg(feature = "faults")]
@@ -83,47 +85,47 @@ impl Switch {
             self.services.clone(),
             cluster.clone(),
         ));
-        self.shown.running.get_or_init(|| running);
+        self.adapter.running.get_or_init(|| running);
         Ok(())
     }
 
     /// The API's handle to the switch.
     pub(super) fn for_api(&self) -> Arc<dyn tandem_api::Switch> {
-        Arc::clone(&self.shown) as Arc<dyn tandem_api::Switch>
+        Arc::clone(&self.adapter) as Arc<dyn tandem_api::Switch>
     }
 
     /// Refuses new work, ends calls and waits for their CDRs.
     pub(super) async fn stop(self) {
-        if let Some(running) = self.shown.running.get() {
-            running.shutdown(CALLS_END).await;
+        if let Some(running) = self.adapter.running.get() {
+            running.shutdown(SHUTDOWN_GRACE).await;
         }
     }
 }
 
-struct Shown {
+struct ApiAdapter {
     cluster: Cluster,
     running: OnceLock<tandem_actors::Switch>,
 }
 
-impl tandem_api::Switch for Shown {
+impl tandem_api::Switch for ApiAdapter {
     fn hangup(&self, call: CallId, by: Principal) -> HangupFuture<'_> {
         Box::pin(async move {
             tracing::info!(%call, ?by, "hang up");
             let running = self.running.get().ok_or(HangupError::NotFound)?;
             running.hang_up(call).await.map_err(|error| match error {
-                NotHungUp::NotFound => HangupError::NotFound,
-                NotHungUp::Unreachable(why) => HangupError::Unreachable(why),
-                NotHungUp::Refused => HangupError::Refused(error.to_string()),
+                CallHangupError::NotFound => HangupError::NotFound,
+                CallHangupError::Unreachable(why) => HangupError::Unreachable(why),
+                CallHangupError::Refused => HangupError::Refused(error.to_string()),
             })
         })
     }
 
-    fn rate_anew(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
-        self.running.get()?.rate_anew(cdr)
+    fn rerate(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
+        self.running.get()?.rerate(cdr)
     }
 
-    fn explain(&self, tenant: TenantId, from: &str, to: &str) -> Option<ExplainedView> {
-        let Explained { steps, outcome } = self.running.get()?.explain(tenant, from, to);
+    fn explain(&self, tenant: TenantId, from: &str, to: &str) -> Option<ExplanationView> {
+        let Explanation { steps, outcome } = self.running.get()?.explain(tenant, from, to);
         let steps = steps.into_iter().map(|(step, found)| StepView { step: step.to_owned(), found });
         let to = |outcome: &str, target| DecisionView {
             outcome: outcome.to_owned(),
@@ -140,7 +142,7 @@ impl tandem_api::Switch for Shown {
                 DecisionView { outcome: "refused".to_owned(), target: None, cause, sip: Some(sip) }
             }
         };
-        Some(ExplainedView { steps: steps.collect(), decision })
+        Some(ExplanationView { steps: steps.collect(), decision })
     }
 
     fn readiness(&self) -> Result<(), String> {
@@ -153,7 +155,7 @@ impl tandem_api::Switch for Shown {
         }
     }
 
-    fn held(&self, bindings: Vec<Binding>) -> BindingsFuture<'_> {
+    fn binding_statuses(&self, bindings: Vec<Binding>) -> BindingsFuture<'_> {
         let shown = |status: tandem_state::PhoneStatus| BindingStatus {
             expires: status.expires,
             unreachable: status.unreachable,
@@ -168,11 +170,11 @@ impl tandem_api::Switch for Shown {
         })
     }
 
-    fn trace(&self, wanted: TraceWanted) -> TraceFuture<'_> {
-        let TraceWanted { call, number, host } = wanted;
-        let wanted = Wanted { call, number, host, ..Wanted::default() };
+    fn trace(&self, wanted: TraceSelection) -> TraceFuture<'_> {
+        let TraceSelection { call, number, host } = wanted;
+        let wanted = TraceFilter { call, number, host, ..TraceFilter::default() };
         let shown =
-            |Traced { at, node, is_sent, flow, text }| TracedMessage { at, node, is_sent, flow, text };
+            |TraceEntry { at, node, is_sent, flow, text }| TracedMessage { at, node, is_sent, flow, text };
         Box::pin(async move {
             match self.running.get() {
                 Some(running) => running.trace(wanted).await.into_iter().map(shown).collect(),
@@ -183,8 +185,8 @@ impl tandem_api::Switch for Shown {
 
     fn serve_phone(&self, socket: PhoneSocket) {
         match (self.running.get(), socket) {
-            (Some(running), PhoneSocket::Plain(stream, read)) => running.serve_phone(stream, read),
-            (Some(running), PhoneSocket::Secure(stream, read)) => running.serve_phone(*stream, read),
+            (Some(running), PhoneSocket::Plain(stream, read)) => running.serve_websocket(stream, read),
+            (Some(running), PhoneSocket::Secure(stream, read)) => running.serve_websocket(*stream, read),
             (None, _) => {}
         }
     }

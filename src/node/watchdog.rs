@@ -19,11 +19,11 @@ use std::time::Duration;
 
 use anyhow::Context;
 use rustix::process::{Pid, Signal, getppid, kill_process, set_parent_process_death_signal};
-use tandem_cluster::{Cluster, Testament, tell_death};
+use tandem_cluster::{Cluster, ExitNotice, send_exit_notice};
 use tokio::process::{Child, Command};
 use tokio::sync::watch;
 
-use addresses::{Addresses, Held};
+use addresses::{AddressReport, Addresses};
 
 mod addresses;
 mod announce;
@@ -36,9 +36,9 @@ use crate::config::Config;
 use crate::failure::refused;
 
 /// The timeout for delivering the exit notice.
-const NOTICE: Duration = Duration::from_secs(1);
+const NOTICE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The interval at which the worker reports its addresses and lease, and updates its exit notice.
-const LOOK: Duration = Duration::from_millis(200);
+const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Runs a node's worker and exits with its status.
 pub(super) fn run(path: &Path, log_json: bool) -> anyhow::Result<()> {
@@ -46,35 +46,35 @@ pub(super) fn run(path: &Path, log_json: bool) -> anyhow::Result<()> {
     logs::start(log_json);
     // Use only the main thread: the parent-death signal is tied to the thread that spawns the worker.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let status = runtime.block_on(watch(&config, log_json))?;
+    let status = runtime.block_on(supervise(&config, log_json))?;
     std::process::exit(status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0)))
 }
 
-async fn watch(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus> {
+async fn supervise(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus> {
     let mut signals = Signals::listen()?;
-    let (here, there) = UnixDatagram::pair().context("a socket to the worker")?;
-    here.set_nonblocking(true)?;
-    let here = tokio::net::UnixDatagram::from_std(here)?;
-    let mut worker = start(config, log_json, there).context("the node's worker")?;
-    let (mut addresses, mut testament) = (Addresses::new(config.service.as_ref()), None);
+    let (own_end, worker_end) = UnixDatagram::pair().context("a socket to the worker")?;
+    own_end.set_nonblocking(true)?;
+    let own_end = tokio::net::UnixDatagram::from_std(own_end)?;
+    let mut worker = start(config, log_json, worker_end).context("the node's worker")?;
+    let (mut addresses, mut exit_notice) = (Addresses::new(config.service.as_ref()), None);
     let status = loop {
         tokio::select! {
             status = worker.wait() => break status.context("the node's worker")?,
             () = signals.next() => forward(&worker),
-            readable = here.readable() => {
+            readable = own_end.readable() => {
                 readable?;
-                if let Some(held) = hear(&here, &mut testament) {
-                    addresses.follow(held).await;
+                if let Some(report) = read_messages(&own_end, &mut exit_notice) {
+                    addresses.on_report(report).await;
                 }
             }
-            () = addresses.due() => addresses.tend().await,
+            () = addresses.due() => addresses.on_tick().await,
         }
     };
     // Release the addresses before sending the notice, so that they are free for the next holder.
     addresses.leave_all().await;
-    hear(&here, &mut testament);
-    if let Some(testament) = testament.filter(|_| !status.success()) {
-        let told = tell_death(&config.data, testament, NOTICE).await;
+    read_messages(&own_end, &mut exit_notice);
+    if let Some(exit_notice) = exit_notice.filter(|_| !status.success()) {
+        let told = send_exit_notice(&config.data, exit_notice, NOTICE_TIMEOUT).await;
         tracing::error!(%status, told, "the node's worker has ended; sent the exit notice to the other members");
     }
     addresses.finish().await;
@@ -82,17 +82,22 @@ async fn watch(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus> {
 }
 
 /// Reads all pending messages from the worker. Stores the latest exit notice and returns the latest address report.
-fn hear(worker: &tokio::net::UnixDatagram, testament: &mut Option<Testament>) -> Option<Held> {
-    let mut buffer = vec![0; WORD_MAX];
-    let mut held = None;
+fn read_messages(
+    worker: &tokio::net::UnixDatagram,
+    exit_notice: &mut Option<ExitNotice>,
+) -> Option<AddressReport> {
+    let mut buffer = vec![0; MESSAGE_MAX];
+    let mut report = None;
     while let Ok(length) = worker.try_recv(&mut buffer) {
         match buffer.get(..length).and_then(<[u8]>::split_first) {
-            Some((&TESTAMENT, bytes)) => *testament = Testament::of_bytes(bytes).or(testament.take()),
-            Some((&HELD, bytes)) => held = serde_json::from_slice(bytes).ok().or(held),
+            Some((&EXIT_NOTICE, bytes)) => {
+                *exit_notice = ExitNotice::from_bytes(bytes).or(exit_notice.take())
+            }
+            Some((&ADDRESS_REPORT, bytes)) => report = serde_json::from_slice(bytes).ok().or(report),
             _ => {}
         }
     }
-    held
+    report
 }
 
 fn start(config: &Config, log_json: bool, socket: UnixDatagram) -> io::Result<Child> {
@@ -116,12 +121,12 @@ fn forward(worker: &Child) {
 }
 
 /// The first byte of each message from the worker, and the maximum message size.
-const TESTAMENT: u8 = b'T';
-const HELD: u8 = b'A';
-const WORD_MAX: usize = 64 * 1024;
+const EXIT_NOTICE: u8 = b'T';
+const ADDRESS_REPORT: u8 = b'A';
+const MESSAGE_MAX: usize = 64 * 1024;
 
 /// Makes the kernel kill this worker when its watchdog dies.
-pub(super) fn be_guarded(by: u32) -> anyhow::Result<()> {
+pub(super) fn bind_to_watchdog(by: u32) -> anyhow::Result<()> {
     set_parent_process_death_signal(Some(Signal::KILL)).context("cannot set PR_SET_PDEATHSIG")?;
     // The watchdog may have died before the signal was set.
     let parent = getppid().map(|pid| pid.as_raw_nonzero().get());
@@ -133,27 +138,29 @@ pub(super) fn be_guarded(by: u32) -> anyhow::Result<()> {
 
 /// The worker's channel to its watchdog.
 #[derive(Clone)]
-pub(super) struct ToGuard {
-    guard: Arc<UnixDatagram>,
+pub(super) struct WatchdogLink {
+    socket: Arc<UnixDatagram>,
     cluster: Cluster,
-    left: Option<Testament>,
+    sent_notice: Option<ExitNotice>,
 }
 
-impl ToGuard {
-    pub(super) fn new(cluster: Cluster) -> io::Result<ToGuard> {
-        let guard = UnixDatagram::from(io::stdin().as_fd().try_clone_to_owned()?);
+impl WatchdogLink {
+    pub(super) fn new(cluster: Cluster) -> io::Result<WatchdogLink> {
+        let socket = UnixDatagram::from(io::stdin().as_fd().try_clone_to_owned()?);
         // A stalled watchdog must not block the worker.
-        guard.set_nonblocking(true)?;
-        Ok(ToGuard { guard: Arc::new(guard), cluster, left: None })
+        socket.set_nonblocking(true)?;
+        Ok(WatchdogLink { socket: Arc::new(socket), cluster, sent_notice: None })
     }
 
     /// Keeps the watchdog supplied with the current exit notice and the service addresses to hold. Returns when the
     /// sender of `wanted` is dropped.
-    pub(super) async fn speak(mut self, mut wanted: watch::Receiver<Vec<IpAddr>>) {
+    pub(super) async fn report_loop(mut self, mut wanted: watch::Receiver<Vec<IpAddr>>) {
         loop {
-            let testament = self.cluster.testament();
-            if self.left.as_ref() != Some(&testament) && self.say(TESTAMENT, &testament.to_bytes()) {
-                self.left = Some(testament);
+            let exit_notice = self.cluster.exit_notice();
+            if self.sent_notice.as_ref() != Some(&exit_notice)
+                && self.send(EXIT_NOTICE, &exit_notice.to_bytes())
+            {
+                self.sent_notice = Some(exit_notice);
             }
             let addresses = wanted.borrow_and_update().clone();
             let for_ms = u64::try_from(self.cluster.lease().remaining().as_millis()).unwrap_or(0);
@@ -161,16 +168,17 @@ impl ToGuard {
             let immovable =
                 addresses.iter().copied().filter(|at| !view.can_address_move(*at, node)).collect();
             drop(view);
-            let held = serde_json::to_vec(&Held { addresses, for_ms, immovable }).unwrap_or_default();
-            self.say(HELD, &held);
+            let report =
+                serde_json::to_vec(&AddressReport { addresses, for_ms, immovable }).unwrap_or_default();
+            self.send(ADDRESS_REPORT, &report);
             tokio::select! {
                 changed = wanted.changed() => if changed.is_err() { return },
-                () = tokio::time::sleep(LOOK) => {}
+                () = tokio::time::sleep(REPORT_INTERVAL) => {}
             }
         }
     }
 
-    fn say(&self, kind: u8, bytes: &[u8]) -> bool {
-        self.guard.send(&[&[kind], bytes].concat()).is_ok()
+    fn send(&self, kind: u8, bytes: &[u8]) -> bool {
+        self.socket.send(&[&[kind], bytes].concat()).is_ok()
     }
 }

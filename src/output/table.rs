@@ -2,7 +2,7 @@
 
 use unicode_width::UnicodeWidthStr;
 
-use super::{bold, plain};
+use super::{bold, escape_controls};
 
 /// The spaces between two columns.
 const GAP: usize = 2;
@@ -17,7 +17,7 @@ pub(crate) struct Cell {
 impl Cell {
     /// A cell in bold.
     pub(crate) fn bold(text: &str) -> Cell {
-        Cell { text: plain(text), bold: true }
+        Cell { text: escape_controls(text), bold: true }
     }
 
     /// The cell's text, padded up to the next column.
@@ -29,7 +29,7 @@ impl Cell {
 
 impl From<String> for Cell {
     fn from(text: String) -> Cell {
-        Cell { text: plain(&text), bold: false }
+        Cell { text: escape_controls(&text), bold: false }
     }
 }
 
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn columns_are_as_wide_as_what_is_seen_in_them() {
+    fn column_widths_follow_the_display_width() {
         let rows = [["1", "日本", ""], ["", "b", "c\nd"]].map(|row| row.map(str::to_owned));
         assert_eq!(table(["N", "NAME", "TO"], rows.into_iter()), "N  NAME  TO\n1  日本\n   b     c\\nd\n");
     }

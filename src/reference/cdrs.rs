@@ -1,7 +1,7 @@
 //! The reference of the CDR fields and hangup causes.
 
 use tandem_state::Cause;
-use tandem_switching::refusal::{answer_for, q850};
+use tandem_switching::refusal::{q850, response_for};
 
 use super::schema::{Schemas, in_api_types};
 use super::{Page, source};
@@ -33,6 +33,6 @@ fn row((variant, meaning): (String, String)) -> [String; 4] {
         variant.chars().flat_map(|letter| letter.is_uppercase().then_some('_').into_iter().chain([letter]));
     let name = words.skip(1).collect::<String>().to_lowercase();
     let cause: Cause = serde_json::from_value(name.as_str().into()).expect("a cause's public name");
-    let answer = answer_for(cause);
+    let answer = response_for(cause);
     [format!("`{name}`"), format!("{} {}", answer.status, answer.reason), q850(cause).to_string(), meaning]
 }

@@ -8,7 +8,7 @@
 
 use std::borrow::Cow;
 
-use tandem_encoding::{Record, Rules};
+use tandem_encoding::{ApplyVersion, Record};
 
 use crate::billing::LedgerEntry;
 use crate::bounds;
@@ -21,26 +21,26 @@ use crate::outcome::{Applied, Outcome, Refusal};
 use crate::tables::{NEWEST_APPLY_VERSION, State};
 
 /// The context in which one proposal is applied.
-pub(crate) struct Step<'a> {
+pub(crate) struct ApplyStep<'a> {
     pub(crate) origin: &'a Origin,
     pub(crate) principal: &'a Principal,
     pub(crate) position: u64,
     pub(crate) now: ClusterTime,
     /// Published after the handler returns. A refusal can publish too (`limit.hit`).
-    pub(crate) effects: Vec<Effect>,
+    pub(crate) effects: Vec<Publication>,
 }
 
 /// A record that a command handler wants published.
-pub(crate) enum Effect {
+pub(crate) enum Publication {
     Cdr(Box<Cdr>),
     Event(Option<TenantId>, EventKind),
     Audit(String),
-    Entry(Box<LedgerEntry>),
+    LedgerEntry(Box<LedgerEntry>),
 }
 
-impl Step<'_> {
+impl ApplyStep<'_> {
     pub(crate) fn event(&mut self, tenant: Option<TenantId>, kind: EventKind) {
-        self.effects.push(Effect::Event(tenant, kind));
+        self.effects.push(Publication::Event(tenant, kind));
     }
 
     /// Emits `limit.hit` for a tenant limit, and returns the matching refusal.
@@ -55,14 +55,14 @@ impl State {
     /// is small, otherwise at intervals.
     pub fn apply(&mut self, position: u64, batch: &Batch) -> Applied {
         let applied = self.apply_unchecked(position, batch);
-        if cfg!(debug_assertions) && position.is_multiple_of(self.check_every()) {
+        if cfg!(debug_assertions) && position.is_multiple_of(self.invariant_check_interval()) {
             debug_assert_eq!(self.check_invariants(), Ok(()), "after log position {position}");
         }
         applied
     }
 
     /// The number of entries between invariant checks. A check visits every row, so the interval grows with the state.
-    fn check_every(&self) -> u64 {
+    fn invariant_check_interval(&self) -> u64 {
         match self.rows() {
             0..256 => 1,
             256..4_096 => 512,
@@ -84,41 +84,43 @@ impl State {
 
     fn apply_proposal(&mut self, proposal: &Proposal, applied: &mut Applied) -> Outcome {
         if let Principal::Token(id) = &proposal.principal {
-            bounds::some_at_most("principal", id, bounds::NAME_MAX)?;
+            bounds::check_non_blank_len("principal", id, bounds::NAME_MAX)?;
         }
-        let of_leases = proposal.command.is_of_leases();
-        if !of_leases && let Some(kept) = self.admit(&proposal.origin)? {
+        let is_lease_command = proposal.command.is_lease_command();
+        if !is_lease_command && let Some(kept) = self.deduplicate(&proposal.origin)? {
             return kept;
         }
         let Proposal { origin, principal, .. } = proposal;
         let (position, now) = (self.position, self.time);
-        let mut step = Step { origin, principal, position, now, effects: Vec::new() };
-        let outcome = if of_leases {
+        let mut step = ApplyStep { origin, principal, position, now, effects: Vec::new() };
+        let outcome = if is_lease_command {
             self.dispatch(&mut step, &proposal.command)
         } else {
-            self.once_per_key(&mut step, proposal)
+            self.dispatch_idempotent(&mut step, proposal)
         };
         let effects = step.effects;
         self.publish(&proposal.principal, effects, applied);
-        if !of_leases {
-            self.keep_outcome(&proposal.origin, &outcome);
+        if !is_lease_command {
+            self.cache_outcome(&proposal.origin, &outcome);
         }
         outcome
     }
 
     /// Restricts a command to the active state machine version: fields of later versions get their defaults.
-    fn known<'a>(&self, command: &'a Command) -> Result<Cow<'a, Command>, Refusal> {
+    fn downgraded<'a>(&self, command: &'a Command) -> Result<Cow<'a, Command>, Refusal> {
         let current = self.apply_version;
         if current >= NEWEST_APPLY_VERSION {
             return Ok(Cow::Borrowed(command));
         }
         let mut known = command.clone();
-        known.follow(Rules(current)).map_err(|Rules(needs)| Refusal::NotInForce { needs, current })?;
+        known
+            .downgrade(ApplyVersion(current))
+            .map_err(|ApplyVersion(needs)| Refusal::NotInForce { needs, current })?;
         Ok(Cow::Owned(known))
     }
 
-    pub(crate) fn dispatch(&mut self, step: &mut Step<'_>, command: &Command) -> Outcome {
-        match self.known(command)?.as_ref() {
+    pub(crate) fn dispatch(&mut self, step: &mut ApplyStep<'_>, command: &Command) -> Outcome {
+        match self.downgraded(command)?.as_ref() {
             Command::Tick => self.tick(step),
             Command::StepTime { to } => self.step_time(*to),
             Command::RaiseApplyVersion { to } => self.raise_apply_version(*to),
@@ -136,22 +138,26 @@ impl State {
             }
             Command::MoveCall { call, epoch, to, change } => self.hand_over(step, *call, *epoch, *to, change),
             Command::Drain { node, on, reason } => self.drain(step, *node, *on, reason),
-            Command::Refused { node_epoch, phones } => self.phones_refused(step, *node_epoch, phones),
+            Command::ReportAuthFailures { node_epoch, phones } => {
+                self.record_auth_failures(step, *node_epoch, phones)
+            }
             Command::LiftBan { address } => self.lift_ban(step, *address),
-            Command::Enter { tenant, entry } => self.enter_by_hand(step, *tenant, entry),
+            Command::PostEntry { tenant, entry } => self.post_manual_entry(step, *tenant, entry),
             Command::LiftBlock { tenant, number } => self.lift_block(step, *tenant, number),
             Command::Invoice { tenant, until, document, usage } => {
-                self.invoice(step, *tenant, *until, *document, *usage)
+                self.issue_invoice(step, *tenant, *until, *document, *usage)
             }
-            Command::FeedRead { feed, next } => self.feed_read(step, feed, *next),
+            Command::AdvanceFeed { feed, next } => self.advance_feed(step, feed, *next),
             Command::Rerate { tenant, after, corrections, reason } => {
                 self.rerate(step, *tenant, *after, corrections, reason)
             }
-            Command::Attend { tenant, number, absence } => self.attend(step, *tenant, number, absence),
+            Command::SetAgentStatus { tenant, number, absence } => {
+                self.set_agent_status(step, *tenant, number, absence)
+            }
             Command::Moderate { tenant, room, change } => self.moderate(step, *tenant, room, change),
-            Command::Tape { call, by, on } => self.tape(step, *call, by.as_deref(), *on),
+            Command::SetRecording { call, by, on } => self.set_recording(step, *call, by.as_deref(), *on),
             Command::OpenPeriods { periods } => self.open_periods(step, periods),
-            Command::ServePhones { node_epoch, addresses } => self.serve_phones(step, *node_epoch, addresses),
+            Command::ServeSip { node_epoch, addresses } => self.serve_sip(step, *node_epoch, addresses),
             Command::Checkpoint { call, epoch, change } => self.checkpoint(step, *call, *epoch, change),
             Command::EndCall { call, epoch, change } => self.end_call(step, *call, *epoch, change),
             Command::RefuseCall { node_epoch, refused } => self.refuse_call(step, *node_epoch, refused),
@@ -171,16 +177,20 @@ impl State {
     }
 
     /// The proposing node, if it has announced this incarnation, `epoch` is its current epoch, and its lease is active.
-    pub(crate) fn acting_node(&self, step: &Step<'_>, epoch: NodeEpoch) -> Result<&NodeRecord, Refusal> {
+    pub(crate) fn acting_node(&self, step: &ApplyStep<'_>, epoch: NodeEpoch) -> Result<&NodeRecord, Refusal> {
         let node = self.announced_node(step, epoch)?;
-        if !self.nodes.leases.get(&node.id).is_some_and(|lease| lease.stands) {
+        if !self.nodes.leases.get(&node.id).is_some_and(|lease| lease.is_active) {
             return Err(Refusal::NoLease { epoch });
         }
         Ok(node)
     }
 
     /// The proposing node, if it has announced this incarnation and `epoch` is its current epoch.
-    pub(crate) fn announced_node(&self, step: &Step<'_>, epoch: NodeEpoch) -> Result<&NodeRecord, Refusal> {
+    pub(crate) fn announced_node(
+        &self,
+        step: &ApplyStep<'_>,
+        epoch: NodeEpoch,
+    ) -> Result<&NodeRecord, Refusal> {
         let node = self.proposing_node(step)?;
         if node.epoch != epoch {
             return Err(Refusal::StaleNodeEpoch { current: node.epoch });
@@ -189,7 +199,7 @@ impl State {
     }
 
     /// The proposing node, if it has announced this incarnation.
-    pub(crate) fn proposing_node(&self, step: &Step<'_>) -> Result<&NodeRecord, Refusal> {
+    pub(crate) fn proposing_node(&self, step: &ApplyStep<'_>) -> Result<&NodeRecord, Refusal> {
         let none = Refusal::StaleNodeEpoch { current: NodeEpoch(0) };
         let node = self.nodes.records.get(&step.origin.node).ok_or(none)?;
         if node.incarnation != step.origin.incarnation {

@@ -38,7 +38,7 @@ pub struct ArchiveRecord {
     #[n(3)]
     pub position: u64,
     #[n(4)]
-    pub fact: Fact,
+    pub payload: ArchivePayload,
 }
 
 /// A record with its encoding, which is both stored and hashed into the chain.
@@ -57,7 +57,7 @@ impl From<ArchiveRecord> for Archived {
 
 /// The content of an archive record.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub enum Fact {
+pub enum ArchivePayload {
     /// In [`Stream::Cdrs`].
     #[n(1)]
     Cdr(#[n(1)] Box<crate::Cdr>),

@@ -28,11 +28,11 @@ use crate::tables::State;
 use crate::tenants::Usage;
 
 pub use account::{
-    Account, Block, Caller, Correction, EntryKind, Exposure, LedgerEntry, Month, NewEntry, Outlay, Period,
-    Periods, Subscription, Suspicion,
+    Account, CallerCounters, ClosedMonth, Correction, EntryKind, Exposure, FraudBlock, FraudReason,
+    LedgerEntry, NewEntry, Period, PeriodBounds, PlanSubscription, Spend,
 };
 pub(crate) use charge::nearest_second;
-pub use charge::{Charge, Resold, Turn, WHOLE_TENANT};
+pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 
 /// The replicated billing tables.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub struct BillingTables {
     /// The accounts of the tenants that are charged for calls.
     pub accounts: OrdMap<TenantId, Account>,
     /// The cost of all tenants' calls together, by currency. Spend caps apply to it.
-    pub provider_spend: OrdMap<String, Outlay>,
+    pub provider_spend: OrdMap<String, Spend>,
     /// Derived: the credit reserved for active calls, by tenant, paying number and initiator.
     pub reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
     /// The sequence number of the next CDR to deliver, by CDR feed.
@@ -60,7 +60,7 @@ impl State {
 
     /// A paid feature that the resource needs and the tenant lacks: some plan includes it, but none of the tenant's
     /// plans does.
-    pub fn lacks<T: Resource>(&self, tenant: TenantId, one: &T) -> Option<&'static str> {
+    pub fn missing_paid_feature<T: Resource>(&self, tenant: TenantId, one: &T) -> Option<&'static str> {
         if self.config.plans.is_empty() {
             return None;
         }
@@ -76,20 +76,20 @@ impl State {
     }
 
     /// Adds a call's reserved credit and free seconds to the derived totals (`sign` 1), or removes them (-1).
-    pub(crate) fn set_aside(&mut self, call: &Call, sign: i64) {
+    pub(crate) fn update_reservations(&mut self, call: &Call, sign: i64) {
         let free_s = call.free_s();
         if free_s > 0 {
             let sum = &mut self.tenants.usage.entry(call.tenant).or_default().free_s;
             *sum = if sign > 0 { sum.saturating_add(free_s) } else { sum.saturating_sub(free_s) };
         }
-        for (reseller, amount) in call.resale().filter(|(_, amount)| *amount != Money(0)) {
+        for (reseller, amount) in call.reseller_reservations().filter(|(_, amount)| *amount != Money(0)) {
             let usage = self.tenants.usage.entry(reseller).or_default();
             usage.reserved = Money(usage.reserved.0.saturating_add(amount.0.saturating_mul(sign)));
             if *usage == Usage::default() {
                 self.tenants.usage.remove(&reseller);
             }
         }
-        for (payer, one) in call.payments().filter(|(_, one)| *one != Exposure::default()) {
+        for (payer, one) in call.reservations().filter(|(_, one)| *one != Exposure::default()) {
             let usage = self.tenants.usage.entry(call.tenant).or_default();
             usage.reserved = Money(usage.reserved.0.saturating_add(one.reserved.0.saturating_mul(sign)));
             let row = (call.tenant, payer.to_owned(), call.initiator(payer));

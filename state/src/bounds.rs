@@ -13,15 +13,15 @@ pub const NODES_MAX: usize = 64;
 /// The default limit on an extension's concurrent calls.
 pub const EXTENSION_CALLS: u32 = 10;
 /// Rows of failed authentications; the oldest are evicted first.
-pub const REFUSED_MAX: usize = 10_000;
+pub const AUTH_FAILURES_MAX: usize = 10_000;
 /// Failed authentications that one command can report.
-pub const REFUSED_PER_COMMAND_MAX: usize = 64;
+pub const AUTH_FAILURES_PER_COMMAND_MAX: usize = 64;
 /// How long a failed authentication is kept after its last occurrence.
-pub const REFUSED_KEPT_MS: u64 = 24 * 3600 * 1000;
+pub const AUTH_FAILURE_KEPT_MS: u64 = 24 * 3600 * 1000;
 /// A repeated authentication failure emits another event only after a gap of this length.
-pub const REFUSED_NEWS_MS: u64 = 600 * 1000;
+pub const AUTH_FAILURE_EVENT_GAP_MS: u64 = 600 * 1000;
 /// A host is banned at this many failed logins in a minute.
-pub const GUESSES_MAX: u32 = 30;
+pub const FAILED_LOGINS_MAX: u32 = 30;
 /// The duration of a ban.
 pub const BAN_MS: u64 = 900 * 1000;
 /// Service addresses of one node.
@@ -65,13 +65,13 @@ pub const MESSAGES_MAX: usize = 200_000;
 /// Recordings in the whole cluster.
 pub const RECORDINGS_MAX: usize = 1_000_000;
 /// Scheduled calls of all tenants together.
-pub const APPOINTMENTS_MAX: usize = 100_000;
+pub const SCHEDULED_CALLS_MAX: usize = 100_000;
 /// Undelivered instant messages (SIP MESSAGE) of all tenants together.
-pub const TEXTS_MAX: usize = 100_000;
+pub const INSTANT_MESSAGES_MAX: usize = 100_000;
 /// Bytes of an instant message.
-pub const TEXT_BYTES_MAX: usize = 2_048;
+pub const INSTANT_MESSAGE_BYTES_MAX: usize = 2_048;
 /// SIP subscriptions of all phones together.
-pub const WATCHES_MAX: usize = 500_000;
+pub const SUBSCRIPTIONS_MAX: usize = 500_000;
 /// Idempotency keys of API clients kept at once.
 pub const KEYS_MAX: usize = 100_000;
 /// How long an idempotency key is kept.
@@ -97,7 +97,7 @@ pub const CARRIERS_MAX: usize = 10;
 /// Steps on a program's path.
 pub const STEPS_MAX: usize = 16;
 /// Bytes of a call flow step's replicated state.
-pub const STAND_MAX: usize = 4_096;
+pub const STEP_STATE_MAX: usize = 4_096;
 /// `Path` entries of a binding.
 pub const PATH_MAX: usize = 8;
 /// Entries of a dialog's route set.
@@ -115,7 +115,7 @@ pub const USER_AGENT_MAX: usize = 128;
 /// Bytes of a party's number; longer values are truncated.
 pub const PARTY_NUMBER_MAX: usize = 64;
 /// Bytes of a display name; a call party's is truncated if longer.
-pub const SHOWN_NAME_MAX: usize = 128;
+pub const DISPLAY_NAME_MAX: usize = 128;
 /// Bytes of an identifying name (tenant, node, site, token).
 pub const NAME_MAX: usize = 63;
 /// Bytes of the action in an `Audit` command.
@@ -137,7 +137,7 @@ pub(crate) fn invalid(field: impl Into<String>, why: impl Into<String>) -> Refus
 }
 
 /// Refuses a string that is longer than `max` bytes.
-pub(crate) fn at_most(field: &str, text: &str, max: usize) -> Result<(), Refusal> {
+pub(crate) fn check_len(field: &str, text: &str, max: usize) -> Result<(), Refusal> {
     if text.len() > max {
         return Err(invalid(field, format!("is longer than {max} bytes")));
     }
@@ -145,15 +145,15 @@ pub(crate) fn at_most(field: &str, text: &str, max: usize) -> Result<(), Refusal
 }
 
 /// Refuses a string that is blank or longer than `max` bytes.
-pub(crate) fn some_at_most(field: &str, text: &str, max: usize) -> Result<(), Refusal> {
+pub(crate) fn check_non_blank_len(field: &str, text: &str, max: usize) -> Result<(), Refusal> {
     if text.trim().is_empty() {
         return Err(invalid(field, "is empty"));
     }
-    at_most(field, text, max)
+    check_len(field, text, max)
 }
 
 /// Truncates a string to at most `max` bytes, at a character boundary.
-pub fn cut(text: &str, max: usize) -> &str {
+pub fn truncate(text: &str, max: usize) -> &str {
     let mut end = text.len().min(max);
     while !text.is_char_boundary(end) {
         end -= 1;
@@ -162,16 +162,16 @@ pub fn cut(text: &str, max: usize) -> &str {
 }
 
 /// Truncates a party's number and display name to their limits.
-pub fn cut_party(party: &Party) -> Party {
+pub fn truncate_party(party: &Party) -> Party {
     Party {
-        number: cut(&party.number, PARTY_NUMBER_MAX).to_owned(),
-        name: cut(&party.name, SHOWN_NAME_MAX).to_owned(),
+        number: truncate(&party.number, PARTY_NUMBER_MAX).to_owned(),
+        name: truncate(&party.name, DISPLAY_NAME_MAX).to_owned(),
     }
 }
 
 /// Truncates untrusted input so that a refusal can quote it.
-pub(crate) fn shown(text: &str) -> String {
-    cut(text, PARTY_NUMBER_MAX).to_owned()
+pub(crate) fn excerpt(text: &str) -> String {
+    truncate(text, PARTY_NUMBER_MAX).to_owned()
 }
 
 #[cfg(test)]
@@ -179,10 +179,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_cut_between_characters() {
-        assert_eq!(cut("aéb", 2), "a");
-        assert_eq!(cut("aéb", 3), "aé");
-        assert_eq!(cut("ab", 9), "ab");
-        assert_eq!(cut("é", 0), "");
+    fn a_string_is_truncated_at_a_character_boundary() {
+        assert_eq!(truncate("aéb", 2), "a");
+        assert_eq!(truncate("aéb", 3), "aé");
+        assert_eq!(truncate("ab", 9), "ab");
+        assert_eq!(truncate("é", 0), "");
     }
 }

@@ -15,20 +15,20 @@ impl State {
     /// Whether the provider's `inner_networks` allow a tenant's URL to reach this private address.
     pub fn allows_inner_address(&self, address: IpAddr) -> bool {
         let mut inner = self.all_of::<InnerNetwork>(TenantId::PROVIDER);
-        inner.any(|inner| inner.addresses().is_some_and(|network| network.has(address)))
+        inner.any(|inner| inner.addresses().is_some_and(|network| network.contains(address)))
     }
 
     /// Returns a tenant's call flow without the paid steps that its plans lack. A call that would enter such a step
     /// ends.
     pub fn callflow(&self, tenant: TenantId, name: &str) -> Option<Arc<Callflow>> {
         let flow = self.config.flows.get(&(tenant, name.to_owned()))?;
-        Some(self.within_plans(tenant, Arc::clone(flow)))
+        Some(self.without_unpaid_steps(tenant, Arc::clone(flow)))
     }
 
     /// Removes from `flow` the paid steps that the tenant's plans lack.
-    pub fn within_plans(&self, tenant: TenantId, mut flow: Arc<Callflow>) -> Arc<Callflow> {
-        while let Some(missing) = self.lacks(tenant, &*flow) {
-            Arc::make_mut(&mut flow).leave_out(missing);
+    pub fn without_unpaid_steps(&self, tenant: TenantId, mut flow: Arc<Callflow>) -> Arc<Callflow> {
+        while let Some(missing) = self.missing_paid_feature(tenant, &*flow) {
+            Arc::make_mut(&mut flow).remove_steps(missing);
         }
         flow
     }

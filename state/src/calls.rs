@@ -22,12 +22,12 @@ use crate::tables::State;
 
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall};
 pub use call::{
-    APPOINTMENT, ASKS_PIN, BridgeRole, Call, CallChange, CallDirection, CallNote, CallPhase, Initiator,
-    NewCall, Party, Program, Step, StepKind,
+    BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Initiator, NewCall, ORIGINATE_FLOW,
+    PIN_STEP_PREFIX, Party, Program, ProgramStep, StepKind,
 };
 pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
-pub use monitor::Observer;
+pub use monitor::MonitorSession;
 
 /// The replicated call tables.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -47,12 +47,12 @@ pub struct CallTables {
 
 impl State {
     /// The number of active calls that an extension has placed, and its limit.
-    pub fn calls_made(&self, tenant: TenantId, number: &str) -> (u32, u32) {
-        let made = self.calls.per_extension.get(&(tenant, number.to_owned())).copied().unwrap_or(0);
+    pub fn calls_placed(&self, tenant: TenantId, number: &str) -> (u32, u32) {
+        let placed = self.calls.per_extension.get(&(tenant, number.to_owned())).copied().unwrap_or(0);
         let limit = self
             .extension(tenant, number)
             .and_then(|extension| extension.calls.or(extension.pbx.as_deref().map(Pbx::calls_max)));
-        (made, limit.unwrap_or(EXTENSION_CALLS))
+        (placed, limit.unwrap_or(EXTENSION_CALLS))
     }
 
     /// The call that a leg belongs to.
@@ -61,14 +61,14 @@ impl State {
     }
 
     /// The party that is in the call flow: the caller, or the party that was transferred into it.
-    pub fn who_is_served<'a>(&'a self, call: &'a Call) -> &'a Party {
+    pub fn party_in_flow<'a>(&'a self, call: &'a Call) -> &'a Party {
         let leg =
             call.bridge.keys().next().filter(|_| call.is_in_flow()).and_then(|leg| self.calls.legs.get(leg));
         leg.map_or(&call.from, |leg| &leg.party)
     }
 
     /// The calls that began with an INVITE with this Call-ID. There is rarely more than one.
-    pub fn calls_from(&self, call_id: &str) -> impl Iterator<Item = &Call> {
+    pub fn calls_by_sip_call_id(&self, call_id: &str) -> impl Iterator<Item = &Call> {
         let from = (call_id.to_owned(), LegId(0));
         let legs = self.calls.by_sip_call_id.range(from..).take_while(move |((id, _), ())| id == call_id);
         legs.filter_map(|((_, leg), ())| self.call_of(*leg))

@@ -6,14 +6,14 @@ use std::net::IpAddr;
 use tandem_encoding::Record;
 
 use crate::billing::money::Money;
-use crate::billing::{Correction, NewEntry, Periods};
-use crate::calls::{CallChange, CallNote, Cdr, Invite, NewCall, RefusedCall};
-use crate::conferences::RoomChange;
+use crate::billing::{Correction, NewEntry, PeriodBounds};
+use crate::calls::{CallChange, CallEvent, Cdr, Invite, NewCall, RefusedCall};
+use crate::conferences::ConferenceChange;
 use crate::config::ConfigChange;
 use crate::ids::*;
-use crate::nodes::{Mark, NodeRecord};
+use crate::nodes::{DiskProgress, NodeRecord};
 use crate::queues::Absence;
-use crate::registrations::{BindingKey, NewBinding, RefusedPhone, UnbindReason};
+use crate::registrations::{AuthFailureReport, BindingKey, NewBinding, UnbindReason};
 
 /// One Raft log entry: proposals that the leader batched and stamped with cluster time.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -209,7 +209,7 @@ pub enum Command {
         lease_ms: u64,
         /// The node's disk progress.
         #[n(4)]
-        mark: Mark,
+        mark: DiskProgress,
     },
     /// Expires a lease: a member saw no renewal for the lease's length plus the margin. Refused if the lease has been
     /// renewed since.
@@ -288,7 +288,7 @@ pub enum Command {
     /// Announces that a node's SIP sockets are open. The node reclaims its service addresses, and takes those of its
     /// site that have no live holder.
     #[n(21, since = 2)]
-    ServePhones {
+    ServeSip {
         /// The acting node's epoch.
         #[n(1)]
         node_epoch: NodeEpoch,
@@ -298,12 +298,12 @@ pub enum Command {
     },
     /// Reports the failed authentications that a node has seen.
     #[n(22, since = 2)]
-    Refused {
+    ReportAuthFailures {
         /// The acting node's epoch.
         #[n(1)]
         node_epoch: NodeEpoch,
         #[n(2)]
-        phones: Vec<RefusedPhone>,
+        phones: Vec<AuthFailureReport>,
     },
     /// Lifts the ban on a host.
     #[n(23, since = 2)]
@@ -313,7 +313,7 @@ pub enum Command {
     },
     /// Posts a manual ledger entry, which changes an account's balance.
     #[n(24, since = 2)]
-    Enter {
+    PostEntry {
         #[n(1)]
         tenant: TenantId,
         #[n(2)]
@@ -332,7 +332,7 @@ pub enum Command {
     OpenPeriods {
         /// One for each tenant.
         #[n(1)]
-        periods: Vec<Periods>,
+        periods: Vec<PeriodBounds>,
     },
     /// Invoices a closed billing month of an account.
     #[n(27, since = 2)]
@@ -351,7 +351,7 @@ pub enum Command {
     },
     /// Advances a CDR feed: its server has accepted all CDRs before `next`.
     #[n(28, since = 2)]
-    FeedRead {
+    AdvanceFeed {
         #[n(1)]
         feed: String,
         /// The sequence number of the next CDR to deliver.
@@ -373,7 +373,7 @@ pub enum Command {
     },
     /// Pauses a queue agent, logs the agent out, or makes the agent available again.
     #[n(30, since = 2)]
-    Attend {
+    SetAgentStatus {
         #[n(1)]
         tenant: TenantId,
         /// The agent's extension.
@@ -391,11 +391,11 @@ pub enum Command {
         #[n(2)]
         room: String,
         #[n(3)]
-        change: RoomChange,
+        change: ConferenceChange,
     },
     /// Starts or stops recording a call.
     #[n(32, since = 2)]
-    Tape {
+    SetRecording {
         #[n(1)]
         call: CallId,
         /// The extension that requested it from its phone, if any.
@@ -414,8 +414,8 @@ impl Command {
             Command::Tick
             | Command::EndCall { .. }
             | Command::RefuseCall { .. }
-            | Command::Refused { .. } => false,
-            Command::Checkpoint { change, .. } => change.note != Some(CallNote::Ringing),
+            | Command::ReportAuthFailures { .. } => false,
+            Command::Checkpoint { change, .. } => change.event != Some(CallEvent::Ringing),
             Command::Unbind { reason, .. } => *reason == UnbindReason::Unregistered,
             Command::StepTime { .. }
             | Command::RaiseApplyVersion { .. }
@@ -431,17 +431,17 @@ impl Command {
             | Command::Salvage { .. }
             | Command::MoveCall { .. }
             | Command::Drain { .. }
-            | Command::ServePhones { .. }
+            | Command::ServeSip { .. }
             | Command::LiftBan { .. }
-            | Command::Enter { .. }
+            | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }
             | Command::Invoice { .. }
-            | Command::FeedRead { .. }
+            | Command::AdvanceFeed { .. }
             | Command::Rerate { .. }
-            | Command::Attend { .. }
+            | Command::SetAgentStatus { .. }
             | Command::Moderate { .. }
-            | Command::Tape { .. }
+            | Command::SetRecording { .. }
             | Command::UseClusterKey { .. } => true,
         }
     }
@@ -454,7 +454,7 @@ impl Command {
             | Command::MoveCall { call, .. }
             | Command::EndCall { call, .. } => Some(*call),
             Command::RefuseCall { refused, .. } => Some(refused.id),
-            Command::Tape { call, .. } => Some(*call),
+            Command::SetRecording { call, .. } => Some(*call),
             Command::Tick
             | Command::StepTime { .. }
             | Command::RaiseApplyVersion { .. }
@@ -469,23 +469,23 @@ impl Command {
             | Command::Audit { .. }
             | Command::Salvage { .. }
             | Command::Drain { .. }
-            | Command::ServePhones { .. }
-            | Command::Refused { .. }
+            | Command::ServeSip { .. }
+            | Command::ReportAuthFailures { .. }
             | Command::LiftBan { .. }
-            | Command::Enter { .. }
+            | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }
             | Command::Invoice { .. }
-            | Command::FeedRead { .. }
+            | Command::AdvanceFeed { .. }
             | Command::Rerate { .. }
-            | Command::Attend { .. }
+            | Command::SetAgentStatus { .. }
             | Command::Moderate { .. }
             | Command::UseClusterKey { .. } => None,
         }
     }
 
     /// Whether this is a lease command. These are compare-and-set operations, and bypass the deduplication window.
-    pub fn is_of_leases(&self) -> bool {
+    pub fn is_lease_command(&self) -> bool {
         matches!(self, Command::Renew { .. } | Command::ExpireLease { .. } | Command::EndLease { .. })
     }
 }
@@ -495,14 +495,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_waits_for_ends_ringing_and_ticks_but_for_answers_and_creations() {
+    fn answers_and_creations_are_awaited_but_ends_ringing_and_ticks_are_not() {
         let noted = |note| Command::Checkpoint {
             call: CallId(1),
             epoch: CallEpoch(1),
-            change: CallChange { note: Some(note), ..CallChange::default() },
+            change: CallChange { event: Some(note), ..CallChange::default() },
         };
-        assert!(noted(CallNote::Answered).is_awaited() && noted(CallNote::Held).is_awaited());
-        assert!(!noted(CallNote::Ringing).is_awaited() && !Command::Tick.is_awaited());
+        assert!(noted(CallEvent::Answered).is_awaited() && noted(CallEvent::Held).is_awaited());
+        assert!(!noted(CallEvent::Ringing).is_awaited() && !Command::Tick.is_awaited());
         let end = Command::EndCall { call: CallId(1), epoch: CallEpoch(1), change: CallChange::default() };
         assert!(!end.is_awaited());
     }

@@ -10,7 +10,7 @@ use crate::calls::Call;
 use crate::ids::{CallId, ClusterTime, TenantId};
 use crate::tables::State;
 
-pub use participant::{RoomChange, Seat};
+pub use participant::{ConferenceChange, ParticipantRecord};
 
 /// The replicated tables of conferences.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub struct ConferenceTables {
 
 impl State {
     /// The call's key in [`ConferenceTables::participants`], if it is in a conference.
-    pub(crate) fn seat(call: &Call) -> Option<(TenantId, String, ClusterTime, CallId)> {
-        call.seat.as_ref().map(|seat| (call.tenant, seat.room.clone(), seat.since, call.id))
+    pub(crate) fn participant_key(call: &Call) -> Option<(TenantId, String, ClusterTime, CallId)> {
+        call.participant.as_ref().map(|seat| (call.tenant, seat.room.clone(), seat.since, call.id))
     }
 }

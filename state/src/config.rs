@@ -54,7 +54,7 @@ impl ConfigChange {
     }
 
     /// Removes a resource of `tenant`.
-    pub fn remove<T: Listed>(tenant: impl Into<String>, key: impl Into<String>) -> ConfigChange {
+    pub fn remove<T: ResourceTable>(tenant: impl Into<String>, key: impl Into<String>) -> ConfigChange {
         ConfigChange::Remove { tenant: tenant.into(), kind: T::KIND, key: key.into() }
     }
 }

@@ -2,12 +2,12 @@
 //! start a new line, move the cursor or change the text direction (log injection: CWE-117, CWE-150).
 
 /// Escapes control characters and bidirectional marks in JSON style: `\u001b` for ESC.
-pub fn plain(text: &str) -> String {
+pub fn escape_controls(text: &str) -> String {
     escaped(text, &[])
 }
 
-/// Like [`plain`], but keeps line feeds.
-pub fn plain_lines(text: &str) -> String {
+/// Like [`escape_controls`], but keeps line feeds.
+pub fn escape_controls_multiline(text: &str) -> String {
     escaped(text, &['\n'])
 }
 
@@ -15,7 +15,7 @@ fn escaped(text: &str, kept: &[char]) -> String {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
-            c if kept.contains(&c) || !acts(c) => shown.push(c),
+            c if kept.contains(&c) || !needs_escape(c) => shown.push(c),
             '\n' => shown.push_str("\\n"),
             '\r' => shown.push_str("\\r"),
             '\t' => shown.push_str("\\t"),
@@ -26,10 +26,10 @@ fn escaped(text: &str, kept: &[char]) -> String {
 }
 
 /// Whether a character needs escaping: C0, DEL, C1, line separators and bidirectional marks.
-fn acts(c: char) -> bool {
-    let turns =
+fn needs_escape(c: char) -> bool {
+    let is_bidi =
         matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    c.is_control() || turns || matches!(c, '\u{2028}' | '\u{2029}')
+    c.is_control() || is_bidi || matches!(c, '\u{2028}' | '\u{2029}')
 }
 
 #[cfg(test)]
@@ -37,11 +37,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_would_act_is_shown_instead() {
-        assert_eq!(plain("Zoë (101) 日本"), "Zoë (101) 日本");
-        assert_eq!(plain("0\r\n2026 WARN n2 is down\t"), "0\\r\\n2026 WARN n2 is down\\t");
-        assert_eq!(plain("\0\u{1b}[31m\u{7f}\u{9b}2J"), "\\u0000\\u001b[31m\\u007f\\u009b2J");
-        assert_eq!(plain("a\u{202e}b\u{2028}c"), "a\\u202eb\\u2028c");
-        assert_eq!(plain_lines("a\r\nb\u{1b}\n"), "a\\r\nb\\u001b\n");
+    fn control_and_bidi_characters_are_escaped() {
+        assert_eq!(escape_controls("Zoë (101) 日本"), "Zoë (101) 日本");
+        assert_eq!(escape_controls("0\r\n2026 WARN n2 is down\t"), "0\\r\\n2026 WARN n2 is down\\t");
+        assert_eq!(escape_controls("\0\u{1b}[31m\u{7f}\u{9b}2J"), "\\u0000\\u001b[31m\\u007f\\u009b2J");
+        assert_eq!(escape_controls("a\u{202e}b\u{2028}c"), "a\\u202eb\\u2028c");
+        assert_eq!(escape_controls_multiline("a\r\nb\u{1b}\n"), "a\\r\nb\\u001b\n");
     }
 }

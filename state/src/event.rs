@@ -4,17 +4,17 @@ use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 
-use tandem_callflow::Joins;
+use tandem_callflow::MonitorMode;
 use tandem_encoding::Record;
 
-use crate::billing::Suspicion;
+use crate::billing::FraudReason;
 use crate::billing::money::Money;
 use crate::calls::{Cause, Party};
 use crate::ids::*;
 use crate::nodes::{LeaseEnd, NodeRecord};
 use crate::queues::Absence;
-use crate::registrations::{Binding, RefusedPhone, UnbindReason};
-use crate::trunks::Shortcoming;
+use crate::registrations::{AuthFailureReport, Binding, UnbindReason};
+use crate::trunks::DemotionReason;
 
 /// An event's ID: the log position, then the event's index within that entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Record)]
@@ -62,25 +62,25 @@ pub struct Event {
 pub enum EventKind {
     /// `call.created`
     #[n(1)]
-    CallCreated(#[n(1)] CallFacts),
+    CallCreated(#[n(1)] CallInfo),
     /// `call.ringing`
     #[n(2)]
-    CallRinging(#[n(1)] CallFacts),
+    CallRinging(#[n(1)] CallInfo),
     /// `call.answered`
     #[n(3)]
-    CallAnswered(#[n(1)] CallFacts),
+    CallAnswered(#[n(1)] CallInfo),
     /// `call.held`
     #[n(4)]
-    CallHeld(#[n(1)] CallFacts),
+    CallHeld(#[n(1)] CallInfo),
     /// `call.resumed`
     #[n(5)]
-    CallResumed(#[n(1)] CallFacts),
+    CallResumed(#[n(1)] CallInfo),
     /// `call.ended`, with the cause of its last attempt
     #[n(6)]
-    CallEnded(#[n(1)] CallFacts, #[n(2)] Cause),
+    CallEnded(#[n(1)] CallInfo, #[n(2)] Cause),
     /// `call.refused`: refused before a call was created
     #[n(7)]
-    CallRefused(#[n(1)] CallFacts, #[n(2)] Cause),
+    CallRefused(#[n(1)] CallInfo, #[n(2)] Cause),
     /// `registration.added`
     #[n(8)]
     RegistrationAdded(#[n(1)] Box<Binding>),
@@ -110,7 +110,7 @@ pub enum EventKind {
     NodeDown(#[n(1)] Box<NodeRecord>, #[n(2)] LeaseEnd),
     /// `call.moved`: the call continues on the node that the payload names
     #[n(17)]
-    CallMoved(#[n(1)] CallFacts, #[n(2)] Move),
+    CallMoved(#[n(1)] CallInfo, #[n(2)] CallMove),
     /// `node.draining`, or `node.undrained`
     #[n(18)]
     NodeDraining(#[n(1)] NodeId, #[n(2)] bool),
@@ -129,7 +129,7 @@ pub enum EventKind {
     AddressMoved(#[n(1)] AddressMove),
     /// `registration.refused`: a phone failed authentication, for the first time or after a gap
     #[n(23, since = 2)]
-    PhoneRefused(#[n(1)] Box<RefusedPhone>),
+    AuthFailed(#[n(1)] Box<AuthFailureReport>),
     /// `ban.added`: a host had too many failed logins
     #[n(24, since = 2)]
     BanAdded(#[n(1)] IpAddr),
@@ -138,10 +138,10 @@ pub enum EventKind {
     BanLifted(#[n(1)] IpAddr),
     /// `extension.suspected`: the extension reached half of a fraud threshold
     #[n(26, since = 2)]
-    ExtensionSuspected(#[n(1)] String, #[n(2)] Suspicion),
+    ExtensionSuspected(#[n(1)] String, #[n(2)] FraudReason),
     /// `extension.blocked`: fraud detection blocked the extension's outbound calls
     #[n(27, since = 2)]
-    ExtensionBlocked(#[n(1)] String, #[n(2)] Suspicion),
+    ExtensionBlocked(#[n(1)] String, #[n(2)] FraudReason),
     /// `extension.unblocked`
     #[n(28, since = 2)]
     ExtensionUnblocked(#[n(1)] String),
@@ -150,28 +150,28 @@ pub enum EventKind {
     AccountLow(#[n(1)] Money),
     /// `trunk.demoted`: the carrier performs badly, and is temporarily tried last
     #[n(30, since = 2)]
-    TrunkDemoted(#[n(1)] String, #[n(2)] Shortcoming),
+    TrunkDemoted(#[n(1)] String, #[n(2)] DemotionReason),
     /// `trunk.restored`: the trunk's demotion ended
     #[n(31, since = 2)]
     TrunkRestored(#[n(1)] String),
     /// `queue.joined` and the other queue events
     #[n(32, since = 2)]
-    Queue(#[n(1)] Box<QueueNews>),
+    Queue(#[n(1)] Box<QueueEvent>),
     /// `agent.paused`, `agent.left` or `agent.back`: a queue agent's availability changed
     #[n(33, since = 2)]
     Agent(#[n(1)] String, #[n(2)] Option<Absence>),
     /// `room.entered` and the other conference events
     #[n(34, since = 2)]
-    Room(#[n(1)] Box<RoomNews>),
+    Conference(#[n(1)] Box<ConferenceEvent>),
     /// `recording.started` and the other call recording events
     #[n(35, since = 2)]
-    Tape(#[n(1)] Box<TapeNews>),
+    Recording(#[n(1)] Box<RecordingEvent>),
     /// `call.observed` or `call.unobserved`: a supervisor started or stopped monitoring a call
     #[n(36, since = 2)]
-    Observed(#[n(1)] Box<ObserverNews>),
+    Monitor(#[n(1)] Box<MonitorEvent>),
     /// `appointment.due`: a scheduled call is due
     #[n(37, since = 2)]
-    AppointmentDue {
+    ScheduledCallDue {
         #[n(1)]
         tenant: TenantId,
         /// The ID of the scheduled call.
@@ -183,7 +183,7 @@ pub enum EventKind {
     },
     /// `appointment.missed`: a scheduled call was not answered, or its fax failed, and it is not retried
     #[n(38, since = 2)]
-    AppointmentMissed(#[n(1)] String),
+    ScheduledCallMissed(#[n(1)] String),
 }
 
 impl EventKind {
@@ -213,7 +213,7 @@ impl EventKind {
             EventKind::NodeReturned(..) => "node.returned",
             EventKind::NodeServing(_) => "node.serving",
             EventKind::AddressMoved(_) => "address.moved",
-            EventKind::PhoneRefused(_) => "registration.refused",
+            EventKind::AuthFailed(_) => "registration.refused",
             EventKind::BanAdded(_) => "ban.added",
             EventKind::BanLifted(_) => "ban.lifted",
             EventKind::ExtensionSuspected(..) => "extension.suspected",
@@ -222,23 +222,23 @@ impl EventKind {
             EventKind::AccountLow(_) => "account.low",
             EventKind::TrunkDemoted(..) => "trunk.demoted",
             EventKind::TrunkRestored(_) => "trunk.restored",
-            EventKind::Queue(news) => news.what.name(),
+            EventKind::Queue(news) => news.kind.name(),
             EventKind::Agent(_, Some(Absence::Paused(_))) => "agent.paused",
-            EventKind::Agent(_, Some(Absence::Away)) => "agent.left",
+            EventKind::Agent(_, Some(Absence::LoggedOut)) => "agent.left",
             EventKind::Agent(_, None) => "agent.back",
-            EventKind::Room(news) => news.what.name(),
-            EventKind::Tape(news) => news.what.name(),
-            EventKind::Observed(news) if news.joins.is_some() => "call.observed",
-            EventKind::Observed(_) => "call.unobserved",
-            EventKind::AppointmentDue { .. } => "appointment.due",
-            EventKind::AppointmentMissed(_) => "appointment.missed",
+            EventKind::Conference(news) => news.kind.name(),
+            EventKind::Recording(news) => news.kind.name(),
+            EventKind::Monitor(news) if news.mode.is_some() => "call.observed",
+            EventKind::Monitor(_) => "call.unobserved",
+            EventKind::ScheduledCallDue { .. } => "appointment.due",
+            EventKind::ScheduledCallMissed(_) => "appointment.missed",
         }
     }
 }
 
 /// A call's move to a new owner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub struct Move {
+pub struct CallMove {
     /// The former owner.
     #[n(1)]
     pub from: NodeId,
@@ -248,7 +248,7 @@ pub struct Move {
     /// The former owner's process is known to have exited. An owner that only went silent may still relay the call's
     /// media.
     #[n(3)]
-    pub is_proven: bool,
+    pub exit_confirmed: bool,
 }
 
 /// A service address's move from one node to another.
@@ -264,21 +264,21 @@ pub struct AddressMove {
 
 /// An event about a caller in a queue. All queue statistics are computed from these.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct QueueNews {
+pub struct QueueEvent {
     #[n(1)]
-    pub call: CallFacts,
+    pub call: CallInfo,
     #[n(2)]
     pub queue: String,
     /// The time at which the caller joined the queue.
     #[n(3)]
     pub since: ClusterTime,
     #[n(4)]
-    pub what: QueueStep,
+    pub kind: QueueEventKind,
 }
 
 /// The type of a [`QueueEvent`].
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub enum QueueStep {
+pub enum QueueEventKind {
     /// `queue.joined`
     #[n(1)]
     Joined,
@@ -326,49 +326,49 @@ pub enum QueueStep {
         answered: ClusterTime,
         /// The agent's wrap-up time.
         #[n(3)]
-        rests_ms: u64,
+        wrap_up_ms: u64,
     },
     /// `queue.callback`: the caller hung up, and is called back on reaching the head of the queue
     #[n(9)]
-    Postponed,
+    CallbackRequested,
     /// `queue.returned`: the caller answered the callback, and waits at the former position
     #[n(10)]
-    Returned,
+    CallbackAnswered,
 }
 
-impl QueueStep {
+impl QueueEventKind {
     /// The name that subscribers see.
     pub fn name(&self) -> &'static str {
         match self {
-            QueueStep::Joined => "queue.joined",
-            QueueStep::Offered { .. } => "queue.offered",
-            QueueStep::Missed(_) => "queue.missed",
-            QueueStep::Answered { .. } => "queue.answered",
-            QueueStep::TurnedAway(_) => "queue.turned_away",
-            QueueStep::Left => "queue.left",
-            QueueStep::Abandoned => "queue.abandoned",
-            QueueStep::Served { .. } => "queue.served",
-            QueueStep::Postponed => "queue.callback",
-            QueueStep::Returned => "queue.returned",
+            QueueEventKind::Joined => "queue.joined",
+            QueueEventKind::Offered { .. } => "queue.offered",
+            QueueEventKind::Missed(_) => "queue.missed",
+            QueueEventKind::Answered { .. } => "queue.answered",
+            QueueEventKind::TurnedAway(_) => "queue.turned_away",
+            QueueEventKind::Left => "queue.left",
+            QueueEventKind::Abandoned => "queue.abandoned",
+            QueueEventKind::Served { .. } => "queue.served",
+            QueueEventKind::CallbackRequested => "queue.callback",
+            QueueEventKind::CallbackAnswered => "queue.returned",
         }
     }
 }
 
 /// An event about a conference participant, or about a change that the participant made to the conference.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct RoomNews {
+pub struct ConferenceEvent {
     /// The participant's call.
     #[n(1)]
-    pub call: CallFacts,
+    pub call: CallInfo,
     #[n(2)]
     pub room: String,
     #[n(3)]
-    pub what: RoomStep,
+    pub kind: ConferenceEventKind,
 }
 
 /// The type of a [`ConferenceEvent`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub enum RoomStep {
+pub enum ConferenceEventKind {
     /// `room.entered`
     #[n(1)]
     Entered,
@@ -390,34 +390,34 @@ pub enum RoomStep {
     Over,
 }
 
-impl RoomStep {
+impl ConferenceEventKind {
     /// The name that subscribers see.
     pub fn name(&self) -> &'static str {
         match self {
-            RoomStep::Entered => "room.entered",
-            RoomStep::Left => "room.left",
-            RoomStep::Muted(true) => "room.muted",
-            RoomStep::Muted(false) => "room.unmuted",
-            RoomStep::Locked(true) => "room.locked",
-            RoomStep::Locked(false) => "room.opened",
-            RoomStep::Full => "room.turned_away",
-            RoomStep::Over => "room.over",
+            ConferenceEventKind::Entered => "room.entered",
+            ConferenceEventKind::Left => "room.left",
+            ConferenceEventKind::Muted(true) => "room.muted",
+            ConferenceEventKind::Muted(false) => "room.unmuted",
+            ConferenceEventKind::Locked(true) => "room.locked",
+            ConferenceEventKind::Locked(false) => "room.opened",
+            ConferenceEventKind::Full => "room.turned_away",
+            ConferenceEventKind::Over => "room.over",
         }
     }
 }
 
 /// A change in the recording status of a call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct TapeNews {
+pub struct RecordingEvent {
     #[n(1)]
-    pub call: CallFacts,
+    pub call: CallInfo,
     #[n(2)]
-    pub what: TapeStep,
+    pub kind: RecordingEventKind,
 }
 
 /// The type of a [`RecordingEvent`].
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub enum TapeStep {
+pub enum RecordingEventKind {
     /// `recording.started`
     #[n(1)]
     Started {
@@ -436,37 +436,37 @@ pub enum TapeStep {
     Refused(#[n(1)] String),
 }
 
-impl TapeStep {
+impl RecordingEventKind {
     /// The name that subscribers see.
     pub fn name(&self) -> &'static str {
         match self {
-            TapeStep::Started { .. } => "recording.started",
-            TapeStep::Stopped => "recording.stopped",
-            TapeStep::Refused(_) => "recording.refused",
+            RecordingEventKind::Started { .. } => "recording.started",
+            RecordingEventKind::Stopped => "recording.stopped",
+            RecordingEventKind::Refused(_) => "recording.refused",
         }
     }
 }
 
 /// A change in a supervisor's monitoring (monitor, whisper, barge) of a call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct ObserverNews {
+pub struct MonitorEvent {
     /// The supervisor's own call.
     #[n(1)]
-    pub call: CallFacts,
+    pub call: CallInfo,
     /// The monitored call.
     #[n(2)]
-    pub of: CallId,
+    pub monitored: CallId,
     /// The monitored agent's extension.
     #[n(3)]
     pub agent: String,
     /// `None` when monitoring ends.
     #[n(4)]
-    pub joins: Option<Joins>,
+    pub mode: Option<MonitorMode>,
 }
 
 /// The fields that every call event has.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct CallFacts {
+pub struct CallInfo {
     #[n(1)]
     pub id: CallId,
     /// Stays the same across transfers.

@@ -1,6 +1,6 @@
 //! Builders and prepared states for the crate's unit tests.
 
-use crate::archive::Fact;
+use crate::archive::ArchivePayload;
 use crate::config::*;
 use crate::*;
 
@@ -113,7 +113,7 @@ pub(crate) fn leased() -> State {
 }
 
 pub(crate) fn renew(epoch: u64, attempt: u64) -> Command {
-    Command::Renew { node_epoch: NodeEpoch(epoch), attempt, lease_ms: 1_800, mark: Mark::default() }
+    Command::Renew { node_epoch: NodeEpoch(epoch), attempt, lease_ms: 1_800, mark: DiskProgress::default() }
 }
 
 pub(crate) fn expire(node: u64, epoch: u64, last_renewal: u64) -> Command {
@@ -207,7 +207,7 @@ pub(crate) fn create_call(id: u64) -> Command {
 pub(crate) fn create_call_with(id: u64, change: CallChange) -> Command {
     let owner = if id == 2 { NodeId(2) } else { NodeId(1) };
     let ring_until = ClusterTime(60_000);
-    let step = Step { id: "dial".into(), kind: StepKind::Dial { number: "102".into(), ring_until } };
+    let step = ProgramStep { id: "dial".into(), kind: StepKind::Dial { number: "102".into(), ring_until } };
     let call = NewCall {
         id: CallId(u128::from(id)),
         interaction: InteractionId(u128::from(id)),
@@ -217,7 +217,7 @@ pub(crate) fn create_call_with(id: u64, change: CallChange) -> Command {
         from: party("101"),
         to: party("102"),
         start: ClusterTime(u64::MAX),
-        program: Program { flow: String::new(), path: vec![step], recorded: 0, payer: None },
+        program: Program { flow: String::new(), path: vec![step], recordings_done: 0, payer: None },
         change,
     };
     Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None }
@@ -248,29 +248,33 @@ pub(crate) fn refuse_call(id: u128, cause: Cause) -> Command {
 
 /// The CDRs that an entry wrote.
 pub(crate) fn cdrs(applied: &Applied) -> Vec<Cdr> {
-    let of = |archived: &archive::Archived| match &archived.record.fact {
-        Fact::Cdr(cdr) => Some((**cdr).clone()),
-        Fact::Event(_) | Fact::Audit(_) | Fact::Entry(_) => None,
+    let of = |archived: &archive::Archived| match &archived.record.payload {
+        ArchivePayload::Cdr(cdr) => Some((**cdr).clone()),
+        ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Entry(_) => None,
     };
     applied.archive.iter().filter_map(of).collect()
 }
 
 pub(crate) fn ledger(applied: &Applied) -> Vec<LedgerEntry> {
-    let of = |archived: &archive::Archived| match &archived.record.fact {
-        Fact::Entry(entry) => Some((**entry).clone()),
-        Fact::Event(_) | Fact::Audit(_) | Fact::Cdr(_) => None,
+    let of = |archived: &archive::Archived| match &archived.record.payload {
+        ArchivePayload::Entry(entry) => Some((**entry).clone()),
+        ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Cdr(_) => None,
     };
     applied.archive.iter().filter_map(of).collect()
 }
 
 /// Like [`started`], but acme has an account with this balance. Calls to the prefix +4 cost 0.10 per minute.
-pub(crate) fn paying(balance: &str) -> State {
+pub(crate) fn with_account(balance: &str) -> State {
     let mut state = started();
     state.apply_version = 2;
     let rate = r#"{"prefix":"+4","per_minute":"0.10","increments":"60/60"}"#;
     let rates = vec![serde_json::from_str(rate).unwrap()];
     let deck = RateDeck { name: "retail".into(), currency: "GBP".into(), rates, ..RateDeck::default() };
-    let terms = Terms { balance: balance.parse().unwrap(), rate_deck: "retail".into(), ..Terms::default() };
+    let terms = AccountSettings {
+        balance: balance.parse().unwrap(),
+        rate_deck: "retail".into(),
+        ..AccountSettings::default()
+    };
     let tenant = Tenant { account: Some(Box::new(terms)), ..tenant("acme") };
     let changes = vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)];
     run(&mut state, propose(1, 60, configure(changes))).outcomes[0].clone().unwrap();
@@ -288,9 +292,9 @@ pub(crate) fn paid_attempt(state: &State, number: &str, paid_s: u32) -> Attempt 
         paid_s,
         class: NumberClass::International,
         since: ClusterTime(0),
-        turns: Vec::new(),
+        price_steps: Vec::new(),
         free_s: 0,
-        resold: None,
+        reseller_charge: None,
     };
     Attempt {
         to: party(number),
@@ -309,19 +313,19 @@ pub(crate) fn create_paid(id: u64, attempt: Attempt) -> Command {
     Command::CreateCall { node_epoch, call, invite }
 }
 
-/// A fake [`Edge`] whose digests and secrets show their inputs.
-pub(crate) struct Told;
+/// A fake [`ResourceEnv`] whose digests and secrets show their inputs.
+pub(crate) struct FakeEnv;
 
-impl Edge for Told {
+impl ResourceEnv for FakeEnv {
     fn digests(&self, user: &str, domain: &str, password: &str) -> Digests {
         Digests { md5: format!("{user}:{domain}:{password}"), sha256: String::new() }
     }
 
-    fn draw(&self) -> String {
+    fn generate_secret(&self) -> String {
         "drawn by nobody else".into()
     }
 
-    fn derived(&self, secret: &str) -> String {
+    fn derive_secret(&self, secret: &str) -> String {
         format!("from {secret}")
     }
 
@@ -329,11 +333,11 @@ impl Edge for Told {
         ClusterTime(1_000)
     }
 
-    fn hashed(&self, password: &str, _known: &str) -> String {
+    fn hash_password(&self, password: &str, _known: &str) -> String {
         format!("$argon2id$v=19$m=19456,t=2,p=1${password}$of-the-tests")
     }
 
-    fn knows_zone(&self, name: &str) -> bool {
+    fn is_time_zone(&self, name: &str) -> bool {
         name != "Europe/Nowhere"
     }
 }

@@ -13,13 +13,13 @@ use crate::tables::State;
 /// A violated invariant.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invariant {number} is violated: {what}")]
-pub struct Broken {
+pub struct InvariantViolation {
     pub number: u8,
     /// The table or row that violates it.
     pub what: String,
 }
 
-type Checked = Result<(), Broken>;
+type Checked = Result<(), InvariantViolation>;
 
 macro_rules! resources {
     ($($number:tt $list:ident $type:ident,)*) => {
@@ -29,10 +29,10 @@ macro_rules! resources {
                 $(
                     for ((owner, key), one) in &self.config.$list {
                         let is_known = $type::IS_TENANT || self.tenant(*owner).is_some();
-                        let is_of_provider = $type::IS_OF_PROVIDER && *owner == TenantId::PROVIDER;
+                        let is_provider_role = $type::PROVIDER_OWNED && *owner == TenantId::PROVIDER;
                         let refers = one.refers_to().iter().all(|to| self.has(*owner, to));
-                        let fine = (is_known || is_of_provider) && one.key() == key && refers;
-                        holds(3, fine, || format!("{} {owner}/{key}", $type::NOUN))?;
+                        let fine = (is_known || is_provider_role) && one.key() == key && refers;
+                        ensure(3, fine, || format!("{} {owner}/{key}", $type::NOUN))?;
                     }
                 )*
                 Ok(())
@@ -46,58 +46,58 @@ crate::for_each_resource!(resources);
 impl State {
     /// Checks all invariants. Scans every table.
     pub fn check_invariants(&self) -> Checked {
-        self.derived_tables_are_as_rebuilt()?;
+        self.derived_tables_match_a_rebuild()?;
         self.names_are_unique()?;
         self.resources_have_an_owner()?;
         self.bindings_have_an_extension_and_are_not_from_the_future()?;
-        self.calls_and_legs_know_each_other()?;
+        self.calls_and_legs_refer_to_each_other()?;
         self.calls_have_an_owner_and_a_tenant()?;
         self.times_of_calls_are_in_order()?;
         self.windows_are_trimmed_and_bounded()?;
         self.tables_are_bounded()?;
-        self.leases_are_of_nodes_and_not_from_the_future()?;
-        self.addresses_are_of_nodes()?;
-        self.nobody_is_offered_twice()
+        self.leases_match_nodes_and_are_not_from_the_future()?;
+        self.service_addresses_belong_to_nodes()?;
+        self.queue_positions_and_offers_are_unique()
     }
 
     /// 1: the derived tables equal those rebuilt from the primary tables.
-    fn derived_tables_are_as_rebuilt(&self) -> Checked {
+    fn derived_tables_match_a_rebuild(&self) -> Checked {
         let mut rebuilt = self.clone();
         rebuilt.rebuild_derived();
-        holds(1, rebuilt.tenants.by_name == self.tenants.by_name, || "tenants by name".to_owned())?;
-        holds(1, rebuilt.index.claims == self.index.claims, || "claims".to_owned())?;
-        holds(1, rebuilt.tenants.tokens == self.tenants.tokens, || "tokens by hash".to_owned())?;
-        holds(1, rebuilt.index.references == self.index.references, || "references".to_owned())?;
-        holds(1, rebuilt.registrations.per_node == self.registrations.per_node, || {
+        ensure(1, rebuilt.tenants.by_name == self.tenants.by_name, || "tenants by name".to_owned())?;
+        ensure(1, rebuilt.index.claims == self.index.claims, || "claims".to_owned())?;
+        ensure(1, rebuilt.tenants.tokens == self.tenants.tokens, || "tokens by hash".to_owned())?;
+        ensure(1, rebuilt.index.references == self.index.references, || "references".to_owned())?;
+        ensure(1, rebuilt.registrations.per_node == self.registrations.per_node, || {
             format!("{:?} for {:?}", self.registrations.per_node, rebuilt.registrations.per_node)
         })?;
-        holds(1, rebuilt.calls.per_extension == self.calls.per_extension, || {
+        ensure(1, rebuilt.calls.per_extension == self.calls.per_extension, || {
             "calls by extension".to_owned()
         })?;
-        holds(1, rebuilt.trunks.channels_in_use == self.trunks.channels_in_use, || {
+        ensure(1, rebuilt.trunks.channels_in_use == self.trunks.channels_in_use, || {
             "calls by trunk".to_owned()
         })?;
-        holds(1, rebuilt.queues.waiting == self.queues.waiting, || "callers in queues".to_owned())?;
-        holds(1, rebuilt.queues.offers == self.queues.offers, || "queue offers".to_owned())?;
-        holds(1, rebuilt.calls.monitors == self.calls.monitors, || "monitored calls".to_owned())?;
-        holds(1, rebuilt.recordings.active == self.recordings.active, || "active recordings".to_owned())?;
-        holds(1, rebuilt.conferences.participants == self.conferences.participants, || {
+        ensure(1, rebuilt.queues.waiting == self.queues.waiting, || "callers in queues".to_owned())?;
+        ensure(1, rebuilt.queues.offers == self.queues.offers, || "queue offers".to_owned())?;
+        ensure(1, rebuilt.calls.monitors == self.calls.monitors, || "monitored calls".to_owned())?;
+        ensure(1, rebuilt.recordings.active == self.recordings.active, || "active recordings".to_owned())?;
+        ensure(1, rebuilt.conferences.participants == self.conferences.participants, || {
             "conference participants".to_owned()
         })?;
-        holds(1, rebuilt.billing.reservations == self.billing.reservations, || {
+        ensure(1, rebuilt.billing.reservations == self.billing.reservations, || {
             "reservations by extension".to_owned()
         })?;
-        holds(1, rebuilt.tenants.usage == self.tenants.usage, || {
+        ensure(1, rebuilt.tenants.usage == self.tenants.usage, || {
             format!("{:?} for {:?}", self.tenants.usage, rebuilt.tenants.usage)
         })?;
-        holds(1, rebuilt.registrations.expiries == self.registrations.expiries, || {
+        ensure(1, rebuilt.registrations.expiries == self.registrations.expiries, || {
             "bindings by expiry".to_owned()
         })?;
-        holds(1, rebuilt.calls.by_sip_call_id == self.calls.by_sip_call_id, || {
+        ensure(1, rebuilt.calls.by_sip_call_id == self.calls.by_sip_call_id, || {
             "callers by Call-ID".to_owned()
         })?;
-        holds(1, rebuilt.nodes.key_expiries == self.nodes.key_expiries, || "keys by expiry".to_owned())?;
-        holds(1, rebuilt.nodes.node_keys == self.nodes.node_keys, || {
+        ensure(1, rebuilt.nodes.key_expiries == self.nodes.key_expiries, || "keys by expiry".to_owned())?;
+        ensure(1, rebuilt.nodes.node_keys == self.nodes.node_keys, || {
             format!("{} idempotency keys of nodes", self.nodes.node_keys)
         })
     }
@@ -108,11 +108,11 @@ impl State {
         let ids: BTreeSet<TenantId> = rows.keys().map(|(id, _)| *id).collect();
         let domains: BTreeSet<&str> = rows.values().map(|tenant| tenant.domain.as_str()).collect();
         let unique = [ids.len(), domains.len(), self.tenants.by_name.len()] == [rows.len(); 3];
-        holds(2, unique, || "duplicate tenant name, domain or ID".to_owned())?;
+        ensure(2, unique, || "duplicate tenant name, domain or ID".to_owned())?;
         let names: BTreeSet<&str> = self.nodes.records.values().map(|node| node.name.as_str()).collect();
-        holds(2, names.len() == self.nodes.records.len(), || "duplicate node name".to_owned())?;
+        ensure(2, names.len() == self.nodes.records.len(), || "duplicate node name".to_owned())?;
         let last = ids.last().copied().unwrap_or_default();
-        holds(2, last <= self.tenants.last_id, || format!("tenant {last}"))
+        ensure(2, last <= self.tenants.last_id, || format!("tenant {last}"))
     }
 
     /// 4: a binding is stored under its own key, its extension and node exist, and it is not from the future.
@@ -123,20 +123,20 @@ impl State {
             let known =
                 self.extension(row.0, &row.1).is_some() && self.nodes.records.contains_key(&spec.flow.node);
             let past = binding.revision.0 <= self.position && binding.since <= self.time;
-            holds(4, own && known && past, || format!("binding {row:?}"))?;
+            ensure(4, own && known && past, || format!("binding {row:?}"))?;
         }
         Ok(())
     }
 
     /// 5: a call's legs are in the leg table and refer back to the call, and every leg has a call.
-    fn calls_and_legs_know_each_other(&self) -> Checked {
+    fn calls_and_legs_refer_to_each_other(&self) -> Checked {
         let mut legs = 0;
         for (id, call) in &self.calls.active {
             let mine = |leg: &LegId| {
                 self.calls.legs.get(leg).is_some_and(|record| record.call == *id && record.id == *leg)
             };
             let bridged = call.bridge.keys().all(|leg| call.legs.contains(leg));
-            holds(5, call.id == *id && bridged && call.legs.iter().all(mine), || format!("call {id}"))?;
+            ensure(5, call.id == *id && bridged && call.legs.iter().all(mine), || format!("call {id}"))?;
             legs += call.legs.len();
         }
         let inside = self.calls.legs.values().filter(|leg| leg.trunk.is_empty()).count();
@@ -146,8 +146,8 @@ impl State {
             .values()
             .map(|legs| usize::try_from(*legs).unwrap_or(usize::MAX))
             .sum();
-        holds(5, inside == engaged, || format!("{inside} legs without a trunk, {engaged} by number"))?;
-        holds(5, legs == self.calls.legs.len(), || {
+        ensure(5, inside == engaged, || format!("{inside} legs without a trunk, {engaged} by number"))?;
+        ensure(5, legs == self.calls.legs.len(), || {
             format!("{} leg rows, {legs} in calls", self.calls.legs.len())
         })
     }
@@ -156,7 +156,7 @@ impl State {
     fn calls_have_an_owner_and_a_tenant(&self) -> Checked {
         for (id, call) in &self.calls.active {
             let known = self.nodes.records.contains_key(&call.owner) && self.tenant(call.tenant).is_some();
-            holds(6, known, || format!("call {id}"))?;
+            ensure(6, known, || format!("call {id}"))?;
         }
         Ok(())
     }
@@ -165,13 +165,13 @@ impl State {
     fn times_of_calls_are_in_order(&self) -> Checked {
         for (id, call) in &self.calls.active {
             let answer = call.answer.unwrap_or(self.time);
-            holds(7, call.start <= answer && answer <= self.time, || format!("call {id}"))?;
+            ensure(7, call.start <= answer && answer <= self.time, || format!("call {id}"))?;
             for (number, attempt) in &call.attempts {
                 let answer = attempt.answer.unwrap_or(attempt.start);
                 let end = attempt.end.as_ref().map_or(self.time, |end| end.at);
                 let ordered = call.start <= attempt.start && attempt.start <= answer && answer <= end;
-                let fine = ordered && end <= self.time && attempt.number == *number;
-                holds(7, fine, || format!("attempt {number} of call {id}"))?;
+                let is_ok = ordered && end <= self.time && attempt.number == *number;
+                ensure(7, is_ok, || format!("attempt {number} of call {id}"))?;
             }
         }
         Ok(())
@@ -181,65 +181,67 @@ impl State {
     fn windows_are_trimmed_and_bounded(&self) -> Checked {
         for (node, window) in &self.nodes.windows {
             let lowest = window.outcomes.get_min().map_or(u64::MAX, |(seq, _)| *seq);
-            let fine = lowest >= window.low_water && window.outcomes.len() <= OUTCOMES_MAX;
-            holds(8, fine, || format!("window of node {node}"))?;
+            let is_ok = lowest >= window.low_water && window.outcomes.len() <= OUTCOMES_MAX;
+            ensure(8, is_ok, || format!("window of node {node}"))?;
         }
         Ok(())
     }
 
     /// 9: tables stay within their size limits.
     fn tables_are_bounded(&self) -> Checked {
-        holds(9, self.nodes.records.len() <= NODES_MAX, || "nodes".to_owned())?;
-        holds(9, self.nodes.windows.len() <= WINDOWS_MAX, || "windows".to_owned())?;
-        holds(9, self.config.tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
+        ensure(9, self.nodes.records.len() <= NODES_MAX, || "nodes".to_owned())?;
+        ensure(9, self.nodes.windows.len() <= WINDOWS_MAX, || "windows".to_owned())?;
+        ensure(9, self.config.tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
         let clients = self.nodes.idempotency.len().saturating_sub(self.nodes.node_keys);
-        holds(9, self.registrations.failures.len() <= REFUSED_MAX, || "failed authentications".to_owned())?;
-        holds(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
-        holds(9, self.nodes.node_keys <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
+        ensure(9, self.registrations.failures.len() <= AUTH_FAILURES_MAX, || {
+            "failed authentications".to_owned()
+        })?;
+        ensure(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
+        ensure(9, self.nodes.node_keys <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
         for (id, call) in &self.calls.active {
             let attempts = call.attempts.keys().all(|number| (1..=ATTEMPTS_MAX).contains(number));
-            holds(9, attempts && call.legs.len() <= LEGS_MAX, || format!("call {id}"))?;
+            ensure(9, attempts && call.legs.len() <= LEGS_MAX, || format!("call {id}"))?;
         }
         Ok(())
     }
 
     /// 10: nodes and lease records correspond one to one. No renewal or disk mark is from the future.
-    fn leases_are_of_nodes_and_not_from_the_future(&self) -> Checked {
-        holds(10, self.nodes.leases.keys().eq(self.nodes.records.keys()), || "leases and nodes".to_owned())?;
+    fn leases_match_nodes_and_are_not_from_the_future(&self) -> Checked {
+        ensure(10, self.nodes.leases.keys().eq(self.nodes.records.keys()), || "leases and nodes".to_owned())?;
         for (node, lease) in &self.nodes.leases {
             let past =
                 lease.last_renewal.max(lease.mark.position) <= self.position && lease.renewed <= self.time;
-            holds(10, past && lease.lease_ms <= LEASE_MS_MAX, || format!("lease of node {node}"))?;
+            ensure(10, past && lease.lease_ms <= LEASE_MS_MAX, || format!("lease of node {node}"))?;
         }
         Ok(())
     }
 
     /// 11: the home and the holder of a service address are existing nodes.
-    fn addresses_are_of_nodes(&self) -> Checked {
+    fn service_addresses_belong_to_nodes(&self) -> Checked {
         for (address, ServiceAddress { home, holder }) in &self.nodes.service_addresses {
             let known = self.nodes.records.contains_key(home) && self.nodes.records.contains_key(holder);
-            holds(11, known, || format!("address {address}"))?;
+            ensure(11, known, || format!("address {address}"))?;
         }
         Ok(())
     }
 
     /// 12: queue positions are unique, and no agent is offered two callers at once.
-    fn nobody_is_offered_twice(&self) -> Checked {
-        let (mut places, mut offers) = (BTreeSet::new(), BTreeSet::new());
+    fn queue_positions_and_offers_are_unique(&self) -> Checked {
+        let (mut positions, mut offers) = (BTreeSet::new(), BTreeSet::new());
         for call in self.calls.active.values() {
             let Some(queued) = &call.queued else { continue };
-            let is_known = queued.place <= self.queues.last_position && places.insert(queued.place);
-            holds(12, is_known, || format!("queue position {} of call {}", queued.place, call.id))?;
+            let is_known = queued.position <= self.queues.last_position && positions.insert(queued.position);
+            ensure(12, is_known, || format!("queue position {} of call {}", queued.position, call.id))?;
             let QueueStage::Offered(to) = &queued.stage else { continue };
-            let fine = to.iter().all(|one| offers.insert((call.tenant, one)));
-            holds(12, fine, || format!("{to:?} are offered call {} and another call", call.id))?;
+            let is_ok = to.iter().all(|one| offers.insert((call.tenant, one)));
+            ensure(12, is_ok, || format!("{to:?} are offered call {} and another call", call.id))?;
         }
         Ok(())
     }
 }
 
-fn holds(number: u8, fine: bool, what: impl FnOnce() -> String) -> Checked {
-    if fine { Ok(()) } else { Err(Broken { number, what: what() }) }
+fn ensure(number: u8, is_ok: bool, what: impl FnOnce() -> String) -> Checked {
+    if is_ok { Ok(()) } else { Err(InvariantViolation { number, what: what() }) }
 }
 
 #[cfg(test)]
@@ -250,7 +252,7 @@ mod tests {
     use crate::nodes::LeaseRecord;
 
     #[test]
-    fn each_invariant_finds_its_break() {
+    fn each_invariant_detects_its_violation() {
         let mut state = started();
         run(&mut state, propose(1, 80, bind("101", 1)));
         run(&mut state, propose(1, 81, create_call(1)));

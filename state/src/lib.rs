@@ -50,33 +50,34 @@ pub mod tables;
 pub mod tenants;
 pub mod trunks;
 
-pub use billing::reservation::STRETCH_S;
+pub use billing::reservation::RESERVATION_S;
 pub use billing::{
-    Account, Block, Caller, Charge, Correction, EntryKind, Exposure, LedgerEntry, Month, NewEntry, Outlay,
-    Period, Periods, Resold, Subscription, Suspicion, Turn, WHOLE_TENANT,
+    Account, CallerCounters, Charge, ClosedMonth, Correction, EntryKind, Exposure, FraudBlock, FraudReason,
+    LedgerEntry, NewEntry, Period, PeriodBounds, PlanSubscription, PriceStep, ResellerCharge, Spend,
+    WHOLE_TENANT,
 };
 pub use calls::{
-    APPOINTMENT, ASKS_PIN, Attempt, AttemptEnd, BridgeRole, Call, CallChange, CallDirection, CallNote,
-    CallPhase, Cause, Cdr, DialogRecord, Initiator, Invite, LegDirection, LegRecord, MediaRecord, NewCall,
-    Observer, Party, Program, Quality, RefusedCall, Step, StepKind,
+    Attempt, AttemptEnd, BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Cause, Cdr,
+    DialogRecord, Initiator, Invite, LegDirection, LegRecord, MediaRecord, MonitorSession, NewCall,
+    ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, Program, ProgramStep, Quality, RefusedCall, StepKind,
 };
 pub use command::{Batch, Command, Origin, Principal, Proposal};
-pub use conferences::{RoomChange, Seat};
+pub use conferences::{ConferenceChange, ParticipantRecord};
 pub use event::{Event, EventId, EventKind};
 pub use ids::*;
-pub use invariants::Broken;
-pub use nodes::{LeaseEnd, LeaseRecord, Mark, NodeRecord, Role, ServiceAddress, is_node_name};
+pub use invariants::InvariantViolation;
+pub use nodes::{DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, Role, ServiceAddress, is_node_name};
 pub use numbers::calling_code::without_national_prefix;
 pub use numbers::class::NumberClass;
 pub use outcome::{Applied, Outcome, Refusal, Reply};
-pub use queues::{Absence, Agent, AgentState, QueueFigures, QueueStage, Queued, Subject};
-pub use recordings::Tape;
+pub use queues::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
+pub use recordings::RecordingStatus;
 pub use registrations::{
-    Binding, BindingKey, Flow, Guesser, NewBinding, PhoneStatus, Refused, RefusedFor, RefusedPhone,
-    RefusedRow, Transport, UnbindReason,
+    AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, Binding, BindingKey, FailingHost,
+    Flow, NewBinding, PhoneStatus, Transport, UnbindReason,
 };
 pub use tables::State;
 /// Dry runs of a call flow, without a call.
 pub use tandem_callflow::simulation;
-pub use tenants::Guesses;
-pub use trunks::{Carried, Demotion, Service, Share, Shortcoming};
+pub use tenants::PinFailures;
+pub use trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};

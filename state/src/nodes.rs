@@ -19,7 +19,7 @@ use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId};
 use crate::outcome::Outcome;
 use crate::tables::State;
 
-pub use record::{LeaseEnd, LeaseRecord, Mark, NodeRecord, Role, ServiceAddress, is_node_name};
+pub use record::{DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, Role, ServiceAddress, is_node_name};
 
 /// The replicated tables of nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -31,9 +31,9 @@ pub struct NodeTables {
     /// Floating SIP addresses, which move to another node when their holder fails.
     pub service_addresses: OrdMap<IpAddr, ServiceAddress>,
     /// Recent outcomes per node, so that a retried command applies only once.
-    pub windows: OrdMap<NodeId, Window>,
+    pub windows: OrdMap<NodeId, DedupWindow>,
     /// Idempotency keys, kept for 24 h for API clients and for ten minutes for nodes.
-    pub idempotency: OrdMap<(Principal, String), KeptReply>,
+    pub idempotency: OrdMap<(Principal, String), CachedOutcome>,
     /// Derived: idempotency keys by expiry, for `Tick`.
     pub key_expiries: OrdMap<(ClusterTime, Principal, String), ()>,
     /// Derived: the number of idempotency keys that belong to nodes.
@@ -47,7 +47,7 @@ pub struct NodeTables {
 
 /// The deduplication window of one node: the outcomes that it may still ask for by retrying.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
-pub struct Window {
+pub struct DedupWindow {
     /// The latest incarnation seen.
     #[n(1)]
     pub incarnation: Incarnation,
@@ -61,7 +61,7 @@ pub struct Window {
 
 /// An outcome cached under an idempotency key.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct KeptReply {
+pub struct CachedOutcome {
     /// SHA-256 of the request.
     #[n(1)]
     pub body_hash: [u8; 32],
@@ -71,7 +71,7 @@ pub struct KeptReply {
     pub expires: ClusterTime,
 }
 
-pub(crate) fn is_of_node(principal: &Principal) -> bool {
+pub(crate) fn is_node(principal: &Principal) -> bool {
     match principal {
         Principal::Node(_) => true,
         Principal::Token(_) => false,
@@ -87,20 +87,23 @@ impl State {
 
     /// Whether a node's lease has ended.
     pub fn is_down(&self, node: NodeId) -> bool {
-        !self.nodes.leases.get(&node).is_some_and(|lease| lease.stands)
+        !self.nodes.leases.get(&node).is_some_and(|lease| lease.is_active)
     }
 
-    pub(crate) fn put_key(&mut self, row: (Principal, String), kept: KeptReply) {
+    pub(crate) fn put_idempotency_key(&mut self, row: (Principal, String), kept: CachedOutcome) {
         self.nodes.key_expiries.insert((kept.expires, row.0.clone(), row.1.clone()), ());
-        let of_node = usize::from(is_of_node(&row.0));
+        let of_node = usize::from(is_node(&row.0));
         if self.nodes.idempotency.insert(row, kept).is_none() {
             self.nodes.node_keys += of_node;
         }
     }
 
     /// Removes an expired idempotency key.
-    pub(crate) fn take_key(&mut self, (expires, principal, key): (ClusterTime, Principal, String)) {
-        let of_node = usize::from(is_of_node(&principal));
+    pub(crate) fn remove_idempotency_key(
+        &mut self,
+        (expires, principal, key): (ClusterTime, Principal, String),
+    ) {
+        let of_node = usize::from(is_node(&principal));
         self.nodes.key_expiries.remove(&(expires, principal.clone(), key.clone()));
         if self.nodes.idempotency.remove(&(principal, key)).is_some() {
             self.nodes.node_keys = self.nodes.node_keys.saturating_sub(of_node);

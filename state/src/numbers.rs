@@ -10,7 +10,7 @@ use crate::tables::State;
 
 impl State {
     /// Looks up a DID in E.164 form, and returns it with its tenant.
-    pub fn outside_number(&self, number: &str) -> Option<(TenantId, &Number)> {
+    pub fn find_did(&self, number: &str) -> Option<(TenantId, &Number)> {
         let (tenant, key) = self.index.claims.get(&(Kind::Number, number.to_owned()))?;
         Some((*tenant, self.find(*tenant, key)?))
     }

@@ -8,11 +8,11 @@ pub(crate) mod statistics;
 use imbl::OrdMap;
 
 use crate::calls::Call;
-use crate::config::Appointment;
+use crate::config::ScheduledCall;
 use crate::ids::{CallId, ClusterTime, TenantId};
 use crate::tables::State;
 
-pub use members::{Absence, Agent, AgentState, QueueFigures, QueueStage, Queued, Subject};
+pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
 
 /// The replicated tables of queues.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -20,7 +20,7 @@ pub struct QueueTables {
     /// Agent status, by tenant and extension.
     pub agents: OrdMap<(TenantId, String), Agent>,
     /// Hourly queue and agent statistics, by tenant and start of the hour.
-    pub statistics: OrdMap<(TenantId, ClusterTime, Subject), QueueFigures>,
+    pub statistics: OrdMap<(TenantId, ClusterTime, StatsSubject), QueueStats>,
     /// The last position assigned in any queue. Positions are never reused.
     pub last_position: u64,
     /// Derived: waiting callers that are not currently offered to an agent, by tenant, queue and position.
@@ -31,31 +31,31 @@ pub struct QueueTables {
 
 impl State {
     /// The tenant's pending queue callbacks: callers who hung up and keep their positions.
-    pub fn callbacks(&self, tenant: TenantId) -> impl Iterator<Item = &Appointment> {
-        let first = (tenant, Appointment::IN_QUEUE.to_string());
+    pub fn callbacks(&self, tenant: TenantId) -> impl Iterator<Item = &ScheduledCall> {
+        let first = (tenant, ScheduledCall::CALLBACK_MARK.to_string());
         let rows = self.config.appointments.range(first..).take_while(move |((of, _), _)| *of == tenant);
         rows.map(|(_, one)| &**one)
     }
 
     /// Adds a queued call to the `waiting` or `offers` index.
-    pub(crate) fn queue(&mut self, call: &Call) {
+    pub(crate) fn index_queued(&mut self, call: &Call) {
         let Some(queued) = &call.queued else { return };
         match &queued.stage {
-            QueueStage::Waits => {
-                self.queues.waiting.insert((call.tenant, queued.queue.clone(), queued.place), call.id);
+            QueueStage::Waiting => {
+                self.queues.waiting.insert((call.tenant, queued.queue.clone(), queued.position), call.id);
             }
             QueueStage::Offered(to) => {
                 for one in to {
                     self.queues.offers.insert((call.tenant, one.clone()), call.id);
                 }
             }
-            QueueStage::Served(..) | QueueStage::Over(_) => {}
+            QueueStage::Served(..) | QueueStage::TurnedAway(_) => {}
         }
     }
 
-    pub(crate) fn queue_no_more(&mut self, call: &Call) {
+    pub(crate) fn unindex_queued(&mut self, call: &Call) {
         let Some(queued) = &call.queued else { return };
-        self.queues.waiting.remove(&(call.tenant, queued.queue.clone(), queued.place));
+        self.queues.waiting.remove(&(call.tenant, queued.queue.clone(), queued.position));
         if let QueueStage::Offered(to) = &queued.stage {
             for one in to {
                 self.queues.offers.remove(&(call.tenant, one.clone()));

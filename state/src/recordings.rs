@@ -10,7 +10,7 @@ use crate::calls::Call;
 use crate::ids::{CallId, TenantId};
 use crate::tables::State;
 
-pub use status::Tape;
+pub use status::RecordingStatus;
 
 /// The replicated tables of call recording.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub struct RecordingTables {
 
 impl State {
     /// The call's key in [`RecordingTables::active`], if it is being recorded.
-    pub(crate) fn taped(call: &Call) -> Option<(TenantId, CallId)> {
-        call.tape.as_ref()?.since.map(|_| (call.tenant, call.id))
+    pub(crate) fn recording_key(call: &Call) -> Option<(TenantId, CallId)> {
+        call.recording.as_ref()?.since.map(|_| (call.tenant, call.id))
     }
 }

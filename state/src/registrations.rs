@@ -14,7 +14,7 @@ use crate::ids::{ClusterTime, NodeId, TenantId};
 use crate::tables::State;
 
 pub use binding::{Binding, BindingKey, Flow, NewBinding, PhoneStatus, Transport, UnbindReason};
-pub use failure::{Guesser, Refused, RefusedFor, RefusedPhone, RefusedRow};
+pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
 
 /// The replicated tables of registrations.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -26,9 +26,9 @@ pub struct RegistrationTables {
     /// Derived: the number of bindings whose flow goes through each node.
     pub per_node: OrdMap<NodeId, u32>,
     /// Recent failed authentications, by source address and user.
-    pub failures: OrdMap<RefusedRow, Refused>,
+    pub failures: OrdMap<AuthFailureKey, AuthFailure>,
     /// Hosts with recent failed logins, including banned hosts.
-    pub failing_hosts: OrdMap<IpAddr, Guesser>,
+    pub failing_hosts: OrdMap<IpAddr, FailingHost>,
 }
 
 /// The key of a binding's row.
@@ -44,7 +44,7 @@ impl State {
         self.registrations
             .failing_hosts
             .get(&tandem_fair_slots::network(host))
-            .is_some_and(|guesser| guesser.banned_until > now)
+            .is_some_and(|failing_host| failing_host.banned_until > now)
     }
 
     /// The node that currently serves a flow. UDP datagrams to a service address reach the address's holder.
@@ -56,7 +56,7 @@ impl State {
     }
 
     /// The number of bindings whose flow goes through a node.
-    pub fn held_by(&self, node: NodeId) -> u32 {
+    pub fn bindings_at(&self, node: NodeId) -> u32 {
         self.registrations.per_node.get(&node).copied().unwrap_or(0)
     }
 
@@ -73,13 +73,13 @@ impl State {
 
     pub(crate) fn put_binding(&mut self, row: BindingRow, binding: Binding) {
         let expires = binding.spec.expires;
-        self.hold_more(self.holder_of(&binding.spec.flow));
+        self.increment_bindings(self.holder_of(&binding.spec.flow));
         match self.registrations.bindings.insert(row.clone(), binding) {
             Some(former) => {
-                self.hold_less(self.holder_of(&former.spec.flow));
+                self.decrement_bindings(self.holder_of(&former.spec.flow));
                 self.registrations.expiries.remove(&expiry(&row, former.spec.expires));
             }
-            None => self.use_more(row.0, |usage| &mut usage.registrations),
+            None => self.increment_usage(row.0, |usage| &mut usage.registrations),
         }
         self.registrations.expiries.insert(expiry(&row, expires), ());
     }
@@ -87,17 +87,17 @@ impl State {
     pub(crate) fn take_binding(&mut self, row: &BindingRow) -> Option<Binding> {
         let binding = self.registrations.bindings.remove(row)?;
         self.registrations.expiries.remove(&expiry(row, binding.spec.expires));
-        self.use_less(row.0, |usage| &mut usage.registrations);
-        self.hold_less(self.holder_of(&binding.spec.flow));
+        self.decrement_usage(row.0, |usage| &mut usage.registrations);
+        self.decrement_bindings(self.holder_of(&binding.spec.flow));
         Some(binding)
     }
 
-    pub(crate) fn hold_more(&mut self, node: NodeId) {
+    pub(crate) fn increment_bindings(&mut self, node: NodeId) {
         let held = self.registrations.per_node.entry(node).or_default();
         *held = held.saturating_add(1);
     }
 
-    pub(crate) fn hold_less(&mut self, node: NodeId) {
+    pub(crate) fn decrement_bindings(&mut self, node: NodeId) {
         let Some(held) = self.registrations.per_node.get_mut(&node) else { return };
         *held = held.saturating_sub(1);
         if *held == 0 {
@@ -106,10 +106,10 @@ impl State {
     }
 
     /// Recounts the bindings per node, by the current holder of each flow.
-    pub(crate) fn recount_held(&mut self) {
+    pub(crate) fn recount_bindings(&mut self) {
         self.registrations.per_node = OrdMap::new();
         for binding in self.registrations.bindings.clone().values() {
-            self.hold_more(self.holder_of(&binding.spec.flow));
+            self.increment_bindings(self.holder_of(&binding.spec.flow));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Encodes, decodes and hashes snapshots of the state.
 //!
 //! A snapshot consists of the magic, the layout number (2 bytes, big endian), the SHA-256 of the body (which is also
-//! [`State::hash`]) and the body. The body is the [`Head`], then the rows, each prefixed with its table's number. An
+//! [`State::hash`]) and the body. The body is the [`SnapshotHead`], then the rows, each prefixed with its table's number. An
 //! empty table writes nothing, and fields of versions above the active state machine version have their defaults. So
 //! until the version is raised, an older release can read the snapshot and computes the same hash.
 
@@ -9,7 +9,7 @@ use std::io::{BufWriter, Write};
 
 use imbl::OrdMap;
 use sha2::{Digest, Sha256};
-use tandem_encoding::{Reader, Record, Rules, Unreadable, Writer};
+use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, Writer};
 
 use crate::config::Resources;
 use crate::ids::*;
@@ -26,21 +26,21 @@ pub enum SnapshotError {
     UnknownLayout(u16),
     /// The snapshot's state machine version needs a later release.
     #[error("the snapshot has state machine version {0}, which is newer than this release supports")]
-    UnknownRules(u16),
+    UnknownApplyVersion(u16),
     /// A later release wrote the snapshot.
     #[error("the snapshot has table {0}, which this release does not support: install a newer one")]
     UnknownTable(u64),
     /// A row cannot be decoded, or comes from a later release.
     #[error("cannot read the snapshot: {0}")]
-    Unreadable(#[from] Unreadable),
+    Unreadable(#[from] DecodeError),
     /// The snapshot is corrupt.
     #[error("the snapshot is damaged: {0}")]
-    Damaged(String),
+    Corrupt(String),
 }
 
 /// The scalar fields of the state, which precede the tables.
 #[derive(Record)]
-struct Head {
+struct SnapshotHead {
     #[n(1)]
     apply_version: u16,
     #[n(2)]
@@ -52,13 +52,13 @@ struct Head {
     #[n(5)]
     cluster_key: Option<KeyId>,
     #[n(6, since = 2)]
-    last_place: u64,
+    last_queue_position: u64,
 }
 
 /// Generates the encoder and decoder of the primary (not derived) tables, each with its number.
 macro_rules! tables {
     ($($number:literal $($table:ident).+,)*) => {
-        fn write_tables(state: &State, to: &mut Rows<impl Write>) -> std::io::Result<()> {
+        fn write_tables(state: &State, to: &mut RowWriter<impl Write>) -> std::io::Result<()> {
             $(state.$($table).+.iter().try_for_each(|(key, value)| to.row($number, key, value))?;)*
             Ok(())
         }
@@ -98,7 +98,7 @@ const RESOURCES: u64 = 100;
 
 macro_rules! resources {
     ($($number:tt $list:ident $type:ident,)*) => {
-        fn write_resources(of: &Resources, to: &mut Rows<impl Write>) -> std::io::Result<()> {
+        fn write_resources(of: &Resources, to: &mut RowWriter<impl Write>) -> std::io::Result<()> {
             $(of.$list.iter().try_for_each(|(key, one)| to.row(RESOURCES + $number, key, one))?;)*
             Ok(())
         }
@@ -132,20 +132,20 @@ impl State {
 
     /// The SHA-256 of the state without its derived tables. It is equal on all nodes at the same log position.
     pub fn hash(&self) -> [u8; 32] {
-        let mut hasher = BufWriter::with_capacity(16 * 1024, Hashing(Sha256::new()));
+        let mut hasher = BufWriter::with_capacity(16 * 1024, HashWriter(Sha256::new()));
         self.write_body(&mut hasher).expect("writing to a hasher cannot fail");
         hasher.into_inner().expect("writing to a hasher cannot fail").0.finalize().into()
     }
 
     fn write_body(&self, to: impl Write) -> std::io::Result<()> {
-        let mut rows = Rows { to, row: Vec::new() };
-        let head = Head {
+        let mut rows = RowWriter { to, row: Vec::new() };
+        let head = SnapshotHead {
             apply_version: self.apply_version,
             position: self.position,
             time: self.time,
             last_tenant: self.tenants.last_id,
             cluster_key: self.nodes.cluster_key,
-            last_place: self.queues.last_position,
+            last_queue_position: self.queues.last_position,
         };
         rows.write(|row| head.put(row))?;
         write_tables(self, &mut rows)?;
@@ -154,8 +154,8 @@ impl State {
 
     /// Decodes a snapshot for a process that supports state machine versions up to `newest`. Rebuilds the derived
     /// tables and checks the invariants.
-    pub fn decode_snapshot(bytes: &[u8], newest: Rules) -> Result<State, SnapshotError> {
-        let damaged = |why: &str| SnapshotError::Damaged(why.to_owned());
+    pub fn decode_snapshot(bytes: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError> {
+        let damaged = |why: &str| SnapshotError::Corrupt(why.to_owned());
         let (magic, rest) = bytes.split_first_chunk::<8>().ok_or_else(|| damaged("it is too short"))?;
         if magic != MAGIC {
             return Err(damaged("it does not start with the snapshot magic"));
@@ -175,12 +175,12 @@ impl State {
 }
 
 /// Writes rows through one reused buffer.
-struct Rows<W> {
+struct RowWriter<W> {
     to: W,
     row: Vec<u8>,
 }
 
-impl<W: Write> Rows<W> {
+impl<W: Write> RowWriter<W> {
     fn row(&mut self, table: u64, key: &impl Record, value: &impl Record) -> std::io::Result<()> {
         self.write(|row| {
             row.number(table);
@@ -192,24 +192,25 @@ impl<W: Write> Rows<W> {
     fn write(&mut self, put: impl FnOnce(&mut Writer)) -> std::io::Result<()> {
         let mut row = std::mem::take(&mut self.row);
         row.clear();
-        let mut writer = Writer::after(row);
+        let mut writer = Writer::appending_to(row);
         put(&mut writer);
         self.row = writer.into_bytes();
         self.to.write_all(&self.row)
     }
 }
 
-fn decode_body(body: &[u8], newest: Rules) -> Result<State, SnapshotError> {
-    let damaged = |why: String| SnapshotError::Damaged(why);
+fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError> {
+    let damaged = |why: String| SnapshotError::Corrupt(why);
     let mut from = Reader::strict(body, newest);
-    let Head { apply_version, position, time, last_tenant, cluster_key, last_place } = Head::take(&mut from)?;
+    let SnapshotHead { apply_version, position, time, last_tenant, cluster_key, last_queue_position } =
+        SnapshotHead::take(&mut from)?;
     if apply_version > newest.0 {
-        return Err(SnapshotError::UnknownRules(apply_version));
+        return Err(SnapshotError::UnknownApplyVersion(apply_version));
     }
     let mut state = State { apply_version, position, time, ..State::default() };
     state.tenants.last_id = last_tenant;
     state.nodes.cluster_key = cluster_key;
-    state.queues.last_position = last_place;
+    state.queues.last_position = last_queue_position;
     while !from.is_at_end() {
         let table = from.number()?;
         read_row(&mut state, table, &mut from)?;
@@ -222,10 +223,10 @@ fn decode_body(body: &[u8], newest: Rules) -> Result<State, SnapshotError> {
 fn read_into<K: Record + Ord + Clone, V: Record + Clone>(
     table: &mut OrdMap<K, V>,
     from: &mut Reader<'_>,
-) -> Result<(), Unreadable> {
+) -> Result<(), DecodeError> {
     let (key, value) = (K::take(from)?, V::take(from)?);
     if table.get_max().is_some_and(|(last, _)| *last >= key) {
-        return Err(Unreadable::Malformed("rows are out of order"));
+        return Err(DecodeError::Malformed("rows are out of order"));
     }
     table.insert(key, value);
     Ok(())
@@ -233,9 +234,9 @@ fn read_into<K: Record + Ord + Clone, V: Record + Clone>(
 
 /// A writer that hashes its input.
 #[derive(Debug)]
-struct Hashing(Sha256);
+struct HashWriter(Sha256);
 
-impl Write for Hashing {
+impl Write for HashWriter {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
         self.0.update(bytes);
         Ok(bytes.len())
@@ -253,7 +254,7 @@ mod tests {
 
     /// Magic, layout and hash.
     const HEADER_LEN: usize = 8 + 2 + 32;
-    const NEWEST: Rules = Rules(crate::tables::NEWEST_APPLY_VERSION);
+    const NEWEST: ApplyVersion = ApplyVersion(crate::tables::NEWEST_APPLY_VERSION);
 
     fn filled() -> State {
         let mut state = started();
@@ -263,8 +264,8 @@ mod tests {
         state
     }
 
-    fn is_damaged(bytes: &[u8]) -> bool {
-        matches!(State::decode_snapshot(bytes, NEWEST), Err(SnapshotError::Damaged(_)))
+    fn is_corrupt(bytes: &[u8]) -> bool {
+        matches!(State::decode_snapshot(bytes, NEWEST), Err(SnapshotError::Corrupt(_)))
     }
 
     #[test]
@@ -281,12 +282,12 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_of_rules_that_this_release_does_not_know_is_refused() {
+    fn a_snapshot_of_an_unknown_state_machine_version_is_refused() {
         let mut state = started();
         state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
         assert_eq!(State::decode_snapshot(&state.encode_snapshot(), NEWEST), Ok(state.clone()));
         state.apply_version += 1;
-        let refused = Err(SnapshotError::UnknownRules(state.apply_version));
+        let refused = Err(SnapshotError::UnknownApplyVersion(state.apply_version));
         assert_eq!(State::decode_snapshot(&state.encode_snapshot(), NEWEST), refused);
     }
 
@@ -310,41 +311,41 @@ mod tests {
     }
 
     #[test]
-    fn a_later_layout_is_named_and_damage_is_refused() {
+    fn a_later_layout_is_named_and_corruption_is_refused() {
         let bytes = filled().encode_snapshot();
         let mut later = bytes.clone();
         later[9] = 5;
         assert_eq!(State::decode_snapshot(&later, NEWEST), Err(SnapshotError::UnknownLayout(5)));
         let mut none = bytes.clone();
         none[9] = 0;
-        assert!(is_damaged(&none));
+        assert!(is_corrupt(&none));
         for len in [0, 7, 9, 41, 42, bytes.len() - 1] {
-            assert!(is_damaged(&bytes[..len]), "{len}");
+            assert!(is_corrupt(&bytes[..len]), "{len}");
         }
         for at in [0, 12, 50, bytes.len() - 1] {
             let mut flipped = bytes.clone();
             flipped[at] ^= 1;
-            assert!(is_damaged(&flipped), "{at}");
+            assert!(is_corrupt(&flipped), "{at}");
         }
     }
 
     #[test]
-    fn rows_after_the_state_or_against_the_invariants_are_damage() {
+    fn trailing_rows_or_invariant_violations_are_corruption() {
         let state = filled();
         let mut body = state.encode_snapshot().split_off(HEADER_LEN);
         body.push(127);
         assert_eq!(decode_body(&body, NEWEST), Err(SnapshotError::UnknownTable(127)));
         let mut broken = state;
         broken.config.tenants.clear();
-        assert!(is_damaged(&broken.encode_snapshot()));
+        assert!(is_corrupt(&broken.encode_snapshot()));
     }
 
     proptest::proptest! {
         #[test]
         fn mutated_bodies_never_panic(at in 0usize..2000, with: u8, cut in 0usize..2000) {
             let mut body = filled().encode_snapshot().split_off(HEADER_LEN);
-            let place = at % body.len();
-            body[place] = with;
+            let offset = at % body.len();
+            body[offset] = with;
             let cut = body[..cut % body.len()].to_vec();
             // Only the checksum detects a truncation between two rows.
             for state in [body, cut].iter().filter_map(|body| decode_body(body, NEWEST).ok()) {

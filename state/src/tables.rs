@@ -74,7 +74,7 @@ impl Default for State {
 impl State {
     /// Whether this release supports the active state machine version. If not, its state would diverge from the other
     /// nodes'.
-    pub fn knows_its_rules(&self) -> bool {
+    pub fn supports_apply_version(&self) -> bool {
         self.apply_version <= NEWEST_APPLY_VERSION
     }
 

@@ -15,11 +15,11 @@ pub(crate) mod user;
 use imbl::OrdMap;
 
 use crate::billing::money::Money;
-use crate::config::{Extension, Kind, Message, Object, Recording, Reference, Tenant, Token};
+use crate::config::{Extension, Kind, Object, Recording, Reference, Tenant, Token, VoicemailMessage};
 use crate::ids::TenantId;
 use crate::tables::State;
 
-pub use pin_failures::Guesses;
+pub use pin_failures::PinFailures;
 
 /// The replicated tables of tenants.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl State {
     }
 
     /// The tenants whose reseller is the tenant `name`.
-    pub fn sold_by<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (TenantId, &'a Tenant)> {
+    pub fn resold_by<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (TenantId, &'a Tenant)> {
         let all = self.config.tenants.iter().map(|((id, _), tenant)| (*id, &**tenant));
         all.filter(move |(_, tenant)| !name.is_empty() && tenant.reseller == name)
     }
@@ -79,14 +79,18 @@ impl State {
     }
 
     /// The extensions whose phones ring for `number`: its own, and those where its user is logged in by hot desking.
-    pub fn desks_of<'a>(&'a self, tenant: TenantId, number: &'a str) -> impl Iterator<Item = &'a str> {
+    pub fn ringing_extensions<'a>(
+        &'a self,
+        tenant: TenantId,
+        number: &'a str,
+    ) -> impl Iterator<Item = &'a str> {
         let own = Reference { kind: Kind::Extension, key: number.to_owned() };
         let others = self.referring_to(tenant, &own).filter(|by| by.kind == Kind::Extension);
         std::iter::once(number).chain(others.map(|by| by.key.as_str()))
     }
 
     /// The extension as which the phones of `number` place calls: the hot-desk guest, or else `number` itself.
-    pub fn user_at<'a>(&'a self, tenant: TenantId, number: &'a str) -> &'a str {
+    pub fn effective_extension<'a>(&'a self, tenant: TenantId, number: &'a str) -> &'a str {
         let guest = self.extension(tenant, number).map(|desk| desk.guest.as_str());
         guest.filter(|guest| !guest.is_empty()).unwrap_or(number)
     }
@@ -96,7 +100,8 @@ impl State {
         let limit = self.tenant(tenant).and_then(|config| config.limits.storage_mb);
         let Some(limit) = limit.map(|limit| u64::from(limit) * 1_000_000) else { return true };
         let objects = self.all_of::<Object>(tenant).map(|object| object.bytes);
-        let messages = self.all_of::<Message>(tenant).map(|message| u64::from(message.seconds) * 8_000);
+        let messages =
+            self.all_of::<VoicemailMessage>(tenant).map(|message| u64::from(message.seconds) * 8_000);
         // Two channels.
         let recordings = self.all_of::<Recording>(tenant).map(|one| u64::from(one.seconds) * 16_000);
         objects.chain(messages).chain(recordings).sum::<u64>().saturating_add(more) <= limit
@@ -109,12 +114,12 @@ impl State {
         (found == hash).then(|| Some((*owner, self.find::<Token>(*owner, id)?)))?
     }
 
-    pub(crate) fn use_more(&mut self, tenant: TenantId, of: impl Fn(&mut Usage) -> &mut u32) {
+    pub(crate) fn increment_usage(&mut self, tenant: TenantId, of: impl Fn(&mut Usage) -> &mut u32) {
         let used = of(self.tenants.usage.entry(tenant).or_default());
         *used = used.saturating_add(1);
     }
 
-    pub(crate) fn use_less(&mut self, tenant: TenantId, of: impl Fn(&mut Usage) -> &mut u32) {
+    pub(crate) fn decrement_usage(&mut self, tenant: TenantId, of: impl Fn(&mut Usage) -> &mut u32) {
         let Some(usage) = self.tenants.usage.get_mut(&tenant) else { return };
         let used = of(usage);
         *used = used.saturating_sub(1);

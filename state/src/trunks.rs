@@ -10,13 +10,13 @@ use imbl::OrdMap;
 use crate::config::Trunk;
 use crate::tables::State;
 
-pub use health::{Carried, Demotion, Service, Share, Shortcoming};
+pub use health::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
 
 /// The replicated tables of trunks.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TrunkTables {
     /// Each trunk's recent call quality, by trunk name.
-    pub health: OrdMap<String, Service>,
+    pub health: OrdMap<String, TrunkHealth>,
     /// Derived: active calls on each trunk, inbound and outbound together.
     pub channels_in_use: OrdMap<String, u32>,
 }
@@ -28,14 +28,14 @@ impl State {
         trunk.channels.map(|channels| channels.saturating_sub(up))
     }
 
-    pub(crate) fn carry_more(&mut self, trunk: &str) {
+    pub(crate) fn occupy_channel(&mut self, trunk: &str) {
         *self.trunks.channels_in_use.entry(trunk.to_owned()).or_default() += 1;
     }
 
-    pub(crate) fn carry_less(&mut self, trunk: &str) {
-        let Some(carried) = self.trunks.channels_in_use.get_mut(trunk) else { return };
-        *carried = carried.saturating_sub(1);
-        if *carried == 0 {
+    pub(crate) fn release_channel(&mut self, trunk: &str) {
+        let Some(in_use) = self.trunks.channels_in_use.get_mut(trunk) else { return };
+        *in_use = in_use.saturating_sub(1);
+        if *in_use == 0 {
             self.trunks.channels_in_use.remove(trunk);
         }
     }

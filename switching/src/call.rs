@@ -27,25 +27,25 @@ use tandem_state::{
     Party, TenantId,
 };
 
-use self::failover::checkpoint::Telling;
+use self::failover::checkpoint::CheckpointState;
 use crate::machine::{Machine, Now};
-pub use failover::retarget::Way;
-pub use failover::takeover::{TakenLeg, Takeover, begun_by, invite_of, legs_of};
-pub use features::confirmation::{NAME, name_of};
-pub use features::monitoring::Heard;
-pub use features::pickup::Joiner;
-pub use flow::MESSAGE;
-pub use flow::position::Place;
-pub use flow::targets::{Sought, Wanted};
-pub use interface::{Chore, Input, Output, Proposal};
+pub use failover::retarget::SignallingPath;
+pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, legs_of};
+pub use features::confirmation::{CALLER_NAME_SOURCE, name_recording_id};
+pub use features::monitoring::Monitoring;
+pub use features::pickup::Pickup;
+pub use flow::VOICEMAIL_SOURCE_PREFIX;
+pub use flow::position::FlowPosition;
+pub use flow::targets::{ResolveRequest, ResolvedTarget};
+pub use interface::{Effect, Input, Output, Proposal};
 pub use leg::Leg;
-pub use media::extra_streams::{beside, lines_beside};
+pub use media::extra_streams::{count_extra_streams, extra_streams_of};
 pub use media::is_relayable;
 pub use media::webrtc::Handshake;
-pub use setup::{Interrupted, Setup, SetupTarget};
+pub use setup::{InterruptedCall, Setup, SetupTarget};
 pub use signalling::messages::epoch_of_cseq;
-pub(crate) use signalling::messages::{ALLOW, last_cseq, unknown_to_calls};
-pub(crate) use signalling::session_timer::{SESSION_MIN, is_too_short};
+pub(crate) use signalling::messages::{ALLOW, last_cseq, unsupported_option_tags};
+pub(crate) use signalling::session_timer::{MIN_SE_S, is_session_interval_too_small};
 pub use tandem_media::plan::EndId;
 
 /// Timeouts, identity and key material that a call is configured with.
@@ -54,7 +54,7 @@ pub struct Settings {
     /// The ring timeout.
     pub ring_ms: u64,
     /// The maximum call duration.
-    pub talk_max_ms: u64,
+    pub duration_max_ms: u64,
     /// The value of the `User-Agent` and `Server` headers.
     pub product: String,
     /// The secret from which SRTP keys and ICE credentials are derived.
@@ -67,7 +67,7 @@ impl Default for Settings {
     fn default() -> Self {
         Settings {
             ring_ms: 60_000,
-            talk_max_ms: 12 * 3_600_000,
+            duration_max_ms: 12 * 3_600_000,
             product: concat!("Tandem/", env!("CARGO_PKG_VERSION")).into(),
             secret: Secret::default(),
             fingerprint: "".into(),
@@ -85,11 +85,11 @@ enum Phase {
     },
     /// Tandem answers for a call flow. The caller's 200 waits for the answer's checkpoint, which may already be
     /// proposed.
-    Greeting {
-        is_told: bool,
+    AnsweringLocally {
+        is_proposed: bool,
     },
     /// The caller is connected to Tandem itself, for example to an IVR or voicemail.
-    Served {
+    InFlow {
         until_ms: u64,
     },
     /// A callee has answered. The caller's 200 waits for the answer's checkpoint.
@@ -97,14 +97,14 @@ enum Phase {
         winner: LegId,
     },
     /// Two parties are bridged.
-    Talking {
+    Bridged {
         winner: LegId,
         until_ms: u64,
     },
     /// The call has ended, and its CDR is not committed yet. `retry_ms` first limits the wait for media statistics, and
     /// after that schedules the next proposal.
     Ending {
-        figures: bool,
+        awaits_stats: bool,
         retry_ms: Option<u64>,
     },
     Over,
@@ -117,10 +117,10 @@ enum Ringing {
     No,
     /// Ringing is proposed at this time, unless a target answers first.
     Since {
-        note_ms: u64,
+        propose_at_ms: u64,
     },
     /// Ringing has been proposed.
-    Noted,
+    Proposed,
 }
 
 /// The outcome of the proposal that creates the call's record. Proposals that depend on the record wait while it is
@@ -150,9 +150,9 @@ pub struct Call {
     start: ClusterTime,
     settings: Settings,
     phase: Phase,
-    create: Creation,
+    creation: Creation,
     /// The call's end is committed.
-    recorded: bool,
+    is_end_committed: bool,
     /// The most significant cause among the targets that have failed so far.
     best_cause: Cause,
     max_forwards: u8,
@@ -160,37 +160,37 @@ pub struct Call {
     callees: Vec<Leg>,
     attempt: Attempt,
     /// The other attempts, made by a call flow.
-    tries: Vec<Attempt>,
+    other_attempts: Vec<Attempt>,
     /// The attempt that bills the whole inbound call, if the called DID pays for it (decision 0046).
     inbound: Option<Box<Attempt>>,
     /// How long the call had no owner. If it ends before all phones have confirmed that it is still up, this time is
     /// not billed.
     outage_ms: u64,
-    running: Option<Box<flow::Running>>,
+    flow_state: Option<Box<flow::FlowState>>,
     /// The callee whose early media is relayed to the caller.
-    early: Option<LegId>,
+    early_media_leg: Option<LegId>,
     exchange: Option<signalling::reinvite::Exchange>,
-    infos: Vec<signalling::info::Passed>,
+    infos: Vec<signalling::info::RelayedInfo>,
     outputs: VecDeque<Output>,
     /// Discarded legs, such as a previous owner's. The next checkpoint removes them from the replicated state.
-    gone: Vec<LegId>,
-    keeps_invite: bool,
-    telling: Telling,
+    discarded_legs: Vec<LegId>,
+    replicates_invite: bool,
+    checkpoint_state: CheckpointState,
     frozen: Option<failover::handover::Frozen>,
     /// An emergency call: it connects even if Raft cannot commit it.
-    is_help: bool,
+    is_emergency: bool,
     /// When an emergency call connects without its commit, or repeats the proposal.
-    help_ms: Option<u64>,
-    spare: media::extra_streams::Spare,
+    emergency_timer_ms: Option<u64>,
+    spare_ends: media::extra_streams::SpareEnds,
     /// An input that waits for more media ends to be opened.
-    held_back: Option<Box<Input>>,
+    deferred_input: Option<Box<Input>>,
     transfer: Option<features::transfer::Transfer>,
     credit: charging::Credit,
-    verdict: Option<signalling::carrier_rejection::Verdict>,
+    carrier_rejection: Option<signalling::carrier_rejection::CarrierRejection>,
     recorder: features::recording::Recorder,
-    heard: Option<Heard>,
+    monitoring: Option<Monitoring>,
     /// Set when Tandem originates the call. The first leg to answer becomes the caller and enters this call flow.
-    summons: Option<Place>,
+    originate_to: Option<FlowPosition>,
 }
 
 impl Call {
@@ -223,8 +223,8 @@ impl Call {
     }
 
     /// Whether the call is in the replicated state and has not begun to end.
-    pub fn is_recorded(&self) -> bool {
-        self.create == Creation::Created && !matches!(self.phase, Phase::Ending { .. } | Phase::Over)
+    pub fn is_replicated(&self) -> bool {
+        self.creation == Creation::Created && !matches!(self.phase, Phase::Ending { .. } | Phase::Over)
     }
 
     /// The IDs of all legs, including those that have ended.
@@ -232,24 +232,24 @@ impl Call {
         std::iter::once(self.caller.id).chain(self.callees.iter().map(|leg| leg.id))
     }
 
-    fn leg(&mut self, id: LegId) -> Option<&mut Leg> {
+    fn leg_mut(&mut self, id: LegId) -> Option<&mut Leg> {
         if self.caller.id == id {
             return Some(&mut self.caller);
         }
         self.callees.iter_mut().find(|leg| leg.id == id)
     }
 
-    fn leg_of(&self, id: LegId) -> Option<&Leg> {
+    fn find_leg(&self, id: LegId) -> Option<&Leg> {
         std::iter::once(&self.caller).chain(&self.callees).find(|leg| leg.id == id)
     }
 
     /// The leg that is bridged to `id`, once a callee has answered.
     fn peer_of(&self, id: LegId) -> Option<LegId> {
         let winner = match self.phase {
-            Phase::Answering { winner } | Phase::Talking { winner, .. } => winner,
+            Phase::Answering { winner } | Phase::Bridged { winner, .. } => winner,
             Phase::Dialling { .. }
-            | Phase::Greeting { .. }
-            | Phase::Served { .. }
+            | Phase::AnsweringLocally { .. }
+            | Phase::InFlow { .. }
             | Phase::Ending { .. }
             | Phase::Over => return None,
         };
@@ -260,46 +260,46 @@ impl Call {
         }
     }
 
-    fn put(&mut self, output: impl Into<Output>) {
+    fn emit(&mut self, output: impl Into<Output>) {
         self.outputs.push_back(output.into());
     }
 
-    fn take(&mut self, now: Now, input: Input) {
+    fn dispatch(&mut self, now: Now, input: Input) {
         match input {
-            Input::Cancelled => self.cancelled(now),
-            Input::CallerGone => self.caller_gone(now),
-            Input::Request { leg, key, message, flow } => self.request(now, leg, key, message, flow),
-            Input::Acknowledged { leg, message } => self.acknowledged(now, leg, &message),
-            Input::Response { leg, message } => self.response(now, leg, message),
-            Input::Unanswered { leg, method, cseq } => self.unanswered(now, leg, &method, cseq),
-            Input::Proposed { what, outcome } => self.proposed(now, what, outcome),
-            Input::Ends(ends) => self.ends_opened(now, ends),
-            Input::Found(sought) => self.found(now, sought),
-            Input::Mailbox(messages) => self.has_mail(now, messages),
-            Input::Standing(standing) => self.stands(now, standing),
-            Input::Turn(turn) => self.turned(now, turn),
-            Input::Told(event) => self.run(now, event),
-            Input::Meet { at } => self.meets_at(at),
-            Input::Taped(what) => self.recording_decided(what),
-            Input::Heard(heard) => self.is_heard(heard),
-            Input::Joined(joiner) => self.joined(now, *joiner),
-            Input::Pressed { end, digit } => self.pressed(now, end, digit),
-            Input::ServerAnswered { number, answer } => self.server_answered(now, number, answer),
-            Input::FaxAgreed => self.fax_agreed(),
-            Input::Played(clip) => self.played(now, clip),
-            Input::MediaSilent { since_ms } => self.silent(now, since_ms),
-            Input::Unheard(end) => self.offer_again(now, end),
-            Input::EndSilent { end, since_ms } => self.ask_if_there(now, end, since_ms),
-            Input::Handshake { end, handshake } => self.agreed_on_keys(end, handshake),
-            Input::MediaFigures(quality) => self.figures(now, quality),
+            Input::Cancelled => self.on_cancel(now),
+            Input::CallerGone => self.on_caller_gone(now),
+            Input::Request { leg, key, message, flow } => self.on_request(now, leg, key, message, flow),
+            Input::Ack { leg, message } => self.on_ack(now, leg, &message),
+            Input::Response { leg, message } => self.on_response(now, leg, message),
+            Input::RequestTimeout { leg, method, cseq } => self.on_request_timeout(now, leg, &method, cseq),
+            Input::Proposed { kind, outcome } => self.on_proposal_outcome(now, kind, outcome),
+            Input::EndsOpened(ends) => self.on_ends_opened(now, ends),
+            Input::TargetsResolved(sought) => self.on_targets_resolved(now, sought),
+            Input::VoicemailList(messages) => self.on_voicemail_list(now, messages),
+            Input::QueueStatus(standing) => self.on_queue_status(now, standing),
+            Input::QueueEvent(turn) => self.on_queue_event(now, turn),
+            Input::FlowEvent(event) => self.run_step(now, event),
+            Input::ConferenceHost { at } => self.set_conference_node(at),
+            Input::RecordingDecision(what) => self.on_recording_decision(what),
+            Input::Monitoring(heard) => self.set_monitoring(heard),
+            Input::Pickup(joiner) => self.on_pickup(now, *joiner),
+            Input::Dtmf { end, digit } => self.on_dtmf(now, end, digit),
+            Input::WebhookResponse { number, answer } => self.on_webhook_response(now, number, answer),
+            Input::FaxNegotiated => self.on_fax_negotiated(),
+            Input::Played(clip) => self.on_played(now, clip),
+            Input::MediaTimeout { since_ms } => self.on_media_timeout(now, since_ms),
+            Input::NoRtpAfterTakeover(end) => self.repeat_offer(now, end),
+            Input::EndMediaTimeout { end, since_ms } => self.ping_silent_leg(now, end, since_ms),
+            Input::Handshake { end, handshake } => self.on_dtls_handshake(end, handshake),
+            Input::MediaStats(quality) => self.on_media_stats(now, quality),
             // Forwarded by a previous owner. Like any CANCEL, it has no effect on an answered call.
-            Input::HangUp(Cause::Cancelled) => self.cancelled(now),
+            Input::HangUp(Cause::Cancelled) => self.on_cancel(now),
             Input::HangUp(cause) => self.finish(now, cause),
-            Input::Lost => self.lost(),
-            Input::Leased { epoch } => self.leased(epoch),
+            Input::OwnershipLost => self.on_ownership_lost(),
+            Input::NewLease { epoch } => self.on_new_lease(epoch),
             Input::Move { to } => self.hand_over(to),
-            Input::FlowLost { leg, ways } => self.flow_lost(now, leg, ways),
-            Input::Reachable { leg, way } => self.reachable(now, leg, way),
+            Input::FlowLost { leg, paths } => self.on_flow_lost(now, leg, paths),
+            Input::Reachable { leg, path } => self.on_reachable(now, leg, path),
             #[cfg(feature = "faults")]
             #[expect(clippy::panic, reason = "this is what the fault switch is for")]
             Input::Fault => panic!("the fault switch of test builds"),
@@ -312,11 +312,11 @@ impl Machine for Call {
     type Output = Output;
 
     fn handle_input(&mut self, now: Now, input: Input) {
-        let input = self.unless_frozen(input).and_then(|input| self.unless_short_of_ends(input));
-        input.into_iter().for_each(|input| self.take(now, input));
-        self.goes_to_meet();
+        let input = self.queue_if_frozen(input).and_then(|input| self.defer_if_short_of_ends(input));
+        input.into_iter().for_each(|input| self.dispatch(now, input));
+        self.move_to_conference_node();
         self.update_recording(now);
-        self.watch_credit(now);
+        self.update_paid_time(now);
     }
     fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
@@ -324,55 +324,62 @@ impl Machine for Call {
 
     fn poll_timeout(&self) -> Option<u64> {
         if let Some(frozen) = &self.frozen {
-            return frozen.again_ms();
+            return frozen.retry_ms();
         }
         let phase = match self.phase {
-            Phase::Dialling { ringing: Ringing::Since { note_ms }, ring_until_ms } => {
-                let noting = self.create == Creation::Created;
-                Some(if noting { note_ms.min(ring_until_ms) } else { ring_until_ms })
+            Phase::Dialling { ringing: Ringing::Since { propose_at_ms }, ring_until_ms } => {
+                let is_created = self.creation == Creation::Created;
+                Some(if is_created { propose_at_ms.min(ring_until_ms) } else { ring_until_ms })
             }
             Phase::Dialling { ring_until_ms, .. } => Some(ring_until_ms),
-            Phase::Talking { until_ms, .. } | Phase::Served { until_ms } => Some(until_ms),
+            Phase::Bridged { until_ms, .. } | Phase::InFlow { until_ms } => Some(until_ms),
             Phase::Ending { retry_ms, .. } => retry_ms,
-            Phase::Greeting { .. } | Phase::Answering { .. } | Phase::Over => None,
+            Phase::AnsweringLocally { .. } | Phase::Answering { .. } | Phase::Over => None,
         };
         let legs = std::iter::once(&self.caller).chain(&self.callees).filter_map(Leg::poll_timeout);
-        let others = [self.wake_ms(), self.help_ms, self.credit.poll_timeout(), self.recorder.poll_timeout()]
-            .into_iter()
-            .flatten();
+        let others = [
+            self.wake_ms(),
+            self.emergency_timer_ms,
+            self.credit.poll_timeout(),
+            self.recorder.poll_timeout(),
+        ]
+        .into_iter()
+        .flatten();
         phase.into_iter().chain(others).chain(legs).min()
     }
 
     fn handle_timeout(&mut self, now: Now) {
         if self.frozen.is_some() {
-            return self.move_is_due(now);
+            return self.on_move_timer(now);
         }
         match self.phase {
-            Phase::Dialling { ring_until_ms, .. } if now.steady_ms >= ring_until_ms => self.rang_out(now),
-            Phase::Dialling { .. } => {
-                self.note_ringing(now);
-                self.give_up_silent(now);
-                self.give_up_asked(now);
+            Phase::Dialling { ring_until_ms, .. } if now.steady_ms >= ring_until_ms => {
+                self.on_ring_timeout(now)
             }
-            Phase::Talking { until_ms, .. } | Phase::Served { until_ms } if now.steady_ms >= until_ms => {
+            Phase::Dialling { .. } => {
+                self.propose_ringing(now);
+                self.fail_unresponsive_targets(now);
+                self.expire_confirmations(now);
+            }
+            Phase::Bridged { until_ms, .. } | Phase::InFlow { until_ms } if now.steady_ms >= until_ms => {
                 self.finish(now, Cause::MaxDuration)
             }
-            Phase::Ending { retry_ms: Some(at), .. } if now.steady_ms >= at => self.end_is_due(),
-            Phase::Greeting { .. }
-            | Phase::Served { .. }
+            Phase::Ending { retry_ms: Some(at), .. } if now.steady_ms >= at => self.on_end_timer(),
+            Phase::AnsweringLocally { .. }
+            | Phase::InFlow { .. }
             | Phase::Answering { .. }
-            | Phase::Talking { .. }
+            | Phase::Bridged { .. }
             | Phase::Ending { .. }
             | Phase::Over => {}
         }
-        self.credit_due(now);
-        self.help_if_due(now);
-        self.wake_if_due(now);
-        self.repeat_unacknowledged(now);
-        self.repeat_provisional(now);
-        self.sessions_due(now);
+        self.on_credit_timer(now);
+        self.on_emergency_timer(now);
+        self.on_step_timer(now);
+        self.retransmit_2xx(now);
+        self.retransmit_provisional(now);
+        self.on_session_timer(now);
         self.update_recording(now);
-        self.watch_credit(now);
+        self.update_paid_time(now);
     }
 
     fn is_finished(&self) -> bool {

@@ -9,24 +9,24 @@ use tandem_state::{CallId, ClusterTime, FileHash, Flow, InteractionId, LegId, No
 use crate::endpoint::dialog::DialogId;
 use crate::machine::Now;
 use crate::registrar::registration::BindingId;
-use crate::routing::Here;
-use crate::routing::rating::PriceList;
+use crate::routing::ThisNode;
+use crate::routing::rating::LoadedRates;
 use crate::routing::trunks::Hop;
 
 /// Everything that a node knows at the moment of a decision.
 #[derive(Clone, Copy)]
-pub struct Known<'a> {
+pub struct NodeContext<'a> {
     pub now: Now,
     /// The replicated state, as far as this node has applied it.
     pub view: &'a State,
-    pub here: &'a Here,
+    pub here: &'a ThisNode,
     pub lease: Lease,
     /// Node-local facts that are looked up on demand.
-    pub around: &'a dyn Surroundings,
+    pub local: &'a dyn DecisionContext,
 }
 
 /// Queries about the rest of the node. None of them blocks.
-pub trait Surroundings {
+pub trait DecisionContext {
     /// Whether a state machine on this node owns the dialog.
     fn has_dialog(&self, dialog: DialogId) -> bool;
 
@@ -45,10 +45,10 @@ pub trait Surroundings {
 
     /// A stricter check: whether the node was in contact with a quorum just now. Emergency calls use it, because they
     /// cannot wait for an election.
-    fn hears_quorum(&self) -> bool;
+    fn has_recent_quorum_contact(&self) -> bool;
 
     /// An unpredictable random number.
-    fn chance(&self) -> u64;
+    fn random(&self) -> u64;
 
     /// A flow over a connection to this address. With `name`, it uses TLS and verifies the peer's certificate for that
     /// name.
@@ -58,7 +58,7 @@ pub trait Surroundings {
     fn hops(&self, proxy: &Proxy<'_>) -> Vec<Hop>;
 
     /// The rates of an imported rate deck file, once this node has loaded it.
-    fn price_list(&self, file: FileHash) -> Option<PriceList>;
+    fn rate_deck(&self, file: FileHash) -> Option<LoadedRates>;
 
     /// Whether a call to this address failed recently, so that it should be tried last.
     fn is_avoided(&self, address: SocketAddr) -> bool;
@@ -71,17 +71,17 @@ pub struct Lease {
     /// and once the node learns that its lease has ended.
     pub epoch: Option<NodeEpoch>,
     /// The lease is valid, so the node may act.
-    pub holds: bool,
+    pub is_valid: bool,
 }
 
 impl Lease {
     /// Whether no other epoch has replaced `epoch`. A later epoch means that the node lost all its calls.
-    pub fn is_of(&self, epoch: NodeEpoch) -> bool {
+    pub fn is_current(&self, epoch: NodeEpoch) -> bool {
         self.epoch.is_none_or(|current| current == epoch)
     }
 }
 
-impl Known<'_> {
+impl NodeContext<'_> {
     pub fn node(&self) -> NodeId {
         self.here.node
     }
@@ -93,21 +93,21 @@ impl Known<'_> {
     }
 
     /// An ID has the node ID in its upper half and random bits in its lower half (decision 0002).
-    fn draw(&self) -> u128 {
-        (u128::from(self.here.node.0) << 64) | u128::from(self.around.chance())
+    fn generate_id(&self) -> u128 {
+        (u128::from(self.here.node.0) << 64) | u128::from(self.local.random())
     }
 
-    pub fn draw_call(&self) -> CallId {
-        CallId(self.draw())
+    pub fn generate_call_id(&self) -> CallId {
+        CallId(self.generate_id())
     }
 
     /// Leg IDs appear in SIP tags, and knowing a tag is enough to send requests in its dialog, so they must be
     /// unpredictable.
-    pub fn draw_leg(&self) -> LegId {
-        DialogId(self.draw()).among_others().into()
+    pub fn generate_leg_id(&self) -> LegId {
+        DialogId(self.generate_id()).replicated().into()
     }
 
-    pub fn draw_interaction(&self) -> InteractionId {
-        InteractionId(self.draw())
+    pub fn generate_interaction_id(&self) -> InteractionId {
+        InteractionId(self.generate_id())
     }
 }

@@ -21,17 +21,17 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use bytes::Bytes;
 use tandem_sip::message::{Message, ParseError};
 use tandem_sip::method::Method;
-use tandem_sip::transaction::{self, ClientKey, Gone, Key, Limits, Peer, ServerKey, Table, Timers};
+use tandem_sip::transaction::{self, ClientKey, Key, Limits, NoTransaction, Peer, ServerKey, Table, Timers};
 use tandem_state::{Flow, NodeEpoch, NodeId};
 
-use self::owner::Taker;
-pub(crate) use self::requests::unready;
-use crate::context::Known;
-use crate::failover::authority::is_still_its;
+use self::owner::MessageOwner;
+pub(crate) use self::requests::not_ready_response;
+use crate::context::NodeContext;
+use crate::failover::authority::may_send_under_lease;
 use crate::metric::{Count, name_of};
 use crate::requests::response::Answer;
 use dialog::{DialogId, Event};
-use nat::way_of_answers;
+use nat::response_flow;
 
 #[derive(Debug, Clone)]
 pub enum Input {
@@ -42,7 +42,7 @@ pub enum Input {
         message: Message,
     },
     /// A message arrived that cannot be parsed.
-    Unreadable { flow: Flow, bytes: Bytes, error: ParseError },
+    Malformed { flow: Flow, bytes: Bytes, error: ParseError },
     /// The remote end of a flow has become unreachable.
     FlowLost { flow: Flow },
     /// Send a response in a server transaction.
@@ -73,7 +73,7 @@ pub enum Input {
         under: NodeEpoch,
     },
     /// Forward a request that was pending when its dialog was handed over. The new owner responds to it.
-    PassOn {
+    Forward {
         /// Its server transaction on this node.
         key: ServerKey,
         message: Message,
@@ -83,7 +83,7 @@ pub enum Input {
     /// unanswered.
     Abandon(Abandoned),
     /// The dialog's owner did not accept this request, because its inbox is full or it has ended.
-    NotTaken { key: ServerKey, message: Message, flow: Flow },
+    Undelivered { key: ServerKey, message: Message, flow: Flow },
 }
 
 impl Input {
@@ -94,12 +94,12 @@ impl Input {
             Input::Received { message, .. }
             | Input::Respond { message, .. }
             | Input::Request { message, .. }
-            | Input::PassOn { message, .. }
-            | Input::NotTaken { message, .. } => Some(message.call_id()),
+            | Input::Forward { message, .. }
+            | Input::Undelivered { message, .. } => Some(message.call_id()),
             Input::Answer { request, .. } | Input::Drop(request) => Some(request.message.call_id()),
             Input::Adopt { invite, .. } => Some(invite.call_id()),
             // The Call-ID is unknown, so one endpoint counts all malformed messages.
-            Input::Unreadable { .. } => Some(""),
+            Input::Malformed { .. } => Some(""),
             Input::FlowLost { .. } | Input::Abandon(_) => None,
         }
     }
@@ -114,7 +114,7 @@ pub enum Output {
         bytes: Bytes,
     },
     /// Forward a message to the node that owns it.
-    PassOn {
+    Forward {
         owner: NodeId,
         /// The flow on which the message arrived.
         flow: Flow,
@@ -122,14 +122,14 @@ pub enum Output {
     },
     /// Deliver an event to the dialog's owner. A request that the owner does not accept comes back as
     /// [`Input::Undelivered`].
-    Tell {
+    Deliver {
         dialog: DialogId,
         event: Event,
     },
     /// An out-of-dialog request. The handler responds with [`Input::Answer`].
     New(Request),
     /// The node's lease has a new epoch. Requests sent under the previous epoch get no response.
-    Leased(NodeEpoch),
+    NewLease(NodeEpoch),
     /// A response that matches no client transaction.
     Stray(Message),
     Count(Count),
@@ -157,7 +157,7 @@ struct FlowPeer(Flow);
 
 impl Peer for FlowPeer {
     fn is_reliable(&self) -> bool {
-        transport::in_sip(self.0.transport).is_reliable()
+        transport::to_sip(self.0.transport).is_reliable()
     }
 }
 
@@ -167,23 +167,23 @@ pub struct Endpoint {
     table: Table<FlowPeer>,
     /// Pending INVITEs that a CANCEL may match, with the dialogs that they create.
     invites: BTreeMap<ServerKey, DialogId>,
-    unreadable: malformed::Answers,
+    malformed_limiter: malformed::ResponseLimiter,
     /// The lease epoch that the dialogs' transactions belong to.
     epoch: Option<NodeEpoch>,
     /// BYEs that were answered while the node had no lease.
-    byes: Vec<(Flow, Message)>,
+    fenced_byes: Vec<(Flow, Message)>,
     /// Outgoing BYEs that wait for the lease. Their transactions would time out after 32 s, and a carrier would keep
     /// charging.
-    unsent: Vec<(Flow, Message)>,
+    unsent_byes: Vec<(Flow, Message)>,
     /// BYEs that arrived on connections and were forwarded to another node.
-    passed: Vec<owner::Passed>,
+    forwarded_byes: Vec<owner::ForwardedBye>,
     /// The value of the `Server` header.
     product: String,
     outputs: VecDeque<Output>,
 }
 
 /// How often the lease is checked while BYEs wait for it.
-const BYES_LOOK_MS: u64 = 200;
+const LEASE_POLL_MS: u64 = 200;
 
 impl Endpoint {
     /// Creates one of the node's `endpoints`, which share the transaction limits. `seed` must be random and secret, so
@@ -195,53 +195,53 @@ impl Endpoint {
         Endpoint {
             table: Table::new(limits, Timers::default(), seed),
             invites: BTreeMap::new(),
-            unreadable: malformed::Answers::default(),
+            malformed_limiter: malformed::ResponseLimiter::default(),
             epoch: None,
-            byes: Vec::new(),
-            unsent: Vec::new(),
-            passed: Vec::new(),
+            fenced_byes: Vec::new(),
+            unsent_byes: Vec::new(),
+            forwarded_byes: Vec::new(),
             product,
             outputs: VecDeque::new(),
         }
     }
 
-    pub fn handle_input(&mut self, known: &Known<'_>, input: Input) {
-        self.follow_lease(known);
-        let now_ms = known.now.steady_ms;
+    pub fn handle_input(&mut self, ctx: &NodeContext<'_>, input: Input) {
+        self.follow_lease(ctx);
+        let now_ms = ctx.now.steady_ms;
         match input {
-            Input::Received { flow, message } => self.received(known, flow, message),
-            Input::Unreadable { flow, bytes, error } => self.refuse_unreadable(now_ms, flow, &bytes, error),
+            Input::Received { flow, message } => self.on_message(ctx, flow, message),
+            Input::Malformed { flow, bytes, error } => self.reject_malformed(now_ms, flow, &bytes, error),
             Input::FlowLost { flow } => self.table.transport_error(now_ms, &FlowPeer(flow)),
             Input::Respond { under: Some(epoch), ref message, .. }
             | Input::Request { under: epoch, ref message, .. }
             | Input::Adopt { under: epoch, invite: ref message, .. }
-                if !is_still_its(known.lease, epoch, message) =>
+                if !may_send_under_lease(ctx.lease, epoch, message) =>
             {
                 self.count(Count::of("tandem_sip_fenced_total"));
             }
-            Input::Respond { key, message, .. } => self.respond(known, &key, message),
+            Input::Respond { key, message, .. } => self.respond(ctx, &key, message),
             Input::Answer { request, answer } => {
-                self.answer(known, &request.key, &request.message, &answer);
+                self.answer(ctx, &request.key, &request.message, &answer);
             }
             Input::Drop(request) => self.table.forget(&request.key),
-            Input::Request { message, flow, .. } if self.waits_for_lease(known, &message) => {
-                self.unsent.push((flow, message))
+            Input::Request { message, flow, .. } if self.waits_for_lease(ctx, &message) => {
+                self.unsent_byes.push((flow, message))
             }
-            Input::Request { message, flow, .. } => self.request(now_ms, message, flow),
-            Input::Adopt { dialog, invite, flow, .. } => self.adopt(known, dialog, invite, flow),
-            Input::PassOn { key, message, flow } => {
+            Input::Request { message, flow, .. } => self.send_request(now_ms, message, flow),
+            Input::Adopt { dialog, invite, flow, .. } => self.adopt(ctx, dialog, invite, flow),
+            Input::Forward { key, message, flow } => {
                 self.table.forget(&key);
-                self.pass_on_to_owner(known, flow, message);
+                self.forward_to_owner(ctx, flow, message);
             }
             Input::Abandon(abandoned) => self.abandon(&abandoned),
-            Input::NotTaken { key, message, flow } => self.not_taken(known, key, message, flow),
+            Input::Undelivered { key, message, flow } => self.on_undelivered(ctx, key, message, flow),
         }
-        self.settle(known);
+        self.drain_table(ctx);
     }
 
     /// Links an incoming INVITE to the dialog that it creates, so that a CANCEL before the final response reaches that
     /// dialog.
-    pub fn begins(&mut self, invite: ServerKey, dialog: DialogId) {
+    pub fn link_invite(&mut self, invite: ServerKey, dialog: DialogId) {
         self.invites.insert(invite, dialog);
     }
 
@@ -251,51 +251,52 @@ impl Endpoint {
 
     /// When to call [`Endpoint::handle_timeout`], on the steady clock.
     pub fn poll_timeout(&self, now_ms: u64) -> Option<u64> {
-        let byes_ms = (!self.byes.is_empty() || !self.unsent.is_empty()).then_some(now_ms + BYES_LOOK_MS);
-        let passed_ms = self.passed.iter().map(|passed| passed.again_ms).min();
-        self.table.poll_timeout().into_iter().chain(byes_ms).chain(passed_ms).min()
+        let byes_ms =
+            (!self.fenced_byes.is_empty() || !self.unsent_byes.is_empty()).then_some(now_ms + LEASE_POLL_MS);
+        let forwarded_ms = self.forwarded_byes.iter().map(|passed| passed.retry_ms).min();
+        self.table.poll_timeout().into_iter().chain(byes_ms).chain(forwarded_ms).min()
     }
 
-    pub fn handle_timeout(&mut self, known: &Known<'_>) {
-        self.follow_lease(known);
-        self.pass_on_again(known);
-        self.table.handle_timeout(known.now.steady_ms);
-        self.settle(known);
+    pub fn handle_timeout(&mut self, ctx: &NodeContext<'_>) {
+        self.follow_lease(ctx);
+        self.retransmit_forwarded_byes(ctx);
+        self.table.handle_timeout(ctx.now.steady_ms);
+        self.drain_table(ctx);
     }
 
-    fn put(&mut self, output: Output) {
+    fn emit(&mut self, output: Output) {
         self.outputs.push_back(output);
     }
 
     fn count(&mut self, count: Count) {
-        self.put(Output::Count(count));
+        self.emit(Output::Count(count));
     }
 
-    fn received(&mut self, known: &Known<'_>, flow: Flow, message: Message) {
+    fn on_message(&mut self, ctx: &NodeContext<'_>, flow: Flow, message: Message) {
         let (flow, message) = match message.is_request() {
             true => {
-                let stamped = message.stamped(flow.remote);
-                (way_of_answers(flow, &message), stamped)
+                let stamped = message.with_received(flow.remote);
+                (response_flow(flow, &message), stamped)
             }
             false => (flow, message),
         };
         if message.is_request() {
             self.count(Count::of_request(message.method(), flow.transport));
         }
-        if unclaimed::is_unclaimed(known, flow.remote.ip(), &message) {
-            return self.hang_up_unclaimed(known, flow, &message);
+        if unclaimed::is_unclaimed(ctx, flow.remote.ip(), &message) {
+            return self.hang_up_unclaimed(ctx, flow, &message);
         }
-        match self.taker(known, &message) {
-            Taker::Here => self.table.receive(known.now.steady_ms, FlowPeer(flow), message),
-            Taker::At(owner) => {
-                self.keep_goodbye(known, &flow, &message);
-                self.pass_on(known, owner, flow, message);
+        match self.message_owner(ctx, &message) {
+            MessageOwner::Here => self.table.receive(ctx.now.steady_ms, FlowPeer(flow), message),
+            MessageOwner::At(owner) => {
+                self.keep_forwarded_bye(ctx, &flow, &message);
+                self.forward(ctx, owner, flow, message);
             }
-            Taker::Nobody => {}
+            MessageOwner::Drop => {}
         }
     }
 
-    fn request(&mut self, now_ms: u64, message: Message, flow: Flow) {
+    fn send_request(&mut self, now_ms: u64, message: Message, flow: Flow) {
         self.count(Count::of("tandem_sip_requests_sent_total").by("method", name_of(message.method())));
         if self.table.send_request(now_ms, message, FlowPeer(flow)).is_err() {
             self.count(Count::of("tandem_sip_overload_total"));
@@ -303,16 +304,16 @@ impl Endpoint {
     }
 
     /// Sends a response. It is discarded if the transaction has already ended.
-    fn respond(&mut self, known: &Known<'_>, key: &ServerKey, message: Message) {
-        let now_ms = known.now.steady_ms;
-        self.give(key, message, |table, message| table.respond(now_ms, key, message));
+    fn respond(&mut self, ctx: &NodeContext<'_>, key: &ServerKey, message: Message) {
+        let now_ms = ctx.now.steady_ms;
+        self.submit_response(key, message, |table, message| table.respond(now_ms, key, message));
     }
 
-    fn give(
+    fn submit_response(
         &mut self,
         key: &ServerKey,
         message: Message,
-        take: impl FnOnce(&mut Table<FlowPeer>, Message) -> Result<(), Gone>,
+        take: impl FnOnce(&mut Table<FlowPeer>, Message) -> Result<(), NoTransaction>,
     ) {
         if let Some(status) = message.status() {
             self.count(Count::of("tandem_sip_responses_total").by("code", status.to_string()));
@@ -324,52 +325,54 @@ impl Endpoint {
     }
 
     /// Processes all pending outputs of the transaction table.
-    fn settle(&mut self, known: &Known<'_>) {
+    fn drain_table(&mut self, ctx: &NodeContext<'_>) {
         while let Some(output) = self.table.poll_output() {
-            self.carry_out(known, output);
+            self.on_table_output(ctx, output);
         }
     }
 
-    fn carry_out(&mut self, known: &Known<'_>, output: transaction::Output<FlowPeer>) {
+    fn on_table_output(&mut self, ctx: &NodeContext<'_>, output: transaction::Output<FlowPeer>) {
         use transaction::Output as Asked;
         match output {
-            Asked::Send { peer, bytes } => self.put(Output::Send { flow: peer.0, bytes }),
-            Asked::Request { key, message, peer } => self.new_request(known, key, message, peer.0),
-            Asked::Response { message, .. } => self.tell_named(&message, Event::Response(message.clone())),
-            Asked::Ack { message, .. } => self.tell_named(&message, Event::Acknowledged(message.clone())),
-            Asked::Cancel { invite, .. } => self.tell_asked_by(&invite, Event::Cancelled),
+            Asked::Send { peer, bytes } => self.emit(Output::Send { flow: peer.0, bytes }),
+            Asked::Request { key, message, peer } => self.on_new_request(ctx, key, message, peer.0),
+            Asked::Response { message, .. } => {
+                self.deliver_to_dialog(&message, Event::Response(message.clone()))
+            }
+            Asked::Ack { message, .. } => self.deliver_to_dialog(&message, Event::Ack(message.clone())),
+            Asked::Cancel { invite, .. } => self.deliver_to_invite_dialog(&invite, Event::Cancelled),
             Asked::Timeout { key: Key::Client(key) }
-            | Asked::TransportError { key: Key::Client(key), .. } => self.unanswered(&key),
+            | Asked::TransportError { key: Key::Client(key), .. } => self.on_request_timeout(&key),
             // The response cannot be sent. On a connection the client has given up; over UDP it will retransmit.
             Asked::TransportError { key: Key::Server(key), peer } => {
                 if peer.is_reliable() {
-                    self.tell_asked_by(&key, Event::AskerGone);
+                    self.deliver_to_invite_dialog(&key, Event::CallerGone);
                 }
             }
             // Our error response was never ACKed, and nothing waits for that.
             Asked::Timeout { key: Key::Server(_) } => {}
-            Asked::Stray { message, .. } => self.put(Output::Stray(message)),
+            Asked::Stray { message, .. } => self.emit(Output::Stray(message)),
         }
     }
 
-    fn tell_named(&mut self, message: &Message, event: Event) {
-        if let Some(dialog) = DialogId::named_by(message) {
-            self.put(Output::Tell { dialog, event });
+    fn deliver_to_dialog(&mut self, message: &Message, event: Event) {
+        if let Some(dialog) = DialogId::of_incoming(message) {
+            self.emit(Output::Deliver { dialog, event });
         }
     }
 
     /// Delivers an event to the dialog of a pending INVITE.
-    fn tell_asked_by(&mut self, invite: &ServerKey, event: Event) {
+    fn deliver_to_invite_dialog(&mut self, invite: &ServerKey, event: Event) {
         if let Some(dialog) = self.invites.get(invite).copied() {
-            self.put(Output::Tell { dialog, event });
+            self.emit(Output::Deliver { dialog, event });
         }
     }
 
     /// Reports a client transaction that ended without a final response.
-    fn unanswered(&mut self, key: &ClientKey) {
+    fn on_request_timeout(&mut self, key: &ClientKey) {
         let Some(dialog) = DialogId::of_branch(key.branch()) else { return };
         let (method, cseq): (Method, u32) = (key.method(), DialogId::cseq_of_branch(key.branch()));
-        self.put(Output::Tell { dialog, event: Event::Unanswered { method, cseq } });
+        self.emit(Output::Deliver { dialog, event: Event::RequestTimeout { method, cseq } });
     }
 }
 

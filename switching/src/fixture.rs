@@ -8,40 +8,40 @@ use tandem_sip::message::Message;
 use tandem_state::config::*;
 use tandem_state::*;
 
-use crate::context::{Known, Lease, Surroundings};
+use crate::context::{DecisionContext, Lease, NodeContext};
 use crate::endpoint::dialog::DialogId;
 use crate::machine::Now;
 use crate::registrar::registration::BindingId;
-use crate::routing::Here;
-use crate::routing::rating::PriceList;
+use crate::routing::ThisNode;
+use crate::routing::rating::LoadedRates;
 use crate::routing::trunks::Hop;
 
 /// A node without registrations.
-pub(crate) fn here() -> Here {
-    Here { node: NodeId(9), udp: vec!["127.0.0.9:5060".parse().unwrap()] }
+pub(crate) fn here() -> ThisNode {
+    ThisNode { node: NodeId(9), udp: vec!["127.0.0.9:5060".parse().unwrap()] }
 }
 
 /// A fake node 1, for building a `DecisionContext`.
 #[derive(Debug)]
 pub(crate) struct Node {
-    pub(crate) here: Here,
+    pub(crate) here: ThisNode,
     pub(crate) lease: Lease,
     pub(crate) dialogs: BTreeSet<DialogId>,
     pub(crate) calls: usize,
     pub(crate) is_draining: bool,
     pub(crate) has_quorum: bool,
     pub(crate) avoided: BTreeSet<SocketAddr>,
-    pub(crate) price_lists: BTreeMap<FileHash, PriceList>,
+    pub(crate) rate_decks: BTreeMap<FileHash, LoadedRates>,
 }
 
 impl Default for Node {
     fn default() -> Node {
         Node {
-            here: Here { node: NodeId(1), udp: vec!["127.0.0.1:5060".parse().unwrap()] },
-            lease: Lease { epoch: Some(NodeEpoch(1)), holds: true },
+            here: ThisNode { node: NodeId(1), udp: vec!["127.0.0.1:5060".parse().unwrap()] },
+            lease: Lease { epoch: Some(NodeEpoch(1)), is_valid: true },
             dialogs: BTreeSet::new(),
             calls: 0,
-            price_lists: BTreeMap::new(),
+            rate_decks: BTreeMap::new(),
             is_draining: false,
             has_quorum: true,
             avoided: BTreeSet::new(),
@@ -50,12 +50,12 @@ impl Default for Node {
 }
 
 impl Node {
-    pub(crate) fn known<'a>(&'a self, view: &'a State, ms: u64) -> Known<'a> {
-        Known { now: now(ms), view, here: &self.here, lease: self.lease, around: self }
+    pub(crate) fn context<'a>(&'a self, view: &'a State, ms: u64) -> NodeContext<'a> {
+        NodeContext { now: now(ms), view, here: &self.here, lease: self.lease, local: self }
     }
 }
 
-impl Surroundings for Node {
+impl DecisionContext for Node {
     fn has_dialog(&self, dialog: DialogId) -> bool {
         self.dialogs.contains(&dialog)
     }
@@ -80,11 +80,11 @@ impl Surroundings for Node {
         self.has_quorum
     }
 
-    fn hears_quorum(&self) -> bool {
+    fn has_recent_quorum_contact(&self) -> bool {
         self.has_quorum()
     }
 
-    fn chance(&self) -> u64 {
+    fn random(&self) -> u64 {
         7
     }
 
@@ -100,8 +100,8 @@ impl Surroundings for Node {
         vec![hop(0), hop(1)]
     }
 
-    fn price_list(&self, file: FileHash) -> Option<PriceList> {
-        self.price_lists.get(&file).cloned()
+    fn rate_deck(&self, file: FileHash) -> Option<LoadedRates> {
+        self.rate_decks.get(&file).cloned()
     }
 
     fn is_avoided(&self, address: SocketAddr) -> bool {
@@ -118,7 +118,7 @@ pub(crate) fn now(ms: u64) -> Now {
 pub(crate) fn state() -> State {
     let mut state = State::default();
     apply(&mut state, 1_000, Command::NodeStarted { node: node() });
-    let (node_epoch, mark) = (NodeEpoch(1), Mark::default());
+    let (node_epoch, mark) = (NodeEpoch(1), DiskProgress::default());
     apply(&mut state, 1_000, Command::Renew { node_epoch, attempt: 1, lease_ms: 1_800, mark });
     for name in ["acme", "globex"] {
         let changes = vec![put_tenant(name), put_extension(name, "101"), put_extension(name, "102")];
@@ -147,7 +147,7 @@ pub(crate) fn binding() -> NewBinding {
 /// Applies a command that must succeed.
 pub(crate) fn apply(state: &mut State, stamp: u64, command: Command) -> Reply {
     let position = state.position + 1;
-    let seq = if command.is_of_leases() { 0 } else { position };
+    let seq = if command.is_lease_command() { 0 } else { position };
     let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
     let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
     let batch = Batch { stamp: ClusterTime(stamp), proposals: vec![proposal] };
@@ -159,12 +159,12 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
     let party = || Party { number: "101".into(), name: String::new() };
     let call = Call {
         queued: None,
-        seat: None,
-        tape: None,
-        observes: None,
-        is_led_on: false,
-        lost: None,
-        appointment: String::new(),
+        participant: None,
+        recording: None,
+        monitor: None,
+        is_forwarded: false,
+        owner_lost_at: None,
+        scheduled_call: String::new(),
         id,
         interaction: InteractionId(1),
         tenant: TenantId(1),
@@ -176,7 +176,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
         start: ClusterTime(0),
         answer: None,
         phase: CallPhase::Answered,
-        program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
+        program: Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None },
         legs: [leg].into_iter().collect(),
         bridge: Default::default(),
         attempts: Default::default(),

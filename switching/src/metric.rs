@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use tandem_sip::method::Method;
 use tandem_state::Transport;
 
-use crate::endpoint::transport::in_sip;
+use crate::endpoint::transport::to_sip;
 
 /// One increment of a counter.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,7 +31,7 @@ impl Count {
 
     /// Counts a received request.
     pub fn of_request(method: &Method, transport: Transport) -> Count {
-        let transport = in_sip(transport).label();
+        let transport = to_sip(transport).label();
         Count::of("tandem_sip_requests_total").by("method", name_of(method)).by("transport", transport)
     }
 }

@@ -8,7 +8,7 @@ use crate::context::Lease;
 /// The idempotency key of a command that needs one. A refused call has no row that would reveal a duplicate, so its ID
 /// is the key. The key includes the epoch because refusals are stored with their key too, and a command that was
 /// refused for an ended lease must be able to succeed under the next.
-pub fn once(command: &Command) -> Option<IdempotencyKey> {
+pub fn idempotency_key(command: &Command) -> Option<IdempotencyKey> {
     let Command::RefuseCall { node_epoch, refused } = command else { return None };
     Some(IdempotencyKey { key: format!("refused {} {node_epoch}", refused.id), body_hash: [0; 32] })
 }
@@ -20,10 +20,10 @@ pub fn once(command: &Command) -> Option<IdempotencyKey> {
 ///
 /// A fenced node has not sent its BYEs. Their call stays in the replicated state until the node can send them, so that
 /// a successor does so if it never can.
-pub fn has_to_wait(command: &Command, lease: Lease) -> bool {
+pub fn must_wait_for_lease(command: &Command, lease: Lease) -> bool {
     match command {
         Command::RefuseCall { .. } => lease.epoch.is_none(),
-        Command::EndCall { .. } => !lease.holds,
+        Command::EndCall { .. } => !lease.is_valid,
         _ => false,
     }
 }
@@ -40,18 +40,18 @@ mod tests {
 
     #[test]
     fn a_refused_call_has_one_key_in_each_lease_of_its_node_and_other_commands_have_none() {
-        let key = |id, epoch| once(&refusal(id, epoch)).expect("a key").key;
+        let key = |id, epoch| idempotency_key(&refusal(id, epoch)).expect("a key").key;
         assert_eq!(key(1, 1), key(1, 1));
         assert_ne!(key(1, 1), key(1, 2));
         assert_ne!(key(1, 1), key(2, 1));
-        assert_eq!(once(&Command::Tick), None);
+        assert_eq!(idempotency_key(&Command::Tick), None);
     }
 
     #[test]
     fn a_refused_call_waits_for_a_lease() {
-        let lease = |epoch| Lease { epoch, holds: false };
-        assert!(has_to_wait(&refusal(1, 1), lease(None)));
-        assert!(!has_to_wait(&refusal(1, 1), lease(Some(NodeEpoch(1)))));
-        assert!(!has_to_wait(&Command::Tick, lease(None)));
+        let lease = |epoch| Lease { epoch, is_valid: false };
+        assert!(must_wait_for_lease(&refusal(1, 1), lease(None)));
+        assert!(!must_wait_for_lease(&refusal(1, 1), lease(Some(NodeEpoch(1)))));
+        assert!(!must_wait_for_lease(&Command::Tick, lease(None)));
     }
 }

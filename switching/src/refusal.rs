@@ -6,7 +6,7 @@ use tandem_state::{CallDirection, Cause, NodeEpoch, Refusal};
 
 /// The SIP response and metric label for a cause.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Answer {
+pub struct CauseResponse {
     pub status: u16,
     pub reason: &'static str,
     /// `Retry-After` in seconds, where a retry makes sense.
@@ -15,16 +15,16 @@ pub struct Answer {
     pub metric: &'static str,
 }
 
-const fn answer(status: u16, reason: &'static str, metric: &'static str) -> Answer {
-    Answer { status, reason, retry_after_s: None, metric }
+const fn answer(status: u16, reason: &'static str, metric: &'static str) -> CauseResponse {
+    CauseResponse { status, reason, retry_after_s: None, metric }
 }
 
-const fn later(status: u16, reason: &'static str, metric: &'static str, seconds: u32) -> Answer {
-    Answer { status, reason, retry_after_s: Some(seconds), metric }
+const fn later(status: u16, reason: &'static str, metric: &'static str, seconds: u32) -> CauseResponse {
+    CauseResponse { status, reason, retry_after_s: Some(seconds), metric }
 }
 
 /// The response to the caller when an unanswered call ends with `cause`.
-pub fn answer_for(cause: Cause) -> Answer {
+pub fn response_for(cause: Cause) -> CauseResponse {
     match cause {
         Cause::NormalClearing => answer(487, "Request Terminated", "normal_clearing"),
         Cause::Cancelled => answer(487, "Request Terminated", "cancelled"),
@@ -55,9 +55,9 @@ pub fn answer_for(cause: Cause) -> Answer {
     }
 }
 
-/// Like [`answer_for`], adjusted for the call's direction. An outbound call that no carrier accepted gets 503, because
+/// Like [`response_for`], adjusted for the call's direction. An outbound call that no carrier accepted gets 503, because
 /// that says nothing about the callee.
-pub fn answer_in(direction: CallDirection, cause: Cause) -> Answer {
+pub fn response_for_direction(direction: CallDirection, cause: Cause) -> CauseResponse {
     match (direction, cause) {
         (CallDirection::Outbound, Cause::Unreachable) => answer(503, "Service Unavailable", "unreachable"),
         // Hide the tenant's credit and permissions from an external caller whose call is forwarded.
@@ -69,8 +69,8 @@ pub fn answer_in(direction: CallDirection, cause: Cause) -> Answer {
             | Cause::ClassNotAllowed
             | Cause::ExtensionBlocked
             | Cause::BelowCost,
-        ) => answer(480, "Temporarily Unavailable", answer_for(cause).metric),
-        _ => answer_for(cause),
+        ) => answer(480, "Temporarily Unavailable", response_for(cause).metric),
+        _ => response_for(cause),
     }
 }
 
@@ -92,7 +92,7 @@ pub fn cause_of_status(status: u16) -> Cause {
 
 /// Whether to fail over to the next carrier after this status: the carrier cannot complete the call, does not serve us,
 /// or redirects. Any other status is about the callee.
-pub fn another_carrier_may(status: u16) -> bool {
+pub fn should_try_next_carrier(status: u16) -> bool {
     matches!(status, 300..=399 | 401 | 402 | 403 | 407 | 408 | 415 | 488 | 500..=599)
 }
 
@@ -107,7 +107,7 @@ pub fn is_congested(message: &Message) -> bool {
 
 /// The status to relay to the other leg for a response to an in-dialog request. Hop-by-hop responses (challenge,
 /// redirect, unsupported extension, overload) would be meaningless there, and are replaced.
-pub fn passed_on(status: u16) -> u16 {
+pub fn relayed_status(status: u16) -> u16 {
     match status {
         401 | 407 => 403,
         300..=399 | 405 | 416 | 420 | 421 | 422 | 423 | 494 | 501 => 488,
@@ -219,15 +219,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_busy_phone_outweighs_one_that_is_away() {
+    fn a_busy_cause_outranks_an_unreachable_one() {
         assert!(weight(Cause::Busy) > weight(Cause::Unreachable));
-        assert_eq!(answer_for(cause_of_status(600)).status, 486);
+        assert_eq!(response_for(cause_of_status(600)).status, 486);
     }
 
     #[test]
-    fn a_refusal_by_a_limit_says_when_to_try_again() {
+    fn a_rejection_by_a_limit_has_retry_after() {
         let limit = Refusal::LimitReached { name: "calls".into(), limit: 3 };
-        let answer = answer_for(cause_of_refusal(&limit));
+        let answer = response_for(cause_of_refusal(&limit));
         assert_eq!((answer.status, answer.retry_after_s), (503, Some(10)));
     }
 }

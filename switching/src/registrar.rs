@@ -13,15 +13,15 @@ use tandem_state::{
     State, UnbindReason,
 };
 
-use crate::endpoint::nat::way_of_requests;
+use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
 use crate::requests::authentication::User;
-pub use outbound::accepted_with;
+pub use outbound::accepted_headers;
 use registration::BindingId;
 
 /// Limits for registrations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Bounds {
+pub struct RegistrarLimits {
     /// A shorter expiry gets 423 (RFC 3261 section 10.3 step 7).
     pub expires_min_s: u32,
     /// A longer expiry is reduced to this.
@@ -32,9 +32,14 @@ pub struct Bounds {
     pub contacts_max: usize,
 }
 
-impl Default for Bounds {
+impl Default for RegistrarLimits {
     fn default() -> Self {
-        Bounds { expires_min_s: 30, expires_max_s: 3_600, expires_default_s: 3_600, contacts_max: 10 }
+        RegistrarLimits {
+            expires_min_s: 30,
+            expires_max_s: 3_600,
+            expires_default_s: 3_600,
+            contacts_max: 10,
+        }
     }
 }
 
@@ -83,7 +88,13 @@ pub struct Source<'a> {
 }
 
 /// Decides what a REGISTER changes.
-pub fn plan(state: &State, now: Now, bounds: &Bounds, source: &Source<'_>, request: &Message) -> Plan {
+pub fn plan(
+    state: &State,
+    now: Now,
+    limits: &RegistrarLimits,
+    source: &Source<'_>,
+    request: &Message,
+) -> Plan {
     let own = Uri::parse(request.to().uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
     if own.as_deref() != Some(source.user.party.number.as_str()) {
         return refused(403);
@@ -91,30 +102,30 @@ pub fn plan(state: &State, now: Now, bounds: &Bounds, source: &Source<'_>, reque
     let bound: Vec<&Binding> = state.bindings_of(source.user.tenant, &source.user.party.number).collect();
     match request.contacts() {
         Contacts::Star => remove_all(&bound, source, request),
-        Contacts::List(contacts) => changes(&bound, now, bounds, source, request, &contacts),
+        Contacts::List(contacts) => changes(&bound, now, limits, source, request, &contacts),
     }
 }
 
 /// Whether a REGISTER would need a Raft log entry, assuming that its claimed identity is true. This can be checked
 /// before authentication.
-pub fn needs_log(
+pub fn needs_commit(
     state: &State,
     now: Now,
-    bounds: &Bounds,
+    limits: &RegistrarLimits,
     flow: &Flow,
     node_epoch: NodeEpoch,
     request: &Message,
 ) -> bool {
-    let Some(user) = claimed(state, request) else { return false };
+    let Some(user) = claimed_user(state, request) else { return false };
     let source = Source { user: &user, flow, node_epoch };
-    match plan(state, now, bounds, &source, request) {
+    match plan(state, now, limits, &source, request) {
         Plan::Changes(changes) => changes.iter().any(|change| !matches!(change, Change::Refresh { .. })),
         Plan::Refused { .. } | Plan::Unsupported { .. } => false,
     }
 }
 
 /// The user in the To header, unauthenticated.
-fn claimed(state: &State, request: &Message) -> Option<User> {
+fn claimed_user(state: &State, request: &Message) -> Option<User> {
     let record = Uri::parse(request.to().uri).ok()?;
     let (tenant, config) = state.tenant_by_domain(record.host)?;
     let extension = state.extension(tenant, &record.number()?)?;
@@ -140,7 +151,7 @@ fn remove_all(bound: &[&Binding], source: &Source<'_>, request: &Message) -> Pla
 fn changes(
     bound: &[&Binding],
     now: Now,
-    bounds: &Bounds,
+    limits: &RegistrarLimits,
     source: &Source<'_>,
     request: &Message,
     contacts: &[NameAddr<'_>],
@@ -155,7 +166,7 @@ fn changes(
     // A duplicate contact is one binding; the first occurrence counts.
     let mut seen = Vec::with_capacity(contacts.len());
     for contact in contacts {
-        let asked = contact.expires().or(request.expires()).unwrap_or(bounds.expires_default_s);
+        let requested_s = contact.expires().or(request.expires()).unwrap_or(limits.expires_default_s);
         let Some(key) = key_of(request, contact).filter(|_| is_callable(contact.uri)) else {
             return refused(400);
         };
@@ -167,17 +178,17 @@ fn changes(
         if existing.is_some_and(|binding| out_of_order(binding, request)) {
             return refused(500);
         }
-        if asked == 0 {
+        if requested_s == 0 {
             planned.extend(existing.map(|binding| unbind(binding, source)));
             continue;
         }
-        if asked < bounds.expires_min_s {
-            return Plan::Refused { status: 423, min_expires_s: Some(bounds.expires_min_s) };
+        if requested_s < limits.expires_min_s {
+            return Plan::Refused { status: 423, min_expires_s: Some(limits.expires_min_s) };
         }
-        let granted = asked.min(bounds.expires_max_s);
+        let granted = requested_s.min(limits.expires_max_s);
         planned.push(bind(existing, now, source, request, contact, key, granted));
     }
-    if planned.iter().filter(|change| change.adds() > 0).count() > bounds.contacts_max {
+    if planned.iter().filter(|change| change.adds() > 0).count() > limits.contacts_max {
         return refused(403);
     }
     Plan::Changes(planned)
@@ -185,33 +196,34 @@ fn changes(
 
 /// If the changes would exceed the contact limit: the bindings that may be evicted, and how many must go. A phone that
 /// registers a new contact after a reboot must not be locked out by its stale bindings.
-pub(crate) fn crowd(
+pub(crate) fn eviction_candidates(
     state: &State,
-    bounds: &Bounds,
+    limits: &RegistrarLimits,
     user: &User,
     changes: &[Change],
 ) -> Option<(Vec<Binding>, usize)> {
     let bound: Vec<&Binding> = state.bindings_of(user.tenant, &user.party.number).collect();
     let added: isize = changes.iter().map(Change::adds).sum();
-    let surplus = bound.len().saturating_add_signed(added).checked_sub(bounds.contacts_max)?;
+    let surplus = bound.len().saturating_add_signed(added).checked_sub(limits.contacts_max)?;
     let is_touched = |binding: &Binding| changes.iter().any(|change| change.id().key == binding.spec.key);
     let others = bound.into_iter().filter(|binding| !is_touched(binding)).cloned().collect();
     (added > 0 && surplus > 0).then_some((others, surplus))
 }
 
 /// Evicts the surplus bindings: unreachable phones first, then those that expire first.
-pub(crate) fn make_room(
-    (crowd, surplus): &(Vec<Binding>, usize),
-    told: &[Option<PhoneStatus>],
+pub(crate) fn evict(
+    (eviction_candidates, surplus): &(Vec<Binding>, usize),
+    status: &[Option<PhoneStatus>],
     source: &Source<'_>,
 ) -> Vec<Change> {
-    let told = told.iter().copied().chain(std::iter::repeat(None));
-    let mut crowd: Vec<(&Binding, Option<PhoneStatus>)> = crowd.iter().zip(told).collect();
-    crowd.sort_by_key(|(binding, told)| {
-        let is_there = told.is_some_and(|told| !told.unreachable);
-        (is_there, told.map_or(binding.spec.expires, |told| told.expires), binding.revision)
+    let status = status.iter().copied().chain(std::iter::repeat(None));
+    let mut eviction_candidates: Vec<(&Binding, Option<PhoneStatus>)> =
+        eviction_candidates.iter().zip(status).collect();
+    eviction_candidates.sort_by_key(|(binding, status)| {
+        let is_reachable = status.is_some_and(|status| !status.unreachable);
+        (is_reachable, status.map_or(binding.spec.expires, |status| status.expires), binding.revision)
     });
-    crowd.into_iter().take(*surplus).map(|(binding, _)| unbind(binding, source)).collect()
+    eviction_candidates.into_iter().take(*surplus).map(|(binding, _)| unbind(binding, source)).collect()
 }
 
 impl Change {
@@ -254,17 +266,19 @@ fn bind(
         number: source.user.party.number.clone(),
         key: key.clone(),
         contact: contact.uri.to_owned(),
-        flow: way_of_requests(source.flow, request, contact.uri),
+        flow: request_flow(source.flow, request, contact.uri),
         path: request.values(Header::Path).map(str::to_owned).collect(),
         call_id: request.call_id().to_owned(),
         cseq: request.cseq().number,
         q_milli: contact.q_thousandths(),
-        user_agent: shortened(request.header(Header::UserAgent).unwrap_or_default(), 128),
+        user_agent: truncated(request.header(Header::UserAgent).unwrap_or_default(), 128),
         expires: now.cluster.plus_ms(granted_ms.saturating_mul(COARSE_FACTOR)),
     };
     let id = BindingId { tenant: spec.tenant, number: spec.number.clone(), key };
     let enough = now.cluster.plus_ms(granted_ms.saturating_mul(COARSE_LEFT));
-    if existing.is_some_and(|binding| same_but_time(&binding.spec, &spec) && binding.spec.expires >= enough) {
+    if existing
+        .is_some_and(|binding| is_plain_refresh(&binding.spec, &spec) && binding.spec.expires >= enough)
+    {
         return Change::Refresh { id, expires_s: granted_s };
     }
     let replaces = existing.map(|binding| binding.revision);
@@ -274,7 +288,7 @@ fn bind(
 
 /// Whether a refresh changes nothing but CSeq and expiry. The replicated state keeps those of the last committed
 /// REGISTER.
-fn same_but_time(old: &NewBinding, new: &NewBinding) -> bool {
+fn is_plain_refresh(old: &NewBinding, new: &NewBinding) -> bool {
     old.contact == new.contact
         && old.flow == new.flow
         && old.path == new.path
@@ -323,7 +337,7 @@ fn canonical(uri: &Uri<'_>) -> String {
 }
 
 /// Truncates at a character boundary.
-fn shortened(text: &str, bytes_max: usize) -> String {
+fn truncated(text: &str, bytes_max: usize) -> String {
     let mut end = text.len().min(bytes_max);
     while !text.is_char_boundary(end) {
         end -= 1;

@@ -23,61 +23,62 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::uri::{Uri, UriError};
-use tandem_state::{ClusterTime, Command, RefusedCall, RefusedFor};
+use tandem_state::{AuthFailureReason, ClusterTime, Command, RefusedCall};
 
 use crate::call::{self, Settings};
-use crate::context::Known;
-use crate::endpoint::quirks::takes_sha256;
-use crate::endpoint::{Request, unready};
+use crate::context::NodeContext;
+use crate::endpoint::quirks::supports_sha256;
+use crate::endpoint::{Request, not_ready_response};
 use crate::metric::Count;
 use crate::registrar;
 use crate::registrar::registration::BindingId;
 use authentication::{
-    Admission, CallRates, Nonces, USED_NONCES_MAX, User, authenticate, claimed, salt, spoken_for, wants_md5,
+    AuthResult, CallRates, Nonces, USED_NONCES_MAX, User, authenticate, claimed_account, display_aor, salt,
+    wants_md5,
 };
-use challenges::Challenged;
-use failed_logins::{Asker, Guesses};
-use register_pacing::Intake;
+use challenges::ChallengedClients;
+use failed_logins::{FailedLogins, LoginSource};
+use register_pacing::RegisterPacer;
 use response::Answer;
-use task::Errand;
+use task::RequestTask;
 
-pub use invite::{Joins, NewCall};
-pub use register_task::Registering;
+pub use invite::{JoinRequest, NewCall};
+pub use register_task::RegisterTask;
 
 /// The handler for one method.
-struct Row {
+struct MethodHandler {
     method: Method,
     /// The method starts new work, which needs a quorum.
     is_new_work: bool,
-    take: fn(&mut Reception, &Known<'_>, Request),
+    handle: fn(&mut RequestHandler, &NodeContext<'_>, Request),
 }
 
 /// The methods that are accepted outside a dialog.
-static METHODS: [Row; 5] = [
-    Row { method: Method::Invite, is_new_work: true, take: Reception::invite },
-    Row { method: Method::Register, is_new_work: true, take: Reception::register },
-    Row { method: Method::Subscribe, is_new_work: true, take: Reception::subscribe },
-    Row { method: Method::Message, is_new_work: true, take: Reception::message },
-    Row { method: Method::Options, is_new_work: false, take: Reception::options },
+static METHODS: [MethodHandler; 5] = [
+    MethodHandler { method: Method::Invite, is_new_work: true, handle: RequestHandler::on_invite },
+    MethodHandler { method: Method::Register, is_new_work: true, handle: RequestHandler::on_register },
+    MethodHandler { method: Method::Subscribe, is_new_work: true, handle: RequestHandler::on_subscribe },
+    MethodHandler { method: Method::Message, is_new_work: true, handle: RequestHandler::on_message },
+    MethodHandler { method: Method::Options, is_new_work: false, handle: RequestHandler::on_options },
 ];
 
 /// The `Allow` value: all in-dialog and out-of-dialog methods.
 pub fn allow() -> String {
     let in_calls = call::ALLOW.split(", ");
-    let outside = METHODS.iter().map(|row| row.method.as_str());
-    let outside = outside.filter(|method| call::ALLOW.split(", ").all(|other| other != *method));
-    in_calls.chain(outside).collect::<Vec<&str>>().join(", ")
+    let out_of_dialog = METHODS.iter().map(|row| row.method.as_str());
+    let out_of_dialog = out_of_dialog.filter(|method| call::ALLOW.split(", ").all(|other| other != *method));
+    in_calls.chain(out_of_dialog).collect::<Vec<&str>>().join(", ")
 }
 
 #[derive(Debug, Clone)]
-pub struct Terms {
+pub struct HandlerConfig {
     /// Verifies the nonces of every node.
     pub nonces: NonceKey,
     /// The settings for new calls.
     pub settings: Settings,
-    pub bounds: registrar::Bounds,
+    pub registrar_limits: registrar::RegistrarLimits,
     /// Limits for requests that need a Raft log entry.
-    pub intake: register_pacing::Bounds,
+    pub pacer_limits: register_pacing::PacerLimits,
     /// The maximum number of calls on this node.
     pub calls_max: usize,
 }
@@ -89,12 +90,12 @@ pub enum Output {
     /// Open a media session for this call, and pass both to [`RequestHandler::begin`].
     Begin(Box<NewCall>),
     /// Connect a user to an existing call, through [`RequestHandler::join`].
-    Join(Box<Joins>),
+    Join(Box<JoinRequest>),
     /// The call was refused: run [`task::WriteCdr`] for it.
     Refused(Box<RefusedCall>),
     /// Queue this task. It holds a slot in the pacer, starts on [`task::Input::Start`], and must release the slot with
     /// [`RegisterPacer::release`].
-    Enlist(Box<dyn Errand>),
+    QueueTask(Box<dyn RequestTask>),
     /// A binding was refreshed for this many seconds.
     Refreshed(BindingId, u32),
     /// Propose this command without waiting for the outcome.
@@ -105,156 +106,164 @@ pub enum Output {
 }
 
 /// Whether the request is an INVITE to an emergency number of the tenant that it claims.
-pub(crate) fn wants_help(known: &Known<'_>, request: &Message) -> bool {
+pub(crate) fn is_emergency_invite(ctx: &NodeContext<'_>, request: &Message) -> bool {
     let dialled = || Some(Uri::parse(request.request_uri()).ok()?.number()?.into_owned());
-    let tenant = || claimed(known.view, request).map(|(tenant, _)| tenant);
-    let is_emergency = |(tenant, dialled): (_, String)| known.view.is_emergency(tenant, &dialled);
+    let tenant = || claimed_account(ctx.view, request).map(|(tenant, _)| tenant);
+    let is_emergency = |(tenant, dialled): (_, String)| ctx.view.is_emergency(tenant, &dialled);
     *request.method() == Method::Invite && tenant().zip(dialled()).is_some_and(is_emergency)
 }
 
 /// A node's handler for out-of-dialog requests.
 #[derive(Debug)]
-pub struct Reception {
-    terms: Terms,
+pub struct RequestHandler {
+    config: HandlerConfig,
     rates: CallRates,
     used_nonces: UsedNonces,
-    challenged: Challenged,
-    guesses: Guesses,
+    challenged: ChallengedClients,
+    failed_logins: FailedLogins,
     /// Paces the requests that need a Raft log entry.
-    pub intake: Intake,
+    pub pacer: RegisterPacer,
     outputs: VecDeque<Output>,
 }
 
-impl Reception {
+impl RequestHandler {
     /// Nonces issued before `now` count as stale, because their earlier uses are unknown.
-    pub fn new(terms: Terms, now: ClusterTime) -> Reception {
-        Reception {
+    pub fn new(config: HandlerConfig, now: ClusterTime) -> RequestHandler {
+        RequestHandler {
             rates: CallRates::default(),
             used_nonces: UsedNonces::since(now.0, USED_NONCES_MAX),
-            challenged: Challenged::default(),
-            guesses: Guesses::default(),
-            intake: Intake::new(terms.intake),
-            terms,
+            challenged: ChallengedClients::default(),
+            failed_logins: FailedLogins::default(),
+            pacer: RegisterPacer::new(config.pacer_limits),
+            config,
             outputs: VecDeque::new(),
         }
     }
 
     /// Handles an out-of-dialog request. The node must hold its lease, unless the request is an emergency call.
-    pub fn receive(&mut self, known: &Known<'_>, request: Request) {
+    pub fn receive(&mut self, ctx: &NodeContext<'_>, request: Request) {
         let Some(row) = METHODS.iter().find(|row| row.method == *request.message.method()) else {
-            return self.refuse_method(request);
+            return self.reject_method(request);
         };
         match Uri::parse(request.message.request_uri()) {
-            Err(UriError::Scheme) => return self.answer(request, Answer::of(416).forgotten()),
-            Err(UriError::Host) => return self.answer(request, Answer::of(400).forgotten()),
+            Err(UriError::Scheme) => return self.answer(request, Answer::of(416).stateless()),
+            Err(UriError::Host) => return self.answer(request, Answer::of(400).stateless()),
             // The dialled number is validated later, with the call.
             Ok(_) | Err(_) => {}
         }
-        if row.is_new_work && !known.around.has_quorum() && !wants_help(known, &request.message) {
+        if row.is_new_work && !ctx.local.has_quorum() && !is_emergency_invite(ctx, &request.message) {
             self.count(Count::of("tandem_sip_no_quorum_total"));
-            return self.answer(request, unready(known));
+            return self.answer(request, not_ready_response(ctx));
         }
-        (row.take)(self, known, request);
+        (row.handle)(self, ctx, request);
     }
 
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
 
-    fn put(&mut self, output: Output) {
+    fn emit(&mut self, output: Output) {
         self.outputs.push_back(output);
     }
 
     fn count(&mut self, count: Count) {
-        self.put(Output::Count(count));
+        self.emit(Output::Count(count));
     }
 
     fn answer(&mut self, request: Request, answer: Answer) {
-        self.put(Output::Answer(request, answer));
+        self.emit(Output::Answer(request, answer));
     }
 
-    fn refuse_method(&mut self, request: Request) {
+    fn reject_method(&mut self, request: Request) {
         match request.message.method() {
             Method::Ack => {}
             // These methods need an existing transaction or dialog.
-            Method::Cancel | Method::Bye => self.answer(request, Answer::of(481).forgotten()),
-            _ => self.answer(request, Answer::of(405).with(Header::Allow, allow()).forgotten()),
+            Method::Cancel | Method::Bye => self.answer(request, Answer::of(481).stateless()),
+            _ => self.answer(request, Answer::of(405).with(Header::Allow, allow()).stateless()),
         }
     }
 
-    fn options(&mut self, _: &Known<'_>, request: Request) {
-        self.answer(request, Answer::of(200).with(Header::Allow, allow()).forgotten());
+    fn on_options(&mut self, _: &NodeContext<'_>, request: Request) {
+        self.answer(request, Answer::of(200).with(Header::Allow, allow()).stateless());
     }
 
     /// Authenticates the request. On failure, responds to it or drops it, and returns `None`.
-    fn admit(&mut self, known: &Known<'_>, request: Request) -> Option<(User, Request)> {
+    fn admit(&mut self, ctx: &NodeContext<'_>, request: Request) -> Option<(User, Request)> {
         let from = request.flow.remote;
-        let account = claimed(known.view, &request.message);
+        let account = claimed_account(ctx.view, &request.message);
         let account = account.as_ref().map(|(tenant, number)| (*tenant, number.as_str()));
-        let (asker, now) = (
-            Asker { from, call_id: request.message.call_id(), account },
-            (known.now.steady_ms, known.now.cluster),
+        let (source, now) = (
+            LoginSource { from, call_id: request.message.call_id(), account },
+            (ctx.now.steady_ms, ctx.now.cluster),
         );
-        let tries = request.message.header(Header::Authorization).is_some();
+        let has_credentials = request.message.header(Header::Authorization).is_some();
         // Emergency calls are exempt from throttling and bans, which another device on the same address may have
         // caused.
-        if !wants_help(known, &request.message) && self.guesses.is_dropped(known.view, now, asker, tries) {
+        if !is_emergency_invite(ctx, &request.message)
+            && self.failed_logins.is_dropped(ctx.view, now, source, has_credentials)
+        {
             self.count(Count::of("tandem_auth_dropped_total"));
-            self.put(Output::Drop(request));
+            self.emit(Output::Drop(request));
             return None;
         }
-        if tries {
+        if has_credentials {
             self.challenged.answered(from.ip(), &request.message);
         }
-        let nonces = Nonces { key: &self.terms.nonces, used: &mut self.used_nonces, node: known.node() };
-        match authenticate(known.view, nonces, known.now, from.ip(), &request.message) {
-            Admission::Admitted(user) => return Some((user, request)),
-            Admission::Challenged { realm, stale } => {
+        let nonces = Nonces { key: &self.config.nonces, used: &mut self.used_nonces, node: ctx.node() };
+        match authenticate(ctx.view, nonces, ctx.now, from.ip(), &request.message) {
+            AuthResult::Authenticated(user) => return Some((user, request)),
+            AuthResult::Challenged { realm, stale } => {
                 if stale {
                     self.count(Count::of("tandem_auth_stale_total"));
                 }
-                let challenge = self.challenge(known, &request, &realm, stale);
+                let challenge = self.challenge(ctx, &request, &realm, stale);
                 self.answer(request, challenge);
             }
-            Admission::Refused { status, reason, why } => {
+            AuthResult::Refused { status, reason, why } => {
                 self.count(Count::of("tandem_auth_failures_total").by("reason", reason));
                 if let Some(why) = why {
-                    self.refused(known, asker, &request, why);
+                    self.record_failed_login(ctx, source, &request, why);
                 }
-                self.answer(request, Answer::of(status).forgotten());
+                self.answer(request, Answer::of(status).stateless());
             }
         }
         None
     }
 
     /// Records a failed login. The phone never learns the reason, but administrators can see it.
-    fn refused(&mut self, known: &Known<'_>, asker: Asker<'_>, request: &Request, why: RefusedFor) {
-        let now_ms = known.now.steady_ms;
-        if why != RefusedFor::UnknownDomain {
-            self.guesses.wrong(now_ms, asker);
+    fn record_failed_login(
+        &mut self,
+        ctx: &NodeContext<'_>,
+        source: LoginSource<'_>,
+        request: &Request,
+        why: AuthFailureReason,
+    ) {
+        let now_ms = ctx.now.steady_ms;
+        if why != AuthFailureReason::UnknownDomain {
+            self.failed_logins.record_failure(now_ms, source);
         }
-        let who = (asker.from.ip(), spoken_for(&request.message));
-        let tenant = asker.account.map(|(tenant, _)| tenant);
+        let address_of_record = (source.from.ip(), display_aor(&request.message));
+        let tenant = source.account.map(|(tenant, _)| tenant);
         let user_agent = request.message.header(Header::UserAgent).unwrap_or_default();
-        if let Some(phone) = self.guesses.refused(now_ms, who, tenant, why, user_agent) {
-            let command = Command::Refused { node_epoch: known.epoch(), phones: vec![phone] };
-            self.put(Output::Propose(Box::new(command)));
+        if let Some(phone) = self.failed_logins.refused(now_ms, address_of_record, tenant, why, user_agent) {
+            let command = Command::ReportAuthFailures { node_epoch: ctx.epoch(), phones: vec![phone] };
+            self.emit(Output::Propose(Box::new(command)));
         }
     }
 
     /// Builds a 401 that offers SHA-256 first, or only MD5 to a client that is known to need that.
-    fn challenge(&mut self, known: &Known<'_>, request: &Request, realm: &str, stale: bool) -> Answer {
-        let salt = salt(known.node(), known.around.chance());
-        let nonce = self.terms.nonces.issue((realm, request.flow.remote.ip()), known.now.cluster.0, salt);
+    fn challenge(&mut self, ctx: &NodeContext<'_>, request: &Request, realm: &str, stale: bool) -> Answer {
+        let salt = salt(ctx.node(), ctx.local.random());
+        let nonce = self.config.nonces.issue((realm, request.flow.remote.ip()), ctx.now.cluster.0, salt);
         let Request { message, flow, .. } = request;
         let gave_up = message.header(Header::Authorization).is_none()
-            && self.challenged.gave_up(known.now.steady_ms, flow.remote.ip(), message);
-        let is_old = !takes_sha256(message.header(Header::UserAgent).unwrap_or_default());
-        let offered = match gave_up || is_old || wants_md5(known.view, message) {
+            && self.challenged.gave_up(ctx.now.steady_ms, flow.remote.ip(), message);
+        let is_old = !supports_sha256(message.header(Header::UserAgent).unwrap_or_default());
+        let offered = match gave_up || is_old || wants_md5(ctx.view, message) {
             true => vec![challenge(realm, &nonce, Algorithm::Md5, stale)],
             false => challenges(realm, &nonce, stale).to_vec(),
         };
-        let unauthorized = Answer::of(401).forgotten();
+        let unauthorized = Answer::of(401).stateless();
         offered.into_iter().fold(unauthorized, |answer, one| answer.with(Header::WwwAuthenticate, one))
     }
 }

@@ -20,12 +20,21 @@ fn two_phones_at_different_nodes_hear_each_others_tone() {
     eventually(SOON, "the call is answered", || {
         demo.items(2, "/v1/tenants/acme/calls").iter().any(|call| call["state"] == "answered").then_some(())
     });
-    for (phone, mine, others) in [(&caller, low, high), (&callee, high, low)] {
+    for (phone, own_tone, remote_tone) in [(&caller, low, high), (&callee, high, low)] {
         let heard = eventually(Duration::from_secs(20), "three seconds of audio", || {
-            phone.heard().filter(|heard| heard.seconds_of_sound() > 3.0)
+            phone.received_audio().filter(|heard| heard.seconds_of_audio() > 3.0)
         });
-        assert!(heard.share(others) > 0.8, "the remote tone: {}\n{}", heard.share(others), phone.log());
-        assert!(heard.share(mine) < 0.05, "the phone hears its own tone: {}", heard.share(mine));
+        assert!(
+            heard.energy_share(remote_tone) > 0.8,
+            "the remote tone: {}\n{}",
+            heard.energy_share(remote_tone),
+            phone.log()
+        );
+        assert!(
+            heard.energy_share(own_tone) < 0.05,
+            "the phone hears its own tone: {}",
+            heard.energy_share(own_tone)
+        );
     }
 
     callee.hang_up();
@@ -38,29 +47,29 @@ fn two_phones_at_different_nodes_hear_each_others_tone() {
 }
 
 #[test]
-fn a_tone_is_found_and_another_is_not() {
+fn the_tone_detector_finds_only_the_recorded_frequency() {
     let path = support::scratch("tone-check").join("tone.wav");
     tone::write(&path, 697.0, 2);
     let recording = tone::read(&path).expect("a WAV file");
     assert_eq!(recording.rate, 8000);
-    assert!(recording.share(697.0) > 0.9, "{}", recording.share(697.0));
-    assert!(recording.share(1209.0) < 0.05);
+    assert!(recording.energy_share(697.0) > 0.9, "{}", recording.energy_share(697.0));
+    assert!(recording.energy_share(1209.0) < 0.05);
 }
 
 #[test]
-fn phones_without_a_common_codec_hear_each_other() {
+fn audio_is_transcoded_between_phones_without_a_common_codec() {
     let demo = Demo::start();
     let (low, high) = (500.0, 1300.0);
     for codec in ["G722/16000/1", "opus/48000/2"] {
         let (a, b) = (demo.account(), demo.account());
         let caller = Baresip::start(&a, demo.host(), demo.sip(1), low);
-        let callee = Baresip::start_speaking(codec, &b, demo.host(), demo.sip(2), high);
+        let callee = Baresip::start_with_codec(codec, &b, demo.host(), demo.sip(2), high);
         demo.await_registrations(1, &b, 1);
         demo.await_registrations(1, &a, 1);
         caller.dial(&b);
         for (phone, tone) in [(&caller, high), (&callee, low)] {
             eventually(Duration::from_secs(20), codec, || {
-                phone.heard().filter(|heard| heard.last_second().share(tone) > 0.9)
+                phone.received_audio().filter(|heard| heard.last_second().energy_share(tone) > 0.9)
             });
         }
         caller.hang_up();

@@ -79,15 +79,15 @@ fn a_browser_calls_a_desk_phone_and_is_called_over_websockets_plain_and_secure()
     eventually(SOON, "the closed tab is unregistered", || registration(&demo, &c).is_none().then_some(()));
 
     // The CLI trusts the certificates in `SSL_CERT_FILE`.
-    let asked = |api: &str, trusted: &Path| {
+    let cluster_status = |api: &str, trusted: &Path| {
         let api = format!("{api}://127.0.{}.1:8080", demo.net);
         let ca = format!("SSL_CERT_FILE={}", trusted.display());
-        demo.cli_with(&[ca], &["cluster", "status", "--api", &api])
+        demo.cli_with_env(&[ca], &["cluster", "status", "--api", &api])
     };
-    let (code, status, error) = asked("https", &cert);
+    let (code, status, error) = cluster_status("https", &cert);
     assert_eq!(code, 0, "{error}");
     assert!(status.contains("n1"), "{status}");
-    let (code, _, error) = asked("https", Path::new("/etc/ssl/certs/ca-certificates.crt"));
+    let (code, _, error) = cluster_status("https", Path::new("/etc/ssl/certs/ca-certificates.crt"));
     assert!(code == 1 && error.contains("is not trusted") && error.contains("SSL_CERT_FILE"), "{error}");
-    assert_eq!(asked("http", &cert).0, 0, "plain HTTP works from the same machine");
+    assert_eq!(cluster_status("http", &cert).0, 0, "plain HTTP works from the same machine");
 }

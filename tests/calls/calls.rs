@@ -3,7 +3,7 @@
 use crate::support;
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
-use crate::support::talk::{Ringing, renegotiated};
+use crate::support::talk::{RingingCall, exchange_reinvite};
 use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::sync::LazyLock;
@@ -21,12 +21,12 @@ fn two_phones() -> (Phone, Phone) {
 }
 
 /// The same two phones in an answered call.
-fn talking() -> (Phone, Call, Phone, Call) {
+fn answered_call() -> (Phone, Call, Phone, Call) {
     let (mut caller, mut callee) = two_phones();
     let mut out = caller.call(&callee.account.number);
     let mut inc = callee.incoming();
     callee.answer(&mut inc, 180, "Ringing");
-    assert_eq!(caller.response(&mut out, 180).status(), Some(180));
+    assert_eq!(caller.await_response(&mut out, 180).status(), Some(180));
     callee.answer(&mut inc, 200, "OK");
     caller.expect(&mut out, 200);
     (caller, out, callee, inc)
@@ -34,7 +34,7 @@ fn talking() -> (Phone, Call, Phone, Call) {
 
 #[test]
 fn a_call_across_nodes_rings_is_answered_and_ended_by_the_caller_with_one_cdr() {
-    let (mut caller, mut out, mut callee, inc) = talking();
+    let (mut caller, mut out, mut callee, inc) = answered_call();
     let path = "/v1/tenants/acme/calls";
     let shown = eventually(SOON, "the call in the list of n3", || {
         DEMO.items(3, path)
@@ -44,7 +44,7 @@ fn a_call_across_nodes_rings_is_answered_and_ended_by_the_caller_with_one_cdr() 
     assert_eq!(shown["to"], callee.account.number.as_str());
     assert_eq!(shown["node"], "n1");
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
     DEMO.await_no_calls(&caller.account);
     let cdr = DEMO.cdr(&caller.account, &callee.account.number);
     assert_eq!(cdr["status"], "answered", "{cdr}");
@@ -61,17 +61,17 @@ fn a_call_across_nodes_rings_is_answered_and_ended_by_the_caller_with_one_cdr() 
 }
 
 #[test]
-fn the_called_side_can_end_the_call() {
-    let (mut caller, out, mut callee, mut inc) = talking();
+fn the_callee_can_end_the_call() {
+    let (mut caller, out, mut callee, mut inc) = answered_call();
     callee.hang_up(&mut inc);
-    caller.ended(&out);
+    caller.await_bye(&out);
     DEMO.await_no_calls(&caller.account);
     assert_eq!(DEMO.cdr(&caller.account, &callee.account.number)["status"], "answered");
 }
 
 #[test]
 fn each_leg_has_its_own_call_id_tags_and_contact_and_no_route_set() {
-    let (mut caller, mut out, mut callee, inc) = talking();
+    let (mut caller, mut out, mut callee, inc) = answered_call();
     assert_ne!(out.leg.call_id, inc.leg.call_id);
     assert_ne!(out.invite.get("From"), inc.invite.get("From"));
     assert_eq!(inc.invite.get("Record-Route"), None);
@@ -82,7 +82,7 @@ fn each_leg_has_its_own_call_id_tags_and_contact_and_no_route_set() {
         inc.invite
     );
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
 }
 
 #[test]
@@ -92,28 +92,28 @@ fn the_media_of_both_sides_runs_through_one_node() {
     let mut inc = callee.incoming();
     callee.answer(&mut inc, 200, "OK");
     let ok = caller.expect(&mut out, 200);
-    let (of_caller, of_callee) = (Call::audio_of(&ok), Call::audio_of(&inc.invite));
+    let (of_caller, of_callee) = (Call::rtp_address_of(&ok), Call::rtp_address_of(&inc.invite));
     assert_eq!(of_caller.ip(), DEMO.sip(1).ip());
     assert_eq!(of_callee.ip(), of_caller.ip());
     assert_ne!(of_callee.port(), of_caller.port());
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
 }
 
 #[test]
-fn early_media_reaches_the_caller_as_183_with_a_description() {
+fn early_media_reaches_the_caller_as_183_with_sdp() {
     let (mut caller, mut callee) = two_phones();
     let mut out = caller.call(&callee.account.number);
     let mut inc = callee.incoming();
     callee.answer(&mut inc, 183, "Session Progress");
-    let progress = caller.response(&mut out, 180);
+    let progress = caller.await_response(&mut out, 180);
     assert_eq!(progress.status(), Some(183));
-    assert_eq!(Call::audio_of(&progress).ip(), DEMO.sip(1).ip());
+    assert_eq!(Call::rtp_address_of(&progress).ip(), DEMO.sip(1).ip());
     callee.answer(&mut inc, 200, "OK");
     let ok = caller.expect(&mut out, 200);
-    assert_eq!(Call::audio_of(&ok), Call::audio_of(&progress));
+    assert_eq!(Call::rtp_address_of(&ok), Call::rtp_address_of(&progress));
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
 }
 
 #[test]
@@ -122,9 +122,9 @@ fn a_cancelled_call_ends_on_both_sides_and_has_a_cdr() {
     let mut out = caller.call(&callee.account.number);
     let mut inc = callee.incoming();
     callee.answer(&mut inc, 180, "Ringing");
-    caller.response(&mut out, 180);
+    caller.await_response(&mut out, 180);
     caller.cancel(&out);
-    callee.cancelled(&inc);
+    callee.await_cancel(&inc);
     caller.expect(&mut out, 487);
     let cdr = DEMO.cdr(&caller.account, &callee.account.number);
     assert_eq!(cdr["billed_s"], 0, "{cdr}");
@@ -132,7 +132,7 @@ fn a_cancelled_call_ends_on_both_sides_and_has_a_cdr() {
 }
 
 #[test]
-fn busy_and_decline_reach_the_caller_as_they_are() {
+fn busy_and_decline_reach_the_caller_unchanged() {
     for (status, reason) in [(486, "Busy Here"), (603, "Decline")] {
         let (mut caller, mut callee) = two_phones();
         let mut out = caller.call(&callee.account.number);
@@ -156,7 +156,7 @@ fn an_unknown_number_is_404_and_an_unregistered_one_480() {
 }
 
 #[test]
-fn a_wrong_password_gets_nowhere() {
+fn a_wrong_password_can_neither_register_nor_call() {
     let account = DEMO.account();
     let mut wrong = account.clone();
     wrong.password = "not-it".into();
@@ -164,7 +164,7 @@ fn a_wrong_password_gets_nowhere() {
     let response = phone.register_as(&phone.contact(), 600);
     assert!(matches!(response.status(), Some(401 | 403)), "{}", response.start);
     let mut out = phone.call("101");
-    assert!(matches!(phone.response(&mut out, 200).status(), Some(401 | 403 | 407)));
+    assert!(matches!(phone.await_response(&mut out, 200).status(), Some(401 | 403 | 407)));
     assert!(
         DEMO.items(1, "/v1/tenants/acme/registrations")
             .iter()
@@ -173,23 +173,23 @@ fn a_wrong_password_gets_nowhere() {
 }
 
 #[test]
-fn a_call_can_be_held_and_taken_back() {
-    let (mut caller, mut out, mut callee, inc) = talking();
-    let (hold, _) = renegotiated(&mut caller, &mut out, &mut callee, &inc, "sendonly");
+fn a_call_can_be_held_and_resumed() {
+    let (mut caller, mut out, mut callee, inc) = answered_call();
+    let (hold, _) = exchange_reinvite(&mut caller, &mut out, &mut callee, &inc, "sendonly");
     assert!(hold.body.contains("a=sendonly"), "{}", hold.body);
     eventually(SOON, "the leg is shown as held", || {
         let calls = DEMO.items(2, "/v1/tenants/acme/calls");
         let call = calls.into_iter().find(|call| call["from"] == caller.account.number.as_str())?;
         call["legs"].as_array()?.iter().any(|leg| leg["held"] == true).then_some(())
     });
-    let (back, _) = renegotiated(&mut caller, &mut out, &mut callee, &inc, "sendrecv");
+    let (back, _) = exchange_reinvite(&mut caller, &mut out, &mut callee, &inc, "sendrecv");
     assert!(!back.body.contains("a=sendonly") && !back.body.contains("a=inactive"), "{}", back.body);
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
 }
 
 #[test]
-fn of_several_phones_the_first_to_answer_wins_and_the_others_hear_why() {
+fn the_first_fork_to_answer_wins_and_the_others_get_cancel_with_a_reason() {
     let (a, b) = (DEMO.account(), DEMO.account());
     let mut caller = Phone::registered(&DEMO, &a, 1);
     let mut phones: Vec<Phone> = (1..=3).map(|node| Phone::registered(&DEMO, &b, node)).collect();
@@ -202,17 +202,17 @@ fn of_several_phones_the_first_to_answer_wins_and_the_others_hear_why() {
     phones[1].answer(&mut calls[1], 200, "OK");
     caller.expect(&mut out, 200);
     for loser in [0, 2] {
-        let cancel = phones[loser].cancelled(&calls[loser]);
+        let cancel = phones[loser].await_cancel(&calls[loser]);
         let reason = cancel.get("Reason").unwrap_or_default();
         assert!(reason.contains("cause=200"), "RFC 3326: {reason:?}");
     }
     caller.hang_up(&mut out);
-    phones[1].ended(&calls[1]);
+    phones[1].await_bye(&calls[1]);
     DEMO.cdr(&a, &b.number);
 }
 
 #[test]
-fn a_call_nobody_answers_ends_when_every_phone_refuses() {
+fn a_forked_call_fails_when_every_phone_rejects_it() {
     let (a, b) = (DEMO.account(), DEMO.account());
     let mut caller = Phone::registered(&DEMO, &a, 1);
     let mut phones: Vec<Phone> = (1..=2).map(|node| Phone::registered(&DEMO, &b, node)).collect();
@@ -238,23 +238,23 @@ fn phones_over_tcp_and_udp_call_each_other() {
     callee.answer(&mut inc, 200, "OK");
     caller.expect(&mut out, 200);
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
 
     let mut out = callee.call(&a.number);
     let mut inc = caller.incoming();
     caller.answer(&mut inc, 200, "OK");
     callee.expect(&mut out, 200);
     caller.hang_up(&mut inc);
-    callee.ended(&out);
+    callee.await_bye(&out);
 }
 
 #[test]
-fn a_registration_can_be_asked_for_listed_and_taken_back() {
+fn a_registration_can_be_queried_listed_and_removed() {
     let account = DEMO.account();
     let mut phone = Phone::registered(&DEMO, &account, 2);
-    let asked = phone.register_as("", 0);
-    assert_eq!(asked.status(), Some(200));
-    assert_eq!(asked.all("Contact").count(), 1);
+    let query = phone.register_as("", 0);
+    assert_eq!(query.status(), Some(200));
+    assert_eq!(query.all("Contact").count(), 1);
     for node in 1..=3 {
         DEMO.await_registrations(node, &account, 1);
     }
@@ -282,7 +282,7 @@ fn a_registration_can_be_asked_for_listed_and_taken_back() {
 
 #[test]
 fn the_operator_can_end_a_call() {
-    let (mut caller, out, mut callee, inc) = talking();
+    let (mut caller, out, mut callee, inc) = answered_call();
     let id = eventually(SOON, "the call in the list", || {
         let calls = DEMO.items(1, "/v1/tenants/acme/calls");
         let call = calls.into_iter().find(|call| call["from"] == caller.account.number.as_str())?;
@@ -292,8 +292,8 @@ fn the_operator_can_end_a_call() {
     assert_eq!(shown["legs"].as_array().map(Vec::len), Some(2), "{shown}");
     let (code, _, error) = DEMO.cli(3, &["call", "hangup", &id]);
     assert_eq!(code, 0, "{error}");
-    caller.ended(&out);
-    callee.ended(&inc);
+    caller.await_bye(&out);
+    callee.await_bye(&inc);
     DEMO.await_no_calls(&caller.account);
     eventually(SOON, "the hangup in the audit log", || {
         let audit = DEMO.items(2, "/v1/audit");
@@ -304,7 +304,7 @@ fn the_operator_can_end_a_call() {
 }
 
 #[test]
-fn a_request_in_no_dialog_is_481_and_a_strange_method_is_refused() {
+fn a_request_for_an_unknown_dialog_gets_481_and_an_unknown_method_is_rejected() {
     let account = DEMO.account();
     let mut phone = Phone::new(&DEMO, &account, 1);
     for (method, expected) in [("BYE", vec![481]), ("DANCE", vec![405, 501])] {
@@ -326,26 +326,26 @@ fn a_request_in_no_dialog_is_481_and_a_strange_method_is_refused() {
 }
 
 #[test]
-fn an_unanswered_call_rings_until_the_caller_gives_up() {
+fn an_unanswered_call_rings_until_the_caller_cancels() {
     let (mut caller, mut callee) = two_phones();
     let mut out = caller.call(&callee.account.number);
     let mut inc = callee.incoming();
     callee.answer(&mut inc, 180, "Ringing");
-    caller.response(&mut out, 180);
-    assert!(!callee.hears("CANCEL", Duration::from_secs(3)), "the phone keeps ringing for three seconds");
+    caller.await_response(&mut out, 180);
+    assert!(!callee.receives("CANCEL", Duration::from_secs(3)), "the phone keeps ringing for three seconds");
     caller.cancel(&out);
-    callee.cancelled(&inc);
+    callee.await_cancel(&inc);
     caller.expect(&mut out, 487);
 }
 
 #[test]
-fn a_call_that_nobody_answers_ends_after_a_minute_with_480() {
+fn an_unanswered_call_ends_after_a_minute_with_480() {
     let (mut caller, mut callee) = two_phones();
     let mut out = caller.call(&callee.account.number);
     let mut inc = callee.incoming();
     callee.answer(&mut inc, 180, "Ringing");
-    assert!(callee.hears("CANCEL", Duration::from_secs(75)), "the ring timeout cancels the call");
-    callee.refuse_cancelled(&inc);
+    assert!(callee.receives("CANCEL", Duration::from_secs(75)), "the ring timeout cancels the call");
+    callee.send_487(&inc);
     caller.expect(&mut out, 480);
     let cdr = DEMO.cdr(&caller.account, &callee.account.number);
     assert_eq!(cdr["status"], "not_answered", "{cdr}");
@@ -354,9 +354,9 @@ fn a_call_that_nobody_answers_ends_after_a_minute_with_480() {
 
 #[test]
 fn no_log_holds_a_password_or_token() {
-    let (mut caller, mut out, mut callee, inc) = talking();
+    let (mut caller, mut out, mut callee, inc) = answered_call();
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
     DEMO.cdr(&caller.account, &callee.account.number);
     let logs = DEMO.logs();
     assert!(logs.len() > 100, "the nodes write logs");
@@ -367,7 +367,7 @@ fn no_log_holds_a_password_or_token() {
 }
 
 #[test]
-fn a_register_is_answered_with_the_time_that_it_was_granted_also_when_it_is_a_refresh() {
+fn a_register_and_its_refresh_both_return_the_granted_expiry() {
     let account = DEMO.account();
     let mut phone = Phone::new(&DEMO, &account, 1);
     for _ in 0..2 {
@@ -380,57 +380,57 @@ fn a_register_is_answered_with_the_time_that_it_was_granted_also_when_it_is_a_re
 }
 
 #[test]
-fn a_bye_from_a_stranger_who_knows_the_tag_alone_ends_no_call() {
-    let (mut caller, mut out, mut callee, inc) = talking();
+fn a_forged_bye_with_only_the_right_tag_does_not_end_the_call() {
+    let (mut caller, mut out, mut callee, inc) = answered_call();
     let account = DEMO.account();
-    let mut stranger = Phone::new(&DEMO, &account, 1);
+    let mut attacker = Phone::new(&DEMO, &account, 1);
     let tag =
         inc.invite.get("From").and_then(|from| from.split("tag=").nth(1)).unwrap_or_default().to_owned();
     let bye = support::phone::Message::request("BYE", &format!("sip:{tag}@{}", account.domain))
-        .with("Via", &stranger.via())
+        .with("Via", &attacker.via())
         .with("Max-Forwards", "70")
         .with("From", "<sip:evil@acme.example>;tag=evil")
         .with("To", &format!("<sip:101@acme.example>;tag={tag}"))
         .with("Call-ID", "evil")
         .with("CSeq", "70000 BYE");
-    stranger.send(&bye);
-    let answer = stranger.next(SOON, |m| m.status().is_some_and(|s| s >= 200)).expect("an answer");
+    attacker.send(&bye);
+    let answer = attacker.next(SOON, |m| m.status().is_some_and(|s| s >= 200)).expect("an answer");
     assert_eq!(answer.status(), Some(481), "{}", answer.start);
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
 }
 
 #[test]
-fn whoever_takes_a_call_as_its_node_dies_is_rung_again_and_has_it_then() {
+fn a_callee_that_answers_as_the_owner_dies_is_called_again_and_connected() {
     let demo = Demo::start();
     let caller = Phone::registered(&demo, &demo.account(), 1);
     // Phones ring before the call is committed, and only a committed call survives its node.
-    let Ringing { mut caller, mut out, mut callee, inc: mut ring } = Ringing::begin(&demo, caller, 2);
+    let RingingCall { mut caller, mut out, mut callee, inc: mut ring } = RingingCall::begin(&demo, caller, 2);
     demo.kill(1);
     callee.answer(&mut ring, 200, "OK");
-    callee.ended(&ring);
-    let mut again = callee.rings();
+    callee.await_bye(&ring);
+    let mut again = callee.ring_incoming();
     callee.answer(&mut again, 200, "OK");
     caller.expect(&mut out, 200);
-    caller.turn_to(demo.sip(2));
+    caller.set_server(demo.sip(2));
     caller.hang_up(&mut out);
-    callee.ended(&again);
+    callee.await_bye(&again);
 }
 
 #[test]
-fn a_phone_that_rings_when_its_node_dies_is_rung_by_another_one() {
+fn a_ringing_phone_is_called_again_when_its_flow_node_dies() {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let (mut caller, mut callee) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     demo.await_registrations(1, &b, 1);
     let mut out = caller.call(&b.number);
-    let before = callee.rings();
+    let before = callee.ring_incoming();
     demo.kill(2);
-    callee.turn_to(demo.sip(1));
-    callee.cancelled(&before);
-    let mut inc = callee.rings();
+    callee.set_server(demo.sip(1));
+    callee.await_cancel(&before);
+    let mut inc = callee.ring_incoming();
     callee.answer(&mut inc, 200, "OK");
     caller.expect(&mut out, 200);
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
 }

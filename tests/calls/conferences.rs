@@ -5,13 +5,13 @@
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::{Call, Phone};
-use crate::support::rtp::End;
+use crate::support::rtp::RtpEndpoint;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 /// The conference as this node's API shows it.
-fn room(demo: &Demo, node: u8) -> Value {
+fn conference(demo: &Demo, node: u8) -> Value {
     let (status, body) =
         demo.get(node, "/v1/tenants/acme/rooms/board?consistent=true").expect("the node answers");
     assert_eq!(status, 200, "{body}");
@@ -21,7 +21,7 @@ fn room(demo: &Demo, node: u8) -> Value {
 /// Waits until exactly these participants are present, in joining order.
 fn await_present(demo: &Demo, node: u8, numbers: &[&str]) {
     eventually(Duration::from_secs(15), "the participants are present", || {
-        let shown = room(demo, node);
+        let shown = conference(demo, node);
         let present = shown["present"].as_array().expect("a list");
         present
             .iter()
@@ -32,9 +32,9 @@ fn await_present(demo: &Demo, node: u8, numbers: &[&str]) {
 }
 
 /// Waits until all calls are on one node, and returns its name.
-fn meeting_place(demo: &Demo, asked: u8, count: usize) -> String {
+fn mixing_node(demo: &Demo, api_node: u8, count: usize) -> String {
     eventually(SOON, "all calls are on one node", || {
-        let calls = demo.items(asked, "/v1/calls");
+        let calls = demo.items(api_node, "/v1/calls");
         let mut nodes: Vec<String> =
             calls.iter().map(|call| call["node"].as_str().unwrap_or_default().to_owned()).collect();
         nodes.dedup();
@@ -46,15 +46,20 @@ fn meeting_place(demo: &Demo, asked: u8, count: usize) -> String {
 fn all_hear_each_other(phones: &[(Baresip, f64)]) {
     for (at, (phone, own)) in phones.iter().enumerate() {
         let hears_others = || {
-            let heard = phone.heard()?.last_second();
-            let others =
-                phones.iter().filter(|(_, tone)| tone != own).all(|(_, tone)| heard.share(*tone) > 0.2);
-            (others && heard.share(*own) < 0.05).then_some(())
+            let heard = phone.received_audio()?.last_second();
+            let others = phones
+                .iter()
+                .filter(|(_, tone)| tone != own)
+                .all(|(_, tone)| heard.energy_share(*tone) > 0.2);
+            (others && heard.energy_share(*own) < 0.05).then_some(())
         };
         let until = Instant::now() + Duration::from_secs(15);
         while hears_others().is_none() {
-            let shares =
-                || phones.iter().map(|(_, tone)| phone.heard().map(|heard| heard.last_second().share(*tone)));
+            let shares = || {
+                phones.iter().map(|(_, tone)| {
+                    phone.received_audio().map(|heard| heard.last_second().energy_share(*tone))
+                })
+            };
             assert!(Instant::now() < until, "{at} hears {:?}: {}", shares().collect::<Vec<_>>(), phone.log());
             std::thread::sleep(Duration::from_millis(100));
         }
@@ -62,15 +67,16 @@ fn all_hear_each_other(phones: &[(Baresip, f64)]) {
 }
 
 #[test]
-fn three_at_three_nodes_meet_in_a_room_that_outlives_its_node() {
+fn a_conference_across_three_nodes_survives_the_failure_of_the_mixing_node() {
     let demo = Demo::start();
     let accounts = [(); 3].map(|()| demo.account());
     let [a, b, c] = &accounts;
     let body = json!({"tenants": [{"name": "acme",
         "rooms": [{"name": "board", "pin": "4711", "moderators": [a.number, b.number]}],
         "numbers": [{"number": "800", "to": {"room": "board"}}]}]});
-    let (status, said) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
-    assert_eq!(status, 200, "{said}");
+    let (status, response) =
+        demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
     let phone = |account: &Account, node: u8, tone: f64| {
         let phone = Baresip::start_at(
             (demo.host(), 5060 + 10 * u16::from(node)).into(),
@@ -87,60 +93,65 @@ fn three_at_three_nodes_meet_in_a_room_that_outlives_its_node() {
     await_present(&demo, 3, &[&a.number]);
     let bob = phone(b, 2, 900.0);
     await_present(&demo, 3, &[&a.number, &b.number]);
-    assert_eq!(meeting_place(&demo, 3, 2), "n1", "the first participant's node mixes");
+    assert_eq!(mixing_node(&demo, 3, 2), "n1", "the first participant's node mixes");
 
     // Carla is not a moderator and needs the PIN. `*` restarts the entry, because the first DTMF digits may be missed.
     let carla = phone(c, 3, 1300.0);
     eventually(Duration::from_secs(30), "the PIN is accepted", || {
         "*4711".chars().for_each(|key| carla.0.command("sndcode", &key.to_string()));
         std::thread::sleep(Duration::from_secs(1));
-        (room(&demo, 1)["present"].as_array()?.len() == 3).then_some(())
+        (conference(&demo, 1)["present"].as_array()?.len() == 3).then_some(())
     });
-    assert_eq!(meeting_place(&demo, 2, 3), "n1");
+    assert_eq!(mixing_node(&demo, 2, 3), "n1");
     let mut phones = vec![ann, bob, carla];
     all_hear_each_other(&phones);
 
     demo.kill(1);
     await_present(&demo, 3, &[&a.number, &b.number, &c.number]);
     eventually(Duration::from_secs(10), "the conference moves to another node", || {
-        (meeting_place(&demo, 3, 3) != "n1").then_some(())
+        (mixing_node(&demo, 3, 3) != "n1").then_some(())
     });
     all_hear_each_other(&phones);
 
     // A muted participant is not heard, and a locked conference admits no one.
-    let call = room(&demo, 2)["present"][1]["call"].as_str().expect("an id").to_owned();
+    let call = conference(&demo, 2)["present"][1]["call"].as_str().expect("an id").to_owned();
     let path = format!("/v1/tenants/acme/rooms/board/present/{call}");
-    assert_eq!(demo.ask(2, "PUT", &path, r#"{"muted": true}"#).expect("an answer").0, 200);
+    assert_eq!(demo.request(2, "PUT", &path, r#"{"muted": true}"#).expect("an answer").0, 200);
     eventually(Duration::from_secs(10), "the muted participant is silent", || {
-        let heard = phones[0].0.heard()?.last_second();
-        (heard.share(900.0) < 0.05 && heard.share(1300.0) > 0.5).then_some(())
+        let heard = phones[0].0.received_audio()?.last_second();
+        (heard.energy_share(900.0) < 0.05 && heard.energy_share(1300.0) > 0.5).then_some(())
     });
     assert_eq!(
-        demo.ask(3, "PUT", "/v1/tenants/acme/rooms/board/lock", r#"{"locked": true}"#).expect("an answer").0,
+        demo.request(3, "PUT", "/v1/tenants/acme/rooms/board/lock", r#"{"locked": true}"#)
+            .expect("an answer")
+            .0,
         200
     );
-    assert_eq!(room(&demo, 2)["locked"], true);
+    assert_eq!(conference(&demo, 2)["locked"], true);
     let (carla, _) = phones.pop().expect("three phones");
     carla.hang_up();
     await_present(&demo, 3, &[&a.number, &b.number]);
     carla.command("dial", &format!("sip:800@{}", c.domain));
     eventually(Duration::from_secs(15), "the prompt for a locked conference", || {
-        carla.heard().filter(|heard| heard.holds(&crate::support::tone::prompt("room-locked")) > 0.9)
+        carla
+            .received_audio()
+            .filter(|heard| heard.similarity_to(&crate::support::tone::prompt("room-locked")) > 0.9)
     });
     phones.iter().for_each(|(phone, _)| phone.hang_up());
     await_present(&demo, 3, &[]);
 }
 
 #[test]
-fn who_comes_in_is_announced_by_his_own_words_and_the_room_is_recorded_for_as_long_as_somebody_is_there() {
+fn participants_are_announced_by_name_and_the_conference_is_recorded_until_empty() {
     let demo = Demo::start();
     let accounts = [(); 2].map(|()| demo.account());
     let [a, b] = &accounts;
     let body = json!({"tenants": [{"name": "acme", "recording": {},
         "rooms": [{"name": "board", "names": true, "record": true}],
         "numbers": [{"number": "800", "to": {"room": "board"}}]}]});
-    let (status, said) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
-    assert_eq!(status, 200, "{said}");
+    let (status, response) =
+        demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
     let phone = |account: &Account, node: u8, tone: f64| {
         let at = (demo.host(), 5060 + 10 * u16::from(node)).into();
         let phone = Baresip::start_at(at, "udp", account, demo.sip(node).into(), tone);
@@ -169,45 +180,48 @@ fn who_comes_in_is_announced_by_his_own_words_and_the_room_is_recorded_for_as_lo
     assert_eq!(shown(0, 1, "name"), "board");
     let id = recordings[0]["id"].as_str().expect("an id");
     let file = crate::support::scratch("room").join("ann.wav");
-    std::fs::write(&file, demo.bytes(3, &format!("/v1/tenants/acme/recordings/{id}/sound"))).expect("a file");
+    std::fs::write(&file, demo.download(3, &format!("/v1/tenants/acme/recordings/{id}/sound")))
+        .expect("a file");
     let [own, others] = crate::support::tone::read_channels(&file).expect("two channels");
-    assert!(own.seconds_of(500.0) >= 2 && others.seconds_of(900.0) >= 2, "{recordings:?}");
+    assert!(own.seconds_with_tone(500.0) >= 2 && others.seconds_with_tone(900.0) >= 2, "{recordings:?}");
 }
 
 #[test]
-fn a_caller_at_another_node_hears_one_stream_at_a_time_and_a_guesser_of_pins_is_stopped() {
+fn a_moved_participant_gets_one_rtp_stream_and_pin_brute_force_is_locked_out() {
     let demo = Demo::start();
     let [a, b, c] = [(); 3].map(|()| demo.account());
     let body = json!({"tenants": [{"name": "acme",
         "rooms": [{"name": "board", "pin": "4711", "moderator_pin": "081500", "moderators": [a.number]}],
         "numbers": [{"number": "800", "to": {"room": "board"}}]}]});
-    let (status, said) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
-    assert_eq!(status, 200, "{said}");
-    let at_the_door = |account, node| {
+    let (status, response) =
+        demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
+    let dial_in = |account, node| {
         let mut phone = Phone::registered(&demo, account, node);
         let mut call = phone.call("800");
         let answer = phone.expect(&mut call, 200);
-        let end = End::new(phone.audio(), Call::audio_of(&answer));
+        let end = RtpEndpoint::new(phone.rtp_address(), Call::rtp_address_of(&answer));
         (phone, call, end)
     };
-    let _ann = at_the_door(&a, 1);
+    let _ann = dial_in(&a, 1);
     await_present(&demo, 2, &[&a.number]);
 
-    let (mut bob, mut call, end) = at_the_door(&b, 2);
-    let (old, last) = eventually(SOON, "the PIN prompt", || end.streams(Duration::from_millis(100)).pop());
-    "4711".chars().for_each(|key| bob.press(&mut call, key));
-    bob.is_told(&call);
-    let heard = end.streams(Duration::from_secs(2));
+    let (mut bob, mut call, end) = dial_in(&b, 2);
+    let (old, last) =
+        eventually(SOON, "the PIN prompt", || end.received_packets(Duration::from_millis(100)).pop());
+    "4711".chars().for_each(|key| bob.send_dtmf(&mut call, key));
+    bob.accept_takeover_reinvite(&call);
+    let heard = end.received_packets(Duration::from_secs(2));
     let moved = heard.iter().position(|(ssrc, _)| *ssrc != old).expect("the conference's stream");
     assert!((1..3_000).contains(&heard[moved].1.wrapping_sub(last)), "{last}, then {heard:?}");
     assert!(heard[moved..].iter().filter(|(ssrc, _)| *ssrc == old).count() < 25, "{heard:?}");
 
     // A `*` before the length of the longer PIN does not use up any of the call's three attempts.
-    let (mut guesser, mut call, _end) = at_the_door(&c, 3);
-    (1000..1020).for_each(|pin| format!("*{pin}").chars().for_each(|key| guesser.press(&mut call, key)));
+    let (mut attacker, mut call, _end) = dial_in(&c, 3);
+    (1000..1020).for_each(|pin| format!("*{pin}").chars().for_each(|key| attacker.send_dtmf(&mut call, key)));
     eventually(SOON, "the PIN lockout is replicated", || {
-        (room(&demo, 2)["pins_refused"] == json!(["inside"])).then_some(())
+        (conference(&demo, 2)["pins_refused"] == json!(["inside"])).then_some(())
     });
-    let (mut guesser, call, _end) = at_the_door(&c, 2);
-    guesser.ended(&call);
+    let (mut attacker, call, _end) = dial_in(&c, 2);
+    attacker.await_bye(&call);
 }

@@ -3,7 +3,7 @@
 
 use crate::support::baresip::Baresip;
 use crate::support::browser::Browser;
-use crate::support::demo::{Account, Demo, Guarded, tandem};
+use crate::support::demo::{Account, ChildGuard, Demo, tandem};
 use crate::support::subnet;
 use crate::support::timing;
 use crate::support::tone::Recording;
@@ -12,13 +12,13 @@ use serde_json::{Value, json};
 use std::process::Stdio;
 use std::time::Duration;
 
-const BROWSERS: f64 = 500.0;
-const DESKS: f64 = 1300.0;
+const BROWSER_TONE: f64 = 500.0;
+const DESK_TONE: f64 = 1300.0;
 /// The tone of the prompt `beep`.
 const BEEP: f64 = 1000.0;
 
 /// A browser softphone (Ann) and a desk phone (Ben).
-struct Talk {
+struct BrowserCall {
     demo: Demo,
     browser: Browser,
     desk: Baresip,
@@ -26,45 +26,47 @@ struct Talk {
     ben: Account,
 }
 
-impl Talk {
-    fn begin(node: u8) -> Talk {
+impl BrowserCall {
+    fn begin(node: u8) -> BrowserCall {
         let demo = Demo::start();
         let (ann, ben) = (demo.account(), demo.account());
-        let desk = Baresip::start(&ben, demo.host(), demo.sip(node), DESKS);
-        let mut browser = Browser::start(&demo.net.to_string(), BROWSERS);
+        let desk = Baresip::start(&ben, demo.host(), demo.sip(node), DESK_TONE);
+        let mut browser = Browser::start(&demo.net.to_string(), BROWSER_TONE);
         browser.log_in(&demo, 1, &ann);
-        browser.sees("Ready");
+        browser.await_text("Ready");
         demo.await_registrations(node, &ann, 1);
         demo.await_registrations(node, &ben, 1);
-        Talk { demo, browser, desk, ann, ben }
+        BrowserCall { demo, browser, desk, ann, ben }
     }
 
     fn rings_and_is_answered(&mut self) {
         self.desk.dial(&self.ann);
         self.browser.click("Answer");
-        self.browser.sees("Talks");
+        self.browser.await_text("Talks");
     }
 
     fn hang_up(&mut self) {
         self.browser.click("Hang up");
-        self.browser.sees("Ready");
+        self.browser.await_text("Ready");
         self.demo.await_no_calls(&self.ann);
     }
 
     /// Waits until new audio flows in both directions.
     fn both_hear(&mut self) {
-        self.browser.hears(DESKS);
-        let before = self.desk.heard().map_or(0.0, |heard| heard.seconds());
+        self.browser.await_tone(DESK_TONE);
+        let before = self.desk.received_audio().map_or(0.0, |heard| heard.seconds());
         eventually(Duration::from_secs(20), "the browser's tone at the desk phone", || {
             let is_new = |heard: &Recording| (heard.seconds() - before).abs() > 1.0;
-            self.desk.heard().filter(|heard| is_new(heard) && heard.last_second().share(BROWSERS) > 0.8)
+            self.desk
+                .received_audio()
+                .filter(|heard| is_new(heard) && heard.last_second().energy_share(BROWSER_TONE) > 0.8)
         });
     }
 }
 
 #[test]
-fn the_browser_rings_and_its_call_outlives_the_node_that_has_it() {
-    let mut talk = Talk::begin(3);
+fn a_browser_call_survives_the_failure_of_its_flow_node_and_its_owner() {
+    let mut talk = BrowserCall::begin(3);
     talk.rings_and_is_answered();
     talk.both_hear();
 
@@ -80,12 +82,12 @@ fn the_browser_rings_and_its_call_outlives_the_node_that_has_it() {
     // clicked while the hold's re-INVITE is still unanswered.
     talk.desk.signal("-STOP");
     talk.browser.click("Hold");
-    talk.browser.sees("On hold");
-    talk.browser.hears(0.0);
+    talk.browser.await_text("On hold");
+    talk.browser.await_tone(0.0);
     talk.browser.click("Resume");
     talk.desk.signal("-CONT");
-    talk.browser.sees("Talks");
-    talk.browser.hears(DESKS);
+    talk.browser.await_text("Talks");
+    talk.browser.await_tone(DESK_TONE);
 
     talk.hang_up();
     let cdr = talk.demo.cdr(&talk.ben, &talk.ann.number);
@@ -93,11 +95,11 @@ fn the_browser_rings_and_its_call_outlives_the_node_that_has_it() {
 }
 
 #[test]
-fn a_page_that_is_loaded_anew_takes_its_call_back_and_nobody_hangs_up() {
-    let mut talk = Talk::begin(2);
+fn a_reloaded_page_resumes_its_call() {
+    let mut talk = BrowserCall::begin(2);
     talk.rings_and_is_answered();
     talk.both_hear();
-    talk.browser.does("reload");
+    talk.browser.simple_command("reload");
     talk.both_hear();
     talk.hang_up();
 
@@ -105,7 +107,7 @@ fn a_page_that_is_loaded_anew_takes_its_call_back_and_nobody_hangs_up() {
     talk.browser.type_in("Number", &talk.ben.number);
     talk.browser.click("Call");
     talk.both_hear();
-    talk.browser.does("reload");
+    talk.browser.simple_command("reload");
     talk.both_hear();
     talk.hang_up();
     for (from, to) in [(&talk.ben, &talk.ann), (&talk.ann, &talk.ben)] {
@@ -117,17 +119,17 @@ fn a_page_that_is_loaded_anew_takes_its_call_back_and_nobody_hangs_up() {
 
 #[test]
 fn two_tabs_share_one_line_and_a_frozen_one_is_shown_as_unproven() {
-    let mut talk = Talk::begin(2);
+    let mut talk = BrowserCall::begin(2);
     talk.browser
-        .order(&json!({"do": "another tab", "url": format!("http://127.0.{}.1:8080", talk.demo.net)}));
-    talk.browser.sees("Ready");
+        .command(&json!({"do": "another tab", "url": format!("http://127.0.{}.1:8080", talk.demo.net)}));
+    talk.browser.await_text("Ready");
 
     // The second tab answers, and keeps the call when the first tab is closed.
     talk.rings_and_is_answered();
-    talk.browser.order(&json!({"do": "turn to", "tab": 0}));
+    talk.browser.command(&json!({"do": "turn to", "tab": 0}));
     talk.both_hear();
-    talk.browser.does("close");
-    talk.browser.order(&json!({"do": "turn to", "tab": 0}));
+    talk.browser.simple_command("close");
+    talk.browser.command(&json!({"do": "turn to", "tab": 0}));
     talk.both_hear();
     talk.hang_up();
     assert_eq!(talk.demo.cdrs(1, &talk.ben, &talk.ann.number).len(), 1);
@@ -139,7 +141,7 @@ fn two_tabs_share_one_line_and_a_frozen_one_is_shown_as_unproven() {
         (states == [wanted]).then_some(())
     };
     for (order, wanted) in [("freeze", "unproven"), ("wake", "ok")] {
-        talk.browser.does(order);
+        talk.browser.simple_command(order);
         eventually(Duration::from_secs(10), wanted, || state(wanted));
     }
 }
@@ -161,23 +163,30 @@ fn walk_the_pages_of(roles: &[&str]) {
     let user = |role: &str| json!({"email": format!("{role}@{tenant}.example"), "name": role, "role": role, "extension": "101"});
     let people = json!({"tenants": [{"name": tenant, "users": [user("user"), user("supervisor"), user("tenant_admin")]}],
         "users": [{"email": "ops@example.net", "name": "Ops", "role": "operator"}]});
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &people.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &people.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let mut seen = Vec::new();
-    for &who in roles {
-        let email =
-            if who == "ops" { "ops@example.net".to_owned() } else { format!("{who}@{tenant}.example") };
-        let mut browser = Browser::start(&format!("roles-{who}"), BROWSERS);
+    for &role_name in roles {
+        let email = if role_name == "ops" {
+            "ops@example.net".to_owned()
+        } else {
+            format!("{role_name}@{tenant}.example")
+        };
+        let mut browser = Browser::start(&format!("roles-{role_name}"), BROWSER_TONE);
         browser.log_in_as(&demo, 1, &json!({"user": email, "once": true}));
-        browser.sees("Log out");
-        let found = browser.order(&json!({"do": "walk"}));
-        assert_eq!(found["faults"], json!([]), "{who}");
+        browser.await_text("Log out");
+        let found = browser.command(&json!({"do": "walk"}));
+        assert_eq!(found["faults"], json!([]), "{role_name}");
         let titles: Vec<&str> =
             found["titles"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-        seen.push((who, titles.len()));
-        assert!(titles.contains(&"Extensions"), "{who}: {titles:?}");
-        assert_eq!(titles.contains(&"Ledger"), who == "tenant_admin" || who == "ops", "{who}: {titles:?}");
-        assert_eq!(titles.contains(&"Trunks"), who == "ops", "{who}: {titles:?}");
+        seen.push((role_name, titles.len()));
+        assert!(titles.contains(&"Extensions"), "{role_name}: {titles:?}");
+        assert_eq!(
+            titles.contains(&"Ledger"),
+            role_name == "tenant_admin" || role_name == "ops",
+            "{role_name}: {titles:?}"
+        );
+        assert_eq!(titles.contains(&"Trunks"), role_name == "ops", "{role_name}: {titles:?}");
     }
     assert!(seen.is_sorted_by_key(|(_, pages)| *pages), "{seen:?}");
 }
@@ -186,11 +195,11 @@ fn walk_the_pages_of(roles: &[&str]) {
 fn a_new_customer_has_two_phones_that_ring() {
     let demo = Demo::start();
     let people = json!({"users": [{"email": "ops@example.net", "name": "Ops", "role": "operator"}]});
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &people.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &people.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
-    let mut operator = Browser::start("operator", BROWSERS);
+    let mut operator = Browser::start("operator", BROWSER_TONE);
     operator.log_in_as(&demo, 1, &json!({"user": "ops@example.net", "once": true}));
-    operator.order(&json!({"do": "follow", "name": "New customer"}));
+    operator.command(&json!({"do": "follow", "name": "New customer"}));
     for (label, text) in
         [("Company, in one word", "initech"), ("Who has 101", "Peter"), ("Who has 102", "Milton")]
     {
@@ -198,57 +207,57 @@ fn a_new_customer_has_two_phones_that_ring() {
     }
     operator.click("Make it");
     let mut phones = ["Peter", "Milton"].map(|name| {
-        let link = operator.order(&json!({"do": "address", "name": format!("The phone of {name}")}));
+        let link = operator.command(&json!({"do": "address", "name": format!("The phone of {name}")}));
         let mut browser =
-            Browser::start(&format!("user-{name}"), if name == "Peter" { BROWSERS } else { DESKS });
-        browser.order(&json!({"do": "open", "url": link}));
-        browser.sees("Ready");
+            Browser::start(&format!("user-{name}"), if name == "Peter" { BROWSER_TONE } else { DESK_TONE });
+        browser.command(&json!({"do": "open", "url": link}));
+        browser.await_text("Ready");
         browser
     });
     let [peter, milton] = &mut phones;
     peter.type_in("Number", "102");
     peter.click("Call");
     milton.click("Answer");
-    peter.hears(DESKS);
-    milton.hears(BROWSERS);
+    peter.await_tone(DESK_TONE);
+    milton.await_tone(BROWSER_TONE);
 }
 
 /// Updates a screenshot for the README, if `TANDEM_REWRITE` is set.
-fn take_picture(browser: &mut Browser, name: &str) {
+fn take_screenshot(browser: &mut Browser, name: &str) {
     if std::env::var_os("TANDEM_REWRITE").is_some() {
         let path = format!("{}/docs/pictures/{name}.png", env!("CARGO_MANIFEST_DIR"));
-        browser.order(&json!({"do": "shot", "path": path}));
+        browser.command(&json!({"do": "shot", "path": path}));
     }
 }
 
 /// The longest audio gap that the page reports.
 fn silence_ms(browser: &mut Browser) -> u32 {
-    let said = browser.order(&json!({"do": "read", "text": "Longest silence: "}));
-    let digits: String = said.as_str().unwrap_or_default().chars().filter(char::is_ascii_digit).collect();
+    let reading = browser.command(&json!({"do": "read", "text": "Longest silence: "}));
+    let digits: String = reading.as_str().unwrap_or_default().chars().filter(char::is_ascii_digit).collect();
     digits.parse().expect("a number of milliseconds")
 }
 
 #[test]
-fn whoever_opens_the_link_of_the_demo_breaks_it_and_talks_on() {
-    let demo = Demo::with_people();
-    let mut browser = Browser::start("demo", BROWSERS);
+fn a_demo_call_survives_the_faults_that_the_visitor_injects() {
+    let demo = Demo::start_with_builtin_tenants();
+    let mut browser = Browser::start("demo", BROWSER_TONE);
     browser.log_in_as(&demo, 1, &json!({"user": "you@demo.example", "once": true}));
     browser.click("Answer");
-    browser.sees("Talks");
-    browser.sees("1 call is up");
-    take_picture(&mut browser, "console");
-    browser.order(&json!({"do": "follow", "name": "Break it"}));
+    browser.await_text("Talks");
+    browser.await_text("1 call is up");
+    take_screenshot(&mut browser, "console");
+    browser.command(&json!({"do": "follow", "name": "Break it"}));
     browser.click("Pull the plug of the call's node");
     let silence = silence_ms(&mut browser);
     assert!(u128::from(silence) < timing::limit(Duration::from_secs(5)).as_millis(), "{silence} ms");
     // The page reloads from another node, because the node that served it is down.
     browser.click("Load this page anew in the middle of a sentence");
-    browser.sees("Talks");
+    browser.await_text("Talks");
     browser.click("Start n1");
     eventually(SOON, "n1 is back", || demo.status(1));
     browser.click("Freeze n3 for 30 s");
     browser.click("Hang up");
-    browser.sees("Ready");
+    browser.await_text("Ready");
     // The node that received the BYE may be the frozen one.
     let cdrs = eventually(Duration::from_secs(30), "the CDR", || {
         let found = demo.items(1, "/v1/tenants/acme/cdrs");
@@ -258,67 +267,67 @@ fn whoever_opens_the_link_of_the_demo_breaks_it_and_talks_on() {
 }
 
 #[test]
-fn the_demos_people_spend_a_pound_a_thief_spends_nothing_and_a_school_answers() {
-    let demo = Demo::with_people();
-    let mut browser = Browser::start("shows", BROWSERS);
+fn the_demos_credit_fraud_and_ivr_scenarios_work() {
+    let demo = Demo::start_with_builtin_tenants();
+    let mut browser = Browser::start("shows", BROWSER_TONE);
     browser.log_in_as(&demo, 2, &json!({"user": "you@demo.example", "once": true}));
     browser.click("Answer");
-    browser.sees("Talks");
-    browser.order(&json!({"do": "follow", "name": "Break it"}));
-    take_picture(&mut browser, "break-it");
+    browser.await_text("Talks");
+    browser.command(&json!({"do": "follow", "name": "Break it"}));
+    take_screenshot(&mut browser, "break-it");
     browser.click("Hang up");
     browser.click("Fifty calls against 1.00 of credit");
-    browser.sees("10 calls went out, 40 were refused. The balance is 0.00.");
+    browser.await_text("10 calls went out, 40 were refused. The balance is 0.00.");
     browser.click("Steal a password");
-    let told = browser.order(&json!({"do": "read", "text": "The loss is "}));
-    let told = told.as_str().expect("a text");
+    let report = browser.command(&json!({"do": "read", "text": "The loss is "}));
+    let report = report.as_str().expect("a text");
     assert!(
-        told.starts_with("0 of 30 calls went out. The loss is 0.00, and the alert came after "),
-        "{told}"
+        report.starts_with("0 of 30 calls went out. The loss is 0.00, and the alert came after "),
+        "{report}"
     );
-    assert!(!told.contains("undefined"), "{told}");
+    assert!(!report.contains("undefined"), "{report}");
 
     browser.click("Call the exam-results line");
-    browser.sees("Talks");
+    browser.await_text("Talks");
     ["4", "2", "#"].iter().for_each(|key| browser.click(key));
     // Wait until the result and the goodbye prompt have played.
-    browser.sees("Ready");
+    browser.await_text("Ready");
     assert!(!demo.logs().contains("a flow's server does not answer"));
-    browser.order(&json!({"do": "follow", "name": "Change the flow"}));
+    browser.command(&json!({"do": "follow", "name": "Change the flow"}));
     browser.type_in("Search", "results");
     browser.click("Open");
     browser.type_in("start", "wait");
     browser.type_in("steps", r#"{"wait": {"hold": {"music": "beep", "for": "1m"}}}"#);
     browser.click("Try it");
-    browser.sees("the caller hears beep over and over");
+    browser.await_text("the caller hears beep over and over");
     browser.click("Save");
     browser.type_in("Number", "700");
     browser.click("Call");
-    browser.hears(BEEP);
+    browser.await_tone(BEEP);
 }
 
 #[test]
-fn an_operator_sees_what_a_price_list_changes_before_it_counts() {
+fn an_operator_previews_a_rate_deck_import_before_applying_it() {
     let demo = Demo::start();
     let config = json!({
         "users": [{"email": "ops@example.net", "name": "Ops", "role": "operator"}],
         "rate_decks": [{"name": "retail", "currency": "USD", "rates": [{"prefix": "+49", "per_minute": "0.10"}]}],
     });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let list = scratch("prices").join("august.csv");
     std::fs::write(&list, "prefix,rate\n49,0.12\n44,0.01\n").expect("a file");
-    let mut browser = Browser::start("rates", BROWSERS);
+    let mut browser = Browser::start("rates", BROWSER_TONE);
     browser.log_in_as(&demo, 1, &json!({"user": "ops@example.net", "once": true}));
-    browser.order(&json!({"do": "follow", "name": "Rate decks"}));
+    browser.command(&json!({"do": "follow", "name": "Rate decks"}));
     browser.click("Open");
-    browser.order(&json!({"do": "attach", "path": list}));
+    browser.command(&json!({"do": "attach", "path": list}));
     browser.click("What would change?");
-    browser.sees("2 prefixes: 1 dearer, 0 cheaper, 1 new, 0 that can't be called any more.");
+    browser.await_text("2 prefixes: 1 dearer, 0 cheaper, 1 new, 0 that can't be called any more.");
     let versions = || demo.items(1, "/v1/rate-decks/retail/versions").len();
     assert_eq!(versions(), 0, "nothing has changed yet");
     browser.click("Use these prices");
-    browser.sees("Take back");
+    browser.await_text("Take back");
     assert_eq!(versions(), 1);
 }
 
@@ -330,53 +339,53 @@ fn a_public_demo_is_opened_by_its_link_over_https() {
     let (screen, shown) = (dir.join("screen"), dir.join("demo").display().to_string());
     let out = std::fs::File::create(&screen).expect("a file");
     let arguments = ["demo", "--dir", &shown, "--subnet", &subnet, "--public", &public];
-    let _demo = Guarded::start(&tandem(), &arguments, out.into(), Stdio::inherit());
+    let _demo = ChildGuard::start(&tandem(), &arguments, out.into(), Stdio::inherit());
     let link = eventually(Duration::from_secs(60), "the link", || {
         let text = std::fs::read_to_string(&screen).ok()?;
         Some(text.lines().find_map(|line| line.strip_prefix("console"))?.trim().to_owned())
     });
     assert!(link.starts_with(&format!("https://{public}:8080/#link=")), "{link}");
-    let mut browser = Browser::start("public", BROWSERS);
-    browser.order(&json!({"do": "open", "url": link}));
+    let mut browser = Browser::start("public", BROWSER_TONE);
+    browser.command(&json!({"do": "open", "url": link}));
     browser.click("Answer");
-    browser.sees("Talks");
+    browser.await_text("Talks");
     eventually(SOON, "the colleague's voice", || {
-        browser.order(&json!({"do": "tone"})).as_f64().filter(|tone| *tone > 0.0)
+        browser.command(&json!({"do": "tone"})).as_f64().filter(|tone| *tone > 0.0)
     });
     // The fault buttons work in a public demo too.
-    browser.order(&json!({"do": "follow", "name": "Break it"}));
+    browser.command(&json!({"do": "follow", "name": "Break it"}));
     browser.click("Kill n3");
-    browser.sees("n3: down");
+    browser.await_text("n3: down");
 }
 
 #[test]
-fn who_leads_a_conference_invites_mutes_and_sends_away_and_hears_it_later() {
+fn a_moderator_invites_mutes_and_removes_a_participant_and_plays_the_recording() {
     let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let admin =
         json!({"email": "ann@acme.example", "name": "Ann", "role": "tenant_admin", "extension": a.number});
     let body = json!({"tenants": [{"name": "acme", "recording": {}, "users": [admin],
         "rooms": [{"name": "board", "pin": "4711", "moderators": [a.number], "record": true}]}]});
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
-    let ben = Baresip::start(&b, demo.host(), demo.sip(2), DESKS);
+    let ben = Baresip::start(&b, demo.host(), demo.sip(2), DESK_TONE);
     demo.await_registrations(1, &b, 1);
-    let mut browser = Browser::start("conference", BROWSERS);
+    let mut browser = Browser::start("conference", BROWSER_TONE);
     browser.log_in_as(&demo, 1, &json!({"user": "ann@acme.example", "once": true}));
-    browser.order(&json!({"do": "follow", "name": "Conferences"}));
+    browser.command(&json!({"do": "follow", "name": "Conferences"}));
     browser.type_in("Invite somebody into board", &b.number);
     browser.click("Invite");
     browser.click("Mute");
-    browser.sees("muted");
+    browser.await_text("muted");
     std::thread::sleep(Duration::from_secs(3));
     browser.click("Send away");
-    browser.sees("0 of 50 people");
+    browser.await_text("0 of 50 people");
     demo.await_no_calls(&b);
     drop(ben);
     eventually(Duration::from_secs(20), "the recording", || {
         (!demo.items(1, "/v1/tenants/acme/recordings").is_empty()).then_some(())
     });
-    browser.order(&json!({"do": "follow", "name": "Recordings"}));
+    browser.command(&json!({"do": "follow", "name": "Recordings"}));
     browser.click("Open");
     browser.click("Listen");
     eventually(SOON, "the playback in the audit log", || {
@@ -385,15 +394,15 @@ fn who_leads_a_conference_invites_mutes_and_sends_away_and_hears_it_later() {
     });
 
     // The user's own settings. Reload first, because the open panel covers the page.
-    browser.does("reload");
-    browser.order(&json!({"do": "follow", "name": "Your settings"}));
+    browser.simple_command("reload");
+    browser.command(&json!({"do": "follow", "name": "Your settings"}));
     browser.type_in("Your PIN at other phones", "0815");
     browser.click("Save");
-    browser.sees("Saved.");
+    browser.await_text("Saved.");
     browser.click("Set");
     eventually(SOON, "the wake-up call is scheduled", || {
-        let appointments = demo.items(2, "/v1/tenants/acme/appointments");
-        appointments.iter().any(|one| one["calls"] == a.number).then_some(())
+        let scheduled_calls = demo.items(2, "/v1/tenants/acme/appointments");
+        scheduled_calls.iter().any(|one| one["calls"] == a.number).then_some(())
     });
     browser.click("Take it back");
     eventually(SOON, "the wake-up call is cancelled", || {

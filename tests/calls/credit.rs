@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 /// Starts a cluster whose first tenant has this balance, and returns it with the carrier's address. Germany costs 0.10
 /// per started minute, and Great Britain 0.01 per second.
-fn paying(balance: &str) -> (Demo, SocketAddrV4) {
+fn prepaid_demo(balance: &str) -> (Demo, SocketAddrV4) {
     let demo = Demo::start();
     let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, 91), 5060);
     let config = json!({
@@ -23,7 +23,7 @@ fn paying(balance: &str) -> (Demo, SocketAddrV4) {
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"},
                      "account": {"balance": balance, "rate_deck": "retail"}}],
     });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     (demo, carrier)
 }
@@ -43,8 +43,8 @@ fn cdrs(demo: &Demo) -> Vec<Value> {
 }
 
 #[test]
-fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
-    let (demo, carrier) = paying("1.00");
+fn fifty_concurrent_calls_on_three_nodes_spend_exactly_the_balance() {
+    let (demo, carrier) = prepaid_demo("1.00");
     let scenario = Scenario {
         name: "phone_answers",
         local: carrier,
@@ -53,7 +53,7 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
         fields: &["-"],
         status: "",
     };
-    let taken = Sipp::start_for(&scenario, 10);
+    let sipp = Sipp::start_with_calls(&scenario, 10);
     let phone = |nth: u8| Phone::registered(&demo, &demo.account(), nth % 3 + 1);
     let mut phones: Vec<Phone> = (0..5).map(phone).collect();
     let mut calls = Vec::new();
@@ -62,7 +62,7 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
     }
     let mut answered = Vec::new();
     for (nth, mut call) in calls {
-        match phones[nth].response(&mut call, 200).status() {
+        match phones[nth].await_response(&mut call, 200).status() {
             Some(200) => answered.push((nth, call)),
             status => assert_eq!(status, Some(402)),
         }
@@ -75,14 +75,15 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
     for (nth, mut call) in answered {
         phones[nth].hang_up(&mut call);
     }
-    taken.finish();
+    sipp.finish();
     eventually(SOON, "all calls are over", || demo.items(1, "/v1/calls").is_empty().then_some(()));
     (1..=3).for_each(|node| {
         eventually(SOON, "the balance", || (balance(&demo, node) == amounts("0.00", "0.00")).then_some(()));
     });
-    let told = eventually(SOON, "a CDR for each call", || Some(cdrs(&demo)).filter(|cdrs| cdrs.len() == 50));
+    let received =
+        eventually(SOON, "a CDR for each call", || Some(cdrs(&demo)).filter(|cdrs| cdrs.len() == 50));
     let (paid, refused): (Vec<&Value>, Vec<&Value>) =
-        told.iter().partition(|cdr| cdr["status"] == "answered");
+        received.iter().partition(|cdr| cdr["status"] == "answered");
     assert!(paid.len() == 10 && paid.iter().all(|cdr| cdr["cost"] == "0.10"), "{paid:?}");
     assert!(
         refused.iter().all(|cdr| cdr["cause"] == "no_credit" && cdr["cost"] == Value::Null),
@@ -108,18 +109,20 @@ fn fifty_calls_at_once_over_three_nodes_spend_the_balance_and_no_more() {
     assert!(exported.contains(r#""balance":"5.00""#), "an export has the current balance: {exported}");
     (1..=3).for_each(|node| {
         let agree = |found: (String, String)| found.1.ends_with("agree").then_some(());
-        eventually(SOON, "the ledger is reconciled", || demo.finding(node, node, "books").and_then(agree));
+        eventually(SOON, "the ledger is reconciled", || {
+            demo.doctor_finding(node, node, "books").and_then(agree)
+        });
     });
 }
 
 #[test]
-fn a_stolen_phone_rings_no_dear_number_and_is_blocked_soon() {
-    let (demo, carrier) = paying("100.00");
+fn a_compromised_extension_reaches_no_premium_number_and_is_blocked() {
+    let (demo, carrier) = prepaid_demo("100.00");
     let (thief, colleague) = (demo.account(), demo.account());
     let mut phones = [1, 2, 3].map(|node| Phone::registered(&demo, &thief, node));
     let mut colleague_phone = Phone::registered(&demo, &colleague, 1);
     demo.await_registrations(1, &colleague, 1);
-    let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));
+    let mut pstn = Phone::at(&demo.account(), carrier, demo.sip(1));
     let events = demo.events(2);
     let begun = Instant::now();
     let mut calls = Vec::new();
@@ -129,24 +132,25 @@ fn a_stolen_phone_rings_no_dear_number_and_is_blocked_soon() {
         calls.push((nth % 3, phones[nth % 3].call(&format!("{number}{nth:06}"))));
     }
     // Each node accepts ten calls a second from one extension, and answers the rest with 503.
-    let answers = calls.into_iter().map(|(phone, mut call)| phones[phone].response(&mut call, 200).status());
+    let answers =
+        calls.into_iter().map(|(phone, mut call)| phones[phone].await_response(&mut call, 200).status());
     let (barred, others): (Vec<_>, Vec<_>) = answers.partition(|status| *status == Some(403));
     assert!(barred.len() >= 20 && others.iter().all(|status| *status == Some(503)), "{barred:?} {others:?}");
-    let is_it = |event: &Value| event["event"] == "extension.blocked";
-    let blocked = eventually(SOON, "an alert", || events.told().into_iter().find(is_it));
+    let matches = |event: &Value| event["event"] == "extension.blocked";
+    let blocked = eventually(SOON, "an alert", || events.received().into_iter().find(matches));
     assert!(begun.elapsed() < SOON, "{:?}", begun.elapsed());
     assert_eq!(
         (&blocked["extension"], &blocked["cause"]),
         (&thief.number.clone().into(), &"barred_numbers".into())
     );
-    assert!(!outside.hears("INVITE", Duration::from_millis(300)));
+    assert!(!pstn.receives("INVITE", Duration::from_millis(300)));
     assert_eq!(balance(&demo, 1), amounts("100.00", "0.00"));
 
     // The block covers ordinary PSTN numbers until it is lifted. Internal calls still work.
     let mut ordinary = phones[0].call("02079460123");
     phones[0].expect(&mut ordinary, 403);
     let mut inside = phones[0].call(&colleague.number);
-    let mut rings = colleague_phone.rings();
+    let mut rings = colleague_phone.ring_incoming();
     colleague_phone.answer(&mut rings, 486, "Busy Here");
     phones[0].expect(&mut inside, 486);
     // A blocked extension cannot set call forwarding, and lifting the block reports any existing forward.
@@ -154,54 +158,54 @@ fn a_stolen_phone_rings_no_dear_number_and_is_blocked_soon() {
     phones[0].expect(&mut sets, 603);
     let forwarded = json!({"number": thief.number, "forward": {"no_answer": "+4930654321"}});
     let config = json!({"tenants": [{"name": "acme", "extensions": [forwarded]}]});
-    assert_eq!(demo.ask(3, "POST", "/v1/config", &config.to_string()).expect("the node answers").0, 200);
+    assert_eq!(demo.request(3, "POST", "/v1/config", &config.to_string()).expect("the node answers").0, 200);
     let listed = demo.json(3, &["blocks", "list"]);
     assert_eq!(listed[0]["extension"], thief.number.as_str(), "{listed}");
-    let (code, said, errors) = demo.cli(3, &["blocks", "lift", &thief.tenant, &thief.number]);
-    assert!(code == 0 && said.contains("forwards calls to +4930654321"), "{said}{errors}");
+    let (code, stdout, errors) = demo.cli(3, &["blocks", "lift", &thief.tenant, &thief.number]);
+    assert!(code == 0 && stdout.contains("forwards calls to +4930654321"), "{stdout}{errors}");
     eventually(SOON, "the lifted block", || demo.items(1, "/v1/blocks").is_empty().then_some(()));
     let mut again = phones[0].call("02079460123");
-    let mut rings = outside.rings();
-    outside.answer(&mut rings, 486, "Busy Here");
+    let mut rings = pstn.ring_incoming();
+    pstn.answer(&mut rings, 486, "Busy Here");
     phones[0].expect(&mut again, 486);
 }
 
 #[test]
-fn a_call_ends_with_the_money_also_at_another_node() {
-    let (demo, carrier) = paying("0.12");
+fn a_call_ends_when_its_credit_runs_out_even_after_a_takeover() {
+    let (demo, carrier) = prepaid_demo("0.12");
     let (ann, ben) = (demo.account(), demo.account());
     let (mut ann, mut ben) = (Phone::registered(&demo, &ann, 1), Phone::registered(&demo, &ben, 2));
-    let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));
+    let mut pstn = Phone::at(&demo.account(), carrier, demo.sip(1));
 
     let mut unpriced = ben.call("0012025550123");
     ben.expect(&mut unpriced, 403);
     let mut out = ann.call("02079460123");
-    let mut inc = outside.rings();
-    outside.answer(&mut inc, 200, "OK");
+    let mut inc = pstn.ring_incoming();
+    pstn.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
-    outside.acknowledged(&inc);
+    pstn.await_ack(&inc);
     let answered = Instant::now();
     // The first call has reserved the whole balance.
     let mut other = ben.call("02079460124");
     ben.expect(&mut other, 402);
 
     demo.kill(1);
-    for (phone, call) in [(&mut ann, &mut out), (&mut outside, &mut inc)] {
-        phone.turn_to(demo.sip(2));
-        let told = phone.is_told(call);
-        call.leg.refresh(&told);
+    for (phone, call) in [(&mut ann, &mut out), (&mut pstn, &mut inc)] {
+        phone.set_server(demo.sip(2));
+        let received = phone.accept_takeover_reinvite(call);
+        call.leg.refresh(&received);
     }
-    assert!(ann.hears("BYE", Duration::from_secs(30)) && outside.hears("BYE", SOON));
+    assert!(ann.receives("BYE", Duration::from_secs(30)) && pstn.receives("BYE", SOON));
     assert!(answered.elapsed() >= Duration::from_secs(11), "{:?}", answered.elapsed());
-    let is_it = |cdr: &Value| cdr["status"] == "answered";
-    let cdr = eventually(SOON, "the CDR", || demo.items(2, "/v1/cdrs").into_iter().find(is_it));
+    let matches = |cdr: &Value| cdr["status"] == "answered";
+    let cdr = eventually(SOON, "the CDR", || demo.items(2, "/v1/cdrs").into_iter().find(matches));
     assert_eq!((&cdr["cause"], &cdr["cost"]), (&"no_credit".into(), &"0.12".into()), "{cdr}");
     assert_eq!(balance(&demo, 3), amounts("0.00", "0.00"));
 }
 
 #[test]
-fn a_resellers_own_account_pays_for_its_customers_calls_by_its_own_prices() {
-    let (demo, carrier) = paying("1.00");
+fn a_reseller_is_charged_for_its_customers_calls_at_its_own_rates() {
+    let (demo, carrier) = prepaid_demo("1.00");
     let config = json!({
         "rate_decks": [{"name": "wholesale", "currency": "USD", "rates": [
             {"prefix": "+49", "per_minute": "0.04", "increments": "60/60"},
@@ -211,17 +215,17 @@ fn a_resellers_own_account_pays_for_its_customers_calls_by_its_own_prices() {
             {"name": "acme", "reseller": "globex"},
         ],
     });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let account = demo.account_of("acme", "101");
     let mut ann = Phone::registered(&demo, &account, 2);
-    let mut outside = Phone::at(&demo.account(), carrier, demo.sip(2));
+    let mut pstn = Phone::at(&demo.account(), carrier, demo.sip(2));
     let mut out = ann.call("004930123456");
-    let mut inc = outside.rings();
-    outside.answer(&mut inc, 200, "OK");
+    let mut inc = pstn.ring_incoming();
+    pstn.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
     ann.hang_up(&mut out);
-    outside.ended(&inc);
+    pstn.await_bye(&inc);
 
     let spent = |node: u8, tenant: &str| demo.json(node, &["balance", tenant])["balance"].clone();
     eventually(SOON, "both accounts are charged", || {
@@ -236,32 +240,32 @@ fn a_resellers_own_account_pays_for_its_customers_calls_by_its_own_prices() {
 }
 
 #[test]
-fn calls_of_a_wrong_list_are_rated_anew_and_the_difference_is_given_back_once() {
-    let (demo, carrier) = paying("10.00");
+fn rerating_after_a_wrong_rate_deck_refunds_the_difference_once() {
+    let (demo, carrier) = prepaid_demo("10.00");
     let account = demo.account();
     let mut ann = Phone::registered(&demo, &account, 1);
-    let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));
-    let since = last_entry(&demo);
+    let mut pstn = Phone::at(&demo.account(), carrier, demo.sip(1));
+    let since = last_entry_time(&demo);
     let mut out = ann.call("0049301234567");
-    let mut inc = outside.rings();
-    outside.answer(&mut inc, 200, "OK");
+    let mut inc = pstn.ring_incoming();
+    pstn.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
     ann.hang_up(&mut out);
-    outside.ended(&inc);
+    pstn.await_bye(&inc);
     eventually(SOON, "the call is paid", || (balance(&demo, 2) == amounts("9.90", "0.00")).then_some(()));
 
     let deck = json!({"rate_decks": [{"name": "retail", "currency": "USD", "rates": [{"prefix": "+49", "per_minute": "0.04", "increments": "60/60"}]}]});
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &deck.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &deck.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
-    let order = |more: &[&str]| {
-        let words = ["account", "rerate", "acme", "--since", &since, "--reason", "the list was wrong"];
-        demo.json(3, &[&words[..], more].concat())
+    let rerate = |more: &[&str]| {
+        let args = ["account", "rerate", "acme", "--since", &since, "--reason", "the list was wrong"];
+        demo.json(3, &[&args[..], more].concat())
     };
-    assert_eq!(order(&["--dry-run"])["difference"], "0.06");
+    assert_eq!(rerate(&["--dry-run"])["difference"], "0.06");
     assert_eq!(balance(&demo, 1), amounts("9.90", "0.00"));
-    let done = order(&[]);
+    let done = rerate(&[]);
     assert_eq!((&done["changed"], &done["changes"][0]["after"]), (&json!(1), &json!("0.04")), "{done}");
-    assert_eq!(order(&[])["changed"], 0, "a second run changes nothing");
+    assert_eq!(rerate(&[])["changed"], 0, "a second run changes nothing");
     let entry = &demo.items(3, "/v1/tenants/acme/ledger")[0];
     assert_eq!(
         (&entry["amount"], &entry["reason"]),
@@ -271,13 +275,15 @@ fn calls_of_a_wrong_list_are_rated_anew_and_the_difference_is_given_back_once() 
     (1..=3).for_each(|node| {
         eventually(SOON, "the balance", || (balance(&demo, node) == amounts("9.96", "0.00")).then_some(()));
         let agree = |found: (String, String)| found.1.ends_with("agree").then_some(());
-        eventually(SOON, "the ledger is reconciled", || demo.finding(node, node, "books").and_then(agree));
+        eventually(SOON, "the ledger is reconciled", || {
+            demo.doctor_finding(node, node, "books").and_then(agree)
+        });
     });
     assert_eq!(demo.json(2, &["balance"])[0]["balance"], "9.96");
 }
 
 /// The cluster time of the newest ledger entry.
-fn last_entry(demo: &Demo) -> String {
+fn last_entry_time(demo: &Demo) -> String {
     let entries = demo.items(1, "/v1/tenants/acme/ledger");
     entries[0]["time"].as_str().expect("a time").to_owned()
 }

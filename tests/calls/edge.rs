@@ -2,7 +2,7 @@
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Message, Phone};
-use crate::support::rtp::{self, End};
+use crate::support::rtp::{self, RtpEndpoint};
 use crate::support::talk::two_phones;
 use crate::support::{SOON, eventually};
 use std::net::{SocketAddrV4, UdpSocket};
@@ -46,67 +46,67 @@ fn credentials(phone: &Phone) -> Credentials {
 }
 
 #[test]
-fn a_copy_of_a_registrations_credentials_is_challenged_anew_and_the_next_use_of_the_nonce_is_taken() {
+fn replayed_credentials_are_challenged_and_the_next_nonce_count_is_accepted() {
     let account = DEMO.account();
     let mut phone = Phone::new(&DEMO, &account, 1);
     let uri = format!("sip:{}", account.domain);
     let mut challenge = challenge(&mut phone, &uri);
-    let (name, proof) = challenge.answer(&credentials(&phone), "REGISTER", &uri);
-    let with = |phone: &Phone, cseq: &str, proof: &str| {
-        request(phone, "REGISTER", &uri, cseq).with("Expires", "60").with(name, proof)
+    let (name, authorization) = challenge.answer(&credentials(&phone), "REGISTER", &uri);
+    let with = |phone: &Phone, cseq: &str, authorization: &str| {
+        request(phone, "REGISTER", &uri, cseq).with("Expires", "60").with(name, authorization)
     };
-    let first = with(&phone, "2 REGISTER", &proof);
+    let first = with(&phone, "2 REGISTER", &authorization);
     assert_eq!(answer(&mut phone, &first).status(), Some(200));
-    let copy = with(&phone, "3 REGISTER", &proof);
+    let copy = with(&phone, "3 REGISTER", &authorization);
     let refusal = answer(&mut phone, &copy);
     assert_eq!(refusal.status(), Some(401), "{refusal:?}");
     let stale = refusal.all("WWW-Authenticate").all(|challenge| challenge.contains("stale=true"));
     assert!(stale, "{refusal:?}");
-    let (_, proof) = challenge.answer(&credentials(&phone), "REGISTER", &uri);
-    let second = with(&phone, "4 REGISTER", &proof);
+    let (_, authorization) = challenge.answer(&credentials(&phone), "REGISTER", &uri);
+    let second = with(&phone, "4 REGISTER", &authorization);
     assert_eq!(answer(&mut phone, &second).status(), Some(200));
 }
 
 #[test]
-fn credentials_for_one_number_call_no_other() {
+fn credentials_for_one_uri_are_rejected_for_another() {
     let account = DEMO.account();
     let mut phone = Phone::new(&DEMO, &account, 2);
     let mut challenge = challenge(&mut phone, &format!("sip:{}", account.domain));
     let signed = format!("sip:102@{}", account.domain);
-    let (name, proof) = challenge.answer(&credentials(&phone), "INVITE", &signed);
-    let asked = format!("sip:999@{}", account.domain);
-    let invite = request(&phone, "INVITE", &asked, "2 INVITE").with(name, &proof);
+    let (name, authorization) = challenge.answer(&credentials(&phone), "INVITE", &signed);
+    let dialled = format!("sip:999@{}", account.domain);
+    let invite = request(&phone, "INVITE", &dialled, "2 INVITE").with(name, &authorization);
     let refusal = answer(&mut phone, &invite);
     assert_eq!(refusal.status(), Some(400), "{refusal:?}");
 }
 
 #[test]
-fn a_request_that_cannot_be_read_is_told_what_is_wrong_over_udp_and_tcp_and_an_ack_is_not() {
+fn a_malformed_request_gets_400_over_udp_and_tcp_and_a_malformed_ack_gets_nothing() {
     let account = DEMO.account();
     for mut phone in [Phone::new(&DEMO, &account, 3), Phone::over_tcp(&DEMO, &account, 3)] {
         let uri = format!("sip:101@{}", account.domain);
-        let odd = request(&phone, "INVITE", &uri, "7 BYE").with("Content-Length", "0");
-        let refusal = answer(&mut phone, &odd);
+        let malformed = request(&phone, "INVITE", &uri, "7 BYE").with("Content-Length", "0");
+        let refusal = answer(&mut phone, &malformed);
         assert_eq!(refusal.status(), Some(400), "{refusal:?}");
         assert!(refusal.start.ends_with("bad CSeq"), "{}", refusal.start);
-        assert_eq!(refusal.branch(), odd.branch());
-        let odd = request(&phone, "ACK", &uri, "7 BYE").with("Content-Length", "0");
-        phone.send(&odd);
-        assert!(phone.next(Duration::from_millis(300), |m| m.branch() == odd.branch()).is_none());
+        assert_eq!(refusal.branch(), malformed.branch());
+        let malformed = request(&phone, "ACK", &uri, "7 BYE").with("Content-Length", "0");
+        phone.send(&malformed);
+        assert!(phone.next(Duration::from_millis(300), |m| m.branch() == malformed.branch()).is_none());
     }
 }
 
 #[test]
-fn what_a_phone_dials_begins_no_line_of_a_log_or_table_and_bends_no_column() {
+fn a_dialled_number_cannot_inject_lines_or_escapes_into_logs_and_tables() {
     const FORGED: &str = "2026-01-01-WARN";
     let account = DEMO.account();
     let mut phone = Phone::new(&DEMO, &account, 1);
     let mut call = phone.call(&format!("0%0D%0A{FORGED}%1B%5B31m"));
-    let refusal = phone.response(&mut call, 200);
+    let refusal = phone.await_response(&mut call, 200);
     assert!(refusal.status() >= Some(400), "{}", refusal.start);
 
     let shown = eventually(SOON, "its CDR", || {
-        Some(DEMO.on_terminal(1, &["cdrs"])).filter(|shown| shown.contains(&account.number))
+        Some(DEMO.cli_on_terminal(1, &["cdrs"])).filter(|shown| shown.contains(&account.number))
     });
     let (bold, plain) = ("\u{1b}[1m", "\u{1b}[0m");
     assert!(shown.starts_with(bold), "{shown:?}");
@@ -125,7 +125,7 @@ fn what_a_phone_dials_begins_no_line_of_a_log_or_table_and_bends_no_column() {
 }
 
 #[test]
-fn a_phone_that_forgets_its_port_is_never_locked_out_by_what_it_left_behind() {
+fn a_phone_that_changes_its_port_is_not_locked_out_by_its_stale_bindings() {
     let account = DEMO.account();
     let mut phone = Phone::new(&DEMO, &account, 1);
     for start in 1..=12 {
@@ -137,7 +137,7 @@ fn a_phone_that_forgets_its_port_is_never_locked_out_by_what_it_left_behind() {
 }
 
 #[test]
-fn a_number_with_parameters_rings_who_has_the_number() {
+fn a_number_with_parameters_rings_its_extension() {
     let (caller, callee) = (DEMO.account(), DEMO.account());
     let mut callee = Phone::registered(&DEMO, &callee, 2);
     DEMO.await_registrations(1, &callee.account, 1);
@@ -147,7 +147,7 @@ fn a_number_with_parameters_rings_who_has_the_number() {
 }
 
 #[test]
-fn a_phone_that_sends_from_one_port_is_answered_at_the_other_that_it_names() {
+fn a_response_goes_to_the_via_port_and_not_to_the_source_port() {
     let account = DEMO.account();
     let phone = Phone::new(&DEMO, &account, 1);
     let host = DEMO.host();
@@ -165,15 +165,15 @@ fn a_phone_that_sends_from_one_port_is_answered_at_the_other_that_it_names() {
 
 /// Sends RTP to these ports until `stop` is set. Returns the number of packets received in return.
 fn spray(ports: [SocketAddrV4; 2], stop: &AtomicBool) -> usize {
-    let stranger = UdpSocket::bind("127.99.99.98:0").expect("a free port");
-    stranger.set_nonblocking(true).expect("a socket");
+    let attacker = UdpSocket::bind("127.99.99.98:0").expect("a free port");
+    attacker.set_nonblocking(true).expect("a socket");
     let (mut heard, mut buffer) = (0, [0; 2_048]);
     for sequence in 0_u16.. {
         let packet = [&[0x80, 0][..], &sequence.to_be_bytes(), &[0; 8], &[0x55; 160]].concat();
         for port in ports {
-            let _ = stranger.send_to(&packet, port);
+            let _ = attacker.send_to(&packet, port);
         }
-        heard += std::iter::from_fn(|| stranger.recv(&mut buffer).ok()).count();
+        heard += std::iter::from_fn(|| attacker.recv(&mut buffer).ok()).count();
         if stop.load(Ordering::Relaxed) {
             break;
         }
@@ -183,30 +183,33 @@ fn spray(ports: [SocketAddrV4; 2], stop: &AtomicBool) -> usize {
 }
 
 #[test]
-fn a_stranger_who_sprays_sound_at_a_call_mutes_nobody_and_hears_nobody() {
+fn injected_rtp_neither_mutes_a_call_nor_steals_its_audio() {
     let (mut caller, mut callee) = two_phones(&DEMO, (1, 1));
     let mut out = caller.call(&callee.account.number);
     let mut inc = callee.incoming();
     // Simulate NAT: the SDP address is unreachable.
-    let described = callee.sdp("sendrecv").replace(&callee.audio().ip().to_string(), "127.99.99.99");
-    callee.answer_with(&mut inc, &described);
-    let ports = [Call::audio_of(&caller.expect(&mut out, 200)), Call::audio_of(&inc.invite)];
-    let ends = [[End::new(caller.audio(), ports[0]), End::new(callee.audio(), ports[1])]];
+    let nat_sdp = callee.sdp("sendrecv").replace(&callee.rtp_address().ip().to_string(), "127.99.99.99");
+    callee.answer_with(&mut inc, &nat_sdp);
+    let ports = [Call::rtp_address_of(&caller.expect(&mut out, 200)), Call::rtp_address_of(&inc.invite)];
+    let ends = [[
+        RtpEndpoint::new(caller.rtp_address(), ports[0]),
+        RtpEndpoint::new(callee.rtp_address(), ports[1]),
+    ]];
     let stop = AtomicBool::new(false);
     let stolen = std::thread::scope(|scope| {
-        let stranger = scope.spawn(|| spray(ports, &stop));
+        let attacker = scope.spawn(|| spray(ports, &stop));
         // The attacker's RTP arrives first.
         std::thread::sleep(Duration::from_millis(200));
-        let heard = rtp::talk(&ends, 0, Duration::from_secs(1));
+        let heard = rtp::exchange_rtp(&ends, 0, Duration::from_secs(1));
         // Both phones stay silent for longer than a muted phone may.
         std::thread::sleep(Duration::from_millis(3_500));
-        let again = rtp::talk(&ends, 1, Duration::from_secs(1));
+        let again = rtp::exchange_rtp(&ends, 1, Duration::from_secs(1));
         stop.store(true, Ordering::Relaxed);
         // The first packets in each direction may arrive before the other end is latched.
         assert!(heard[0].lost <= 2 && again[0].lost == 0, "{heard:?} {again:?}");
-        stranger.join().expect("the attacker's thread")
+        attacker.join().expect("the attacker's thread")
     });
     assert_eq!(stolen, 0, "RTP was leaked to the attacker");
     caller.hang_up(&mut out);
-    callee.ended(&inc);
+    callee.await_bye(&inc);
 }

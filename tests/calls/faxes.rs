@@ -16,33 +16,33 @@ use tandem_phones::message::Message;
 /// Two pages, with a black box at the top left of the first and at the bottom right of the second.
 const LETTER: &str = include_str!("../data/letter.pdf");
 /// The timeout for a fax. The letter takes about a fifth of it.
-const FAXED: Duration = Duration::from_secs(120);
+const FAX_TIMEOUT: Duration = Duration::from_secs(120);
 /// The size in pixels at which pages are compared.
-const ACROSS: usize = 20;
-const DOWN: usize = 28;
+const WIDTH: usize = 20;
+const HEIGHT: usize = 28;
 
 /// How dark each quarter of a page is, from 0 to 1: top left, top right, bottom left, bottom right.
 fn quarters(pdf: &Path, page: u8) -> [f64; 4] {
     let page = page.to_string();
-    let size = [ACROSS, DOWN].map(|dots| dots.to_string());
-    let drawn = Command::new("pdftoppm")
+    let size = [WIDTH, HEIGHT].map(|dots| dots.to_string());
+    let rendered = Command::new("pdftoppm")
         .args(["-gray", "-f", &page, "-l", &page, "-scale-to-x", &size[0], "-scale-to-y", &size[1]])
         .arg(pdf)
         .output()
         .expect("pdftoppm is installed");
-    let dots = drawn.stdout.len().checked_sub(ACROSS * DOWN).expect("a page");
-    let dots = &drawn.stdout[dots..];
+    let dots = rendered.stdout.len().checked_sub(WIDTH * HEIGHT).expect("a page");
+    let dots = &rendered.stdout[dots..];
     let mut dark = [0.0; 4];
     for (at, dot) in dots.iter().enumerate() {
-        let (across, down) = (at % ACROSS, at / ACROSS);
-        dark[usize::from(across >= ACROSS / 2) + 2 * usize::from(down >= DOWN / 2)] +=
+        let (across, down) = (at % WIDTH, at / WIDTH);
+        dark[usize::from(across >= WIDTH / 2) + 2 * usize::from(down >= HEIGHT / 2)] +=
             f64::from(255 - dot) / 255.0;
     }
-    dark.map(|dark| dark * 4.0 / (ACROSS * DOWN) as f64)
+    dark.map(|dark| dark * 4.0 / (WIDTH * HEIGHT) as f64)
 }
 
 fn put(demo: &Demo, method: &str, path: &str, body: &str) {
-    let (code, text) = demo.ask(1, method, path, body).expect("the node answers");
+    let (code, text) = demo.request(1, method, path, body).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 }
 
@@ -55,28 +55,29 @@ fn send_letter(demo: &Demo, by: &str, to: &str) {
 /// Waits for the tenant's first message, and checks that it looks like the letter.
 fn await_letter(demo: &Demo, tenant: &str) -> Value {
     let messages = format!("/v1/tenants/{tenant}/messages");
-    let message = eventually(FAXED, "the fax is received", || demo.items(3, &messages).into_iter().next());
+    let message =
+        eventually(FAX_TIMEOUT, "the fax is received", || demo.items(3, &messages).into_iter().next());
     assert_eq!(message["pages"], 2, "{message}");
-    let came = demo.dir.join("came.pdf");
+    let received = demo.dir.join("came.pdf");
     let id = message["id"].as_str().expect("an id");
-    std::fs::write(&came, demo.bytes(3, &format!("{messages}/{id}/sound"))).expect("a file");
+    std::fs::write(&received, demo.download(3, &format!("{messages}/{id}/sound"))).expect("a file");
     let sent = demo.dir.join("sent.pdf");
     std::fs::write(&sent, LETTER).expect("a file");
     for page in [1, 2] {
-        let [sent, came] = [&sent, &came].map(|pdf| quarters(pdf, page));
-        let is_same = sent.iter().zip(came).all(|(sent, came)| (sent - came).abs() < 0.05);
-        assert!(is_same, "page {page}: {came:?}, not {sent:?}");
+        let [sent, received] = [&sent, &received].map(|pdf| quarters(pdf, page));
+        let is_same = sent.iter().zip(received).all(|(sent, received)| (sent - received).abs() < 0.05);
+        assert!(is_same, "page {page}: {received:?}, not {sent:?}");
     }
     message
 }
 
 #[test]
-fn a_letter_goes_by_t38_and_comes_as_a_message_and_by_e_mail() {
+fn a_t38_fax_is_stored_as_a_message_and_sent_by_email() {
     between_tenants(&Demo::start(), "T.38");
 }
 
 #[test]
-fn a_letter_goes_by_sound_where_the_receiver_wants_no_t38() {
+fn a_fax_uses_g711_when_the_receiver_disables_t38() {
     between_tenants(&Demo::start(), "G.711");
 }
 
@@ -115,37 +116,37 @@ fn between_tenants(demo: &Demo, by: &str) {
 }
 
 /// Routes number 600 to this fax step.
-fn take_faxes(demo: &Demo, step: &Value) {
+fn route_to_fax_step(demo: &Demo, step: &Value) {
     let config = json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "fax"}}],
         "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": step}}}]}]});
     put(demo, "POST", "/v1/config", &config.to_string());
 }
 
 /// The SDP of a T.38 gateway at 9,600 bit/s.
-fn t38_of(gateway: &Phone) -> String {
+fn t38_sdp(gateway: &Phone) -> String {
     let sdp = gateway.sdp("sendrecv");
     let (session, _) = sdp.split_once("m=audio").expect("an audio line");
     format!(
         "{session}m=image {} udptl t38\r\na=T38FaxVersion:0\r\na=T38MaxBitRate:9600\r\n",
-        gateway.audio().port()
+        gateway.rtp_address().port()
     )
 }
 
 /// A gateway's socket, connected to the T.38 address in Tandem's SDP.
-fn socket_of(gateway: &Phone, told: &Message) -> UdpSocket {
-    let text = String::from_utf8_lossy(&told.to_bytes()).into_owned();
+fn socket_of(gateway: &Phone, sip_message: &Message) -> UdpSocket {
+    let text = String::from_utf8_lossy(&sip_message.to_bytes()).into_owned();
     let after =
         |start| text.split_once(start).and_then(|(_, rest)| rest.split_whitespace().next()).expect(start);
     let to: SocketAddr = format!("{}:{}", after("c=IN IP4 "), after("m=image ")).parse().expect("an address");
-    let socket = UdpSocket::bind(gateway.audio()).expect("the gateway's port");
+    let socket = UdpSocket::bind(gateway.rtp_address()).expect("the gateway's port");
     socket.connect(to).expect("a route");
     socket.set_read_timeout(Some(Duration::from_millis(100))).expect("a timeout");
     socket
 }
 
 /// Relays datagrams, and drops two consecutive ones out of every ten.
-fn carry_badly(from: &UdpSocket, to: &UdpSocket, is_over: &AtomicBool) {
-    let (mut buffer, mut count, until) = ([0; 2048], 0, Instant::now() + FAXED);
+fn relay_with_loss(from: &UdpSocket, to: &UdpSocket, is_over: &AtomicBool) {
+    let (mut buffer, mut count, until) = ([0; 2048], 0, Instant::now() + FAX_TIMEOUT);
     while !is_over.load(Ordering::Relaxed) && Instant::now() < until {
         let Ok(len) = from.recv(&mut buffer) else { continue };
         count += 1;
@@ -156,32 +157,32 @@ fn carry_badly(from: &UdpSocket, to: &UdpSocket, is_over: &AtomicBool) {
 }
 
 #[test]
-fn a_letter_by_t38_outlives_a_link_that_loses_a_fifth_and_a_refresh_of_its_session() {
+fn a_t38_fax_survives_20_percent_loss_and_a_session_refresh() {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
-    take_faxes(&demo, &json!({"of": b.number}));
+    route_to_fax_step(&demo, &json!({"of": b.number}));
     let (mut called, mut calling) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 1));
     send_letter(&demo, &b.number, &a.number);
     let mut sent = called.incoming();
     called.answer(&mut sent, 200, "OK");
-    called.acknowledged(&sent);
+    called.await_ack(&sent);
     let mut taken = calling.call("600");
     calling.expect(&mut taken, 200);
 
     let mut offer = calling.incoming();
     offer.leg = taken.leg.clone();
     let receiver = socket_of(&calling, &offer.invite);
-    calling.answer_with(&mut offer, &t38_of(&calling));
-    called.propose(&mut sent, &t38_of(&called));
+    calling.answer_with(&mut offer, &t38_sdp(&calling));
+    called.send_reinvite(&mut sent, &t38_sdp(&called));
     let answer = called.expect(&mut sent, 200);
     let sender = socket_of(&called, &answer);
 
     let is_over = AtomicBool::new(false);
     std::thread::scope(|scope| {
-        scope.spawn(|| carry_badly(&sender, &receiver, &is_over));
-        scope.spawn(|| carry_badly(&receiver, &sender, &is_over));
-        assert!(!calling.hears("BYE", Duration::from_secs(10)));
-        calling.propose(&mut taken, &t38_of(&calling));
+        scope.spawn(|| relay_with_loss(&sender, &receiver, &is_over));
+        scope.spawn(|| relay_with_loss(&receiver, &sender, &is_over));
+        assert!(!calling.receives("BYE", Duration::from_secs(10)));
+        calling.send_reinvite(&mut taken, &t38_sdp(&calling));
         calling.expect(&mut taken, 200);
         await_letter(&demo, "acme");
         is_over.store(true, Ordering::Relaxed);
@@ -194,14 +195,14 @@ fn a_letter_by_t38_outlives_a_link_that_loses_a_fifth_and_a_refresh_of_its_sessi
 }
 
 #[test]
-fn a_step_that_wants_no_t38_refuses_it_and_the_call_goes_on() {
+fn a_g711_only_step_rejects_t38_and_keeps_the_call() {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
-    take_faxes(&demo, &json!({"of": b.number, "g711_only": true}));
+    route_to_fax_step(&demo, &json!({"of": b.number, "g711_only": true}));
     let mut machine = Phone::registered(&demo, &a, 1);
     let mut out = machine.call("600");
     machine.expect(&mut out, 200);
-    machine.propose(&mut out, &t38_of(&machine));
+    machine.send_reinvite(&mut out, &t38_sdp(&machine));
     machine.expect(&mut out, 488);
     assert_eq!(demo.items(1, "/v1/calls").len(), 1, "the call goes on");
     machine.hang_up(&mut out);

@@ -11,12 +11,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU16, Ordering};
 
 #[test]
-fn every_cdr_comes_to_the_providers_server_signed_whoever_is_away_meanwhile() {
+fn every_cdr_is_posted_with_a_signature_despite_server_and_node_outages() {
     let demo = Demo::start();
-    let is_away = Arc::new(AtomicBool::new(false));
-    let away = Arc::clone(&is_away);
-    let (at, asked) =
-        web::serve(move |_| (if away.load(Ordering::SeqCst) { 503 } else { 200 }, "{}".to_owned()));
+    let is_down = Arc::new(AtomicBool::new(false));
+    let down = Arc::clone(&is_down);
+    let (at, requests) =
+        web::serve(move |_| (if down.load(Ordering::SeqCst) { 503 } else { 200 }, "{}".to_owned()));
     let account = demo.account();
     let mut phones = [1, 2, 3].map(|node| Phone::registered(&demo, &account, node));
     let mut calls = |nodes: &[usize]| {
@@ -28,44 +28,45 @@ fn every_cdr_comes_to_the_providers_server_signed_whoever_is_away_meanwhile() {
     };
     calls(&[1]);
     let feed = json!({"cdr_feeds": [{"name": "billing", "url": format!("http://{at}/cdrs"), "secret": "a-secret-of-the-provider"}]});
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &feed.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &feed.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 
     calls(&[1, 2, 3]);
-    let first = asked.recv_timeout(SOON).expect("the first CDRs");
+    let first = requests.recv_timeout(SOON).expect("the first CDRs");
     assert_eq!(first.header("x-tandem-feed"), Some("billing"));
     let signed = format!("{}.{}", first.header("x-tandem-time").expect("a time"), first.body);
     let signature = first.header("x-tandem-signature").expect("a signature");
     assert_eq!(signature, hmac(&demo, "a-secret-of-the-provider", &signed));
 
-    is_away.store(true, Ordering::SeqCst);
+    is_down.store(true, Ordering::SeqCst);
     calls(&[1, 2]);
     let leader = demo.leader(1).expect("a leader");
-    let warning = eventually(3 * SOON, "the doctor's warning", || demo.finding(leader, leader, "CDR feeds"));
+    let warning =
+        eventually(3 * SOON, "the doctor's warning", || demo.doctor_finding(leader, leader, "CDR feeds"));
     assert!(warning.1.starts_with("billing: the server returned 503"), "{warning:?}");
     demo.kill(leader);
     let others: Vec<usize> = (1..=3).filter(|node| *node != usize::from(leader)).collect();
     eventually(SOON, "another leader", || demo.leader(others[0] as u8).filter(|next| *next != leader));
     calls(&others);
-    is_away.store(false, Ordering::SeqCst);
+    is_down.store(false, Ordering::SeqCst);
 
-    let made = || {
+    let expected_ids = || {
         let cdrs = demo.items(others[0] as u8, "/v1/cdrs");
         let id = |cdr: &Value| cdr["id"].as_str().expect("an id").to_owned();
         // Skip the oldest CDR, which predates the feed.
         cdrs.iter().rev().skip(1).map(id).collect::<BTreeSet<String>>()
     };
-    let mut told = BTreeSet::new();
+    let mut delivered = BTreeSet::new();
     let mut take = |body: &str| {
         let body: Value = serde_json::from_str(body).expect("JSON");
         let ids = body["items"].as_array().expect("CDRs").iter().filter_map(|cdr| cdr["id"].as_str());
-        told.extend(ids.map(str::to_owned));
-        told.clone()
+        delivered.extend(ids.map(str::to_owned));
+        delivered.clone()
     };
     take(&first.body);
     eventually(6 * SOON, "all CDRs are delivered", || {
-        let asked = asked.recv_timeout(SOON).ok()?;
-        (take(&asked.body) == made()).then_some(())
+        let requests = requests.recv_timeout(SOON).ok()?;
+        (take(&requests.body) == expected_ids()).then_some(())
     });
 }
 
@@ -74,7 +75,7 @@ fn neither_a_redirect_nor_another_feeds_silent_server_loses_or_delays_a_cdr() {
     let demo = Demo::start();
     let status = Arc::new(AtomicU16::new(301));
     let redirect = Arc::clone(&status);
-    let (at, asked) = web::serve(move |request| match request.request_line() {
+    let (at, requests) = web::serve(move |request| match request.request_line() {
         "POST /old" => (redirect.load(Ordering::SeqCst), "/new".to_owned()),
         _ => (200, "{}".to_owned()),
     });
@@ -90,19 +91,20 @@ fn neither_a_redirect_nor_another_feeds_silent_server_loses_or_delays_a_cdr() {
 
     // Each retry happens while the silent feed's request is still pending; that request times out after 20 s.
     for next in [302, 308] {
-        assert_eq!(asked.recv_timeout(SOON).expect("the CDR is posted").request_line(), "POST /old");
+        assert_eq!(requests.recv_timeout(SOON).expect("the CDR is posted").request_line(), "POST /old");
         status.store(next, Ordering::SeqCst);
     }
-    let warning = eventually(SOON, "the doctor's warning", || demo.finding(1, demo.leader(1)?, "CDR feeds"));
+    let warning =
+        eventually(SOON, "the doctor's warning", || demo.doctor_finding(1, demo.leader(1)?, "CDR feeds"));
     assert!(warning.1.contains(&format!("redirects to http://{at}/new")), "{warning:?}");
-    let [first, second] = [(); 2].map(|()| asked.recv_timeout(SOON).expect("the CDR is posted"));
+    let [first, second] = [(); 2].map(|()| requests.recv_timeout(SOON).expect("the CDR is posted"));
     assert_eq!((first.request_line(), second.request_line()), ("POST /old", "POST /new"));
     assert!(second.body.contains("\"555\"") && second.body == first.body, "{second:?}");
 }
 
 #[test]
 fn the_command_line_reports_a_redirect_that_would_lose_its_request() {
-    let (at, _asked) = web::serve(|request| match request.request_line() {
+    let (at, _requests) = web::serve(|request| match request.request_line() {
         "GET /new" => (200, r#"{"changes": [], "dry_run": false}"#.to_owned()),
         _ => (302, "/new".to_owned()),
     });
@@ -122,7 +124,7 @@ fn the_command_line_reports_a_redirect_that_would_lose_its_request() {
 fn each_node_writes_every_cdr_into_files_once() {
     let demo = Demo::start();
     let feed = json!({"cdr_feeds": [{"name": "files", "format": "csv"}]});
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &feed.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &feed.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let account = demo.account();
     let mut phones = [1, 2].map(|node| Phone::registered(&demo, &account, node));
@@ -163,6 +165,6 @@ fn hmac(demo: &Demo, secret: &str, text: &str) -> String {
         .arg(&file)
         .output()
         .expect("openssl");
-    let said = String::from_utf8_lossy(&by.stdout).into_owned();
-    said.split_whitespace().next().unwrap_or_default().to_owned()
+    let stdout = String::from_utf8_lossy(&by.stdout).into_owned();
+    stdout.split_whitespace().next().unwrap_or_default().to_owned()
 }

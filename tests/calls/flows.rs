@@ -20,12 +20,12 @@ fn listed(demo: &Demo, node: u8, account: &Account) -> Vec<Value> {
 /// Registers one flow of a phone, over TCP to this node.
 fn flow(account: &Account, node: u8, reg_id: u8) -> Phone {
     let mut phone = Phone::over_tcp(&DEMO, account, node);
-    phone.registers_with = vec![("Supported", "path, outbound")];
+    phone.register_headers = vec![("Supported", "path, outbound")];
     let contact =
         format!("{};+sip.instance=\"<urn:uuid:of-{}>\";reg-id={reg_id}", phone.contact(), account.number);
-    let taken = phone.register_as(&contact, 600);
-    assert_eq!(taken.status(), Some(200), "{}", taken.start);
-    assert_eq!((taken.get("Require"), taken.get("Flow-Timer")), (Some("outbound"), Some("120")));
+    let accepted = phone.register_as(&contact, 600);
+    assert_eq!(accepted.status(), Some(200), "{}", accepted.start);
+    assert_eq!((accepted.get("Require"), accepted.get("Flow-Timer")), (Some("outbound"), Some("120")));
     phone
 }
 
@@ -39,14 +39,14 @@ fn the_flows_of_a_phone_to_two_nodes_are_tried_one_after_the_other() {
 
     let mut out = caller.call(&account.number);
     let mut failed = second.incoming();
-    assert!(!first.hears("INVITE", Duration::from_millis(500)), "both flows of one phone ring");
+    assert!(!first.receives("INVITE", Duration::from_millis(500)), "both flows of one phone ring");
     second.answer(&mut failed, 430, "Flow Failed");
     let mut inc = first.incoming();
     first.answer(&mut inc, 180, "Ringing");
     first.answer(&mut inc, 200, "OK");
     caller.expect(&mut out, 200);
     caller.hang_up(&mut out);
-    first.ended(&inc);
+    first.await_bye(&inc);
 
     // After the second connection closes, calls use the first.
     drop(second);
@@ -56,20 +56,20 @@ fn the_flows_of_a_phone_to_two_nodes_are_tried_one_after_the_other() {
     first.answer(&mut inc, 200, "OK");
     caller.expect(&mut out, 200);
     caller.hang_up(&mut out);
-    first.ended(&inc);
+    first.await_bye(&inc);
 }
 
 #[test]
-fn a_path_is_kept_returned_and_used_and_must_be_known_to_the_phone() {
+fn path_is_stored_returned_and_used_if_the_phone_supports_it() {
     let (account, other) = (DEMO.account(), DEMO.account());
     let mut phone = Phone::new(&DEMO, &account, 1);
     let contact = phone.contact();
-    phone.registers_with = vec![("Path", "<sip:edge.example;lr>")];
+    phone.register_headers = vec![("Path", "<sip:edge.example;lr>")];
     let refused = phone.register_as(&contact, 600);
     assert_eq!((refused.status(), refused.get("Unsupported")), (Some(420), Some("path")));
-    phone.registers_with.push(("Supported", "path"));
-    let taken = phone.register_as(&contact, 600);
-    assert_eq!((taken.status(), taken.get("Path")), (Some(200), Some("<sip:edge.example;lr>")));
+    phone.register_headers.push(("Supported", "path"));
+    let accepted = phone.register_as(&contact, 600);
+    assert_eq!((accepted.status(), accepted.get("Path")), (Some(200), Some("<sip:edge.example;lr>")));
     DEMO.await_registrations(2, &account, 1);
     let mut caller = Phone::registered(&DEMO, &other, 2);
     let mut out = caller.call(&account.number);
@@ -82,10 +82,10 @@ fn a_path_is_kept_returned_and_used_and_must_be_known_to_the_phone() {
 /// Answers every OPTIONS until the phone is listed as `state`.
 fn answering_until(phone: &mut Phone, node: u8, state: &str, within: Duration) {
     eventually(within, &format!("{} is {state}", phone.account.number), || {
-        if let Some(question) =
+        if let Some(ping) =
             phone.next(Duration::from_millis(200), |m: &Message| m.method() == Some("OPTIONS"))
         {
-            phone.reply(&question, 200, "OK");
+            phone.reply(&ping, 200, "OK");
         }
         let listed = listed(&DEMO, node, &phone.account);
         assert_eq!(listed.len(), 1, "{listed:?}");
@@ -94,7 +94,7 @@ fn answering_until(phone: &mut Phone, node: u8, state: &str, within: Duration) {
 }
 
 #[test]
-fn a_phone_on_udp_that_does_not_answer_is_unreachable_stays_registered_and_is_found_again() {
+fn a_udp_phone_that_ignores_pings_is_unreachable_until_it_responds_again() {
     let account = DEMO.account();
     let mut phone = Phone::registered(&DEMO, &account, 2);
     let registered = std::time::Instant::now();
@@ -112,7 +112,7 @@ fn a_phone_on_udp_that_does_not_answer_is_unreachable_stays_registered_and_is_fo
 }
 
 #[test]
-fn a_phone_of_a_lost_node_is_called_at_its_address_and_one_on_a_connection_is_gone() {
+fn a_udp_binding_survives_its_flow_node_and_a_tcp_binding_does_not() {
     let demo = Demo::start();
     let (account, other) = (demo.account(), demo.account());
     let mut phone = Phone::registered(&demo, &account, 3);
@@ -125,11 +125,11 @@ fn a_phone_of_a_lost_node_is_called_at_its_address_and_one_on_a_connection_is_go
         let listed = listed(&demo, 1, &account);
         (listed.len() == 1 && listed[0]["state"] == "unproven").then_some(())
     });
-    phone.turn_to(demo.sip(1));
+    phone.set_server(demo.sip(1));
     let mut out = caller.call(&account.number);
     let mut inc = phone.incoming();
     phone.answer(&mut inc, 200, "OK");
     caller.expect(&mut out, 200);
     caller.hang_up(&mut out);
-    phone.ended(&inc);
+    phone.await_bye(&inc);
 }

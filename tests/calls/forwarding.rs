@@ -5,7 +5,7 @@ use crate::support::demo::Demo;
 use crate::support::phone::Phone;
 
 #[test]
-fn calls_go_where_the_person_who_is_called_has_said() {
+fn feature_codes_set_do_not_disturb_and_call_forwarding() {
     let demo = Demo::start();
     let accounts = [demo.account(), demo.account(), demo.account()];
     let [a, b, c] = &accounts;
@@ -14,84 +14,84 @@ fn calls_go_where_the_person_who_is_called_has_said() {
     for node in 1..=3 {
         accounts.iter().for_each(|account| demo.await_registrations(node, account, 1));
     }
-    let dials = |ben: &mut Phone, code: &str| {
-        let mut says = ben.call(code);
-        ben.expect(&mut says, 200);
-        ben.ended(&says);
+    let dial_code = |ben: &mut Phone, code: &str| {
+        let mut code_call = ben.call(code);
+        ben.expect(&mut code_call, 200);
+        ben.await_bye(&code_call);
         demo.await_no_calls(b);
         let path = format!("/v1/tenants/acme/reach/{}?consistent=true", b.number);
         (1..=3).for_each(|node| drop(demo.get(node, &path)));
     };
-    let mut watching = carla.watch(&b.number, "dialog");
-    carla.is_shown("<state>terminated</state>");
+    let mut subscription = carla.subscribe(&b.number, "dialog");
+    carla.await_notify("<state>terminated</state>");
 
-    dials(&mut ben, "*41");
-    carla.is_shown("<state>confirmed</state>");
+    dial_code(&mut ben, "*41");
+    carla.await_notify("<state>confirmed</state>");
     let mut out = ann.call(&b.number);
     ann.expect(&mut out, 486);
-    dials(&mut ben, "*41");
-    carla.is_shown("<state>terminated</state>");
-    carla.watch_for(&mut watching, 0);
+    dial_code(&mut ben, "*41");
+    carla.await_notify("<state>terminated</state>");
+    carla.send_subscribe(&mut subscription, 0);
 
-    dials(&mut ben, &format!("*43{}", c.number));
+    dial_code(&mut ben, &format!("*43{}", c.number));
     let mut out = ann.call(&b.number);
-    let mut declined = ben.rings();
+    let mut declined = ben.ring_incoming();
     ben.answer(&mut declined, 486, "Busy Here");
-    let mut inc = carla.rings();
+    let mut inc = carla.ring_incoming();
     carla.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
     ann.hang_up(&mut out);
-    carla.ended(&inc);
+    carla.await_bye(&inc);
     demo.await_no_calls(a);
 
     // The forwarding target can still reach the forwarding extension. 603 Decline counts as busy.
     let mut back = carla.call(&b.number);
-    let mut declined = ben.rings();
+    let mut declined = ben.ring_incoming();
     ben.answer(&mut declined, 603, "Decline");
     carla.expect(&mut back, 603);
     let mut out = ann.call(&b.number);
-    let mut declined = ben.rings();
+    let mut declined = ben.ring_incoming();
     ben.answer(&mut declined, 603, "Decline");
-    let mut inc = carla.rings();
+    let mut inc = carla.ring_incoming();
     carla.answer(&mut inc, 486, "Busy Here");
     ann.expect(&mut out, 486);
     demo.await_no_calls(a);
 
-    dials(&mut ben, &format!("*42{}", c.number));
+    dial_code(&mut ben, &format!("*42{}", c.number));
     let mut out = ann.call(&b.number);
-    let mut inc = carla.rings();
+    let mut inc = carla.ring_incoming();
     assert!(
-        !ben.hears("INVITE", std::time::Duration::from_millis(300)),
+        !ben.receives("INVITE", std::time::Duration::from_millis(300)),
         "the forwarding phone does not ring"
     );
     carla.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
     carla.hang_up(&mut inc);
-    ann.ended(&out);
+    ann.await_bye(&out);
     demo.await_no_calls(a);
     for code in ["*42", "*43"] {
-        dials(&mut ben, code);
+        dial_code(&mut ben, code);
     }
     let mut out = ann.call(&b.number);
-    let mut inc = ben.rings();
+    let mut inc = ben.ring_incoming();
     ben.answer(&mut inc, 486, "Busy Here");
     ann.expect(&mut out, 486);
 }
 
 #[test]
-fn a_person_has_numbers_by_two_keys_speaks_to_phones_that_answer_and_calls_what_he_may() {
+fn speed_dial_and_intercom_work_and_respect_dialling_permissions() {
     let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let (mut ann, mut ben) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     demo.await_registrations(1, &b, 1);
-    let settle = |path: &str, method: &str, body: &serde_json::Value| {
-        let (status, said) = demo.ask(1, method, path, &body.to_string()).expect("the node answers");
-        assert_eq!(status, 200, "{said}");
+    let configure_ok = |path: &str, method: &str, body: &serde_json::Value| {
+        let (status, response) = demo.request(1, method, path, &body.to_string()).expect("the node answers");
+        assert_eq!(status, 200, "{response}");
     };
     let path = format!("/v1/tenants/acme/reach/{}", a.number);
-    settle(&path, "PUT", &serde_json::json!({"speed_dials": {"1": b.number, "22": "+4930123456"}}));
+    configure_ok(&path, "PUT", &serde_json::json!({"speed_dials": {"1": b.number, "22": "+4930123456"}}));
     let mut out = ann.call("*71");
-    let mut inc = ben.rings();
+    let mut inc = ben.ring_incoming();
     assert!(inc.invite.get("Alert-Info").is_none());
     ben.answer(&mut inc, 486, "Busy Here");
     ann.expect(&mut out, 486);
@@ -99,15 +99,19 @@ fn a_person_has_numbers_by_two_keys_speaks_to_phones_that_answer_and_calls_what_
     ann.expect(&mut unknown, 404);
 
     let mut out = ann.call(&format!("*80{}", b.number));
-    let mut inc = ben.rings();
+    let mut inc = ben.ring_incoming();
     assert!(inc.invite.get("Call-Info").is_some_and(|info| info.contains("answer-after=0")));
     ben.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
     ann.hang_up(&mut out);
-    ben.ended(&inc);
+    ben.await_bye(&inc);
 
     let own = serde_json::json!({"number": a.number, "allow": [], "speed_dials": {"22": "+4930123456"}});
-    settle("/v1/config", "POST", &serde_json::json!({"tenants": [{"name": "acme", "extensions": [own]}]}));
+    configure_ok(
+        "/v1/config",
+        "POST",
+        &serde_json::json!({"tenants": [{"name": "acme", "extensions": [own]}]}),
+    );
     for barred in ["*722", "+4930123456"] {
         let mut out = ann.call(barred);
         ann.expect(&mut out, 403);
@@ -115,7 +119,7 @@ fn a_person_has_numbers_by_two_keys_speaks_to_phones_that_answer_and_calls_what_
 }
 
 #[test]
-fn what_a_plan_sells_is_not_had_by_a_code_a_forward_or_a_number_without_that_plan() {
+fn a_plan_feature_is_unreachable_by_code_forward_or_number_without_the_plan() {
     let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let (mut ann, mut ben) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 1));
@@ -132,23 +136,23 @@ fn what_a_plan_sells_is_not_had_by_a_code_a_forward_or_a_number_without_that_pla
                 "numbers": [{"number": "700", "to": {"room": "board"}}],
             }],
         });
-        let (status, said) =
-            demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
-        assert_eq!(status, 200, "{said}");
+        let (status, response) =
+            demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+        assert_eq!(status, 200, "{response}");
     };
     configure(&[]);
-    for sold in ["*97", "700"] {
-        let mut out = ann.call(sold);
+    for plan_feature in ["*97", "700"] {
+        let mut out = ann.call(plan_feature);
         ann.expect(&mut out, 403);
     }
     let mut out = ann.call(&b.number);
-    let mut inc = ben.rings();
+    let mut inc = ben.ring_incoming();
     ben.answer(&mut inc, 486, "Busy Here");
     ann.expect(&mut out, 486);
 
     configure(&["plus"]);
-    for sold in ["*97", "700", &b.number] {
-        let mut out = ann.call(sold);
+    for plan_feature in ["*97", "700", &b.number] {
+        let mut out = ann.call(plan_feature);
         ann.expect(&mut out, 200);
         ann.hang_up(&mut out);
     }

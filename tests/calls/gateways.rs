@@ -12,7 +12,7 @@ const COLUMNS: &str = "id(int,auto) l_uuid(string) l_username(string) l_domain(s
 const VERSIONS: &str = "id(int,auto) table_name(string) table_version(int)\n1:uacreg:5\n";
 
 #[test]
-fn a_client_that_knows_md5_alone_registers() {
+fn a_client_that_supports_only_md5_registers() {
     let demo = Demo::start();
     let account = demo.account();
     let (number, domain, password) = (&account.number, &account.domain, &account.password);
@@ -25,9 +25,9 @@ fn a_client_that_knows_md5_alone_registers() {
     std::fs::write(dir.join("uacreg"), format!("{COLUMNS}{row}")).expect("its account");
     std::fs::write(dir.join("version"), VERSIONS).expect("its table of versions");
 
-    let words = include_str!("../data/gateway.cfg")
+    let config_text = include_str!("../data/gateway.cfg")
         .replace("@LISTEN@", &SocketAddrV4::new(demo.host(), 5060).to_string())
         .replace("@TABLES@", &dir.to_string_lossy());
-    let _gateway = kamailio(&dir, &words);
+    let _gateway = kamailio(&dir, &config_text);
     demo.await_registrations(2, &account, 1);
 }

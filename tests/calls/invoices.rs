@@ -30,7 +30,7 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     let server = MailServer::start("invoices");
     let ahead = until_the_month_ends().as_secs() - i64::try_from(LEFT.as_secs()).expect("seconds");
     let begun = Instant::now();
-    let demo = Demo::start_anew_as(net, &demo::clock_off(&format!("{ahead:+}s")));
+    let demo = Demo::start_new_with_env(net, &demo::clock_offset(&format!("{ahead:+}s")));
     let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, net, 91), 5060);
     let config = json!({
         "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port), "from": "books@provider.example"}],
@@ -42,18 +42,18 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
                      "account": {"balance": "50.00", "rate_deck": "retail", "plans": ["basic"],
                                  "invoices": {"issuer": "us", "address": ["Acme Ltd."], "email": "ann@acme.example", "tax_percent": "20"}}}],
     });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 
     let account = demo.account_of("acme", "101");
     let mut ann = Phone::registered(&demo, &account, 1);
-    let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));
+    let mut pstn = Phone::at(&demo.account(), carrier, demo.sip(1));
     let mut out = ann.call("02079460123");
-    let mut inc = outside.rings();
-    outside.answer(&mut inc, 200, "OK");
+    let mut inc = pstn.ring_incoming();
+    pstn.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
     ann.hang_up(&mut out);
-    outside.ended(&inc);
+    pstn.await_bye(&inc);
     demo.await_no_calls(&account);
     demo.json(1, &["account", "refund", "acme", "0.06", "--reason", "a bad line"]);
     assert!(demo.items(2, "/v1/invoices").is_empty());
@@ -61,17 +61,17 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     let leader = demo.leader(1).expect("a leader");
     demo.set_clocks_ahead(&[1, 2, 3], LEFT - Duration::from_secs(2) - begun.elapsed());
     demo.kill(leader);
-    let asked = if leader == 1 { 2 } else { 1 };
+    let survivor = if leader == 1 { 2 } else { 1 };
     let invoices = eventually(3 * SOON, "an invoice", || {
-        Some(demo.items(asked, "/v1/invoices")).filter(|invoices| !invoices.is_empty())
+        Some(demo.items(survivor, "/v1/invoices")).filter(|invoices| !invoices.is_empty())
     });
     assert_eq!((&invoices[0]["number"], &invoices[0]["tenant"]), (&"00000001".into(), &"acme".into()));
 
-    let shown = demo.json(asked, &["invoice", "show", "1"]);
+    let shown = demo.json(survivor, &["invoice", "show", "1"]);
     let document = &shown["document"];
     let usage = json!([{"class": "domestic", "calls": 1, "seconds": 1, "cost": "0.06"}]);
     assert_eq!((&document["usage"], &document["plans"][0]["plan"]), (&usage, &"basic".into()), "{document}");
-    let entries = demo.items(asked, "/v1/tenants/acme/ledger");
+    let entries = demo.items(survivor, "/v1/tenants/acme/ledger");
     let kinds: Vec<&Value> = entries.iter().map(|entry| &entry["kind"]).collect();
     assert_eq!(kinds, ["invoice", "refund", "call", "opening"]);
     let others: Vec<&Value> = entries.iter().map(|entry| &entry["contra_account"]).collect();
@@ -83,11 +83,11 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     assert_eq!(entries[0]["amount"], format!("-{}", document["plans"][0]["cost"].as_str().expect("money")));
 
     let file = demo.dir.join("invoice.pdf").display().to_string();
-    assert_eq!(demo.cli(asked, &["invoice", "show", "1", "--pdf", &file]).0, 0);
+    assert_eq!(demo.cli(survivor, &["invoice", "show", "1", "--pdf", &file]).0, 0);
     let read =
         std::process::Command::new("pdftotext").args(["-layout", &file, "-"]).output().expect("pdftotext");
     let text = String::from_utf8_lossy(&read.stdout).into_owned();
-    for said in [
+    for expected in [
         "Provider Ltd.",
         "Acme Ltd.",
         "Invoice 00000001",
@@ -96,10 +96,10 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
         "Refunds",
         "of which 20 % tax",
     ] {
-        assert!(text.contains(said), "{said} in {text}");
+        assert!(text.contains(expected), "{expected} in {text}");
     }
     let mail = eventually(3 * SOON, "the mail", || server.mails().into_iter().next());
     assert_eq!((header(&mail, "To"), header(&mail, "Subject")), ("<ann@acme.example>", "Invoice 00000001"));
     assert!(mail.contains("Content-Type: application/pdf") && mail.contains("JVBER"), "{mail}");
-    assert_eq!(demo.items(asked, "/v1/invoices").len(), 1);
+    assert_eq!(demo.items(survivor, "/v1/invoices").len(), 1);
 }

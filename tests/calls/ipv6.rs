@@ -2,7 +2,7 @@
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
-use crate::support::demo::{Account, Guarded, tandem};
+use crate::support::demo::{Account, ChildGuard, tandem};
 use crate::support::phone::Phone;
 use crate::support::{SOON, eventually, scratch};
 use serde_json::Value;
@@ -42,19 +42,19 @@ tenants:
 ";
 
 fn cli(dir: &Path, token: &str, arguments: &[&str]) -> String {
-    let said = Command::new(tandem())
+    let output = Command::new(tandem())
         .args(arguments)
         .current_dir(dir)
         .envs([("TANDEM_API", "http://[::1]:8080"), ("TANDEM_TOKEN", token)])
         .output()
         .expect("tandem runs");
-    assert!(said.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&said.stderr));
-    String::from_utf8_lossy(&said.stdout).into_owned()
+    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
 fn listed(dir: &Path, token: &str, arguments: &[&str]) -> Vec<Value> {
-    let said = cli(dir, token, &[arguments, &["--output", "json"]].concat());
-    let list: Value = serde_json::from_str(&said).expect("JSON");
+    let output = cli(dir, token, &[arguments, &["--output", "json"]].concat());
+    let list: Value = serde_json::from_str(&output).expect("JSON");
     list["items"].as_array().cloned().unwrap_or_default()
 }
 
@@ -68,7 +68,7 @@ fn account(number: &str) -> Account {
 }
 
 #[test]
-fn phones_of_a_node_with_ipv6_alone_hear_each_other() {
+fn phones_on_an_ipv6_only_node_hear_each_other() {
     let dir = scratch("ipv6");
     std::fs::write(dir.join("tandem.toml"), CONFIG).expect("a config");
     std::fs::write(dir.join("tenant.yaml"), TENANT).expect("a tenant");
@@ -78,7 +78,7 @@ fn phones_of_a_node_with_ipv6_alone_hear_each_other() {
     let log = std::fs::File::create(dir.join("log")).expect("a log");
     let config = dir.join("tandem.toml");
     let arguments = ["node", "run", "--config", &config.to_string_lossy()];
-    let _node = Guarded::start(&tandem(), &arguments, Stdio::null(), log.into());
+    let _node = ChildGuard::start(&tandem(), &arguments, Stdio::null(), log.into());
     eventually(SOON, "phones are served", || {
         std::fs::read_to_string(dir.join("log")).ok()?.contains("phones are served").then_some(())
     });
@@ -98,11 +98,16 @@ fn phones_of_a_node_with_ipv6_alone_hear_each_other() {
         (over == ["\"tcp\"", "\"tls\"", "\"udp\"", "\"ws\""].map(str::to_owned).into()).then_some(())
     });
     caller.dial(&b);
-    for (phone, others) in [(&caller, high), (&callee, low)] {
+    for (phone, remote_tone) in [(&caller, high), (&callee, low)] {
         let heard = eventually(Duration::from_secs(20), "three seconds of audio", || {
-            phone.heard().filter(|heard| heard.seconds_of_sound() > 3.0)
+            phone.received_audio().filter(|heard| heard.seconds_of_audio() > 3.0)
         });
-        assert!(heard.share(others) > 0.8, "the remote tone: {}\n{}", heard.share(others), phone.log());
+        assert!(
+            heard.energy_share(remote_tone) > 0.8,
+            "the remote tone: {}\n{}",
+            heard.energy_share(remote_tone),
+            phone.log()
+        );
     }
     callee.hang_up();
     let cdrs = eventually(SOON, "a CDR", || {

@@ -6,10 +6,10 @@ use crate::support::{SOON, eventually, ivr, scratch, tone};
 use std::time::Duration;
 
 #[test]
-fn a_caller_hears_the_menu_and_is_put_through_by_a_key() {
+fn a_caller_hears_the_menu_and_is_transferred_by_dtmf() {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
-    ivr::serve(&demo, &b.number);
+    ivr::apply_menu(&demo, &b.number);
     let (low, high) = (500.0, 1300.0);
     let caller = Baresip::start(&a, demo.host(), demo.sip(1), low);
     let callee = Baresip::start(&b, demo.host(), demo.sip(3), high);
@@ -19,31 +19,31 @@ fn a_caller_hears_the_menu_and_is_put_through_by_a_key() {
     caller.command("dial", &format!("sip:600@{}", a.domain));
     let welcome = tone::prompt("welcome");
     eventually(Duration::from_secs(20), "the prompt is heard", || {
-        caller.heard().filter(|heard| heard.holds(&welcome) > 0.9)
+        caller.received_audio().filter(|heard| heard.similarity_to(&welcome) > 0.9)
     });
 
-    ivr::press(&caller, "1", |heard| heard.last_second().share(high) > 0.8);
-    for (phone, others) in [(&caller, high), (&callee, low)] {
+    ivr::send_dtmf_until(&caller, "1", |heard| heard.last_second().energy_share(high) > 0.8);
+    for (phone, remote_tone) in [(&caller, high), (&callee, low)] {
         eventually(Duration::from_secs(20), "the remote tone", || {
-            phone.heard().filter(|heard| heard.last_second().share(others) > 0.8)
+            phone.received_audio().filter(|heard| heard.last_second().energy_share(remote_tone) > 0.8)
         });
     }
     caller.hang_up();
     demo.await_no_calls(&a);
     let cdrs = demo.items(1, "/v1/cdrs");
-    let told: Vec<_> = cdrs.iter().map(|cdr| (&cdr["to"], &cdr["status"], &cdr["cause"])).collect();
-    assert_eq!(told.len(), 2, "{cdrs:?}");
+    let summary: Vec<_> = cdrs.iter().map(|cdr| (&cdr["to"], &cdr["status"], &cdr["cause"])).collect();
+    assert_eq!(summary.len(), 2, "{cdrs:?}");
     assert!(
         cdrs.iter().all(|cdr| cdr["status"] == "answered" && cdr["cause"] == "normal_clearing"),
-        "{told:?}"
+        "{summary:?}"
     );
 }
 
 #[test]
-fn who_presses_nothing_hears_goodbye_and_the_call_ends() {
+fn a_menu_without_input_plays_goodbye_and_hangs_up() {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
-    ivr::serve(&demo, &b.number);
+    ivr::apply_menu(&demo, &b.number);
     let caller = Baresip::start(&a, demo.host(), demo.sip(2), 500.0);
     demo.await_registrations(2, &a, 1);
     caller.command("dial", &format!("sip:600@{}", a.domain));
@@ -51,19 +51,19 @@ fn who_presses_nothing_hears_goodbye_and_the_call_ends() {
     eventually(Duration::from_secs(30), "the call ends by itself", || {
         demo.items(1, "/v1/calls").is_empty().then_some(())
     });
-    let heard = caller.heard().expect("a recording");
-    assert!(heard.holds(&tone::prompt("goodbye")) > 0.9, "{}", caller.log());
+    let heard = caller.received_audio().expect("a recording");
+    assert!(heard.similarity_to(&tone::prompt("goodbye")) > 0.9, "{}", caller.log());
 }
 
 #[test]
-fn a_tenants_own_prompt_is_heard_without_the_node_that_took_it() {
+fn an_uploaded_prompt_plays_after_the_node_that_received_it_dies() {
     let demo = Demo::start();
     let a = demo.account();
     let flow = r#"{"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "hello"}}], "flows": [
         {"name": "hello", "start": "hours", "steps": {
             "hours": {"schedule": {"open": ["Mon-Sun 00:00-24:00"]}, "then": {"open": "say"}},
             "say": {"play": {"prompt": "our-hello"}}}}]}]}"#;
-    let apply = || demo.ask(1, "POST", "/v1/config", flow).expect("the node answers");
+    let apply = || demo.request(1, "POST", "/v1/config", flow).expect("the node answers");
     let (code, text) = apply();
     assert!(code == 404 && text.contains("no object acme/our-hello"), "{code} {text}");
 
@@ -81,7 +81,7 @@ fn a_tenants_own_prompt_is_heard_without_the_node_that_took_it() {
     demo.await_registrations(3, &a, 1);
     caller.command("dial", &format!("sip:600@{}", a.domain));
     eventually(Duration::from_secs(20), "the tone is heard", || {
-        caller.heard().filter(|heard| heard.last_second().share(700.0) > 0.8)
+        caller.received_audio().filter(|heard| heard.last_second().energy_share(700.0) > 0.8)
     });
     eventually(SOON, "the call ends by itself", || demo.items(3, "/v1/calls").is_empty().then_some(()));
 }

@@ -27,17 +27,17 @@ fn imported(demo: &Demo, deck: &str, rows: &str, more: &[&str]) -> Value {
 /// Waits until these nodes route a call from 101 to Germany to the expected trunk, or refuse it with the expected
 /// cause.
 fn await_decision(demo: &Demo, nodes: &[u8], expected: &str) {
-    let asked = ["explain", "call", "--tenant", "acme", "--from", "101", "--to", "004930123456"];
+    let explain_args = ["explain", "call", "--tenant", "acme", "--from", "101", "--to", "004930123456"];
     for &node in nodes {
         eventually(SOON, &format!("n{node} to send it to {expected}"), || {
-            let decision = demo.json(node, &asked)["decision"].clone();
+            let decision = demo.json(node, &explain_args)["decision"].clone();
             [&decision["target"], &decision["cause"]].contains(&&Value::from(expected)).then_some(())
         });
     }
 }
 
 #[test]
-fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
+fn lcr_picks_the_cheapest_carrier_from_the_imported_rate_decks() {
     let demo = Demo::start();
     let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, host), 5060));
     let trunk = |name: &str, at: SocketAddrV4| json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": ["+"], "rate_deck": name});
@@ -48,12 +48,12 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"},
                      "account": {"balance": "10.00", "rate_deck": "retail"}}],
     });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     await_decision(&demo, &[1, 2, 3], "no_rate");
 
-    let told = imported(&demo, "retail", "Germany;49;0.05\nBritain;+44;0.02\n", &[]);
-    assert_eq!((&told["rows"], &told["new"]), (&2.into(), &2.into()), "{told}");
+    let output = imported(&demo, "retail", "Germany;49;0.05\nBritain;+44;0.02\n", &[]);
+    assert_eq!((&output["rows"], &output["new"]), (&2.into(), &2.into()), "{output}");
     imported(&demo, "first", "Germany;0049;0.03\n", &[]);
     imported(&demo, "second", "Germany;49;0.02\nBerlin;4930;0.04\n", &[]);
     // Each deck is compared by its longest matching prefix, not by its cheapest row.
@@ -63,20 +63,20 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     let mut ann = Phone::registered(&demo, &ann, 2);
     let [mut first, mut second] = carriers.map(|at| Phone::at(&other, at, demo.sip(2)));
     let mut out = ann.call("004930123456");
-    let mut inc = first.rings();
+    let mut inc = first.ring_incoming();
     first.answer(&mut inc, 503, "Service Unavailable");
-    let mut inc = second.rings();
+    let mut inc = second.ring_incoming();
     second.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
     ann.hang_up(&mut out);
-    second.ended(&inc);
+    second.await_bye(&inc);
     let cdr = eventually(SOON, "the CDR", || demo.items(1, "/v1/tenants/acme/cdrs").into_iter().next());
     assert_eq!((&cdr["cost"], &cdr["trunk"]), (&"0.000833".into(), &"second".into()), "{cdr}");
 
     // After the 503, node 2 tries the first trunk last for a while. A dry run and an invalid file both change nothing.
     let rows = "Germany;49;0.01\nBerlin;4930;0.02\n";
-    let told = imported(&demo, "second", rows, &["--dry-run"]);
-    assert_eq!((&told["cheaper"], &told["dearer"]), (&2.into(), &0.into()), "{told}");
+    let output = imported(&demo, "second", rows, &["--dry-run"]);
+    assert_eq!((&output["cheaper"], &output["dearer"]), (&2.into(), &0.into()), "{output}");
     await_decision(&demo, &[1, 3], "first");
     let (code, _, errors) = import(&demo, "second", "Germany;49;0,01\nBerlin;4930;0.02\n", &[]);
     assert!(code == 1 && errors.contains("line 2, column Rate: \"0,01\" is not an amount"), "{errors}");
@@ -103,19 +103,22 @@ fn the_cheapest_carrier_gets_the_call_by_the_lists_that_were_imported() {
     let soon = jiff::Timestamp::now() + until_then;
     imported(&demo, "first", "Germany;49;0.001\n", &["--since", &soon.to_string()]);
     demo.kill(2);
-    let asked = ["explain", "call", "--tenant", "acme", "--from", "101", "--to", "004930123456"];
-    assert_eq!(demo.json(1, &asked)["decision"]["target"], "second");
+    let explain_args = ["explain", "call", "--tenant", "acme", "--from", "101", "--to", "004930123456"];
+    assert_eq!(demo.json(1, &explain_args)["decision"]["target"], "second");
     demo.set_clocks_ahead(&[1, 3], until_then);
     eventually(3 * SOON, "the new rates take effect", || {
-        [1, 3].iter().all(|node| demo.json(*node, &asked)["decision"]["target"] == "first").then_some(())
+        [1, 3]
+            .iter()
+            .all(|node| demo.json(*node, &explain_args)["decision"]["target"] == "first")
+            .then_some(())
     });
 
     // Tenants must not see the provider's costs.
-    let (_, made) = demo.ask(1, "POST", "/v1/tokens", r#"{"tenant": "acme"}"#).expect("the node answers");
+    let (_, made) = demo.request(1, "POST", "/v1/tokens", r#"{"tenant": "acme"}"#).expect("the node answers");
     let made: Value = serde_json::from_str(&made).expect("JSON");
     let token = made["token"].as_str().expect("a token");
     let settings = [format!("TANDEM_API=http://{}:8080", demo.sip(1).ip()), format!("TANDEM_TOKEN={token}")];
-    let (_, told, _) = demo.cli_with(&settings, &asked);
-    assert!(told.contains("per minute") && !told.contains("three minutes"), "{told}");
-    assert!(demo.json(1, &asked).to_string().contains("three minutes"));
+    let (_, output, _) = demo.cli_with_env(&settings, &explain_args);
+    assert!(output.contains("per minute") && !output.contains("three minutes"), "{output}");
+    assert!(demo.json(1, &explain_args).to_string().contains("three minutes"));
 }

@@ -5,17 +5,17 @@ use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
 use crate::support::mails::{MailServer, header};
 use crate::support::phone::{Call, Phone};
-use crate::support::rtp::End;
+use crate::support::rtp::RtpEndpoint;
 use crate::support::{SOON, eventually, ivr, tone};
 use serde_json::json;
 use std::net::TcpListener;
 use std::time::Duration;
 
 #[test]
-fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
+fn voicemail_is_emailed_despite_smtp_rejections_and_a_node_failure() {
     let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
-    ivr::serve(&demo, &desk.number);
+    ivr::apply_menu(&demo, &desk.number);
     let server = MailServer::start("mails");
     let (port, folder) = (server.port, &server.folder);
     std::fs::write(folder.join("refuse"), "").expect("a file");
@@ -24,14 +24,14 @@ fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
         "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{port}"), "from": "voicemail@provider.example"}],
         "tenants": [{"name": "acme", "extensions": [{"number": desk.number, "email": "ann@acme.example"}]}],
     });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 
     let caller = Baresip::start(&a, demo.host(), demo.sip(1), 500.0);
     demo.await_registrations(1, &a, 1);
     caller.command("dial", &format!("sip:600@{}", a.domain));
     let greeting = tone::prompt("leave-a-message");
-    ivr::press(&caller, "2", |heard| heard.holds(&greeting) > 0.8);
+    ivr::send_dtmf_until(&caller, "2", |heard| heard.similarity_to(&greeting) > 0.8);
     std::thread::sleep(Duration::from_secs(7));
     caller.hang_up();
     let leader = demo.leader(1).expect("a leader");
@@ -67,7 +67,7 @@ fn a_message_comes_by_e_mail_though_the_server_refuses_and_a_node_dies() {
 }
 
 #[test]
-fn a_silent_relay_is_passed_over_and_tried_last() {
+fn an_unresponsive_relay_is_skipped_and_then_tried_last() {
     let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
     let (silent, server) =
@@ -84,7 +84,8 @@ fn a_silent_relay_is_passed_over_and_tried_last() {
         let mut call = caller.call("600");
         let answer = caller.expect(&mut call, 200);
         // Send audio through the greeting and for a few seconds more.
-        End::new(caller.audio(), Call::audio_of(&answer)).speak(Duration::from_secs(9));
+        RtpEndpoint::new(caller.rtp_address(), Call::rtp_address_of(&answer))
+            .send_for(Duration::from_secs(9));
         caller.hang_up(&mut call);
         eventually(SOON * 4, "the second relay has the mail", || {
             (server.mails().len() == count).then_some(())
@@ -96,6 +97,7 @@ fn a_silent_relay_is_passed_over_and_tried_last() {
         1,
         "only the first mail waited for the silent relay"
     );
-    let warning = demo.finding(1, demo.leader(1).expect("a leader"), "e-mail").expect("the doctor's warning");
+    let warning =
+        demo.doctor_finding(1, demo.leader(1).expect("a leader"), "e-mail").expect("the doctor's warning");
     assert!(warning.1.contains("relay first timed out"), "{warning:?}");
 }

@@ -2,20 +2,20 @@
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
-use crate::support::rtp::End;
-use crate::support::talk::Talk;
+use crate::support::rtp::RtpEndpoint;
+use crate::support::talk::ConnectedCall;
 use crate::support::timing;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 /// A cluster that ends calls after three seconds without media.
-fn impatient() -> Demo {
+fn demo_with_short_timeout() -> Demo {
     Demo::start().reconfigured(|_, config| config.replace("[rtp]\n", "[rtp]\nno_media_s = 3\n"))
 }
 
 #[test]
-fn an_answered_call_without_any_media_ends_for_both_with_that_cause() {
-    let demo = impatient();
+fn an_answered_call_without_media_ends_on_both_legs_with_no_media() {
+    let demo = demo_with_short_timeout();
     let (a, b) = (demo.account(), demo.account());
     let mut caller = Phone::registered(&demo, &a, 1);
     let mut callee = Phone::registered(&demo, &b, 2);
@@ -25,10 +25,10 @@ fn an_answered_call_without_any_media_ends_for_both_with_that_cause() {
     callee.answer(&mut inc, 200, "OK");
     caller.expect(&mut out, 200);
     let answered = Instant::now();
-    let bye = caller.ended(&out);
+    let bye = caller.await_bye(&out);
     assert!(answered.elapsed() >= Duration::from_secs(2), "ended after {:?}", answered.elapsed());
     assert!(bye.get("Reason").is_some_and(|why| why.contains("No media")), "{:?}", bye.get("Reason"));
-    callee.ended(&inc);
+    callee.await_bye(&inc);
     demo.await_no_calls(&a);
     let cdr = demo.cdr(&a, &b.number);
     assert_eq!(
@@ -39,22 +39,22 @@ fn an_answered_call_without_any_media_ends_for_both_with_that_cause() {
 }
 
 #[test]
-fn a_call_whose_phone_vanished_ends_and_is_billed_up_to_the_last_that_was_heard() {
-    let demo = impatient();
+fn a_call_with_a_dead_phone_ends_and_is_billed_up_to_its_last_packet() {
+    let demo = demo_with_short_timeout();
     let (a, b) = (demo.account(), demo.account());
     let (caller, callee) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     demo.await_registrations(1, &b, 1);
-    let Talk { mut caller, out, mut callee, inc, answer } = Talk::between(caller, callee);
-    callee.acknowledged(&inc);
-    let alice = End::new(caller.audio(), Call::audio_of(&answer));
-    let bob = End::new(callee.audio(), Call::audio_of(&inc.invite));
+    let ConnectedCall { mut caller, out, mut callee, inc, answer } = ConnectedCall::between(caller, callee);
+    callee.await_ack(&inc);
+    let alice = RtpEndpoint::new(caller.rtp_address(), Call::rtp_address_of(&answer));
+    let bob = RtpEndpoint::new(callee.rtp_address(), Call::rtp_address_of(&inc.invite));
     std::thread::scope(|scope| {
-        scope.spawn(|| alice.speak(Duration::from_secs(42)));
-        bob.speak(Duration::from_secs(4));
+        scope.spawn(|| alice.send_for(Duration::from_secs(42)));
+        bob.send_for(Duration::from_secs(4));
         drop((bob, callee));
         // The silent phone has 32 seconds to respond (RFC 3261, timer F).
         sleep(Duration::from_secs(28));
-        let bye = caller.ended(&out);
+        let bye = caller.await_bye(&out);
         assert!(bye.get("Reason").is_some_and(|why| why.contains("No media")), "{:?}", bye.get("Reason"));
     });
     let cdr = demo.cdr(&a, &b.number);

@@ -9,8 +9,8 @@
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
-use crate::support::rtp::{End, Heard, talk};
-use crate::support::talk::Talk;
+use crate::support::rtp::{ReceiveStats, RtpEndpoint, exchange_rtp};
+use crate::support::talk::ConnectedCall;
 use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::time::Duration;
@@ -25,9 +25,9 @@ const PANICS: u32 = 2;
 const TALK: Duration = Duration::from_secs(3);
 
 /// The media ends of a call.
-fn ends(call: &Talk) -> [End; 2] {
-    let caller = End::new(call.caller.audio(), Call::audio_of(&call.answer));
-    [caller, End::new(call.callee.audio(), Call::audio_of(&call.inc.invite))]
+fn ends(call: &ConnectedCall) -> [RtpEndpoint; 2] {
+    let caller = RtpEndpoint::new(call.caller.rtp_address(), Call::rtp_address_of(&call.answer));
+    [caller, RtpEndpoint::new(call.callee.rtp_address(), Call::rtp_address_of(&call.inc.invite))]
 }
 
 fn id_of(demo: &Demo, caller: &Phone) -> String {
@@ -45,29 +45,29 @@ fn restarts(demo: &Demo) -> u32 {
 }
 
 /// Sends RTP in both calls while one call's actor panics.
-fn talk_over_panics(demo: &Demo, calls: &[[End; 2]], run: u32, id: &str) -> Vec<Heard> {
+fn talk_over_panics(demo: &Demo, calls: &[[RtpEndpoint; 2]], run: u32, id: &str) -> Vec<ReceiveStats> {
     std::thread::scope(|scope| {
-        let sound = scope.spawn(|| talk(calls, run, TALK));
+        let audio = scope.spawn(|| exchange_rtp(calls, run, TALK));
         for _ in 0..PANICS {
             std::thread::sleep(TALK / (PANICS + 1));
             assert_eq!(demo.fault(1, &format!("panic {id}")), "done");
         }
-        sound.join().expect("the phones talk")
+        audio.join().expect("the phones talk")
     })
 }
 
 /// Asserts that no packet was lost, and returns the largest gap.
 #[track_caller]
-fn longest(heard: &[Heard], when: &str) -> Duration {
+fn longest_gap(heard: &[ReceiveStats], when: &str) -> Duration {
     assert!(heard.iter().all(|heard| heard.lost == 0), "packets were lost {when}: {heard:?}");
-    heard.iter().map(|heard| heard.longest).max().expect("a call")
+    heard.iter().map(|heard| heard.longest_gap).max().expect("a call")
 }
 
 /// Repeats control runs until one has no long gap, and returns its number.
-fn quiet(calls: &[[End; 2]]) -> u32 {
+fn control_run(calls: &[[RtpEndpoint; 2]]) -> u32 {
     let mut seen = Vec::new();
     for run in 1..=CONTROLS_MAX {
-        let gap = longest(&talk(calls, run, TALK), "without a panic");
+        let gap = longest_gap(&exchange_rtp(calls, run, TALK), "without a panic");
         println!("longest gap {gap:?} without a panic");
         if gap <= timing::limit(GAP_MAX) {
             return run;
@@ -78,10 +78,10 @@ fn quiet(calls: &[[End; 2]]) -> u32 {
 }
 
 /// Asserts that panics cause no gap, directly after a good control run.
-fn unheard(demo: &Demo, calls: &[[End; 2]], id: &str) {
-    let run = quiet(calls);
+fn assert_panics_are_inaudible(demo: &Demo, calls: &[[RtpEndpoint; 2]], id: &str) {
+    let run = control_run(calls);
     let heard = talk_over_panics(demo, calls, run + 1, id);
-    let gap = longest(&heard, "over panics");
+    let gap = longest_gap(&heard, "over panics");
     println!("longest gap {gap:?} over {PANICS} panics: {heard:?}");
     assert!(
         gap <= timing::limit(GAP_MAX),
@@ -89,29 +89,29 @@ fn unheard(demo: &Demo, calls: &[[End; 2]], id: &str) {
     );
 }
 
-fn ends_in_order(demo: &Demo, mut call: Talk) {
+fn hold_resume_and_end(demo: &Demo, mut call: ConnectedCall) {
     call.renegotiate("sendonly");
     call.renegotiate("sendrecv");
-    call.end();
+    call.hang_up();
     demo.await_no_calls(&call.caller.account);
     let cdr = demo.cdr(&call.caller.account, &call.callee.account.number);
-    let told = (cdr["status"].as_str(), cdr["cause"].as_str());
-    assert_eq!(told, (Some("answered"), Some("normal_clearing")), "{cdr}");
+    let outcome = (cdr["status"].as_str(), cdr["cause"].as_str());
+    assert_eq!(outcome, (Some("answered"), Some("normal_clearing")), "{cdr}");
     assert_eq!(cdr["quality"]["loss_ppm"], 0, "{cdr}");
 }
 
 #[test]
-fn panics_in_a_calls_actor_are_not_heard_in_it_or_in_another_and_it_can_still_be_held_and_ended() {
+fn panics_in_a_calls_actor_are_inaudible_and_the_call_can_still_be_held_and_ended() {
     let demo = Demo::start();
-    let (panicking, other) = (Talk::begin(&demo, (1, 2)), Talk::begin(&demo, (1, 2)));
+    let (panicking, other) = (ConnectedCall::begin(&demo, (1, 2)), ConnectedCall::begin(&demo, (1, 2)));
     let id = id_of(&demo, &panicking.caller);
     let before = restarts(&demo);
     let media = [ends(&panicking), ends(&other)];
-    unheard(&demo, &media, &id);
+    assert_panics_are_inaudible(&demo, &media, &id);
     eventually(SOON, "every restart is counted", || (restarts(&demo) >= before + PANICS).then_some(()));
     assert_eq!(restarts(&demo), before + PANICS, "no other actor restarted");
-    ends_in_order(&demo, panicking);
-    ends_in_order(&demo, other);
+    hold_resume_and_end(&demo, panicking);
+    hold_resume_and_end(&demo, other);
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "metrics",
     ];
     let demo = Demo::start();
-    let mut before = Talk::begin(&demo, (1, 2));
+    let mut before = ConnectedCall::begin(&demo, (1, 2));
     for (node, service) in (1..=3).flat_map(|node| SERVICES.map(|service| (node, service))) {
         let restarts = format!("tandem_service_restarts_total{{service=\"{service}\"}}");
         assert_eq!(demo.metric(node, &restarts), Some(0.0), "{service}");
@@ -149,7 +149,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
     }
     let (at, posted) = crate::support::web::serve(|_| (200, "{}".to_owned()));
     demo.apply(&serde_json::json!({"cdr_feeds": [{"name": "billing", "url": format!("http://{at}/"), "secret": "a-secret-of-the-provider"}]}));
-    before.end();
-    Talk::begin(&demo, (3, 1)).end();
+    before.hang_up();
+    ConnectedCall::begin(&demo, (3, 1)).hang_up();
     assert!(posted.recv_timeout(SOON).expect("the feed posts").body.contains(&before.caller.account.number));
 }

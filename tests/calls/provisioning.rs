@@ -8,14 +8,14 @@ use std::time::Duration;
 
 const MAC: &str = "001565aabbcc";
 
-fn ask(demo: &Demo, method: &str, path: &str, body: &Value) -> Value {
-    let (code, text) = demo.ask(1, method, path, &body.to_string()).expect("the node answers");
+fn api_request(demo: &Demo, method: &str, path: &str, body: &Value) -> Value {
+    let (code, text) = demo.request(1, method, path, &body.to_string()).expect("the node answers");
     assert!(code < 300, "{method} {path}: {code} {text}");
     serde_json::from_str(&text).unwrap_or_default()
 }
 
 /// Fetches the phone's configuration file and returns the SIP password in it.
-fn fetched(demo: &Demo, node: u8, url: &str) -> String {
+fn fetch_password(demo: &Demo, node: u8, url: &str) -> String {
     let (code, text) = demo.get(node, &format!("{url}{MAC}.cfg")).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let password = text.lines().find_map(|line| line.strip_prefix("account.1.password = "));
@@ -23,32 +23,32 @@ fn fetched(demo: &Demo, node: u8, url: &str) -> String {
 }
 
 #[test]
-fn a_phone_with_a_new_secret_is_told_and_its_old_one_works_until_it_has_fetched_that() {
+fn a_new_secret_triggers_check_sync_and_the_old_one_works_until_it_is_fetched() {
     let demo = Demo::start();
     let ann = demo.account();
     let device = |secret: &str| json!({"vendor": "yealink", "model": "t54w", "extension": ann.number, "secret": secret});
     let path = format!("/v1/tenants/{}/devices/{MAC}", ann.tenant);
     let (one, two) = ("a".repeat(32), "b".repeat(32));
-    ask(&demo, "PUT", &path, &device(&one));
-    let ticket = ask(&demo, "POST", "/v1/tokens", &json!({"device": MAC}));
+    api_request(&demo, "PUT", &path, &device(&one));
+    let ticket = api_request(&demo, "POST", "/v1/tokens", &json!({"device": MAC}));
     let token = ticket["token"].as_str().expect("a token");
-    let password = fetched(&demo, 2, &format!("/provision/{token}/"));
+    let password = fetch_password(&demo, 2, &format!("/provision/{token}/"));
 
     let mut phone = Phone::new(&demo, &Account { password, ..ann.clone() }, 2);
     phone.login = MAC.to_owned();
-    phone.registers_with.push(("User-Agent", "Yealink SIP-T54W 96.86.0.5 00:15:65:aa:bb:cc"));
+    phone.register_headers.push(("User-Agent", "Yealink SIP-T54W 96.86.0.5 00:15:65:aa:bb:cc"));
     assert_eq!(phone.register().status(), Some(200));
     let mut other = Phone::at(&ann, std::net::SocketAddrV4::new(demo.host(), 5060), demo.sip(2));
     assert_eq!(other.register().status(), Some(200));
 
-    ask(&demo, "PUT", &path, &device(&two));
-    let is_told = |m: &tandem_phones::message::Message| {
+    api_request(&demo, "PUT", &path, &device(&two));
+    let is_check_sync = |m: &tandem_phones::message::Message| {
         m.method() == Some("NOTIFY") && m.get("Event").is_some_and(|event| event.starts_with("check-sync"))
     };
-    assert!(phone.next(SOON, is_told).is_some(), "the phone gets check-sync");
-    assert!(other.next(Duration::from_secs(1), is_told).is_none(), "other phones get no check-sync");
+    assert!(phone.next(SOON, is_check_sync).is_some(), "the phone gets check-sync");
+    assert!(other.next(Duration::from_secs(1), is_check_sync).is_none(), "other phones get no check-sync");
     assert_eq!(phone.register().status(), Some(200), "the old password still works");
-    let now = fetched(&demo, 2, &format!("/provision/{one}/"));
+    let now = fetch_password(&demo, 2, &format!("/provision/{one}/"));
     assert_ne!(now, phone.account.password);
     phone.account.password = now;
     assert_eq!(phone.register().status(), Some(200), "the new password works");
@@ -60,8 +60,8 @@ fn a_phone_with_a_new_secret_is_told_and_its_old_one_works_until_it_has_fetched_
     let file = list.display().to_string();
     let import =
         ["devices", "import", &file, "--tenant", &ann.tenant, "--vendor", "yealink", "--model", "t54w"];
-    let (code, said, error) = demo.cli(1, &import);
-    assert!(code == 0 && said.starts_with("2 phones"), "{said}{error}");
+    let (code, stdout, error) = demo.cli(1, &import);
+    assert!(code == 0 && stdout.starts_with("2 phones"), "{stdout}{error}");
     let listed = demo.items(1, &format!("/v1/tenants/{}/devices", ann.tenant));
     assert!(
         listed.len() == 2 && listed.iter().all(|one| one["extension"] == ann.number.as_str()),
@@ -71,14 +71,14 @@ fn a_phone_with_a_new_secret_is_told_and_its_old_one_works_until_it_has_fetched_
 
 #[cfg(feature = "faults")]
 #[test]
-fn what_was_made_a_moment_ago_is_known_at_a_node_that_lags() {
+fn a_new_token_works_at_once_on_a_lagging_node() {
     let demo = Demo::start();
     let leader = crate::support::eventually(SOON, "a leader", || demo.leader(1));
     let behind = leader % 3 + 1;
     assert_eq!(demo.fault(leader, &format!("delay n{behind} 100")), "done");
     let ann = demo.account();
     let make = |method: &str, path: &str, body: &Value| {
-        let (code, text) = demo.ask(leader, method, path, &body.to_string()).expect("the leader answers");
+        let (code, text) = demo.request(leader, method, path, &body.to_string()).expect("the leader answers");
         assert!(code < 300, "{method} {path}: {code} {text}");
         let made: Value = serde_json::from_str(&text).unwrap_or_default();
         made["token"].as_str().unwrap_or_default().to_owned()
@@ -88,18 +88,18 @@ fn what_was_made_a_moment_ago_is_known_at_a_node_that_lags() {
         json!({"vendor": "yealink", "model": "t54w", "extension": ann.number, "secret": "a".repeat(32)});
     make("PUT", &format!("/v1/tenants/{}/devices/{MAC}", ann.tenant), &device);
     let ticket = make("POST", "/v1/tokens", &json!({"device": MAC}));
-    fetched(&demo, behind, &format!("/provision/{ticket}/"));
+    fetch_password(&demo, behind, &format!("/provision/{ticket}/"));
 
     let link =
         make("POST", "/v1/tokens", &json!({"tenant": ann.tenant, "extension": ann.number, "once": true}));
     let (code, session) = demo
-        .ask(behind, "POST", "/v1/session", &json!({"token": link}).to_string())
+        .request(behind, "POST", "/v1/session", &json!({"token": link}).to_string())
         .expect("the node answers");
     assert_eq!(code, 201, "{session}");
 
     let program = make("POST", "/v1/tokens", &json!({"tenant": ann.tenant}));
     let settings =
         [format!("TANDEM_API=http://{}:8080", demo.sip(behind).ip()), format!("TANDEM_TOKEN={program}")];
-    let (code, _, error) = demo.cli_with(&settings, &["registrations", "--tenant", &ann.tenant]);
+    let (code, _, error) = demo.cli_with_env(&settings, &["registrations", "--tenant", &ann.tenant]);
     assert_eq!(code, 0, "{error}");
 }

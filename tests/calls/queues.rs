@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 /// A cluster in which 700 is a queue. The last two accounts are its agents.
-fn served(settings: &Value) -> (Demo, [Account; 4]) {
+fn queue_demo(settings: &Value) -> (Demo, [Account; 4]) {
     let demo = Demo::start();
     let accounts = [(); 4].map(|()| demo.account());
     let mut queue =
@@ -19,8 +19,9 @@ fn served(settings: &Value) -> (Demo, [Account; 4]) {
     }
     let body = json!({"tenants": [{"name": "acme", "queues": [queue],
         "numbers": [{"number": "700", "to": {"queue": "support"}}]}]});
-    let (status, said) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
-    assert_eq!(status, 200, "{said}");
+    let (status, response) =
+        demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
     (demo, accounts)
 }
 
@@ -51,28 +52,28 @@ fn await_wallboard(demo: &Demo, node: u8, waiting: &[&Account], agents: [&str; 2
     assert!(found.is_ok(), "{waiting:?} and {agents:?} are expected, and {last:?} is shown");
 }
 
-fn attend(demo: &Demo, agent: &Account, state: &str) {
+fn set_agent_state(demo: &Demo, agent: &Account, state: &str) {
     let path = format!("/v1/tenants/acme/agents/{}", agent.number);
     let (status, body) =
-        demo.ask(2, "PUT", &path, &json!({"state": state}).to_string()).expect("the node answers");
+        demo.request(2, "PUT", &path, &json!({"state": state}).to_string()).expect("the node answers");
     assert_eq!(status, 200, "{body}");
 }
 
-fn takes(agent: &mut Phone) -> Call {
-    let mut call = agent.rings();
+fn answer_next(agent: &mut Phone) -> Call {
+    let mut call = agent.ring_incoming();
     agent.answer(&mut call, 200, "OK");
     call
 }
 
 #[test]
 fn two_callers_wait_in_one_queue_and_two_agents_at_two_nodes_take_them_in_order() {
-    let (demo, accounts) = served(&json!({}));
+    let (demo, accounts) = queue_demo(&json!({}));
     let [a, b, c, d] = &accounts;
     let [mut ann, mut bob, mut carla, mut dave] =
         [(a, 1), (b, 3), (c, 2), (d, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
     (1..=3).for_each(|node| accounts.iter().for_each(|account| demo.await_registrations(node, account, 1)));
-    attend(&demo, c, "paused");
-    attend(&demo, d, "away");
+    set_agent_state(&demo, c, "paused");
+    set_agent_state(&demo, d, "away");
     let mut first = ann.call("700");
     ann.expect(&mut first, 200);
     await_wallboard(&demo, 3, &[a], ["paused", "away"]);
@@ -80,34 +81,34 @@ fn two_callers_wait_in_one_queue_and_two_agents_at_two_nodes_take_them_in_order(
     bob.expect(&mut second, 200);
     await_wallboard(&demo, 1, &[a, b], ["paused", "away"]);
 
-    attend(&demo, d, "idle");
-    let mut with_ann = takes(&mut dave);
+    set_agent_state(&demo, d, "idle");
+    let mut with_ann = answer_next(&mut dave);
     assert!(
         with_ann.invite.get("From").is_some_and(|from| from.contains(&a.number)),
         "the first caller comes first"
     );
     await_wallboard(&demo, 2, &[b], ["paused", "talking"]);
-    attend(&demo, c, "idle");
-    let with_bob = takes(&mut carla);
+    set_agent_state(&demo, c, "idle");
+    let with_bob = answer_next(&mut carla);
     assert!(with_bob.invite.get("From").is_some_and(|from| from.contains(&b.number)));
     await_wallboard(&demo, 1, &[], ["talking", "talking"]);
 
     dave.hang_up(&mut with_ann);
-    ann.ended(&first);
+    ann.await_bye(&first);
     bob.hang_up(&mut second);
-    carla.ended(&with_bob);
+    carla.await_bye(&with_bob);
     demo.await_no_calls(a);
     let path = "/v1/tenants/acme/queues/support/figures?consistent=true";
-    let figures: Value = serde_json::from_str(&demo.get(3, path).expect("the node answers").1).expect("JSON");
+    let stats: Value = serde_json::from_str(&demo.get(3, path).expect("the node answers").1).expect("JSON");
     let counted =
-        ["offered", "answered", "abandoned", "service_level_percent"].map(|name| figures[name].as_u64());
-    assert_eq!(counted, [Some(2), Some(2), Some(0), Some(100)], "{figures}");
+        ["offered", "answered", "abandoned", "service_level_percent"].map(|name| stats[name].as_u64());
+    assert_eq!(counted, [Some(2), Some(2), Some(0), Some(100)], "{stats}");
     await_wallboard(&demo, 2, &[], ["idle", "idle"]);
     // An agent pauses and unpauses with a feature code.
     for state in ["paused", "idle"] {
-        let mut says = carla.call("*45");
-        carla.expect(&mut says, 200);
-        carla.ended(&says);
+        let mut code_call = carla.call("*45");
+        carla.expect(&mut code_call, 200);
+        carla.await_bye(&code_call);
         await_wallboard(&demo, 1, &[], [state, "idle"]);
     }
     let cdr = demo.cdr(a, &d.number);
@@ -115,14 +116,14 @@ fn two_callers_wait_in_one_queue_and_two_agents_at_two_nodes_take_them_in_order(
 }
 
 #[test]
-fn a_caller_keeps_his_place_when_his_node_dies_and_nobody_else_gets_his_agent() {
-    let (demo, accounts) = served(&json!({"ring": "5s"}));
+fn a_caller_keeps_the_queue_position_after_a_takeover() {
+    let (demo, accounts) = queue_demo(&json!({"ring": "5s"}));
     let [a, b, c, d] = &accounts;
     let [mut ann, mut bob, mut carla, mut dave] =
         [(a, 1), (b, 2), (c, 2), (d, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
     (1..=3).for_each(|node| accounts.iter().for_each(|account| demo.await_registrations(node, account, 1)));
-    attend(&demo, c, "paused");
-    attend(&demo, d, "paused");
+    set_agent_state(&demo, c, "paused");
+    set_agent_state(&demo, d, "paused");
     let mut first = ann.call("700");
     ann.expect(&mut first, 200);
     await_wallboard(&demo, 2, &[a], ["paused", "paused"]);
@@ -131,32 +132,32 @@ fn a_caller_keeps_his_place_when_his_node_dies_and_nobody_else_gets_his_agent() 
     await_wallboard(&demo, 2, &[a, b], ["paused", "paused"]);
 
     // An agent who does not answer is paused, and the caller keeps waiting.
-    attend(&demo, c, "idle");
-    let ring = carla.rings();
-    carla.cancelled(&ring);
+    set_agent_state(&demo, c, "idle");
+    let ring = carla.ring_incoming();
+    carla.await_cancel(&ring);
     await_wallboard(&demo, 2, &[a, b], ["paused", "paused"]);
 
-    ann.turn_to(demo.sip(2));
+    ann.set_server(demo.sip(2));
     demo.kill(1);
-    ann.is_told(&first);
+    ann.accept_takeover_reinvite(&first);
     await_wallboard(&demo, 3, &[a, b], ["paused", "paused"]);
-    attend(&demo, d, "idle");
-    let with_ann = takes(&mut dave);
+    set_agent_state(&demo, d, "idle");
+    let with_ann = answer_next(&mut dave);
     assert!(
         with_ann.invite.get("From").is_some_and(|from| from.contains(&a.number)),
         "the first caller is still first"
     );
-    assert!(carla.rung_within(Duration::from_millis(500)).is_none(), "no other agent is called");
+    assert!(carla.incoming_within(Duration::from_millis(500)).is_none(), "no other agent is called");
     // The new owner also sends the BYE to the agent that it called.
     ann.hang_up(&mut first);
-    dave.ended(&with_ann);
+    dave.await_bye(&with_ann);
     bob.hang_up(&mut second);
     await_wallboard(&demo, 3, &[], ["paused", "idle"]);
 }
 
 #[test]
-fn who_finds_no_place_hears_busy_and_nobody_has_answered_him() {
-    let (demo, accounts) = served(&json!({"places": 1}));
+fn a_full_queue_rejects_a_caller_with_486_without_answering() {
+    let (demo, accounts) = queue_demo(&json!({"places": 1}));
     let [a, b, ..] = &accounts;
     let [mut ann, mut bob] = [(a, 1), (b, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
     let mut first = ann.call("700");
@@ -171,12 +172,12 @@ fn who_finds_no_place_hears_busy_and_nobody_has_answered_him() {
 }
 
 /// Presses 1 until `is_done` holds, because the first DTMF digits may be missed.
-fn presses_1(phone: &Baresip, is_so: impl Fn() -> bool) {
+fn press_1_until(phone: &Baresip, is_done: impl Fn() -> bool) {
     eventually(Duration::from_secs(40), "the DTMF digit is received", || {
         phone.command("sndcode", "1");
         let until = Instant::now() + Duration::from_secs(2);
         while Instant::now() < until {
-            if is_so() {
+            if is_done() {
                 return Some(());
             }
             std::thread::sleep(Duration::from_millis(100));
@@ -186,8 +187,8 @@ fn presses_1(phone: &Baresip, is_so: impl Fn() -> bool) {
 }
 
 #[test]
-fn who_hangs_up_is_called_when_it_is_his_turn_and_has_his_old_place() {
-    let (demo, accounts) = served(&json!({"calls_back": true, "ring": "30s"}));
+fn a_queue_callback_keeps_the_callers_position() {
+    let (demo, accounts) = queue_demo(&json!({"calls_back": true, "ring": "30s"}));
     let [a, b, c, _] = &accounts;
     let local = (demo.host(), 5080).into();
     let ann = Baresip::start_at(local, "udp", a, demo.sip(2).into(), 500.0);
@@ -195,11 +196,11 @@ fn who_hangs_up_is_called_when_it_is_his_turn_and_has_his_old_place() {
         [(b, 3), (c, 2)].map(|(account, node)| Phone::registered(&demo, account, node));
     (1..=3)
         .for_each(|node| accounts[..3].iter().for_each(|account| demo.await_registrations(node, account, 1)));
-    attend(&demo, c, "paused");
+    set_agent_state(&demo, c, "paused");
     ann.command("dial", &format!("sip:700@{}", a.domain));
     await_wallboard(&demo, 3, &[a], ["paused", "away"]);
     let callbacks = || demo.items(3, "/v1/tenants/acme/appointments");
-    presses_1(&ann, || callbacks().len() == 1);
+    press_1_until(&ann, || callbacks().len() == 1);
     demo.await_no_calls(a);
     let mut second = bob.call("700");
     bob.expect(&mut second, 200);
@@ -208,14 +209,14 @@ fn who_hangs_up_is_called_when_it_is_his_turn_and_has_his_old_place() {
 
     // The agent is free and gets the next caller. Meanwhile the callback rings the first caller, whose phone
     // auto-answers.
-    attend(&demo, c, "idle");
-    let with_bob = takes(&mut carla);
+    set_agent_state(&demo, c, "idle");
+    let with_bob = answer_next(&mut carla);
     assert!(with_bob.invite.get("From").is_some_and(|from| from.contains(&b.number)));
-    presses_1(&ann, || wallboard(&demo, 3).0 == [a.number.clone()]);
+    press_1_until(&ann, || wallboard(&demo, 3).0 == [a.number.clone()]);
     assert!(callbacks().is_empty());
     bob.hang_up(&mut second);
-    carla.ended(&with_bob);
-    let mut with_ann = takes(&mut carla);
+    carla.await_bye(&with_bob);
+    let mut with_ann = answer_next(&mut carla);
     assert!(with_ann.invite.get("From").is_some_and(|from| from.contains(&a.number)), "the position is kept");
     carla.hang_up(&mut with_ann);
     await_wallboard(&demo, 3, &[], ["idle", "away"]);

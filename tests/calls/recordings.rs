@@ -12,11 +12,12 @@ const LOW: f64 = 500.0;
 const HIGH: f64 = 1_300.0;
 
 /// Sets acme's recording limits, and makes this extension always record.
-fn records(demo: &Demo, always: &Account, terms: &Value) {
+fn enable_recording(demo: &Demo, always: &Account, terms: &Value) {
     let tenant = json!({"tenants": [{"name": "acme", "recording": terms,
         "extensions": [{"number": always.number, "record": "always"}]}]});
-    let (status, said) = demo.ask(1, "POST", "/v1/config", &tenant.to_string()).expect("the node answers");
-    assert_eq!(status, 200, "{said}");
+    let (status, response) =
+        demo.request(1, "POST", "/v1/config", &tenant.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
 }
 
 /// Sets up a call with two-way audio.
@@ -33,7 +34,7 @@ fn talk(demo: &Demo, a: &Account, b: &Account, nodes: (u8, u8)) -> (Baresip, Bar
 
 fn hears(phone: &Baresip, tone: f64) {
     eventually(Duration::from_secs(20), "the remote tone", || {
-        phone.heard().filter(|heard| heard.last_second().share(tone) > 0.8)
+        phone.received_audio().filter(|heard| heard.last_second().energy_share(tone) > 0.8)
     });
 }
 
@@ -43,21 +44,21 @@ fn recorded(demo: &Demo, node: u8, count: usize) -> Vec<(Value, [Recording; 2])>
         let found = demo.items(node, "/v1/tenants/acme/recordings");
         (found.len() == count).then_some(found)
     });
-    let with_sound = |one: Value| {
+    let with_audio = |one: Value| {
         let id = one.get("id").and_then(Value::as_str).expect("an id").to_owned();
         let path = format!("/v1/tenants/acme/recordings/{id}/sound");
         let file = scratch("recordings").join(format!("{id}.wav"));
-        std::fs::write(&file, demo.bytes(node, &path)).expect("the file is written");
+        std::fs::write(&file, demo.download(node, &path)).expect("the file is written");
         (one, tone::read_channels(&file).expect("a WAV file of two channels"))
     };
-    found.into_iter().map(with_sound).collect()
+    found.into_iter().map(with_audio).collect()
 }
 
 #[test]
 fn a_call_is_recorded_in_two_channels_and_in_parts_where_its_node_dies() {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
-    records(&demo, &a, &json!({}));
+    enable_recording(&demo, &a, &json!({}));
     let (ann, bob) = talk(&demo, &a, &b, (1, 2));
     std::thread::sleep(Duration::from_secs(3));
     let calls = demo.items(2, "/v1/calls");
@@ -75,8 +76,11 @@ fn a_call_is_recorded_in_two_channels_and_in_parts_where_its_node_dies() {
     ann.hang_up();
     let parts = recorded(&demo, left, 2);
     for (part, [left, right]) in &parts {
-        assert!(left.seconds_of(LOW) >= 2 && right.seconds_of(HIGH) >= 2, "{part}");
-        assert!(left.share(HIGH) < 0.05 && right.share(LOW) < 0.05, "{part}: one channel per party");
+        assert!(left.seconds_with_tone(LOW) >= 2 && right.seconds_with_tone(HIGH) >= 2, "{part}");
+        assert!(
+            left.energy_share(HIGH) < 0.05 && right.energy_share(LOW) < 0.05,
+            "{part}: one channel per party"
+        );
         assert_eq!(
             (&part["interaction"], &part["legs"][0]["number"]),
             (&parts[0].0["interaction"], &json!(a.number))
@@ -90,17 +94,17 @@ fn a_call_is_recorded_in_two_channels_and_in_parts_where_its_node_dies() {
 }
 
 #[test]
-fn who_presses_the_code_has_his_call_recorded_and_pauses_that() {
+fn a_dtmf_code_starts_and_pauses_on_demand_recording() {
     let demo = Demo::start();
     let (a, b, c) = (demo.account(), demo.account(), demo.account());
-    records(&demo, &c, &json!({"at_once": 1}));
+    enable_recording(&demo, &c, &json!({"at_once": 1}));
     let (ann, _bob) = talk(&demo, &a, &b, (1, 3));
     let press = |prompt: &str| {
-        let sought = tone::prompt(prompt);
+        let expected = tone::prompt(prompt);
         eventually(Duration::from_secs(25), "the confirmation prompt", || {
             "*1".chars().for_each(|key| ann.command("sndcode", &key.to_string()));
             std::thread::sleep(Duration::from_millis(2_500));
-            ann.heard().filter(|heard| heard.holds(&sought) > 0.9)
+            ann.received_audio().filter(|heard| heard.similarity_to(&expected) > 0.9)
         });
     };
     press("recording-on");

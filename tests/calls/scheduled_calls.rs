@@ -8,30 +8,30 @@ use crate::support::{eventually, tone};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-fn appoint(demo: &Demo, node: u8, id: &str, body: &Value) {
+fn schedule(demo: &Demo, node: u8, id: &str, body: &Value) {
     let path = format!("/v1/tenants/acme/appointments/{id}");
-    let (status, said) = demo.ask(node, "PUT", &path, &body.to_string()).expect("the node answers");
-    assert_eq!(status, 200, "{said}");
+    let (status, response) = demo.request(node, "PUT", &path, &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
 }
 
-fn none_is_left(demo: &Demo, node: u8) {
+fn await_none_scheduled(demo: &Demo, node: u8) {
     eventually(Duration::from_secs(10), "no scheduled call is left", || {
         demo.items(node, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
 }
 
 #[test]
-fn a_program_has_somebody_called_and_put_through() {
+fn click_to_call_rings_the_user_and_then_the_destination() {
     let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let [mut ann, mut ben] =
         [(&a, 1), (&b, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
     (1..=3)
         .for_each(|node| [&a, &b].into_iter().for_each(|account| demo.await_registrations(node, account, 1)));
-    appoint(&demo, 2, "crm-1", &json!({"calls": a.number, "to": {"number": b.number}}));
-    let mut called = ann.rings();
+    schedule(&demo, 2, "crm-1", &json!({"calls": a.number, "to": {"number": b.number}}));
+    let mut called = ann.ring_incoming();
     ann.answer(&mut called, 200, "OK");
-    let mut inc = ben.rings();
+    let mut inc = ben.ring_incoming();
     assert!(inc.invite.get("From").is_some_and(|from| from.contains(&a.number)), "the caller ID is Ann's");
     ben.answer(&mut inc, 200, "OK");
     eventually(Duration::from_secs(10), "both legs are connected", || {
@@ -39,19 +39,19 @@ fn a_program_has_somebody_called_and_put_through() {
         calls.iter().any(|call| call["legs"].as_array().is_some_and(|legs| legs.len() == 2)).then_some(())
     });
     ben.hang_up(&mut inc);
-    ann.ended(&called);
-    none_is_left(&demo, 2);
+    ann.await_bye(&called);
+    await_none_scheduled(&demo, 2);
     assert_eq!(demo.cdr(&a, &b.number)["status"], "answered");
 
     // A click-to-call that the first party rejects is not retried.
-    appoint(&demo, 1, "crm-2", &json!({"calls": a.number, "to": {"number": b.number}}));
-    let mut called = ann.rings();
+    schedule(&demo, 1, "crm-2", &json!({"calls": a.number, "to": {"number": b.number}}));
+    let mut called = ann.ring_incoming();
     ann.answer(&mut called, 486, "Busy Here");
-    none_is_left(&demo, 2);
+    await_none_scheduled(&demo, 2);
 }
 
 #[test]
-fn a_call_that_rings_is_one_call_outlives_its_node_and_can_be_taken_back() {
+fn a_ringing_scheduled_call_is_idempotent_cancellable_and_survives_its_node() {
     let demo = Demo::start();
     let [a, b] = [(); 2].map(|()| demo.account());
     let [mut ann, mut ben] =
@@ -59,36 +59,37 @@ fn a_call_that_rings_is_one_call_outlives_its_node_and_can_be_taken_back() {
     (1..=3)
         .for_each(|node| [&a, &b].into_iter().for_each(|account| demo.await_registrations(node, account, 1)));
     let to_ben = json!({"calls": a.number, "to": {"number": b.number}});
-    appoint(&demo, 3, "crm-1", &to_ben);
-    let called = ann.rings();
-    appoint(&demo, 3, "crm-1", &to_ben);
-    assert!(ann.rung_within(Duration::from_secs(2)).is_none(), "a repeated PUT makes no second call");
-    let (status, _) = demo.ask(3, "DELETE", "/v1/tenants/acme/appointments/crm-1", "").expect("an answer");
+    schedule(&demo, 3, "crm-1", &to_ben);
+    let called = ann.ring_incoming();
+    schedule(&demo, 3, "crm-1", &to_ben);
+    assert!(ann.incoming_within(Duration::from_secs(2)).is_none(), "a repeated PUT makes no second call");
+    let (status, _) =
+        demo.request(3, "DELETE", "/v1/tenants/acme/appointments/crm-1", "").expect("an answer");
     assert_eq!(status, 204);
-    ann.cancelled(&called);
+    ann.await_cancel(&called);
     demo.await_no_calls(&a);
 
-    appoint(&demo, 3, "crm-2", &to_ben);
-    let called = ann.rings();
+    schedule(&demo, 3, "crm-2", &to_ben);
+    let called = ann.ring_incoming();
     let owner = eventually(Duration::from_secs(10), "the call's node", || {
         let calls = demo.items(3, "/v1/calls");
         calls.first()?["node"].as_str()?.trim_start_matches('n').parse::<u8>().ok()
     });
     demo.kill(owner);
     let left = owner % 3 + 1;
-    [&mut ann, &mut ben].into_iter().for_each(|phone| phone.turn_to(demo.sip(left)));
-    ann.cancelled(&called);
-    let mut called = ann.rings();
+    [&mut ann, &mut ben].into_iter().for_each(|phone| phone.set_server(demo.sip(left)));
+    ann.await_cancel(&called);
+    let mut called = ann.ring_incoming();
     ann.answer(&mut called, 200, "OK");
-    let mut inc = ben.rings();
+    let mut inc = ben.ring_incoming();
     ben.answer(&mut inc, 200, "OK");
     ben.hang_up(&mut inc);
-    ann.ended(&called);
-    none_is_left(&demo, left);
+    ann.await_bye(&called);
+    await_none_scheduled(&demo, left);
 }
 
 #[test]
-fn somebody_is_woken_though_the_node_dies_that_was_to_do_it() {
+fn a_wake_up_call_is_placed_although_its_assigned_node_dies() {
     let demo = Demo::start();
     let a = demo.account();
     let local = (demo.host(), 5080).into();
@@ -97,12 +98,12 @@ fn somebody_is_woken_though_the_node_dies_that_was_to_do_it() {
     // A wake-up call ignores do not disturb.
     let own =
         json!({"tenants": [{"name": "acme", "extensions": [{"number": a.number, "do_not_disturb": true}]}]});
-    assert_eq!(demo.ask(1, "POST", "/v1/config", &own.to_string()).expect("the node answers").0, 200);
+    assert_eq!(demo.request(1, "POST", "/v1/config", &own.to_string()).expect("the node answers").0, 200);
     // When no node has calls, the first node is chosen to originate.
-    appoint(&demo, 1, "early", &json!({"calls": a.number}));
+    schedule(&demo, 1, "early", &json!({"calls": a.number}));
     demo.kill(1);
     eventually(Duration::from_secs(40), "the wake-up prompt", || {
-        ann.heard().filter(|heard| heard.holds(&tone::prompt("wake-up")) > 0.9)
+        ann.received_audio().filter(|heard| heard.similarity_to(&tone::prompt("wake-up")) > 0.9)
     });
     eventually(Duration::from_secs(20), "no scheduled call is left", || {
         demo.items(2, "/v1/tenants/acme/appointments").is_empty().then_some(())
@@ -110,21 +111,21 @@ fn somebody_is_woken_though_the_node_dies_that_was_to_do_it() {
 }
 
 #[test]
-fn a_page_is_heard_by_phones_that_answer_by_themselves_until_who_speaks_hangs_up() {
+fn paged_phones_auto_answer_muted_until_the_speaker_hangs_up() {
     let demo = Demo::start();
     let accounts = [(); 3].map(|()| demo.account());
     let [a, b, c] = &accounts;
     let [mut ann, mut ben, mut carla] =
         [(a, 1), (b, 2), (c, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
     (1..=3).for_each(|node| accounts.iter().for_each(|account| demo.await_registrations(node, account, 1)));
-    let room = json!({"name": "hall", "pages": true, "calls": accounts.iter().map(|one| &one.number).collect::<Vec<_>>()});
-    let body = json!({"tenants": [{"name": "acme", "rooms": [room],
+    let conference = json!({"name": "hall", "pages": true, "calls": accounts.iter().map(|one| &one.number).collect::<Vec<_>>()});
+    let body = json!({"tenants": [{"name": "acme", "rooms": [conference],
         "numbers": [{"number": "802", "to": {"room": "hall"}}]}]});
-    assert_eq!(demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers").0, 200);
-    let mut speaks = ann.call("802");
-    ann.expect(&mut speaks, 200);
+    assert_eq!(demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers").0, 200);
+    let mut page = ann.call("802");
+    ann.expect(&mut page, 200);
     let listeners = [&mut ben, &mut carla].map(|phone| {
-        let mut ring = phone.rings();
+        let mut ring = phone.ring_incoming();
         assert!(ring.invite.get("Call-Info").is_some_and(|info| info.contains("answer-after=0")));
         phone.answer(&mut ring, 200, "OK");
         ring
@@ -136,22 +137,22 @@ fn a_page_is_heard_by_phones_that_answer_by_themselves_until_who_speaks_hangs_up
             shown["present"].as_array()?.iter().filter_map(|one| one["muted"].as_bool()).collect();
         (muted == [false, true, true]).then_some(())
     });
-    ann.hang_up(&mut speaks);
-    ben.ended(&listeners[0]);
-    carla.ended(&listeners[1]);
+    ann.hang_up(&mut page);
+    ben.await_bye(&listeners[0]);
+    carla.await_bye(&listeners[1]);
 }
 
 /// Sends these digits until `is_done` holds, because the first DTMF digits may be missed.
-fn presses(phone: &Baresip, keys: &str, is_so: impl Fn() -> bool) {
+fn send_dtmf_until(phone: &Baresip, keys: &str, is_done: impl Fn() -> bool) {
     eventually(Duration::from_secs(40), "the DTMF digits are received", || {
         keys.chars().for_each(|key| phone.command("sndcode", &key.to_string()));
         std::thread::sleep(Duration::from_secs(2));
-        is_so().then_some(())
+        is_done().then_some(())
     });
 }
 
 #[test]
-fn somebody_sits_down_at_another_phone_and_is_reached_there() {
+fn a_hot_desking_user_makes_and_receives_calls_at_another_phone() {
     let demo = Demo::start();
     let accounts = [(); 3].map(|()| demo.account());
     let [a, desk, c] = &accounts;
@@ -161,7 +162,7 @@ fn somebody_sits_down_at_another_phone_and_is_reached_there() {
         [desk, c].into_iter().for_each(|account| demo.await_registrations(node, account, 1))
     });
     let own = json!({"tenants": [{"name": "acme", "extensions": [{"number": a.number, "pin": "4711"}]}]});
-    assert_eq!(demo.ask(1, "POST", "/v1/config", &own.to_string()).expect("the node answers").0, 200);
+    assert_eq!(demo.request(1, "POST", "/v1/config", &own.to_string()).expect("the node answers").0, 200);
     let mut out = carla.call(&a.number);
     carla.expect(&mut out, 480);
 
@@ -173,7 +174,7 @@ fn somebody_sits_down_at_another_phone_and_is_reached_there() {
     };
     let dial = |to: &str| at.command("dial", &format!("sip:{to}@{}", desk.domain));
     dial(&format!("*0{}", a.number));
-    presses(&at, "4711", || guest() == json!(a.number));
+    send_dtmf_until(&at, "4711", || guest() == json!(a.number));
     demo.await_no_calls(desk);
     // The desk phone auto-answers.
     let mut out = carla.call(&a.number);
@@ -181,7 +182,7 @@ fn somebody_sits_down_at_another_phone_and_is_reached_there() {
     carla.hang_up(&mut out);
     demo.await_no_calls(c);
     dial(&c.number);
-    let mut inc = carla.rings();
+    let mut inc = carla.ring_incoming();
     assert!(inc.invite.get("From").is_some_and(|from| from.contains(&a.number)), "the guest's caller ID");
     carla.answer(&mut inc, 486, "Busy Here");
     // baresip may ignore a dial command while its last call is ending.
@@ -193,7 +194,7 @@ fn somebody_sits_down_at_another_phone_and_is_reached_there() {
 }
 
 #[test]
-fn who_is_in_a_meeting_by_his_calendar_is_not_rung_but_for_those_whom_he_names() {
+fn a_user_in_a_calendar_meeting_is_busy_except_for_listed_callers() {
     let demo = Demo::start();
     let accounts: [Account; 3] = [(); 3].map(|()| demo.account());
     let [a, b, c] = &accounts;
@@ -201,13 +202,14 @@ fn who_is_in_a_meeting_by_his_calendar_is_not_rung_but_for_those_whom_he_names()
         [(a, 1), (b, 2), (c, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
     (1..=3).for_each(|node| accounts.iter().for_each(|account| demo.await_registrations(node, account, 1)));
     let server = Radicale::start(demo.host());
-    server.meets_daily(60, 5);
+    server.add_daily_meeting(60, 5);
     let calendar = json!({"url": server.url(), "except": [c.number],
         "auth": {"username": "ann", "password": "secret"}});
     let body = json!({"inner_networks": [{"network": "127.0.0.0/8"}],
         "tenants": [{"name": "acme", "extensions": [{"number": a.number, "calendar": calendar}]}]});
-    let (status, said) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
-    assert_eq!(status, 200, "{said}");
+    let (status, response) =
+        demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
     eventually(Duration::from_secs(30), "the calendar marks the user busy", || {
         let path = format!("/v1/tenants/acme/extensions/{}", a.number);
         let shown: Value = serde_json::from_str(&demo.get(2, &path).ok()?.1).ok()?;
@@ -216,13 +218,13 @@ fn who_is_in_a_meeting_by_his_calendar_is_not_rung_but_for_those_whom_he_names()
     let mut out = ben.call(&a.number);
     ben.expect(&mut out, 486);
     let mut out = carla.call(&a.number);
-    let mut ring = ann.rings();
+    let mut ring = ann.ring_incoming();
     ann.answer(&mut ring, 486, "Busy Here");
     carla.expect(&mut out, 486);
 }
 
 #[test]
-fn who_calls_outside_from_the_hall_types_a_pin_and_whoever_guesses_it_is_stopped() {
+fn an_outbound_call_needs_the_pin_and_repeated_failures_lock_it() {
     let demo = Demo::start();
     let hall = demo.account();
     let carrier = std::net::SocketAddrV4::new(demo.host(), 5060);
@@ -231,36 +233,36 @@ fn who_calls_outside_from_the_hall_types_a_pin_and_whoever_guesses_it_is_stopped
         "tenants": [{"name": "acme", "numbers": [{"number": "+442075866660", "to": {"extension": hall.number}}],
                      "extensions": [{"number": hall.number, "pin": "4711", "asks_pin": true}]}],
     });
-    assert_eq!(demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers").0, 200);
+    assert_eq!(demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers").0, 200);
     let shown =
         demo.get(1, &format!("/v1/tenants/acme/extensions/{}", hall.number)).expect("the node answers").1;
     assert!(!shown.contains("4711"), "{shown}");
 
-    let asked = ["explain", "call", "--tenant", "acme", "--from", &hall.number, "--to", "+4930123456"];
-    let (code, why, errors) = demo.cli(1, &asked);
+    let args = ["explain", "call", "--tenant", "acme", "--from", &hall.number, "--to", "+4930123456"];
+    let (code, why, errors) = demo.cli(1, &args);
     assert!(code == 0 && why.contains("requires its PIN"), "{why}{errors}");
 
-    let mut outside = Phone::at(&demo.account(), carrier, demo.sip(1));
+    let mut pstn = Phone::at(&demo.account(), carrier, demo.sip(1));
     let phone = Baresip::start_at((demo.host(), 5080).into(), "udp", &hall, demo.sip(1).into(), 500.0);
     demo.await_registrations(1, &hall, 1);
     phone.command("dial", &format!("sip:+4930123456@{}", hall.domain));
-    assert!(outside.rung_within(Duration::from_secs(4)).is_none(), "no call before the PIN");
+    assert!(pstn.incoming_within(Duration::from_secs(4)).is_none(), "no call before the PIN");
     let mut inc = eventually(Duration::from_secs(40), "the PIN is accepted", || {
         "4711".chars().for_each(|key| phone.command("sndcode", &key.to_string()));
-        outside.rung_within(Duration::from_secs(3))
+        pstn.incoming_within(Duration::from_secs(3))
     });
-    outside.answer(&mut inc, 200, "OK");
-    outside.hang_up(&mut inc);
+    pstn.answer(&mut inc, 200, "OK");
+    pstn.hang_up(&mut inc);
     demo.await_no_calls(&hall);
 
-    let mut guesser = Phone::new(&demo, &hall, 2);
+    let mut attacker = Phone::new(&demo, &hall, 2);
     for _ in 0..5 {
-        let mut out = guesser.call("+4930123456");
-        guesser.expect(&mut out, 200);
-        guesser.hang_up(&mut out);
+        let mut out = attacker.call("+4930123456");
+        attacker.expect(&mut out, 200);
+        attacker.hang_up(&mut out);
         demo.await_no_calls(&hall);
     }
-    let mut out = guesser.call("+4930123456");
-    let refused = guesser.response(&mut out, 300);
+    let mut out = attacker.call("+4930123456");
+    let refused = attacker.await_response(&mut out, 300);
     assert!(refused.status().is_some_and(|status| status >= 400), "{refused:?}");
 }

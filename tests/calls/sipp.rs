@@ -1,7 +1,7 @@
 //! SIPp as the phones, over UDP and TCP, both directly and over a link that drops and duplicates datagrams.
 
 use crate::support::demo::{Account, Demo};
-use crate::support::lossy_link::{Faults, Wire};
+use crate::support::lossy_link::{Faults, LossyLink};
 use crate::support::sipp::{Scenario, Sipp, authentication};
 use std::net::SocketAddrV4;
 use std::sync::LazyLock;
@@ -9,41 +9,41 @@ use std::sync::LazyLock;
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
 /// One SIPp phone, and the address at which it reaches Tandem.
-struct Place {
+struct SippPhone {
     account: Account,
     local: SocketAddrV4,
     remote: SocketAddrV4,
     tcp: bool,
-    wire: Option<Wire>,
+    wire: Option<LossyLink>,
 }
 
-impl Place {
-    fn new(node: u8) -> Place {
+impl SippPhone {
+    fn new(node: u8) -> SippPhone {
         let local = SocketAddrV4::new(DEMO.host(), 5060);
-        Place { account: DEMO.account(), local, remote: DEMO.sip(node), tcp: false, wire: None }
+        SippPhone { account: DEMO.account(), local, remote: DEMO.sip(node), tcp: false, wire: None }
     }
 
-    fn over_tcp(node: u8) -> Place {
-        Place { tcp: true, ..Place::new(node) }
+    fn over_tcp(node: u8) -> SippPhone {
+        SippPhone { tcp: true, ..SippPhone::new(node) }
     }
 
     /// A phone behind a faulty link.
-    fn behind(node: u8, faults: Faults) -> Place {
-        let place = Place::new(node);
-        let wire = Wire::lay(DEMO.host(), place.local, place.remote, faults);
-        Place { remote: wire.front, wire: Some(wire), ..place }
+    fn behind(node: u8, faults: Faults) -> SippPhone {
+        let agent = SippPhone::new(node);
+        let wire = LossyLink::start(DEMO.host(), agent.local, agent.remote, faults);
+        SippPhone { remote: wire.front, wire: Some(wire), ..agent }
     }
 
     /// A phone that SIPp has registered.
-    fn registered(node: u8) -> Place {
-        Place::new(node).with_phone()
+    fn registered(node: u8) -> SippPhone {
+        SippPhone::new(node).with_registration()
     }
 
-    fn with_phone(self) -> Place {
-        let place = self;
-        place.register("600");
-        DEMO.await_registrations(1, &place.account, 1);
-        place
+    fn with_registration(self) -> SippPhone {
+        let agent = self;
+        agent.register("600");
+        DEMO.await_registrations(1, &agent.account, 1);
+        agent
     }
 
     fn register(&self, expires: &str) {
@@ -61,7 +61,7 @@ impl Place {
     }
 
     fn lost(&self) -> u64 {
-        self.wire.as_ref().map_or(0, Wire::lost)
+        self.wire.as_ref().map_or(0, LossyLink::lost)
     }
 
     /// Starts the called phone.
@@ -94,19 +94,19 @@ impl Place {
 
 #[test]
 fn sipp_registers_with_digest_and_unregisters() {
-    let place = Place::registered(1);
+    let agent = SippPhone::registered(1);
     for node in 1..=3 {
-        DEMO.await_registrations(node, &place.account, 1);
+        DEMO.await_registrations(node, &agent.account, 1);
     }
-    place.register("0");
+    agent.register("0");
     for node in 1..=3 {
-        DEMO.await_registrations(node, &place.account, 0);
+        DEMO.await_registrations(node, &agent.account, 0);
     }
 }
 
 #[test]
 fn sipp_calls_sipp_across_nodes() {
-    let (caller, callee) = (Place::new(1), Place::registered(2));
+    let (caller, callee) = (SippPhone::new(1), SippPhone::registered(2));
     let phone = callee.phone("phone_answers", "");
     caller.calls("call", &callee.account.number, "");
     phone.finish();
@@ -114,16 +114,16 @@ fn sipp_calls_sipp_across_nodes() {
 }
 
 #[test]
-fn sipp_takes_its_call_back() {
-    let (caller, callee) = (Place::new(1), Place::registered(2));
+fn sipp_cancels_its_call() {
+    let (caller, callee) = (SippPhone::new(1), SippPhone::registered(2));
     let phone = callee.phone("phone_rings", "");
     caller.calls("call_cancel", &callee.account.number, "");
     phone.finish();
 }
 
 #[test]
-fn sipp_finds_the_other_busy() {
-    let (caller, callee) = (Place::new(2), Place::registered(3));
+fn sipp_gets_486_from_a_busy_callee() {
+    let (caller, callee) = (SippPhone::new(2), SippPhone::registered(3));
     let phone = callee.phone("phone_refuses", "486 Busy Here");
     caller.calls("call_refused", &callee.account.number, "486");
     phone.finish();
@@ -131,31 +131,31 @@ fn sipp_finds_the_other_busy() {
 
 #[test]
 fn sipp_is_declined() {
-    let (caller, callee) = (Place::new(3), Place::registered(1));
+    let (caller, callee) = (SippPhone::new(3), SippPhone::registered(1));
     let phone = callee.phone("phone_refuses", "603 Decline");
     caller.calls("call_refused", &callee.account.number, "603");
     phone.finish();
 }
 
 #[test]
-fn sipp_hears_404_and_480() {
-    let caller = Place::new(2);
+fn sipp_gets_404_and_480() {
+    let caller = SippPhone::new(2);
     caller.calls("call_refused", "999000", "404");
     caller.calls("call_refused", &DEMO.account().number, "480");
 }
 
 #[test]
-fn sipp_holds_and_takes_back() {
-    let (caller, callee) = (Place::new(1), Place::registered(2));
+fn sipp_holds_and_resumes() {
+    let (caller, callee) = (SippPhone::new(1), SippPhone::registered(2));
     let phone = callee.phone("phone_held", "");
     caller.calls("call_hold", &callee.account.number, "");
     phone.finish();
 }
 
 #[test]
-fn lost_and_doubled_datagrams_do_not_hurt_registrations_and_calls() {
-    let faults = Faults { lose_one_in: 5, double_one_in: 3 };
-    let (caller, callee) = (Place::behind(1, faults), Place::behind(2, faults).with_phone());
+fn registrations_and_calls_tolerate_lost_and_duplicated_datagrams() {
+    let faults = Faults { drop_one_in: 5, duplicate_one_in: 3 };
+    let (caller, callee) = (SippPhone::behind(1, faults), SippPhone::behind(2, faults).with_registration());
     DEMO.await_registrations(3, &callee.account, 1);
     let phone = callee.phone("phone_answers", "");
     caller.calls("call", &callee.account.number, "");
@@ -167,7 +167,7 @@ fn lost_and_doubled_datagrams_do_not_hurt_registrations_and_calls() {
 
 #[test]
 fn sipp_calls_over_tcp() {
-    let (caller, callee) = (Place::over_tcp(1), Place::registered(2));
+    let (caller, callee) = (SippPhone::over_tcp(1), SippPhone::registered(2));
     let phone = callee.phone("phone_answers", "");
     caller.calls("call", &callee.account.number, "");
     phone.finish();

@@ -13,19 +13,21 @@ const SUPERVISOR: f64 = 1_300.0;
 
 /// Whether the phone's last second of audio has all tones in `heard`, and none in `not`.
 fn hears(phone: &Baresip, heard: &[f64], not: &[f64]) -> bool {
-    let Some(last) = phone.heard().map(|heard| heard.last_second()) else { return false };
-    heard.iter().all(|tone| last.share(*tone) > 0.2) && not.iter().all(|tone| last.share(*tone) < 0.05)
+    let Some(last) = phone.received_audio().map(|heard| heard.last_second()) else { return false };
+    heard.iter().all(|tone| last.energy_share(*tone) > 0.2)
+        && not.iter().all(|tone| last.energy_share(*tone) < 0.05)
 }
 
 #[test]
-fn a_supervisor_listens_whispers_joins_and_takes_over() {
+fn a_supervisor_monitors_whispers_barges_and_takes_over() {
     let demo = Demo::start();
     let [a, b, c] = [(); 3].map(|()| demo.account());
     let user =
         json!({"email": "sue@acme.example", "name": "Sue", "role": "supervisor", "extension": c.number});
     let body = json!({"tenants": [{"name": "acme", "users": [user]}]});
-    let (status, said) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
-    assert_eq!(status, 200, "{said}");
+    let (status, response) =
+        demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
     let phone = |account, node: u8, tone| {
         let at = (demo.host(), 5060 + 10 * u16::from(node)).into();
         let phone = Baresip::start_at(at, "udp", account, demo.sip(node).into(), tone);

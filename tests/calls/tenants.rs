@@ -11,9 +11,9 @@ use tandem_phones::message::Message;
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
 #[test]
-fn a_number_called_in_one_tenant_rings_there_alone() {
+fn an_extension_number_rings_only_in_the_callers_tenant() {
     let caller = DEMO.account();
-    let (ours, theirs) = DEMO.twins();
+    let (ours, theirs) = DEMO.same_number_accounts();
     let mut caller = Phone::registered(&DEMO, &caller, 1);
     let mut acme = Phone::registered(&DEMO, &ours, 2);
     let mut globex = Phone::registered(&DEMO, &theirs, 2);
@@ -22,25 +22,25 @@ fn a_number_called_in_one_tenant_rings_there_alone() {
 
     let mut out = caller.call(&ours.number);
     let mut inc = acme.incoming();
-    assert!(!globex.hears("INVITE", Duration::from_millis(500)), "the other tenant's phone rang");
+    assert!(!globex.receives("INVITE", Duration::from_millis(500)), "the other tenant's phone rang");
     acme.answer(&mut inc, 200, "OK");
     caller.expect(&mut out, 200);
     caller.hang_up(&mut out);
-    acme.ended(&inc);
+    acme.await_bye(&inc);
     assert_eq!(DEMO.cdr(&caller.account, &ours.number)["tenant"], "acme");
     assert!(DEMO.cdrs(1, &theirs, &ours.number).is_empty());
 }
 
 #[test]
-fn a_phone_can_not_call_into_another_tenants_domain_as_its_own() {
-    let (ours, theirs) = DEMO.twins();
+fn a_phone_cannot_call_extensions_in_another_tenants_domain() {
+    let (ours, theirs) = DEMO.same_number_accounts();
     let mut acme = Phone::registered(&DEMO, &ours, 1);
     let mut globex = Phone::registered(&DEMO, &theirs, 2);
     DEMO.await_registrations(1, &theirs, 1);
     let mut out = acme.call_uri(&format!("sip:{}@{}", theirs.number, theirs.domain));
-    let refusal = acme.response(&mut out, 200);
+    let refusal = acme.await_response(&mut out, 200);
     assert!(refusal.status().is_some_and(|status| status >= 400), "{}", refusal.start);
-    assert!(!globex.hears("INVITE", Duration::from_millis(500)), "the other tenant's phone rang");
+    assert!(!globex.receives("INVITE", Duration::from_millis(500)), "the other tenant's phone rang");
 }
 
 /// Gives each of the two accounts a DID.
@@ -50,7 +50,7 @@ fn give_numbers(demo: &Demo, ours: &Account, theirs: &Account) {
         serde_json::json!({"name": account.tenant, "numbers": [{"number": number, "to": to}]})
     });
     let body = serde_json::json!({ "tenants": numbers });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 }
 
@@ -60,33 +60,39 @@ const THEIRS: &str = "+493012345678";
 #[test]
 fn a_phone_of_another_tenant_rings_once_when_the_node_of_both_calls_dies() {
     let demo = Demo::start();
-    let (ours, theirs) = demo.twins();
+    let (ours, theirs) = demo.same_number_accounts();
     give_numbers(&demo, &ours, &theirs);
     let (mut acme, mut globex) = (Phone::registered(&demo, &ours, 1), Phone::registered(&demo, &theirs, 2));
     demo.await_registrations(1, &theirs, 1);
     let mut out = acme.call(THEIRS);
-    let before = globex.rings();
+    let before = globex.ring_incoming();
     eventually(SOON, "both calls are committed", || (demo.items(3, "/v1/calls").len() == 2).then_some(()));
     demo.kill(1);
-    acme.turn_to(demo.sip(2));
-    let mut inc = globex.rings();
-    globex.refuse_cancelled(&before);
+    acme.set_server(demo.sip(2));
+    let mut inc = globex.ring_incoming();
+    globex.send_487(&before);
     globex.answer(&mut inc, 200, "OK");
     acme.expect(&mut out, 200);
-    assert!(!globex.hears("INVITE", Duration::from_secs(2)), "the phone rang a second time");
+    assert!(!globex.receives("INVITE", Duration::from_secs(2)), "the phone rang a second time");
     acme.hang_up(&mut out);
-    globex.ended(&inc);
+    globex.await_bye(&inc);
 }
 
 /// Sends a re-INVITE and returns it as the other phone receives it. Retries after 491, which occurs while the two
 /// on-net calls are still negotiating with each other.
-fn passes_on(one: &mut Phone, call: &mut Call, other: &mut Phone, to: &Call, direction: &str) -> Message {
+fn reinvite_through(
+    one: &mut Phone,
+    call: &mut Call,
+    other: &mut Phone,
+    to: &Call,
+    direction: &str,
+) -> Message {
     let answering = if direction == "sendonly" { "recvonly" } else { "sendrecv" };
     eventually(SOON, "the re-INVITE is passed on", || {
         let sdp = one.sdp(direction);
-        one.propose(call, &sdp);
+        one.send_reinvite(call, &sdp);
         let Some(invite) = other.next(Duration::from_secs(1), |m| m.method() == Some("INVITE")) else {
-            assert_eq!(one.response(call, 200).status(), Some(491));
+            assert_eq!(one.await_response(call, 200).status(), Some(491));
             return None;
         };
         let mut again = Call { leg: to.leg.clone(), invite };
@@ -98,52 +104,52 @@ fn passes_on(one: &mut Phone, call: &mut Call, other: &mut Phone, to: &Call, dir
 }
 
 #[test]
-fn who_waits_for_another_tenants_phone_is_fetched_back_after_their_node_died() {
+fn a_held_on_net_call_is_resumed_after_a_takeover() {
     let demo = Demo::start();
-    let (ours, theirs) = demo.twins();
+    let (ours, theirs) = demo.same_number_accounts();
     give_numbers(&demo, &ours, &theirs);
     let (mut acme, mut globex) = (Phone::registered(&demo, &ours, 1), Phone::registered(&demo, &theirs, 2));
     demo.await_registrations(1, &theirs, 1);
     let mut out = acme.call(THEIRS);
-    let mut inc = globex.rings();
+    let mut inc = globex.ring_incoming();
     globex.answer(&mut inc, 200, "OK");
     acme.expect(&mut out, 200);
-    globex.acknowledged(&inc);
-    let held = passes_on(&mut globex, &mut inc, &mut acme, &out, "sendonly");
+    globex.await_ack(&inc);
+    let held = reinvite_through(&mut globex, &mut inc, &mut acme, &out, "sendonly");
     assert!(held.body.contains("a=sendonly"), "{}", held.body);
 
     demo.kill(1);
-    acme.turn_to(demo.sip(2));
-    for (phone, call, says) in [(&mut acme, &mut out, "recvonly"), (&mut globex, &mut inc, "sendonly")] {
+    acme.set_server(demo.sip(2));
+    for (phone, call, direction) in [(&mut acme, &mut out, "recvonly"), (&mut globex, &mut inc, "sendonly")] {
         let mut again = phone.incoming();
         again.leg = call.leg.clone();
-        let sdp = phone.sdp(says);
+        let sdp = phone.sdp(direction);
         phone.answer_with(&mut again, &sdp);
-        phone.acknowledged(&again);
+        phone.await_ack(&again);
         call.leg.refresh(&again.invite);
     }
-    let resumed = passes_on(&mut globex, &mut inc, &mut acme, &out, "sendrecv");
+    let resumed = reinvite_through(&mut globex, &mut inc, &mut acme, &out, "sendrecv");
     assert!(resumed.body.contains("a=sendrecv"), "{}", resumed.body);
     acme.hang_up(&mut out);
-    globex.ended(&inc);
+    globex.await_bye(&inc);
 }
 
 #[test]
-fn an_outside_number_of_another_tenant_rings_there_and_each_has_a_record() {
-    let (ours, theirs) = DEMO.twins();
+fn an_on_net_call_to_a_did_rings_the_other_tenant_and_both_get_a_cdr() {
+    let (ours, theirs) = DEMO.same_number_accounts();
     give_numbers(&DEMO, &ours, &theirs);
     let mut acme = Phone::registered(&DEMO, &ours, 1);
     let mut globex = Phone::registered(&DEMO, &theirs, 2);
     DEMO.await_registrations(1, &theirs, 1);
 
     let mut out = acme.call(THEIRS);
-    let mut inc = globex.rings();
+    let mut inc = globex.ring_incoming();
     let shown = inc.invite.get("From").unwrap_or_default().to_owned();
     assert!(shown.contains(OURS) && !shown.contains(&format!("sip:{}@", ours.number)), "{shown}");
     globex.answer(&mut inc, 200, "OK");
     acme.expect(&mut out, 200);
     acme.hang_up(&mut out);
-    globex.ended(&inc);
+    globex.await_bye(&inc);
     DEMO.await_no_calls(&ours);
     let cdr = DEMO.cdr(&ours, THEIRS);
     assert_eq!((&cdr["direction"], &cdr["status"]), (&"outbound".into(), &"answered".into()), "{cdr}");
@@ -158,8 +164,8 @@ fn an_outside_number_of_another_tenant_rings_there_and_each_has_a_record() {
 }
 
 #[test]
-fn a_password_of_one_tenant_opens_nothing_in_the_other() {
-    let (ours, theirs) = DEMO.twins();
+fn a_password_of_one_tenant_is_rejected_in_another() {
+    let (ours, theirs) = DEMO.same_number_accounts();
     let mut mixed = theirs.clone();
     mixed.password = ours.password;
     let mut phone = Phone::new(&DEMO, &mixed, 1);
@@ -168,8 +174,8 @@ fn a_password_of_one_tenant_opens_nothing_in_the_other() {
 }
 
 #[test]
-fn lists_of_a_tenant_hold_nothing_of_the_other() {
-    let (ours, theirs) = DEMO.twins();
+fn a_tenants_listings_show_no_other_tenant() {
+    let (ours, theirs) = DEMO.same_number_accounts();
     let _acme = Phone::registered(&DEMO, &ours, 1);
     DEMO.await_registrations(3, &ours, 1);
     DEMO.await_registrations(3, &theirs, 0);
@@ -178,9 +184,9 @@ fn lists_of_a_tenant_hold_nothing_of_the_other() {
 }
 
 #[test]
-fn what_a_file_leaves_out_stays_and_prune_says_what_goes_and_waits_for_its_calls() {
-    let (_, caller) = DEMO.twins();
-    let (_, callee) = DEMO.twins();
+fn apply_keeps_omitted_resources_and_prune_removes_them_once_their_calls_end() {
+    let (_, caller) = DEMO.same_number_accounts();
+    let (_, callee) = DEMO.same_number_accounts();
     let mut file = DEMO.json(1, &["export"]);
     for tenant in file["tenants"].as_array_mut().expect("tenants") {
         let ours = tenant["name"] == callee.tenant.as_str();
@@ -204,10 +210,10 @@ fn what_a_file_leaves_out_stays_and_prune_says_what_goes_and_waits_for_its_calls
     assert!(code == 1 && error.contains("cannot delete resources that have active calls"), "{error}");
 
     a.hang_up(&mut out);
-    b.ended(&inc);
+    b.await_bye(&inc);
     DEMO.await_no_calls(&caller);
-    let (code, told, first) = apply(&["--prune"]);
-    assert_eq!((code, told), (0, format!("{gone}\n1 changed\n")));
+    let (code, stdout, first) = apply(&["--prune"]);
+    assert_eq!((code, stdout), (0, format!("{gone}\n1 changed\n")));
     assert!(first.contains(&gone[2..]), "{first}");
     DEMO.await_registrations(3, &callee, 0);
 }

@@ -10,11 +10,11 @@ use std::process::Command;
 use std::time::Duration;
 
 /// The subject and alternative names of the certificate that a node presents.
-fn shown(at: SocketAddrV4) -> Option<String> {
+fn presented_names(at: SocketAddrV4) -> Option<String> {
     let script = "openssl s_client -connect \"$0\" </dev/null 2>/dev/null | openssl x509 -noout -subject -ext subjectAltName";
-    let said = Command::new("sh").args(["-c", script, &at.to_string()]).output().ok()?;
-    let said = String::from_utf8_lossy(&said.stdout).into_owned();
-    (!said.is_empty()).then_some(said)
+    let output = Command::new("sh").args(["-c", script, &at.to_string()]).output().ok()?;
+    let output = String::from_utf8_lossy(&output.stdout).into_owned();
+    (!output.is_empty()).then_some(output)
 }
 
 /// Writes a self-signed certificate for this name and address. A node loads it at start or at its next check.
@@ -49,7 +49,7 @@ pub(crate) fn with_its_certificate(demo: Demo) -> Demo {
 
 /// The carrier uses TLS and SRTP, and presents a certificate for its IP address that the nodes trust.
 #[test]
-fn a_carrier_is_reached_by_tls_with_encrypted_sound_and_again_by_the_next_node() {
+fn a_trunk_call_over_tls_and_srtp_survives_a_takeover() {
     let (net, number) = (subnet(), "+442071234567");
     let dir = scratch(&format!("carrier-{net}"));
     let at = SocketAddrV4::new([127, 0, net, 91].into(), 5060);
@@ -58,23 +58,28 @@ fn a_carrier_is_reached_by_tls_with_encrypted_sound_and_again_by_the_next_node()
     let whole = dir.join("whole.pem");
     std::fs::write(&whole, read("cert.pem") + &read("key.pem")).expect("a file");
     let trusted = format!("SSL_CERT_FILE={}", dir.join("cert.pem").display());
-    let demo = Demo::start_anew_as(net, &vec![trusted]);
+    let demo = Demo::start_new_with_env(net, &vec![trusted]);
     let trunk = serde_json::json!({"trunks": [{"name": "carrier", "proxy": format!("sips:{}", at.ip()), "prefixes": ["+"],
         "srtp": true, "codecs": ["PCMA"], "headers": {"X-Account": "4711"}}]});
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &trunk.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &trunk.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let (low, high) = (500.0, 1300.0);
-    let carrier = Baresip::start_outside(at.into(), (number, "PCMA"), Some(&whole), high);
+    let carrier = Baresip::start_pstn(at.into(), (number, "PCMA"), Some(&whole), high);
     let ann = demo.account();
     let caller = Baresip::start(&ann, demo.host(), demo.sip(1), low);
     demo.await_registrations(1, &ann, 1);
     caller.command("dial", &format!("sip:{number}@{}", ann.domain));
     let both_hear = |seconds: f64| {
-        for (phone, others) in [(&caller, high), (&carrier, low)] {
+        for (phone, remote_tone) in [(&caller, high), (&carrier, low)] {
             let heard = eventually(Duration::from_secs(20), "audio", || {
-                phone.heard().filter(|heard| heard.seconds_of_sound() > seconds)
+                phone.received_audio().filter(|heard| heard.seconds_of_audio() > seconds)
             });
-            assert!(heard.share(others) > 0.8, "the remote tone: {}\n{}", heard.share(others), phone.log());
+            assert!(
+                heard.energy_share(remote_tone) > 0.8,
+                "the remote tone: {}\n{}",
+                heard.energy_share(remote_tone),
+                phone.log()
+            );
         }
     };
     both_hear(3.0);
@@ -85,7 +90,7 @@ fn a_carrier_is_reached_by_tls_with_encrypted_sound_and_again_by_the_next_node()
     );
 
     demo.kill(1);
-    let before = caller.heard().map_or(0.0, |heard| heard.seconds_of_sound());
+    let before = caller.received_audio().map_or(0.0, |heard| heard.seconds_of_audio());
     both_hear(before + 4.0);
     carrier.hang_up();
     demo.await_no_calls(&ann);
@@ -95,7 +100,7 @@ fn a_carrier_is_reached_by_tls_with_encrypted_sound_and_again_by_the_next_node()
 fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile() {
     let mut demo = Demo::start();
     let secure = |demo: &Demo, node| SocketAddrV4::new(*demo.sip(node).ip(), 5061);
-    let own = shown(secure(&demo, 1)).expect("the cluster's default certificate");
+    let own = presented_names(secure(&demo, 1)).expect("the cluster's default certificate");
     assert!(own.contains("tandem.internal"), "{own}");
 
     let folder = demo.dir.join("n1");
@@ -116,24 +121,32 @@ fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile(
         demo.items(2, "/v1/tenants/acme/calls").iter().any(|call| call["state"] == "answered").then_some(())
     });
 
-    assert!(shown(secure(&demo, 1)).is_some_and(|shown| shown.contains("sip.first.example")));
+    assert!(
+        presented_names(secure(&demo, 1))
+            .is_some_and(|presented_names| presented_names.contains("sip.first.example"))
+    );
     certificate(&folder, "sip.second.example", demo.sip(1));
     eventually(Duration::from_secs(20), "new connections get the new certificate", || {
-        shown(secure(&demo, 1))?.contains("sip.second.example").then_some(())
+        presented_names(secure(&demo, 1))?.contains("sip.second.example").then_some(())
     });
-    for (phone, others) in [(&caller, high), (&callee, low)] {
+    for (phone, remote_tone) in [(&caller, high), (&callee, low)] {
         let heard = eventually(Duration::from_secs(20), "three seconds of audio", || {
-            phone.heard().filter(|heard| heard.seconds_of_sound() > 3.0)
+            phone.received_audio().filter(|heard| heard.seconds_of_audio() > 3.0)
         });
-        assert!(heard.share(others) > 0.8, "the remote tone: {}\n{}", heard.share(others), phone.log());
+        assert!(
+            heard.energy_share(remote_tone) > 0.8,
+            "the remote tone: {}\n{}",
+            heard.energy_share(remote_tone),
+            phone.log()
+        );
     }
     caller.hang_up();
     demo.await_no_calls(&a);
 
     let (code, ladder, error) = demo.cli(2, &["sip", "trace", "--number", &a.number, "--full"]);
     assert_eq!(code, 0, "{error}");
-    for said in ["Tandem", "REGISTER", "INVITE", "200 OK", "BYE", " n1 ", " n3 ", "response=\"***\""] {
-        assert!(ladder.contains(said), "no {said} in:\n{ladder}");
+    for output in ["Tandem", "REGISTER", "INVITE", "200 OK", "BYE", " n1 ", " n3 ", "response=\"***\""] {
+        assert!(ladder.contains(output), "no {output} in:\n{ladder}");
     }
     assert_eq!(ladder.matches("response=\"").count(), ladder.matches("response=\"***\"").count());
 }

@@ -43,7 +43,7 @@ const OUTCOMES: &[(u16, &[&str])] = &[
     (SILENCE, &["headers_without_end", "line_too_long", "space_in_header_name", "too_many_headers"]),
 ];
 /// These messages are answered only over UDP. A datagram delimits a message, but a stream relies on Content-Length.
-const OF_DATAGRAMS: [(u16, &str); 2] = [(401, "invite_of_rfc_2543"), (400, "content_length_too_long")];
+const UDP_ONLY: [(u16, &str); 2] = [(401, "invite_of_rfc_2543"), (400, "content_length_too_long")];
 
 /// The time to wait for a response that must not arrive.
 const WAIT: Duration = Duration::from_millis(700);
@@ -56,10 +56,9 @@ fn each_torture_message_has_its_right_outcome_in_a_datagram_and_octet_by_octet()
         let all = OUTCOMES.iter().flat_map(|(status, names)| names.iter().map(|name| (*status, *name)));
         all.chain(more.iter().copied()).map(|(status, name)| (name.to_owned(), status)).collect()
     };
-    let (by_udp, by_tcp) =
-        (expected(&OF_DATAGRAMS), expected(&OF_DATAGRAMS.map(|(_, name)| (SILENCE, name))));
+    let (by_udp, by_tcp) = (expected(&UDP_ONLY), expected(&UDP_ONLY.map(|(_, name)| (SILENCE, name))));
     let (udp, tcp) = std::thread::scope(|scope| {
-        let asks: Vec<_> = files
+        let senders: Vec<_> = files
             .iter()
             .zip(10..)
             .map(|((name, message), host)| {
@@ -67,13 +66,14 @@ fn each_torture_message_has_its_right_outcome_in_a_datagram_and_octet_by_octet()
                 let (from, to) = (SocketAddrV4::new([a, b, c, host].into(), 5060), demo.sip(1));
                 let [by_udp, by_tcp] =
                     [&by_udp, &by_tcp].map(|wanted| if wanted[name] == SILENCE { WAIT } else { SOON });
-                let ask = scope.spawn(move || {
+                let sender = scope.spawn(move || {
                     (in_a_datagram(message, from, to, by_udp), octet_by_octet(message, to, by_tcp))
                 });
-                (name.clone(), ask)
+                (name.clone(), sender)
             })
             .collect();
-        let answers = asks.into_iter().map(|(name, ask)| (name, ask.join().expect("the sender thread")));
+        let answers =
+            senders.into_iter().map(|(name, sender)| (name, sender.join().expect("the sender thread")));
         let (mut udp, mut tcp) = (BTreeMap::new(), BTreeMap::new());
         for (name, answer) in answers {
             udp.insert(name.clone(), answer.0);
@@ -83,10 +83,10 @@ fn each_torture_message_has_its_right_outcome_in_a_datagram_and_octet_by_octet()
     });
     assert_eq!(udp, by_udp, "in a datagram");
     assert_eq!(tcp, by_tcp, "octet by octet");
-    what_comes_before_garbage_is_answered(&files["branch_is_only_the_cookie"], demo.sip(1));
+    assert_request_before_garbage_is_answered(&files["branch_is_only_the_cookie"], demo.sip(1));
 }
 
-fn what_comes_before_garbage_is_answered(request: &[u8], to: SocketAddrV4) {
+fn assert_request_before_garbage_is_answered(request: &[u8], to: SocketAddrV4) {
     let mut connection = TcpStream::connect(to).expect("the node listens");
     connection.write_all(&[request, b"\x00\x01garbage\r\n\r\n\r\n"].concat()).expect("written");
     assert_eq!(status(&all(&mut connection, SOON)), 200);

@@ -4,22 +4,22 @@
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::{Call, Phone};
-use crate::support::rtp::{self, End};
-use crate::support::talk::Talk;
+use crate::support::rtp::{self, RtpEndpoint};
+use crate::support::talk::ConnectedCall;
 use crate::support::{SOON, eventually};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 use tandem_phones::message::tag_of;
 
 /// The caller, callee and status of each CDR, sorted.
-fn told(demo: &Demo, count: usize) -> Vec<String> {
-    let told = |cdr: &serde_json::Value| format!("{} {} {}", cdr["from"], cdr["to"], cdr["status"]);
-    let mut told: Vec<String> = eventually(SOON, "the CDRs", || {
+fn observed(demo: &Demo, count: usize) -> Vec<String> {
+    let observed = |cdr: &serde_json::Value| format!("{} {} {}", cdr["from"], cdr["to"], cdr["status"]);
+    let mut observed: Vec<String> = eventually(SOON, "the CDRs", || {
         let cdrs = demo.items(1, "/v1/cdrs");
-        (cdrs.len() == count).then(|| cdrs.iter().map(told).collect())
+        (cdrs.len() == count).then(|| cdrs.iter().map(observed).collect())
     });
-    told.sort();
-    told.into_iter().map(|line| line.replace('"', "")).collect()
+    observed.sort();
+    observed.into_iter().map(|line| line.replace('"', "")).collect()
 }
 
 fn three_phones(demo: &Demo) -> ([Account; 3], [Phone; 3]) {
@@ -32,115 +32,119 @@ fn three_phones(demo: &Demo) -> ([Account; 3], [Phone; 3]) {
 }
 
 #[test]
-fn a_callee_puts_the_caller_through_by_his_phones_button() {
+fn a_callee_makes_a_blind_transfer_with_refer() {
     let demo = Demo::start();
     let ([a, b, c], [ann, ben, mut carla]) = three_phones(&demo);
-    let Talk { mut caller, mut out, callee: mut ben, mut inc, .. } = Talk::between(ann, ben);
-    ben.acknowledged(&inc);
+    let ConnectedCall { mut caller, mut out, callee: mut ben, mut inc, .. } =
+        ConnectedCall::between(ann, ben);
+    ben.await_ack(&inc);
     ben.refer(&mut inc, &format!("<sip:{}@{}>", c.number, c.domain));
-    let mut ring = carla.rings();
+    let mut ring = carla.ring_incoming();
     assert!(ring.invite.get("From").is_some_and(|from| from.contains(&format!("sip:{}@", a.number))));
     carla.answer(&mut ring, 200, "OK");
-    ben.is_notified("SIP/2.0 200 ");
+    ben.await_refer_notify("SIP/2.0 200 ");
     // The two BYEs cross, as they do with real phones. The other parties are not affected.
     assert_eq!(ben.bye(&mut inc).status(), Some(200));
-    let bye = ben.request("BYE");
+    let bye = ben.await_request("BYE");
     ben.reply(&bye, 200, "OK");
-    assert!(!caller.hears("BYE", Duration::from_millis(300)));
+    assert!(!caller.receives("BYE", Duration::from_millis(300)));
     caller.hang_up(&mut out);
-    carla.ended(&ring);
+    carla.await_bye(&ring);
     let line = |to: &Account| format!("{} {} answered", a.number, to.number);
-    assert_eq!(told(&demo, 2), [line(&b), line(&c)]);
+    assert_eq!(observed(&demo, 2), [line(&b), line(&c)]);
 }
 
 /// Ann calls Ben, who consults Carla and transfers Ann to her. Returns Ann's call and Carla's consultation call, each
 /// with its RTP destination.
-fn asked_first([ann, ben, carla]: [&mut Phone; 3]) -> [(Call, SocketAddrV4); 2] {
+fn attended_transfer([ann, ben, carla]: [&mut Phone; 3]) -> [(Call, SocketAddrV4); 2] {
     let mut out = ann.call(&ben.account.number);
     let mut inc = ben.incoming();
     ben.answer(&mut inc, 200, "OK");
     let answer = ann.expect(&mut out, 200);
-    ben.acknowledged(&inc);
-    let mut asks = ben.call(&carla.account.number);
-    let mut asked = carla.incoming();
-    carla.answer(&mut asked, 200, "OK");
-    ben.expect(&mut asks, 200);
-    carla.acknowledged(&asked);
-    let theirs = tag_of(&asks.leg.remote).expect("the switch's tag");
-    let tags = format!("to-tag%3D{theirs}%3Bfrom-tag%3D{}", asks.leg.tag());
-    let (to, call_id) = (&carla.account, asks.leg.call_id.replace('@', "%40"));
+    ben.await_ack(&inc);
+    let mut consultation = ben.call(&carla.account.number);
+    let mut consulted = carla.incoming();
+    carla.answer(&mut consulted, 200, "OK");
+    ben.expect(&mut consultation, 200);
+    carla.await_ack(&consulted);
+    let theirs = tag_of(&consultation.leg.remote).expect("the switch's tag");
+    let tags = format!("to-tag%3D{theirs}%3Bfrom-tag%3D{}", consultation.leg.tag());
+    let (to, call_id) = (&carla.account, consultation.leg.call_id.replace('@', "%40"));
     ben.refer(&mut inc, &format!("<sip:{}@{}?Replaces={call_id}%3B{tags}>", to.number, to.domain));
-    let there = Call::audio_of(&asked.invite);
-    [(out, Call::audio_of(&answer)), (asked, there)]
+    let there = Call::rtp_address_of(&consulted.invite);
+    [(out, Call::rtp_address_of(&answer)), (consulted, there)]
 }
 
 #[test]
-fn who_asked_first_puts_the_caller_through_to_the_one_he_asked() {
+fn an_attended_transfer_replaces_the_consultation_call() {
     let demo = Demo::start();
     let ([a, b, c], [mut ann, mut ben, mut carla]) = three_phones(&demo);
-    let [(mut out, _), (mut asked, _)] = asked_first([&mut ann, &mut ben, &mut carla]);
-    let mut instead = carla.incoming();
-    let replaces = instead.invite.get("Replaces").expect("a Replaces header").to_owned();
-    assert!(replaces.starts_with(&asked.leg.call_id) && replaces.contains(asked.leg.tag()), "{replaces}");
-    carla.answer(&mut instead, 200, "OK");
-    let answer = carla.bye(&mut asked);
+    let [(mut out, _), (mut consulted, _)] = attended_transfer([&mut ann, &mut ben, &mut carla]);
+    let mut replacement = carla.incoming();
+    let replaces = replacement.invite.get("Replaces").expect("a Replaces header").to_owned();
+    assert!(
+        replaces.starts_with(&consulted.leg.call_id) && replaces.contains(consulted.leg.tag()),
+        "{replaces}"
+    );
+    carla.answer(&mut replacement, 200, "OK");
+    let answer = carla.bye(&mut consulted);
     assert_eq!(answer.status(), Some(200));
-    ben.is_notified("SIP/2.0 200 ");
+    ben.await_refer_notify("SIP/2.0 200 ");
     for _ in 0..2 {
-        let bye = ben.request("BYE");
+        let bye = ben.await_request("BYE");
         ben.reply(&bye, 200, "OK");
     }
     ann.hang_up(&mut out);
-    carla.ended(&instead);
+    carla.await_bye(&replacement);
     let line = |from: &Account, to: &Account| format!("{} {} answered", from.number, to.number);
-    assert_eq!(told(&demo, 3), [line(&a, &b), line(&a, &c), line(&b, &c)]);
+    assert_eq!(observed(&demo, 3), [line(&a, &b), line(&a, &c), line(&b, &c)]);
 }
 
 /// Tandem then bridges the two calls, and each one fails over independently.
 #[test]
-fn a_phone_that_can_not_take_one_call_for_another_is_put_through_all_the_same() {
+fn an_attended_transfer_works_to_a_phone_without_replaces() {
     let demo = Demo::start();
     let ([a, b, c], [mut ann, mut ben, mut carla]) = three_phones(&demo);
-    let [(mut out, _), (asked, _)] = asked_first([&mut ann, &mut ben, &mut carla]);
-    let mut instead = carla.incoming();
-    assert_eq!(instead.invite.get("Require"), Some("replaces"));
-    carla.answer(&mut instead, 420, "Bad Extension");
-    ben.is_notified("SIP/2.0 200 ");
+    let [(mut out, _), (consulted, _)] = attended_transfer([&mut ann, &mut ben, &mut carla]);
+    let mut replacement = carla.incoming();
+    assert_eq!(replacement.invite.get("Require"), Some("replaces"));
+    carla.answer(&mut replacement, 420, "Bad Extension");
+    ben.await_refer_notify("SIP/2.0 200 ");
     for _ in 0..2 {
-        let bye = ben.request("BYE");
+        let bye = ben.await_request("BYE");
         ben.reply(&bye, 200, "OK");
     }
-    assert!(!carla.hears("BYE", Duration::from_millis(300)), "Carla's call continues");
+    assert!(!carla.receives("BYE", Duration::from_millis(300)), "Carla's call continues");
     demo.kill(2);
-    carla.is_told(&asked);
-    assert!(!ann.hears("INVITE", Duration::from_secs(1)), "Ann's call does not move");
+    carla.accept_takeover_reinvite(&consulted);
+    assert!(!ann.receives("INVITE", Duration::from_secs(1)), "Ann's call does not move");
     ann.hang_up(&mut out);
-    let bye = carla.request("BYE");
+    let bye = carla.await_request("BYE");
     carla.reply(&bye, 200, "OK");
     let line = |from: &Account, to: &Account| format!("{} {} answered", from.number, to.number);
-    assert_eq!(told(&demo, 3), [line(&a, &b), line(&a, &c), line(&b, &c)]);
+    assert_eq!(observed(&demo, 3), [line(&a, &b), line(&a, &c), line(&b, &c)]);
 }
 
 #[test]
-fn a_phone_sends_its_calls_to_another_one() {
+fn a_redirect_forwards_the_call_to_another_extension() {
     let demo = Demo::start();
     let ([a, b, c], [mut ann, mut ben, mut carla]) = three_phones(&demo);
     let mut out = ann.call(&b.number);
     let inc = ben.incoming();
     ben.redirect(&inc, &format!("<sip:{}@{}>", c.number, c.domain));
-    let mut ring = carla.rings();
+    let mut ring = carla.ring_incoming();
     carla.answer(&mut ring, 200, "OK");
     ann.expect(&mut out, 200);
-    carla.acknowledged(&ring);
+    carla.await_ack(&ring);
     ann.hang_up(&mut out);
-    let bye = carla.request("BYE");
+    let bye = carla.await_request("BYE");
     carla.reply(&bye, 200, "OK");
     let line = |to: &Account, status: &str| format!("{} {} {status}", a.number, to.number);
-    assert_eq!(told(&demo, 2), [line(&b, "not_answered"), line(&c, "answered")]);
+    assert_eq!(observed(&demo, 2), [line(&b, "not_answered"), line(&c, "answered")]);
 }
 
 #[test]
-fn somebody_outside_who_was_asked_first_gets_the_caller_and_both_outlive_the_node() {
+fn an_attended_transfer_to_the_pstn_survives_a_takeover() {
     let demo = Demo::start();
     let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, 97, 91), 5060);
     let config = serde_json::json!({
@@ -148,7 +152,7 @@ fn somebody_outside_who_was_asked_first_gets_the_caller_and_both_outlive_the_nod
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"},
                      "numbers": [{"number": "+442075866660", "to": {"extension": "101"}}]}],
     });
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let accounts = [demo.account(), demo.account()];
     let [mut ann, mut ben] = [0, 1].map(|at: usize| Phone::registered(&demo, &accounts[at], 1));
@@ -156,32 +160,35 @@ fn somebody_outside_who_was_asked_first_gets_the_caller_and_both_outlive_the_nod
     let mobile = Account { number: "+49301234567".to_owned(), ..accounts[0].clone() };
     let mut mobile = Phone::at(&mobile, carrier, demo.sip(1));
 
-    let [(mut out, here), (asked, there)] = asked_first([&mut ann, &mut ben, &mut mobile]);
+    let [(mut out, here), (consulted, there)] = attended_transfer([&mut ann, &mut ben, &mut mobile]);
     let talk = |phones: [&Phone; 2], [here, there]: [SocketAddrV4; 2]| {
-        let ends = [End::new(phones[0].audio(), here), End::new(phones[1].audio(), there)];
-        let heard = rtp::talk(&[ends], 0, Duration::from_secs(1));
+        let ends = [
+            RtpEndpoint::new(phones[0].rtp_address(), here),
+            RtpEndpoint::new(phones[1].rtp_address(), there),
+        ];
+        let heard = rtp::exchange_rtp(&[ends], 0, Duration::from_secs(1));
         // The first packets may arrive before the other end is latched.
         assert!(heard[0].lost <= 5, "{heard:?}");
     };
-    ben.is_notified("SIP/2.0 200 ");
+    ben.await_refer_notify("SIP/2.0 200 ");
     for _ in 0..2 {
-        let bye = ben.request("BYE");
+        let bye = ben.await_request("BYE");
         ben.reply(&bye, 200, "OK");
     }
-    assert!(!mobile.hears("INVITE", Duration::from_millis(300)), "the carrier gets no re-INVITE");
+    assert!(!mobile.receives("INVITE", Duration::from_millis(300)), "the carrier gets no re-INVITE");
     talk([&ann, &mobile], [here, there]);
     // This node owns both calls.
     demo.kill(1);
-    ann.turn_to(demo.sip(2));
-    mobile.turn_to(demo.sip(2));
-    let told = [ann.is_told(&out), mobile.is_told(&asked)];
-    talk([&ann, &mobile], told.each_ref().map(Call::audio_of));
+    ann.set_server(demo.sip(2));
+    mobile.set_server(demo.sip(2));
+    let observed = [ann.accept_takeover_reinvite(&out), mobile.accept_takeover_reinvite(&consulted)];
+    talk([&ann, &mobile], observed.each_ref().map(Call::rtp_address_of));
     ann.hang_up(&mut out);
-    assert!(mobile.hears("BYE", SOON));
+    assert!(mobile.receives("BYE", SOON));
 }
 
 #[test]
-fn a_phone_without_a_transfer_button_does_it_by_keys() {
+fn a_phone_without_refer_transfers_by_dtmf() {
     let demo = Demo::start();
     let accounts = [demo.account(), demo.account(), demo.account()];
     let [a, b, c] = &accounts;
@@ -192,7 +199,7 @@ fn a_phone_without_a_transfer_button_does_it_by_keys() {
     ann.dial(b);
     let hears = |phone: &Baresip, tone: f64| {
         eventually(Duration::from_secs(15), "audio", || {
-            phone.heard().filter(|heard| heard.last_second().share(tone) > 0.8)
+            phone.received_audio().filter(|heard| heard.last_second().energy_share(tone) > 0.8)
         });
     };
     hears(&ben, tones[0]);
@@ -205,5 +212,5 @@ fn a_phone_without_a_transfer_button_does_it_by_keys() {
     ann.hang_up();
     demo.await_no_calls(a);
     let line = |to: &Account| format!("{} {} answered", a.number, to.number);
-    assert_eq!(told(&demo, 2), [line(b), line(c)]);
+    assert_eq!(observed(&demo, 2), [line(b), line(c)]);
 }

@@ -25,7 +25,7 @@ fn registers(phone: &mut Phone) -> Option<u16> {
 }
 
 #[test]
-fn an_invite_without_a_proof_is_answered_once_and_briefly() {
+fn an_unauthenticated_invite_gets_one_short_response() {
     // All but the first are rejected before any challenge.
     for (host, forwards, tag, require, status) in [
         (201, "70", "", None, 401),
@@ -62,7 +62,7 @@ fn invite(phone: &mut Phone, (forwards, tag, require): (&str, &str, Option<&str>
 }
 
 #[test]
-fn support_sees_at_once_why_a_phone_does_not_register() {
+fn failed_registrations_are_listed_with_their_reason() {
     let account = DEMO.account();
     let lost = Account { domain: "pbx.local".into(), ..account.clone() };
     assert_eq!(registers(&mut phone(202, &lost, &account.password)), Some(403));
@@ -79,38 +79,38 @@ fn support_sees_at_once_why_a_phone_does_not_register() {
 }
 
 #[test]
-fn who_tries_passwords_is_slowed_then_banned_and_his_neighbour_goes_on() {
+fn a_brute_force_source_is_throttled_then_banned_and_its_neighbour_still_works() {
     let (account, neighbour) = (DEMO.account(), DEMO.account());
-    let mut living = phone(204, &neighbour, &neighbour.password);
-    assert_eq!(registers(&mut living), Some(200));
-    let mut guesser = phone(204, &account, "guess-number-0");
+    let mut legitimate = phone(204, &neighbour, &neighbour.password);
+    assert_eq!(registers(&mut legitimate), Some(200));
+    let mut attacker = phone(204, &account, "guess-number-0");
     let mut answered = 0;
-    let banned = || DEMO.items(2, "/v1/bans").into_iter().find(|ban| ban["address"] == living_host(&DEMO));
-    for guess in 0..400 {
-        guesser.account.password = format!("guess-number-{guess}");
-        let contact = guesser.contact();
-        let answer = guesser.try_register(&contact, 600, Duration::from_millis(250));
+    let banned = || DEMO.items(2, "/v1/bans").into_iter().find(|ban| ban["address"] == shared_host(&DEMO));
+    for attempt in 0..400 {
+        attacker.account.password = format!("guess-number-{attempt}");
+        let contact = attacker.contact();
+        let answer = attacker.try_register(&contact, 600, Duration::from_millis(250));
         answered += u32::from(answer.is_some());
         if banned().is_some() {
             break;
         }
     }
     assert!(banned().is_some(), "{answered} failed logins were answered");
-    guesser.account.password.clone_from(&account.password);
-    assert_eq!(registers(&mut guesser), None, "a banned source is dropped despite the password");
-    assert_eq!(registers(&mut living), Some(200), "a registered phone on that host still works");
-    let (code, said, _) = DEMO.cli(3, &["bans", "lift", &living_host(&DEMO)]);
-    assert_eq!((code, said.contains("may ask again")), (0, true));
-    eventually(SOON, "the ban is lifted", || (registers(&mut guesser) == Some(200)).then_some(()));
+    attacker.account.password.clone_from(&account.password);
+    assert_eq!(registers(&mut attacker), None, "a banned source is dropped despite the password");
+    assert_eq!(registers(&mut legitimate), Some(200), "a registered phone on that host still works");
+    let (code, stdout, _) = DEMO.cli(3, &["bans", "lift", &shared_host(&DEMO)]);
+    assert_eq!((code, stdout.contains("may ask again")), (0, true));
+    eventually(SOON, "the ban is lifted", || (registers(&mut attacker) == Some(200)).then_some(()));
 }
 
-fn living_host(demo: &Demo) -> String {
+fn shared_host(demo: &Demo) -> String {
     let [a, b, c, _] = demo.host().octets();
     format!("{a}.{b}.{c}.204")
 }
 
 #[test]
-fn idle_connections_keep_nobody_out_of_the_api() {
+fn idle_connections_do_not_block_the_api() {
     let api = SocketAddrV4::new(*DEMO.sip(1).ip(), 8080);
     let mut idle = Vec::new();
     for _ in 0..1_500 {

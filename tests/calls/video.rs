@@ -2,29 +2,30 @@
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
-use crate::support::talk::Talk;
+use crate::support::talk::ConnectedCall;
 use std::net::{SocketAddrV4, UdpSocket};
 use std::time::Duration;
 
 /// A media socket of the phone in addition to its audio socket.
 fn socket(phone: &Phone, port: u16) -> UdpSocket {
-    let socket = UdpSocket::bind(SocketAddrV4::new(*phone.audio().ip(), port)).expect("a media address");
+    let socket =
+        UdpSocket::bind(SocketAddrV4::new(*phone.rtp_address().ip(), port)).expect("a media address");
     socket.set_read_timeout(Some(Duration::from_secs(5))).expect("a timeout");
     socket
 }
 
-fn with_pictures(phone: &Phone) -> String {
+fn video_sdp(phone: &Phone) -> String {
     format!("{}m=video 40002 RTP/AVP 96\r\na=rtpmap:96 H264/90000\r\n", phone.sdp("sendrecv"))
 }
 
-fn fax(phone: &Phone) -> String {
+fn t38_sdp(phone: &Phone) -> String {
     let sdp = phone.sdp("sendrecv");
     let (session, _) = sdp.split_once("m=audio").expect("an audio line");
     format!("{session}m=audio 0 RTP/AVP 8\r\nm=image 40000 udptl t38\r\na=T38FaxVersion:0\r\n")
 }
 
 /// Tandem's address for the media line of this kind in an SDP body.
-fn told(text: &str, kind: &str) -> SocketAddrV4 {
+fn media_address(text: &str, kind: &str) -> SocketAddrV4 {
     let word = |of: &str, nth| text.split(of).nth(1).and_then(|rest| rest.split_whitespace().nth(nth));
     let host = word("c=IN IP4", 0).and_then(|host| host.parse().ok());
     let port = word(&format!("m={kind}"), 0).and_then(|port| port.parse().ok()).unwrap_or(0);
@@ -33,7 +34,7 @@ fn told(text: &str, kind: &str) -> SocketAddrV4 {
 }
 
 /// Sends a datagram, and returns what the other side receives.
-fn passes(from: &UdpSocket, to: SocketAddrV4, at: &UdpSocket, datagram: &[u8]) -> Vec<u8> {
+fn relay(from: &UdpSocket, to: SocketAddrV4, at: &UdpSocket, datagram: &[u8]) -> Vec<u8> {
     let mut buffer = [0; 256];
     from.send_to(datagram, to).expect("it is sent");
     let length = at.recv(&mut buffer).expect("the datagram is relayed");
@@ -41,62 +42,63 @@ fn passes(from: &UdpSocket, to: SocketAddrV4, at: &UdpSocket, datagram: &[u8]) -
 }
 
 /// An RTP packet with payload type 96.
-fn picture(sequence: u8) -> Vec<u8> {
+fn video_packet(sequence: u8) -> Vec<u8> {
     [&[0x80, 96, 0, sequence, 0, 0, 0, sequence, 0, 0, 0, 9][..], b"a picture"].concat()
 }
 
 /// Runs an offer/answer exchange between the phones. Returns the address that each one must send to.
-fn agree(
+fn negotiate(
     one: &mut Phone,
     call: &mut Call,
     other: &mut Phone,
     to: &mut Call,
     kind: &str,
-    say: fn(&Phone) -> String,
+    make_sdp: fn(&Phone) -> String,
 ) -> [SocketAddrV4; 2] {
-    one.propose(call, &say(one));
+    one.send_reinvite(call, &make_sdp(one));
     let mut again = other.incoming();
     again.leg = to.leg.clone();
-    let sdp = say(other);
+    let sdp = make_sdp(other);
     other.answer_with(&mut again, &sdp);
     let answer = one.expect(call, 200);
-    other.acknowledged(&again);
-    [told(&answer.body, kind), told(&again.invite.body, kind)]
+    other.await_ack(&again);
+    [media_address(&answer.body, kind), media_address(&again.invite.body, kind)]
 }
 
 #[test]
-fn pictures_and_a_fax_pass_and_outlive_their_node() {
+fn video_and_t38_are_relayed_across_a_takeover() {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let (ann, ben) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     demo.await_registrations(1, &b, 1);
-    let Talk { caller: mut ann, mut out, callee: mut ben, mut inc, .. } = Talk::between(ann, ben);
-    ben.acknowledged(&inc);
-    let [to_ben, to_ann] = agree(&mut ann, &mut out, &mut ben, &mut inc, "video", with_pictures);
+    let ConnectedCall { caller: mut ann, mut out, callee: mut ben, mut inc, .. } =
+        ConnectedCall::between(ann, ben);
+    ben.await_ack(&inc);
+    let [to_ben, to_ann] = negotiate(&mut ann, &mut out, &mut ben, &mut inc, "video", video_sdp);
     let (anns, bens) = (socket(&ann, 40_002), socket(&ben, 40_002));
-    let heard = passes(&anns, to_ben, &bens, &picture(1));
+    let heard = relay(&anns, to_ben, &bens, &video_packet(1));
     assert_eq!((heard.get(1), heard.get(12..)), (Some(&96), Some(&b"a picture"[..])));
-    passes(&bens, to_ann, &anns, &picture(1));
+    relay(&bens, to_ann, &anns, &video_packet(1));
 
     demo.kill(1);
-    ann.turn_to(demo.sip(2));
+    ann.set_server(demo.sip(2));
     let [to_ben, to_ann] = [(&mut ann, &mut out), (&mut ben, &mut inc)].map(|(phone, call)| {
         let mut again = phone.incoming();
         again.leg = call.leg.clone();
-        let sdp = with_pictures(phone);
+        let sdp = video_sdp(phone);
         phone.answer_with(&mut again, &sdp);
-        phone.acknowledged(&again);
+        phone.await_ack(&again);
         call.leg.refresh(&again.invite);
-        told(&again.invite.body, "video")
+        media_address(&again.invite.body, "video")
     });
-    passes(&anns, to_ben, &bens, &picture(2));
-    passes(&bens, to_ann, &anns, &picture(2));
+    relay(&anns, to_ben, &bens, &video_packet(2));
+    relay(&bens, to_ann, &anns, &video_packet(2));
 
-    let [to_ann, to_ben] = agree(&mut ben, &mut inc, &mut ann, &mut out, "image", fax);
+    let [to_ann, to_ben] = negotiate(&mut ben, &mut inc, &mut ann, &mut out, "image", t38_sdp);
     let (anns, bens) = (socket(&ann, 40_000), socket(&ben, 40_000));
     let datagram = [0, 0, 1, 0xc0, 0];
-    assert_eq!(passes(&anns, to_ben, &bens, &datagram), datagram);
-    assert_eq!(passes(&bens, to_ann, &anns, &datagram), datagram);
+    assert_eq!(relay(&anns, to_ben, &bens, &datagram), datagram);
+    assert_eq!(relay(&bens, to_ann, &anns, &datagram), datagram);
     assert_eq!(ben.bye(&mut inc).status(), Some(200));
-    assert!(ann.hears("BYE", Duration::from_secs(5)));
+    assert!(ann.receives("BYE", Duration::from_secs(5)));
 }

@@ -14,26 +14,28 @@ use std::time::Duration;
 const TONE: f64 = 500.0;
 
 /// A caller who has pressed 2 and is recording a message.
-fn speaking(demo: &Demo, caller: &Account, node: u8) -> Baresip {
+fn start_message(demo: &Demo, caller: &Account, node: u8) -> Baresip {
     let phone = Baresip::start(caller, demo.host(), demo.sip(node), TONE);
     demo.await_registrations(node, caller, 1);
     phone.command("dial", &format!("sip:600@{}", caller.domain));
     let greeting = tone::prompt("leave-a-message");
-    ivr::press(&phone, "2", |heard| heard.holds(&greeting) > 0.8);
+    ivr::send_dtmf_until(&phone, "2", |heard| heard.similarity_to(&greeting) > 0.8);
     // Wait for the rest of the greeting, and the beep.
     sleep(Duration::from_secs(3));
     phone
 }
 
 /// Waits for an MWI NOTIFY with this state. Skips other NOTIFYs, because earlier states are repeated for a while.
-fn lamp_says(phone: &mut Phone, waiting: &str, count: &str) {
-    let says = format!("Messages-Waiting: {waiting}\r\n");
-    let told = phone.next(Duration::from_secs(20), |m| {
-        m.method() == Some("NOTIFY") && m.body.contains(&says) && m.body.contains(&format!(": {count}\r\n"))
+fn await_mwi(phone: &mut Phone, waiting: &str, count: &str) {
+    let expected = format!("Messages-Waiting: {waiting}\r\n");
+    let notify = phone.next(Duration::from_secs(20), |m| {
+        m.method() == Some("NOTIFY")
+            && m.body.contains(&expected)
+            && m.body.contains(&format!(": {count}\r\n"))
     });
-    let told = told.unwrap_or_default();
-    assert_eq!(told.get("Event"), Some("message-summary"), "no {waiting} {count}: {}", Phone::history());
-    phone.reply(&told, 200, "OK");
+    let notify = notify.unwrap_or_default();
+    assert_eq!(notify.get("Event"), Some("message-summary"), "no {waiting} {count}: {}", Phone::history());
+    phone.reply(&notify, 200, "OK");
 }
 
 /// Waits for the only message.
@@ -43,10 +45,10 @@ fn message(demo: &Demo, node: u8) -> Value {
 }
 
 /// Downloads the message's audio from one node.
-fn sound(demo: &Demo, node: u8, message: &Value) -> Recording {
+fn audio(demo: &Demo, node: u8, message: &Value) -> Recording {
     let id = message["id"].as_str().expect("an id");
     let file = scratch(&format!("message-{node}-{id}")).join("message.wav");
-    let bytes = demo.bytes(node, &format!("/v1/tenants/acme/messages/{id}/sound"));
+    let bytes = demo.download(node, &format!("/v1/tenants/acme/messages/{id}/sound"));
     std::fs::write(&file, bytes).expect("a file");
     tone::read(&file).expect("a WAV file")
 }
@@ -55,47 +57,47 @@ fn sound(demo: &Demo, node: u8, message: &Value) -> Recording {
 fn a_caller_leaves_a_message_that_every_node_has() {
     let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
-    ivr::serve(&demo, &desk.number);
+    ivr::apply_menu(&demo, &desk.number);
     let mut phone = Phone::registered(&demo, &desk, 2);
-    let caller = speaking(&demo, &a, 1);
+    let caller = start_message(&demo, &a, 1);
     sleep(Duration::from_secs(4));
     caller.hang_up();
-    lamp_says(&mut phone, "yes", "1/0");
+    await_mwi(&mut phone, "yes", "1/0");
     let message = message(&demo, 1);
     assert_eq!((&message["extension"], &message["from"]), (&desk.number.clone().into(), &a.number.into()));
     assert_eq!((&message["heard"], &message["gaps"]), (&false.into(), &0.into()));
     let seconds = message["seconds"].as_u64().expect("a number");
     assert!((3..=timing::seconds(7)).contains(&seconds), "{message}");
     for node in 1..=3 {
-        let said = sound(&demo, node, &message);
-        assert!(said.share(TONE) > 0.8, "node {node}: {}", said.share(TONE));
-        assert!(said.samples.len() as u64 / 8_000 >= seconds);
+        let recording = audio(&demo, node, &message);
+        assert!(recording.energy_share(TONE) > 0.8, "node {node}: {}", recording.energy_share(TONE));
+        assert!(recording.samples.len() as u64 / 8_000 >= seconds);
     }
 
     // The API marks the message as heard. Then the mailbox owner plays it by phone and deletes it.
     let path = format!("/v1/tenants/acme/messages/{}", message["id"].as_str().expect("an id"));
-    let (code, text) = demo.ask(2, "PUT", &path, r#"{"heard": true}"#).expect("the node answers");
+    let (code, text) = demo.request(2, "PUT", &path, r#"{"heard": true}"#).expect("the node answers");
     assert!(code == 200 && text.contains(r#""heard":true"#), "{text}");
     let owner = Baresip::start(&desk, demo.host(), demo.sip(3), 900.0);
     demo.await_registrations(3, &desk, 2);
     owner.command("dial", &format!("sip:*97@{}", desk.domain));
     eventually(Duration::from_secs(20), "the message is heard", || {
-        let heard = owner.heard().filter(|heard| heard.last_second().share(TONE) > 0.8)?;
+        let heard = owner.received_audio().filter(|heard| heard.last_second().energy_share(TONE) > 0.8)?;
         (heard.samples.len() > 4 * heard.rate as usize).then_some(())
     });
     owner.command("sndcode", "3");
-    lamp_says(&mut phone, "no", "0/0");
+    await_mwi(&mut phone, "no", "0/0");
     eventually(SOON, "the message is deleted", || {
         demo.items(1, "/v1/tenants/acme/messages").is_empty().then_some(())
     });
 }
 
 #[test]
-fn what_was_said_outlives_the_node_that_heard_it() {
+fn a_voicemail_in_progress_survives_a_node_failure() {
     let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
-    ivr::serve(&demo, &desk.number);
-    let caller = speaking(&demo, &a, 1);
+    ivr::apply_menu(&demo, &desk.number);
+    let caller = start_message(&demo, &a, 1);
     sleep(Duration::from_secs(5));
     demo.kill(1);
     // The new owner also accepts the caller's RTP only after three seconds.
@@ -105,8 +107,8 @@ fn what_was_said_outlives_the_node_that_heard_it() {
     assert_eq!(message["gaps"], 1, "{message}");
     let seconds = message["seconds"].as_u64().expect("a number");
     assert!((9..=timing::seconds(15)).contains(&seconds), "{message}");
-    let said = sound(&demo, 3, &message);
-    for part in [said.last_second(), said] {
-        assert!(part.share(TONE) > 0.8, "{}", part.share(TONE));
+    let recording = audio(&demo, 3, &message);
+    for part in [recording.last_second(), recording] {
+        assert!(part.energy_share(TONE) > 0.8, "{}", part.energy_share(TONE));
     }
 }

@@ -4,7 +4,7 @@
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
-use crate::support::web::{self, Asked};
+use crate::support::web::{self, ReceivedRequest};
 use crate::support::{SOON, eventually, ivr, tone};
 use serde_json::{Value, json};
 use std::net::SocketAddr;
@@ -16,10 +16,10 @@ const NUMBER: &str = "5550142";
 const PIN: &str = "90817263";
 
 /// A server that knows one student. Returns its address and the requests that it receives.
-fn school() -> (SocketAddr, Receiver<Asked>) {
-    web::serve(|asked| {
-        let question: Value = serde_json::from_str(&asked.body).expect("a JSON request");
-        let is_known = question["values"] == json!({"number": NUMBER, "pin": PIN});
+fn school() -> (SocketAddr, Receiver<ReceivedRequest>) {
+    web::serve(|request| {
+        let webhook: Value = serde_json::from_str(&request.body).expect("a JSON request");
+        let is_known = webhook["values"] == json!({"number": NUMBER, "pin": PIN});
         let answer = if is_known {
             json!({"outcome": "passed", "values": {"mark": 87}})
         } else {
@@ -41,21 +41,23 @@ fn serve(demo: &Demo, school: SocketAddr) {
             "sorry": {"play": {"prompt": "not-available"}, "then": {"done": "greet"}},
         }}
     ]}]});
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 }
 
 /// Walks through the call flow from its menu until this prompt plays.
-fn ask(caller: &Baresip, prompt: &str) {
-    let asked = tone::prompt("enter-number");
-    ivr::press(caller, "1", |heard| heard.holds(&asked) > 0.8);
+fn query_result(caller: &Baresip, prompt: &str) {
+    let request = tone::prompt("enter-number");
+    ivr::send_dtmf_until(caller, "1", |heard| heard.similarity_to(&request) > 0.8);
     // `*` restarts the entry, in case the menu's digit was received twice.
     for key in format!("*{NUMBER}#{PIN}").chars() {
         caller.command("sndcode", &key.to_string());
         std::thread::sleep(Duration::from_millis(150));
     }
     let answer = tone::prompt(prompt);
-    eventually(Duration::from_secs(20), prompt, || caller.heard().filter(|heard| heard.holds(&answer) > 0.9));
+    eventually(Duration::from_secs(20), prompt, || {
+        caller.received_audio().filter(|heard| heard.similarity_to(&answer) > 0.9)
+    });
 }
 
 /// The files under this folder that contain the text.
@@ -75,27 +77,27 @@ fn files_with(text: &str, folder: &Path) -> Vec<String> {
 }
 
 #[test]
-fn a_student_hears_his_mark_and_his_pin_is_in_no_log() {
+fn a_webhook_result_is_read_out_and_the_pin_is_never_logged() {
     let demo = Demo::start();
     let a = demo.account();
-    let (at, questions) = school();
+    let (at, requests) = school();
     serve(&demo, at);
     let caller = Baresip::start(&a, demo.host(), demo.sip(1), 500.0);
     demo.await_registrations(1, &a, 1);
     caller.command("dial", &format!("sip:600@{}", a.domain));
 
     // Webhooks to internal addresses are blocked unless the provider allows the network.
-    ask(&caller, "not-available");
-    assert!(questions.try_recv().is_err(), "the internal server was contacted");
+    query_result(&caller, "not-available");
+    assert!(requests.try_recv().is_err(), "the internal server was contacted");
     let inner = r#"{"inner_networks": [{"network": "127.0.0.0/8"}]}"#;
-    let (code, text) = demo.ask(2, "POST", "/v1/config", inner).expect("the node answers");
+    let (code, text) = demo.request(2, "POST", "/v1/config", inner).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 
-    ask(&caller, "say-80");
-    let asked = questions.recv_timeout(SOON).expect("a webhook");
-    let question: Value = serde_json::from_str(&asked.body).expect("JSON");
-    assert_eq!((&question["from"], &question["to"]), (&json!(a.number), &json!("600")));
-    assert_eq!(question["values"], json!({"number": NUMBER, "pin": PIN}));
+    query_result(&caller, "say-80");
+    let request = requests.recv_timeout(SOON).expect("a webhook");
+    let webhook: Value = serde_json::from_str(&request.body).expect("JSON");
+    assert_eq!((&webhook["from"], &webhook["to"]), (&json!(a.number), &json!("600")));
+    assert_eq!(webhook["values"], json!({"number": NUMBER, "pin": PIN}));
     caller.hang_up();
     demo.await_no_calls(&a);
     assert_eq!(files_with(PIN, &demo.dir), Vec::<String>::new());

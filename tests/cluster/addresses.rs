@@ -2,7 +2,7 @@
 //! address with another machine.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
-use crate::support::demo::{Demo, Guarded};
+use crate::support::demo::{ChildGuard, Demo};
 use crate::support::namespace::{ip, isolated};
 use crate::support::phone::Phone;
 use crate::support::{SOON, eventually};
@@ -13,7 +13,7 @@ use std::process::Stdio;
 
 /// Starts a cluster whose nodes hold 192.0.2.N and 2001:db8::N on the interface `lan`, and a carrier. The veth's other
 /// end is `peer`.
-fn cluster() -> (Demo, Phone) {
+fn start_cluster() -> (Demo, Phone) {
     ip("link add lan up type veth peer name peer");
     ip("link set peer up");
     let demo = Demo::start().reconfigured(|node, config| {
@@ -29,7 +29,7 @@ fn cluster() -> (Demo, Phone) {
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "emergency": ["999"]}}],
     }));
     demo.await_applied();
-    (1..=3).for_each(|node| holds(&demo, node, true));
+    (1..=3).for_each(|node| await_addresses(&demo, node, true));
     let carrier = Phone::at(&demo.account(), at, demo.sip(1));
     (demo, carrier)
 }
@@ -40,7 +40,7 @@ fn service_address(node: u8) -> SocketAddrV4 {
 
 /// Waits until both the interface and the node's status show that it holds its addresses, or that it holds none.
 #[track_caller]
-fn holds(demo: &Demo, node: u8, is_held: bool) {
+fn await_addresses(demo: &Demo, node: u8, is_held: bool) {
     let addresses = [format!("192.0.2.{node}"), format!("2001:db8::{node}")];
     eventually(SOON * 2, &format!("n{node} holds its addresses: {is_held}"), || {
         let (on_link, status) =
@@ -52,25 +52,25 @@ fn holds(demo: &Demo, node: u8, is_held: bool) {
 }
 
 /// Kills all other nodes at once, and waits until this node's lease expires.
-fn leave_alone(demo: &Demo, node: u8) {
-    demo.kill_guards(&(1..=3).filter(|other| *other != node).collect::<Vec<_>>());
+fn kill_other_nodes(demo: &Demo, node: u8) {
+    demo.kill_watchdogs(&(1..=3).filter(|other| *other != node).collect::<Vec<_>>());
     eventually(SOON, "the lease expires", || {
         demo.metric(node, "tandem_lease_remaining_seconds").filter(|left| *left == 0.0)
     });
 }
 
-fn has_left_address(demo: &Demo, node: u8) -> bool {
+fn has_released_address(demo: &Demo, node: u8) -> bool {
     let log = std::fs::read_to_string(demo.dir.join(format!("n{node}/tandem.log"))).expect("a log");
     log.contains("has left a service address")
 }
 
 /// Dials 999 at `at`, and checks that both legs use that address in Contact.
 #[track_caller]
-fn emergency_call_connects(demo: &Demo, carrier: &mut Phone, at: SocketAddrV4) {
+fn assert_emergency_call_connects(demo: &Demo, carrier: &mut Phone, at: SocketAddrV4) {
     let mut caller = Phone::at(&demo.account(), SocketAddrV4::new(demo.host(), 5060), at);
-    carrier.turn_to(at);
+    carrier.set_server(at);
     let mut out = caller.call("999");
-    let mut inc = carrier.rings();
+    let mut inc = carrier.ring_incoming();
     carrier.answer(&mut inc, 200, "OK");
     let answer = caller.expect(&mut out, 200);
     for message in [&answer, &inc.invite] {
@@ -80,45 +80,45 @@ fn emergency_call_connects(demo: &Demo, carrier: &mut Phone, at: SocketAddrV4) {
         );
     }
     caller.hang_up(&mut out);
-    carrier.ended(&inc);
+    carrier.await_bye(&inc);
 }
 
 #[test]
 fn the_only_node_of_a_site_keeps_its_address_and_takes_emergency_calls() {
     isolated(|| {
-        let (demo, mut carrier) = cluster();
-        leave_alone(&demo, 3);
-        emergency_call_connects(&demo, &mut carrier, service_address(3));
-        holds(&demo, 3, true);
+        let (demo, mut carrier) = start_cluster();
+        kill_other_nodes(&demo, 3);
+        assert_emergency_call_connects(&demo, &mut carrier, service_address(3));
+        await_addresses(&demo, 3, true);
         assert_eq!(demo.member(3, 1).expect("n1")["addresses"], json!([]), "a lost node holds nothing");
-        assert!(!has_left_address(&demo, 3));
+        assert!(!has_released_address(&demo, 3));
     });
 }
 
 #[test]
-fn a_node_with_a_neighbour_takes_its_address_back_while_no_other_machine_uses_it() {
+fn a_node_that_shares_its_site_reclaims_its_address_unless_another_host_uses_it() {
     isolated(|| {
-        let (demo, mut carrier) = cluster();
-        leave_alone(&demo, 1);
-        eventually(SOON, "n1 first releases its addresses", || has_left_address(&demo, 1).then_some(()));
-        holds(&demo, 1, true);
-        emergency_call_connects(&demo, &mut carrier, service_address(1));
+        let (demo, mut carrier) = start_cluster();
+        kill_other_nodes(&demo, 1);
+        eventually(SOON, "n1 first releases its addresses", || has_released_address(&demo, 1).then_some(()));
+        await_addresses(&demo, 1, true);
+        assert_emergency_call_connects(&demo, &mut carrier, service_address(1));
 
         // Another machine answers for the addresses, as n2 would if it had a quorum that n1 cannot reach.
-        let other = other_machine_with(&["192.0.2.1/24", "2001:db8::1/64 nodad"]);
-        holds(&demo, 1, false);
-        emergency_call_connects(&demo, &mut carrier, demo.sip(1));
+        let other = start_other_host(&["192.0.2.1/24", "2001:db8::1/64 nodad"]);
+        await_addresses(&demo, 1, false);
+        assert_emergency_call_connects(&demo, &mut carrier, demo.sip(1));
         drop(other);
     });
 }
 
 /// Moves `peer` into a namespace of its own, with these addresses.
-fn other_machine_with(addresses: &[&str]) -> Guarded {
-    let here = std::process::id();
+fn start_other_host(addresses: &[&str]) -> ChildGuard {
+    let pid = std::process::id();
     let added: String =
         addresses.iter().map(|address| format!("ip address add {address} dev peer && ")).collect();
     let script = format!(
-        "nsenter -t {here} -n ip link set peer netns $$ && ip link set peer up && {added} exec sleep infinity"
+        "nsenter -t {pid} -n ip link set peer netns $$ && ip link set peer up && {added} exec sleep infinity"
     );
-    Guarded::start(Path::new("unshare"), &["--net", "sh", "-c", &script], Stdio::null(), Stdio::inherit())
+    ChildGuard::start(Path::new("unshare"), &["--net", "sh", "-c", &script], Stdio::null(), Stdio::inherit())
 }

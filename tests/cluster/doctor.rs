@@ -5,31 +5,31 @@ use crate::support::demo::Demo;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
-fn found<'a>(checkups: &'a Value, node: &str, check: &str) -> &'a Value {
-    let of_node = checkups.as_array().expect("a list").iter().find(|one| one["node"] == node);
+fn finding<'a>(reports: &'a Value, node: &str, check: &str) -> &'a Value {
+    let report = reports.as_array().expect("a list").iter().find(|item| item["node"] == node);
     let findings =
-        of_node.unwrap_or_else(|| panic!("no report from {node}"))["findings"].as_array().expect("findings");
+        report.unwrap_or_else(|| panic!("no report from {node}"))["findings"].as_array().expect("findings");
     findings
         .iter()
-        .find(|one| one["check"] == check)
+        .find(|item| item["check"] == check)
         .unwrap_or_else(|| panic!("no {check} at {node}: {findings:#?}"))
 }
 
 #[test]
-fn the_doctor_asks_every_node_and_says_what_to_do() {
+fn doctor_checks_every_node_and_gives_advice() {
     let demo = Demo::start();
     let (code, text, error) = demo.cli(2, &["doctor"]);
     assert_eq!(code, 0, "{text}{error}");
     let all: Value = demo.json(2, &["doctor"]);
     for node in ["n1", "n2", "n3"] {
         for check in ["quorum", "clock", "cluster time", "lease", "certificate", "versions", "phones"] {
-            assert_eq!(found(&all, node, check)["level"], "ok", "{check} at {node}: {all:#}");
+            assert_eq!(finding(&all, node, check)["level"], "ok", "{check} at {node}: {all:#}");
         }
         // Disk speed and free space depend on the test machine, so their levels are not checked.
-        assert!(found(&all, node, "disk flush")["what"].as_str().expect("text").contains("ms, at worst"));
-        assert!(found(&all, node, "disk space")["what"].as_str().expect("text").contains("GB free"));
+        assert!(finding(&all, node, "disk flush")["what"].as_str().expect("text").contains("ms, at worst"));
+        assert!(finding(&all, node, "disk space")["what"].as_str().expect("text").contains("GB free"));
     }
-    assert!(found(&all, "n1", "port to n3")["what"].as_str().expect("text").contains("answers in"));
+    assert!(finding(&all, "n1", "port to n3")["what"].as_str().expect("text").contains("answers in"));
 
     demo.kill(3);
     let (code, text, error) = demo.cli(1, &["doctor"]);
@@ -45,9 +45,9 @@ fn the_doctor_asks_every_node_and_says_what_to_do() {
 
     // The CLI times out quickly on a hung node.
     demo.signal(2, "-STOP");
-    let asked = Instant::now();
+    let started = Instant::now();
     let (code, _, error) = demo.cli(2, &["cluster", "status"]);
     demo.signal(2, "-CONT");
     assert!(code == 1 && error.contains("did not answer in time"), "{error}");
-    assert!(asked.elapsed() < Duration::from_secs(12), "{:?}", asked.elapsed());
+    assert!(started.elapsed() < Duration::from_secs(12), "{:?}", started.elapsed());
 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 const LONG: Duration = Duration::from_secs(20);
 
 /// Runs `cluster force-quorum` on n3 and types `answer` at the prompt. Returns the exit code and stderr.
-fn force(demo: &Demo, lost: &[&str], answer: &str) -> (i32, String) {
+fn force_quorum(demo: &Demo, lost: &[&str], answer: &str) -> (i32, String) {
     let config = demo.dir.join("n3/tandem.toml");
     let mut command = Command::new(tandem());
     command.args(["cluster", "force-quorum", "--config"]).arg(config);
@@ -27,19 +27,19 @@ fn force(demo: &Demo, lost: &[&str], answer: &str) -> (i32, String) {
         .expect("tandem starts");
     // The command may already have failed without reading stdin.
     let _ = writeln!(child.stdin.take().expect("stdin"), "{answer}");
-    let done = child.wait_with_output().expect("tandem ends");
-    (done.status.code().unwrap_or(-1), String::from_utf8_lossy(&done.stderr).into_owned())
+    let output = child.wait_with_output().expect("tandem ends");
+    (output.status.code().unwrap_or(-1), String::from_utf8_lossy(&output.stderr).into_owned())
 }
 
 #[test]
-fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones_stay_out() {
+fn force_quorum_makes_the_survivor_a_single_node_cluster_and_keeps_lost_nodes_out() {
     let demo = Demo::start();
     let account = demo.account();
     let _phone = Phone::registered(&demo, &account, 3);
     let id = demo.json(3, &["cluster", "status"])["cluster_id"].as_str().expect("an id").to_owned();
 
-    let (code, said) = force(&demo, &["n1", "n2"], &id);
-    assert!(code == 1 && said.contains("in use by another process"), "n3 runs: {said}");
+    let (code, message) = force_quorum(&demo, &["n1", "n2"], &id);
+    assert!(code == 1 && message.contains("in use by another process"), "n3 runs: {message}");
     demo.kill(3);
     // A call that is never replicated to n3.
     let (a, b) = (demo.account(), demo.account());
@@ -47,20 +47,20 @@ fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones
     demo.await_registrations(1, &b, 1);
     Phone::new(&demo, &a, 1).try_call(&mut callee, Duration::from_secs(5)).expect("n1 and n2 are a quorum");
     eventually(LONG, "its CDR is at n1", || demo.cdrs(1, &a, &b.number).pop());
-    let (code, said) = force(&demo, &["n1", "n2"], &id);
-    assert!(code == 1 && said.contains("it is not lost"), "n1 and n2 run: {said}");
+    let (code, message) = force_quorum(&demo, &["n1", "n2"], &id);
+    assert!(code == 1 && message.contains("it is not lost"), "n1 and n2 run: {message}");
     demo.kill(1);
     demo.kill(2);
-    let (code, said) = force(&demo, &["n1"], &id);
-    assert!(code == 1 && said.contains("n2 votes and was not named as lost"), "{said}");
-    let (code, said) = force(&demo, &["n1", "n2", "n9"], &id);
-    assert!(code == 1 && said.contains("no voter is named n9"), "{said}");
-    let (code, said) = force(&demo, &["n1", "n2"], "yes");
-    assert!(code == 1 && said.contains("nothing was changed"), "{said}");
+    let (code, message) = force_quorum(&demo, &["n1"], &id);
+    assert!(code == 1 && message.contains("n2 votes and was not named as lost"), "{message}");
+    let (code, message) = force_quorum(&demo, &["n1", "n2", "n9"], &id);
+    assert!(code == 1 && message.contains("no voter is named n9"), "{message}");
+    let (code, message) = force_quorum(&demo, &["n1", "n2"], "yes");
+    assert!(code == 1 && message.contains("nothing was changed"), "{message}");
 
-    let (code, said) = force(&demo, &["n1", "n2"], &id);
-    assert_eq!(code, 0, "{said}");
-    assert!(said.contains("its log    ends at position"), "{said}");
+    let (code, message) = force_quorum(&demo, &["n1", "n2"], &id);
+    assert_eq!(code, 0, "{message}");
+    assert!(message.contains("its log    ends at position"), "{message}");
     demo.restart(3);
     let status = eventually(LONG, "n3 is a single-node cluster", || {
         let status = demo.status(3)?;
@@ -78,7 +78,7 @@ fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones
     eventually(LONG, "n3 still has the registration", || {
         demo.items(3, "/v1/registrations")
             .iter()
-            .any(|one| one["number"] == account.number.as_str())
+            .any(|item| item["number"] == account.number.as_str())
             .then_some(())
     });
     let mut other = Phone::new(&demo, &demo.account(), 3);
@@ -101,8 +101,8 @@ fn the_survivor_of_two_lost_nodes_becomes_a_cluster_of_its_own_and_the_lost_ones
     demo.restart(1);
     eventually(LONG, "the restarted n1 stops itself", || {
         let log = std::fs::read_to_string(demo.dir.join("n1/by-hand.log")).ok()?;
-        let said = log.contains("generation 2 of this cluster was forced without this node");
-        (said && demo.get(1, "/healthz").is_err()).then_some(())
+        let message = log.contains("generation 2 of this cluster was forced without this node");
+        (message && demo.get(1, "/healthz").is_err()).then_some(())
     });
     let (code, _, error) = demo.cli(3, &["cluster", "hash"]);
     assert_eq!(code, 0, "{error}");

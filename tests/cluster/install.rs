@@ -37,14 +37,14 @@ fn make_install_puts_both_programs_under_the_prefix() {
 }
 
 #[test]
-fn the_doctor_says_how_to_get_a_missing_fax_program() {
+fn doctor_explains_how_to_install_a_missing_fax_program() {
     let folder = scratch("without-fax");
     let program = folder.join("tandem");
     fs::hard_link(tandem(), &program).or_else(|_| fs::copy(tandem(), &program).map(drop)).expect("a binary");
     let mut settings = other_binary(&program);
     settings.push(format!("PATH={}", folder.display()));
-    let demo = Demo::start_anew_as(subnet(), &settings);
-    let (level, _) = eventually(SOON, "a finding", || demo.finding(1, 1, "fax"));
+    let demo = Demo::start_new_with_env(subnet(), &settings);
+    let (level, _) = eventually(SOON, "a finding", || demo.doctor_finding(1, 1, "fax"));
     assert_eq!(level, "warning");
     let (_, text, _) = demo.cli(1, &["doctor"]);
     for advice in ["make install", "cargo install --git", &format!("fax/build.sh {}", folder.display())] {

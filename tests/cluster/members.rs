@@ -12,13 +12,13 @@ use std::time::Duration;
 const LONG: Duration = Duration::from_secs(20);
 
 /// Prepares n4 with `cluster add` and `cluster join`. Start it with `Demo::restart(4)`.
-fn new_machine(demo: &Demo) {
+fn prepare_new_node(demo: &Demo) {
     let path = demo.config_of(4);
     let (code, _, error) = demo.cli(1, &["cluster", "add", "n2"]);
     assert!(code == 1 && error.contains("node n2 already exists"), "{error}");
-    let (_, astray, _) = demo.cli(1, &["cluster", "add", "n7"]);
+    let (_, wrong_token, _) = demo.cli(1, &["cluster", "add", "n7"]);
     let (code, _, error) =
-        demo.cli(1, &["cluster", "join", astray.trim(), "--config", &path.to_string_lossy()]);
+        demo.cli(1, &["cluster", "join", wrong_token.trim(), "--config", &path.to_string_lossy()]);
     assert!(code == 1 && error.contains("this token is for a node named n7"), "{error}");
     let (code, token, error) = demo.cli(1, &["cluster", "add", "n4"]);
     assert_eq!(code, 0, "{error}");
@@ -29,7 +29,7 @@ fn new_machine(demo: &Demo) {
 
 /// With n3 stopped, checks that a copy of its data directory does not start, and that `cluster init` refuses a used
 /// directory or address.
-fn copies_are_refused(demo: &Demo) {
+fn assert_copies_are_refused(demo: &Demo) {
     let path = demo.config_of(5).to_string_lossy().into_owned();
     let data = demo.dir.join("n3/data").to_string_lossy().into_owned();
     let copied = Command::new("cp").args(["-r", &data]).arg(demo.dir.join("n5/data")).status();
@@ -40,16 +40,16 @@ fn copies_are_refused(demo: &Demo) {
     let (code, _, error) = demo.cli(1, &["cluster", "init", "--config", &path]);
     assert_eq!((code, error.contains("is not empty")), (1, true), "{error}");
 
-    let living = demo.dir.join("n1/tandem.toml");
-    let beside = fs::read_to_string(&living).expect("n1's config").replace("\"data\"", "\"other\"");
+    let n1_config = demo.dir.join("n1/tandem.toml");
+    let second_config = fs::read_to_string(&n1_config).expect("n1's config").replace("\"data\"", "\"other\"");
     let path = demo.dir.join("n1/beside.toml");
-    fs::write(&path, beside).expect("a config");
+    fs::write(&path, second_config).expect("a config");
     let (code, _, error) = demo.cli(1, &["cluster", "init", "--config", &path.to_string_lossy()]);
     assert_eq!((code, error.contains("a node runs at")), (1, true), "{error}");
 }
 
 /// Checks that the cluster port accepts only TLS, and logs a peer that sends plain text.
-fn the_cluster_port_speaks_tls_alone(demo: &Demo) {
+fn assert_cluster_port_requires_tls(demo: &Demo) {
     let mut stream = TcpStream::connect((*demo.sip(1).ip(), 7400)).expect("the cluster port");
     stream.write_all(b"TNDM is what nodes once said in the clear").expect("sent");
     let mut answer = Vec::new();
@@ -61,13 +61,13 @@ fn the_cluster_port_speaks_tls_alone(demo: &Demo) {
 }
 
 #[test]
-fn a_lost_machine_is_removed_and_a_new_one_takes_its_place() {
+fn a_lost_node_is_removed_and_replaced() {
     let demo = Demo::start();
     let (code, _, error) = demo.cli(3, &["cluster", "transfer-leader", "n2"]);
     assert_eq!(code, 0, "{error}");
     eventually(LONG, "n2 leads", || (demo.leader(1) == Some(2)).then_some(()));
 
-    the_cluster_port_speaks_tls_alone(&demo);
+    assert_cluster_port_requires_tls(&demo);
     eventually(LONG, "the cluster key is rotated once the newest state machine version is active", || {
         let (code, out, _) = demo.cli(1, &["cluster", "rotate-key"]);
         (code == 0 && out.contains("is in use")).then_some(())
@@ -76,7 +76,7 @@ fn a_lost_machine_is_removed_and_a_new_one_takes_its_place() {
     demo.kill(3);
     let (code, _, error) = demo.cli(1, &["cluster", "rotate-key"]);
     assert_eq!((code, error.contains("node n3 could not be given the new one")), (1, true), "{error}");
-    copies_are_refused(&demo);
+    assert_copies_are_refused(&demo);
     let (code, _, error) = demo.cli(1, &["cluster", "remove", "n1"]);
     assert_eq!(code, 1, "n1 is running, and the quorum needs both n1 and n2");
     assert!(error.contains("it still runs: stop it first"), "{error}");
@@ -86,7 +86,7 @@ fn a_lost_machine_is_removed_and_a_new_one_takes_its_place() {
     assert_eq!((code, out.as_str()), (0, "n3 is removed\n"), "{error}");
 
     demo.restart(3);
-    new_machine(&demo);
+    prepare_new_node(&demo);
     demo.restart(4);
     eventually(LONG, "n4 is a voter and n3 is not", || (demo.voters(1) == ["n1", "n2", "n4"]).then_some(()));
     let (code, _, error) = demo.cli(1, &["cluster", "hash"]);

@@ -15,11 +15,11 @@ fn a_removed_node_keeps_its_name_on_old_and_new_nodes() {
     assert_eq!(demo.cdr(&a, &b.number)["node"], "n3");
     let process = demo.pid(3);
     demo.signal(3, "-TERM");
-    demo.await_end(process);
+    demo.await_exit(process);
     eventually(SOON, "n3 is down", || (demo.member(1, 3)?["state"] == "down").then_some(()));
     let (code, _, error) = demo.cli(1, &["cluster", "remove", "n3"]);
     assert_eq!(code, 0, "{error}");
-    demo.join_machine(4, 1);
+    demo.join_node(4, 1);
     demo.restart(4);
     eventually(SOON * 3, "n4 is up", || (demo.member(4, 4)?["state"] == "up").then_some(()));
 
@@ -27,7 +27,7 @@ fn a_removed_node_keeps_its_name_on_old_and_new_nodes() {
         assert_eq!(demo.json(node, &["cdrs", "--tenant", "acme"])[0]["node"], "n3");
         let events = demo.all_events(node);
         let removed = eventually(SOON, "the node.removed event", || {
-            events.told().into_iter().find(|event| event["event"] == "node.removed")
+            events.received().into_iter().find(|event| event["event"] == "node.removed")
         });
         assert_eq!(removed["node"], "n3");
     }

@@ -8,25 +8,25 @@
 
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;
-use crate::support::talk::Talk;
+use crate::support::talk::ConnectedCall;
 use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::time::{Duration, Instant};
 
 /// The guaranteed time to detect the loss of quorum.
-const AT_ONCE: Duration = Duration::from_secs(2);
+const DETECTION_LIMIT: Duration = Duration::from_secs(2);
 
 /// Checks that REGISTER and INVITE from a new phone get 503 with Retry-After within two seconds of `since`.
-fn refuses_at_once(demo: &Demo, node: u8, account: &Account, since: Instant) {
+fn assert_prompt_503(demo: &Demo, node: u8, account: &Account, since: Instant) {
     let mut phone = Phone::new(demo, account, node);
     let contact = phone.contact();
-    let refusal = eventually(timing::limit(AT_ONCE), "REGISTER is answered 503", || {
+    let refusal = eventually(timing::limit(DETECTION_LIMIT), "REGISTER is answered 503", || {
         let answer = phone.try_register(&contact, 600, Duration::from_millis(200))?;
         (answer.status() == Some(503)).then_some(answer)
     });
-    let known = since.elapsed();
-    assert!(known < timing::limit(AT_ONCE), "quorum loss detected after {known:?}");
-    println!("n{node}: quorum loss detected after {known:?}");
+    let elapsed = since.elapsed();
+    assert!(elapsed < timing::limit(DETECTION_LIMIT), "quorum loss detected after {elapsed:?}");
+    println!("n{node}: quorum loss detected after {elapsed:?}");
     assert!(refusal.get("Retry-After").is_some(), "{refusal:?}");
     let asked = Instant::now();
     let mut call = phone.call("101");
@@ -39,7 +39,7 @@ fn refuses_at_once(demo: &Demo, node: u8, account: &Account, since: Instant) {
     assert!(refusal.get("Retry-After").is_some(), "{refusal:?}");
 }
 
-fn shows_no_quorum(demo: &Demo, node: u8) {
+fn assert_reports_no_quorum(demo: &Demo, node: u8) {
     let (status, body) = demo.get(node, "/readyz").expect("the API answers");
     assert_eq!(status, 503, "{body}");
     let (_, metrics) = demo.get(node, "/metrics").expect("the API answers");
@@ -51,7 +51,7 @@ fn lease_s(demo: &Demo, node: u8) -> f64 {
     demo.metric(node, "tandem_lease_remaining_seconds").expect("a metric")
 }
 
-fn serves_again(demo: &Demo, node: u8) {
+fn assert_service_resumes(demo: &Demo, node: u8) {
     let account = demo.account();
     let mut phone = Phone::new(demo, &account, node);
     let contact = phone.contact();
@@ -63,62 +63,64 @@ fn serves_again(demo: &Demo, node: u8) {
         demo.get(node, "/readyz").is_ok_and(|(status, _)| status == 200).then_some(())
     });
     // The node may have served so far on the remainder of its old lease. The renewal must follow promptly.
-    eventually(AT_ONCE, "its lease is renewed", || (lease_s(demo, node) > 1.3).then_some(()));
-    Talk::begin(demo, (node, node)).end();
+    eventually(DETECTION_LIMIT, "its lease is renewed", || (lease_s(demo, node) > 1.3).then_some(()));
+    ConnectedCall::begin(demo, (node, node)).hang_up();
 }
 
 /// Kills the two other nodes during a call on `node`, then restarts them.
-fn alone_and_back(demo: &Demo, node: u8) {
-    let mut talk = Talk::begin(demo, (node, node));
-    let stranger = demo.account();
+fn lose_and_regain_quorum(demo: &Demo, node: u8) {
+    let mut call = ConnectedCall::begin(demo, (node, node));
+    let new_account = demo.account();
     let others: Vec<u8> = (1..=3).filter(|other| *other != node).collect();
     others.iter().for_each(|other| demo.kill(*other));
-    refuses_at_once(demo, node, &stranger, Instant::now());
-    talk.caller.hang_up(&mut talk.out);
+    assert_prompt_503(demo, node, &new_account, Instant::now());
+    call.caller.hang_up(&mut call.out);
     // The node relays the BYE while it has a lease, which it may give up 0.2 s early. Otherwise it does so under the
     // next lease.
-    let speaks = lease_s(demo, node) > 0.25;
-    if speaks {
-        talk.callee.ended(&talk.inc);
+    let has_lease = lease_s(demo, node) > 0.25;
+    if has_lease {
+        call.callee.await_bye(&call.inc);
     }
-    shows_no_quorum(demo, node);
+    assert_reports_no_quorum(demo, node);
     others.iter().for_each(|other| demo.restart(*other));
-    if !speaks {
-        talk.callee.ended(&talk.inc);
+    if !has_lease {
+        call.callee.await_bye(&call.inc);
     }
-    serves_again(demo, node);
-    let cdr = demo.cdr(&talk.caller.account, &talk.callee.account.number);
+    assert_service_resumes(demo, node);
+    let cdr = demo.cdr(&call.caller.account, &call.callee.account.number);
     assert_eq!(cdr["status"], "answered", "{cdr}");
 }
 
 #[test]
-fn a_node_alone_refuses_new_work_at_once_keeps_its_calls_and_serves_again_with_the_others() {
+fn a_node_without_quorum_rejects_new_requests_keeps_its_calls_and_recovers() {
     let demo = Demo::start();
     let leader = eventually(SOON, "a leader", || demo.leader(1));
-    alone_and_back(&demo, leader);
+    lose_and_regain_quorum(&demo, leader);
     let leader = eventually(SOON, "a leader", || demo.leader(leader));
-    alone_and_back(&demo, leader % 3 + 1);
+    lose_and_regain_quorum(&demo, leader % 3 + 1);
 }
 
 #[cfg(feature = "faults")]
 #[test]
-fn a_node_whose_link_to_the_leader_is_cut_calls_nobody_down_who_works() {
+fn a_node_partitioned_from_the_leader_does_not_report_healthy_nodes_as_down() {
     let demo = Demo::start();
     let leader = eventually(SOON, "a leader", || demo.leader(1));
     let (asked, third) = (leader % 3 + 1, (leader + 1) % 3 + 1);
     demo.fault(asked, &format!("cut n{leader}"));
     demo.fault(leader, &format!("cut n{asked}"));
-    let lost = |node| demo.member(asked, node).is_some_and(|member| member["state"] == "down");
-    eventually(SOON, "the node shows itself as down after its lease expires", || lost(asked).then_some(()));
+    let is_down = |node| demo.member(asked, node).is_some_and(|member| member["state"] == "down");
+    eventually(SOON, "the node shows itself as down after its lease expires", || {
+        is_down(asked).then_some(())
+    });
     // Wait until its own timers for the other nodes' leases have expired too.
     std::thread::sleep(Duration::from_secs(2));
     let status = demo.status(asked).expect("a status");
-    let shown = |node| demo.member(asked, node).expect("a member");
-    assert_eq!(shown(third)["state"], "up", "{status}");
+    let member_status = |node| demo.member(asked, node).expect("a member");
+    assert_eq!(member_status(third)["state"], "up", "{status}");
     assert_eq!(
         (&status["quorum"], &status["leader"]),
         (&true.into(), &format!("n{leader}").into()),
         "{status}"
     );
-    assert_eq!(shown(leader)["raft"], "unreachable", "{status}");
+    assert_eq!(member_status(leader)["raft"], "unreachable", "{status}");
 }

@@ -29,9 +29,9 @@ struct Load {
 
 impl Load {
     /// Picks a serving node, round robin.
-    fn node(&self, turn: usize) -> u8 {
+    fn node(&self, round: usize) -> u8 {
         let serving = self.serving.lock().expect("not poisoned");
-        serving[turn % serving.len()]
+        serving[round % serving.len()]
     }
 
     fn counts(&self) -> (usize, usize) {
@@ -71,15 +71,15 @@ fn keep_registering(demo: &Demo, load: &Load) {
 
 fn keep_calling(demo: &Demo, load: &Load, (caller, callee): (Account, Account)) {
     let hosts = [demo.host(), demo.host()].map(|host| std::net::SocketAddrV4::new(host, 5060));
-    let mut turn = 0;
+    let mut round = 0;
     while !load.stopped() {
-        turn += 1;
-        let mut a = Phone::at(&caller, hosts[0], demo.sip(load.node(turn)));
-        let mut b = Phone::at(&callee, hosts[1], demo.sip(load.node(turn + 1)));
+        round += 1;
+        let mut a = Phone::at(&caller, hosts[0], demo.sip(load.node(round)));
+        let mut b = Phone::at(&callee, hosts[1], demo.sip(load.node(round + 1)));
         let contact = b.contact();
-        let there = b.try_register(&contact, 60, Duration::from_secs(2));
-        let there = there.is_some_and(|answer| answer.status() == Some(200));
-        if there && a.try_call(&mut b, Duration::from_secs(3)).is_ok() {
+        let is_registered = b.try_register(&contact, 60, Duration::from_secs(2));
+        let is_registered = is_registered.is_some_and(|answer| answer.status() == Some(200));
+        if is_registered && a.try_call(&mut b, Duration::from_secs(3)).is_ok() {
             let numbers = (caller.number.clone(), callee.number.clone());
             *load.calls.lock().expect("not poisoned").entry(numbers).or_default() += 1;
         }
@@ -90,7 +90,7 @@ fn keep_calling(demo: &Demo, load: &Load, (caller, callee): (Account, Account)) 
 /// Follows the runbook: the new node joins and becomes a voter, then the old node is removed.
 fn replace(demo: &Demo, load: &Load, old: u8, new: u8) {
     let began = Instant::now();
-    demo.join_machine(new, old);
+    demo.join_node(new, old);
     demo.restart(new);
     eventually(LONG, &format!("n{new} is a voter and ready"), || {
         let ready = demo.get(new, "/readyz").is_ok_and(|(status, _)| status == 200);
@@ -127,7 +127,7 @@ fn replace(demo: &Demo, load: &Load, old: u8, new: u8) {
 }
 
 #[test]
-fn three_machines_are_replaced_one_by_one_under_load_and_nothing_acknowledged_is_lost() {
+fn rolling_replacement_of_all_nodes_under_load_loses_no_acknowledged_write() {
     let demo = Demo::start();
     let load = Load {
         serving: Mutex::new(vec![1, 2, 3]),
@@ -170,30 +170,30 @@ fn three_machines_are_replaced_one_by_one_under_load_and_nothing_acknowledged_is
         let tenants: BTreeSet<String> = demo
             .items(node, "/v1/tenants")
             .iter()
-            .map(|one| one["name"].as_str().unwrap_or("").to_owned())
+            .map(|item| item["name"].as_str().unwrap_or("").to_owned())
             .collect();
-        for made in 4..=6 {
-            assert!(tenants.contains(&format!("made-by-n{made}")), "n{node}: {tenants:?}");
+        for creator in 4..=6 {
+            assert!(tenants.contains(&format!("made-by-n{creator}")), "n{node}: {tenants:?}");
         }
         let known: BTreeSet<(String, String)> = demo
             .items(node, "/v1/registrations?limit=1000")
             .iter()
-            .filter_map(|one| {
-                let uri = one["contact"].as_str()?.split_once("sip:")?.1;
-                Some((one["number"].as_str()?.to_owned(), uri.split_once('@')?.0.to_owned()))
+            .filter_map(|item| {
+                let uri = item["contact"].as_str()?.split_once("sip:")?.1;
+                Some((item["number"].as_str()?.to_owned(), uri.split_once('@')?.0.to_owned()))
             })
             .collect();
         let missing: Vec<_> = acknowledged.difference(&known).collect();
         assert!(missing.is_empty(), "n{node} lacks {missing:?}");
         for ((caller, callee), count) in &calls {
-            let cdrs = answered(&demo, node, caller, callee);
+            let cdrs = count_answered_cdrs(&demo, node, caller, callee);
             assert!(cdrs >= *count, "n{node}: {cdrs} answered CDRs of {caller} for {count} calls");
         }
     }
 }
 
 /// Counts the answered CDRs from one number to another across all pages, and checks that none is duplicated.
-fn answered(demo: &Demo, node: u8, from: &str, to: &str) -> usize {
+fn count_answered_cdrs(demo: &Demo, node: u8, from: &str, to: &str) -> usize {
     let (mut ids, mut cursor) = (BTreeSet::new(), String::new());
     loop {
         let (_, body) =

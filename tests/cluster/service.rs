@@ -6,7 +6,7 @@ use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::support::demo::{Guarded, tandem};
+use crate::support::demo::{ChildGuard, tandem};
 use crate::support::subnet;
 use crate::support::{SOON, eventually, is_root};
 
@@ -53,7 +53,7 @@ impl Machine {
     }
 
     /// The command line that runs `tandem` unprivileged, with these arguments and one environment setting.
-    fn words(&self, arguments: &[&str], setting: &str) -> Vec<String> {
+    fn command_line(&self, arguments: &[&str], setting: &str) -> Vec<String> {
         let nobody = NOBODY.to_string();
         let user = ["setpriv", "--reuid", &nobody, "--regid", &nobody, "--clear-groups"];
         let user: &[&str] = if is_root() { &user } else { &[] };
@@ -61,15 +61,15 @@ impl Machine {
         let program =
             ["env", "-u", "RUNTIME_DIRECTORY", setting, &program.to_string_lossy()].map(str::to_owned);
         let config = ["--config", &config.to_string_lossy()].map(str::to_owned);
-        let owned = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>();
+        let owned = |argv: &[&str]| argv.iter().map(|argument| (*argument).to_owned()).collect::<Vec<_>>();
         [&owned(user)[..], &program, &owned(arguments), &config].concat()
     }
 
-    fn run_node(&self, setting: &str) -> Guarded {
-        let words = self.words(&["node", "run"], setting);
-        let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    fn run_node(&self, setting: &str) -> ChildGuard {
+        let argv = self.command_line(&["node", "run"], setting);
+        let argv: Vec<&str> = argv.iter().map(String::as_str).collect();
         let log = fs::File::create(self.dir.join("log")).expect("a log");
-        Guarded::start(Path::new(words[0]), &words[1..], Stdio::null(), log.into())
+        ChildGuard::start(Path::new(argv[0]), &argv[1..], Stdio::null(), log.into())
     }
 
     fn log(&self) -> String {
@@ -77,7 +77,7 @@ impl Machine {
     }
 
     #[track_caller]
-    fn await_phones(&self) {
+    fn await_sip_ready(&self) {
         eventually(SOON * 2, "the node serves SIP", || {
             self.log().contains("phones are served").then_some(())
         });
@@ -94,15 +94,15 @@ impl Drop for Machine {
 }
 
 #[test]
-fn a_node_runs_as_a_user_who_can_not_write_beside_its_config() {
+fn a_node_runs_unprivileged_with_a_read_only_config_directory() {
     let machine = Machine::new(subnet());
-    let init = machine.words(&["cluster", "init"], "A=b");
+    let init = machine.command_line(&["cluster", "init"], "A=b");
     let init = Command::new(&init[0]).args(&init[1..]).output().expect("tandem runs");
     assert!(init.status.success(), "{}", String::from_utf8_lossy(&init.stderr));
 
     let run = machine.dir.join("run");
     let mut node = machine.run_node(&format!("RUNTIME_DIRECTORY={}", run.display()));
-    machine.await_phones();
+    machine.await_sip_ready();
     let pid = fs::read_to_string(run.join("tandem.pid")).expect("tandem.pid");
     let line = fs::read_to_string(format!("/proc/{}/cmdline", pid.trim())).expect("a process");
     assert!(line.contains("--guarded-by"), "the pid file names the worker, not the watchdog: {line:?}");
@@ -111,7 +111,7 @@ fn a_node_runs_as_a_user_who_can_not_write_beside_its_config() {
 
     // Started manually, without a runtime directory, the node cannot write a pid file but still serves SIP.
     let mut node = machine.run_node("A=b");
-    machine.await_phones();
+    machine.await_sip_ready();
     assert!(machine.log().contains("no pid file"), "{}", machine.log());
     node.stop();
     assert_eq!(fs::read_dir(machine.dir.join("etc")).expect("a folder").count(), 1);

@@ -3,9 +3,9 @@
 #![cfg(feature = "faults")]
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
-use crate::support::demo::{Demo, release_of_rules};
+use crate::support::demo::{Demo, release_with_apply_version};
 use crate::support::subnet;
-use crate::support::talk::Talk;
+use crate::support::talk::ConnectedCall;
 use crate::support::{SOON, eventually};
 use std::time::Duration;
 
@@ -22,37 +22,37 @@ const NEWER_FIELDS: &str = r#"{"tenants": [{"name": "early", "domain": "early.ex
 fn stop(demo: &Demo, node: u8) {
     let process = demo.pid(node);
     demo.signal(node, "-TERM");
-    demo.await_end(process);
+    demo.await_exit(process);
 }
 
 /// Waits until a node is up and a voter.
-fn is_back(demo: &Demo, asked: u8, node: u8) {
+fn await_rejoined(demo: &Demo, via: u8, node: u8) {
     eventually(LONG, &format!("n{node} is back"), || {
-        let member = demo.member(asked, node)?;
+        let member = demo.member(via, node)?;
         let votes = matches!(member["raft"].as_str(), Some("leader" | "follower"));
         (member["state"] == "up" && votes && demo.status(node)?["quorum"] == true).then_some(())
     });
 }
 
 /// Waits until doctor on `node` reports this state machine version. Returns the finding's text.
-fn in_force(demo: &Demo, node: u8, rules: u16) -> String {
-    let wanted = format!("state machine version {rules} is active");
+fn await_apply_version(demo: &Demo, node: u8, version: u16) -> String {
+    let wanted = format!("state machine version {version} is active");
     eventually(LONG, &format!("at n{node}: {wanted}"), || {
-        let (_, what) = demo.finding(node, node, "versions")?;
-        what.contains(&wanted).then_some(what)
+        let (_, text) = demo.doctor_finding(node, node, "versions")?;
+        text.contains(&wanted).then_some(text)
     })
 }
 
 /// Checks that calls, registrations and configuration changes work between the releases, in both directions.
-fn serves(demo: &Demo, numbers: [&str; 2]) {
+fn assert_service_works(demo: &Demo, numbers: [&str; 2]) {
     for ((caller, callee), number) in [(1, 3), (3, 2)].into_iter().zip(numbers) {
-        let mut talk = Talk::begin(demo, (caller, callee));
-        talk.end();
-        let cdr = demo.cdr(&talk.caller.account, &talk.callee.account.number);
+        let mut call = ConnectedCall::begin(demo, (caller, callee));
+        call.hang_up();
+        let cdr = demo.cdr(&call.caller.account, &call.callee.account.number);
         assert_eq!(cdr["status"], "answered", "{cdr}");
         let path = format!("/v1/tenants/acme/numbers/%2B{number}");
         let (status, body) =
-            demo.ask(caller, "PUT", &path, r#"{"to":{"extension":"101"}}"#).expect("the API answers");
+            demo.request(caller, "PUT", &path, r#"{"to":{"extension":"101"}}"#).expect("the API answers");
         assert_eq!(status, 200, "{body}");
         let read = format!("{path}?consistent=true");
         let (status, body) = demo.get(callee, &read).expect("the API answers");
@@ -63,52 +63,52 @@ fn serves(demo: &Demo, numbers: [&str; 2]) {
 }
 
 /// Drains n2 with a reason, and returns the reason that the cluster status shows.
-fn reason_shown(demo: &Demo, asked: u8) -> String {
-    let (code, _, error) = demo.cli(asked, &["node", "drain", "n2", "--reason", "new kernel"]);
+fn drain_reason_shown(demo: &Demo, via: u8) -> String {
+    let (code, _, error) = demo.cli(via, &["node", "drain", "n2", "--reason", "new kernel"]);
     assert_eq!(code, 0, "{error}");
-    let shown = demo.member(asked, 2).expect("n2 is a member")["drain_reason"].as_str().map(str::to_owned);
-    let (code, _, error) = demo.cli(asked, &["node", "undrain", "n2"]);
+    let shown = demo.member(via, 2).expect("n2 is a member")["drain_reason"].as_str().map(str::to_owned);
+    let (code, _, error) = demo.cli(via, &["node", "undrain", "n2"]);
     assert_eq!(code, 0, "{error}");
     shown.expect("a text")
 }
 
 #[test]
-fn newer_rules_wait_for_the_last_older_node_and_then_no_older_one_comes_back() {
-    let demo = Demo::start_anew_as(subnet(), &release_of_rules(OLDER));
+fn the_apply_version_advances_after_the_last_upgrade_and_then_rejects_older_nodes() {
+    let demo = Demo::start_new_with_env(subnet(), &release_with_apply_version(OLDER));
     for node in 1..=3 {
-        in_force(&demo, node, OLDER);
+        await_apply_version(&demo, node, OLDER);
     }
     for node in [1, 2] {
         stop(&demo, node);
         demo.restart(node);
-        is_back(&demo, 3, node);
+        await_rejoined(&demo, 3, node);
     }
-    serves(&demo, ["442070000001", "442070000002"]);
+    assert_service_works(&demo, ["442070000001", "442070000002"]);
     for node in [1, 2] {
-        let what = in_force(&demo, node, OLDER);
-        assert!(what.ends_with(&format!("this release has {NEWER}")), "{what}");
+        let text = await_apply_version(&demo, node, OLDER);
+        assert!(text.ends_with(&format!("this release has {NEWER}")), "{text}");
     }
-    assert_eq!(reason_shown(&demo, 1), "", "a node of the older release could not read it");
-    let (status, body) = demo.ask(1, "POST", "/v1/config", NEWER_FIELDS).expect("the API answers");
+    assert_eq!(drain_reason_shown(&demo, 1), "", "a node of the older release could not read it");
+    let (status, body) = demo.request(1, "POST", "/v1/config", NEWER_FIELDS).expect("the API answers");
     assert!(status == 409 && body.contains("finish the upgrade"), "{status}: {body}");
     assert_eq!(demo.get(1, "/v1/tenants/early?consistent=true").expect("the API answers").0, 404);
     let (status, body) = demo
-        .ask(1, "POST", "/v1/tokens", r#"{"tenant": "acme", "extension": "101", "once": true}"#)
+        .request(1, "POST", "/v1/tokens", r#"{"tenant": "acme", "extension": "101", "once": true}"#)
         .expect("the API answers");
     assert_eq!(status, 409, "a one-time token must not become a reusable one: {body}");
 
     stop(&demo, 3);
     demo.restart(3);
     for node in 1..=3 {
-        in_force(&demo, node, NEWER);
+        await_apply_version(&demo, node, NEWER);
     }
-    is_back(&demo, 1, 3);
-    assert_eq!(reason_shown(&demo, 3), "new kernel");
-    assert_eq!(demo.ask(1, "POST", "/v1/config", NEWER_FIELDS).expect("the API answers").0, 200);
-    serves(&demo, ["442070000003", "442070000004"]);
+    await_rejoined(&demo, 1, 3);
+    assert_eq!(drain_reason_shown(&demo, 3), "new kernel");
+    assert_eq!(demo.request(1, "POST", "/v1/config", NEWER_FIELDS).expect("the API answers").0, 200);
+    assert_service_works(&demo, ["442070000003", "442070000004"]);
 
     stop(&demo, 3);
-    demo.restart_as(3, &release_of_rules(OLDER));
+    demo.restart_with_env(3, &release_with_apply_version(OLDER));
     eventually(LONG, "n3 exits on the older release and logs why", || {
         let log = std::fs::read_to_string(demo.dir.join("n3/by-hand.log")).ok()?;
         let why = format!(
@@ -118,7 +118,7 @@ fn newer_rules_wait_for_the_last_older_node_and_then_no_older_one_comes_back() {
     });
     eventually(SOON, "the other nodes keep a quorum", || (demo.status(1)?["quorum"] == true).then_some(()));
     demo.restart(3);
-    is_back(&demo, 1, 3);
-    in_force(&demo, 3, NEWER);
-    serves(&demo, ["442070000005", "442070000006"]);
+    await_rejoined(&demo, 1, 3);
+    await_apply_version(&demo, 3, NEWER);
+    assert_service_works(&demo, ["442070000005", "442070000006"]);
 }

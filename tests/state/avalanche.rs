@@ -22,7 +22,7 @@ const FIRST: u64 = 1_000;
 const PASSWORD: &str = "phones-Secret-1";
 
 /// A tenant whose extensions all have one password.
-fn town() -> String {
+fn town_apply_file() -> String {
     let mut text = String::from(
         "tenants:\n  - name: town\n    domain: town.example\n    timezone: Europe/London\n    extensions:\n",
     );
@@ -67,13 +67,13 @@ fn epochs(demo: &Demo) -> Vec<Value> {
 }
 
 /// The sum of a counter over all nodes.
-fn counted(demo: &Demo, name: &str) -> f64 {
+fn counter_sum(demo: &Demo, name: &str) -> f64 {
     (1..=3).filter_map(|node| demo.metric(node, name)).sum()
 }
 
 #[test]
-fn an_avalanche_is_let_in_at_the_rate_of_the_log_and_refreshes_cost_it_nothing() {
-    let demo = Demo::start_with(&town());
+fn an_avalanche_is_admitted_at_the_raft_commit_rate_and_refreshes_write_no_entries() {
+    let demo = Demo::start_with(&town_apply_file());
     let before = epochs(&demo);
     let events = demo.events(1);
     // Slow the disks, or so few phones would not overload the Raft log.
@@ -86,17 +86,20 @@ fn an_avalanche_is_let_in_at_the_rate_of_the_log_and_refreshes_cost_it_nothing()
     let avalanche = &report["avalanche"];
     assert_eq!(avalanche["back"], PHONES, "{report}");
     assert_eq!(demo.status(1).expect("n1 answers")["nodes"].as_array().map(Vec::len), Some(3));
-    let held: u64 = (1..=3)
+    let registrations: u64 = (1..=3)
         .map(|node| {
             let status = demo.status(node).expect("the node answers");
             status["nodes"][usize::from(node) - 1]["registrations"].as_u64().expect("a count")
         })
         .sum();
-    assert_eq!(held, PHONES as u64);
-    let admitted = counted(&demo, "tandem_register_admitted_total");
-    let once = PHONES as f64..1.1 * PHONES as f64;
-    assert!(once.contains(&admitted), "each phone costs one Raft entry and a refresh costs none: {admitted}");
-    let deferred = counted(&demo, "tandem_register_deferred_total");
+    assert_eq!(registrations, PHONES as u64);
+    let admitted = counter_sum(&demo, "tandem_register_admitted_total");
+    let expected = PHONES as f64..1.1 * PHONES as f64;
+    assert!(
+        expected.contains(&admitted),
+        "each phone costs one Raft entry and a refresh costs none: {admitted}"
+    );
+    let deferred = counter_sum(&demo, "tandem_register_deferred_total");
     assert!(deferred >= avalanche["deferred"].as_u64().expect("a count") as f64, "{deferred}: {report}");
     assert!(
         avalanche["deferred"].as_u64() > Some(0),
@@ -105,7 +108,7 @@ fn an_avalanche_is_let_in_at_the_rate_of_the_log_and_refreshes_cost_it_nothing()
 
     // On a busy machine, a few refreshes may hit a brief loss of quorum.
     assert!(report["registered"].as_u64() >= Some(PHONES as u64 * 9 / 10), "{report}");
-    let down = events.told().into_iter().filter(|event| event["event"] == "node.down");
+    let down = events.received().into_iter().filter(|event| event["event"] == "node.down");
     assert_eq!(down.collect::<Vec<Value>>(), Vec::<Value>::new());
     assert_eq!(epochs(&demo), before, "a healthy node lost its lease");
 }

@@ -36,40 +36,40 @@ impl Drop for SmallDisk {
 }
 
 /// How n2's disk is filled and freed.
-enum Filling {
-    Real(PathBuf),
-    Switch,
+enum DiskFiller {
+    Tmpfs(PathBuf),
+    Injected,
 }
 
-impl Filling {
+impl DiskFiller {
     fn fill(&self, demo: &Demo) {
         match self {
-            Filling::Real(filler) => {
+            DiskFiller::Tmpfs(filler) => {
                 let mut file = fs::File::create(filler).expect("a file");
                 let block = vec![0; 64 * 1024];
                 while file.write_all(&block).is_ok() {}
                 while file.write_all(&[0]).is_ok() {}
             }
-            Filling::Switch => assert_eq!(demo.fault(2, "disk full"), "done"),
+            DiskFiller::Injected => assert_eq!(demo.fault(2, "disk full"), "done"),
         }
     }
 
     fn free(&self, demo: &Demo) {
         match self {
-            Filling::Real(filler) => fs::remove_file(filler).expect("the filler is removed"),
-            Filling::Switch => assert_eq!(demo.fault(2, "disk ok"), "done"),
+            DiskFiller::Tmpfs(filler) => fs::remove_file(filler).expect("the filler is removed"),
+            DiskFiller::Injected => assert_eq!(demo.fault(2, "disk ok"), "done"),
         }
     }
 }
 
-fn lead(demo: &Demo, node: u8) {
+fn make_leader(demo: &Demo, node: u8) {
     let (code, _, error) = demo.cli(1, &["cluster", "transfer-leader", &format!("n{node}")]);
     assert_eq!(code, 0, "{error}");
     eventually(LONG, "the node becomes leader", || (demo.leader(1) == Some(node)).then_some(()));
 }
 
 /// Checks that a node other than n2 becomes leader and accepts writes.
-fn others_go_on(demo: &Demo) {
+fn assert_another_node_leads(demo: &Demo) {
     eventually(LONG, "another node leads", || demo.leader(1).filter(|leader| *leader != 2));
     let (code, _, error) = demo.cli(1, &["apply", "-f", &demo.dir.join("apply.yaml").to_string_lossy()]);
     assert_eq!(code, 0, "{error}");
@@ -77,96 +77,96 @@ fn others_go_on(demo: &Demo) {
     assert_eq!(code, 0, "{error}");
 }
 
-fn storage(demo: &Demo, asked: u8) -> Option<String> {
-    Some(demo.member(asked, 2)?["storage"].as_str()?.to_owned())
+fn storage(demo: &Demo, via: u8) -> Option<String> {
+    Some(demo.member(via, 2)?["storage"].as_str()?.to_owned())
 }
 
-fn whole_again(demo: &Demo) {
+fn await_recovered(demo: &Demo) {
     eventually(LONG, "n2 is healthy and has caught up", || {
         let (n1, n2) = (demo.member(1, 1)?, demo.member(1, 2)?);
-        let well = n2["storage"] == "ok" && n2["state"] == "up";
-        (well && n2["applied"].as_u64()? + 5 >= n1["applied"].as_u64()?).then_some(())
+        let is_healthy = n2["storage"] == "ok" && n2["state"] == "up";
+        (is_healthy && n2["applied"].as_u64()? + 5 >= n1["applied"].as_u64()?).then_some(())
     });
     let (code, out, error) = demo.cli(1, &["cluster", "hash"]);
     assert_eq!(code, 0, "{out}{error}");
 }
 
 #[test]
-fn a_leader_with_a_full_disk_gives_up_leadership_and_goes_on_when_there_is_room() {
+fn a_leader_with_a_full_disk_steps_down_and_recovers_when_space_is_freed() {
     let net = subnet();
     let dir = scratch(&format!("demo-{net}"));
     let mounted = SmallDisk::mount(&dir.join("n2/data"));
-    let filling = match &mounted {
-        Some(disk) => Filling::Real(disk.0.join("filler")),
-        None => Filling::Switch,
+    let disk_filler = match &mounted {
+        Some(disk) => DiskFiller::Tmpfs(disk.0.join("filler")),
+        None => DiskFiller::Injected,
     };
     println!(
         "the full disk is {}",
         if mounted.is_some() { "a tmpfs of 48 MiB" } else { "an injected fault" }
     );
     let demo = Demo::start_in(net, dir);
-    lead(&demo, 2);
-    filling.fill(&demo);
+    make_leader(&demo, 2);
+    disk_filler.fill(&demo);
     eventually(LONG, "n2 reports a full disk", || (storage(&demo, 1)? == "full").then_some(()));
     let (_, out, _) = demo.cli(1, &["cluster", "status"]);
     assert!(out.contains("n2: its disk is full: "), "{out}");
     let (_, page) = demo.get(2, "/metrics").expect("n2 answers");
     assert!(page.contains("tandem_storage_trouble{kind=\"full\"} 1"), "no metric");
-    others_go_on(&demo);
+    assert_another_node_leads(&demo);
     assert_eq!(storage(&demo, 1).as_deref(), Some("full"));
     eventually(LONG, "n2 is declared down, and the cluster cannot lose another node", || {
         let (status, n2) = (demo.status(1)?, demo.member(1, 2)?);
-        let stands = status["quorum"] == true && status["survives"]["any_one_node"] == false;
-        (stands && n2["state"] == "down" && n2["lease_ms"] == 0 && n2["rtt_ms"].is_f64()).then_some(())
+        let is_at_risk = status["quorum"] == true && status["survives"]["any_one_node"] == false;
+        (is_at_risk && n2["state"] == "down" && n2["lease_ms"] == 0 && n2["rtt_ms"].is_f64()).then_some(())
     });
     let pid = demo.pid(2);
-    filling.free(&demo);
-    whole_again(&demo);
+    disk_filler.free(&demo);
+    await_recovered(&demo);
     assert_eq!(demo.pid(2), pid, "n2 was not restarted");
     drop(demo);
     drop(mounted);
 }
 
 #[test]
-fn a_slow_leader_is_told_of_and_hands_over_and_a_failing_disk_is_outlived_or_stops_the_node() {
+fn a_leader_with_a_slow_disk_steps_down_and_only_persistent_io_errors_stop_a_node() {
     let demo = Demo::start();
-    lead(&demo, 2);
+    make_leader(&demo, 2);
     assert_eq!(demo.fault(2, "disk slow 300"), "done");
     eventually(LONG, "n2 reports a slow disk", || (storage(&demo, 1)? == "slow").then_some(()));
-    others_go_on(&demo);
+    assert_another_node_leads(&demo);
     assert_eq!(demo.fault(2, "disk ok"), "done");
-    whole_again(&demo);
+    await_recovered(&demo);
 
     // A few failed syncs: the affected records are rewritten to new files.
     assert_eq!(demo.fault(2, "disk eio 4"), "done");
     let (code, _, error) = demo.cli(1, &["apply", "-f", &demo.dir.join("apply.yaml").to_string_lossy()]);
     assert_eq!(code, 0, "{error}");
-    whole_again(&demo);
+    await_recovered(&demo);
     // They also survive a power cut.
     let pid = demo.pid(2);
     demo.power_cut(2);
-    demo.await_end(pid);
+    demo.await_exit(pid);
     demo.restart(2);
-    whole_again(&demo);
+    await_recovered(&demo);
 
     // Persistent I/O errors stop the node with a message for the operator.
     let pid = demo.pid(2);
     assert_eq!(demo.fault(2, "disk eio 1000000"), "done");
-    demo.await_end(pid);
+    demo.await_exit(pid);
     let log = fs::read_to_string(demo.dir.join("n2/by-hand.log")).expect("its log");
     assert!(log.contains("can't go on"), "{log}");
     demo.restart(2);
-    whole_again(&demo);
+    await_recovered(&demo);
 }
 
 #[test]
-fn rot_stops_the_node_with_a_file_and_a_next_step_and_a_new_one_takes_its_place() {
+fn a_corrupt_segment_stops_the_node_with_the_file_name_and_replacement_advice() {
     let demo = Demo::start();
     let (code, _, error) = demo.cli(1, &["cluster", "transfer-leader", "n1"]);
     assert_eq!(code, 0, "{error}");
     let pid = demo.pid(2);
     demo.kill(2);
-    demo.await_end(pid);
+    demo.await_exit(pid);
     let raft = demo.dir.join("n2/data/raft");
     let file = fs::read_dir(&raft)
         .expect("the log")
@@ -178,16 +178,16 @@ fn rot_stops_the_node_with_a_file_and_a_next_step_and_a_new_one_takes_its_place(
     bytes[100] ^= 0xff;
     fs::write(&file, bytes).expect("the file");
     demo.restart(2);
-    let said = eventually(LONG, "n2 reports the corruption", || {
+    let message = eventually(LONG, "n2 reports the corruption", || {
         let log = fs::read_to_string(demo.dir.join("n2/by-hand.log")).ok()?;
         log.contains("is damaged at byte").then_some(log)
     });
-    assert!(said.contains(&*file.to_string_lossy()), "{said}");
-    assert!(said.contains("tandem cluster remove"), "{said}");
+    assert!(message.contains(&*file.to_string_lossy()), "{message}");
+    assert!(message.contains("tandem cluster remove"), "{message}");
     // Follow the message's advice.
     let (code, _, error) = demo.cli(1, &["cluster", "remove", "n2"]);
     assert_eq!(code, 0, "{error}");
-    demo.join_machine(4, 1);
+    demo.join_node(4, 1);
     demo.restart(4);
     eventually(LONG, "n4 votes", || (demo.voters(1) == ["n1", "n3", "n4"]).then_some(()));
     let (code, out, error) = demo.cli(1, &["cluster", "hash"]);
@@ -195,11 +195,11 @@ fn rot_stops_the_node_with_a_file_and_a_next_step_and_a_new_one_takes_its_place(
 }
 
 #[test]
-fn a_lost_index_is_made_again_at_the_next_start() {
+fn a_lost_archive_index_is_rebuilt_at_the_next_start() {
     let demo = Demo::start();
     let pid = demo.pid(2);
     demo.kill(2);
-    demo.await_end(pid);
+    demo.await_exit(pid);
     fs::remove_dir_all(demo.dir.join("n2/data/archive/index")).expect("the index");
     fs::write(demo.dir.join("n2/data/archive/index"), b"no index").expect("a file in its place");
     demo.restart(2);
@@ -214,9 +214,9 @@ fn a_lost_index_is_made_again_at_the_next_start() {
 }
 
 #[test]
-fn a_leader_stays_when_all_disks_slow_down_and_its_own_is_the_first() {
+fn the_leader_stays_when_all_disks_are_slow_even_if_its_own_is_detected_first() {
     let demo = Demo::start();
-    lead(&demo, 2);
+    make_leader(&demo, 2);
     // The leader completes three slow flushes while the others are still in their second.
     for (node, ms) in [(1, 600), (3, 600), (2, 260)] {
         assert_eq!(demo.fault(node, &format!("disk slow {ms}")), "done");

@@ -37,7 +37,7 @@ impl Acknowledged {
 const CONTACTS_PER_EXTENSION: usize = 8;
 
 /// Registers about five new contacts per second at one node. There are enough extensions for three minutes.
-fn keep_registering(demo: &Demo, node: u8, next: &AtomicUsize, said_yes: &Acknowledged, stop: &AtomicBool) {
+fn keep_registering(demo: &Demo, node: u8, next: &AtomicUsize, acked: &Acknowledged, stop: &AtomicBool) {
     let pool: Vec<&Account> = demo.accounts().iter().filter(|account| account.tenant == "globex").collect();
     let local = std::net::SocketAddrV4::new(demo.host(), 5060);
     while !stop.load(Ordering::Relaxed) {
@@ -48,7 +48,7 @@ fn keep_registering(demo: &Demo, node: u8, next: &AtomicUsize, said_yes: &Acknow
         let contact = format!("<sip:{user}@{local}>");
         let answer = phone.try_register(&contact, 3600, Duration::from_secs(3));
         if answer.is_some_and(|answer| answer.status() == Some(200)) {
-            said_yes.registrations.lock().expect("not poisoned").insert((account.number.clone(), user));
+            acked.registrations.lock().expect("not poisoned").insert((account.number.clone(), user));
         }
         std::thread::sleep(Duration::from_millis(200));
     }
@@ -60,20 +60,20 @@ fn keep_calling(
     caller: Account,
     callee: Account,
     nodes: (u8, u8),
-    said_yes: &Acknowledged,
+    acked: &Acknowledged,
     stop: &AtomicBool,
 ) {
     let mut a = Phone::new(demo, &caller, nodes.0);
     let mut b = Phone::registered(demo, &callee, nodes.1);
-    let short = Duration::from_secs(4);
+    let timeout = Duration::from_secs(4);
     while !stop.load(Ordering::Relaxed) {
-        match a.try_call(&mut b, short) {
+        match a.try_call(&mut b, timeout) {
             Ok(()) => {
-                *said_yes.calls.lock().expect("not poisoned").entry(caller.number.clone()).or_default() += 1;
+                *acked.calls.lock().expect("not poisoned").entry(caller.number.clone()).or_default() += 1;
             }
             Err(why) => {
                 let why = format!("n{} to n{}: {why}", nodes.0, nodes.1);
-                said_yes.failures.lock().expect("not poisoned").insert(caller.number.clone(), why);
+                acked.failures.lock().expect("not poisoned").insert(caller.number.clone(), why);
             }
         }
         std::thread::sleep(Duration::from_millis(50));
@@ -81,7 +81,12 @@ fn keep_calling(
 }
 
 /// Measures the time until a survivor accepts a registration, and until it completes a call.
-fn recovery(demo: &Demo, node: u8, accounts: (&Account, &Account), other: u8) -> (Duration, Duration) {
+fn measure_recovery(
+    demo: &Demo,
+    node: u8,
+    accounts: (&Account, &Account),
+    other: u8,
+) -> (Duration, Duration) {
     let began = Instant::now();
     let mut callee = Phone::new(demo, accounts.1, other);
     eventually(Duration::from_secs(30), "a survivor accepts registrations", || {
@@ -97,11 +102,11 @@ fn recovery(demo: &Demo, node: u8, accounts: (&Account, &Account), other: u8) ->
     (registered, began.elapsed())
 }
 
-fn kill_and_come_back(demo: &Demo, node: u8, said_yes: &Acknowledged) {
+fn kill_and_restart(demo: &Demo, node: u8, acked: &Acknowledged) {
     let survivors: Vec<u8> = (1..=3).filter(|other| *other != node).collect();
     let (a, b) = (demo.account(), demo.account());
     demo.kill(node);
-    let (registered, called) = recovery(demo, survivors[0], (&a, &b), survivors[1]);
+    let (registered, called) = measure_recovery(demo, survivors[0], (&a, &b), survivors[1]);
     // On shared cores the short attempts above time out, and each one adds to the time.
     if timing::is_exact() {
         let limit = Duration::from_secs(2);
@@ -110,13 +115,13 @@ fn kill_and_come_back(demo: &Demo, node: u8, said_yes: &Acknowledged) {
     }
     println!("n{node} killed: registrations again after {registered:?}, calls after {called:?}");
 
-    let (registrations, calls) = said_yes.counts();
+    let (registrations, calls) = acked.counts();
     eventually(Duration::from_secs(15), "registrations continue without the node", || {
-        (said_yes.counts().0 > registrations + 10).then_some(())
+        (acked.counts().0 > registrations + 10).then_some(())
     });
     let deadline = Instant::now() + Duration::from_secs(15);
-    while said_yes.counts().1 <= calls + 3 {
-        let failures = said_yes.failures.lock().expect("not poisoned").clone();
+    while acked.counts().1 <= calls + 3 {
+        let failures = acked.failures.lock().expect("not poisoned").clone();
         assert!(Instant::now() < deadline, "calls stopped without n{node}; last failures: {failures:?}");
         std::thread::sleep(Duration::from_millis(20));
     }
@@ -124,7 +129,7 @@ fn kill_and_come_back(demo: &Demo, node: u8, said_yes: &Acknowledged) {
     eventually(Duration::from_secs(20), "the others see the killed node up again", || {
         let status = demo.status(survivors[0])?;
         let nodes = status["nodes"].as_array()?;
-        (nodes.len() == 3 && nodes.iter().all(|one| one["state"] == "up")).then_some(())
+        (nodes.len() == 3 && nodes.iter().all(|item| item["state"] == "up")).then_some(())
     });
     let mut phone = Phone::new(demo, &demo.account(), node);
     eventually(Duration::from_secs(20), "the restarted node accepts registrations", || {
@@ -136,7 +141,7 @@ fn kill_and_come_back(demo: &Demo, node: u8, said_yes: &Acknowledged) {
 
 fn registered(demo: &Demo, node: u8) -> BTreeSet<(String, String)> {
     let items = demo.items(node, "/v1/registrations");
-    items.iter().filter_map(|one| Some((one["number"].as_str()?.to_owned(), contact_user(one)?))).collect()
+    items.iter().filter_map(|item| Some((item["number"].as_str()?.to_owned(), contact_user(item)?))).collect()
 }
 
 fn contact_user(registration: &Value) -> Option<String> {
@@ -145,33 +150,33 @@ fn contact_user(registration: &Value) -> Option<String> {
 }
 
 #[test]
-fn nothing_acknowledged_is_lost_when_the_leader_and_then_a_follower_are_killed() {
+fn no_acknowledged_write_is_lost_when_the_leader_and_then_a_follower_are_killed() {
     let demo = Demo::start();
-    let said_yes = Acknowledged::default();
+    let acked = Acknowledged::default();
     let (stop, next) = (AtomicBool::new(false), AtomicUsize::new(0));
     let pairs: Vec<(Account, Account)> = (0..3).map(|_| (demo.account(), demo.account())).collect();
     std::thread::scope(|scope| {
         let _stop = StopOnDrop(&stop);
         for node in 1..=3 {
-            let (demo, said_yes, stop, next) = (&demo, &said_yes, &stop, &next);
-            scope.spawn(move || keep_registering(demo, node, next, said_yes, stop));
+            let (demo, acked, stop, next) = (&demo, &acked, &stop, &next);
+            scope.spawn(move || keep_registering(demo, node, next, acked, stop));
         }
         for ((caller, callee), nodes) in pairs.iter().cloned().zip([(1, 2), (2, 3), (3, 1)]) {
-            let (demo, said_yes, stop) = (&demo, &said_yes, &stop);
-            scope.spawn(move || keep_calling(demo, caller, callee, nodes, said_yes, stop));
+            let (demo, acked, stop) = (&demo, &acked, &stop);
+            scope.spawn(move || keep_calling(demo, caller, callee, nodes, acked, stop));
         }
         eventually(Duration::from_secs(20), "the first registrations and calls succeed", || {
-            let (registrations, calls) = said_yes.counts();
+            let (registrations, calls) = acked.counts();
             (registrations > 10 && calls > 3).then_some(())
         });
         let first = eventually(Duration::from_secs(10), "a leader", || demo.leader(1));
-        kill_and_come_back(&demo, first, &said_yes);
+        kill_and_restart(&demo, first, &acked);
         let leader = eventually(Duration::from_secs(10), "a leader", || demo.leader(first));
         let follower = (1..=3).find(|node| *node != leader && *node != first);
-        kill_and_come_back(&demo, follower.unwrap_or(first % 3 + 1), &said_yes);
+        kill_and_restart(&demo, follower.unwrap_or(first % 3 + 1), &acked);
     });
 
-    let acknowledged = said_yes.registrations.into_inner().expect("not poisoned");
+    let acknowledged = acked.registrations.into_inner().expect("not poisoned");
     for node in 1..=3 {
         eventually(
             Duration::from_secs(10),
@@ -189,7 +194,7 @@ fn nothing_acknowledged_is_lost_when_the_leader_and_then_a_follower_are_killed()
     let (code, out, error) = demo.cli(1, &["cluster", "hash"]);
     assert_eq!(code, 0, "{out}{error}");
 
-    let calls = said_yes.calls.into_inner().expect("not poisoned");
+    let calls = acked.calls.into_inner().expect("not poisoned");
     for (number, count) in calls {
         let account = demo.account_of("acme", &number);
         let callee = pairs
@@ -230,14 +235,14 @@ impl Drop for StopOnDrop<'_> {
 }
 
 #[test]
-fn a_stopped_demo_comes_back_with_its_state() {
+fn a_stopped_demo_restarts_with_its_state() {
     let mut demo = Demo::start();
     let account = demo.account();
     Phone::registered(&demo, &account, 2);
     demo.await_registrations(1, &account, 1);
     demo.stop();
     let dir = demo.dir.clone();
-    demo = Demo::start_again(demo.net, dir);
+    demo = Demo::start_existing(demo.net, dir);
     for node in 1..=3 {
         demo.await_registrations(node, &account, 1);
     }

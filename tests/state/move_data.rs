@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::support::demo::{Demo, tandem};
-use crate::support::standing_calls::back;
+use crate::support::standing_calls::restart_and_await_up;
 use crate::support::{is_root, scratch};
 
 /// Runs a shell script in `folder`, with the program as `$TANDEM`. Returns whether it succeeded, and its output.
@@ -38,7 +38,7 @@ fn a_node_runs_from_its_new_directory_and_never_again_from_the_old_one() {
     assert_fails(&node, "$TANDEM node move-data data new", "stop the node first");
     let process = demo.pid(3);
     demo.signal(3, "-TERM");
-    demo.await_end(process);
+    demo.await_exit(process);
 
     assert_fails(&node, &format!("cp -a data copy; {}", run_on("copy")), "tandem node move-data");
     assert_fails(&node, "$TANDEM node move-data copy new", "is a copy");
@@ -71,7 +71,7 @@ fn a_node_runs_from_its_new_directory_and_never_again_from_the_old_one() {
     assert_fails(&node, "$TANDEM node move-data data second", "was moved to");
 
     assert!(shell(&node, r#"sed -i 's/^data = .*/data = "new"/' tandem.toml && rm -r data"#).0);
-    back(&demo, 3);
+    restart_and_await_up(&demo, 3);
     let (code, out, error) = demo.cli(3, &["cluster", "hash"]);
     assert_eq!(code, 0, "{out}{error}");
 }

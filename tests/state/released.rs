@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::support::demo::{Account, Demo, Settings, clock_off, tandem};
+use crate::support::demo::{Account, Demo, EnvVars, clock_offset, tandem};
 use crate::support::phone::Phone;
 use crate::support::{SOON, eventually, scratch, subnet};
 
@@ -21,7 +21,7 @@ struct Fixture {
     /// The answers of the released binary.
     expected: Value,
     /// The clock continues from the time of the backup, so that nothing expires and no further invoice is due.
-    settings: Settings,
+    settings: EnvVars,
 }
 
 impl Fixture {
@@ -45,7 +45,7 @@ impl Fixture {
         let text =
             text.replace(&format!("\"{id}\""), "\"former\"").replace(&format!("node:{id}"), "node:former");
         let offset = raw["time"].as_i64().expect("a time") + 5 - jiff::Timestamp::now().as_second();
-        let settings = clock_off(&format!("{offset:+}s"));
+        let settings = clock_offset(&format!("{offset:+}s"));
         Fixture { net, dir, expected: serde_json::from_str(&text).expect("JSON"), settings }
     }
 
@@ -89,7 +89,7 @@ impl Fixture {
     }
 
     /// Checks that the node returns all the data that the released binary returned.
-    fn assert_whole(&self, demo: &Demo) {
+    fn assert_data_intact(&self, demo: &Demo) {
         for (path, old) in self.expected["lists"].as_object().expect("lists") {
             assert_has_all(path, &demo.items(1, &format!("{path}?limit=200")), old);
         }
@@ -101,14 +101,14 @@ impl Fixture {
             self.expected["config"]
         );
         for (path, hash) in self.expected["downloads"].as_object().expect("downloads") {
-            let digest = ring::digest::digest(&ring::digest::SHA256, &demo.bytes(1, path));
+            let digest = ring::digest::digest(&ring::digest::SHA256, &demo.download(1, path));
             let digest: String = digest.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
             assert_eq!(*hash, digest, "{path}");
         }
         let (events, old) = (demo.all_events(1), &self.expected["events"]);
         let count = old.as_array().expect("events").len();
-        eventually(SOON, "all old events", || (events.told().len() >= count).then_some(()));
-        assert_has_all("events", &events.told(), old);
+        eventually(SOON, "all old events", || (events.received().len() >= count).then_some(()));
+        assert_has_all("events", &events.received(), old);
         self.assert_credentials_work(demo);
         // This also verifies the hash chains of the archive.
         let (code, out, error) = demo.cli(1, &["cluster", "hash"]);
@@ -120,8 +120,8 @@ impl Fixture {
             format!("TANDEM_API=http://127.0.{}.1:8080", self.net),
             format!("TANDEM_TOKEN={}", self.text("tenant_token")),
         ];
-        assert_eq!(demo.cli_with(&as_tenant, &["cdrs", "--tenant", "acme"]).0, 0);
-        assert_eq!(demo.cli_with(&as_tenant, &["cdrs", "--tenant", "globex"]).0, 1);
+        assert_eq!(demo.cli_with_env(&as_tenant, &["cdrs", "--tenant", "acme"]).0, 0);
+        assert_eq!(demo.cli_with_env(&as_tenant, &["cdrs", "--tenant", "globex"]).0, 1);
         register(demo, "101");
     }
 
@@ -196,33 +196,33 @@ fn contents(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 }
 
 #[test]
-fn a_backup_of_format_2_restores_whole() {
+fn a_backup_of_format_2_restores_all_data() {
     let fixture = Fixture::unpack(2);
-    let (succeeded, said) = fixture.restore();
-    assert!(succeeded && !said.contains("migrated"), "{said}");
+    let (succeeded, stderr) = fixture.restore();
+    assert!(succeeded && !stderr.contains("migrated"), "{stderr}");
     let demo = fixture.start();
-    fixture.assert_whole(&demo);
+    fixture.assert_data_intact(&demo);
     fixture.assert_active_call_ended(&demo);
-    assert!(register(&demo, "103").hears("MESSAGE", SOON), "the stored text message is delivered");
+    assert!(register(&demo, "103").receives("MESSAGE", SOON), "the stored text message is delivered");
 }
 
 #[test]
-fn a_data_directory_of_format_2_opens_whole() {
+fn a_data_directory_of_format_2_opens_with_all_data() {
     let fixture = Fixture::unpack(2);
     let demo = fixture.open();
     let contacts = |list: &[Value]| list.iter().map(|binding| binding["contact"].clone()).collect::<Vec<_>>();
     let old = fixture.expected["registrations"].as_array().expect("registrations");
     assert_eq!(contacts(&demo.items(1, "/v1/registrations")), contacts(old));
-    fixture.assert_whole(&demo);
+    fixture.assert_data_intact(&demo);
 }
 
 #[test]
-fn a_backup_of_format_0_is_migrated_whole() {
+fn a_backup_of_format_0_is_migrated_with_all_data() {
     let fixture = Fixture::unpack(0);
-    let (succeeded, said) = fixture.restore();
-    assert!(succeeded && said.contains("migrated the backup from format 0"), "{said}");
+    let (succeeded, stderr) = fixture.restore();
+    assert!(succeeded && stderr.contains("migrated the backup from format 0"), "{stderr}");
     let demo = fixture.start();
-    fixture.assert_whole(&demo);
+    fixture.assert_data_intact(&demo);
     fixture.assert_active_call_ended(&demo);
 }
 
@@ -242,7 +242,7 @@ fn a_data_directory_of_format_0_is_refused_with_the_migration_steps_and_stays_un
 }
 
 #[test]
-fn the_demo_ends_with_the_error_of_a_node_that_does_not_start() {
+fn the_demo_exits_with_the_error_of_a_node_that_does_not_start() {
     let fixture = Fixture::unpack(0);
     let (succeeded, error) = fixture.run(&format!("demo --dir .. --subnet 127.0.{}", fixture.net));
     assert!(!succeeded && error.contains("n1 did not start") && error.contains("format 0"), "{error}");
@@ -250,13 +250,13 @@ fn the_demo_ends_with_the_error_of_a_node_that_does_not_start() {
 
 #[cfg(feature = "faults")]
 #[test]
-fn data_of_a_newer_release_is_called_newer_and_not_damaged() {
+fn data_of_a_newer_release_is_reported_as_newer_and_not_as_corrupt() {
     let mut fixture = Fixture::unpack(2);
     let current = fixture.settings.clone();
-    fixture.settings.extend(crate::support::demo::release_of_rules(1));
+    fixture.settings.extend(crate::support::demo::release_with_apply_version(1));
     fixture.assert_refused(&["written by a newer release"]);
     let older = std::mem::replace(&mut fixture.settings, current);
-    fixture.assert_whole(&fixture.open());
+    fixture.assert_data_intact(&fixture.open());
 
     let identity = fixture.data().join("identity.json");
     fs::write(identity, r#"{"layout": 3, "unknown": true}"#).expect("a file");

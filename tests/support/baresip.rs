@@ -24,7 +24,7 @@ impl Baresip {
     }
 
     /// Like `start`, with only this codec, in baresip's notation.
-    pub fn start_speaking(
+    pub fn start_with_codec(
         codec: &str,
         account: &Account,
         host: Ipv4Addr,
@@ -58,13 +58,13 @@ impl Baresip {
 
     /// Starts an unregistered PSTN party with this number and codec. Given a file with a certificate and key, it
     /// listens for TLS one port above `at` and requires SRTP.
-    pub fn start_outside(
+    pub fn start_pstn(
         at: SocketAddr,
         (number, codec): (&str, &str),
         certificate: Option<&Path>,
         hertz: f64,
     ) -> Baresip {
-        let (how, more) = match certificate {
+        let (srtp, extra_config) = match certificate {
             None => ("", String::new()),
             Some(file) => (
                 ";mediaenc=srtp-mand",
@@ -72,11 +72,11 @@ impl Baresip {
             ),
         };
         let transport = if certificate.is_some() { "tls" } else { "udp" };
-        let line = format!(
-            "<sip:{number}@{};transport={transport}>;regint=0;answermode=auto{how};audio_codecs={codec}/8000/1\n",
+        let account_line = format!(
+            "<sip:{number}@{};transport={transport}>;regint=0;answermode=auto{srtp};audio_codecs={codec}/8000/1\n",
             at.ip()
         );
-        Baresip::run(at, (8000, 1), &line, &more, hertz)
+        Baresip::run(at, (8000, 1), &account_line, &extra_config, hertz)
     }
 
     fn start_with(
@@ -87,28 +87,35 @@ impl Baresip {
     ) -> Baresip {
         // The source file must match the codec's sample rate and channel count.
         let first = codec.split(',').next().unwrap_or(codec);
-        let mut form = first.split('/').skip(1).map(|part| part.parse().expect("a number"));
-        let form = (
-            form.next().unwrap_or(8000),
-            form.next().and_then(|channels| channels.try_into().ok()).unwrap_or(1),
+        let mut audio_format = first.split('/').skip(1).map(|part| part.parse().expect("a number"));
+        let audio_format = (
+            audio_format.next().unwrap_or(8000),
+            audio_format.next().and_then(|channels| channels.try_into().ok()).unwrap_or(1),
         );
-        let line = format!(
+        let account_line = format!(
             "<sip:{number}@{domain}>;auth_user={number};auth_pass={password};outbound=\"sip:{server};transport={transport}\";\
              regint=60;answermode=auto;audio_codecs={codec}\n",
             number = account.number,
             domain = account.domain,
             password = account.password,
         );
-        Baresip::run(at, form, &line, "", hertz)
+        Baresip::run(at, audio_format, &account_line, "", hertz)
     }
 
     /// Starts baresip with `account_line` as its `accounts` file, and `extra_config` appended to its `config`.
-    fn run(at: SocketAddr, form: (u32, u16), line: &str, more: &str, hertz: f64) -> Baresip {
+    fn run(
+        at: SocketAddr,
+        audio_format: (u32, u16),
+        account_line: &str,
+        extra_config: &str,
+        hertz: f64,
+    ) -> Baresip {
         let dir = scratch(&format!("baresip-{}", at.to_string().replace(['.', ':', '[', ']'], "-")));
-        tone::write_as(&dir.join("tone.wav"), hertz, 60, form);
+        tone::write_with_format(&dir.join("tone.wav"), hertz, 60, audio_format);
         let control = SocketAddr::new(at.ip(), at.port() - 600);
-        std::fs::write(dir.join("config"), config(at, control, &dir) + more).expect("baresip's config");
-        std::fs::write(dir.join("accounts"), line).expect("baresip's account");
+        std::fs::write(dir.join("config"), config(at, control, &dir) + extra_config)
+            .expect("baresip's config");
+        std::fs::write(dir.join("accounts"), account_line).expect("baresip's account");
         std::fs::write(dir.join("contacts"), "").expect("baresip's contacts");
         let log = std::fs::File::create(dir.join("baresip.log")).expect("a log");
         let child = Command::new("baresip")
@@ -155,12 +162,12 @@ impl Baresip {
     }
 
     /// The audio received so far.
-    pub fn heard(&self) -> Option<tone::Recording> {
+    pub fn received_audio(&self) -> Option<tone::Recording> {
         let files = std::fs::read_dir(&self.dir).ok()?.flatten().map(|entry| entry.path());
-        let mut heard: Vec<PathBuf> =
+        let mut recordings: Vec<PathBuf> =
             files.filter(|path| path.to_string_lossy().ends_with("-dec.wav")).collect();
-        heard.sort();
-        tone::read(heard.last()?)
+        recordings.sort();
+        tone::read(recordings.last()?)
     }
 
     pub fn log(&self) -> String {

@@ -4,13 +4,13 @@ use std::net::{Ipv4Addr, SocketAddrV4, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use super::demo::Guarded;
+use super::demo::ChildGuard;
 use super::{SOON, eventually, scratch};
 
 pub struct Radicale {
     at: SocketAddrV4,
-    meetings: PathBuf,
-    _process: Guarded,
+    calendar_dir: PathBuf,
+    _process: ChildGuard,
 }
 
 impl Radicale {
@@ -18,10 +18,10 @@ impl Radicale {
         let folder = scratch(&format!("radicale-{host}"));
         let free = TcpListener::bind((host, 0)).and_then(|free| free.local_addr()).expect("a port");
         let at = SocketAddrV4::new(host, free.port());
-        let meetings = folder.join("collection-root/ann/meetings");
-        std::fs::create_dir_all(&meetings).expect("a folder");
+        let calendar_dir = folder.join("collection-root/ann/meetings");
+        std::fs::create_dir_all(&calendar_dir).expect("a folder");
         let write = |path: PathBuf, text: &str| std::fs::write(path, text).expect("the file is written");
-        write(meetings.join(".Radicale.props"), r#"{"tag": "VCALENDAR"}"#);
+        write(calendar_dir.join(".Radicale.props"), r#"{"tag": "VCALENDAR"}"#);
         write(folder.join("users"), "ann:secret\n");
         let config = format!(
             "[server]\nhosts = {at}\n[auth]\ntype = htpasswd\nhtpasswd_filename = {0}/users\nhtpasswd_encryption = plain\n\
@@ -30,14 +30,14 @@ impl Radicale {
         );
         write(folder.join("config"), &config);
         let config = folder.join("config").to_string_lossy().into_owned();
-        let process = Guarded::start(
+        let process = ChildGuard::start(
             Path::new("/usr/bin/radicale"),
             &["--config", &config],
             Stdio::null(),
             Stdio::null(),
         );
         eventually(SOON, "radicale listens", || TcpStream::connect(at).ok());
-        Radicale { at, meetings, _process: process }
+        Radicale { at, calendar_dir, _process: process }
     }
 
     /// The calendar's URL.
@@ -46,7 +46,7 @@ impl Radicale {
     }
 
     /// Adds a daily meeting that has recurred for a week. Today's began `ago_s` seconds ago.
-    pub fn meets_daily(&self, ago_s: u64, minutes: u64) {
+    pub fn add_daily_meeting(&self, ago_s: u64, minutes: u64) {
         let before = format!("{} seconds ago", 7 * 24 * 3_600 + ago_s);
         let date =
             Command::new("date").args(["-u", "-d", &before, "+%Y%m%dT%H%M%SZ"]).output().expect("date");
@@ -55,6 +55,6 @@ impl Radicale {
             "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//test//test//EN\r\nBEGIN:VEVENT\r\nUID:1\r\nDTSTAMP:{begins}\r\n\
              DTSTART:{begins}\r\nDURATION:PT{minutes}M\r\nRRULE:FREQ=DAILY\r\nSUMMARY:Board\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
         );
-        std::fs::write(self.meetings.join("1.ics"), event).expect("the file is written");
+        std::fs::write(self.calendar_dir.join("1.ics"), event).expect("the file is written");
     }
 }

@@ -6,11 +6,11 @@ use serde_json::{Value, json};
 use std::net::SocketAddrV4;
 
 /// Adds the carrier's trunk to this configuration and applies it.
-pub fn carrier(demo: &Demo, mut config: Value) -> Phone {
+pub fn add_carrier(demo: &Demo, mut config: Value) -> Phone {
     let at = SocketAddrV4::new(demo.host(), 5060);
     config["trunks"] =
         json!([{"name": "carrier", "proxy": format!("sip:{at}"), "from": [at.ip()], "prefixes": ["+"]}]);
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     Phone::at(&demo.account(), at, demo.sip(1))
 }
@@ -21,8 +21,8 @@ pub fn deck(name: &str, prefix: &str, per_minute: &str, increments: &str) -> Val
 }
 
 /// Waits for the next call and answers it with 180 and 200.
-pub fn answered(callee: &mut Phone) -> Call {
-    let mut call = callee.rings();
+pub fn answer_next_call(callee: &mut Phone) -> Call {
+    let mut call = callee.ring_incoming();
     callee.answer(&mut call, 200, "OK");
     call
 }

@@ -14,8 +14,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 #[allow(unused_imports, reason = "each test binary uses a part of it")]
-pub use process::{Guarded, Settings, clock_off, other_binary, release_of_rules, tandem};
-use process::{parent, stands_still, started};
+pub use process::{ChildGuard, EnvVars, clock_offset, other_binary, release_with_apply_version, tandem};
+use process::{is_stopped, parent_pid, spawn_tandem};
 
 /// Extensions per tenant in the tests' apply file, numbered from 101.
 const EXTENSIONS: usize = 120;
@@ -34,7 +34,7 @@ pub struct Account {
 pub struct Events(Arc<Mutex<Vec<Value>>>);
 
 impl Events {
-    pub fn told(&self) -> Vec<Value> {
+    pub fn received(&self) -> Vec<Value> {
         self.0.lock().expect("not poisoned").clone()
     }
 }
@@ -45,10 +45,10 @@ pub struct Demo {
     pub net: u8,
     token: String,
     accounts: Vec<Account>,
-    given: AtomicUsize,
-    hosts: AtomicU8,
-    process: Mutex<Guarded>,
-    restarted: Mutex<Vec<Guarded>>,
+    next_account: AtomicUsize,
+    next_host: AtomicU8,
+    process: Mutex<ChildGuard>,
+    restarted: Mutex<Vec<ChildGuard>>,
 }
 
 fn apply_file() -> String {
@@ -79,7 +79,7 @@ impl Demo {
         let net = subnet();
         let dir = scratch(&format!("demo-{net}"));
         std::fs::write(dir.join("apply.yaml"), apply_file).expect("the apply file");
-        Demo::start_again(net, dir)
+        Demo::start_existing(net, dir)
     }
 
     /// Stops the cluster, changes each node's `tandem.toml`, and starts it again.
@@ -90,27 +90,27 @@ impl Demo {
             let config = std::fs::read_to_string(&file).expect("the node's config");
             std::fs::write(&file, change(node, config)).expect("the node's config");
         }
-        Demo::start_again(self.net, self.dir.clone())
+        Demo::start_existing(self.net, self.dir.clone())
     }
 
     /// Applies a configuration, which must be accepted.
     #[track_caller]
     pub fn apply(&self, config: &Value) {
         let (status, body) =
-            self.ask(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
+            self.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
         assert_eq!(status, 200, "{body}");
     }
 
     /// Waits until each running node has applied everything committed so far. Skips nodes that are paused or have no
     /// quorum.
     pub fn await_applied(&self) {
-        let is_frozen = |node: u8| {
+        let is_paused = |node: u8| {
             let pid =
                 std::fs::read_to_string(self.dir.join(format!("n{node}/tandem.pid"))).unwrap_or_default();
             let stat = std::fs::read_to_string(format!("/proc/{}/stat", pid.trim())).unwrap_or_default();
             stat.contains(") T ")
         };
-        for node in (1..=3).filter(|node| !is_frozen(*node)) {
+        for node in (1..=3).filter(|node| !is_paused(*node)) {
             let _ = self.get(node, "/v1/tenants?limit=1&consistent=true");
         }
     }
@@ -118,29 +118,29 @@ impl Demo {
     /// Like [`Demo::start`], in a directory that the test has prepared.
     pub fn start_in(net: u8, dir: PathBuf) -> Demo {
         std::fs::write(dir.join("apply.yaml"), apply_file()).expect("the apply file");
-        Demo::start_again(net, dir)
+        Demo::start_existing(net, dir)
     }
 
     /// Like [`Demo::start`], with these environment settings on all nodes.
-    pub fn start_anew_as(net: u8, settings: &Settings) -> Demo {
+    pub fn start_new_with_env(net: u8, settings: &EnvVars) -> Demo {
         let dir = scratch(&format!("demo-{net}"));
         std::fs::write(dir.join("apply.yaml"), apply_file()).expect("the apply file");
-        Demo::start_as(net, dir, settings)
+        Demo::start_with_env(net, dir, settings)
     }
 
     /// Restarts a stopped cluster from its directory.
-    pub fn start_again(net: u8, dir: PathBuf) -> Demo {
-        Demo::start_as(net, dir, &Settings::new())
+    pub fn start_existing(net: u8, dir: PathBuf) -> Demo {
+        Demo::start_with_env(net, dir, &EnvVars::new())
     }
 
     /// Starts `tandem demo` as users do, with its built-in tenants and users.
-    pub fn with_people() -> Demo {
+    pub fn start_with_builtin_tenants() -> Demo {
         let net = subnet();
-        Demo::start_as(net, scratch(&format!("demo-{net}")), &Settings::new())
+        Demo::start_with_env(net, scratch(&format!("demo-{net}")), &EnvVars::new())
     }
 
-    /// Like [`Demo::start_again`], with these environment settings on all nodes.
-    pub fn start_as(net: u8, dir: PathBuf, settings: &Settings) -> Demo {
+    /// Like [`Demo::start_existing`], with these environment settings on all nodes.
+    pub fn start_with_env(net: u8, dir: PathBuf, settings: &EnvVars) -> Demo {
         let (text, file) =
             (dir.to_string_lossy().into_owned(), dir.join("apply.yaml").to_string_lossy().into_owned());
         let octets = format!("127.0.{net}");
@@ -148,7 +148,7 @@ impl Demo {
         if dir.join("apply.yaml").exists() {
             arguments.extend(["--file", &file]);
         }
-        let mut process = started(&arguments, settings, Stdio::piped(), Stdio::inherit());
+        let mut process = spawn_tandem(&arguments, settings, Stdio::piped(), Stdio::inherit());
         #[allow(clippy::print_stdout, reason = "shown when the test fails")]
         let () = println!("the logs of the cluster on {octets}.x are in {text}");
         await_ready(&mut process.child, &dir);
@@ -157,36 +157,37 @@ impl Demo {
         let text = |value: &Value, key: &str| {
             value[key].as_str().unwrap_or_else(|| panic!("{key} in {value}")).to_owned()
         };
-        let accounts = credentials["extensions"].as_array().expect("extensions").iter().map(|one| Account {
-            tenant: text(one, "tenant"),
-            domain: text(one, "domain"),
-            number: text(one, "number"),
-            password: text(one, "password"),
+        let accounts = credentials["extensions"].as_array().expect("extensions").iter().map(|item| Account {
+            tenant: text(item, "tenant"),
+            domain: text(item, "domain"),
+            number: text(item, "number"),
+            password: text(item, "password"),
         });
         Demo {
             accounts: accounts.collect(),
             token: text(&credentials, "admin_token"),
             dir,
             net,
-            given: AtomicUsize::new(0),
-            hosts: AtomicU8::new(50),
+            next_account: AtomicUsize::new(0),
+            next_host: AtomicU8::new(50),
             process: Mutex::new(process),
             restarted: Mutex::new(Vec::new()),
         }
     }
 
     /// Starts the prepared node in `dir/n1` as a cluster of one, and waits until it is ready.
-    pub fn start_single(net: u8, dir: PathBuf, token: &str, settings: &Settings) -> Demo {
+    pub fn start_single(net: u8, dir: PathBuf, token: &str, settings: &EnvVars) -> Demo {
         let config = dir.join("n1/tandem.toml").to_string_lossy().into_owned();
         let log = std::fs::File::create(dir.join("n1/tandem.log")).expect("a log");
-        let process = started(&["node", "run", "--config", &config], settings, Stdio::null(), log.into());
+        let process =
+            spawn_tandem(&["node", "run", "--config", &config], settings, Stdio::null(), log.into());
         let demo = Demo {
             accounts: Vec::new(),
             token: token.to_owned(),
             dir,
             net,
-            given: AtomicUsize::new(0),
-            hosts: AtomicU8::new(50),
+            next_account: AtomicUsize::new(0),
+            next_host: AtomicU8::new(50),
             process: Mutex::new(process),
             restarted: Mutex::new(Vec::new()),
         };
@@ -205,7 +206,7 @@ impl Demo {
 
     /// An extension of acme that no other test uses.
     pub fn account(&self) -> Account {
-        let number = 101 + self.given.fetch_add(1, Ordering::Relaxed);
+        let number = 101 + self.next_account.fetch_add(1, Ordering::Relaxed);
         self.account_of("acme", &number.to_string())
     }
 
@@ -215,7 +216,7 @@ impl Demo {
     }
 
     /// The same unused extension number in both tenants.
-    pub fn twins(&self) -> (Account, Account) {
+    pub fn same_number_accounts(&self) -> (Account, Account) {
         let first = self.account();
         let second = self.account_of("globex", &first.number);
         (first, second)
@@ -223,7 +224,7 @@ impl Demo {
 
     /// A fresh loopback address for a phone or another program.
     pub fn host(&self) -> Ipv4Addr {
-        Ipv4Addr::new(127, 0, self.net, self.hosts.fetch_add(1, Ordering::Relaxed))
+        Ipv4Addr::new(127, 0, self.net, self.next_host.fetch_add(1, Ordering::Relaxed))
     }
 
     /// The node's SIP address.
@@ -233,13 +234,13 @@ impl Demo {
 
     /// Sends a GET to a node's HTTP API. Returns the status and body.
     pub fn get(&self, node: u8, path: &str) -> std::io::Result<(u16, String)> {
-        self.ask(node, "GET", path, "")
+        self.request(node, "GET", path, "")
     }
 
     /// Sends a request to a node's HTTP API. `body` is JSON or empty. Returns the status and body.
-    pub fn ask(&self, node: u8, method: &str, path: &str, body: &str) -> std::io::Result<(u16, String)> {
-        let answer = self.exchange(node, method, path, body)?;
-        let text = String::from_utf8_lossy(&answer);
+    pub fn request(&self, node: u8, method: &str, path: &str, body: &str) -> std::io::Result<(u16, String)> {
+        let response = self.exchange(node, method, path, body)?;
+        let text = String::from_utf8_lossy(&response);
         let status = text.get(9..12).and_then(|code| code.parse().ok()).unwrap_or(0);
         let (head, body) = text.split_once("\r\n\r\n").unwrap_or((&text, ""));
         let chunked = head.to_ascii_lowercase().contains("transfer-encoding: chunked");
@@ -247,11 +248,11 @@ impl Demo {
     }
 
     /// Downloads a file from the API.
-    pub fn bytes(&self, node: u8, path: &str) -> Vec<u8> {
-        let answer = self.exchange(node, "GET", path, "").expect("the node answers");
-        assert!(answer.starts_with(b"HTTP/1.1 200"), "{}", String::from_utf8_lossy(&answer));
-        let end = answer.windows(4).position(|four| four == b"\r\n\r\n").expect("the end of the headers");
-        answer[end + 4..].to_vec()
+    pub fn download(&self, node: u8, path: &str) -> Vec<u8> {
+        let response = self.exchange(node, "GET", path, "").expect("the node answers");
+        assert!(response.starts_with(b"HTTP/1.1 200"), "{}", String::from_utf8_lossy(&response));
+        let end = response.windows(4).position(|four| four == b"\r\n\r\n").expect("the end of the headers");
+        response[end + 4..].to_vec()
     }
 
     /// Sends one request and returns the raw response.
@@ -268,9 +269,9 @@ impl Demo {
             self.token
         );
         stream.write_all(request.as_bytes())?;
-        let mut answer = Vec::new();
-        stream.read_to_end(&mut answer)?;
-        Ok(answer)
+        let mut response = Vec::new();
+        stream.read_to_end(&mut response)?;
+        Ok(response)
     }
 
     /// Subscribes to new events on a node's operator event stream.
@@ -289,15 +290,15 @@ impl Demo {
         let request =
             format!("GET {path} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\n\r\n", self.token);
         stream.write_all(request.as_bytes()).expect("a request");
-        let told = Events::default();
-        let heard = told.clone();
+        let events = Events::default();
+        let shared = events.clone();
         std::thread::spawn(move || {
             for line in BufReader::new(stream).lines().map_while(Result::ok) {
                 let data = line.strip_prefix("data:").and_then(|data| serde_json::from_str(data.trim()).ok());
-                heard.0.lock().expect("not poisoned").extend(data);
+                shared.0.lock().expect("not poisoned").extend(data);
             }
         });
-        told
+        events
     }
 
     /// Fetches the items of all pages of an API list from one node.
@@ -316,11 +317,11 @@ impl Demo {
 
     /// Runs the CLI against a node. Returns the exit code, stdout and stderr.
     pub fn cli(&self, node: u8, arguments: &[&str]) -> (i32, String, String) {
-        self.cli_with(&[format!("TANDEM_API=http://127.0.{}.{node}:8080", self.net)], arguments)
+        self.cli_with_env(&[format!("TANDEM_API=http://127.0.{}.{node}:8080", self.net)], arguments)
     }
 
     /// Runs the CLI with these environment settings.
-    pub fn cli_with(&self, settings: &[String], arguments: &[&str]) -> (i32, String, String) {
+    pub fn cli_with_env(&self, settings: &[String], arguments: &[&str]) -> (i32, String, String) {
         let output = Command::new(tandem())
             .args(arguments)
             .env("TANDEM_TOKEN", &self.token)
@@ -332,10 +333,10 @@ impl Demo {
     }
 
     /// Runs the CLI on a pseudo-terminal, and returns its output including colours.
-    pub fn on_terminal(&self, node: u8, arguments: &[&str]) -> String {
-        let words = format!("{} {}", tandem().display(), arguments.join(" "));
+    pub fn cli_on_terminal(&self, node: u8, arguments: &[&str]) -> String {
+        let command_line = format!("{} {}", tandem().display(), arguments.join(" "));
         let output = Command::new("script")
-            .args(["-qec", &words, "/dev/null"])
+            .args(["-qec", &command_line, "/dev/null"])
             .env("TANDEM_API", format!("http://127.0.{}.{node}:8080", self.net))
             .env("TANDEM_TOKEN", &self.token)
             .env_remove("NO_COLOR")
@@ -358,14 +359,14 @@ impl Demo {
 
     /// Runs `tandem cluster status --watch` against these nodes until the process is dropped. The returned file
     /// receives its output.
-    pub fn watching(&self, nodes: &[u8]) -> (Guarded, PathBuf) {
+    pub fn watch_status(&self, nodes: &[u8]) -> (ChildGuard, PathBuf) {
         let urls: Vec<String> =
             nodes.iter().map(|node| format!("http://127.0.{}.{node}:8080", self.net)).collect();
         let settings = vec![format!("TANDEM_API={}", urls.join(",")), format!("TANDEM_TOKEN={}", self.token)];
         let path = self.dir.join(format!("watched-at-n{}.txt", nodes[0]));
         let file = std::fs::File::create(&path).expect("a file");
         let arguments = ["cluster", "status", "--watch"];
-        (started(&arguments, &settings, file.into(), Stdio::null()), path)
+        (spawn_tandem(&arguments, &settings, file.into(), Stdio::null()), path)
     }
 
     /// Waits until node `node` shows `count` registrations of this extension.
@@ -373,7 +374,8 @@ impl Demo {
         let path = format!("/v1/tenants/{}/registrations", account.tenant);
         eventually(SOON, &format!("{count} registrations of {} at n{node}", account.number), || {
             let all = self.items(node, &path);
-            (all.iter().filter(|one| one["number"] == account.number.as_str()).count() == count).then_some(())
+            (all.iter().filter(|item| item["number"] == account.number.as_str()).count() == count)
+                .then_some(())
         });
     }
 
@@ -433,17 +435,17 @@ impl Demo {
     }
 
     /// Kills the watchdogs of these nodes at once. Their workers die with them, so no death notice is sent.
-    pub fn kill_guards(&self, nodes: &[u8]) {
+    pub fn kill_watchdogs(&self, nodes: &[u8]) {
         let workers: Vec<u32> = nodes.iter().map(|node| self.pid(*node)).collect();
-        let guards = workers.iter().map(|worker| parent(*worker).to_string());
-        let status = Command::new("kill").arg("-KILL").args(guards).status().expect("kill");
+        let watchdogs = workers.iter().map(|worker| parent_pid(*worker).to_string());
+        let status = Command::new("kill").arg("-KILL").args(watchdogs).status().expect("kill");
         assert!(status.success());
-        workers.into_iter().for_each(|worker| self.await_end(worker));
+        workers.into_iter().for_each(|worker| self.await_exit(worker));
     }
 
     /// Waits until a process has exited, even if it is still a zombie.
     #[track_caller]
-    pub fn await_end(&self, pid: u32) {
+    pub fn await_exit(&self, pid: u32) {
         eventually(SOON * 3, "the process has ended", || {
             let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
             let state = stat.rsplit_once(") ").and_then(|(_, rest)| rest.chars().next());
@@ -453,28 +455,28 @@ impl Demo {
 
     /// Starts a killed node manually, as an operator would.
     pub fn restart(&self, node: u8) {
-        self.restart_as(node, &Settings::new());
+        self.restart_with_env(node, &EnvVars::new());
     }
 
     /// Like [`Demo::restart`], with these environment settings.
-    pub fn restart_as(&self, node: u8, settings: &Settings) {
+    pub fn restart_with_env(&self, node: u8, settings: &EnvVars) {
         let config = self.dir.join(format!("n{node}/tandem.toml")).to_string_lossy().into_owned();
         let log = self.dir.join(format!("n{node}/by-hand.log"));
         let log = std::fs::File::options().create(true).append(true).open(log).expect("a log");
         let out = log.try_clone().expect("a log");
         let arguments = ["node", "run", "--config", &config];
-        let started = started(&arguments, settings, out.into(), log.into());
-        self.restarted.lock().expect("not poisoned").push(started);
+        let process = spawn_tandem(&arguments, settings, out.into(), log.into());
+        self.restarted.lock().expect("not poisoned").push(process);
     }
 
     /// The level and text of one doctor check of `node`, queried through the node `via`.
-    pub fn finding(&self, asked: u8, node: u8, check: &str) -> Option<(String, String)> {
+    pub fn doctor_finding(&self, via: u8, node: u8, check: &str) -> Option<(String, String)> {
         // doctor exits with an error if a check fails, but still prints its findings.
-        let (_, out, _) = self.cli(asked, &["doctor", "-o", "json"]);
-        let checkups: Value = serde_json::from_str(&out).ok()?;
+        let (_, out, _) = self.cli(via, &["doctor", "-o", "json"]);
+        let reports: Value = serde_json::from_str(&out).ok()?;
         let name = format!("n{node}");
-        let of_node = checkups.as_array()?.iter().find(|one| one["node"] == name.as_str())?;
-        let finding = of_node["findings"].as_array()?.iter().find(|one| one["check"] == check)?;
+        let report = reports.as_array()?.iter().find(|item| item["node"] == name.as_str())?;
+        let finding = report["findings"].as_array()?.iter().find(|item| item["check"] == check)?;
         Some((finding["level"].as_str()?.to_owned(), finding["what"].as_str()?.to_owned()))
     }
 
@@ -482,8 +484,8 @@ impl Demo {
     pub fn config_of(&self, node: u8) -> PathBuf {
         let folder = self.dir.join(format!("n{node}"));
         std::fs::create_dir_all(&folder).expect("a folder");
-        let like = std::fs::read_to_string(self.dir.join("n3/tandem.toml")).expect("n3's config");
-        let config = like
+        let template = std::fs::read_to_string(self.dir.join("n3/tandem.toml")).expect("n3's config");
+        let config = template
             .replace("\"n3\"", &format!("\"n{node}\""))
             .replace(&format!("127.0.{}.3", self.net), &format!("127.0.{}.{node}", self.net));
         let path = folder.join("tandem.toml");
@@ -492,7 +494,7 @@ impl Demo {
     }
 
     /// Prepares a new node with `cluster invite` at the node `via` and `cluster join`. Start it with [`Demo::restart`].
-    pub fn join_machine(&self, node: u8, via: u8) {
+    pub fn join_node(&self, node: u8, via: u8) {
         let path = self.config_of(node);
         let (code, token, error) = self.cli(via, &["cluster", "invite"]);
         assert_eq!(code, 0, "{error}");
@@ -514,37 +516,37 @@ impl Demo {
         assert!(status.success(), "kill {name} {pid}");
         if name == "-STOP" {
             // On a busy machine, the threads keep running until one of them handles the signal.
-            eventually(SOON, "the process is stopped", || stands_still(&pid).then_some(()));
+            eventually(SOON, "the process is stopped", || is_stopped(&pid).then_some(()));
         }
     }
 
     /// The names of the Raft voters, according to the node `via`.
-    pub fn voters(&self, asked: u8) -> Vec<String> {
-        let status = self.status(asked).unwrap_or_default();
+    pub fn voters(&self, via: u8) -> Vec<String> {
+        let status = self.status(via).unwrap_or_default();
         let votes = |node: &&Value| matches!(node["raft"].as_str(), Some("leader" | "follower"));
         let nodes = status["nodes"].as_array().cloned().unwrap_or_default();
         nodes.iter().filter(votes).filter_map(|node| Some(node["name"].as_str()?.to_owned())).collect()
     }
 
     /// The cluster status entry of `node`, according to the node `via`.
-    pub fn member(&self, asked: u8, node: u8) -> Option<Value> {
-        let status = self.status(asked)?;
+    pub fn member(&self, via: u8, node: u8) -> Option<Value> {
+        let status = self.status(via)?;
         let name = format!("n{node}");
-        status["nodes"].as_array()?.iter().find(|one| one["name"] == name.as_str()).cloned()
+        status["nodes"].as_array()?.iter().find(|item| item["name"] == name.as_str()).cloned()
     }
 
     /// Sends a fault injection command to a node's test build, and returns the reply.
     #[cfg(feature = "faults")]
-    pub fn fault(&self, node: u8, order: &str) -> String {
+    pub fn fault(&self, node: u8, command: &str) -> String {
         use std::io::{BufRead, BufReader, Write};
         let socket = self.dir.join(format!("n{node}/data/faults.sock"));
         let mut stream = eventually(SOON, "the test build's fault injection socket", || {
             std::os::unix::net::UnixStream::connect(&socket).ok()
         });
-        writeln!(stream, "{order}").expect("the command is sent");
-        let mut answer = String::new();
-        BufReader::new(stream).read_line(&mut answer).expect("an answer");
-        answer.trim().to_owned()
+        writeln!(stream, "{command}").expect("the command is sent");
+        let mut response = String::new();
+        BufReader::new(stream).read_line(&mut response).expect("an answer");
+        response.trim().to_owned()
     }
 
     /// Sets the wall clocks of these test builds ahead of their initial setting. Cluster time follows a quorum's
@@ -591,16 +593,16 @@ fn await_ready(child: &mut Child, dir: &Path) {
         }
     });
     let deadline = Instant::now() + Duration::from_secs(60);
-    let mut said = Vec::new();
+    let mut output = Vec::new();
     loop {
         let wait = deadline.saturating_duration_since(Instant::now());
         match lines.recv_timeout(wait) {
             Ok(text) if text.starts_with("ready") => return,
-            Ok(text) => said.push(text),
+            Ok(text) => output.push(text),
             Err(error) => panic!(
                 "the demo in {} never became ready ({error}); its output:\n{}",
                 dir.display(),
-                said.join("\n")
+                output.join("\n")
             ),
         }
     }

@@ -6,16 +6,16 @@ use super::tone::Recording;
 use std::time::{Duration, Instant};
 
 /// Applies the menu: DTMF 1 rings the extension, 2 goes to its voicemail, and a timeout plays a goodbye prompt.
-pub fn serve(demo: &Demo, desk: &str) {
+pub fn apply_menu(demo: &Demo, extension: &str) {
     let body = serde_json::json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "reception"}}], "flows": [
         {"name": "reception", "start": "greet", "steps": {
             "greet": {"menu": {"prompt": "welcome", "tries": 1, "timeout": "12s"}, "then": {"1": "desk", "2": "box", "timeout": "bye"}},
-            "desk": {"dial": {"to": [desk], "ring": "30s"}, "then": {"busy": "bye", "no_answer": "bye"}},
-            "box": {"voicemail": {"of": desk}, "then": {"done": "bye"}},
+            "desk": {"dial": {"to": [extension], "ring": "30s"}, "then": {"busy": "bye", "no_answer": "bye"}},
+            "box": {"voicemail": {"of": extension}, "then": {"done": "bye"}},
             "bye": {"play": {"prompt": "goodbye"}},
         }}
     ]}]});
-    let (code, text) = demo.ask(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    let (code, text) = demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 }
 
@@ -23,12 +23,12 @@ pub fn serve(demo: &Demo, desk: &str) {
 ///
 /// baresip sends RTP from 127.0.0.1, which is not in its SDP. Tandem accepts that source only after three seconds, and
 /// on a busy machine the test cannot tell when they are over.
-pub fn press(phone: &Baresip, key: &str, is_there: impl Fn(&Recording) -> bool) {
+pub fn send_dtmf_until(phone: &Baresip, key: &str, predicate: impl Fn(&Recording) -> bool) {
     for _ in 0..5 {
         phone.command("sndcode", key);
         let until = Instant::now() + Duration::from_secs(5);
         while Instant::now() < until {
-            if phone.heard().is_some_and(|heard| is_there(&last_seconds(&heard, 3))) {
+            if phone.received_audio().is_some_and(|audio| predicate(&last_seconds(&audio, 3))) {
                 return;
             }
             std::thread::sleep(Duration::from_millis(100));
@@ -37,7 +37,7 @@ pub fn press(phone: &Baresip, key: &str, is_there: impl Fn(&Recording) -> bool) 
     panic!("DTMF {key} had no effect: {}", phone.log());
 }
 
-fn last_seconds(heard: &Recording, seconds: usize) -> Recording {
-    let from = heard.samples.len().saturating_sub(seconds * heard.rate as usize);
-    Recording { rate: heard.rate, samples: heard.samples[from..].to_vec() }
+fn last_seconds(audio: &Recording, seconds: usize) -> Recording {
+    let from = audio.samples.len().saturating_sub(seconds * audio.rate as usize);
+    Recording { rate: audio.rate, samples: audio.samples[from..].to_vec() }
 }

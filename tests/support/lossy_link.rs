@@ -11,12 +11,12 @@ use std::time::Duration;
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Faults {
     /// Drops every nth datagram, or none if 0.
-    pub lose_one_in: u64,
+    pub drop_one_in: u64,
     /// Duplicates every nth datagram, or none if 0.
-    pub double_one_in: u64,
+    pub duplicate_one_in: u64,
 }
 
-pub struct Wire {
+pub struct LossyLink {
     /// The address that the phone uses as its server.
     pub front: SocketAddrV4,
     stop: Arc<AtomicBool>,
@@ -24,9 +24,9 @@ pub struct Wire {
     threads: Vec<JoinHandle<()>>,
 }
 
-impl Wire {
+impl LossyLink {
     /// Starts a relay on `host` between `phone` and the node at `server`.
-    pub fn lay(host: Ipv4Addr, phone: SocketAddrV4, server: SocketAddrV4, faults: Faults) -> Wire {
+    pub fn start(host: Ipv4Addr, phone: SocketAddrV4, server: SocketAddrV4, faults: Faults) -> LossyLink {
         let front = UdpSocket::bind((host, 5060)).expect("the relay's phone-side socket");
         let back = UdpSocket::bind((host, 0)).expect("the relay's node-side socket");
         for socket in [&front, &back] {
@@ -37,10 +37,10 @@ impl Wire {
             let (input, output) =
                 (input.try_clone().expect("a socket"), output.try_clone().expect("a socket"));
             let (stop, lost) = (Arc::clone(&stop), Arc::clone(&lost));
-            std::thread::spawn(move || carry(&input, &output, to, faults, &stop, &lost))
+            std::thread::spawn(move || relay(&input, &output, to, faults, &stop, &lost))
         };
         let threads = vec![pump(&front, &back, server), pump(&back, &front, phone)];
-        Wire { front: SocketAddrV4::new(host, 5060), stop, lost, threads }
+        LossyLink { front: SocketAddrV4::new(host, 5060), stop, lost, threads }
     }
 
     /// The number of datagrams dropped so far.
@@ -49,14 +49,14 @@ impl Wire {
     }
 }
 
-impl Drop for Wire {
+impl Drop for LossyLink {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         self.threads.drain(..).for_each(|thread| drop(thread.join()));
     }
 }
 
-fn carry(
+fn relay(
     input: &UdpSocket,
     output: &UdpSocket,
     to: SocketAddrV4,
@@ -73,12 +73,12 @@ fn carry(
             continue;
         }
         count += 1;
-        if hits(faults.lose_one_in, count) {
+        if hits(faults.drop_one_in, count) {
             lost.fetch_add(1, Ordering::Relaxed);
             continue;
         }
         let _ = output.send_to(&buffer[..length], to);
-        if hits(faults.double_one_in, count) {
+        if hits(faults.duplicate_one_in, count) {
             let _ = output.send_to(&buffer[..length], to);
         }
     }

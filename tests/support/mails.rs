@@ -3,14 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use super::demo::Guarded;
+use super::demo::ChildGuard;
 use super::{SOON, eventually, scratch};
 
 pub struct MailServer {
     pub port: u16,
     /// Files named `refuse` and `forget` in this directory inject faults: see `tests/data/mail_server.py`.
     pub folder: PathBuf,
-    _process: Guarded,
+    _process: ChildGuard,
 }
 
 impl MailServer {
@@ -24,7 +24,7 @@ impl MailServer {
             [script.to_string_lossy().into_owned(), port.to_string(), folder.to_string_lossy().into_owned()];
         let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
         let process =
-            Guarded::start(Path::new("/usr/bin/python3"), &arguments, Stdio::null(), Stdio::inherit());
+            ChildGuard::start(Path::new("/usr/bin/python3"), &arguments, Stdio::null(), Stdio::inherit());
         eventually(SOON * 2, "the mail server listens", || {
             std::net::TcpStream::connect(("127.0.0.1", port)).ok()
         });

@@ -2,13 +2,13 @@
 
 use std::process::Command;
 
-const INSIDE: &str = "TANDEM_TEST_NAMESPACE";
+const IN_NAMESPACE_VAR: &str = "TANDEM_TEST_NAMESPACE";
 
 /// Runs the calling test again in a new network namespace, and calls `test` there. If the system allows no namespaces,
 /// the test prints a `skipped:` line, which `tests/run` lists.
 #[allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
 pub fn isolated(test: impl FnOnce()) {
-    if std::env::var_os(INSIDE).is_some() {
+    if std::env::var_os(IN_NAMESPACE_VAR).is_some() {
         ip("link set lo up");
         return test();
     }
@@ -21,11 +21,11 @@ pub fn isolated(test: impl FnOnce()) {
     if !unshare().arg("true").status().is_ok_and(|status| status.success()) {
         return println!("skipped: {name}: it needs root or unprivileged user namespaces");
     }
-    let this = std::env::current_exe().expect("the test binary");
+    let test_binary = std::env::current_exe().expect("the test binary");
     let run = unshare()
-        .arg(this)
+        .arg(test_binary)
         .args([&name, "--exact", "--nocapture"])
-        .env(INSIDE, "1")
+        .env(IN_NAMESPACE_VAR, "1")
         .output()
         .expect("unshare");
     let output =

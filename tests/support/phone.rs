@@ -10,8 +10,8 @@ pub use calls::Call;
 
 use super::SOON;
 use super::demo::{Account, Demo};
-use line::Line;
 pub use line::Stream;
+use line::Transport;
 use std::cell::RefCell;
 use std::collections::{HashMap, VecDeque};
 use std::net::{SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
@@ -28,18 +28,18 @@ pub struct Phone {
     pub login: String,
     pub local: SocketAddrV4,
     /// Extra headers for its REGISTER requests.
-    pub registers_with: Vec<(&'static str, &'static str)>,
+    pub register_headers: Vec<(&'static str, &'static str)>,
     /// The challenge that the last REGISTER answered. While this is `None`, the request cannot have had any effect.
-    pub proved: Option<Challenge>,
-    line: Line,
+    pub last_challenge: Option<Challenge>,
+    transport: Transport,
     inbox: VecDeque<Message>,
-    answered: HashMap<String, Vec<u8>>,
-    repeating: Option<(Vec<u8>, Instant, Duration)>,
+    sent_responses: HashMap<String, Vec<u8>>,
+    retransmission: Option<(Vec<u8>, Instant, Duration)>,
     /// Whether its INVITEs carry an SDP offer. If not, the offer is in the peer's 200 and the answer in the ACK (late
     /// offer).
-    pub offers: bool,
+    pub sends_offer: bool,
     /// Whether it answers every re-INVITE with 481.
-    forgets: bool,
+    rejects_reinvites: bool,
     call_id: String,
     cseq: u32,
 }
@@ -49,9 +49,9 @@ thread_local! {
     static HISTORY: RefCell<VecDeque<String>> = const { RefCell::new(VecDeque::new()) };
 }
 
-const REMEMBERED: usize = 60;
+const HISTORY_LIMIT: usize = 60;
 
-fn word() -> String {
+fn unique_id() -> String {
     static NEXT: AtomicU64 = AtomicU64::new(1);
     format!("{}p{}", NEXT.fetch_add(1, Ordering::Relaxed), std::process::id())
 }
@@ -67,14 +67,14 @@ impl Phone {
     pub fn at(account: &Account, local: SocketAddrV4, server: SocketAddrV4) -> Phone {
         // A child that is being forked may still hold the socket of a dropped phone.
         let socket = super::eventually(super::SOON, "the phone's address", || UdpSocket::bind(local).ok());
-        Phone::with(account, local, Line::Udp(socket, server))
+        Phone::with_transport(account, local, Transport::Udp(socket, server))
     }
 
     /// A phone that uses TCP through this node.
     pub fn over_tcp(demo: &Demo, account: &Account, node: u8) -> Phone {
         let stream = TcpStream::connect(demo.sip(node)).expect("the node listens on TCP");
         let Ok(SocketAddr::V4(local)) = stream.local_addr() else { panic!("IPv4") };
-        Phone::with(account, local, Line::Tcp(stream, Vec::new()))
+        Phone::with_transport(account, local, Transport::Tcp(stream, Vec::new()))
     }
 
     /// A phone that connects to this node by WebSocket, as a browser does. `wrap_stream` wraps the TCP stream.
@@ -82,35 +82,35 @@ impl Phone {
         demo: &Demo,
         account: &Account,
         node: u8,
-        secured: impl FnOnce(TcpStream) -> Box<dyn Stream>,
+        wrap_stream: impl FnOnce(TcpStream) -> Box<dyn Stream>,
     ) -> Phone {
-        Phone::over_websocket_at(account, SocketAddrV4::new(*demo.sip(node).ip(), 8080).into(), secured)
+        Phone::over_websocket_at(account, SocketAddrV4::new(*demo.sip(node).ip(), 8080).into(), wrap_stream)
     }
 
     /// Like `over_websocket`, to this API address.
     pub fn over_websocket_at(
         account: &Account,
         api: SocketAddr,
-        secured: impl FnOnce(TcpStream) -> Box<dyn Stream>,
+        wrap_stream: impl FnOnce(TcpStream) -> Box<dyn Stream>,
     ) -> Phone {
-        let (line, local) = Line::web(api, secured);
-        Phone::with(account, local, line)
+        let (line, local) = Transport::connect_websocket(api, wrap_stream);
+        Phone::with_transport(account, local, line)
     }
 
-    fn with(account: &Account, local: SocketAddrV4, line: Line) -> Phone {
+    fn with_transport(account: &Account, local: SocketAddrV4, transport: Transport) -> Phone {
         Phone {
             login: account.number.clone(),
             account: account.clone(),
             local,
-            registers_with: Vec::new(),
-            proved: None,
-            line,
+            register_headers: Vec::new(),
+            last_challenge: None,
+            transport,
             inbox: VecDeque::new(),
-            answered: HashMap::new(),
-            repeating: None,
-            offers: true,
-            forgets: false,
-            call_id: word(),
+            sent_responses: HashMap::new(),
+            retransmission: None,
+            sends_offer: true,
+            rejects_reinvites: false,
+            call_id: unique_id(),
             cseq: 0,
         }
     }
@@ -124,16 +124,20 @@ impl Phone {
     }
 
     /// Sends further UDP messages to this server.
-    pub fn turn_to(&mut self, server: SocketAddrV4) {
-        if let Line::Udp(_, to) = &mut self.line {
+    pub fn set_server(&mut self, server: SocketAddrV4) {
+        if let Transport::Udp(_, to) = &mut self.transport {
             *to = server;
         }
     }
 
     pub fn contact(&self) -> String {
         // A browser does not know its own address.
-        let host = if self.line.is_web() { "5x0cb2kd8f.invalid".to_owned() } else { self.local.to_string() };
-        format!("<sip:{}@{host}{}>", self.account.number, self.line.names().1)
+        let host = if self.transport.is_websocket() {
+            "5x0cb2kd8f.invalid".to_owned()
+        } else {
+            self.local.to_string()
+        };
+        format!("<sip:{}@{host}{}>", self.account.number, self.transport.via_name_and_param().1)
     }
 
     /// Registers for ten minutes; must succeed.
@@ -152,14 +156,14 @@ impl Phone {
 
     /// Like `register_as`, but returns `None` on timeout.
     pub fn try_register(&mut self, contact: &str, expires: u32, within: Duration) -> Option<Message> {
-        self.proved = None;
+        self.last_challenge = None;
         for _ in 0..3 {
             self.send_register(contact, expires);
-            let response = self.answer_to_register(within)?;
-            if response.status() != Some(401) || self.proved.is_some() {
+            let response = self.await_register_response(within)?;
+            if response.status() != Some(401) || self.last_challenge.is_some() {
                 return Some(response);
             }
-            self.proved = Challenge::of(&response, Algorithm::First);
+            self.last_challenge = Challenge::of(&response, Algorithm::First);
         }
         None
     }
@@ -180,10 +184,10 @@ impl Phone {
         if !contact.is_empty() {
             request = request.with("Contact", contact).with("Expires", &expires.to_string());
         }
-        for (name, value) in &self.registers_with {
+        for (name, value) in &self.register_headers {
             request.add(name, value);
         }
-        if let Some(challenge) = &mut self.proved {
+        if let Some(challenge) = &mut self.last_challenge {
             let (name, value) = challenge.answer(&credentials, "REGISTER", &uri);
             request.add(name, &value);
         }
@@ -191,7 +195,7 @@ impl Phone {
     }
 
     /// Waits for the final response to the last REGISTER.
-    pub fn answer_to_register(&mut self, within: Duration) -> Option<Message> {
+    pub fn await_register_response(&mut self, within: Duration) -> Option<Message> {
         let cseq = self.cseq;
         self.next(within, |m| m.status().is_some_and(|s| s >= 200) && m.cseq() == Some((cseq, "REGISTER")))
     }
@@ -201,17 +205,22 @@ impl Phone {
     }
 
     pub fn via(&self) -> String {
-        format!("SIP/2.0/{} {};branch=z9hG4bK{};rport", self.line.names().0, self.local, word())
+        format!(
+            "SIP/2.0/{} {};branch=z9hG4bK{};rport",
+            self.transport.via_name_and_param().0,
+            self.local,
+            unique_id()
+        )
     }
 
     /// The phone's RTP address.
-    pub fn audio(&self) -> SocketAddrV4 {
+    pub fn rtp_address(&self) -> SocketAddrV4 {
         SocketAddrV4::new(*self.local.ip(), 40_000)
     }
 
     pub fn sdp(&self, direction: &str) -> String {
-        let said = audio_sdp(self.audio(), 1, direction);
-        if self.line.is_web() { as_browsers_say(&said) } else { said }
+        let sdp = audio_sdp(self.rtp_address(), 1, direction);
+        if self.transport.is_websocket() { to_webrtc_sdp(&sdp) } else { sdp }
     }
 
     /// Sends a message. Over UDP, a request other than ACK is retransmitted until a response arrives.
@@ -219,15 +228,15 @@ impl Phone {
         let bytes = message.to_bytes();
         self.write(&bytes);
         if message.method().is_some_and(|method| method != "ACK") {
-            self.repeat_until_heard(bytes);
+            self.start_retransmitting(bytes);
         }
     }
 
     /// Over UDP, a request is retransmitted until its response arrives, and a 2xx until its ACK.
-    fn repeat_until_heard(&mut self, bytes: Vec<u8>) {
-        if self.line.is_udp() {
+    fn start_retransmitting(&mut self, bytes: Vec<u8>) {
+        if self.transport.is_udp() {
             let interval = Duration::from_millis(500);
-            self.repeating = Some((bytes, Instant::now() + interval, interval));
+            self.retransmission = Some((bytes, Instant::now() + interval, interval));
         }
     }
 
@@ -236,15 +245,15 @@ impl Phone {
         HISTORY.with_borrow(|lines| lines.iter().map(|line| format!("  {line}\n")).collect())
     }
 
-    fn remember(&self, arrow: &str, message: &Message) {
+    fn record_history(&self, arrow: &str, message: &Message) {
         static BEGAN: LazyLock<Instant> = LazyLock::new(Instant::now);
         let at = BEGAN.elapsed().as_secs_f64();
         let (call_id, branch) = (message.get("Call-ID").unwrap_or("-"), message.branch().unwrap_or("-"));
         let cseq = message.get("CSeq").unwrap_or("-");
-        let (who, start) = (format!("{}@{}", self.account.number, self.local), &message.start);
+        let (phone, start) = (format!("{}@{}", self.account.number, self.local), &message.start);
         HISTORY.with_borrow_mut(|lines| {
-            lines.push_back(format!("{at:8.3} {who} {arrow} {start} | {cseq} | {call_id} | {branch}"));
-            if lines.len() > REMEMBERED {
+            lines.push_back(format!("{at:8.3} {phone} {arrow} {start} | {cseq} | {call_id} | {branch}"));
+            if lines.len() > HISTORY_LIMIT {
                 lines.pop_front();
             }
         });
@@ -252,9 +261,9 @@ impl Phone {
 
     fn write(&mut self, bytes: &[u8]) {
         if let Some(message) = Message::parse(bytes) {
-            self.remember("->", &message);
+            self.record_history("->", &message);
         }
-        self.line.write(bytes);
+        self.transport.write(bytes);
     }
 
     /// Answers any request with this status.
@@ -266,12 +275,12 @@ impl Phone {
     fn respond(&mut self, request: &Message, response: &Message) {
         let bytes = response.to_bytes();
         self.write(&bytes);
-        self.answered.insert(key(request), bytes);
+        self.sent_responses.insert(transaction_key(request), bytes);
     }
 
     /// Waits until the node closes this phone's connection.
-    pub fn sees_its_connection_closed(&mut self, within: Duration) -> bool {
-        let Line::Tcp(stream, _) = &mut self.line else { return false };
+    pub fn await_connection_closed(&mut self, within: Duration) -> bool {
+        let Transport::Tcp(stream, _) = &mut self.transport else { return false };
         stream.set_read_timeout(Some(within)).expect("a timeout");
         // Discard anything that arrives before the close.
         std::io::copy(stream, &mut std::io::sink()).is_ok()
@@ -279,81 +288,82 @@ impl Phone {
 
     /// Waits for the next request with this method.
     #[track_caller]
-    pub fn request(&mut self, method: &str) -> Message {
+    pub fn await_request(&mut self, method: &str) -> Message {
         let found = self.next(SOON, |m| m.method() == Some(method));
         found.unwrap_or_else(|| panic!("{}: no {method}\n{}", self.account.number, Phone::history()))
     }
 
     /// Returns whether a request with this method arrives in time, and answers it with 200.
-    pub fn hears(&mut self, method: &str, within: Duration) -> bool {
-        let heard = self.next(within, |m| m.method() == Some(method));
-        if let Some(request) = &heard {
+    pub fn receives(&mut self, method: &str, within: Duration) -> bool {
+        let received = self.next(within, |m| m.method() == Some(method));
+        if let Some(request) = &received {
             self.reply(request, 200, "OK");
         }
-        heard.is_some()
+        received.is_some()
     }
 
     /// Waits for the first matching message. Others stay in the inbox.
-    pub fn next(&mut self, within: Duration, fits: impl Fn(&Message) -> bool) -> Option<Message> {
+    pub fn next(&mut self, within: Duration, predicate: impl Fn(&Message) -> bool) -> Option<Message> {
         let deadline = Instant::now() + within;
         loop {
-            if let Some(found) = self.inbox.iter().position(&fits) {
-                self.repeating = None;
+            if let Some(found) = self.inbox.iter().position(&predicate) {
+                self.retransmission = None;
                 return self.inbox.remove(found);
             }
             if Instant::now() >= deadline {
                 return None;
             }
             self.receive();
-            self.repeat();
+            self.retransmit();
         }
     }
 
-    fn repeat(&mut self) {
-        let Some((bytes, at, interval)) = self.repeating.clone() else { return };
+    fn retransmit(&mut self) {
+        let Some((bytes, at, interval)) = self.retransmission.clone() else { return };
         if Instant::now() >= at {
             self.write(&bytes);
-            self.repeating = Some((bytes, at + interval * 2, (interval * 2).min(Duration::from_secs(4))));
+            self.retransmission =
+                Some((bytes, at + interval * 2, (interval * 2).min(Duration::from_secs(4))));
         }
     }
 
     fn receive(&mut self) {
-        for message in self.line.read() {
-            self.take(message);
+        for message in self.transport.read() {
+            self.handle_message(message);
         }
     }
 
-    fn take(&mut self, message: Message) {
-        self.remember("<-", &message);
+    fn handle_message(&mut self, message: Message) {
+        self.record_history("<-", &message);
         if message.method() == Some("OPTIONS") {
             return self.reply(&message, 200, "OK");
         }
         let in_dialog = message.get("To").and_then(tag_of).is_some();
-        if self.forgets && in_dialog && message.method() == Some("INVITE") {
-            let gone = Message::response(&message, 481, "Call/Transaction Does Not Exist", &word());
-            return self.line.answer(&message, &gone.to_bytes());
+        if self.rejects_reinvites && in_dialog && message.method() == Some("INVITE") {
+            let gone = Message::response(&message, 481, "Call/Transaction Does Not Exist", &unique_id());
+            return self.transport.respond(&message, &gone.to_bytes());
         }
-        let again = message
+        let cached_response = message
             .method()
             .is_some_and(|m| m != "ACK")
-            .then(|| self.answered.get(&key(&message)).cloned())
+            .then(|| self.sent_responses.get(&transaction_key(&message)).cloned())
             .flatten();
-        let waiting =
+        let is_retransmission =
             message.method() == Some("INVITE") && self.inbox.iter().any(|m| m.branch() == message.branch());
-        match again {
+        match cached_response {
             Some(bytes) => self.write(&bytes),
-            None if waiting => {}
+            None if is_retransmission => {}
             None => self.inbox.push_back(message),
         }
     }
 }
 
-fn key(request: &Message) -> String {
+fn transaction_key(request: &Message) -> String {
     format!("{:?} {:?}", request.branch(), request.method())
 }
 
 /// Whether `response` belongs to `request`.
-fn of(response: &Message, request: &Message) -> bool {
+fn is_response_to(response: &Message, request: &Message) -> bool {
     response.status().is_some()
         && response.get("Call-ID") == request.get("Call-ID")
         && response.cseq() == request.cseq()
@@ -361,9 +371,9 @@ fn of(response: &Message, request: &Message) -> bool {
 }
 
 /// Converts SDP to what a browser sends: WebRTC requires DTLS-SRTP (RFC 8827).
-fn as_browsers_say(said: &str) -> String {
+fn to_webrtc_sdp(sdp: &str) -> String {
     let fingerprint = ["0A"; 32].join(":");
-    said.replace("RTP/AVP", "UDP/TLS/RTP/SAVPF")
+    sdp.replace("RTP/AVP", "UDP/TLS/RTP/SAVPF")
         + &format!(
             "a=mid:0\r\na=rtcp-mux\r\na=setup:actpass\r\na=ice-ufrag:abcd\r\na=ice-pwd:abcdefghijklmnopqrstuv\r\n\
              a=fingerprint:sha-256 {fingerprint}\r\n"

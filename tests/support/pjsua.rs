@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::demo::{Account, Demo, Guarded};
+use super::demo::{Account, ChildGuard, Demo};
 use super::{scratch, tone};
 
 /// One-way delay between the phone and the nodes.
@@ -13,7 +13,7 @@ const FRAME: usize = 160;
 
 pub struct Pjsua {
     dir: PathBuf,
-    _process: Guarded,
+    _process: ChildGuard,
 }
 
 impl Pjsua {
@@ -21,7 +21,7 @@ impl Pjsua {
     pub fn start(demo: &Demo, account: &Account, node: u8, hertz: f64, callee: Option<&str>) -> Pjsua {
         let host = format!("192.0.2.{}", demo.host().octets()[3]);
         let dir = scratch(&format!("pjsua-{}-{host}", demo.net));
-        tone::write_as(&dir.join("tone.wav"), hertz, 60, (8_000, 1));
+        tone::write_with_format(&dir.join("tone.wav"), hertz, 60, (8_000, 1));
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/pjsua.py");
         let (server, name) = (demo.sip(node).to_string(), format!("{}@{}", account.number, account.domain));
         let (script, folder) = (script.to_string_lossy(), dir.to_string_lossy().into_owned());
@@ -31,7 +31,7 @@ impl Pjsua {
         let python = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../python/bin/python");
         let log = std::fs::File::create(dir.join("log")).expect("a log");
         let out = log.try_clone().expect("a log");
-        Pjsua { _process: Guarded::start(&python, &arguments, out.into(), log.into()), dir }
+        Pjsua { _process: ChildGuard::start(&python, &arguments, out.into(), log.into()), dir }
     }
 
     /// For each 20 ms frame that the phone has played so far, whether it contained this tone.

@@ -36,11 +36,11 @@ pub fn authentication(account: &Account) -> String {
 impl Sipp {
     /// Starts a scenario.
     pub fn start(scenario: &Scenario<'_>) -> Sipp {
-        Sipp::start_for(scenario, 1)
+        Sipp::start_with_calls(scenario, 1)
     }
 
     /// Like `start`, with this many concurrent calls.
-    pub fn start_for(scenario: &Scenario<'_>, calls: u32) -> Sipp {
+    pub fn start_with_calls(scenario: &Scenario<'_>, calls: u32) -> Sipp {
         let dir = scratch(&format!(
             "sipp-{}-{}",
             scenario.name,

@@ -4,7 +4,7 @@ use super::demo::Demo;
 use super::phone::{Call, Message, Phone};
 
 /// An answered call.
-pub struct Talk {
+pub struct ConnectedCall {
     pub caller: Phone,
     pub out: Call,
     pub callee: Phone,
@@ -13,32 +13,32 @@ pub struct Talk {
     pub answer: Message,
 }
 
-impl Talk {
+impl ConnectedCall {
     /// Registers a caller and a callee at these nodes, and connects a call.
-    pub fn begin(demo: &Demo, nodes: (u8, u8)) -> Talk {
+    pub fn begin(demo: &Demo, nodes: (u8, u8)) -> ConnectedCall {
         let (caller, callee) = two_phones(demo, nodes);
-        Talk::between(caller, callee)
+        ConnectedCall::between(caller, callee)
     }
 
     /// Connects a call between these two phones.
-    pub fn between(mut caller: Phone, mut callee: Phone) -> Talk {
+    pub fn between(mut caller: Phone, mut callee: Phone) -> ConnectedCall {
         let mut out = caller.call(&callee.account.number);
         let mut inc = callee.incoming();
         callee.answer(&mut inc, 200, "OK");
         let answer = caller.expect(&mut out, 200);
-        Talk { caller, out, callee, inc, answer }
+        ConnectedCall { caller, out, callee, inc, answer }
     }
 
     /// The caller hangs up.
     #[track_caller]
-    pub fn end(&mut self) {
+    pub fn hang_up(&mut self) {
         self.caller.hang_up(&mut self.out);
-        self.callee.ended(&self.inc);
+        self.callee.await_bye(&self.inc);
     }
 
     /// The caller sends a re-INVITE with this SDP direction, and the callee accepts it.
     pub fn renegotiate(&mut self, direction: &str) {
-        renegotiated(&mut self.caller, &mut self.out, &mut self.callee, &self.inc, direction);
+        exchange_reinvite(&mut self.caller, &mut self.out, &mut self.callee, &self.inc, direction);
     }
 }
 
@@ -51,59 +51,59 @@ pub fn two_phones(demo: &Demo, nodes: (u8, u8)) -> (Phone, Phone) {
 }
 
 /// A call that rings and is not answered yet.
-pub struct Ringing {
+pub struct RingingCall {
     pub caller: Phone,
     pub out: Call,
     pub callee: Phone,
     pub inc: Call,
 }
 
-impl Ringing {
+impl RingingCall {
     /// Registers a callee at this node and calls it. Returns once it rings and the call is replicated.
-    pub fn begin(demo: &Demo, mut caller: Phone, node: u8) -> Ringing {
+    pub fn begin(demo: &Demo, mut caller: Phone, node: u8) -> RingingCall {
         let b = demo.account();
         let mut callee = Phone::registered(demo, &b, node);
         demo.await_registrations(1, &b, 1);
-        let known = demo.items(2, "/v1/calls").len();
+        let calls_before = demo.items(2, "/v1/calls").len();
         let mut out = caller.call(&b.number);
-        let inc = callee.rings();
-        caller.response(&mut out, 180);
+        let inc = callee.ring_incoming();
+        caller.await_response(&mut out, 180);
         super::eventually(super::SOON, "the call is replicated to n2", || {
-            (demo.items(2, "/v1/calls").len() > known).then_some(())
+            (demo.items(2, "/v1/calls").len() > calls_before).then_some(())
         });
-        Ringing { caller, out, callee, inc }
+        RingingCall { caller, out, callee, inc }
     }
 
     /// Expects the takeover of the ringing call: a CANCEL, then a new INVITE with another Call-ID.
     #[track_caller]
-    pub fn again(&mut self) {
-        self.callee.cancelled(&self.inc);
-        let again = self.callee.rings();
-        assert_ne!(again.leg.call_id, self.inc.leg.call_id);
-        self.inc = again;
+    pub fn await_new_invite(&mut self) {
+        self.callee.await_cancel(&self.inc);
+        let incoming = self.callee.ring_incoming();
+        assert_ne!(incoming.leg.call_id, self.inc.leg.call_id);
+        self.inc = incoming;
     }
 }
 
 /// The caller sends a re-INVITE and the callee accepts it. Returns the re-INVITE that the callee received, and the 200
 /// that the caller received.
-pub fn renegotiated(
+pub fn exchange_reinvite(
     caller: &mut Phone,
     out: &mut Call,
     callee: &mut Phone,
     inc: &Call,
     direction: &str,
 ) -> (Message, Message) {
-    let answering = if direction == "sendonly" { "recvonly" } else { "sendrecv" };
+    let answer_direction = if direction == "sendonly" { "recvonly" } else { "sendrecv" };
     std::thread::scope(|scope| {
-        let taken = scope.spawn(|| {
-            let mut again = callee.incoming();
-            assert_eq!(again.leg.call_id, inc.leg.call_id, "the re-INVITE is in the same dialog");
-            let sdp = callee.sdp(answering);
-            again.leg = inc.leg.clone();
-            callee.answer_with(&mut again, &sdp);
-            again.invite
+        let callee_thread = scope.spawn(|| {
+            let mut incoming = callee.incoming();
+            assert_eq!(incoming.leg.call_id, inc.leg.call_id, "the re-INVITE is in the same dialog");
+            let sdp = callee.sdp(answer_direction);
+            incoming.leg = inc.leg.clone();
+            callee.answer_with(&mut incoming, &sdp);
+            incoming.invite
         });
         let ok = caller.renegotiate(out, direction);
-        (taken.join().expect("the callee receives the re-INVITE"), ok)
+        (callee_thread.join().expect("the callee receives the re-INVITE"), ok)
     })
 }

@@ -5,11 +5,11 @@ use std::path::Path;
 
 /// Writes `seconds` of a sine at half of full scale: mono, 16 bit, 8 kHz.
 pub fn write(path: &Path, hertz: f64, seconds: usize) {
-    write_as(path, hertz, seconds, (8000, 1));
+    write_with_format(path, hertz, seconds, (8000, 1));
 }
 
 /// Like [`write()`], with this sample rate and channel count.
-pub fn write_as(path: &Path, hertz: f64, seconds: usize, (rate, channels): (u32, u16)) {
+pub fn write_with_format(path: &Path, hertz: f64, seconds: usize, (rate, channels): (u32, u16)) {
     let samples: Vec<u8> = (0..seconds * rate as usize)
         .map(|n| ((TAU * hertz * n as f64 / f64::from(rate)).sin() * 16_000.0) as i16)
         .flat_map(|sample| sample.to_le_bytes().repeat(channels.into()))
@@ -96,17 +96,17 @@ fn from_mu_law(byte: u8) -> i16 {
 
 impl Recording {
     /// The fraction of the energy at this frequency, from 0 to 1, in the first second after any leading silence.
-    pub fn share(&self, hertz: f64) -> f64 {
-        let loud = self.samples.iter().position(|s| s.unsigned_abs() > 500).unwrap_or(0);
-        let sound = &self.samples[loud..];
-        let sound = &sound[..sound.len().min(self.rate as usize)];
-        let energy: f64 = sound.iter().map(|s| f64::from(*s).powi(2)).sum();
-        if energy < 1.0 || sound.len() < 800 {
+    pub fn energy_share(&self, hertz: f64) -> f64 {
+        let start = self.samples.iter().position(|s| s.unsigned_abs() > 500).unwrap_or(0);
+        let audio = &self.samples[start..];
+        let audio = &audio[..audio.len().min(self.rate as usize)];
+        let energy: f64 = audio.iter().map(|s| f64::from(*s).powi(2)).sum();
+        if energy < 1.0 || audio.len() < 800 {
             return 0.0;
         }
-        let turn = 2.0 * (TAU * hertz / f64::from(self.rate)).cos();
-        let (a, b) = sound.iter().fold((0.0, 0.0), |(a, b), s| (f64::from(*s) + turn * a - b, a));
-        (a * a + b * b - turn * a * b) / (energy * sound.len() as f64 / 2.0)
+        let coefficient = 2.0 * (TAU * hertz / f64::from(self.rate)).cos();
+        let (a, b) = audio.iter().fold((0.0, 0.0), |(a, b), s| (f64::from(*s) + coefficient * a - b, a));
+        (a * a + b * b - coefficient * a * b) / (energy * audio.len() as f64 / 2.0)
     }
 
     /// The last second.
@@ -116,30 +116,30 @@ impl Recording {
     }
 
     /// The number of seconds in which this frequency has more than half of the energy.
-    pub fn seconds_of(&self, hertz: f64) -> usize {
+    pub fn seconds_with_tone(&self, hertz: f64) -> usize {
         let seconds = self.samples.chunks(self.rate as usize).map(|second| second.to_vec());
         let seconds = seconds.map(|samples| Recording { rate: self.rate, samples });
-        seconds.filter(|second| second.share(hertz) > 0.5).count()
+        seconds.filter(|second| second.energy_share(hertz) > 0.5).count()
     }
 
     /// The best normalised cross-correlation between this recording and the loudest 250 ms of `other`: 1 for identical
     /// audio, 0 for unrelated audio.
-    pub fn holds(&self, other: &Recording) -> f64 {
+    pub fn similarity_to(&self, other: &Recording) -> f64 {
         let length = self.rate as usize / 4;
-        let energy = |piece: &[i16]| piece.iter().map(|s| f64::from(*s).powi(2)).sum::<f64>();
-        let pieces = other.samples.chunks_exact(length);
-        let Some(sought) = pieces.max_by(|a, b| energy(a).total_cmp(&energy(b))) else { return 0.0 };
-        let loudness = energy(sought);
-        let (mut best, mut present) =
+        let energy = |chunk: &[i16]| chunk.iter().map(|s| f64::from(*s).powi(2)).sum::<f64>();
+        let chunks = other.samples.chunks_exact(length);
+        let Some(reference) = chunks.max_by(|a, b| energy(a).total_cmp(&energy(b))) else { return 0.0 };
+        let reference_energy = energy(reference);
+        let (mut best, mut window_energy) =
             (0.0_f64, self.samples.iter().take(length).copied().map(f64::from).map(|s| s * s).sum::<f64>());
-        for (at, heard) in self.samples.windows(length).enumerate() {
+        for (at, window) in self.samples.windows(length).enumerate() {
             // Skip silence.
-            if present > loudness / 10.0 {
-                let common = tandem_phones::signal::correlation(heard, sought);
-                best = best.max(common / (present * loudness).sqrt());
+            if window_energy > reference_energy / 10.0 {
+                let correlation = tandem_phones::signal::correlation(window, reference);
+                best = best.max(correlation / (window_energy * reference_energy).sqrt());
             }
             let next = self.samples.get(at + length).copied().unwrap_or(0);
-            present += f64::from(next).powi(2) - f64::from(heard[0]).powi(2);
+            window_energy += f64::from(next).powi(2) - f64::from(window[0]).powi(2);
         }
         best
     }
@@ -150,7 +150,7 @@ impl Recording {
     }
 
     /// The total duration of the samples above the noise floor.
-    pub fn seconds_of_sound(&self) -> f64 {
+    pub fn seconds_of_audio(&self) -> f64 {
         self.samples.iter().filter(|s| s.unsigned_abs() > 500).count() as f64 / f64::from(self.rate.max(1))
     }
 }

@@ -6,13 +6,13 @@ use std::sync::mpsc::{Receiver, channel};
 
 /// A request that the server received.
 #[derive(Debug, Clone)]
-pub struct Asked {
+pub struct ReceivedRequest {
     head: String,
     pub body: String,
 }
 
-impl Asked {
-    fn read(stream: &mut TcpStream) -> Asked {
+impl ReceivedRequest {
+    fn read(stream: &mut TcpStream) -> ReceivedRequest {
         let mut read = Vec::new();
         loop {
             let mut part = [0; 4096];
@@ -21,9 +21,9 @@ impl Asked {
             read.extend_from_slice(&part[..length]);
             let text = String::from_utf8_lossy(&read).into_owned();
             let Some((head, body)) = text.split_once("\r\n\r\n") else { continue };
-            let asked = Asked { head: head.to_owned(), body: body.to_owned() };
-            if asked.header("content-length").is_none_or(|length| length.parse() == Ok(body.len())) {
-                return asked;
+            let received = ReceivedRequest { head: head.to_owned(), body: body.to_owned() };
+            if received.header("content-length").is_none_or(|length| length.parse() == Ok(body.len())) {
+                return received;
             }
         }
     }
@@ -35,30 +35,32 @@ impl Asked {
 
     pub fn header(&self, name: &str) -> Option<&str> {
         let lines = self.head.lines().filter_map(|line| line.split_once(": "));
-        lines.into_iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| value)
+        lines.into_iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value)
     }
 }
 
 /// Answers each request with the status and JSON that `handler` returns. With a 3xx status, the text is also the
 /// `Location`. Returns the server's address and a channel of the received requests.
-pub fn serve(answer: impl Fn(&Asked) -> (u16, String) + Send + 'static) -> (SocketAddr, Receiver<Asked>) {
+pub fn serve(
+    handler: impl Fn(&ReceivedRequest) -> (u16, String) + Send + 'static,
+) -> (SocketAddr, Receiver<ReceivedRequest>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let (at, (tell, asked)) = (listener.local_addr().expect("an address"), channel());
+    let (at, (sender, received)) = (listener.local_addr().expect("an address"), channel());
     std::thread::spawn(move || {
         for stream in listener.incoming() {
             let Ok(mut stream) = stream else { return };
-            let request = Asked::read(&mut stream);
-            let (status, body) = answer(&request);
+            let request = ReceivedRequest::read(&mut stream);
+            let (status, body) = handler(&request);
             let head = format!(
                 "HTTP/1.1 {status} So\r\nContent-Type: application/json\r\nContent-Length: {}\r\n",
                 body.len()
             );
             let location = if status / 100 == 3 { format!("Location: {body}\r\n") } else { String::new() };
             write!(stream, "{head}{location}Connection: close\r\n\r\n{body}").expect("the response is sent");
-            if tell.send(request).is_err() {
+            if sender.send(request).is_err() {
                 return;
             }
         }
     });
-    (at, asked)
+    (at, received)
 }

@@ -3,8 +3,8 @@
 
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
-use crate::support::standing_calls::back;
-use crate::support::talk::Ringing;
+use crate::support::standing_calls::restart_and_await_up;
+use crate::support::talk::RingingCall;
 use crate::support::{SOON, eventually, ivr};
 
 /// Waits until this node lists the call in this state.
@@ -13,10 +13,10 @@ fn await_state(demo: &Demo, node: u8, state: &str) {
 }
 
 #[test]
-fn a_caller_in_a_menu_keeps_the_place_at_the_next_node() {
+fn a_call_keeps_its_call_flow_position_across_takeovers() {
     let demo = Demo::start();
     let (desk, a) = (demo.account(), demo.account());
-    ivr::serve(&demo, &desk.number);
+    ivr::apply_menu(&demo, &desk.number);
     let mut callee = Phone::registered(&demo, &desk, 3);
     let mut caller = Phone::registered(&demo, &a, 1);
     for node in 1..=3 {
@@ -27,37 +27,37 @@ fn a_caller_in_a_menu_keeps_the_place_at_the_next_node() {
     await_state(&demo, 2, "answered");
 
     demo.kill(1);
-    caller.turn_to(demo.sip(2));
-    let told = caller.is_told(&out);
-    out.leg.refresh(&told);
-    caller.press(&mut out, '1');
-    let inc = callee.rings();
-    back(&demo, 1);
+    caller.set_server(demo.sip(2));
+    let received = caller.accept_takeover_reinvite(&out);
+    out.leg.refresh(&received);
+    caller.send_dtmf(&mut out, '1');
+    let inc = callee.ring_incoming();
+    restart_and_await_up(&demo, 1);
 
     // The second node dies while the desk phone rings.
     demo.kill(2);
-    caller.turn_to(demo.sip(1));
-    let told = caller.is_told(&out);
-    out.leg.refresh(&told);
-    let mut call = Ringing { caller, out, callee, inc };
-    call.again();
-    let Ringing { mut caller, out, mut callee, mut inc } = call;
+    caller.set_server(demo.sip(1));
+    let received = caller.accept_takeover_reinvite(&out);
+    out.leg.refresh(&received);
+    let mut call = RingingCall { caller, out, callee, inc };
+    call.await_new_invite();
+    let RingingCall { mut caller, out, mut callee, mut inc } = call;
     callee.answer(&mut inc, 200, "OK");
     callee.hang_up(&mut inc);
-    caller.ended(&out);
+    caller.await_bye(&out);
     eventually(SOON, "no call is left over", || demo.items(3, "/v1/calls").is_empty().then_some(()));
     // One CDR each for the attempt that rang during the failure, the answered retry, and the menu.
-    let mut told: Vec<String> = demo
+    let mut received: Vec<String> = demo
         .items(3, "/v1/cdrs")
         .iter()
         .map(|cdr| format!("{} {} {}", cdr["to"], cdr["status"], cdr["cause"]).replace('"', ""))
         .collect();
-    told.sort();
+    received.sort();
     let desk = &desk.number;
     let wanted = [
         format!("{desk} answered normal_clearing"),
         format!("{desk} not_answered node_lost"),
         "600 answered normal_clearing".to_owned(),
     ];
-    assert_eq!(told, wanted);
+    assert_eq!(received, wanted);
 }

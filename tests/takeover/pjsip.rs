@@ -13,10 +13,10 @@ use std::time::Duration;
 
 const TONES: [f64; 2] = [500.0, 1_300.0];
 /// The number of 20 ms frames to record after the fault. The previous node relays for at most two seconds.
-const LISTENED: usize = 300;
+const FRAMES_AFTER_FAULT: usize = 300;
 
 /// Applies a fault to the owner of a call between two phones. Returns the longest gap that either phone then plays.
-fn gap_after(strike: impl FnOnce(&Demo)) -> Duration {
+fn gap_after(fault: impl FnOnce(&Demo)) -> Duration {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());
     let callee = Pjsua::start(&demo, &b, 3, TONES[1], None);
@@ -30,9 +30,9 @@ fn gap_after(strike: impl FnOnce(&Demo)) -> Duration {
         heard.iter().all(|frames| frames.ends_with(&[true; 50])).then(|| heard.map(|frames| frames.len()))
     });
 
-    strike(&demo);
+    fault(&demo);
     let heard = eventually(SOON * 3, "the phones have listened", || {
-        Some(heard()).filter(|heard| (0..2).all(|side| heard[side].len() > before[side] + LISTENED))
+        Some(heard()).filter(|heard| (0..2).all(|side| heard[side].len() > before[side] + FRAMES_AFTER_FAULT))
     });
     let calls = demo.items(2, "/v1/calls");
     assert!(calls.len() == 1 && calls[0]["node"] != "n1", "{calls:?}");

@@ -34,9 +34,15 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let seconds: u64 = arguments.next().map_or(Ok(10), |text| text.parse())?;
     let workers: usize = arguments.next().map_or(Ok(1), |text| text.parse())?;
     let listen = IpAddr::from([127, 0, 5, 1]);
-    let silence = Duration::from_secs(60);
-    let config =
-        RtpConfig { listen, advertise: listen, ports: 20_000..=29_999, workers, silence, identity: [7; 32] };
+    let media_timeout = Duration::from_secs(60);
+    let config = RtpConfig {
+        listen,
+        advertise: listen,
+        ports: 20_000..=29_999,
+        workers,
+        media_timeout,
+        identity: [7; 32],
+    };
     let (engine, _events) = Engine::start(config)?;
     let (mut phones, mut sessions) = (Vec::new(), Vec::new());
     for _ in 0..calls {

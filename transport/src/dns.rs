@@ -10,7 +10,7 @@ use tandem_sip::Transport;
 
 /// A SIP host to resolve.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Wanted {
+pub struct SipHostQuery {
     /// The domain name.
     pub host: String,
     /// With an explicit port, NAPTR and SRV lookups are skipped.
@@ -20,25 +20,25 @@ pub struct Wanted {
 }
 
 /// The transport and address of a SIP server.
-pub type Place = (Transport, SocketAddr);
+pub type SipServerAddress = (Transport, SocketAddr);
 
 /// The reason why resolution failed.
 #[derive(Debug, thiserror::Error)]
-pub enum NameError {
+pub enum DnsError {
     /// /etc/resolv.conf cannot be read, or no name server responds.
     #[error("the DNS lookup failed: {0}")]
-    Silent(NetError),
+    LookupFailed(NetError),
     /// The lookup succeeded but found no address.
     #[error("the host name has no address in DNS")]
-    Nowhere,
+    NoAddress,
 }
 
 /// The default SIP port.
 const PORT: u16 = 5060;
 /// The default port for SIP over TLS.
-const SECURE_PORT: u16 = 5061;
+const TLS_PORT: u16 = 5061;
 /// Maximum number of targets returned.
-const PLACES_MAX: usize = 8;
+const TARGETS_MAX: usize = 8;
 /// The supported transports in default order of preference, with their NAPTR service and SRV prefix.
 const SERVICES: [(Transport, &str, &str); 3] = [
     (Transport::Udp, "SIP+D2U", "_sip._udp"),
@@ -48,79 +48,81 @@ const SERVICES: [(Transport, &str, &str); 3] = [
 
 /// A DNS resolver that caches records for their TTL.
 #[derive(Clone)]
-pub struct Names(TokioResolver);
+pub struct SipResolver(TokioResolver);
 
-impl Names {
+impl SipResolver {
     /// Creates a resolver from the current /etc/resolv.conf and /etc/hosts.
-    pub fn of_machine() -> Result<Names, NameError> {
-        let builder = TokioResolver::builder_tokio().map_err(NameError::Silent)?;
-        builder.build().map(Names).map_err(NameError::Silent)
+    pub fn from_system_config() -> Result<SipResolver, DnsError> {
+        let builder = TokioResolver::builder_tokio().map_err(DnsError::LookupFailed)?;
+        builder.build().map(SipResolver).map_err(DnsError::LookupFailed)
     }
 
     /// Resolves a host to its targets, in the order to try them. `random_below(n)` returns a random number below `n`.
     pub async fn locate(
         &self,
-        wanted: &Wanted,
-        mut chance: impl FnMut(u32) -> u32,
-    ) -> Result<Vec<Place>, NameError> {
-        let transport = wanted.transport.unwrap_or(Transport::Udp);
-        let (mut places, mut silent) = (Vec::new(), None);
-        if wanted.port.is_none() {
-            for (transport, service) in self.services(wanted).await? {
+        query: &SipHostQuery,
+        mut random_below: impl FnMut(u32) -> u32,
+    ) -> Result<Vec<SipServerAddress>, DnsError> {
+        let transport = query.transport.unwrap_or(Transport::Udp);
+        let (mut targets, mut last_error) = (Vec::new(), None);
+        if query.port.is_none() {
+            for (transport, service) in self.services(query).await? {
                 let servers = self.records(&service, RecordType::SRV, srv).await?;
-                for server in by_weight(servers, &mut chance) {
+                for server in by_weight(servers, &mut random_below) {
                     // A failed lookup for one server must not hide the others.
                     match self.addresses(&server.target.to_string()).await {
                         Ok(found) => {
-                            places.extend(found.map(|ip| (transport, SocketAddr::new(ip, server.port))));
+                            targets.extend(found.map(|ip| (transport, SocketAddr::new(ip, server.port))));
                         }
-                        Err(error) => silent = Some(error),
+                        Err(error) => last_error = Some(error),
                     }
                 }
             }
         }
-        if let Some(error) = silent.filter(|_| places.is_empty()) {
+        if let Some(error) = last_error.filter(|_| targets.is_empty()) {
             return Err(error);
         }
-        if places.is_empty() {
-            let usual = if transport == Transport::Tls { SECURE_PORT } else { PORT };
-            let port = wanted.port.unwrap_or(usual);
-            let addresses = self.addresses(&wanted.host).await?;
-            places.extend(addresses.map(|ip| (transport, SocketAddr::new(ip, port))));
+        if targets.is_empty() {
+            let usual = if transport == Transport::Tls { TLS_PORT } else { PORT };
+            let port = query.port.unwrap_or(usual);
+            let addresses = self.addresses(&query.host).await?;
+            targets.extend(addresses.map(|ip| (transport, SocketAddr::new(ip, port))));
         }
-        places.truncate(PLACES_MAX);
-        if places.is_empty() { Err(NameError::Nowhere) } else { Ok(places) }
+        targets.truncate(TARGETS_MAX);
+        if targets.is_empty() { Err(DnsError::NoAddress) } else { Ok(targets) }
     }
 
     /// The SRV names to look up, in NAPTR order, or in the default order if there are no NAPTR records.
-    async fn services(&self, wanted: &Wanted) -> Result<Vec<(Transport, String)>, NameError> {
-        let host = wanted.host.trim_end_matches('.');
+    async fn services(&self, query: &SipHostQuery) -> Result<Vec<(Transport, String)>, DnsError> {
+        let host = query.host.trim_end_matches('.');
         // TLS is used only if it was requested.
-        let is_wanted = |it: Transport| wanted.transport.map_or(it != Transport::Tls, |wanted| it == wanted);
+        let is_wanted = |candidate: Transport| {
+            query.transport.map_or(candidate != Transport::Tls, |query| candidate == query)
+        };
         let known = SERVICES.iter().filter(|(transport, ..)| is_wanted(*transport));
         let usual = || {
             known.clone().map(|(transport, _, prefix)| (*transport, format!("{prefix}.{host}."))).collect()
         };
-        if wanted.transport.is_some() {
+        if query.transport.is_some() {
             return Ok(usual());
         }
         let mut preferred = self.records(host, RecordType::NAPTR, naptr).await?;
-        preferred.sort_by_key(|one| (one.order, one.preference));
-        let named = |one: &NAPTR| {
+        preferred.sort_by_key(|record| (record.order, record.preference));
+        let named = |record: &NAPTR| {
             let (transport, ..) = known
                 .clone()
-                .find(|(_, service, _)| one.services.eq_ignore_ascii_case(service.as_bytes()))?;
-            one.flags.eq_ignore_ascii_case(b"s").then(|| (*transport, one.replacement.to_string()))
+                .find(|(_, service, _)| record.services.eq_ignore_ascii_case(service.as_bytes()))?;
+            record.flags.eq_ignore_ascii_case(b"s").then(|| (*transport, record.replacement.to_string()))
         };
         let preferred: Vec<(Transport, String)> = preferred.iter().filter_map(named).collect();
         Ok(if preferred.is_empty() { usual() } else { preferred })
     }
 
-    async fn addresses(&self, host: &str) -> Result<impl Iterator<Item = IpAddr> + use<>, NameError> {
+    async fn addresses(&self, host: &str) -> Result<impl Iterator<Item = IpAddr> + use<>, DnsError> {
         match self.0.lookup_ip(host).await {
             Ok(found) => Ok(found.iter().collect::<Vec<IpAddr>>().into_iter()),
             Err(error) if error.is_no_records_found() => Ok(Vec::new().into_iter()),
-            Err(error) => Err(NameError::Silent(error)),
+            Err(error) => Err(DnsError::LookupFailed(error)),
         }
     }
 
@@ -130,11 +132,11 @@ impl Names {
         name: &str,
         kind: RecordType,
         read: fn(&RData) -> Option<T>,
-    ) -> Result<Vec<T>, NameError> {
+    ) -> Result<Vec<T>, DnsError> {
         match self.0.lookup(name, kind).await {
             Ok(found) => Ok(found.answers().iter().filter_map(|record| read(&record.data)).collect()),
             Err(error) if error.is_no_records_found() => Ok(Vec::new()),
-            Err(error) => Err(NameError::Silent(error)),
+            Err(error) => Err(DnsError::LookupFailed(error)),
         }
     }
 }
@@ -151,7 +153,7 @@ fn naptr(data: &RData) -> Option<NAPTR> {
 }
 
 /// Orders by priority, and within one priority by weighted random selection (RFC 2782).
-fn by_weight(mut servers: Vec<SRV>, chance: &mut impl FnMut(u32) -> u32) -> Vec<SRV> {
+fn by_weight(mut servers: Vec<SRV>, random_below: &mut impl FnMut(u32) -> u32) -> Vec<SRV> {
     // Records with weight 0 come first, which gives them a small chance of selection.
     servers.sort_by_key(|server| (server.priority, server.weight));
     let mut ordered = Vec::with_capacity(servers.len());
@@ -159,11 +161,11 @@ fn by_weight(mut servers: Vec<SRV>, chance: &mut impl FnMut(u32) -> u32) -> Vec<
         let priority = first.priority;
         let equal = || servers.iter().take_while(|server| server.priority == priority);
         let sum: u32 = equal().map(|server| u32::from(server.weight)).sum();
-        let drawn = chance(sum.saturating_add(1));
+        let roll = random_below(sum.saturating_add(1));
         let mut so_far = 0;
         let chosen = equal().position(|server| {
             so_far += u32::from(server.weight);
-            so_far >= drawn
+            so_far >= roll
         });
         ordered.push(servers.remove(chosen.unwrap_or(0)));
     }
@@ -178,8 +180,8 @@ mod tests {
         SRV::new(priority, weight, port, "a.example.".parse().unwrap())
     }
 
-    fn ports(servers: Vec<SRV>, mut chance: impl FnMut(u32) -> u32) -> Vec<u16> {
-        by_weight(servers, &mut chance).iter().map(|server| server.port).collect()
+    fn ports(servers: Vec<SRV>, mut random_below: impl FnMut(u32) -> u32) -> Vec<u16> {
+        by_weight(servers, &mut random_below).iter().map(|server| server.port).collect()
     }
 
     #[test]
@@ -187,11 +189,11 @@ mod tests {
         let servers = || vec![server(20, 0, 1), server(10, 1, 2), server(10, 3, 3), server(10, 0, 4)];
         assert_eq!(ports(servers(), |_| 0), [4, 2, 3, 1]);
         assert_eq!(ports(servers(), |below| below - 1), [3, 2, 4, 1]);
-        let mut drawn = 0;
+        let mut roll = 0;
         let firsts = (0..5).map(|_| {
-            drawn += 1;
+            roll += 1;
             let mut is_first = true;
-            ports(servers(), |_| if std::mem::take(&mut is_first) { drawn - 1 } else { 0 })[0]
+            ports(servers(), |_| if std::mem::take(&mut is_first) { roll - 1 } else { 0 })[0]
         });
         assert_eq!(
             firsts.collect::<Vec<u16>>(),

@@ -12,52 +12,57 @@ use serde_json::Value;
 use crate::redirect::{self, Follow};
 
 /// Decides whether a non-public address is allowed anyway.
-pub type MayReach = dyn Fn(IpAddr) -> bool + Send + Sync;
+pub type AllowPrivate = dyn Fn(IpAddr) -> bool + Send + Sync;
 
 /// An HTTP client with SSRF protection.
 #[derive(Clone)]
-pub struct Web {
-    poster: Client,
-    reader: Client,
-    guard: Guard,
+pub struct SafeHttpClient {
+    post_client: Client,
+    calendar_client: Client,
+    filter: SsrfFilter,
 }
 
 /// The reason why a request failed.
 #[derive(Debug, thiserror::Error)]
-pub enum WebError {
+pub enum HttpClientError {
     /// The URL is malformed or has no host.
     #[error("the URL is invalid or has no host")]
     Url,
     /// The host has only non-public addresses, and none is allowed.
     #[error("the server has a private address that `inner_networks` does not allow")]
-    Inside,
+    PrivateAddress,
     /// The connection failed, timed out or was interrupted.
     #[error("{0}")]
-    Silent(String),
+    Connection(String),
     /// The response status is not 2xx.
     #[error("the server responded with HTTP {0}")]
     Status(u16),
     /// The response body is malformed or too large.
     #[error("the response is malformed or too large")]
-    Answer,
+    InvalidResponse,
 }
 
-const ANSWER_MAX: usize = 64 * 1024;
+const RESPONSE_MAX: usize = 64 * 1024;
 const CALENDAR_MAX: usize = 8 * 1024 * 1024;
 
-impl Web {
+impl SafeHttpClient {
     /// Creates a client. `allow_private` grants exceptions for non-public addresses.
-    pub fn new(may_reach: Arc<MayReach>) -> Result<Web, WebError> {
+    pub fn new(allow_private: Arc<AllowPrivate>) -> Result<SafeHttpClient, HttpClientError> {
         // Fails only if the same provider is already installed.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let guard = Guard(may_reach);
-        Ok(Web { poster: client(&guard, Follow::SameRequest)?, reader: client(&guard, Follow::All)?, guard })
+        let filter = SsrfFilter(allow_private);
+        Ok(SafeHttpClient {
+            post_client: client(&filter, Follow::SameRequest)?,
+            calendar_client: client(&filter, Follow::All)?,
+            filter,
+        })
     }
 
     /// Posts JSON and returns the JSON response, which must arrive within the time limit.
-    pub async fn post(&self, url: &str, body: &Value, within: Duration) -> Result<Value, WebError> {
-        let asked = self.poster.post(self.allowed(url)?).json(body).timeout(within);
-        serde_json::from_slice(&read(asked, ANSWER_MAX).await?).map_err(|_| WebError::Answer)
+    pub async fn post(&self, url: &str, body: &Value, timeout: Duration) -> Result<Value, HttpClientError> {
+        let request = self.post_client.post(self.allowed(url)?).json(body).timeout(timeout);
+        serde_json::from_slice(&read(request, RESPONSE_MAX).await?)
+            .map_err(|_| HttpClientError::InvalidResponse)
     }
 
     /// Fetches a calendar, with HTTP Basic authentication if `auth` is set. With a `query`, sends a CalDAV REPORT (RFC
@@ -67,76 +72,76 @@ impl Web {
         url: &str,
         auth: Option<(&str, &str)>,
         query: Option<String>,
-        within: Duration,
-    ) -> Result<String, WebError> {
+        timeout: Duration,
+    ) -> Result<String, HttpClientError> {
         let method = if query.is_some() { "REPORT" } else { "GET" };
-        let method = Method::from_bytes(method.as_bytes()).map_err(|_| WebError::Url)?;
-        let mut asked = self.reader.request(method, self.allowed(url)?).timeout(within);
+        let method = Method::from_bytes(method.as_bytes()).map_err(|_| HttpClientError::Url)?;
+        let mut request = self.calendar_client.request(method, self.allowed(url)?).timeout(timeout);
         if let Some((user, password)) = auth {
-            asked = asked.basic_auth(user, Some(password));
+            request = request.basic_auth(user, Some(password));
         }
         if let Some(query) = query {
-            asked = asked
+            request = request
                 .header("Depth", "1")
                 .header("Content-Type", "application/xml; charset=utf-8")
                 .body(query);
         }
-        String::from_utf8(read(asked, CALENDAR_MAX).await?).map_err(|_| WebError::Answer)
+        String::from_utf8(read(request, CALENDAR_MAX).await?).map_err(|_| HttpClientError::InvalidResponse)
     }
 
-    fn allowed(&self, url: &str) -> Result<Url, WebError> {
-        let url = Url::parse(url).ok().filter(Url::has_host).ok_or(WebError::Url)?;
-        if self.guard.allows_url(&url) { Ok(url) } else { Err(WebError::Inside) }
+    fn allowed(&self, url: &str) -> Result<Url, HttpClientError> {
+        let url = Url::parse(url).ok().filter(Url::has_host).ok_or(HttpClientError::Url)?;
+        if self.filter.allows_url(&url) { Ok(url) } else { Err(HttpClientError::PrivateAddress) }
     }
 }
 
 /// Each hop of a redirect passes the same checks as the first URL.
-fn client(guard: &Guard, follow: Follow) -> Result<Client, WebError> {
+fn client(filter: &SsrfFilter, follow: Follow) -> Result<Client, HttpClientError> {
     let builder = || {
-        let hops = guard.clone();
+        let hops = filter.clone();
         let policy = redirect::policy(follow, move |url| hops.allows_url(url));
-        Client::builder().no_proxy().redirect(policy).dns_resolver(Arc::new(guard.clone()))
+        Client::builder().no_proxy().redirect(policy).dns_resolver(Arc::new(filter.clone()))
     };
     // A host without CA certificates can still use plain HTTP.
-    builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| silent(&error))
+    builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| root_cause(&error))
 }
 
-async fn read(asked: RequestBuilder, longest: usize) -> Result<Vec<u8>, WebError> {
-    let mut response = asked.send().await.map_err(|error| silent(&error))?;
+async fn read(request: RequestBuilder, len_max: usize) -> Result<Vec<u8>, HttpClientError> {
+    let mut response = request.send().await.map_err(|error| root_cause(&error))?;
     if !response.status().is_success() {
-        return Err(WebError::Status(response.status().as_u16()));
+        return Err(HttpClientError::Status(response.status().as_u16()));
     }
-    let mut answer = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(|error| silent(&error))? {
-        answer.extend_from_slice(&chunk);
-        if answer.len() > longest {
-            return Err(WebError::Answer);
+    let mut body = Vec::new();
+    while let Some(chunk) = response.chunk().await.map_err(|error| root_cause(&error))? {
+        body.extend_from_slice(&chunk);
+        if body.len() > len_max {
+            return Err(HttpClientError::InvalidResponse);
         }
     }
-    Ok(answer)
+    Ok(body)
 }
 
 /// Converts an error to its root cause, which does not include the URL.
-fn silent(error: &reqwest::Error) -> WebError {
+fn root_cause(error: &reqwest::Error) -> HttpClientError {
     let mut cause: &dyn std::error::Error = error;
     while let Some(deeper) = cause.source() {
         cause = deeper;
     }
-    match cause.downcast_ref::<Inside>() {
-        Some(_) => WebError::Inside,
-        None if error.is_timeout() => WebError::Silent("the request timed out".to_owned()),
-        None => WebError::Silent(cause.to_string()),
+    match cause.downcast_ref::<PrivateAddressError>() {
+        Some(_) => HttpClientError::PrivateAddress,
+        None if error.is_timeout() => HttpClientError::Connection("the request timed out".to_owned()),
+        None => HttpClientError::Connection(cause.to_string()),
     }
 }
 
 #[derive(Clone)]
-struct Guard(Arc<MayReach>);
+struct SsrfFilter(Arc<AllowPrivate>);
 
 #[derive(Debug, thiserror::Error)]
 #[error("the host has only private addresses")]
-struct Inside;
+struct PrivateAddressError;
 
-impl Guard {
+impl SsrfFilter {
     fn allows(&self, address: IpAddr) -> bool {
         let address = address.to_canonical();
         is_public(address) || self.0(address)
@@ -149,13 +154,17 @@ impl Guard {
     }
 }
 
-impl Resolve for Guard {
+impl Resolve for SsrfFilter {
     fn resolve(&self, name: Name) -> Resolving {
-        let guard = self.clone();
+        let filter = self.clone();
         Box::pin(async move {
             let found = tokio::net::lookup_host((name.as_str(), 0)).await?;
-            let allowed: Vec<SocketAddr> = found.filter(|address| guard.allows(address.ip())).collect();
-            if allowed.is_empty() { Err(Inside.into()) } else { Ok(Box::new(allowed.into_iter()) as Addrs) }
+            let allowed: Vec<SocketAddr> = found.filter(|address| filter.allows(address.ip())).collect();
+            if allowed.is_empty() {
+                Err(PrivateAddressError.into())
+            } else {
+                Ok(Box::new(allowed.into_iter()) as Addrs)
+            }
         })
     }
 }
@@ -204,7 +213,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_public_addresses_are() {
+    fn only_globally_routable_addresses_are_public() {
         for public in [
             "8.8.8.8",
             "192.0.1.1",
@@ -241,20 +250,23 @@ mod tests {
         ] {
             assert!(!is_public(inside.parse().unwrap()), "{inside}");
         }
-        let guard = Guard(Arc::new(|_| false));
-        assert!(!guard.allows("::ffff:127.0.0.1".parse().unwrap()));
+        let filter = SsrfFilter(Arc::new(|_| false));
+        assert!(!filter.allows("::ffff:127.0.0.1".parse().unwrap()));
     }
 
     #[tokio::test]
-    async fn a_name_that_leads_inside_is_refused_before_anybody_is_asked() {
+    async fn a_host_with_a_private_address_is_rejected_before_connecting() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let port = listener.local_addr().unwrap().port();
-        let web = Web::new(Arc::new(|_| false)).unwrap();
+        let web = SafeHttpClient::new(Arc::new(|_| false)).unwrap();
         for host in ["localhost", "127.0.0.1", "[::ffff:127.0.0.1]", "2130706433", "0x7f.1"] {
             let url = format!("http://{host}:{port}/");
-            let asked = web.post(&url, &Value::Null, Duration::from_secs(5)).await;
-            assert!(matches!(asked, Err(WebError::Inside)), "{host} must be rejected as private");
+            let request = web.post(&url, &Value::Null, Duration::from_secs(5)).await;
+            assert!(
+                matches!(request, Err(HttpClientError::PrivateAddress)),
+                "{host} must be rejected as private"
+            );
         }
         assert!(listener.accept().is_err(), "no connection was attempted");
     }
@@ -281,26 +293,28 @@ mod tests {
         base
     }
 
-    const WITHIN: Duration = Duration::from_secs(10);
+    const TIMEOUT: Duration = Duration::from_secs(10);
 
     #[tokio::test]
     async fn a_redirect_never_turns_a_post_into_a_get_and_a_calendar_follows_any() {
-        let (web, base) = (Web::new(Arc::new(|_| true)).unwrap(), redirecting_server("127.0.0.1"));
+        let (web, base) = (SafeHttpClient::new(Arc::new(|_| true)).unwrap(), redirecting_server("127.0.0.1"));
         for status in [301, 302, 303, 307, 308] {
             let url = format!("{base}/{status}/{base}/end");
-            match web.post(&url, &Value::Null, WITHIN).await {
+            match web.post(&url, &Value::Null, TIMEOUT).await {
                 Ok(method) => assert!(method == "POST" && status >= 307, "{status}: {method}"),
-                Err(error) => assert!(matches!(error, WebError::Status(301..=303)), "{status}: {error}"),
+                Err(error) => {
+                    assert!(matches!(error, HttpClientError::Status(301..=303)), "{status}: {error}")
+                }
             }
-            assert_eq!(web.calendar(&url, None, None, WITHIN).await.unwrap(), "\"GET\"");
+            assert_eq!(web.calendar(&url, None, None, TIMEOUT).await.unwrap(), "\"GET\"");
         }
     }
 
     #[tokio::test]
     async fn a_redirect_to_an_internal_address_is_not_followed() {
-        let web = Web::new(Arc::new(|address| address == Ipv4Addr::LOCALHOST)).unwrap();
+        let web = SafeHttpClient::new(Arc::new(|address| address == Ipv4Addr::LOCALHOST)).unwrap();
         let url = format!("{}/307/{}/end", redirecting_server("127.0.0.1"), redirecting_server("127.0.0.2"));
-        assert!(matches!(web.post(&url, &Value::Null, WITHIN).await, Err(WebError::Status(307))));
-        assert!(matches!(web.calendar(&url, None, None, WITHIN).await, Err(WebError::Status(307))));
+        assert!(matches!(web.post(&url, &Value::Null, TIMEOUT).await, Err(HttpClientError::Status(307))));
+        assert!(matches!(web.calendar(&url, None, None, TIMEOUT).await, Err(HttpClientError::Status(307))));
     }
 }

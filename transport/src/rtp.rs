@@ -35,7 +35,7 @@ use session::Shared as SessionShared;
 use worker::{Control, WorkerHandle};
 
 pub use counters::RtpCounters;
-pub use session::{Closing, Refused, Session, SessionCounters, SessionId};
+pub use session::{Closing, PlanRejected, Session, SessionCounters, SessionId};
 
 /// Receives the media events of an engine.
 pub type EventReceiver = mpsc::Receiver<Event>;
@@ -57,7 +57,7 @@ pub struct RtpConfig {
     /// Worker threads.
     pub workers: usize,
     /// The media timeout: how long all ends may be silent before [`Event::Silent`].
-    pub silence: Duration,
+    pub media_timeout: Duration,
     /// The secret from which the DTLS certificate is derived. Nodes that share it have the same fingerprint.
     pub identity: [u8; 32],
 }
@@ -100,7 +100,7 @@ pub enum Event {
         keys: Keys,
     },
     /// An event from one of the session's processors.
-    Node {
+    Processor {
         /// The session.
         session: SessionId,
         /// The event.
@@ -174,23 +174,23 @@ impl Engine {
         let ports = Arc::new(Mutex::new(pool));
         let counters = Arc::new(Counters::default());
         let sessions = Sessions::default();
-        let identity = Identity::of(&config.identity).map_err(StartError::Certificate)?;
+        let identity = Identity::derive(&config.identity).map_err(StartError::Certificate)?;
         let fingerprint = identity.fingerprint;
-        let (handshakes, flights) = dtls::open();
-        let surroundings = worker::Surroundings {
+        let (handshakes, datagrams) = dtls::open();
+        let context = worker::WorkerContext {
             handshakes,
             clock: Arc::clone(&clock),
             ports: Arc::clone(&ports),
             counters: Arc::clone(&counters),
             sessions: Arc::clone(&sessions),
             events: events.clone(),
-            silence_us: u64::try_from(config.silence.as_micros()).unwrap_or(u64::MAX),
+            media_timeout_us: u64::try_from(config.media_timeout.as_micros()).unwrap_or(u64::MAX),
         };
-        let start = |number| worker::start(number, surroundings.clone());
+        let start = |number| worker::start(number, context.clone());
         let workers = (0..config.workers.max(1)).map(start).collect::<Result<_, _>>();
         let workers: Vec<WorkerHandle> = workers.map_err(|error| StartError::Io(error.kind()))?;
-        workers.iter().for_each(|worker| worker.tell(Control::Meet(workers.clone())));
-        dtls::start(identity, flights, workers.clone(), events)
+        workers.iter().for_each(|worker| worker.send(Control::SetPeers(workers.clone())));
+        dtls::start(identity, datagrams, workers.clone(), events)
             .map_err(|error| StartError::Io(error.kind()))?;
         let advertise = config.advertise;
         let last_id = AtomicU64::new(0);
@@ -213,7 +213,8 @@ impl Engine {
         lock(&self.shared.sessions).insert(id, Arc::clone(&session));
         self.shared.counters.sessions.fetch_add(1, Ordering::Relaxed);
         let ends = sockets.into_iter().map(|sockets| (sockets, seed())).collect();
-        self.shared.tell(worker, Control::Open { session: Arc::clone(&session), ends, cname: random() });
+        self.shared
+            .send_control(worker, Control::Open { session: Arc::clone(&session), ends, cname: random() });
         Ok(Session::new(session, Arc::clone(&self.shared)))
     }
 
@@ -255,7 +256,7 @@ impl EngineShared {
             match self.bind_end() {
                 Ok(sockets) => bound.push(sockets),
                 Err(error) => {
-                    self.give_back(bound);
+                    self.release(bound);
                     return Err(error);
                 }
             }
@@ -263,13 +264,13 @@ impl EngineShared {
         Ok(bound)
     }
 
-    fn give_back(&self, bound: Vec<EndSockets>) {
+    fn release(&self, bound: Vec<EndSockets>) {
         let ports: Vec<u16> = bound.iter().map(EndSockets::port).collect();
         // Close the sockets first, because the next user of a pair binds it immediately.
         drop(bound);
         let now_us = self.clock.monotonic_us();
         let mut pool = lock(&self.ports);
-        ports.into_iter().for_each(|port| pool.give_back(now_us, port));
+        ports.into_iter().for_each(|port| pool.release(now_us, port));
     }
 
     fn advertised(&self, end: &EndSockets) -> std::net::SocketAddr {
@@ -280,9 +281,9 @@ impl EngineShared {
         id.worker(self.workers.len())
     }
 
-    fn tell(&self, worker: usize, control: Control) {
+    fn send_control(&self, worker: usize, control: Control) {
         if let Some(worker) = self.workers.get(worker) {
-            worker.tell(control);
+            worker.send(control);
         }
     }
 }
@@ -295,7 +296,7 @@ impl std::fmt::Debug for EngineShared {
 
 impl Drop for EngineShared {
     fn drop(&mut self) {
-        self.workers.iter().for_each(|worker| worker.tell(Control::Stop));
+        self.workers.iter().for_each(|worker| worker.send(Control::Stop));
     }
 }
 

@@ -35,7 +35,7 @@ use tokio::task::AbortHandle;
 
 use connections::Connections;
 use counters::Counters;
-use listener::Presence;
+use listener::BindMode;
 use udp::UdpSockets;
 
 pub use counters::SipCounters;
@@ -69,9 +69,9 @@ pub struct Limits {
     pub connections_per_source_max: usize,
     /// Maximum number of unauthenticated connections (see [`SipTransport::mark_authenticated`]). Beyond it, one of them
     /// is evicted.
-    pub strangers_max: usize,
+    pub unauthenticated_max: usize,
     /// A connection that is still unauthenticated after this time is closed.
-    pub stranger_timeout: Duration,
+    pub unauthenticated_timeout: Duration,
     /// A connection without a message or keep-alive for this long is closed.
     pub idle_timeout: Duration,
     /// A connection is closed if a started message is incomplete after this time, even if data keeps trickling in.
@@ -164,7 +164,7 @@ pub enum ConnectError {
     NoLocalAddress,
     /// The expected certificate name is neither a host name nor an IP address.
     #[error("invalid TLS server name")]
-    NoName,
+    InvalidServerName,
     /// A system call failed.
     #[error("the socket failed: {0}")]
     Io(io::ErrorKind),
@@ -187,12 +187,12 @@ struct Shared {
     certificate: Certificate,
     counters: Arc<Counters>,
     readers: Vec<AbortHandle>,
-    held: Mutex<Vec<Held>>,
+    held: Mutex<Vec<ServiceAddress>>,
 }
 
 /// A service address that this node currently holds, with its TCP and TLS listeners.
 #[derive(Debug)]
-struct Held {
+struct ServiceAddress {
     address: IpAddr,
     listeners: Vec<AbortHandle>,
 }
@@ -214,8 +214,9 @@ impl SipTransport {
         let (secure_listeners, tls_locals) = listen(&config.tls, "tls")?;
         let udp =
             UdpSockets::new(config.limits.clone(), Arc::clone(&gate), sender.clone(), Arc::clone(&counters));
-        let open =
-            |at: &SocketAddr| udp.open(*at, Presence::Now).map_err(|error| cannot_listen(*at, "udp", &error));
+        let open = |at: &SocketAddr| {
+            udp.open(*at, BindMode::Assigned).map_err(|error| cannot_listen(*at, "udp", &error))
+        };
         let udp_locals = config.udp.iter().map(open).collect::<io::Result<_>>()?;
         let connections = Connections::new(
             config.limits,
@@ -228,8 +229,8 @@ impl SipTransport {
         let plain = listeners.into_iter().map(|listener| (listener, None));
         let secure =
             secure_listeners.into_iter().map(|listener| (listener, Some(config.certificate.clone())));
-        for (listener, with) in plain.chain(secure) {
-            let accepting = listener::accept(listener, connections.clone(), with);
+        for (listener, tls) in plain.chain(secure) {
+            let accepting = listener::accept(listener, connections.clone(), tls);
             readers.push(tokio::spawn(accepting).abort_handle());
         }
         let held = Mutex::default();
@@ -250,20 +251,22 @@ impl SipTransport {
 
     /// Replaces the set of service addresses on which the node also listens, using its own port numbers. They need not
     /// be assigned to an interface yet. Must be called within a tokio runtime.
-    pub fn hold(&self, addresses: &[IpAddr]) {
+    pub fn set_service_addresses(&self, addresses: &[IpAddr]) {
         let shared = &self.shared;
         let mut held = shared.held.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_over = |address: IpAddr| {
+        let is_released = |address: IpAddr| {
             held.iter().any(|held| held.address == address) && !addresses.contains(&address)
         };
-        shared.udp.close(is_over);
-        shared.connections.close_at(is_over);
+        shared.udp.close(is_released);
+        shared.connections.close_at(is_released);
         held.extract_if(.., |held| !addresses.contains(&held.address))
             .flat_map(|held| held.listeners)
             .for_each(|listener| listener.abort());
         let new = addresses.iter().filter(|address| held.iter().all(|held| held.address != **address));
         let new: Vec<IpAddr> = new.copied().collect();
-        held.extend(new.into_iter().map(|address| Held { address, listeners: shared.listen_at(address) }));
+        held.extend(
+            new.into_iter().map(|address| ServiceAddress { address, listeners: shared.listen_at(address) }),
+        );
     }
 
     /// Sends one whole message, or queues it on its connection. Never blocks.
@@ -286,7 +289,8 @@ impl SipTransport {
     pub fn connect(&self, remote: SocketAddr, name: Option<&str>) -> Result<Path, ConnectError> {
         let locals = self.shared.tcp_locals.iter().chain(&self.shared.tls_locals);
         let local = locals.into_iter().find(|local| local.is_ipv4() == remote.is_ipv4());
-        let name = name.map(|name| ServerName::try_from(name.to_owned()).map_err(|_| ConnectError::NoName));
+        let name = name
+            .map(|name| ServerName::try_from(name.to_owned()).map_err(|_| ConnectError::InvalidServerName));
         let local = local.ok_or(ConnectError::NoLocalAddress)?.ip();
         self.shared.connections.connect(local, remote, name.transpose()?)
     }
@@ -298,9 +302,9 @@ impl SipTransport {
     }
 
     /// Records that a connection's peer has authenticated. Has no effect for UDP.
-    pub fn vouch(&self, path: &Path) {
+    pub fn mark_authenticated(&self, path: &Path) {
         if path.transport != Transport::Udp {
-            self.shared.connections.vouch(path);
+            self.shared.connections.mark_authenticated(path);
         }
     }
 
@@ -339,17 +343,17 @@ impl Shared {
         };
         for port in ports(&self.udp_locals) {
             let at = SocketAddr::new(address, port);
-            if let Err(error) = self.udp.open(at, Presence::Maybe) {
+            if let Err(error) = self.udp.open(at, BindMode::FreeBind) {
                 failed(at, "udp", error);
             }
         }
         let plain = ports(&self.tcp_locals).into_iter().map(|port| (port, None));
         let secure = ports(&self.tls_locals).into_iter().map(|port| (port, Some(self.certificate.clone())));
-        let listen = |(port, with): (u16, Option<Certificate>)| {
+        let listen = |(port, tls): (u16, Option<Certificate>)| {
             let at = SocketAddr::new(address, port);
-            let listener = listener::connections(at, Presence::Maybe);
+            let listener = listener::connections(at, BindMode::FreeBind);
             let listener = listener.map_err(|error| failed(at, "tcp", error)).ok()?;
-            let accepting = listener::accept(listener, self.connections.clone(), with);
+            let accepting = listener::accept(listener, self.connections.clone(), tls);
             Some(tokio::spawn(accepting).abort_handle())
         };
         plain.chain(secure).filter_map(listen).collect()
@@ -371,7 +375,7 @@ fn ports(locals: &[SocketAddr]) -> BTreeSet<u16> {
 /// Binds TCP listeners and returns them with their local addresses.
 fn listen(at: &[SocketAddr], transport: &str) -> io::Result<(Vec<TcpListener>, Vec<SocketAddr>)> {
     let listen = |at: &SocketAddr| {
-        listener::connections(*at, Presence::Now).map_err(|error| cannot_listen(*at, transport, &error))
+        listener::connections(*at, BindMode::Assigned).map_err(|error| cannot_listen(*at, transport, &error))
     };
     let listeners = at.iter().map(listen).collect::<io::Result<Vec<TcpListener>>>()?;
     let locals = listeners.iter().map(TcpListener::local_addr).collect::<io::Result<_>>()?;
@@ -395,8 +399,8 @@ impl Default for Limits {
             // Sized for 100,000 phones on three nodes with one node down: two thirds of them.
             connections_max: 66_000,
             connections_per_source_max: 1_000,
-            strangers_max: 8_000,
-            stranger_timeout: Duration::from_secs(40),
+            unauthenticated_max: 8_000,
+            unauthenticated_timeout: Duration::from_secs(40),
             idle_timeout: Duration::from_secs(600),
             message_timeout: Duration::from_secs(10),
             write_timeout: Duration::from_secs(20),

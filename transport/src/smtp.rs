@@ -27,14 +27,14 @@ pub enum MailTls {
     /// No TLS.
     None,
     /// Mandatory STARTTLS: nothing is sent without it.
-    Later,
+    StartTls,
     /// Implicit TLS, from the start of the connection.
-    AtOnce,
+    Implicit,
 }
 
 /// An e-mail with one attachment.
 #[derive(Debug, Clone)]
-pub struct Letter {
+pub struct Email {
     /// The `Message-ID`, with angle brackets. Recipients use it to detect duplicates.
     pub id: String,
     /// The sender's address.
@@ -48,7 +48,7 @@ pub struct Letter {
     /// The plain-text body.
     pub text: String,
     /// The attachment's name, media type and contents.
-    pub file: (String, &'static str, Vec<u8>),
+    pub attachment: (String, &'static str, Vec<u8>),
 }
 
 /// Why a mail was not accepted.
@@ -56,7 +56,7 @@ pub struct Letter {
 pub enum MailError {
     /// The message cannot be built, for example because of a bad address.
     #[error("cannot build the e-mail: {0}")]
-    Letter(String),
+    InvalidMessage(String),
     /// The server cannot be reached, or refuses the mail.
     #[error("{0}")]
     Refused(String),
@@ -70,9 +70,9 @@ const SLOWEST_UPLOAD: usize = 64 * 1024;
 
 /// Submits a mail. The whole exchange may take `timeout`, plus the upload time of a large attachment. After an error
 /// the server may have the mail all the same.
-pub async fn send(relay: &Relay, letter: Letter, timeout: Duration) -> Result<(), MailError> {
-    let envelope = envelope(&letter).map_err(MailError::Letter)?;
-    let message = written(letter).map_err(|error| MailError::Letter(error.to_string()))?;
+pub async fn send(relay: &Relay, email: Email, timeout: Duration) -> Result<(), MailError> {
+    let envelope = envelope(&email).map_err(MailError::InvalidMessage)?;
+    let message = written(email).map_err(|error| MailError::InvalidMessage(error.to_string()))?;
     let timeout = timeout + Duration::from_secs((message.len() / SLOWEST_UPLOAD) as u64);
     let client = client(relay).map_err(|error| MailError::Refused(chain(&error)))?;
     // lettre's own timeout covers only the TCP connect.
@@ -88,8 +88,8 @@ fn client(relay: &Relay) -> Result<AsyncSmtpTransport<Tokio1Executor>, lettre::t
     let parameters = || TlsParameters::new(relay.host.clone());
     let tls = match relay.tls {
         MailTls::None => Tls::None,
-        MailTls::Later => Tls::Required(parameters()?),
-        MailTls::AtOnce => Tls::Wrapper(parameters()?),
+        MailTls::StartTls => Tls::Required(parameters()?),
+        MailTls::Implicit => Tls::Wrapper(parameters()?),
     };
     let client = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&relay.host);
     let client = client.port(relay.port).tls(tls).timeout(None);
@@ -99,26 +99,26 @@ fn client(relay: &Relay) -> Result<AsyncSmtpTransport<Tokio1Executor>, lettre::t
     })
 }
 
-fn envelope(letter: &Letter) -> Result<Envelope, String> {
+fn envelope(email: &Email) -> Result<Envelope, String> {
     let address = |text: &str| text.parse::<Address>().map_err(|error| format!("{text}: {error}"));
-    Envelope::new(Some(address(&letter.from)?), vec![address(&letter.to)?]).map_err(|error| error.to_string())
+    Envelope::new(Some(address(&email.from)?), vec![address(&email.to)?]).map_err(|error| error.to_string())
 }
 
-fn written(letter: Letter) -> std::io::Result<Vec<u8>> {
-    let (name, media_type, bytes) = letter.file;
+fn written(email: Email) -> std::io::Result<Vec<u8>> {
+    let (name, media_type, bytes) = email.attachment;
     MessageBuilder::new()
-        .message_id(printable(letter.id.trim_matches(['<', '>'])))
-        .from((printable(&letter.from_name), letter.from))
-        .to(letter.to)
-        .subject(printable(&letter.subject))
-        .text_body(letter.text)
+        .message_id(printable(email.id.trim_matches(['<', '>'])))
+        .from((printable(&email.from_name), email.from))
+        .to(email.to)
+        .subject(printable(&email.subject))
+        .text_body(email.text)
         .attachment(media_type, printable(&name), bytes)
         .write_to_vec()
 }
 
 /// Header values carry caller names, which must not contain line breaks.
 fn printable(value: &str) -> String {
-    value.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect()
+    value.chars().map(|email| if email.is_control() { ' ' } else { email }).collect()
 }
 
 /// An error with its causes.
@@ -134,21 +134,21 @@ mod tests {
 
     use super::*;
 
-    fn letter() -> Letter {
-        Letter {
+    fn email() -> Email {
+        Email {
             id: "<1@acme.example>".into(),
             from: "voicemail@provider.example".into(),
             from_name: "Eve\r\nBcc: all@acme.example".into(),
             to: "ann@acme.example".into(),
             subject: "Message from Eve\r\nBcc: all@acme.example".into(),
             text: "Hello".into(),
-            file: ("message.wav".into(), "audio/wav", vec![0; 10]),
+            attachment: ("message.wav".into(), "audio/wav", vec![0; 10]),
         }
     }
 
     #[test]
     fn a_caller_name_cannot_add_a_header() {
-        let written = String::from_utf8(written(letter()).unwrap()).unwrap();
+        let written = String::from_utf8(written(email()).unwrap()).unwrap();
         assert!(!written.contains("\r\nBcc:"), "{written}");
         assert!(written.contains("Message-ID: <1@acme.example>\r\n"), "{written}");
     }
@@ -172,10 +172,10 @@ mod tests {
     async fn a_server_that_falls_silent_at_any_step_times_out() {
         const REPLIES: [&str; 5] = ["220 ready", "250 hello", "250 sender", "250 recipient", "354 go on"];
         let plain = (0..=REPLIES.len()).map(|step| (step, MailTls::None));
-        for (step, tls) in plain.chain([(0, MailTls::AtOnce)]) {
+        for (step, tls) in plain.chain([(0, MailTls::Implicit)]) {
             let port = server_that_stalls_after(REPLIES.get(..step).unwrap()).await;
             let relay = Relay { host: "127.0.0.1".into(), port, tls, login: None };
-            let sent = send(&relay, letter(), Duration::from_millis(200)).await;
+            let sent = send(&relay, email(), Duration::from_millis(200)).await;
             assert!(matches!(sent, Err(MailError::TimedOut(_))), "after {step} replies: {sent:?}");
         }
     }

@@ -7,28 +7,37 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use rtp_rs::{RtpPacketBuilder, RtpReader};
-use tandem_media::plan::{EndId, EndPlan, Hears, MediaPlan, NodePlan, PayloadType, RoomId, Says};
+use tandem_media::plan::{
+    ConferenceId, EndId, EndPlan, ListenMode, MediaPlan, PayloadType, ProcessorPlan, SpeakMode,
+};
 use tandem_media::quality::Impairment;
 use tandem_transport::rtp::{
-    Engine, Event, EventReceiver, OpenError, Refused, RtpConfig, Session, StartError,
+    Engine, Event, EventReceiver, OpenError, PlanRejected, RtpConfig, Session, StartError,
 };
 use tokio::time::timeout;
 
 const A: EndId = EndId(0);
 const B: EndId = EndId(1);
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Each test uses its own address, so that port ranges do not collide.
 fn engine(host: u8, ports: RangeInclusive<u16>, silence_ms: u64) -> (Engine, EventReceiver) {
     let listen = IpAddr::from([127, 0, 7, host]);
-    let silence = Duration::from_millis(silence_ms);
-    Engine::start(RtpConfig { listen, advertise: listen, ports, workers: 1, silence, identity: [7; 32] })
-        .expect("the engine starts")
+    let media_timeout = Duration::from_millis(silence_ms);
+    Engine::start(RtpConfig {
+        listen,
+        advertise: listen,
+        ports,
+        workers: 1,
+        media_timeout,
+        identity: [7; 32],
+    })
+    .expect("the engine starts")
 }
 
 fn phone(host: u8) -> UdpSocket {
     let socket = UdpSocket::bind((IpAddr::from([127, 0, 8, host]), 0)).expect("a free port");
-    socket.set_read_timeout(Some(PATIENCE)).expect("set");
+    socket.set_read_timeout(Some(TIMEOUT)).expect("set");
     socket
 }
 
@@ -48,7 +57,7 @@ fn packet(sequence: u16) -> Vec<u8> {
 }
 
 /// Receives a packet and returns its SSRC, sequence number, payload and source address.
-fn hear(phone: &UdpSocket) -> (u32, u16, Vec<u8>, SocketAddr) {
+fn receive(phone: &UdpSocket) -> (u32, u16, Vec<u8>, SocketAddr) {
     let mut buffer = [0; 2048];
     let (len, from) = phone.recv_from(&mut buffer).expect("a packet arrives");
     let reader = RtpReader::new(&buffer[..len]).expect("valid RTP");
@@ -64,23 +73,23 @@ fn local(session: &Session, end: EndId) -> SocketAddr {
 }
 
 #[tokio::test]
-async fn two_phones_hear_each_other_wherever_they_really_are() {
+async fn two_phones_exchange_audio_with_one_behind_nat() {
     let (engine, _events) = engine(1, 21_000..=21_099, 60_000);
     let session = engine.open(2).expect("ports are free");
     let (alice, bob) = (phone(1), phone(2));
     // Alice's SDP has an unreachable address behind NAT.
     let mut plan = bridge("127.0.9.9:9".parse().expect("a literal address"), address(&bob));
-    plan.ends[0].signals_from = Some(address(&alice).ip());
+    plan.ends[0].sip_source = Some(address(&alice).ip());
     session.apply(plan).expect("taken");
     session.counters().await.expect("open");
     alice.send_to(&packet(5), local(&session, A)).expect("sent");
-    let (ssrc, first, payload, from) = hear(&bob);
+    let (ssrc, first, payload, from) = receive(&bob);
     assert_ne!(ssrc, 0x1111);
     assert_eq!((payload, from), (vec![0xd5; 160], local(&session, B)));
     alice.send_to(&packet(6), local(&session, A)).expect("sent");
-    assert_eq!(hear(&bob).1, first.wrapping_add(1));
+    assert_eq!(receive(&bob).1, first.wrapping_add(1));
     bob.send_to(&packet(900), local(&session, B)).expect("sent");
-    let (_, _, _, from) = hear(&alice);
+    let (_, _, _, from) = receive(&alice);
     assert_eq!(from, local(&session, A));
 
     let counters = session.close().await.expect("closed here");
@@ -103,7 +112,7 @@ async fn a_session_is_found_again_by_its_id_until_it_is_closed() {
     assert_eq!(engine.sessions(), [id]);
     found.close().await.expect("closed here");
     assert!(engine.session(id).is_none());
-    assert_eq!(found.apply(MediaPlan::default()), Err(Refused::Closed));
+    assert_eq!(found.apply(MediaPlan::default()), Err(PlanRejected::Closed));
     assert_eq!(found.close().await, None);
 }
 
@@ -129,14 +138,14 @@ async fn a_session_that_is_not_opened_keeps_no_ports() {
 }
 
 #[tokio::test]
-async fn an_added_end_is_heard_without_a_break_in_the_stream() {
+async fn an_added_end_continues_the_outgoing_stream() {
     let (engine, _events) = engine(4, 21_000..=21_099, 60_000);
     let session = engine.open(2).expect("ports are free");
     let (alice, bob, carol) = (phone(1), phone(2), phone(3));
     session.apply(bridge(address(&alice), address(&bob))).expect("taken");
     session.counters().await.expect("open");
     bob.send_to(&packet(1), local(&session, B)).expect("sent");
-    let (ssrc, sequence, _, _) = hear(&alice);
+    let (ssrc, sequence, _, _) = receive(&alice);
     let end = session.add_end().expect("ports are free");
     let mut plan = bridge(address(&alice), address(&carol));
     plan.ends[1].end = end;
@@ -147,28 +156,28 @@ async fn an_added_end_is_heard_without_a_break_in_the_stream() {
     session.apply(plan).expect("taken");
     session.counters().await.expect("open");
     carol.send_to(&packet(5000), local(&session, end)).expect("sent");
-    let heard = hear(&alice);
+    let heard = receive(&alice);
     assert_eq!((heard.0, heard.1), (ssrc, sequence.wrapping_add(1)));
 }
 
 #[tokio::test]
-async fn silence_is_told_once_and_a_held_call_may_be_silent() {
+async fn a_media_timeout_is_reported_once_and_not_for_a_held_call() {
     let (engine, mut events) = engine(5, 21_000..=21_099, 300);
     let held = engine.open(2).expect("ports are free");
     let (alice, bob) = (phone(1), phone(2));
     let plan = bridge(address(&alice), address(&bob));
-    held.apply(MediaPlan { watch_silence: false, ..plan.clone() }).expect("taken");
+    held.apply(MediaPlan { detect_media_timeout: false, ..plan.clone() }).expect("taken");
     let session = engine.open(2).expect("ports are free");
     session.apply(plan).expect("taken");
-    let event = timeout(PATIENCE, of_all_ends(&mut events)).await.expect("in time");
+    let event = timeout(TIMEOUT, next_session_event(&mut events)).await.expect("in time");
     let Event::Silent { session: id, since_ms } = event else { panic!("expected a media timeout") };
     assert_eq!(id, session.id());
     assert!((300..3000).contains(&since_ms));
-    assert!(timeout(Duration::from_millis(1300), of_all_ends(&mut events)).await.is_err());
+    assert!(timeout(Duration::from_millis(1300), next_session_event(&mut events)).await.is_err());
 }
 
 /// The next event other than `EndSilent`.
-async fn of_all_ends(events: &mut EventReceiver) -> Event {
+async fn next_session_event(events: &mut EventReceiver) -> Event {
     loop {
         match events.recv().await.expect("the engine lives") {
             Event::EndSilent { .. } => {}
@@ -178,7 +187,7 @@ async fn of_all_ends(events: &mut EventReceiver) -> Event {
 }
 
 #[tokio::test]
-async fn the_silence_of_one_end_is_told_again_and_again() {
+async fn the_silence_of_one_end_is_reported_repeatedly() {
     let (engine, mut events) = engine(8, 21_100..=21_199, 1_500);
     let session = engine.open(2).expect("ports are free");
     let (alice, bob) = (phone(1), phone(2));
@@ -199,34 +208,34 @@ async fn the_silence_of_one_end_is_told_again_and_again() {
     };
     tokio::select! {
         () = speaking => {}
-        heard = timeout(PATIENCE, hearing) => heard.expect("in time"),
+        heard = timeout(TIMEOUT, hearing) => heard.expect("in time"),
     }
 }
 
 #[test]
 fn a_range_without_a_pair_is_refused() {
     let listen = IpAddr::from([127, 0, 7, 6]);
-    let silence = Duration::from_secs(1);
+    let media_timeout = Duration::from_secs(1);
     let config = RtpConfig {
         listen,
         advertise: listen,
         ports: 21_001..=21_002,
         workers: 1,
-        silence,
+        media_timeout,
         identity: [7; 32],
     };
     assert_eq!(Engine::start(config).err(), Some(StartError::NoPorts(21_001..=21_002)));
 }
 
 #[tokio::test]
-async fn who_is_in_a_room_hears_the_others_whichever_worker_has_them() {
+async fn conference_participants_hear_each_other_across_workers() {
     let listen = IpAddr::from([127, 0, 7, 9]);
     let config = RtpConfig {
         listen,
         advertise: listen,
         ports: 21_000..=21_099,
         workers: 2,
-        silence: PATIENCE,
+        media_timeout: TIMEOUT,
         identity: [7; 32],
     };
     let (engine, _events) = Engine::start(config).expect("the engine starts");
@@ -235,29 +244,29 @@ async fn who_is_in_a_room_hears_the_others_whichever_worker_has_them() {
             let (phone, session) = (phone(20 + number), engine.open(1).expect("ports are free"));
             let mut end = EndPlan::symmetric(A, Some(address(&phone)));
             end.payloads = vec![PayloadType::new(8, "PCMA", 8000)];
-            let (says, hears) = (Says::All, Hears::All);
-            let nodes = vec![NodePlan::Seat {
+            let (says, hears) = (SpeakMode::All, ListenMode::All);
+            let processors = vec![ProcessorPlan::Participant {
                 end: A,
-                room: RoomId("hall".into()),
+                conference: ConferenceId("hall".into()),
                 says,
                 hears,
                 chimes: false,
                 name: None,
             }];
-            session.apply(MediaPlan { ends: vec![end], nodes, ..MediaPlan::default() }).expect("taken");
+            session.apply(MediaPlan { ends: vec![end], processors, ..MediaPlan::default() }).expect("taken");
             (phone, session)
         })
         .collect();
     // A constant A-law sample.
-    let said = 0xaa;
+    let speech = 0xaa;
     for sequence in 0..50 {
         let mut packet = packet(sequence);
-        packet[12..].fill(said);
+        packet[12..].fill(speech);
         members[0].0.send_to(&packet, local(&members[0].1, A)).expect("sent");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     for (number, (phone, _)) in members.iter().enumerate() {
-        let heard = (0..40).filter(|_| hear(phone).2.contains(&said)).count();
+        let heard = (0..40).filter(|_| receive(phone).2.contains(&speech)).count();
         if number == 0 {
             assert_eq!(heard, 0, "the speaker's own audio is not in its mix");
         } else {

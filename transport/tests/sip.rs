@@ -18,7 +18,7 @@ use tokio::time::timeout;
 
 const HERE: &str = "127.0.0.11:0";
 const OPTIONS: &[u8] = b"OPTIONS sip:a SIP/2.0\r\nContent-Length: 4\r\n\r\nbody";
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 fn config(limits: Limits) -> SipConfig {
     let here: SocketAddr = HERE.parse().expect("a literal address");
@@ -30,7 +30,7 @@ fn bind(limits: Limits) -> (SipTransport, Receiver<Incoming>) {
 }
 
 async fn next(incoming: &mut Receiver<Incoming>) -> Incoming {
-    timeout(PATIENCE, incoming.recv()).await.expect("something arrives").expect("the transport lives")
+    timeout(TIMEOUT, incoming.recv()).await.expect("something arrives").expect("the transport lives")
 }
 
 async fn message(incoming: &mut Receiver<Incoming>) -> (Path, Bytes) {
@@ -59,14 +59,14 @@ async fn a_datagram_comes_in_with_its_path_and_the_answer_goes_back_on_it() {
     transport.send(&path, Bytes::from_static(b"SIP/2.0 200 OK\r\n\r\n")).expect("sent");
     let mut buffer = [0; 100];
     let (len, from) =
-        timeout(PATIENCE, phone.recv_from(&mut buffer)).await.expect("in time").expect("received");
+        timeout(TIMEOUT, phone.recv_from(&mut buffer)).await.expect("in time").expect("received");
     assert_eq!((&buffer[..len], from), (&b"SIP/2.0 200 OK\r\n\r\n"[..], local));
     let counters = transport.counters();
     assert_eq!((counters.received, counters.sent, counters.keepalives), (1, 1, 1));
 }
 
 #[tokio::test]
-async fn a_full_consumer_costs_datagrams_that_are_counted() {
+async fn datagrams_are_dropped_and_counted_when_the_channel_is_full() {
     let (transport, mut incoming) = bind(Limits { incoming_max: 2, ..Limits::default() });
     let phone = UdpSocket::bind("127.0.0.12:0").await.expect("a free port");
     for _ in 0..5 {
@@ -77,13 +77,13 @@ async fn a_full_consumer_costs_datagrams_that_are_counted() {
             tokio::task::yield_now().await;
         }
     };
-    timeout(PATIENCE, all).await.expect("all five were read");
+    timeout(TIMEOUT, all).await.expect("all five were read");
     assert_eq!((transport.counters().received, transport.counters().dropped), (2, 3));
     message(&mut incoming).await;
 }
 
 #[tokio::test]
-async fn a_stream_is_cut_into_messages_wherever_its_segments_end() {
+async fn a_tcp_stream_is_framed_regardless_of_segment_boundaries() {
     let (transport, mut incoming) = bind(Limits::default());
     let mut phone = TcpStream::connect(tcp(&transport)).await.expect("accepted");
     phone.set_nodelay(true).expect("set");
@@ -100,18 +100,18 @@ async fn a_stream_is_cut_into_messages_wherever_its_segments_end() {
     assert_eq!(first.remote, phone.local_addr().expect("connected"));
     transport.send(&first, Bytes::from_static(OPTIONS)).expect("queued");
     let mut buffer = vec![0; OPTIONS.len()];
-    timeout(PATIENCE, phone.read_exact(&mut buffer)).await.expect("in time").expect("read");
+    timeout(TIMEOUT, phone.read_exact(&mut buffer)).await.expect("in time").expect("read");
     assert_eq!(buffer, OPTIONS);
     assert_eq!(transport.connect(first.remote, None), Ok(first));
 }
 
 #[tokio::test]
-async fn a_ping_is_answered_and_the_end_of_the_stream_is_told() {
+async fn a_ping_is_answered_and_a_close_by_the_peer_is_reported() {
     let (transport, mut incoming) = bind(Limits::default());
     let mut phone = TcpStream::connect(tcp(&transport)).await.expect("accepted");
     phone.write_all(b"\r\n\r\n").await.expect("written");
     let mut pong = [0; 2];
-    timeout(PATIENCE, phone.read_exact(&mut pong)).await.expect("in time").expect("read");
+    timeout(TIMEOUT, phone.read_exact(&mut pong)).await.expect("in time").expect("read");
     assert_eq!(&pong, b"\r\n");
     let remote = phone.local_addr().expect("connected");
     drop(phone);
@@ -134,7 +134,7 @@ async fn a_path_from_before_a_restart_is_closed_even_when_its_number_is_another_
 }
 
 #[tokio::test]
-async fn a_stream_without_lengths_is_closed() {
+async fn a_stream_without_content_length_is_closed() {
     let (transport, mut incoming) = bind(Limits::default());
     let mut phone = TcpStream::connect(tcp(&transport)).await.expect("accepted");
     phone.write_all(b"OPTIONS sip:a SIP/2.0\r\nFrom: x\r\n\r\n").await.expect("written");
@@ -144,7 +144,7 @@ async fn a_stream_without_lengths_is_closed() {
 }
 
 #[tokio::test]
-async fn a_connection_of_ours_carries_what_was_sent_before_it_was_open() {
+async fn an_outgoing_connection_sends_messages_queued_while_connecting() {
     let (transport, mut incoming) = bind(Limits::default());
     let carrier = TcpListener::bind("127.0.0.13:0").await.expect("a free port");
     let remote = carrier.local_addr().expect("bound");
@@ -152,10 +152,10 @@ async fn a_connection_of_ours_carries_what_was_sent_before_it_was_open() {
     assert_eq!(path.local.ip(), "127.0.0.11".parse::<IpAddr>().expect("a literal address"));
     transport.send(&path, Bytes::from_static(OPTIONS)).expect("queued");
     assert_eq!(transport.connect(remote, None), Ok(path));
-    let (mut stream, from) = timeout(PATIENCE, carrier.accept()).await.expect("in time").expect("accepted");
+    let (mut stream, from) = timeout(TIMEOUT, carrier.accept()).await.expect("in time").expect("accepted");
     assert_eq!(from, path.local);
     let mut buffer = vec![0; OPTIONS.len()];
-    timeout(PATIENCE, stream.read_exact(&mut buffer)).await.expect("in time").expect("read");
+    timeout(TIMEOUT, stream.read_exact(&mut buffer)).await.expect("in time").expect("read");
     assert_eq!(buffer, OPTIONS);
     stream.write_all(OPTIONS).await.expect("written");
     assert_eq!(message(&mut incoming).await, (path, Bytes::from_static(OPTIONS)));
@@ -166,7 +166,7 @@ async fn a_connection_of_ours_carries_what_was_sent_before_it_was_open() {
 }
 
 #[tokio::test]
-async fn a_connection_that_nobody_takes_is_told() {
+async fn a_refused_connection_is_reported_as_unreachable() {
     let (transport, mut incoming) = bind(Limits::default());
     let nobody = TcpListener::bind("127.0.0.13:0").await.expect("a free port");
     let remote = nobody.local_addr().expect("bound");
@@ -176,25 +176,25 @@ async fn a_connection_that_nobody_takes_is_told() {
 }
 
 #[tokio::test]
-async fn a_host_that_has_its_share_loses_its_oldest_silent_connection_and_none_that_was_vouched_for() {
+async fn a_host_at_its_limit_loses_its_oldest_unauthenticated_connection() {
     let (transport, mut incoming) =
-        bind(Limits { connections_per_source_max: 2, idle_timeout: PATIENCE, ..Limits::default() });
-    let mut proved = TcpStream::connect(tcp(&transport)).await.expect("accepted");
-    proved.write_all(OPTIONS).await.expect("written");
+        bind(Limits { connections_per_source_max: 2, idle_timeout: TIMEOUT, ..Limits::default() });
+    let mut authenticated = TcpStream::connect(tcp(&transport)).await.expect("accepted");
+    authenticated.write_all(OPTIONS).await.expect("written");
     let (path, _) = message(&mut incoming).await;
-    transport.vouch(&path);
+    transport.mark_authenticated(&path);
     let mut silent = TcpStream::connect(tcp(&transport)).await.expect("accepted");
     let mut newest = TcpStream::connect(tcp(&transport)).await.expect("accepted");
-    assert_eq!(timeout(PATIENCE, silent.read(&mut [0; 8])).await.expect("in time").unwrap_or(0), 0);
+    assert_eq!(timeout(TIMEOUT, silent.read(&mut [0; 8])).await.expect("in time").unwrap_or(0), 0);
     assert!(matches!(next(&mut incoming).await, Incoming::Closed { .. }));
-    for phone in [&mut newest, &mut proved] {
+    for phone in [&mut newest, &mut authenticated] {
         phone.write_all(OPTIONS).await.expect("written");
         let _ = message(&mut incoming).await;
     }
 }
 
 #[tokio::test]
-async fn connections_that_were_vouched_for_are_limited_per_source_and_idle_ones_are_closed() {
+async fn authenticated_connections_are_limited_per_source_and_closed_when_idle() {
     let limits = Limits {
         connections_per_source_max: 1,
         idle_timeout: Duration::from_millis(100),
@@ -203,15 +203,15 @@ async fn connections_that_were_vouched_for_are_limited_per_source_and_idle_ones_
     let (transport, mut incoming) = bind(limits);
     let mut first = TcpStream::connect(tcp(&transport)).await.expect("accepted");
     first.write_all(OPTIONS).await.expect("written");
-    transport.vouch(&message(&mut incoming).await.0);
+    transport.mark_authenticated(&message(&mut incoming).await.0);
     let mut second = TcpStream::connect(tcp(&transport)).await.expect("the kernel accepts");
-    assert_eq!(timeout(PATIENCE, second.read(&mut [0; 8])).await.expect("in time").unwrap_or(0), 0);
+    assert_eq!(timeout(TIMEOUT, second.read(&mut [0; 8])).await.expect("in time").unwrap_or(0), 0);
     assert_eq!(transport.counters().connections_refused, 1);
     assert!(matches!(next(&mut incoming).await, Incoming::Closed { reason: CloseReason::Idle, .. }));
 }
 
 #[tokio::test]
-async fn a_message_that_drips_is_not_waited_for_while_keep_alives_between_messages_are_fine() {
+async fn a_trickled_message_times_out_but_a_partial_keep_alive_does_not() {
     let limits = Limits { message_timeout: Duration::from_millis(100), ..Limits::default() };
     let (transport, mut incoming) = bind(limits);
     let mut patient = TcpStream::connect(tcp(&transport)).await.expect("accepted");
@@ -240,12 +240,12 @@ async fn a_peer_that_does_not_read_fills_its_queue_and_no_more() {
     phone.write_all(OPTIONS).await.expect("written");
     let (path, _) = message(&mut incoming).await;
     assert_eq!(transport.send(&path, Bytes::from(vec![b'x'; 70_000])), Err(SendError::TooLarge));
-    assert_eq!(timeout(PATIENCE, filled(&transport, &path)).await.expect("in time"), SendError::Full);
+    assert_eq!(timeout(TIMEOUT, fill_queue(&transport, &path)).await.expect("in time"), SendError::Full);
     assert_eq!(transport.counters().congested, 1);
 }
 
 /// Sends large messages until one is refused.
-async fn filled(transport: &SipTransport, path: &Path) -> SendError {
+async fn fill_queue(transport: &SipTransport, path: &Path) -> SendError {
     for _ in 0..10_000 {
         match transport.send(path, Bytes::from(vec![b'x'; 60_000])) {
             Ok(()) => tokio::task::yield_now().await,
@@ -271,7 +271,7 @@ impl Gate for Lease {
 }
 
 #[tokio::test]
-async fn nothing_is_sent_on_either_transport_once_the_gate_is_shut() {
+async fn a_fenced_node_sends_nothing_over_udp_or_tcp() {
     let lease = Arc::new(Lease::default());
     let gate: Arc<dyn Gate> = Arc::<Lease>::clone(&lease);
     let (transport, mut incoming) =
@@ -288,26 +288,26 @@ async fn nothing_is_sent_on_either_transport_once_the_gate_is_shut() {
             tokio::task::yield_now().await;
         }
     };
-    timeout(PATIENCE, fenced).await.expect("both were stopped");
+    timeout(TIMEOUT, fenced).await.expect("both were stopped");
     assert_eq!(transport.counters().sent, 0);
 }
 
 #[tokio::test]
-async fn at_a_lapse_what_the_kernel_still_holds_is_taken_back_and_other_connections_live_on() {
+async fn a_lease_lapse_resets_only_connections_with_unacknowledged_data() {
     let lease = Arc::new(Lease::default());
     let gate: Arc<dyn Gate> = Arc::<Lease>::clone(&lease);
     let (transport, mut incoming) =
         SipTransport::bind_gated(config(Limits::default()), gate).expect("a free port");
-    let mut deaf = TcpStream::connect(tcp(&transport)).await.expect("accepted");
-    deaf.write_all(OPTIONS).await.expect("written");
+    let mut stalled = TcpStream::connect(tcp(&transport)).await.expect("accepted");
+    stalled.write_all(OPTIONS).await.expect("written");
     let (held, _) = message(&mut incoming).await;
-    let mut well = TcpStream::connect(tcp(&transport)).await.expect("accepted");
-    well.write_all(OPTIONS).await.expect("written");
+    let mut healthy = TcpStream::connect(tcp(&transport)).await.expect("accepted");
+    healthy.write_all(OPTIONS).await.expect("written");
     let (path, _) = message(&mut incoming).await;
     transport.send(&path, Bytes::from_static(OPTIONS)).expect("queued");
     let mut heard = vec![0; OPTIONS.len()];
-    well.read_exact(&mut heard).await.expect("heard");
-    assert_eq!(timeout(PATIENCE, filled(&transport, &held)).await.expect("in time"), SendError::Full);
+    healthy.read_exact(&mut heard).await.expect("heard");
+    assert_eq!(timeout(TIMEOUT, fill_queue(&transport, &held)).await.expect("in time"), SendError::Full);
 
     lease.lapsed.store(true, Ordering::SeqCst);
     match next(&mut incoming).await {
@@ -315,15 +315,15 @@ async fn at_a_lapse_what_the_kernel_still_holds_is_taken_back_and_other_connecti
         other => panic!("{other:?}"),
     }
     let mut sink = Vec::new();
-    let end = deaf.read_to_end(&mut sink).await.expect_err("a reset");
+    let end = stalled.read_to_end(&mut sink).await.expect_err("a reset");
     assert_eq!(end.kind(), std::io::ErrorKind::ConnectionReset);
     lease.lapsed.store(false, Ordering::SeqCst);
     transport.send(&path, Bytes::from_static(OPTIONS)).expect("queued");
-    well.read_exact(&mut heard).await.expect("the other connection lives on");
+    healthy.read_exact(&mut heard).await.expect("the other connection lives on");
 }
 
 #[tokio::test]
-async fn an_address_that_is_taken_is_named() {
+async fn a_bind_error_names_the_address() {
     let holder = TcpListener::bind(HERE).await.expect("a free port");
     let taken = holder.local_addr().expect("bound");
     let config = SipConfig { udp: vec![taken], tcp: vec![taken], ..SipConfig::default() };
@@ -333,7 +333,7 @@ async fn an_address_that_is_taken_is_named() {
 }
 
 #[tokio::test]
-async fn each_message_of_a_websocket_is_one_of_sip_whatever_length_it_says() {
+async fn each_websocket_message_is_one_sip_message_regardless_of_content_length() {
     use futures_util::{SinkExt, StreamExt};
     use tokio_tungstenite::WebSocketStream;
     use tokio_tungstenite::tungstenite::protocol::{Message, Role};
@@ -343,23 +343,23 @@ async fn each_message_of_a_websocket_is_one_of_sip_whatever_length_it_says() {
     let (far, _) = listener.accept().await.expect("accepted");
     transport.adopt(far, Vec::new());
     let mut browser = WebSocketStream::from_raw_socket(near, Role::Client, None).await;
-    let unmeasured = "OPTIONS sip:a SIP/2.0\r\n\r\nbody";
-    browser.send(Message::text(unmeasured)).await.expect("sent");
+    let without_length = "OPTIONS sip:a SIP/2.0\r\n\r\nbody";
+    browser.send(Message::text(without_length)).await.expect("sent");
     let (path, bytes) = message(&mut incoming).await;
-    assert_eq!((path.transport, &bytes[..]), (Transport::Ws, unmeasured.as_bytes()));
+    assert_eq!((path.transport, &bytes[..]), (Transport::Ws, without_length.as_bytes()));
     browser.send(Message::binary(OPTIONS)).await.expect("sent");
     assert_eq!(message(&mut incoming).await, (path, Bytes::from_static(OPTIONS)));
 
     browser.send(Message::text("\r\n\r\n")).await.expect("sent");
     let answers = ["SIP/2.0 100 Trying\r\n\r\n", "SIP/2.0 200 OK\r\n\r\n"];
-    let pong = timeout(PATIENCE, browser.next()).await.expect("in time").expect("open").expect("a message");
+    let pong = timeout(TIMEOUT, browser.next()).await.expect("in time").expect("open").expect("a message");
     assert_eq!(pong, Message::text("\r\n"));
     for answer in answers {
         transport.send(&path, Bytes::from_static(answer.as_bytes())).expect("sent");
     }
     for answer in answers {
-        let told = timeout(PATIENCE, browser.next()).await.expect("in time").expect("open");
-        assert_eq!(told.expect("a message"), Message::text(answer));
+        let received = timeout(TIMEOUT, browser.next()).await.expect("in time").expect("open");
+        assert_eq!(received.expect("a message"), Message::text(answer));
     }
     let too_long = vec![b'a'; Limits::default().message_octets_max + 1];
     browser.send(Message::binary(too_long)).await.expect("sent");

@@ -12,15 +12,15 @@ use crate::calls::ports::LINGER;
 use crate::supervision::registry::Children;
 
 /// The pause between two handovers, which avoids flooding the Raft log and the phones.
-const BETWEEN: Duration = Duration::from_millis(10);
+const HANDOVER_INTERVAL: Duration = Duration::from_millis(10);
 /// The delay before another attempt at calls that could not move, because they were ringing or in a transaction.
-const AGAIN: Duration = Duration::from_millis(500);
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// The time allowed for phones to receive the new owner's re-INVITE.
-const HEARD: Duration = Duration::from_millis(300);
+const REINVITE_WAIT: Duration = Duration::from_millis(300);
 
 /// Starts or stops draining, as the Raft log directs.
-pub(crate) fn follow(calls: &Arc<Calls>, on: bool) {
+pub(crate) fn set_draining(calls: &Arc<Calls>, on: bool) {
     let was_on = calls.node.draining.swap(on, Ordering::Relaxed);
     if on && !was_on {
         tracing::info!(calls = calls.registry.len(), "draining this node");
@@ -28,12 +28,12 @@ pub(crate) fn follow(calls: &Arc<Calls>, on: bool) {
         tokio::spawn(async move {
             while calls.node.is_draining() && calls.registry.len() > 0 {
                 hand_over(&calls).await;
-                let again = Instant::now() + AGAIN;
-                while calls.registry.len() > 0 && Instant::now() < again {
-                    tokio::time::sleep(BETWEEN).await;
+                let retry = Instant::now() + RETRY_DELAY;
+                while calls.registry.len() > 0 && Instant::now() < retry {
+                    tokio::time::sleep(HANDOVER_INTERVAL).await;
                 }
             }
-            leave_addresses(&calls).await;
+            release_service_addresses(&calls).await;
         });
     } else if was_on && !on {
         tracing::info!("drain ended; this node accepts new work");
@@ -42,16 +42,16 @@ pub(crate) fn follow(calls: &Arc<Calls>, on: bool) {
 
 /// Hands this node's service addresses to another node, for phones that know no other address. Waits first until the
 /// phones of the last calls have been re-INVITEd.
-async fn leave_addresses(calls: &Calls) {
-    tokio::time::sleep(HEARD).await;
+async fn release_service_addresses(calls: &Calls) {
+    tokio::time::sleep(REINVITE_WAIT).await;
     while calls.node.is_draining() {
         let view = calls.node.cluster.view();
         let reason = view.nodes.records.get(&calls.node.id).map(|record| record.drain_reason.clone());
-        let again = Command::Drain { node: calls.node.id, on: true, reason: reason.unwrap_or_default() };
-        if calls.node.propose(again).await.is_some() {
+        let retry = Command::Drain { node: calls.node.id, on: true, reason: reason.unwrap_or_default() };
+        if calls.node.propose(retry).await.is_some() {
             return;
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
@@ -63,26 +63,26 @@ pub(crate) async fn hand_over(calls: &Calls) -> bool {
         if let Some(slot) = calls.call(id) {
             let _ = slot.send(Input::Move { to });
         }
-        tokio::time::sleep(BETWEEN).await;
+        tokio::time::sleep(HANDOVER_INTERVAL).await;
     }
     true
 }
 
 /// The time that a stopping node spends on handovers: enough for 400 calls and the last re-INVITEs. Any remaining calls
 /// fail over when the node announces its exit.
-const LEAVE: Duration = Duration::from_secs(7);
+const SHUTDOWN_DRAIN_TIMEOUT: Duration = Duration::from_secs(7);
 /// The time allowed for committing the drain command.
-const TOLD: Duration = Duration::from_millis(500);
+const COMMIT_TIMEOUT: Duration = Duration::from_millis(500);
 /// Nodes that are stopped at the same moment see each other's drain commands within this time.
-const TOGETHER: Duration = Duration::from_millis(150);
+const CLUSTER_STOP_WAIT: Duration = Duration::from_millis(150);
 
 /// Drains the node before the process exits: commits the drain command, then hands the calls over. Returns false if no
 /// node can take calls.
-pub(crate) async fn leave(calls: &Arc<Calls>) -> bool {
+pub(crate) async fn drain_for_shutdown(calls: &Arc<Calls>) -> bool {
     let drain = Command::Drain { node: calls.node.id, on: true, reason: "the node stops".into() };
-    let emptied = async {
-        let _ = tokio::time::timeout(TOLD, calls.node.propose(drain)).await;
-        tokio::time::sleep(TOGETHER).await;
+    let drained = async {
+        let _ = tokio::time::timeout(COMMIT_TIMEOUT, calls.node.propose(drain)).await;
+        tokio::time::sleep(CLUSTER_STOP_WAIT).await;
         if calls.registry.len() == 0 {
             return;
         }
@@ -90,24 +90,24 @@ pub(crate) async fn leave(calls: &Arc<Calls>) -> bool {
             if !hand_over(calls).await {
                 return;
             }
-            tokio::time::sleep(BETWEEN).await;
+            tokio::time::sleep(HANDOVER_INTERVAL).await;
         }
-        leave_addresses(calls).await;
+        release_service_addresses(calls).await;
         // The phones of the last calls keep sending here until the new owner's re-INVITE reaches them.
         tokio::time::sleep(LINGER).await;
     };
-    let _ = tokio::time::timeout(LEAVE, emptied).await;
+    let _ = tokio::time::timeout(SHUTDOWN_DRAIN_TIMEOUT, drained).await;
     calls.node.cluster.view().successor(calls.node.id).is_some()
 }
 
 /// When all nodes stop at once, keeps this one running until the others have ended their calls. They may reach their
 /// phones through it, and the Raft log needs a quorum.
-pub(crate) async fn stay(calls: &Calls, until: Instant) {
-    let others_end = || {
+pub(crate) async fn wait_for_other_nodes(calls: &Calls, until: Instant) {
+    let others_are_ending_calls = || {
         let view = calls.node.cluster.view();
         view.successor(calls.node.id).is_none() && !view.calls.active.is_empty()
     };
-    while others_end() && Instant::now() < until {
-        tokio::time::sleep(BETWEEN).await;
+    while others_are_ending_calls() && Instant::now() < until {
+        tokio::time::sleep(HANDOVER_INTERVAL).await;
     }
 }

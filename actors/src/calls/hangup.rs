@@ -6,14 +6,14 @@ use tandem_cluster::PeerError;
 use tandem_state::{CallId, Cause};
 
 use crate::node::LocalNode;
-use crate::peers::messages::{Ask, Told, decode, encode};
+use crate::peers::messages::{CallPeerRequest, CallPeerResponse, decode, encode};
 
 /// The timeout for the owner's response.
-const OWNER_WAIT: Duration = Duration::from_secs(3);
+const OWNER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The reason why a call could not be hung up.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum NotHungUp {
+pub enum CallHangupError {
     /// The call does not exist, or has ended.
     #[error("no such call")]
     NotFound,
@@ -26,20 +26,27 @@ pub enum NotHungUp {
 }
 
 /// Asks the node that owns a call to end it.
-pub(crate) async fn hang_up_elsewhere(node: &LocalNode, call: CallId, cause: Cause) -> Result<(), NotHungUp> {
+pub(crate) async fn hang_up_on_owner(
+    node: &LocalNode,
+    call: CallId,
+    cause: Cause,
+) -> Result<(), CallHangupError> {
     let owner = node.cluster.view().calls.active.get(&call).map(|call| call.owner);
-    let owner = owner.filter(|owner| *owner != node.id).ok_or(NotHungUp::NotFound)?;
-    let ask = match cause {
+    let owner = owner.filter(|owner| *owner != node.id).ok_or(CallHangupError::NotFound)?;
+    let request = match cause {
         // Older releases understand only this request.
-        Cause::AdminHangup => Ask::HangUp { call },
-        _ => Ask::End { call, cause },
+        Cause::AdminHangup => CallPeerRequest::HangUp { call },
+        _ => CallPeerRequest::End { call, cause },
     };
-    let told = node.cluster.call_peer(owner, encode(&ask), OWNER_WAIT).await;
-    match told.map(|bytes| decode::<Told>(&bytes)) {
-        Ok(Some(Told::Done)) => Ok(()),
-        Ok(Some(Told::NotFound)) => Err(NotHungUp::NotFound),
-        Ok(Some(Told::Refused | Told::PhoneStatus(_) | Told::Trace(_)) | None) => Err(NotHungUp::Refused),
-        Err(PeerError::NoNode) => Err(NotHungUp::NotFound),
-        Err(error) => Err(NotHungUp::Unreachable(error.to_string())),
+    let response = node.cluster.call_peer(owner, encode(&request), OWNER_TIMEOUT).await;
+    match response.map(|bytes| decode::<CallPeerResponse>(&bytes)) {
+        Ok(Some(CallPeerResponse::Done)) => Ok(()),
+        Ok(Some(CallPeerResponse::NotFound)) => Err(CallHangupError::NotFound),
+        Ok(
+            Some(CallPeerResponse::Refused | CallPeerResponse::PhoneStatus(_) | CallPeerResponse::Trace(_))
+            | None,
+        ) => Err(CallHangupError::Refused),
+        Err(PeerError::NoNode) => Err(CallHangupError::NotFound),
+        Err(error) => Err(CallHangupError::Unreachable(error.to_string())),
     }
 }

@@ -32,35 +32,35 @@ impl Actor for MediaControl {
         event: Event,
         calls: &mut Arc<Calls>,
     ) -> Result<(), ActorProcessingErr> {
-        let (session, input, is_end) = match event {
-            Event::Silent { session, since_ms } => (session, call::Input::MediaSilent { since_ms }, true),
+        let (session, input, ends_call) = match event {
+            Event::Silent { session, since_ms } => (session, call::Input::MediaTimeout { since_ms }, true),
             // Without a lease this node cannot ping the phone, which would then look dead.
             Event::EndSilent { .. } if !calls.node.lease.holds() => return Ok(()),
             Event::EndSilent { session, end, since_ms } => {
-                (session, call::Input::EndSilent { end, since_ms }, false)
+                (session, call::Input::EndMediaTimeout { end, since_ms }, false)
             }
             Event::Failed { session } => (session, call::Input::HangUp(tandem_state::Cause::Internal), true),
             Event::Handshake { session, end, certificate, keys } => {
                 let handshake = call::Handshake { certificate, keys };
                 (session, call::Input::Handshake { end, handshake }, false)
             }
-            Event::Node { session, event: processor::Event::Digit(end, digit) } => {
-                (session, call::Input::Pressed { end, digit }, false)
+            Event::Processor { session, event: processor::Event::Digit(end, digit) } => {
+                (session, call::Input::Dtmf { end, digit }, false)
             }
-            Event::Node { session, event: processor::Event::Unheard(end) } => {
+            Event::Processor { session, event: processor::Event::Unheard(end) } => {
                 metrics::counter!("tandem_takeover_reoffers_total").increment(1);
-                (session, call::Input::Unheard(end), false)
+                (session, call::Input::NoRtpAfterTakeover(end), false)
             }
-            Event::Node { session, event: processor::Event::Played(clip) } => {
+            Event::Processor { session, event: processor::Event::Played(clip) } => {
                 (session, call::Input::Played(clip), false)
             }
-            Event::Node { event: processor::Event::Recorded { recording, sound, is_last }, .. } => {
-                calls.media.recordings.heard(recording, sound, is_last);
+            Event::Processor { event: processor::Event::Recorded { recording, audio, is_last }, .. } => {
+                calls.media.recordings.on_piece(recording, audio, is_last);
                 return Ok(());
             }
         };
         if let Some((call, slot)) = calls.call_of_session(session) {
-            if is_end {
+            if ends_call {
                 tracing::info!(%call, ?input, "ending the call because of a media event");
             }
             let _ = slot.send(input);

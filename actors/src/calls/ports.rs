@@ -3,17 +3,17 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use tandem_callflow::{Event, Question};
+use tandem_callflow::{Event, WebhookRequest};
 use tandem_media::plan::{EndId, MediaPlan};
 use tandem_media::quality::Impairment;
-use tandem_state::config::Taken;
+use tandem_state::config::StoredAudio;
 use tandem_state::{CallId, Cause, Command, NodeEpoch, Quality, TenantId};
-use tandem_switching::call::{self, Chore, Wanted};
+use tandem_switching::call::{self, Effect, ResolveRequest};
 use tandem_switching::failover::takeover;
 use tandem_switching::{Call, Now, features, routing};
 use tandem_transport::rtp::{Session, SessionCounters};
 
-use crate::calls::hangup::hang_up_elsewhere;
+use crate::calls::hangup::hang_up_on_owner;
 use crate::calls::{Calls, webhooks};
 use crate::media::{fax, open_end, prompts};
 use crate::supervision::machine_actor::Ports;
@@ -30,7 +30,7 @@ pub(crate) struct CallPorts {
     pub(crate) media: Session,
     first_sequence: u16,
     /// Counts the media plans, so that a slow prompt load cannot apply an outdated one.
-    plans: Arc<AtomicU64>,
+    plan_count: Arc<AtomicU64>,
     /// Set after a handover: this node keeps relaying media briefly after its machine has ended.
     lingers: AtomicBool,
 }
@@ -51,27 +51,27 @@ impl Ports for CallPorts {
         self.call.to_string()
     }
 
-    fn carry_out(&self, slot: &Arc<Slot<Call>>, output: call::Output) {
+    fn execute(&self, slot: &Arc<Slot<Call>>, output: call::Output) {
         // If the call has returned to this node, its transactions belong to the new machine. Do not abandon them.
-        if output == call::Output::Abandon && !self.calls.registry.is_present(&self.call, slot) {
+        if output == call::Output::Abandon && !self.calls.registry.is_current(&self.call, slot) {
             return;
         }
-        match slot.with(|call| call.sort(self.epoch, output)) {
-            Ok(inputs) => inputs.into_iter().for_each(|input| self.calls.endpoints.tell(input)),
-            Err(chore) => self.do_chore(slot, chore),
+        match slot.with(|call| call.to_endpoint_inputs(self.epoch, output)) {
+            Ok(inputs) => inputs.into_iter().for_each(|input| self.calls.endpoints.send(input)),
+            Err(effect) => self.run_effect(slot, effect),
         }
     }
 
-    fn ended(member: &Member<Self>) {
+    fn on_finished(member: &Member<Self>) {
         let ports = &member.ports;
         tracing::info!(call = %ports.call, tenant = %ports.tenant, "call ended");
-        ports.calls.media.recordings.forget_name(call::name_of(ports.call));
-        ports.calls.media.faxes.wires.forget(ports.call);
-        ports.calls.let_go(&member.slot);
+        ports.calls.media.recordings.forget_name(call::name_recording_id(ports.call));
+        ports.calls.media.faxes.wires.remove(ports.call);
+        ports.calls.remove_call(&member.slot);
     }
 
     /// A separate task writes the CDR.
-    fn given_up(member: &Member<Self>) {
+    fn on_given_up(member: &Member<Self>) {
         super::abandon(member);
     }
 }
@@ -79,56 +79,59 @@ impl Ports for CallPorts {
 impl CallPorts {
     pub(crate) fn new(calls: Arc<Calls>, call: &Call, media: Session) -> Self {
         let (tenant, epoch) = (call.tenant(), call.node_epoch());
-        let (plans, lingers) = (Arc::default(), AtomicBool::new(false));
+        let (plan_count, lingers) = (Arc::default(), AtomicBool::new(false));
         let first_sequence = call.first_sequence(calls.node.now());
-        CallPorts { calls, call: call.id(), tenant, epoch, media, first_sequence, plans, lingers }
+        CallPorts { calls, call: call.id(), tenant, epoch, media, first_sequence, plan_count, lingers }
     }
 
-    fn do_chore(&self, slot: &Arc<Slot<Call>>, chore: Chore) {
-        match chore {
-            Chore::Send { ref message, .. } if !self.calls.node.may_say(self.epoch, message) => {}
-            Chore::Send { message, flow } => {
+    fn run_effect(&self, slot: &Arc<Slot<Call>>, effect: Effect) {
+        match effect {
+            Effect::Send { ref message, .. } if !self.calls.node.may_send(self.epoch, message) => {}
+            Effect::Send { message, flow } => {
                 // If an ACK is lost, the peer retransmits its 2xx, which triggers another ACK.
                 let _ = self.calls.sockets.send(&flow, message.bytes().clone());
             }
-            Chore::Propose { what, command } => self.propose(slot, what, *command),
-            Chore::OpenEnds(count) => {
+            Effect::Propose { kind, command } => self.propose(slot, kind, *command),
+            Effect::OpenEnds(count) => {
                 let ends = (0..count).map_while(|_| open_end(&self.media)).collect();
-                slot.answer(call::Input::Ends(ends));
+                slot.answer(call::Input::EndsOpened(ends));
             }
-            Chore::Seek(wanted) if wanted.instead_of.is_some() => self.seek_when_known(slot, *wanted),
-            Chore::Seek(wanted) => seek(&self.calls, &self.media, slot, &wanted),
-            Chore::Feature(request) => self.feature(slot, request),
-            Chore::SetMedia(plan) => self.set_media(plan),
+            Effect::ResolveTargets(target_request) if target_request.replaces_leg.is_some() => {
+                self.resolve_after_catch_up(slot, *target_request)
+            }
+            Effect::ResolveTargets(target_request) => {
+                resolve_targets(&self.calls, &self.media, slot, &target_request)
+            }
+            Effect::Feature(request) => self.feature(slot, request),
+            Effect::SetMedia(plan) => self.set_media(plan),
             // Only voicemail is checked here. The Raft log has already checked the quota of a call recording.
-            Chore::Record { taken, .. }
-                if matches!(*taken, Taken::Message(_))
+            Effect::Record { metadata, .. }
+                if matches!(*metadata, StoredAudio::Message(_))
                     && !self.calls.node.cluster.view().has_storage(self.tenant, 0) =>
             {
-                slot.answer(call::Input::Told(Event::Full));
+                slot.answer(call::Input::FlowEvent(Event::MailboxFull));
             }
-            Chore::Record { recording, epoch, taken } => {
-                self.calls.media.recordings.begin(recording, self.tenant, epoch, *taken);
+            Effect::Record { recording, epoch, metadata } => {
+                self.calls.media.recordings.begin(recording, self.tenant, epoch, *metadata);
             }
-            Chore::Fax(fax) => {
+            Effect::Fax(fax) => {
                 let (from, to) = slot.with(|call| call.parties());
-                let line = fax::Line { tenant: self.tenant, call: self.call, from, to };
+                let line = fax::FaxCall { tenant: self.tenant, call: self.call, from, to };
                 fax::begin(&self.calls.media.faxes, Arc::clone(slot), line, fax);
             }
-            Chore::RecordName => self.calls.media.recordings.begin_name(call::name_of(self.call)),
-            Chore::Question { number, question } => self.ask_server(slot, number, *question),
-            Chore::Recorded(recording) => self.calls.media.recordings.over(recording),
-            Chore::CloseMedia => self.close_media(slot),
-            Chore::LeaveMedia => self.lingers.store(true, Ordering::Relaxed),
-            Chore::PassOnHangUp(cause) => self.hang_up_elsewhere(cause),
-            Chore::Avoid(address) => self.calls.env.hops.avoid(address),
-            Chore::Forget(leg) => self.calls.env.dialogs.forget(leg.into(), slot),
+            Effect::RecordName => self.calls.media.recordings.begin_name(call::name_recording_id(self.call)),
+            Effect::Webhook { number, webhook } => self.call_webhook(slot, number, *webhook),
+            Effect::RecordingEnded(recording) => self.calls.media.recordings.on_recording_ended(recording),
+            Effect::CloseMedia => self.close_media(slot),
+            Effect::CloseMediaAfterHandover => self.lingers.store(true, Ordering::Relaxed),
+            Effect::ForwardHangUp(cause) => self.forward_hangup(cause),
+            Effect::AvoidAddress(address) => self.calls.env.hops.avoid(address),
+            Effect::UnregisterLeg(leg) => self.calls.env.dialogs.remove(leg.into(), slot),
         }
     }
 
     fn feature(&self, slot: &Arc<Slot<Call>>, request: features::Request) {
-        let response =
-            self.calls.env.decide(|known| slot.with(|call| features::handle(known, call, request)));
+        let response = self.calls.env.decide(|ctx| slot.with(|call| features::handle(ctx, call, request)));
         if let Some(features::Commit { command, on_success, on_failure }) = response.commit {
             let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
             tokio::spawn(async move {
@@ -143,35 +146,36 @@ impl CallPorts {
         response.input.into_iter().for_each(|input| slot.answer(input));
     }
 
-    fn ask_server(&self, slot: &Arc<Slot<Call>>, number: u32, question: Question) {
+    fn call_webhook(&self, slot: &Arc<Slot<Call>>, number: u32, webhook: WebhookRequest) {
         let (from, to) = slot.with(|call| call.parties());
-        let asked = webhooks::Asked { call: self.call, tenant: self.tenant, from, to };
+        let caller_info = webhooks::WebhookCall { call: self.call, tenant: self.tenant, from, to };
         let (calls, slot) = (Arc::clone(&self.calls), Arc::clone(slot));
         tokio::spawn(async move {
-            let answer = webhooks::ask(&calls.webhooks, asked, question).await;
-            slot.answer(call::Input::ServerAnswered { number, answer });
+            let answer = webhooks::send(&calls.webhooks, caller_info, webhook).await;
+            slot.answer(call::Input::WebhookResponse { number, answer });
         });
     }
 
     /// Applies a media plan. Prompts that are not cached are loaded first, and silence plays until then.
     fn set_media(&self, mut plan: MediaPlan) {
-        let number = self.plans.fetch_add(1, Ordering::SeqCst) + 1;
+        let number = self.plan_count.fetch_add(1, Ordering::SeqCst) + 1;
         plan.first_sequence = Some(self.first_sequence);
-        self.calls.media.recordings.put_name_into(&mut plan, call::name_of(self.call));
-        self.calls.media.faxes.wires.put_into(&mut plan, self.call);
+        self.calls.media.recordings.fill_caller_name(&mut plan, call::name_recording_id(self.call));
+        self.calls.media.faxes.wires.attach_to(&mut plan, self.call);
         let to_load =
-            self.calls.media.prompts.put_into(&mut plan, &self.calls.node.cluster.view(), self.tenant);
+            self.calls.media.prompts.fill_plan(&mut plan, &self.calls.node.cluster.view(), self.tenant);
         if to_load.is_empty() {
             return apply(self.call, &self.media, plan);
         }
         apply(self.call, &self.media, plan.clone().without_clips());
-        let (calls, media, plans) = (Arc::clone(&self.calls), self.media.clone(), Arc::clone(&self.plans));
+        let (calls, media, plans) =
+            (Arc::clone(&self.calls), self.media.clone(), Arc::clone(&self.plan_count));
         let (call, tenant) = (self.call, self.tenant);
         tokio::spawn(async move {
             prompts::load(&calls.media.prompts, to_load).await;
             // Do not overwrite a newer plan.
             if plans.load(Ordering::SeqCst) == number {
-                calls.media.prompts.put_into(&mut plan, &calls.node.cluster.view(), tenant);
+                calls.media.prompts.fill_plan(&mut plan, &calls.node.cluster.view(), tenant);
                 apply(call, &media, plan);
             }
         });
@@ -179,31 +183,31 @@ impl CallPorts {
 
     /// Catches up with the Raft log first: the consultation call of an attended transfer may be on another node, and
     /// newer than this node's view.
-    fn seek_when_known(&self, slot: &Arc<Slot<Call>>, wanted: Wanted) {
+    fn resolve_after_catch_up(&self, slot: &Arc<Slot<Call>>, target_request: ResolveRequest) {
         let (calls, media, slot) = (Arc::clone(&self.calls), self.media.clone(), Arc::clone(slot));
         tokio::spawn(async move {
             if let Ok(position) = calls.node.cluster.read_index().await {
                 calls.node.cluster.wait_applied(position, APPLIED_WAIT).await;
             }
-            seek(&calls, &media, &slot, &wanted);
+            resolve_targets(&calls, &media, &slot, &target_request);
         });
     }
 
-    fn propose(&self, slot: &Arc<Slot<Call>>, what: call::Proposal, command: Command) {
+    fn propose(&self, slot: &Arc<Slot<Call>>, kind: call::Proposal, command: Command) {
         let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
         tokio::spawn(async move {
             let outcome = calls.node.propose(command).await;
             if let Some(Err(refusal)) = &outcome {
-                tracing::info!(%call, ?what, %refusal, "a call's proposal was refused");
+                tracing::info!(%call, ?kind, %refusal, "a call's proposal was refused");
             }
-            slot.answer(call::Input::Proposed { what, outcome });
+            slot.answer(call::Input::Proposed { kind, outcome });
         });
     }
 
-    fn hang_up_elsewhere(&self, cause: Cause) {
+    fn forward_hangup(&self, cause: Cause) {
         let (calls, call) = (Arc::clone(&self.calls), self.call);
         tokio::spawn(async move {
-            if let Err(error) = hang_up_elsewhere(&calls.node, call, cause).await {
+            if let Err(error) = hang_up_on_owner(&calls.node, call, cause).await {
                 tracing::warn!(%call, %error, "cannot forward the hangup to the call's new owner");
             }
         });
@@ -214,8 +218,8 @@ impl CallPorts {
         let (closing, slot) = (self.media.close(), Arc::clone(slot));
         tokio::spawn(async move {
             let counters = tokio::time::timeout(COUNTERS_WAIT, closing).await.ok().flatten();
-            let quality = counters.map(|counters| figures(&counters)).unwrap_or_default();
-            slot.answer(call::Input::MediaFigures(quality));
+            let quality = counters.map(|counters| quality_stats(&counters)).unwrap_or_default();
+            slot.answer(call::Input::MediaStats(quality));
         });
     }
 
@@ -242,15 +246,15 @@ impl CallPorts {
 }
 
 /// Resolves the targets of a call. Registers each new leg's dialog before a response can arrive for it.
-fn seek(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, wanted: &Wanted) {
+fn resolve_targets(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, target_request: &ResolveRequest) {
     let (call, tenant) = slot.with(|call| (call.id(), call.tenant()));
-    let mut free = wanted.ends.iter().copied();
+    let mut free = target_request.ends.iter().copied();
     let open = || free.next().or_else(|| open_end(media));
-    let sought = calls.env.decide(|known| routing::seek(known, tenant, wanted, open));
-    let dialogs = || sought.iter().flat_map(|sought| &sought.phones).map(|phone| phone.leg.into());
-    calls.sockets.trace.call(call, dialogs().collect());
+    let resolved = calls.env.decide(|ctx| routing::resolve_targets(ctx, tenant, target_request, open));
+    let dialogs = || resolved.iter().flat_map(|resolved| &resolved.phones).map(|phone| phone.leg.into());
+    calls.sockets.trace.link_legs(call, dialogs().collect());
     calls.env.dialogs.insert(dialogs().collect(), slot);
-    slot.answer(call::Input::Found(sought));
+    slot.answer(call::Input::TargetsResolved(resolved));
 }
 
 fn apply(call: CallId, media: &Session, plan: MediaPlan) {
@@ -270,7 +274,7 @@ const APPLIED_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
 const COUNTERS_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
 
 /// The call quality for the CDR: the worse of the two directions.
-fn figures(counters: &SessionCounters) -> Quality {
+fn quality_stats(counters: &SessionCounters) -> Quality {
     let mut packets = counters.ends.iter().map(|end| end.received.packets);
     let (caller_packets, callee_packets) = (packets.next().unwrap_or(0), packets.sum());
     let Some(worst) = counters.quality(Impairment::G711) else { return Quality::default() };

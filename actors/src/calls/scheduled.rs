@@ -13,13 +13,13 @@ use crate::media::ends;
 /// Originates one scheduled call. If it cannot start here, another node tries later.
 pub(crate) fn call(calls: &Arc<Calls>, tenant: TenantId, id: &str) {
     let view = calls.node.cluster.view();
-    let known = calls.env.known(&view);
-    let Some(new) = scheduled_call::call(&known, tenant, id) else {
+    let ctx = calls.env.context(&view);
+    let Some(new) = scheduled_call::call(&ctx, tenant, id) else {
         tracing::warn!(%tenant, id, "a scheduled call has no valid destination");
         return;
     };
     let Ok(media) = calls.media.engine.open(new.ends()) else { return };
-    let (call, _) = calls.tasks.admission.receive(|reception| reception.begin(&known, new, &ends(&media)));
+    let (call, _) = calls.tasks.admission.with_machine(|reception| reception.begin(&ctx, new, &ends(&media)));
     let Some(call) = call else { return drop(media.close()) };
     tracing::info!(call = %call.id(), %tenant, id, "originating a scheduled call");
     let ports = CallPorts::new(Arc::clone(calls), &call, media);

@@ -13,9 +13,9 @@ use std::time::Duration;
 
 use tandem_callflow::{Event, Fax};
 use tandem_cluster::Cluster;
-use tandem_media::external::Wire;
-use tandem_media::plan::{MediaPlan, NodePlan};
-use tandem_state::config::{Message, Object, Taken};
+use tandem_media::external::ExternalLink;
+use tandem_media::plan::{MediaPlan, ProcessorPlan};
+use tandem_state::config::{Object, StoredAudio, VoicemailMessage};
 use tandem_state::{CallId, Party, TenantId};
 use tandem_switching::Call;
 use tandem_switching::call::Input;
@@ -32,23 +32,23 @@ use crate::supervision::slot::Slot;
 /// The fax program, found next to this executable or in `PATH`.
 const PROGRAM: &str = "tandem-fax";
 /// The program that renders a PDF into page images.
-const DRAWS: &str = "pdftoppm";
+const RENDERER: &str = "pdftoppm";
 /// Renders the visible area at the resolution of an A4 fax. The page limit is one above the maximum, so that a longer
 /// document is refused and not truncated.
-const PAGES: [&str; 5] = ["-cropbox", "-scale-to", "2350", "-l", "201"];
+const RENDER_ARGS: [&str; 5] = ["-cropbox", "-scale-to", "2350", "-l", "201"];
 /// The interval at which the wire is polled.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The maximum duration of a fax.
-const LONGEST: Duration = Duration::from_secs(3_600);
+const DURATION_MAX: Duration = Duration::from_secs(3_600);
 /// The timeout for rendering a document.
-const DRAWN: Duration = Duration::from_secs(60);
+const RENDER_TIMEOUT: Duration = Duration::from_secs(60);
 /// A fax process that does not respond for this long is killed.
-const HANGS: Duration = Duration::from_secs(20);
+const PROCESS_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum number of bytes read from the process's report.
 const REPORT_MAX: u64 = 4_096;
 /// The limits on concurrent faxes per node and per tenant. Each fax is a process.
-const AT_ONCE: usize = 200;
-const AT_ONCE_OF_TENANT: usize = 50;
+const CONCURRENT_MAX: usize = 200;
+const CONCURRENT_PER_TENANT_MAX: usize = 50;
 
 pub(crate) struct Faxes {
     pub(crate) cluster: Cluster,
@@ -57,10 +57,10 @@ pub(crate) struct Faxes {
 
 /// The wires of this node's fax calls.
 #[derive(Default)]
-pub(crate) struct Wires(Mutex<HashMap<CallId, (TenantId, Wire)>>);
+pub(crate) struct Wires(Mutex<HashMap<CallId, (TenantId, ExternalLink)>>);
 
 /// The call that a fax belongs to.
-pub(crate) struct Line {
+pub(crate) struct FaxCall {
     pub(crate) tenant: TenantId,
     pub(crate) call: CallId,
     pub(crate) from: Party,
@@ -69,27 +69,29 @@ pub(crate) struct Line {
 
 impl Wires {
     /// Attaches the call's wire to each processor in the plan that needs it.
-    pub(crate) fn put_into(&self, plan: &mut MediaPlan, call: CallId) {
-        for node in &mut plan.nodes {
-            if let NodePlan::Wired { wire, .. } = node {
-                *wire = self.lock().get(&call).map(|(_, wire)| wire.clone());
+    pub(crate) fn attach_to(&self, plan: &mut MediaPlan, call: CallId) {
+        for node in &mut plan.processors {
+            if let ProcessorPlan::External { link, .. } = node {
+                *link = self.lock().get(&call).map(|(_, wire)| wire.clone());
             }
         }
     }
 
     /// Removes the wire of a call that has ended.
-    pub(crate) fn forget(&self, call: CallId) {
+    pub(crate) fn remove(&self, call: CallId) {
         self.lock().remove(&call);
     }
 
     /// Creates a wire for a call, unless a limit on concurrent faxes is reached.
     fn admit(&self, tenant: TenantId, call: CallId) -> io::Result<Arc<Frames>> {
         let mut all = self.lock();
-        if all.len() >= AT_ONCE || all.values().filter(|(of, _)| *of == tenant).count() >= AT_ONCE_OF_TENANT {
+        if all.len() >= CONCURRENT_MAX
+            || all.values().filter(|(owner, _)| *owner == tenant).count() >= CONCURRENT_PER_TENANT_MAX
+        {
             return Err(io::Error::other("too many concurrent faxes"));
         }
         let wire = Arc::new(Frames::default());
-        all.insert(call, (tenant, Wire(Arc::clone(&wire) as Arc<_>)));
+        all.insert(call, (tenant, ExternalLink(Arc::clone(&wire) as Arc<_>)));
         Ok(wire)
     }
 
@@ -97,17 +99,17 @@ impl Wires {
         self.lock().contains_key(&call)
     }
 
-    fn lock(&self) -> MutexGuard<'_, HashMap<CallId, (TenantId, Wire)>> {
+    fn lock(&self) -> MutexGuard<'_, HashMap<CallId, (TenantId, ExternalLink)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Starts a fax. The wire exists when this returns; the call in `slot` gets the result later.
-pub(crate) fn begin(faxes: &Arc<Faxes>, slot: Arc<Slot<Call>>, line: Line, fax: Fax) {
-    let (faxes, wire) = (Arc::clone(faxes), faxes.wires.admit(line.tenant, line.call));
+pub(crate) fn begin(faxes: &Arc<Faxes>, slot: Arc<Slot<Call>>, fax_call: FaxCall, fax: Fax) {
+    let (faxes, wire) = (Arc::clone(faxes), faxes.wires.admit(fax_call.tenant, fax_call.call));
     tokio::spawn(async move {
-        let (call, tenant) = (line.call, line.tenant);
-        let outcome = async { run(faxes, &slot, line, fax, wire?).await }.await;
+        let (call, tenant) = (fax_call.call, fax_call.tenant);
+        let outcome = async { run(faxes, &slot, fax_call, fax, wire?).await }.await;
         match &outcome {
             Ok(()) => metrics::counter!("tandem_faxes_total", "result" => "ok").increment(1),
             Err(error) => {
@@ -115,7 +117,7 @@ pub(crate) fn begin(faxes: &Arc<Faxes>, slot: Arc<Slot<Call>>, line: Line, fax: 
                 tracing::warn!(%call, %tenant, %error, "fax failed");
             }
         }
-        slot.answer(Input::Told(Event::Faxed(outcome.is_ok())));
+        slot.answer(Input::FlowEvent(Event::FaxFinished(outcome.is_ok())));
     });
 }
 
@@ -123,47 +125,47 @@ pub(crate) fn begin(faxes: &Arc<Faxes>, slot: Arc<Slot<Call>>, line: Line, fax: 
 async fn run(
     faxes: Arc<Faxes>,
     slot: &Arc<Slot<Call>>,
-    line: Line,
+    fax_call: FaxCall,
     fax: Fax,
     wire: Arc<Frames>,
 ) -> io::Result<()> {
-    let watched = Arc::clone(&wire);
+    let signals = Arc::clone(&wire);
     let program = tokio::spawn(async move {
         // The name is random, not the call ID: a previous owner on this machine may have left a folder behind.
         let folder = std::env::temp_dir().join(format!("tandem-fax-{:x}", random()));
-        let outcome = carry_out(&faxes, &line, &fax, &wire, &folder).await;
+        let outcome = run_process(&faxes, &fax_call, &fax, &wire, &folder).await;
         let _ = tokio::fs::remove_dir_all(&folder).await;
         outcome
     });
     let agreed = async {
-        watched.agreed.notified().await;
-        slot.answer(Input::FaxAgreed);
+        signals.negotiated.notified().await;
+        slot.answer(Input::FaxNegotiated);
         std::future::pending().await
     };
     tokio::select! {
         biased;
-        () = watched.delivered.notified() => Ok(()),
+        () = signals.delivered.notified() => Ok(()),
         outcome = program => outcome?,
         never = agreed => never,
     }
 }
 
-async fn carry_out(
+async fn run_process(
     faxes: &Arc<Faxes>,
-    line: &Line,
+    fax_call: &FaxCall,
     fax: &Fax,
     wire: &Frames,
     folder: &Path,
 ) -> io::Result<()> {
     tokio::fs::DirBuilder::new().mode(0o700).create(folder).await?;
-    let sends = !fax.sends.is_empty();
-    if sends {
-        draw(faxes, line.tenant, &fax.sends, folder).await?;
+    let is_sending = !fax.sends.is_empty();
+    if is_sending {
+        render(faxes, fax_call.tenant, &fax.sends, folder).await?;
     }
     // The station ID is the calling number when sending, and the called number when receiving.
-    let own = if sends { &line.from } else { &line.to };
-    let mut program = Command::new(beside_this_one());
-    program.arg(if sends { "send" } else { "receive" }).arg(folder).arg(&own.number);
+    let own = if is_sending { &fax_call.from } else { &fax_call.to };
+    let mut program = Command::new(program_path());
+    program.arg(if is_sending { "send" } else { "receive" }).arg(folder).arg(&own.number);
     program
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -172,61 +174,65 @@ async fn carry_out(
         .env_clear();
     let missing = |error: io::Error| io::Error::new(error.kind(), format!("{PROGRAM}: {error}"));
     let mut program = program.spawn().map_err(missing)?;
-    let said = speak(faxes, line.call, wire, &mut program).await?;
+    let said = relay_frames(faxes, fax_call.call, wire, &mut program).await?;
     let pages = said.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0);
-    let is_whole = said.starts_with("ok ");
-    if !sends && pages > 0 {
-        take(faxes, line, &fax.of, (pages, is_whole), folder).await?;
+    let is_complete = said.starts_with("ok ");
+    if !is_sending && pages > 0 {
+        store_received(faxes, fax_call, &fax.of, (pages, is_complete), folder).await?;
     }
-    if is_whole { Ok(()) } else { Err(io::Error::other(said)) }
+    if is_complete { Ok(()) } else { Err(io::Error::other(said)) }
 }
 
 /// Whether `tandem-fax` is next to this program or in `PATH`.
 pub fn has_fax_program() -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    beside_this_one().is_absolute()
-        || std::env::split_paths(&path).any(|folder| folder.join(PROGRAM).is_file())
+    program_path().is_absolute() || std::env::split_paths(&path).any(|folder| folder.join(PROGRAM).is_file())
 }
 
-fn beside_this_one() -> PathBuf {
+fn program_path() -> PathBuf {
     let own = std::env::current_exe().ok().map(|own| own.with_file_name(PROGRAM));
     own.filter(|path| path.exists()).unwrap_or_else(|| PROGRAM.into())
 }
 
 /// Renders a document into page images in `folder`.
-async fn draw(faxes: &Arc<Faxes>, tenant: TenantId, document: &str, folder: &Path) -> io::Result<()> {
+async fn render(faxes: &Arc<Faxes>, tenant: TenantId, document: &str, folder: &Path) -> io::Result<()> {
     let hash = faxes.cluster.view().find::<Object>(tenant, document).map(|object| object.hash);
     let hash = hash.ok_or_else(|| io::Error::other(format!("document {document} not found")))?;
     let bytes =
         faxes.cluster.file(hash).await?.ok_or_else(|| io::Error::other("no node has the document"))?;
     let path = folder.join("document.pdf");
     tokio::fs::write(&path, bytes).await?;
-    let mut program = Command::new(DRAWS);
-    program.arg("-mono").args(PAGES).arg(&path).arg(folder.join("page")).kill_on_drop(true);
-    let drawn = timeout(DRAWN, program.output()).await?;
-    let drawn = drawn.map_err(|error| io::Error::new(error.kind(), format!("{DRAWS}: {error}")))?;
-    if drawn.status.success() { Ok(()) } else { Err(io::Error::other("cannot render the document")) }
+    let mut program = Command::new(RENDERER);
+    program.arg("-mono").args(RENDER_ARGS).arg(&path).arg(folder.join("page")).kill_on_drop(true);
+    let rendered = timeout(RENDER_TIMEOUT, program.output()).await?;
+    let rendered = rendered.map_err(|error| io::Error::new(error.kind(), format!("{RENDERER}: {error}")))?;
+    if rendered.status.success() { Ok(()) } else { Err(io::Error::other("cannot render the document")) }
 }
 
 /// Relays frames between the wire and the process until either the process or the call ends. Returns the last line of
 /// the process's report.
-async fn speak(faxes: &Arc<Faxes>, call: CallId, wire: &Frames, program: &mut Child) -> io::Result<String> {
+async fn relay_frames(
+    faxes: &Arc<Faxes>,
+    call: CallId,
+    wire: &Frames,
+    program: &mut Child,
+) -> io::Result<String> {
     let (Some(input), Some(output), Some(errors)) =
         (program.stdin.take(), program.stdout.take(), program.stderr.take())
     else {
         return Err(io::ErrorKind::BrokenPipe.into());
     };
-    let (mut pipes, until) = (Pipes::new(input, output), Instant::now() + LONGEST);
+    let (mut pipes, until) = (Pipes::new(input, output), Instant::now() + DURATION_MAX);
     while faxes.wires.has(call) && Instant::now() < until {
-        if !matches!(timeout(HANGS, pipes.exchange(wire)).await, Ok(Ok(()))) {
+        if !matches!(timeout(PROCESS_TIMEOUT, pipes.exchange(wire)).await, Ok(Ok(()))) {
             break;
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     let by = if pipes.had_t38 { "T.38" } else { "G.711" };
     drop(pipes);
     let mut report = Vec::new();
-    timeout(HANGS, errors.take(REPORT_MAX).read_to_end(&mut report)).await??;
+    timeout(PROCESS_TIMEOUT, errors.take(REPORT_MAX).read_to_end(&mut report)).await??;
     let report = String::from_utf8_lossy(&report);
     let said = report.lines().last().unwrap_or("failed 0 no report from the fax process");
     tracing::info!(%call, said, by, "a fax is over");
@@ -234,33 +240,34 @@ async fn speak(faxes: &Arc<Faxes>, call: CallId, wire: &Frames, program: &mut Ch
 }
 
 /// Stores the received pages as a message, even if the call dropped before the last page.
-async fn take(
+async fn store_received(
     faxes: &Arc<Faxes>,
-    line: &Line,
-    of: &str,
-    (pages, is_whole): (u32, bool),
+    fax_call: &FaxCall,
+    owner: &str,
+    (pages, is_complete): (u32, bool),
     folder: &Path,
 ) -> io::Result<()> {
     let pdf = tokio::fs::read(folder.join("fax.pdf")).await?;
     let state = faxes.cluster.view();
-    if !state.has_storage(line.tenant, 0) {
+    if !state.has_storage(fax_call.tenant, 0) {
         return Err(io::Error::other("the tenant's storage quota is exhausted"));
     }
     let now = faxes.cluster.now();
-    let message = Message {
-        id: Message::id_of(now, line.call, 0),
-        extension: of.to_owned(),
-        from: line.from.number.clone(),
-        name: line.from.name.clone(),
+    let message = VoicemailMessage {
+        id: VoicemailMessage::id_of(now, fax_call.call, 0),
+        extension: owner.to_owned(),
+        from: fax_call.from.number.clone(),
+        name: fax_call.from.name.clone(),
         time: now,
-        call: line.call,
-        sound: faxes.cluster.keep_file(pdf).await.map_err(io::Error::other)?,
+        call: fax_call.call,
+        sound: faxes.cluster.store_file(pdf).await.map_err(io::Error::other)?,
         pages,
-        gaps: u32::from(!is_whole),
-        ..Message::default()
+        gaps: u32::from(!is_complete),
+        ..VoicemailMessage::default()
     };
-    let kept = recording::keep(&state, line.tenant, Taken::Message(message));
-    let (principal, key, command) = kept.ok_or_else(|| io::Error::other("the tenant no longer exists"))?;
+    let proposal = recording::store_command(&state, fax_call.tenant, StoredAudio::Message(message));
+    let (principal, key, command) =
+        proposal.ok_or_else(|| io::Error::other("the tenant no longer exists"))?;
     let committed = faxes.cluster.propose(principal, Some(key), command).await.map_err(io::Error::other)?;
     committed.outcome.map(drop).map_err(|refusal| io::Error::other(refusal.to_string()))
 }
@@ -270,7 +277,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_tenant_can_not_take_all_faxes_of_a_node() {
+    fn one_tenant_cannot_use_all_fax_slots_of_a_node() {
         let faxes = Wires::default();
         let admitted = |tenant: u32| {
             let calls = (0..100).map(|call| CallId(u128::from(tenant * 100 + call)));

@@ -8,25 +8,25 @@ use tandem_callflow::prompt;
 use tandem_cluster::Cluster;
 use tandem_media::audio;
 use tandem_media::plan::MediaPlan;
-use tandem_state::config::{Message, Object};
+use tandem_state::config::{Object, VoicemailMessage};
 use tandem_state::{FileHash, State, TenantId};
-use tandem_switching::call::{MESSAGE, NAME};
+use tandem_switching::call::{CALLER_NAME_SOURCE, VOICEMAIL_SOURCE_PREFIX};
 
 type Samples = Arc<[i16]>;
 
 /// The source of a prompt.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) enum File {
+pub(crate) enum PromptSource {
     /// A built-in prompt, by name.
-    Shipped(String),
+    BuiltIn(String),
     /// A tenant's file.
-    Own(FileHash),
+    Tenant(FileHash),
 }
 
 /// The decoded samples of recently played prompts.
-pub(crate) struct Sounds {
+pub(crate) struct PromptCache {
     cluster: Cluster,
-    known: Mutex<HashMap<File, Samples>>,
+    cached: Mutex<HashMap<PromptSource, Samples>>,
     /// Serialises decoding, so that concurrent calls decode a prompt only once.
     loading: tokio::sync::Mutex<()>,
 }
@@ -34,70 +34,78 @@ pub(crate) struct Sounds {
 /// The capacity of the cache in samples: over an hour of audio, 64 MB.
 const SAMPLES_MAX: usize = 32 * 1024 * 1024;
 
-impl Sounds {
-    pub(crate) fn new(cluster: Cluster) -> Sounds {
-        Sounds { cluster, known: Mutex::default(), loading: tokio::sync::Mutex::default() }
+impl PromptCache {
+    pub(crate) fn new(cluster: Cluster) -> PromptCache {
+        PromptCache { cluster, cached: Mutex::default(), loading: tokio::sync::Mutex::default() }
     }
 
     /// Fills a tenant's media plan with cached samples, and returns the files that must be loaded first. A tenant's
     /// prompt overrides the built-in one of the same name. A missing prompt plays as an empty one.
-    pub(crate) fn put_into(&self, plan: &mut MediaPlan, state: &State, tenant: TenantId) -> Vec<File> {
+    pub(crate) fn fill_plan(
+        &self,
+        plan: &mut MediaPlan,
+        state: &State,
+        tenant: TenantId,
+    ) -> Vec<PromptSource> {
         let mut to_load = Vec::new();
-        for sound in plan.sounds_mut().filter(|sound| sound.name != NAME) {
-            let message = sound.name.strip_prefix(MESSAGE).and_then(|id| state.find::<Message>(tenant, id));
+        for clip in plan.segments_mut().filter(|clip| clip.name != CALLER_NAME_SOURCE) {
+            let message = clip
+                .name
+                .strip_prefix(VOICEMAIL_SOURCE_PREFIX)
+                .and_then(|id| state.find::<VoicemailMessage>(tenant, id));
             let own = message.map(|message| message.sound);
-            let own = own.or_else(|| Some(state.find::<Object>(tenant, &sound.name)?.hash));
-            let file = own.map_or_else(|| File::Shipped(sound.name.clone()), File::Own);
-            sound.samples = self.known(&file);
-            to_load.extend(Some(file).filter(|_| sound.samples.is_none()));
+            let own = own.or_else(|| Some(state.find::<Object>(tenant, &clip.name)?.hash));
+            let file = own.map_or_else(|| PromptSource::BuiltIn(clip.name.clone()), PromptSource::Tenant);
+            clip.samples = self.cached(&file);
+            to_load.extend(Some(file).filter(|_| clip.samples.is_none()));
         }
         to_load
     }
 
-    fn known(&self, file: &File) -> Option<Samples> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner).get(file).cloned()
+    fn cached(&self, file: &PromptSource) -> Option<Samples> {
+        self.cached.lock().unwrap_or_else(PoisonError::into_inner).get(file).cloned()
     }
 
-    fn keep(&self, file: File, samples: Samples) {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut length = known.values().map(|samples| samples.len()).sum::<usize>() + samples.len();
-        known.retain(|_, other| {
+    fn insert(&self, file: PromptSource, samples: Samples) {
+        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut length = cached.values().map(|samples| samples.len()).sum::<usize>() + samples.len();
+        cached.retain(|_, other| {
             let fits = length <= SAMPLES_MAX;
             length -= if fits { 0 } else { other.len() };
             fits
         });
-        known.insert(file, samples);
+        cached.insert(file, samples);
     }
 }
 
 /// Loads the built-in prompts before any call needs them.
-pub(crate) async fn prepare(sounds: Arc<Sounds>) {
-    let shipped = prompt::all_shipped().map(|(name, _)| File::Shipped(name.to_owned()));
-    load(&sounds, shipped.collect()).await;
+pub(crate) async fn preload(cache: Arc<PromptCache>) {
+    let shipped = prompt::all_shipped().map(|(name, _)| PromptSource::BuiltIn(name.to_owned()));
+    load(&cache, shipped.collect()).await;
 }
 
 /// Loads and decodes files into the cache. A file that cannot be loaded plays as an empty one.
-pub(crate) async fn load(sounds: &Sounds, files: Vec<File>) {
+pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
     for file in files {
-        let _loading = sounds.loading.lock().await;
-        if sounds.known(&file).is_some() {
+        let _loading = cache.loading.lock().await;
+        if cache.cached(&file).is_some() {
             continue;
         }
         let decoded = match &file {
-            File::Shipped(name) => {
+            PromptSource::BuiltIn(name) => {
                 let bytes = prompt::shipped(name);
-                tokio::task::spawn_blocking(move || audio::of_wav(bytes?).ok())
+                tokio::task::spawn_blocking(move || audio::decode_wav(bytes?).ok())
             }
-            File::Own(hash) => {
-                let bytes = sounds.cluster.file(*hash).await.unwrap_or_else(|error| {
+            PromptSource::Tenant(hash) => {
+                let bytes = cache.cluster.file(*hash).await.unwrap_or_else(|error| {
                     tracing::error!(%hash, %error, "cannot read an audio file");
                     None
                 });
-                tokio::task::spawn_blocking(move || audio::of_wav(&bytes?).ok())
+                tokio::task::spawn_blocking(move || audio::decode_wav(&bytes?).ok())
             }
         };
         match decoded.await.ok().flatten() {
-            Some(samples) => sounds.keep(file, samples.into()),
+            Some(samples) => cache.insert(file, samples.into()),
             None => tracing::error!(?file, "the prompt is missing or is not a playable WAV file"),
         }
     }
@@ -108,9 +116,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_sound_that_ships_can_be_played() {
+    fn every_built_in_prompt_can_be_decoded() {
         for (name, file) in prompt::all_shipped() {
-            assert!(audio::of_wav(file).is_ok_and(|samples| samples.len() > 1_000), "{name}");
+            assert!(audio::decode_wav(file).is_ok_and(|samples| samples.len() > 1_000), "{name}");
         }
     }
 }

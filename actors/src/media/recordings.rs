@@ -12,48 +12,48 @@ use std::time::{Duration, Instant};
 use tandem_media::audio::{self, SECONDS_MAX};
 use tandem_media::g711::Law;
 use tandem_media::plan::MediaPlan;
-use tandem_state::config::Taken;
+use tandem_state::config::StoredAudio;
 use tandem_state::{CallEpoch, NodeId, Refusal, Role, TenantId};
-use tandem_switching::call::NAME;
+use tandem_switching::call::CALLER_NAME_SOURCE;
 use tandem_switching::features::recording;
 use tokio::sync::oneshot;
 
 use crate::node::LocalNode;
-use crate::peers::messages::{Piece, Tell, decode, encode};
+use crate::peers::messages::{CallPeerMessage, Piece, decode, encode};
 
 /// This node's spool of recordings.
 pub(crate) struct Recordings {
     node: Arc<LocalNode>,
-    jobs: SyncSender<Job>,
+    jobs: SyncSender<DiskJob>,
     /// The recordings in progress on this node, by their IDs in media plans.
-    open: Mutex<HashMap<u128, Open>>,
+    open: Mutex<HashMap<u128, ActiveRecording>>,
     /// Callers' recorded names, kept in memory while their calls are on this node.
     names: Mutex<HashMap<u128, Vec<u8>>>,
     /// The files in the spool directory.
-    files: Mutex<BTreeMap<String, OnDisk>>,
+    files: Mutex<BTreeMap<String, SpoolFile>>,
 }
 
 /// A recording in progress.
-struct Open {
+struct ActiveRecording {
     tenant: TenantId,
     epoch: CallEpoch,
-    taken: Taken,
+    taken: StoredAudio,
     pieces: u32,
     /// The call has reported the end of the recording.
     is_over: bool,
 }
 
-struct OnDisk {
+struct SpoolFile {
     /// The time of the last write or check.
     touched: Instant,
     /// No more pieces will arrive.
     is_over: bool,
     /// The number of checks that found pieces missing.
-    looks: u32,
+    checks: u32,
 }
 
 /// An operation for the disk thread, which runs them in order.
-enum Job {
+enum DiskJob {
     Write(String, Vec<u8>),
     Read(String, oneshot::Sender<io::Result<Vec<Piece>>>),
     Remove(String),
@@ -62,24 +62,26 @@ enum Job {
 /// The capacity of the disk thread's queue.
 const JOBS_MAX: usize = 4_096;
 /// The time to wait for the last piece after a recording has ended.
-const LAST_PIECE: Duration = Duration::from_secs(2);
+const LAST_PIECE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The interval between scans for orphaned recordings.
-const LOOK: Duration = Duration::from_secs(2);
+const SCAN_INTERVAL: Duration = Duration::from_secs(2);
 /// A scan skips recordings that grew within this time.
-const QUIET: Duration = Duration::from_secs(6);
+const IDLE_TIME: Duration = Duration::from_secs(6);
 /// A recording with missing pieces is committed as it is after this many checks.
-const LOOKS: u32 = 10;
+const CHECKS_MAX: u32 = 10;
 
 impl Recordings {
     pub(crate) fn open(node: Arc<LocalNode>, directory: PathBuf) -> io::Result<Recordings> {
         fs::create_dir_all(&directory)?;
         let mut files = BTreeMap::new();
         for entry in fs::read_dir(&directory)? {
-            let on_disk = OnDisk { touched: Instant::now(), is_over: false, looks: 0 };
+            let on_disk = SpoolFile { touched: Instant::now(), is_over: false, checks: 0 };
             files.insert(entry?.file_name().to_string_lossy().into_owned(), on_disk);
         }
-        let (jobs, given) = sync_channel(JOBS_MAX);
-        std::thread::Builder::new().name("recordings".into()).spawn(move || work(&directory, &given))?;
+        let (jobs, job_queue) = sync_channel(JOBS_MAX);
+        std::thread::Builder::new()
+            .name("recordings".into())
+            .spawn(move || run_disk_jobs(&directory, &job_queue))?;
         Ok(Recordings {
             node,
             jobs,
@@ -90,8 +92,8 @@ impl Recordings {
     }
 
     /// Starts a recording: later pieces with this ID belong to `taken`.
-    pub(crate) fn begin(&self, recording: u128, tenant: TenantId, epoch: CallEpoch, taken: Taken) {
-        let open = Open { tenant, epoch, taken, pieces: 0, is_over: false };
+    pub(crate) fn begin(&self, recording: u128, tenant: TenantId, epoch: CallEpoch, taken: StoredAudio) {
+        let open = ActiveRecording { tenant, epoch, taken, pieces: 0, is_over: false };
         lock(&self.open).insert(recording, open);
     }
 
@@ -105,54 +107,55 @@ impl Recordings {
     }
 
     /// Fills in the caller's recorded name wherever the plan plays it.
-    pub(crate) fn put_name_into(&self, plan: &mut MediaPlan, recording: u128) {
-        let mut names = plan.sounds_mut().filter(|sound| sound.name == NAME).peekable();
+    pub(crate) fn fill_caller_name(&self, plan: &mut MediaPlan, recording: u128) {
+        let mut names = plan.segments_mut().filter(|audio| audio.name == CALLER_NAME_SOURCE).peekable();
         if names.peek().is_none() {
             return;
         }
-        let said = lock(&self.names).get(&recording).cloned().unwrap_or_default();
-        let samples: Arc<[i16]> = said.iter().map(|octet| Law::Mu.decode(*octet)).collect();
+        let recorded = lock(&self.names).get(&recording).cloned().unwrap_or_default();
+        let samples: Arc<[i16]> = recorded.iter().map(|octet| Law::Mu.decode(*octet)).collect();
         names.for_each(|name| name.samples = Some(Arc::clone(&samples)));
     }
 
     /// Handles a piece from the media session.
-    pub(crate) fn heard(self: &Arc<Self>, recording: u128, sound: Vec<u8>, is_last: bool) {
+    pub(crate) fn on_piece(self: &Arc<Self>, recording: u128, audio: Vec<u8>, is_last: bool) {
         if let Some(name) = lock(&self.names).get_mut(&recording) {
-            return name.extend(sound);
+            return name.extend(audio);
         }
         let mut all = lock(&self.open);
         let Some(open) = all.get_mut(&recording) else { return };
         let (tenant, taken, epoch, number) = (open.tenant, open.taken.clone(), open.epoch, open.pieces);
         open.pieces += 1;
         // If the call has not ended the recording, another node continues it.
-        let is_whole = is_last && open.is_over;
+        let is_finished = is_last && open.is_over;
         if is_last {
             all.remove(&recording);
         }
         drop(all);
-        let piece = Piece { tenant, taken, epoch, number, sound };
+        let piece = Piece { tenant, taken, epoch, number, audio };
         let name = name_of(&piece);
-        if !piece.sound.is_empty() {
-            let tell = encode(&Tell::Recorded(piece.clone()));
-            keepers(&self.node).for_each(|node| drop(self.node.cluster.tell_peer(node, tell.clone())));
+        if !piece.audio.is_empty() {
+            let message = encode(&CallPeerMessage::RecordingPiece(piece.clone()));
+            replica_nodes(&self.node)
+                .for_each(|node| drop(self.node.cluster.send_to_peer(node, message.clone())));
             self.write(&piece);
         }
-        if is_whole {
+        if is_finished {
             self.finish(name);
         }
     }
 
     /// Handles the call's report that the recording has ended.
-    pub(crate) fn over(self: &Arc<Self>, recording: u128) {
+    pub(crate) fn on_recording_ended(self: &Arc<Self>, recording: u128) {
         if let Some(open) = lock(&self.open).get_mut(&recording) {
             open.is_over = true;
         }
         // The media session may have closed before it delivered the last piece.
         let recordings = Arc::clone(self);
         tokio::spawn(async move {
-            tokio::time::sleep(LAST_PIECE).await;
+            tokio::time::sleep(LAST_PIECE_TIMEOUT).await;
             if lock(&recordings.open).contains_key(&recording) {
-                recordings.heard(recording, Vec::new(), true);
+                recordings.on_piece(recording, Vec::new(), true);
             }
         });
     }
@@ -160,7 +163,7 @@ impl Recordings {
     /// Appends a piece to the spool on this node's disk.
     pub(crate) fn write(&self, piece: &Piece) {
         let name = name_of(piece);
-        if !self.node.cluster.has_room() {
+        if !self.node.cluster.has_free_space() {
             metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
             return tracing::error!(
                 recording = name,
@@ -169,21 +172,21 @@ impl Recordings {
         }
         let bytes = encode(piece);
         let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_le_bytes();
-        if self.jobs.try_send(Job::Write(name.clone(), [&length[..], &bytes].concat())).is_err() {
+        if self.jobs.try_send(DiskJob::Write(name.clone(), [&length[..], &bytes].concat())).is_err() {
             metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
             return tracing::error!(
                 recording = name,
                 "dropped a second of a recording: the disk is too slow"
             );
         }
-        let fresh = OnDisk { touched: Instant::now(), is_over: false, looks: 0 };
+        let fresh = SpoolFile { touched: Instant::now(), is_over: false, checks: 0 };
         lock(&self.files).entry(name).or_insert(fresh).touched = Instant::now();
     }
 
     /// Deletes a recording from the spool.
-    pub(crate) fn forget(&self, name: &str) {
+    pub(crate) fn delete(&self, name: &str) {
         if lock(&self.files).remove(name).is_some()
-            && self.jobs.try_send(Job::Remove(name.to_owned())).is_err()
+            && self.jobs.try_send(DiskJob::Remove(name.to_owned())).is_err()
         {
             tracing::warn!(recording = name, "cannot delete a spooled recording: the disk queue is full");
         }
@@ -196,24 +199,24 @@ impl Recordings {
             None => return,
         }
         let recordings = Arc::clone(self);
-        tokio::spawn(async move { recordings.keep(&name, true).await });
+        tokio::spawn(async move { recordings.commit(&name, true).await });
     }
 
     /// The recordings without a recent write, each with whether it is known to have ended.
-    fn quiet(&self) -> Vec<(String, bool)> {
+    fn idle_files(&self) -> Vec<(String, bool)> {
         let mut files = lock(&self.files);
-        let quiet = files.iter_mut().filter(|(_, on_disk)| on_disk.touched.elapsed() > QUIET);
-        let looked_at = |(name, on_disk): (&String, &mut OnDisk)| {
+        let idle_files = files.iter_mut().filter(|(_, on_disk)| on_disk.touched.elapsed() > IDLE_TIME);
+        let count_check = |(name, on_disk): (&String, &mut SpoolFile)| {
             on_disk.touched = Instant::now();
             (name.clone(), on_disk.is_over)
         };
-        quiet.map(looked_at).collect()
+        idle_files.map(count_check).collect()
     }
 
     /// Commits a recording that has ended. After a failure, a later scan retries.
-    async fn keep(&self, name: &str, is_over: bool) {
+    async fn commit(&self, name: &str, is_over: bool) {
         let (reply, read) = oneshot::channel();
-        if self.jobs.try_send(Job::Read(name.to_owned(), reply)).is_err() {
+        if self.jobs.try_send(DiskJob::Read(name.to_owned(), reply)).is_err() {
             return;
         }
         let pieces = match read.await {
@@ -224,9 +227,9 @@ impl Recordings {
             Err(_) => return,
         };
         // A node with no usable pieces deletes only its own copy; other nodes may have more.
-        let Some(Piece { tenant, taken, .. }) = pieces.first().cloned() else { return self.forget(name) };
+        let Some(Piece { tenant, taken, .. }) = pieces.first().cloned() else { return self.delete(name) };
         let view = self.node.cluster.view();
-        if !is_over && !recording::is_left(&view, &taken) {
+        if !is_over && !recording::has_call_ended(&view, &taken) {
             return;
         }
         if recording::is_outdated(&view, &taken) {
@@ -234,44 +237,46 @@ impl Recordings {
             return tracing::error!(recording = name, "recording too old to commit; its file stays on disk");
         }
         let sorted = pieces.into_iter().map(|piece| {
-            let Piece { taken, epoch, number, sound, .. } = piece;
-            ((epoch, number), recording::Piece { taken, sound })
+            let Piece { taken: metadata, epoch, number, audio, .. } = piece;
+            ((epoch, number), recording::Chunk { metadata, audio })
         });
-        let sorted: recording::Pieces = sorted.collect();
+        let sorted: recording::Chunks = sorted.collect();
         // Give a node that has the missing pieces time to commit the recording first.
-        if !recording::is_complete(&sorted) && self.looked_at(name) < LOOKS {
+        if !recording::is_complete(&sorted) && self.count_check(name) < CHECKS_MAX {
             return;
         }
-        let Some((taken, sound)) = recording::whole(sorted) else { return self.forget(name) };
-        if put(&self.node, tenant, taken, &sound).await {
-            self.forget(name);
-            let tell = encode(&Tell::Kept(name.to_owned()));
-            keepers(&self.node).for_each(|node| drop(self.node.cluster.tell_peer(node, tell.clone())));
+        let Some((taken, audio)) = recording::assemble(sorted) else { return self.delete(name) };
+        if propose_recording(&self.node, tenant, taken, &audio).await {
+            self.delete(name);
+            let message = encode(&CallPeerMessage::RecordingCommitted(name.to_owned()));
+            replica_nodes(&self.node)
+                .for_each(|node| drop(self.node.cluster.send_to_peer(node, message.clone())));
         }
     }
 
-    fn looked_at(&self, name: &str) -> u32 {
+    fn count_check(&self, name: &str) -> u32 {
         let mut files = lock(&self.files);
-        files.get_mut(name).map_or(LOOKS, |on_disk| {
-            on_disk.looks += 1;
-            on_disk.looks
+        files.get_mut(name).map_or(CHECKS_MAX, |on_disk| {
+            on_disk.checks += 1;
+            on_disk.checks
         })
     }
 }
 
 /// Stores the WAV file and proposes the recording. Returns true if it is committed or can never be.
-async fn put(local: &LocalNode, tenant: TenantId, taken: Taken, said: &[u8]) -> bool {
+async fn propose_recording(local: &LocalNode, tenant: TenantId, taken: StoredAudio, recorded: &[u8]) -> bool {
     let id = taken.id().to_owned();
-    let longest = said.get(..SECONDS_MAX * 8_000).unwrap_or(said);
-    let sound = match local.cluster.keep_file(audio::wav_of(longest, taken.channels())).await {
-        Ok(sound) => sound,
+    let truncated = recorded.get(..SECONDS_MAX * 8_000).unwrap_or(recorded);
+    let audio = match local.cluster.store_file(audio::encode_wav(truncated, taken.channels())).await {
+        Ok(audio) => audio,
         Err(error) => {
             tracing::warn!(id, %error, "cannot store a recording's file; will retry");
             return false;
         }
     };
-    let taken = taken.heard_as(sound);
-    let Some((principal, key, command)) = recording::keep(&local.cluster.view(), tenant, taken) else {
+    let taken = taken.with_audio(audio);
+    let Some((principal, key, command)) = recording::store_command(&local.cluster.view(), tenant, taken)
+    else {
         return true;
     };
     match local.cluster.propose(principal, Some(key), command).await {
@@ -296,7 +301,7 @@ async fn put(local: &LocalNode, tenant: TenantId, taken: Taken, said: &[u8]) -> 
 }
 
 /// The other full nodes.
-fn keepers(local: &LocalNode) -> impl Iterator<Item = NodeId> {
+fn replica_nodes(local: &LocalNode) -> impl Iterator<Item = NodeId> {
     let view = local.cluster.view();
     let others = view.nodes.records.values().filter(|node| node.id != local.id && node.role == Role::Full);
     others.map(|node| node.id).collect::<Vec<_>>().into_iter()
@@ -309,12 +314,12 @@ fn name_of(piece: &Piece) -> String {
 /// The service that commits recordings left behind by other nodes, by a previous process or by a failed attempt.
 pub(crate) async fn serve(recordings: Arc<Recordings>) {
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(SCAN_INTERVAL).await;
         if !recordings.node.lease.holds() {
             continue;
         }
-        for (name, is_over) in recordings.quiet() {
-            recordings.keep(&name, is_over).await;
+        for (name, is_over) in recordings.idle_files() {
+            recordings.commit(&name, is_over).await;
         }
     }
 }
@@ -325,10 +330,10 @@ fn lock<T>(of: &Mutex<T>) -> MutexGuard<'_, T> {
 
 // ---- disk thread ----
 
-fn work(directory: &Path, jobs: &Receiver<Job>) {
+fn run_disk_jobs(directory: &Path, jobs: &Receiver<DiskJob>) {
     while let Ok(job) = jobs.recv() {
         match job {
-            Job::Write(name, bytes) => {
+            DiskJob::Write(name, bytes) => {
                 let file = OpenOptions::new().create(true).append(true).open(directory.join(&name));
                 if let Err(error) = file.and_then(|mut file| file.write_all(&bytes)) {
                     metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
@@ -336,10 +341,10 @@ fn work(directory: &Path, jobs: &Receiver<Job>) {
                 }
             }
             // The requester may be gone.
-            Job::Read(name, reply) => drop(reply.send(read(&directory.join(name)))),
-            Job::Remove(name) => {
+            DiskJob::Read(name, reply) => drop(reply.send(read(&directory.join(name)))),
+            DiskJob::Remove(name) => {
                 let removed = fs::remove_file(directory.join(&name));
-                if let Err(error) = removed.or_else(|error| none_is_fine(error, ())) {
+                if let Err(error) = removed.or_else(|error| default_if_not_found(error, ())) {
                     tracing::warn!(recording = name, %error, "cannot delete a spooled recording");
                 }
             }
@@ -347,13 +352,13 @@ fn work(directory: &Path, jobs: &Receiver<Job>) {
     }
 }
 
-fn none_is_fine<T>(error: io::Error, none: T) -> io::Result<T> {
+fn default_if_not_found<T>(error: io::Error, none: T) -> io::Result<T> {
     if error.kind() == ErrorKind::NotFound { Ok(none) } else { Err(error) }
 }
 
 /// Reads the pieces of a file, up to the first one that a crash truncated.
 fn read(path: &Path) -> io::Result<Vec<Piece>> {
-    let bytes = fs::read(path).or_else(|error| none_is_fine(error, Vec::new()))?;
+    let bytes = fs::read(path).or_else(|error| default_if_not_found(error, Vec::new()))?;
     let (mut rest, mut pieces) = (&bytes[..], Vec::new());
     while let Some((length, after)) = rest.split_first_chunk::<4>() {
         let length = usize::try_from(u32::from_le_bytes(*length)).unwrap_or(usize::MAX);
@@ -368,17 +373,17 @@ fn read(path: &Path) -> io::Result<Vec<Piece>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tandem_state::config::Message;
+    use tandem_state::config::VoicemailMessage;
 
     #[test]
-    fn pieces_are_read_up_to_the_one_that_a_crash_cut() {
+    fn pieces_are_read_up_to_the_first_truncated_one() {
         let path = std::env::temp_dir().join(format!("tandem-pieces-{}", std::process::id()));
         let piece = |number| Piece {
             tenant: TenantId(1),
-            taken: Taken::Message(Message::default()),
+            taken: StoredAudio::Message(VoicemailMessage::default()),
             epoch: CallEpoch(1),
             number,
-            sound: vec![7; 100],
+            audio: vec![7; 100],
         };
         let stored = |number| {
             let bytes = encode(&piece(number));

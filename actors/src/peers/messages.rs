@@ -1,16 +1,16 @@
 //! The messages that nodes exchange about calls. For compatibility, fields and variants may only be added.
 
 use bytes::Bytes;
-use tandem_encoding::{Record, Rules};
-use tandem_state::config::Taken;
+use tandem_encoding::{ApplyVersion, Record};
+use tandem_state::config::StoredAudio;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{BindingKey, CallEpoch, CallId, Cause, Flow, NodeEpoch, PhoneStatus, TenantId};
 
-use crate::sip::trace::{Found, Wanted};
+use crate::sip::trace::{TraceFilter, TraceResult};
 
 /// One-way messages, delivered in order.
 #[derive(Debug, Clone, Record)]
-pub(crate) enum Tell {
+pub(crate) enum CallPeerMessage {
     /// Asks a flow node to send a SIP message to a phone.
     #[n(1)]
     Send {
@@ -22,7 +22,7 @@ pub(crate) enum Tell {
         bytes: Vec<u8>,
         /// The sender's lease epoch, if it has a lease.
         #[n(3)]
-        under: Option<NodeEpoch>,
+        lease_epoch: Option<NodeEpoch>,
     },
     /// Passes a SIP message from a phone to the owner of its call.
     #[n(2)]
@@ -43,10 +43,10 @@ pub(crate) enum Tell {
     },
     /// Replicates one second of a recording to all full nodes.
     #[n(4)]
-    Recorded(#[n(1)] Piece),
+    RecordingPiece(#[n(1)] Piece),
     /// Notifies all full nodes that the named recording is committed, so that they delete their copies.
     #[n(5)]
-    Kept(#[n(1)] String),
+    RecordingCommitted(#[n(1)] String),
 }
 
 /// One second of a recording.
@@ -56,7 +56,7 @@ pub(crate) struct Piece {
     pub(crate) tenant: TenantId,
     /// The recording's metadata, as far as it is known yet.
     #[n(2)]
-    pub(crate) taken: Taken,
+    pub(crate) taken: StoredAudio,
     /// The call's epoch when the piece was recorded.
     #[n(3)]
     pub(crate) epoch: CallEpoch,
@@ -65,12 +65,12 @@ pub(crate) struct Piece {
     pub(crate) number: u32,
     /// Mu-law, 8 kHz.
     #[n(5)]
-    pub(crate) sound: Vec<u8>,
+    pub(crate) audio: Vec<u8>,
 }
 
 /// Requests that expect a [`CallPeerResponse`].
 #[derive(Debug, Clone, Record)]
-pub(crate) enum Ask {
+pub(crate) enum CallPeerRequest {
     /// Ends a call that the receiver owns, as an administrator's hangup.
     #[n(1)]
     HangUp {
@@ -100,13 +100,13 @@ pub(crate) enum Ask {
     Trace {
         /// The messages to return.
         #[n(1)]
-        wanted: Wanted,
+        filter: TraceFilter,
     },
 }
 
 /// The response to a [`CallPeerRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub(crate) enum Told {
+pub(crate) enum CallPeerResponse {
     /// The request was accepted.
     #[n(1)]
     Done,
@@ -121,7 +121,7 @@ pub(crate) enum Told {
     PhoneStatus(#[n(1)] Vec<Option<PhoneStatus>>),
     /// The matching SIP messages.
     #[n(5)]
-    Trace(#[n(1)] Found),
+    Trace(#[n(1)] TraceResult),
 }
 
 /// Encodes a message for another node.
@@ -131,5 +131,5 @@ pub(crate) fn encode<T: Record>(value: &T) -> Bytes {
 
 /// Decodes a message from another node, skipping fields that a later release added.
 pub(crate) fn decode<T: Record>(bytes: &[u8]) -> Option<T> {
-    tandem_encoding::decode_skipping(bytes, Rules(NEWEST_APPLY_VERSION)).ok()
+    tandem_encoding::decode_skipping(bytes, ApplyVersion(NEWEST_APPLY_VERSION)).ok()
 }

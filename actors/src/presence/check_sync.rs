@@ -11,21 +11,21 @@ use crate::node::random;
 use crate::sip::client::Client;
 
 /// The delay before each copy of the NOTIFY. It is sent without a transaction, so a lost datagram is not retransmitted.
-const TOLD: [Duration; 2] = [Duration::ZERO, Duration::from_secs(4)];
+const NOTIFY_DELAYS: [Duration; 2] = [Duration::ZERO, Duration::from_secs(4)];
 
-pub(crate) fn follow(client: &Client, before: &Rows<Device>, now: &Rows<Device>) {
+pub(crate) fn on_devices_changed(client: &Client, before: &Rows<Device>, now: &Rows<Device>) {
     for phone in check_sync::changed(before, now) {
         let client = client.clone();
         tokio::spawn(async move {
-            for wait in TOLD {
+            for wait in NOTIFY_DELAYS {
                 tokio::time::sleep(wait).await;
-                tell(&client, &phone);
+                notify(&client, &phone);
             }
         });
     }
 }
 
-fn tell(client: &Client, phone: &check_sync::Outdated) {
+fn notify(client: &Client, phone: &check_sync::OutdatedPhone) {
     let view = client.node.cluster.view();
     for binding in view.bindings_of(phone.tenant, &phone.extension).filter(|binding| phone.has(binding)) {
         let flow = &binding.spec.flow;
@@ -33,9 +33,9 @@ fn tell(client: &Client, phone: &check_sync::Outdated) {
             continue;
         }
         let (sent_by, token) = (routing::sent_by(&view, flow), random());
-        if let Some(notice) = check_sync::notice(binding, &sent_by, &client.product, token) {
+        if let Some(request) = check_sync::notify(binding, &sent_by, &client.product, token) {
             // An unreachable phone fetches its settings when it next boots.
-            let _ = client.sockets.send_here(flow, notice.bytes().clone());
+            let _ = client.sockets.send_local(flow, request.bytes().clone());
         }
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
-use tandem_state::config::{Rows, Text};
+use tandem_state::config::{InstantMessage, Rows};
 use tandem_state::{State, TenantId};
 use tandem_switching::endpoint::Input;
 use tandem_switching::presence::instant_message;
@@ -14,29 +14,34 @@ use tandem_switching::presence::instant_message;
 use crate::sip::client::Client;
 
 /// The interval between scans for expired messages.
-const LOOK: Duration = Duration::from_secs(60);
+const SCAN_INTERVAL: Duration = Duration::from_secs(60);
 /// An undelivered message is kept for a week.
-const KEPT_MS: u64 = 7 * 24 * 3_600_000;
+const RETENTION_MS: u64 = 7 * 24 * 3_600_000;
 /// The maximum number of messages that one Raft log entry removes.
 const REMOVED_MAX: usize = 500;
 
 /// Delivers the messages that were just committed.
-pub(crate) fn follow(client: &Client, view: &State, before: &Rows<Text>, now: &Rows<Text>) {
-    for (tenant, number) in instant_message::addressees(before, now) {
-        give(client, view, tenant, &number);
+pub(crate) fn on_texts_changed(
+    client: &Client,
+    view: &State,
+    before: &Rows<InstantMessage>,
+    now: &Rows<InstantMessage>,
+) {
+    for (tenant, number) in instant_message::recipients(before, now) {
+        deliver(client, view, tenant, &number);
     }
 }
 
 /// Sends an extension's pending messages to those of its phones whose flows this node holds.
-pub(crate) fn give(client: &Client, view: &State, tenant: TenantId, number: &str) {
-    let known = client.env.known(view);
-    let Some(under) = known.lease.epoch.filter(|_| known.lease.holds) else { return };
-    for waiting in instant_message::waiting(view, tenant, number) {
+pub(crate) fn deliver(client: &Client, view: &State, tenant: TenantId, number: &str) {
+    let ctx = client.env.context(view);
+    let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else { return };
+    for pending in instant_message::undelivered(view, tenant, number) {
         for binding in view.bindings_of(tenant, number) {
             let flow = binding.spec.flow.clone();
-            let message = instant_message::to_phone(&known, waiting, binding, &client.product);
+            let message = instant_message::build_message(&ctx, pending, binding, &client.product);
             if let Some(message) = message.filter(|_| view.holder_of(&flow) == client.node.id) {
-                client.endpoints.tell(Input::Request { message, flow, under });
+                client.endpoints.send(Input::Request { message, flow, under: lease_epoch });
             }
         }
     }
@@ -44,24 +49,26 @@ pub(crate) fn give(client: &Client, view: &State, tenant: TenantId, number: &str
 
 /// Handles the response to a MESSAGE. The message is deleted once any phone accepts it, or reports that it does not
 /// support it (405, 415, 501).
-pub(crate) fn answered(client: &Client, answer: &Message) {
-    let is_done = answer.status().is_some_and(|status| matches!(status, 200..=299 | 405 | 415 | 501));
+pub(crate) fn on_response(client: &Client, response: &Message) {
+    let is_done = response.status().is_some_and(|status| matches!(status, 200..=299 | 405 | 415 | 501));
     let id =
-        answer.header(Header::From).and_then(|from| NameAddr::parse(from).ok()?.tag().map(str::to_owned));
+        response.header(Header::From).and_then(|from| NameAddr::parse(from).ok()?.tag().map(str::to_owned));
     let Some(id) = id.filter(|_| is_done) else { return };
     let view = client.node.cluster.view();
     let rows = view.config.texts.iter().filter(|(_, text)| text.id == id).map(|(row, _)| row.clone());
-    client.node.remove::<Text>(rows.collect());
+    client.node.remove::<InstantMessage>(rows.collect());
 }
 
 /// The service that removes expired messages. Only the leader acts.
 pub(crate) async fn serve(client: Client) {
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(SCAN_INTERVAL).await;
         if client.node.cluster.is_leader() {
             let (view, now) = (client.node.cluster.view(), client.node.cluster.now());
-            let old = view.config.texts.iter().filter(|(_, text)| now.since_ms(text.time) > KEPT_MS);
-            client.node.remove::<Text>(old.take(REMOVED_MAX).map(|(row, _)| row.clone()).collect());
+            let expired = view.config.texts.iter().filter(|(_, text)| now.since_ms(text.time) > RETENTION_MS);
+            client
+                .node
+                .remove::<InstantMessage>(expired.take(REMOVED_MAX).map(|(row, _)| row.clone()).collect());
         }
     }
 }

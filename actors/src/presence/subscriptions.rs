@@ -6,109 +6,126 @@ use std::time::Duration;
 
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
-use tandem_state::config::Watch;
+use tandem_state::config::Subscription;
 use tandem_state::{Flow, State, TenantId};
 use tandem_switching::endpoint::Input;
-use tandem_switching::presence::blf::{self, Busy, Word};
+use tandem_switching::presence::blf::{self, BusyExtensions, NotifyParams};
 
 use crate::sip::client::Client;
 
-pub(crate) struct Watches {
+pub(crate) struct Subscriptions {
     client: Client,
-    told: Mutex<Told>,
+    state: Mutex<NotifierState>,
 }
 
 #[derive(Default)]
-struct Told {
-    busy: Busy,
+struct NotifierState {
+    busy: BusyExtensions,
     /// The tenant and last CSeq of each subscription that this node has notified.
     last: HashMap<String, (TenantId, u32)>,
 }
 
 /// The interval between scans for expired subscriptions.
-const LOOK: Duration = Duration::from_secs(10);
+const SCAN_INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of subscriptions that one Raft log entry removes.
 const REMOVED_MAX: usize = 500;
 /// Lets the response to the SUBSCRIBE reach the phone before the first NOTIFY.
-const AFTER_ANSWER: Duration = Duration::from_millis(50);
+const FIRST_NOTIFY_DELAY: Duration = Duration::from_millis(50);
 
-impl Watches {
-    pub(crate) fn new(client: Client) -> Watches {
-        Watches { client, told: Mutex::default() }
+impl Subscriptions {
+    pub(crate) fn new(client: Client) -> Subscriptions {
+        Subscriptions { client, state: Mutex::default() }
     }
 
-    fn with<T>(&self, act: impl FnOnce(&mut Told) -> T) -> T {
-        act(&mut self.told.lock().unwrap_or_else(PoisonError::into_inner))
+    fn with<T>(&self, act: impl FnOnce(&mut NotifierState) -> T) -> T {
+        act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
 /// Notifies the subscribers of each extension whose state has changed in this view.
-pub(crate) fn follow(watches: &Watches, view: &Arc<State>) {
-    for (tenant, id) in watches.with(|told| told.busy.follow(view)) {
-        view.find::<Watch>(tenant, &id)
+pub(crate) fn on_state_changed(subscriptions: &Subscriptions, view: &Arc<State>) {
+    for (tenant, id) in subscriptions.with(|state| state.busy.follow(view)) {
+        view.find::<Subscription>(tenant, &id)
             .into_iter()
-            .for_each(|watch| tell(watches, view, tenant, watch, None));
+            .for_each(|subscription| notify(subscriptions, view, tenant, subscription, None));
     }
 }
 
 /// Sends the NOTIFY that follows a new or refreshed subscription.
-pub(crate) fn subscribed(watches: &Arc<Watches>, tenant: TenantId, watch: Watch, flow: Flow) {
-    let watches = Arc::clone(watches);
+pub(crate) fn on_subscribed(
+    subscriptions: &Arc<Subscriptions>,
+    tenant: TenantId,
+    subscription: Subscription,
+    flow: Flow,
+) {
+    let subscriptions = Arc::clone(subscriptions);
     tokio::spawn(async move {
-        tokio::time::sleep(AFTER_ANSWER).await;
-        let view = watches.client.node.cluster.view();
-        watches.with(|told| told.busy.follow(&view));
-        tell(&watches, &view, tenant, &watch, Some(&flow));
+        tokio::time::sleep(FIRST_NOTIFY_DELAY).await;
+        let view = subscriptions.client.node.cluster.view();
+        subscriptions.with(|state| state.busy.follow(&view));
+        notify(&subscriptions, &view, tenant, &subscription, Some(&flow));
     });
 }
 
-fn tell(watches: &Watches, view: &State, tenant: TenantId, watch: &Watch, asked_by: Option<&Flow>) {
-    let known = watches.client.env.known(view);
-    if !known.lease.holds {
+fn notify(
+    subscriptions: &Subscriptions,
+    view: &State,
+    tenant: TenantId,
+    subscription: &Subscription,
+    subscribe_flow: Option<&Flow>,
+) {
+    let ctx = subscriptions.client.env.context(view);
+    if !ctx.lease.is_valid {
         return;
     }
-    let notice = watches.with(|told| {
+    let request = subscriptions.with(|state| {
         // Another node may have sent earlier NOTIFYs, so the CSeq is derived from the time to keep it increasing.
-        let by_time = u32::try_from(known.now.cluster.since_ms(watch.since) / 10).unwrap_or(u32::MAX / 2);
-        let cseq = told.last.get(&watch.id).map_or(1, |(_, last)| last + 1).max(by_time + 1);
-        let word = Word { tenant, watch, asked_by, cseq };
-        let notice = blf::notice(&known, &told.busy, word, &watches.client.product)?;
-        told.last.insert(watch.id.clone(), (tenant, cseq));
-        Some(notice)
+        let by_time =
+            u32::try_from(ctx.now.cluster.since_ms(subscription.since) / 10).unwrap_or(u32::MAX / 2);
+        let cseq = state.last.get(&subscription.id).map_or(1, |(_, last)| last + 1).max(by_time + 1);
+        let params = NotifyParams { tenant, subscription, subscribe_flow, cseq };
+        let request = blf::build_notify(&ctx, &state.busy, params, &subscriptions.client.product)?;
+        state.last.insert(subscription.id.clone(), (tenant, cseq));
+        Some(request)
     });
-    if let Some((notice, under)) = notice.zip(known.lease.epoch) {
-        watches.client.endpoints.tell(Input::Request { message: notice.message, flow: notice.flow, under });
+    if let Some((request, lease_epoch)) = request.zip(ctx.lease.epoch) {
+        subscriptions.client.endpoints.send(Input::Request {
+            message: request.message,
+            flow: request.flow,
+            under: lease_epoch,
+        });
     }
 }
 
 /// Handles the response to a NOTIFY. Certain failures end the subscription (RFC 6665 section 4.2.2).
-pub(crate) fn answered(watches: &Arc<Watches>, answer: &Message) {
-    let is_final = answer
+pub(crate) fn on_response(subscriptions: &Arc<Subscriptions>, response: &Message) {
+    let ends_subscription = response
         .status()
         .is_some_and(|status| matches!(status, 404 | 405 | 410 | 416 | 480..=485 | 489 | 501 | 604));
-    let id = answer
+    let id = response
         .header(tandem_sip::header::Header::From)
         .and_then(|from| NameAddr::parse(from).ok()?.tag().map(str::to_owned));
-    let Some(id) = id.filter(|_| is_final) else { return };
-    if let Some((tenant, _)) = watches.with(|told| told.last.remove(&id)) {
-        watches.client.node.remove::<Watch>(vec![(tenant, id)]);
+    let Some(id) = id.filter(|_| ends_subscription) else { return };
+    if let Some((tenant, _)) = subscriptions.with(|state| state.last.remove(&id)) {
+        subscriptions.client.node.remove::<Subscription>(vec![(tenant, id)]);
     }
 }
 
 /// The service that removes expired subscriptions. Only the leader proposes the removal.
-pub(crate) async fn serve(watches: Arc<Watches>) {
+pub(crate) async fn serve(subscriptions: Arc<Subscriptions>) {
     loop {
-        tokio::time::sleep(LOOK).await;
-        let view = watches.client.node.cluster.view();
-        watches.with(|told| {
-            told.last.retain(|id, (tenant, _)| view.config.watches.contains_key(&(*tenant, id.clone())))
+        tokio::time::sleep(SCAN_INTERVAL).await;
+        let view = subscriptions.client.node.cluster.view();
+        subscriptions.with(|state| {
+            state.last.retain(|id, (tenant, _)| view.config.watches.contains_key(&(*tenant, id.clone())))
         });
-        if !watches.client.node.cluster.is_leader() {
+        if !subscriptions.client.node.cluster.is_leader() {
             continue;
         }
-        let now = watches.client.node.cluster.now();
-        let over = view.config.watches.iter().filter(|(_, watch)| watch.until < now).take(REMOVED_MAX);
-        let over = over.map(|(row, _)| row.clone()).collect();
-        watches.client.node.remove::<Watch>(over);
+        let now = subscriptions.client.node.cluster.now();
+        let expired =
+            view.config.watches.iter().filter(|(_, subscription)| subscription.until < now).take(REMOVED_MAX);
+        let expired = expired.map(|(row, _)| row.clone()).collect();
+        subscriptions.client.node.remove::<Subscription>(expired);
     }
 }

@@ -7,54 +7,53 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tandem_switching::registrar::registration::BindingId;
 
 /// The maximum number of pings within [`TIMEOUT_MS`]: about 4,000 a second, three times what 100,000 phones need.
-const ASKED_MAX: usize = 32_768;
+const PINGS_MAX: usize = 32_768;
 /// A response that arrives later than this is ignored.
-const KEPT_MS: u64 = 8_000;
+const TIMEOUT_MS: u64 = 8_000;
 
 /// The pending pings, by token.
 #[derive(Default)]
-pub(crate) struct Questions(Mutex<Asked>);
+pub(crate) struct PendingPings(Mutex<PingTable>);
 
 #[derive(Default)]
-struct Asked {
+struct PingTable {
     open: HashMap<u64, Arc<BindingId>>,
     /// The send time and token of each recent ping, oldest first, including answered ones.
     order: VecDeque<(u64, u64)>,
 }
 
-impl Questions {
+impl PendingPings {
     /// Records a ping. Returns false if the table is full.
-    pub(crate) fn begin(&self, now_ms: u64, token: u64, about: Arc<BindingId>) -> bool {
-        let mut asked = self.asked();
-        asked.forget_before(now_ms.saturating_sub(KEPT_MS));
-        if asked.order.len() >= ASKED_MAX {
+    pub(crate) fn begin(&self, now_ms: u64, token: u64, binding: Arc<BindingId>) -> bool {
+        let mut table = self.table();
+        table.expire_before(now_ms.saturating_sub(TIMEOUT_MS));
+        if table.order.len() >= PINGS_MAX {
             return false;
         }
-        asked.order.push_back((now_ms, token));
-        asked.open.insert(token, about);
+        table.order.push_back((now_ms, token));
+        table.open.insert(token, binding);
         true
     }
 
     /// Removes a pending ping and returns its binding.
     pub(crate) fn end(&self, token: u64) -> Option<Arc<BindingId>> {
-        self.asked().open.remove(&token)
+        self.table().open.remove(&token)
     }
 
     /// The number of unanswered pings.
     pub(crate) fn len(&self) -> usize {
-        self.asked().open.len()
+        self.table().open.len()
     }
 
     /// A poisoned lock is safe to use: each change is complete before the lock is released.
-    fn asked(&self) -> MutexGuard<'_, Asked> {
+    fn table(&self) -> MutexGuard<'_, PingTable> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Asked {
-    fn forget_before(&mut self, before_ms: u64) {
-        while let Some((_, token)) = self.order.front().copied().filter(|(asked_ms, _)| *asked_ms < before_ms)
-        {
+impl PingTable {
+    fn expire_before(&mut self, before_ms: u64) {
+        while let Some((_, token)) = self.order.front().copied().filter(|(sent_ms, _)| *sent_ms < before_ms) {
             self.order.pop_front();
             self.open.remove(&token);
         }
@@ -66,28 +65,27 @@ mod tests {
     use super::*;
     use tandem_state::{BindingKey, TenantId};
 
-    fn about(number: &str) -> Arc<BindingId> {
+    fn binding(number: &str) -> Arc<BindingId> {
         let key = BindingKey::Contact(String::new());
         Arc::new(BindingId { tenant: TenantId(1), number: number.into(), key })
     }
 
     #[test]
-    fn an_answer_finds_its_question_once_and_not_when_it_comes_late() {
-        let questions = Questions::default();
-        assert!(questions.begin(0, 7, about("101")) && questions.begin(1, 8, about("102")));
-        assert_eq!(questions.end(7), Some(about("101")));
-        assert_eq!(questions.end(7), None);
-        assert!(questions.begin(KEPT_MS + 2, 9, about("103")));
-        assert_eq!((questions.end(8), questions.len()), (None, 1));
+    fn a_response_matches_its_ping_once_and_not_after_the_timeout() {
+        let pings = PendingPings::default();
+        assert!(pings.begin(0, 7, binding("101")) && pings.begin(1, 8, binding("102")));
+        assert_eq!(pings.end(7), Some(binding("101")));
+        assert_eq!(pings.end(7), None);
+        assert!(pings.begin(TIMEOUT_MS + 2, 9, binding("103")));
+        assert_eq!((pings.end(8), pings.len()), (None, 1));
     }
 
     #[test]
-    fn too_many_in_a_while_are_not_asked() {
-        let questions = Questions::default();
-        let asked =
-            |at: u64| (0..ASKED_MAX as u64 + 5).filter(|n| questions.begin(at, *n, about("1"))).count();
-        assert_eq!(asked(0), ASKED_MAX);
-        assert_eq!(asked(KEPT_MS), 0);
-        assert_eq!(asked(KEPT_MS + 1), ASKED_MAX);
+    fn pings_above_the_rate_limit_are_refused() {
+        let pings = PendingPings::default();
+        let table = |at: u64| (0..PINGS_MAX as u64 + 5).filter(|n| pings.begin(at, *n, binding("1"))).count();
+        assert_eq!(table(0), PINGS_MAX);
+        assert_eq!(table(TIMEOUT_MS), 0);
+        assert_eq!(table(TIMEOUT_MS + 1), PINGS_MAX);
     }
 }

@@ -10,24 +10,24 @@ use tandem_switching::registrar::registration::BindingId;
 use tokio::task::JoinSet;
 
 use crate::environment::Environment;
-use crate::peers::messages::{Ask, Told, decode, encode};
+use crate::peers::messages::{CallPeerRequest, CallPeerResponse, decode, encode};
 
 /// The longest time that a slow or failed node can delay a listing.
-const NODE_WAIT: Duration = Duration::from_millis(500);
+const NODE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Returns the status of each binding, in order. Each node gets one request, and the requests run concurrently.
 pub(crate) async fn phone_status(env: &Arc<Environment>, bindings: &[Binding]) -> Vec<Option<PhoneStatus>> {
     let mut all: Vec<Option<PhoneStatus>> = vec![None; bindings.len()];
-    let mut asks = JoinSet::new();
-    for (node, asked) in by_node(&env.node.cluster.view(), bindings) {
-        let (places, ids): (Vec<usize>, Vec<BindingId>) = asked.into_iter().unzip();
+    let mut requests = JoinSet::new();
+    for (node, batch) in by_node(&env.node.cluster.view(), bindings) {
+        let (indices, ids): (Vec<usize>, Vec<BindingId>) = batch.into_iter().unzip();
         let env = Arc::clone(env);
-        asks.spawn(async move { (places, told(&env, node, ids).await) });
+        requests.spawn(async move { (indices, node_statuses(&env, node, ids).await) });
     }
-    while let Some(answer) = asks.join_next().await {
-        let Ok((places, told)) = answer else { continue };
-        for (place, status) in places.into_iter().zip(told) {
-            if let Some(slot) = all.get_mut(place) {
+    while let Some(answer) = requests.join_next().await {
+        let Ok((indices, node_statuses)) = answer else { continue };
+        for (index, status) in indices.into_iter().zip(node_statuses) {
+            if let Some(slot) = all.get_mut(index) {
                 *slot = status;
             }
         }
@@ -37,21 +37,31 @@ pub(crate) async fn phone_status(env: &Arc<Environment>, bindings: &[Binding]) -
 
 fn by_node(view: &State, bindings: &[Binding]) -> BTreeMap<NodeId, Vec<(usize, BindingId)>> {
     let mut by_node: BTreeMap<NodeId, Vec<(usize, BindingId)>> = BTreeMap::new();
-    for (place, binding) in bindings.iter().enumerate() {
-        by_node.entry(view.holder_of(&binding.spec.flow)).or_default().push((place, BindingId::of(binding)));
+    for (index, binding) in bindings.iter().enumerate() {
+        by_node.entry(view.holder_of(&binding.spec.flow)).or_default().push((index, BindingId::of(binding)));
     }
     by_node
 }
 
-async fn told(env: &Environment, node: NodeId, ids: Vec<BindingId>) -> Vec<Option<PhoneStatus>> {
+async fn node_statuses(env: &Environment, node: NodeId, ids: Vec<BindingId>) -> Vec<Option<PhoneStatus>> {
     if node == env.node.id {
         return ids.iter().map(|id| env.phone_status(id)).collect();
     }
     let bindings = ids.into_iter().map(|id| (id.tenant, id.number, id.key)).collect();
-    let asked = env.node.cluster.call_peer(node, encode(&Ask::PhoneStatus { bindings }), NODE_WAIT).await;
-    match asked.ok().and_then(|bytes| decode::<Told>(&bytes)) {
-        Some(Told::PhoneStatus(statuses)) => statuses,
+    let batch = env
+        .node
+        .cluster
+        .call_peer(node, encode(&CallPeerRequest::PhoneStatus { bindings }), NODE_TIMEOUT)
+        .await;
+    match batch.ok().and_then(|bytes| decode::<CallPeerResponse>(&bytes)) {
+        Some(CallPeerResponse::PhoneStatus(statuses)) => statuses,
         // An older release does not know this request.
-        Some(Told::Done | Told::NotFound | Told::Refused | Told::Trace(_)) | None => Vec::new(),
+        Some(
+            CallPeerResponse::Done
+            | CallPeerResponse::NotFound
+            | CallPeerResponse::Refused
+            | CallPeerResponse::Trace(_),
+        )
+        | None => Vec::new(),
     }
 }

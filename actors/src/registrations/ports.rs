@@ -36,15 +36,15 @@ impl Ports for RegistrationPorts {
         self.id.number.clone()
     }
 
-    fn ended(member: &Member<Self>) {
-        super::ended(member);
+    fn on_finished(member: &Member<Self>) {
+        super::on_finished(member);
     }
 
-    fn carry_out(&self, slot: &Arc<Slot<Registration>>, output: registration::Output) {
+    fn execute(&self, slot: &Arc<Slot<Registration>>, output: registration::Output) {
         match output {
             registration::Output::Propose(command) => self.propose(slot, *command),
-            registration::Output::Ask => self.ask(slot),
-            registration::Output::Unanswered => {
+            registration::Output::Ping => self.ping(slot),
+            registration::Output::PingTimeout => {
                 metrics::counter!("tandem_qualify_unanswered_total").increment(1);
             }
         }
@@ -62,10 +62,10 @@ impl RegistrationPorts {
     }
 
     /// Sets the flow to the phone.
-    pub(crate) fn reached_by(&self, flow: Option<&Flow>) {
-        let mut present = self.flow.lock().unwrap_or_else(PoisonError::into_inner);
-        self.registrations.connections.moved(&self.id, present.as_ref(), flow);
-        *present = flow.cloned();
+    pub(crate) fn set_flow(&self, flow: Option<&Flow>) {
+        let mut current = self.flow.lock().unwrap_or_else(PoisonError::into_inner);
+        self.registrations.connections.moved(&self.id, current.as_ref(), flow);
+        *current = flow.cloned();
     }
 
     fn propose(&self, slot: &Arc<Slot<Registration>>, command: Command) {
@@ -77,20 +77,20 @@ impl RegistrationPorts {
     }
 
     /// Sends an OPTIONS ping. Skips it if this node has no lease, or is overloaded by a registration storm.
-    fn ask(&self, slot: &Arc<Slot<Registration>>) {
-        match self.is_asked(Arc::clone(&self.id)) {
+    fn ping(&self, slot: &Arc<Slot<Registration>>) {
+        match self.try_send_ping(Arc::clone(&self.id)) {
             true => metrics::counter!("tandem_qualify_asked_total").increment(1),
             false => {
                 metrics::counter!("tandem_qualify_skipped_total").increment(1);
-                slot.answer(registration::Input::NotAsked);
+                slot.answer(registration::Input::PingSkipped);
             }
         }
     }
 
-    fn is_asked(&self, id: Arc<BindingId>) -> bool {
+    fn try_send_ping(&self, id: Arc<BindingId>) -> bool {
         let registrations = &self.registrations;
         let now_ms = registrations.client.node.now().steady_ms;
-        if !registrations.client.node.lease.holds() || registrations.admission.is_log_short() {
+        if !registrations.client.node.lease.holds() || registrations.admission.is_register_overloaded() {
             return false;
         }
         let view = registrations.client.node.cluster.view();
@@ -102,10 +102,10 @@ impl RegistrationPorts {
             return false;
         };
         let (sent_by, token) = (routing::sent_by(&view, &binding.spec.flow), random());
-        let question = nat_keepalive::question(binding, &sent_by, &registrations.client.product, token);
-        let Some(question) = question.filter(|_| registrations.questions.begin(now_ms, token, id)) else {
+        let request = nat_keepalive::ping(binding, &sent_by, &registrations.client.product, token);
+        let Some(request) = request.filter(|_| registrations.pings.begin(now_ms, token, id)) else {
             return false;
         };
-        registrations.client.sockets.send_here(&binding.spec.flow, question.bytes().clone()).is_ok()
+        registrations.client.sockets.send_local(&binding.spec.flow, request.bytes().clone()).is_ok()
     }
 }

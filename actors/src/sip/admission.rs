@@ -3,35 +3,42 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use tandem_switching::requests::{self, Reception, Terms};
+use tandem_switching::requests::{self, HandlerConfig, RequestHandler};
 use tokio::sync::Semaphore;
 
 use crate::node::LocalNode;
 
 pub(crate) struct Admission {
     node: Arc<LocalNode>,
-    reception: Mutex<Reception>,
+    reception: Mutex<RequestHandler>,
     /// One permit for each REGISTER that is being committed.
-    pub(crate) turns: Semaphore,
+    pub(crate) register_permits: Semaphore,
 }
 
 impl Admission {
-    pub(crate) fn new(node: Arc<LocalNode>, terms: Terms) -> Admission {
-        let turns = Semaphore::new(terms.intake.in_flight_max);
-        Admission { reception: Mutex::new(Reception::new(terms, node.cluster.now())), node, turns }
+    pub(crate) fn new(node: Arc<LocalNode>, terms: HandlerConfig) -> Admission {
+        let register_permits = Semaphore::new(terms.pacer_limits.in_flight_max);
+        Admission {
+            reception: Mutex::new(RequestHandler::new(terms, node.cluster.now())),
+            node,
+            register_permits,
+        }
     }
 
     /// Runs `act` on the machine and returns its outputs, which the caller must execute. A poisoned lock is safe to
     /// use, because each change is atomic.
-    pub(crate) fn receive<T>(&self, act: impl FnOnce(&mut Reception) -> T) -> (T, Vec<requests::Output>) {
+    pub(crate) fn with_machine<T>(
+        &self,
+        act: impl FnOnce(&mut RequestHandler) -> T,
+    ) -> (T, Vec<requests::Output>) {
         let mut reception = self.reception.lock().unwrap_or_else(PoisonError::into_inner);
-        let done = act(&mut reception);
-        (done, std::iter::from_fn(|| reception.poll_output()).collect())
+        let result = act(&mut reception);
+        (result, std::iter::from_fn(|| reception.poll_output()).collect())
     }
 
     /// Whether REGISTERs that need a Raft commit were recently refused because of overload.
-    pub(crate) fn is_log_short(&self) -> bool {
+    pub(crate) fn is_register_overloaded(&self) -> bool {
         let now_ms = self.node.now().steady_ms;
-        self.receive(|reception| reception.intake.is_short(now_ms)).0
+        self.with_machine(|reception| reception.pacer.is_overloaded(now_ms)).0
     }
 }

@@ -9,15 +9,15 @@ const MAX: usize = 200_000;
 
 /// The set of authenticated source addresses.
 #[derive(Default)]
-pub(crate) struct Hosts(RwLock<HashSet<IpAddr>>);
+pub(crate) struct AuthenticatedHosts(RwLock<HashSet<IpAddr>>);
 
-impl Hosts {
-    pub(crate) fn knows(&self, host: IpAddr) -> bool {
+impl AuthenticatedHosts {
+    pub(crate) fn contains(&self, host: IpAddr) -> bool {
         self.0.read().unwrap_or_else(PoisonError::into_inner).contains(&host)
     }
 
-    pub(crate) fn proved(&self, host: IpAddr) {
-        if self.knows(host) {
+    pub(crate) fn insert(&self, host: IpAddr) {
+        if self.contains(host) {
             return;
         }
         let mut hosts = self.0.write().unwrap_or_else(PoisonError::into_inner);

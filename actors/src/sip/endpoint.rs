@@ -15,24 +15,24 @@ use tandem_switching::endpoint::dialog::{DialogId, Event};
 use tandem_switching::endpoint::{Endpoint, Input, Output, Request};
 use tandem_switching::registrar::{nat_keepalive, registration};
 use tandem_switching::requests::task::WriteCdr;
-use tandem_switching::requests::{self, Joins, NewCall};
+use tandem_switching::requests::{self, JoinRequest, NewCall};
 
 use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
 use crate::media::{ends, open_end};
-use crate::metric::counted;
+use crate::metric::increment_counter;
 use crate::node::random;
-use crate::peers::messages::{Tell, encode};
+use crate::peers::messages::{CallPeerMessage, encode};
 use crate::presence::instant_messages;
-use crate::presence::subscriptions::{self, Watches};
+use crate::presence::subscriptions::{self, Subscriptions};
 use crate::registrations::Registrations;
 use crate::sip::admission::Admission;
 use crate::sip::client::Client;
-use crate::sip::mailboxes::Order;
+use crate::sip::mailboxes::EndpointCommand;
 use crate::sip::tasks::{self, Tasks};
 use crate::supervision::timer::Alarm;
-use crate::trunks::options_pings::Pings;
-use crate::trunks::registration::SignUps;
+use crate::trunks::options_pings::TrunkPings;
+use crate::trunks::registration::TrunkRegistrations;
 
 /// The services that receive an endpoint's outputs.
 pub(crate) struct Dispatch {
@@ -41,64 +41,64 @@ pub(crate) struct Dispatch {
     pub(crate) calls: Arc<Calls>,
     pub(crate) registrations: Arc<Registrations>,
     pub(crate) tasks: Arc<Tasks>,
-    pub(crate) watches: Arc<Watches>,
-    pub(crate) pings: Arc<Pings>,
-    pub(crate) sign_ups: Arc<SignUps>,
+    pub(crate) subscriptions: Arc<Subscriptions>,
+    pub(crate) pings: Arc<TrunkPings>,
+    pub(crate) trunk_registrations: Arc<TrunkRegistrations>,
 }
 
 pub(crate) struct EndpointActor;
 
 /// The state of an endpoint actor.
-pub(crate) struct Serving {
+pub(crate) struct EndpointState {
     dispatch: Arc<Dispatch>,
     /// This endpoint's index on the node.
-    nth: usize,
+    index: usize,
     endpoint: Endpoint,
     alarm: Alarm,
 }
 
 impl Actor for EndpointActor {
-    type Msg = Order;
-    type State = Serving;
+    type Msg = EndpointCommand;
+    type State = EndpointState;
     type Arguments = (Arc<Dispatch>, usize);
 
     async fn pre_start(
         &self,
-        myself: ActorRef<Order>,
-        (dispatch, nth): Self::Arguments,
-    ) -> Result<Serving, ActorProcessingErr> {
-        dispatch.client.endpoints.begins(nth, myself.clone());
+        myself: ActorRef<EndpointCommand>,
+        (dispatch, index): Self::Arguments,
+    ) -> Result<EndpointState, ActorProcessingErr> {
+        dispatch.client.endpoints.register(index, myself.clone());
         let product = dispatch.client.product.clone();
         let endpoint = Endpoint::new(product, random(), dispatch.client.endpoints.len());
-        let alarm = Alarm::new(move || drop(myself.cast(Order::Timer)));
-        Ok(Serving { dispatch, nth, endpoint, alarm })
+        let alarm = Alarm::new(move || drop(myself.cast(EndpointCommand::Timer)));
+        Ok(EndpointState { dispatch, index, endpoint, alarm })
     }
 
     async fn handle(
         &self,
-        _: ActorRef<Order>,
-        order: Order,
-        serving: &mut Serving,
+        _: ActorRef<EndpointCommand>,
+        command: EndpointCommand,
+        state: &mut EndpointState,
     ) -> Result<(), ActorProcessingErr> {
-        serving.obey(order);
-        serving.arm();
+        state.execute(command);
+        state.arm_timer();
         Ok(())
     }
 }
 
-impl Serving {
-    fn obey(&mut self, order: Order) {
-        match order {
-            Order::Message(input) => {
-                self.dispatch.client.endpoints.taken(self.nth);
+impl EndpointState {
+    fn execute(&mut self, command: EndpointCommand) {
+        match command {
+            EndpointCommand::Message(input) => {
+                self.dispatch.client.endpoints.on_dequeued(self.index);
                 self.input(input);
             }
-            Order::Input(input) => self.input(input),
-            Order::Closed(closed) => self.input(Input::FlowLost { flow: closed.flow.clone() }),
-            Order::Timer => {
+            EndpointCommand::Input(input) => self.input(input),
+            EndpointCommand::Closed(closed) => self.input(Input::FlowLost { flow: closed.flow.clone() }),
+            EndpointCommand::Timer => {
                 self.alarm.clear();
                 let view = self.dispatch.client.node.cluster.view();
-                self.endpoint.handle_timeout(&self.dispatch.client.env.known(&view));
+                self.endpoint.handle_timeout(&self.dispatch.client.env.context(&view));
             }
         }
         while let Some(output) = self.endpoint.poll_output() {
@@ -109,7 +109,7 @@ impl Serving {
     /// Feeds an input to the machine. The caller executes the outputs.
     fn input(&mut self, input: Input) {
         let view = self.dispatch.client.node.cluster.view();
-        self.endpoint.handle_input(&self.dispatch.client.env.known(&view), input);
+        self.endpoint.handle_input(&self.dispatch.client.env.context(&view), input);
     }
 
     fn carry_out(&mut self, output: Output) {
@@ -119,28 +119,28 @@ impl Serving {
                     self.input(Input::FlowLost { flow });
                 }
             }
-            Output::PassOn { owner, flow, message } => {
-                let tell = Tell::Received { flow, bytes: message.bytes().to_vec() };
-                if let Err(error) = self.dispatch.client.node.cluster.tell_peer(owner, encode(&tell)) {
+            Output::Forward { owner, flow, message } => {
+                let tell = CallPeerMessage::Received { flow, bytes: message.bytes().to_vec() };
+                if let Err(error) = self.dispatch.client.node.cluster.send_to_peer(owner, encode(&tell)) {
                     tracing::debug!(%error, %owner, "cannot relay a SIP message to the call's owner");
                 }
             }
-            Output::Tell { dialog, event } => self.tell(dialog, event),
-            Output::New(request) => self.receive(request),
-            Output::Leased(epoch) => self.leased(epoch),
+            Output::Deliver { dialog, event } => self.deliver_to_dialog(dialog, event),
+            Output::New(request) => self.on_new_request(request),
+            Output::NewLease(epoch) => self.on_new_lease(epoch),
             Output::Stray(message) => {
-                let asked = nat_keepalive::token_of(&message)
-                    .and_then(|token| self.dispatch.registrations.questions.end(token));
-                match asked.and_then(|id| self.dispatch.registrations.find_registration(&id)) {
-                    Some(slot) => drop(slot.send(registration::Input::Heard)),
+                let pinged = nat_keepalive::token_of(&message)
+                    .and_then(|token| self.dispatch.registrations.pings.end(token));
+                match pinged.and_then(|id| self.dispatch.registrations.find_registration(&id)) {
+                    Some(slot) => drop(slot.send(registration::Input::PingAnswered)),
                     None => metrics::counter!("tandem_sip_stray_responses_total").increment(1),
                 }
             }
-            Output::Count(count) => counted(count),
+            Output::Count(count) => increment_counter(count),
         }
     }
 
-    fn tell(&mut self, dialog: DialogId, event: Event) {
+    fn deliver_to_dialog(&mut self, dialog: DialogId, event: Event) {
         let request = match &event {
             Event::Request { key, message, flow } => Some((key.clone(), message.clone(), flow.clone())),
             _ => None,
@@ -148,41 +148,41 @@ impl Serving {
         let owner = self.dispatch.client.env.dialogs.owner(dialog);
         if let (Event::Response(answer), None) = (&event, &owner) {
             return match answer.method() {
-                Method::Notify => subscriptions::answered(&self.dispatch.watches, answer),
-                Method::Message => instant_messages::answered(&self.dispatch.client, answer),
-                Method::Register => self.dispatch.sign_ups.answered(dialog, answer),
-                Method::Options => self.dispatch.pings.answered(dialog),
+                Method::Notify => subscriptions::on_response(&self.dispatch.subscriptions, answer),
+                Method::Message => instant_messages::on_response(&self.dispatch.client, answer),
+                Method::Register => self.dispatch.trunk_registrations.on_response(dialog, answer),
+                Method::Options => self.dispatch.pings.on_response(dialog),
                 _ => {}
             };
         }
-        let is_taken = owner.is_some_and(|owner| owner.tell(dialog, event).is_ok());
-        if let Some((key, message, flow)) = request.filter(|_| !is_taken) {
-            self.input(Input::NotTaken { key, message, flow });
+        let is_delivered = owner.is_some_and(|owner| owner.deliver(dialog, event).is_ok());
+        if let Some((key, message, flow)) = request.filter(|_| !is_delivered) {
+            self.input(Input::Undelivered { key, message, flow });
         }
     }
 
-    fn leased(&self, epoch: NodeEpoch) {
+    fn on_new_lease(&self, epoch: NodeEpoch) {
         for slot in
             self.dispatch.calls.registry.ids().into_iter().filter_map(|id| self.dispatch.calls.call(id))
         {
-            let _ = slot.send(call::Input::Leased { epoch });
+            let _ = slot.send(call::Input::NewLease { epoch });
         }
     }
 
     // ---- out-of-dialog requests ----
 
-    fn receive(&mut self, request: Request) {
+    fn on_new_request(&mut self, request: Request) {
         let view = self.dispatch.client.node.cluster.view();
-        let known = self.dispatch.client.env.known(&view);
-        let (_, outputs) = self.dispatch.admission.receive(|reception| reception.receive(&known, request));
-        outputs.into_iter().for_each(|output| self.attend_to(output));
+        let ctx = self.dispatch.client.env.context(&view);
+        let (_, outputs) = self.dispatch.admission.with_machine(|reception| reception.receive(&ctx, request));
+        outputs.into_iter().for_each(|output| self.execute_request_output(output));
     }
 
-    fn attend_to(&mut self, output: requests::Output) {
+    fn execute_request_output(&mut self, output: requests::Output) {
         match output {
             requests::Output::Answer(request, answer) => self.input(Input::Answer { request, answer }),
-            requests::Output::Begin(new) => self.begin(*new),
-            requests::Output::Join(joins) => self.join(*joins),
+            requests::Output::Begin(new) => self.start_call(*new),
+            requests::Output::Join(joins) => self.join_call(*joins),
             requests::Output::Refused(refused) => {
                 tracing::info!(
                     call = %refused.id, tenant = %refused.tenant, from = %refused.from.number,
@@ -191,42 +191,44 @@ impl Serving {
                 let view = self.dispatch.client.node.cluster.view();
                 tasks::run(
                     &self.dispatch.tasks,
-                    Box::new(WriteCdr::of_refused(&self.dispatch.client.env.known(&view), *refused)),
+                    Box::new(WriteCdr::of_refused(&self.dispatch.client.env.context(&view), *refused)),
                 );
             }
-            requests::Output::Enlist(errand) => tasks::enlist(&self.dispatch.tasks, errand),
-            requests::Output::Refreshed(id, seconds) => self.dispatch.registrations.refreshed(&id, seconds),
+            requests::Output::QueueTask(task) => tasks::enqueue(&self.dispatch.tasks, task),
+            requests::Output::Refreshed(id, seconds) => {
+                self.dispatch.registrations.on_refreshed(&id, seconds)
+            }
             requests::Output::Propose(command) => {
-                tell_refused(&command);
+                log_failed_registrations(&command);
                 let dispatch = Arc::clone(&self.dispatch);
                 tokio::spawn(async move { dispatch.client.node.propose(*command).await });
             }
             requests::Output::Drop(request) => self.input(Input::Drop(request)),
-            requests::Output::Count(count) => counted(count),
+            requests::Output::Count(count) => increment_counter(count),
         }
     }
 
-    fn begin(&mut self, new: NewCall) {
+    fn start_call(&mut self, new: NewCall) {
         tracing::info!(
             call = %new.id, tenant = %new.user.tenant, from = %new.user.party.number,
             to = %new.route.to.number, targets = new.route.targets.len(), "new call"
         );
-        self.dispatch.client.sockets.proved(&new.request.flow);
+        self.dispatch.client.sockets.mark_authenticated(&new.request.flow);
         let session = self.dispatch.calls.media.engine.open(new.ends()).ok();
         if session.is_none() {
             metrics::counter!("tandem_rtp_ports_exhausted_total").increment(1);
         }
         let key = new.request.key.clone();
         let view = self.dispatch.client.node.cluster.view();
-        let (known, media) =
-            (self.dispatch.client.env.known(&view), session.as_ref().map(ends).unwrap_or_default());
+        let (ctx, media) =
+            (self.dispatch.client.env.context(&view), session.as_ref().map(ends).unwrap_or_default());
         let (call, outputs) =
-            self.dispatch.admission.receive(|reception| reception.begin(&known, new, &media));
-        outputs.into_iter().for_each(|output| self.attend_to(output));
+            self.dispatch.admission.with_machine(|reception| reception.begin(&ctx, new, &media));
+        outputs.into_iter().for_each(|output| self.execute_request_output(output));
         match (call, session) {
             (Some(call), Some(session)) => {
                 if let Some(dialog) = call.dialogs().next() {
-                    self.endpoint.begins(key, dialog);
+                    self.endpoint.link_invite(key, dialog);
                 }
                 let ports = CallPorts::new(Arc::clone(&self.dispatch.calls), &call, session);
                 self.dispatch.calls.start_call(call, ports);
@@ -237,34 +239,35 @@ impl Serving {
 
     /// Adds a phone to an existing call, as in a pickup. The new leg's dialog is registered before the call is
     /// notified.
-    fn join(&mut self, joins: Joins) {
+    fn join_call(&mut self, joins: JoinRequest) {
         let (dispatch, call) = (Arc::clone(&self.dispatch), joins.call);
         tracing::info!(%call, by = %joins.user.party.number, "another phone is picking up the call");
         let member = dispatch.calls.registry.get(&call);
         let media = member.as_ref().and_then(|member| open_end(&member.ports.media));
         let view = dispatch.client.node.cluster.view();
-        let known = dispatch.client.env.known(&view);
-        let (joiner, outputs) = dispatch.admission.receive(|reception| reception.join(&known, joins, media));
-        outputs.into_iter().for_each(|output| self.attend_to(output));
+        let ctx = dispatch.client.env.context(&view);
+        let (joiner, outputs) =
+            dispatch.admission.with_machine(|reception| reception.join(&ctx, joins, media));
+        outputs.into_iter().for_each(|output| self.execute_request_output(output));
         if let Some((joiner, member)) = joiner.zip(member) {
             let dialog = joiner.leg.into();
-            dispatch.client.sockets.trace.call(call, [dialog].into());
+            dispatch.client.sockets.trace.link_legs(call, [dialog].into());
             dispatch.client.env.dialogs.insert(vec![dialog], &member.slot);
-            member.slot.answer(call::Input::Joined(Box::new(joiner)));
+            member.slot.answer(call::Input::Pickup(Box::new(joiner)));
         }
     }
 
     // ---- timer ----
 
-    fn arm(&mut self) {
+    fn arm_timer(&mut self) {
         let now_ms = self.dispatch.client.node.now().steady_ms;
         let Some(deadline_ms) = self.endpoint.poll_timeout(now_ms) else { return };
         self.alarm.set_at_latest(now_ms, deadline_ms.max(now_ms + 1).next_multiple_of(TIMER_GRAIN_MS));
     }
 }
 
-fn tell_refused(command: &Command) {
-    let Command::Refused { phones, .. } = command else { return };
+fn log_failed_registrations(command: &Command) {
+    let Command::ReportAuthFailures { phones, .. } = command else { return };
     for phone in phones {
         tracing::warn!(
             user = phone.user, from = %phone.from, why = ?phone.why, user_agent = phone.user_agent,

@@ -5,7 +5,9 @@
 use std::sync::Arc;
 
 use tandem_cluster::{Cluster, Lease};
-use tandem_switching::failover::authority::{Asked, asked, is_outdated, may_be_said_without};
+use tandem_switching::failover::authority::{
+    RequestOrigin, is_outdated, may_send_while_fenced, request_origin,
+};
 use tandem_transport::sip::{Gate, Path};
 
 use crate::sip::dialogs::Dialogs;
@@ -22,12 +24,12 @@ impl Authority {
         Authority { lease: cluster.lease(), cluster: cluster.clone(), dialogs }
     }
 
-    fn may_ask(&self, asked: &Asked) -> bool {
-        !is_outdated(&self.cluster.view(), asked) && !self.is_held_back(asked)
+    fn may_send_request(&self, request: &RequestOrigin) -> bool {
+        !is_outdated(&self.cluster.view(), request) && !self.is_held_back(request)
     }
 
-    fn is_held_back(&self, asked: &Asked) -> bool {
-        self.dialogs.owner(asked.leg.into()).is_some_and(|owner| owner.holds_back(asked))
+    fn is_held_back(&self, request: &RequestOrigin) -> bool {
+        self.dialogs.owner(request.leg.into()).is_some_and(|owner| owner.holds_back(request))
     }
 }
 
@@ -40,8 +42,8 @@ impl std::fmt::Debug for Authority {
 impl Gate for Authority {
     fn may_send(&self, _: &Path, message: &[u8]) -> bool {
         match self.lease.holds() {
-            true => asked(message).is_none_or(|asked| self.may_ask(&asked)),
-            false => may_be_said_without(message),
+            true => request_origin(message).is_none_or(|request| self.may_send_request(&request)),
+            false => may_send_while_fenced(message),
         }
     }
 

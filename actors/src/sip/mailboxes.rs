@@ -11,98 +11,103 @@ use tandem_state::Flow;
 use tandem_switching::endpoint::Input;
 
 /// The capacity of all mailboxes together. Further messages are dropped, like packets on a congested link.
-const WAITING_MAX: u64 = 20_000;
+const QUEUED_MAX: u64 = 20_000;
 /// The queue depth above which messages from unauthenticated sources are dropped.
-const STRANGERS_MAX: u64 = 5_000;
+const UNAUTHENTICATED_MAX: u64 = 5_000;
 
 /// The handles of all endpoint actors.
 pub(crate) struct Endpoints {
-    doors: Vec<Door>,
+    mailboxes: Vec<EndpointMailbox>,
     /// Randomly keyed, so that an attacker cannot choose Call-IDs that overload one endpoint.
     hasher: RandomState,
 }
 
 /// One endpoint's actor and queue depth.
 #[derive(Default)]
-struct Door {
-    actor: RwLock<Option<ActorRef<Order>>>,
-    waiting: AtomicU64,
+struct EndpointMailbox {
+    actor: RwLock<Option<ActorRef<EndpointCommand>>>,
+    queued: AtomicU64,
 }
 
 impl Endpoints {
     pub(crate) fn new() -> Self {
         let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
-        Endpoints { doors: (0..cores).map(|_| Door::default()).collect(), hasher: RandomState::new() }
+        Endpoints {
+            mailboxes: (0..cores).map(|_| EndpointMailbox::default()).collect(),
+            hasher: RandomState::new(),
+        }
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.doors.len()
+        self.mailboxes.len()
     }
 
     /// Registers a started endpoint. Messages that were queued for its predecessor are lost.
-    pub(crate) fn begins(&self, nth: usize, actor: ActorRef<Order>) {
-        let Some(door) = self.doors.get(nth) else { return };
-        door.waiting.store(0, Ordering::Relaxed);
-        *door.actor.write().unwrap_or_else(PoisonError::into_inner) = Some(actor);
+    pub(crate) fn register(&self, index: usize, actor: ActorRef<EndpointCommand>) {
+        let Some(mailbox) = self.mailboxes.get(index) else { return };
+        mailbox.queued.store(0, Ordering::Relaxed);
+        *mailbox.actor.write().unwrap_or_else(PoisonError::into_inner) = Some(actor);
     }
 
     /// Records that an endpoint took a SIP message from its queue.
-    pub(crate) fn taken(&self, nth: usize) {
-        if let Some(door) = self.doors.get(nth) {
-            door.waiting.fetch_sub(1, Ordering::Relaxed);
+    pub(crate) fn on_dequeued(&self, index: usize) {
+        if let Some(mailbox) = self.mailboxes.get(index) {
+            mailbox.queued.fetch_sub(1, Ordering::Relaxed);
         }
     }
 
     /// The number of queued SIP messages.
-    pub(crate) fn waiting(&self) -> u64 {
-        self.doors.iter().map(|door| door.waiting.load(Ordering::Relaxed)).sum()
+    pub(crate) fn queued(&self) -> u64 {
+        self.mailboxes.iter().map(|mailbox| mailbox.queued.load(Ordering::Relaxed)).sum()
     }
 
     /// Sends an input to the endpoint for its Call-ID, or to all endpoints if it has none. An input for an endpoint
     /// that is restarting is lost, as on a lossy network.
-    pub(crate) fn tell(&self, input: Input) {
-        match input.call_id().map(|call_id| self.door(call_id)) {
-            Some(door) => door.cast(Order::Input(input)),
-            None => self.doors.iter().for_each(|door| door.cast(Order::Input(input.clone()))),
+    pub(crate) fn send(&self, input: Input) {
+        match input.call_id().map(|call_id| self.mailbox(call_id)) {
+            Some(mailbox) => mailbox.cast(EndpointCommand::Input(input)),
+            None => {
+                self.mailboxes.iter().for_each(|mailbox| mailbox.cast(EndpointCommand::Input(input.clone())))
+            }
         }
     }
 
     /// Queues a received SIP message, or drops it if the queue is full. Authenticated sources have a higher limit.
-    pub(crate) fn receive(&self, input: Input, is_known: bool) {
-        let door = self.door(input.call_id().unwrap_or_default());
-        let places = if is_known { WAITING_MAX } else { STRANGERS_MAX };
-        if door.waiting.fetch_add(1, Ordering::Relaxed) >= places / self.doors.len() as u64 {
-            door.waiting.fetch_sub(1, Ordering::Relaxed);
+    pub(crate) fn receive(&self, input: Input, is_authenticated: bool) {
+        let mailbox = self.mailbox(input.call_id().unwrap_or_default());
+        let limit = if is_authenticated { QUEUED_MAX } else { UNAUTHENTICATED_MAX };
+        if mailbox.queued.fetch_add(1, Ordering::Relaxed) >= limit / self.mailboxes.len() as u64 {
+            mailbox.queued.fetch_sub(1, Ordering::Relaxed);
             return metrics::counter!("tandem_sip_overload_total").increment(1);
         }
-        door.cast(Order::Message(input));
+        mailbox.cast(EndpointCommand::Message(input));
     }
 
     /// A connection of this node closed. `on_drop` runs once every endpoint has seen that.
-    pub(crate) fn closed(&self, flow: Flow, on_drop: impl Fn(&Flow) + Send + Sync + 'static) {
+    pub(crate) fn on_connection_closed(&self, flow: Flow, on_drop: impl Fn(&Flow) + Send + Sync + 'static) {
         let closed = Arc::new(Closed { on_drop: Box::new(on_drop), flow });
-        self.doors.iter().for_each(|door| door.cast(Order::Closed(Arc::clone(&closed))));
+        self.mailboxes.iter().for_each(|mailbox| mailbox.cast(EndpointCommand::Closed(Arc::clone(&closed))));
     }
 
     #[expect(
         clippy::indexing_slicing,
         reason = "the index is a remainder of the length, which is at least 1"
     )]
-    fn door(&self, call_id: &str) -> &Door {
-        &self.doors[self.hasher.hash_one(call_id) as usize % self.doors.len()]
+    fn mailbox(&self, call_id: &str) -> &EndpointMailbox {
+        &self.mailboxes[self.hasher.hash_one(call_id) as usize % self.mailboxes.len()]
     }
 }
 
-impl Door {
-    fn cast(&self, order: Order) {
+impl EndpointMailbox {
+    fn cast(&self, command: EndpointCommand) {
         if let Some(actor) = self.actor.read().unwrap_or_else(PoisonError::into_inner).as_ref() {
-            let _ = actor.cast(order);
+            let _ = actor.cast(command);
         }
     }
 }
 
 /// A message to an endpoint actor.
-pub(crate) enum Order {
+pub(crate) enum EndpointCommand {
     /// A received SIP message, which counts towards the queue limit.
     Message(Input),
     /// Any other input for the machine.

@@ -14,20 +14,20 @@ use crate::sip::client::Client;
 
 /// Parses a message and queues it for its endpoint.
 pub(crate) fn incoming(client: &Client, flow: Flow, bytes: Bytes) {
-    let is_known = client.sockets.hosts.knows(flow.remote.ip());
+    let is_authenticated = client.sockets.authenticated_hosts.contains(flow.remote.ip());
     let input = match Message::parse(bytes.clone()) {
         Ok(message) => Input::Received { flow, message },
         Err(error) => {
             tracing::debug!(%error, remote = %flow.remote, "not a SIP message");
-            Input::Unreadable { flow, bytes, error }
+            Input::Malformed { flow, bytes, error }
         }
     };
-    client.endpoints.receive(input, is_known);
+    client.endpoints.receive(input, is_authenticated);
 }
 
 /// Passes received messages to the endpoints until the sockets close. The receiver survives a panic, so only the
 /// message that caused it is lost.
-pub(crate) async fn pump(
+pub(crate) async fn receive_loop(
     client: Client,
     registrations: Arc<Registrations>,
     sockets: Arc<Mutex<mpsc::Receiver<Incoming>>>,
@@ -37,14 +37,14 @@ pub(crate) async fn pump(
         match arrived {
             Incoming::Message { path, bytes } => {
                 let flow = client.sockets.flow(&path);
-                client.sockets.trace.passed(client.node.cluster.now(), false, &flow, &bytes);
+                client.sockets.trace.capture(client.node.cluster.now(), false, &flow, &bytes);
                 incoming(&client, flow, bytes);
             }
             Incoming::Closed { path, .. } => {
                 let registrations = Arc::clone(&registrations);
-                client
-                    .endpoints
-                    .closed(client.sockets.flow(&path), move |flow| registrations.connection_closed(flow));
+                client.endpoints.on_connection_closed(client.sockets.flow(&path), move |flow| {
+                    registrations.on_connection_closed(flow)
+                });
             }
         }
     }

@@ -13,7 +13,7 @@ use crate::node::LocalNode;
 
 /// The service addresses of one node.
 #[derive(Debug, Clone, Default)]
-pub struct Service {
+pub struct ServiceAddresses {
     /// The addresses in this node's own configuration.
     pub(crate) own: Vec<IpAddr>,
     /// The addresses that should be on the interface, for the task that adds them.
@@ -22,75 +22,75 @@ pub struct Service {
     pub(crate) ready: watch::Sender<Vec<IpAddr>>,
 }
 
-impl Service {
+impl ServiceAddresses {
     /// For a node that is configured with these addresses.
-    pub fn of(own: Vec<IpAddr>) -> Service {
-        Service { own, ..Service::default() }
+    pub fn new(own: Vec<IpAddr>) -> ServiceAddresses {
+        ServiceAddresses { own, ..ServiceAddresses::default() }
     }
 }
 
 /// The time to wait for an address to appear on the interface. After that, messages sent from it are lost until it
 /// appears.
-const ARRIVES: Duration = Duration::from_millis(300);
+const ADDRESS_TIMEOUT: Duration = Duration::from_millis(300);
 /// The interval between checks for the address. It is short because the audio of calls waits for it.
-const LOOK: Duration = Duration::from_millis(1);
-/// The interval between checks whether `ServePhones` must be proposed.
-const AGAIN: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
+/// The interval between checks whether `ServeSip` must be proposed.
+const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Listens on exactly the service addresses that the Raft log assigns to this node.
-pub(crate) async fn follow(node: &LocalNode, transport: &SipTransport, service: &Service) {
+pub(crate) async fn sync(node: &LocalNode, transport: &SipTransport, service: &ServiceAddresses) {
     let view = node.cluster.view();
-    let held = view.nodes.service_addresses.iter().filter(|(_, known)| known.holder == node.id);
+    let held = view.nodes.service_addresses.iter().filter(|(_, record)| record.holder == node.id);
     let held: Vec<IpAddr> = held.map(|(address, _)| *address).collect();
     if *service.wanted.borrow() == held {
         return;
     }
     tracing::info!(?held, "the service addresses of this node changed");
-    transport.hold(&held);
+    transport.set_service_addresses(&held);
     service.wanted.send_replace(held.clone());
-    let until = Instant::now() + ARRIVES;
-    while !held.iter().all(|address| is_here(*address)) {
+    let until = Instant::now() + ADDRESS_TIMEOUT;
+    while !held.iter().all(|address| is_local(*address)) {
         if Instant::now() > until {
             tracing::warn!(?held, "a service address is not on an interface yet");
             break;
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     service.ready.send_replace(held);
 }
 
 /// Whether a socket can bind to the address.
-pub(crate) fn is_here(address: IpAddr) -> bool {
+pub(crate) fn is_local(address: IpAddr) -> bool {
     UdpSocket::bind(SocketAddr::new(address, 0)).is_ok()
 }
 
 /// Waits until this node can send from an address, which may have only just been assigned to it.
-pub(crate) async fn is_ready(service: &Service, address: IpAddr) -> bool {
+pub(crate) async fn wait_until_ready(service: &ServiceAddresses, address: IpAddr) -> bool {
     let mut ready = service.ready.subscribe();
-    let there = ready.wait_for(|ready| ready.contains(&address));
-    matches!(tokio::time::timeout(ARRIVES, there).await, Ok(Ok(_)))
+    let appeared = ready.wait_for(|ready| ready.contains(&address));
+    matches!(tokio::time::timeout(ADDRESS_TIMEOUT, appeared).await, Ok(Ok(_)))
 }
 
 /// Announces once per lease that this node's sockets are open, which returns its own service addresses to it.
-pub(crate) async fn serve(node: Arc<LocalNode>, service: Service) {
-    let mut said = None;
+pub(crate) async fn serve(node: Arc<LocalNode>, service: ServiceAddresses) {
+    let mut announced = None;
     loop {
         let epoch = node.cluster.lease().epoch().filter(|_| node.lease.holds());
-        if let Some(node_epoch) = epoch.filter(|epoch| said != Some(*epoch)) {
+        if let Some(node_epoch) = epoch.filter(|epoch| announced != Some(*epoch)) {
             let addresses = service.own.clone();
-            match node.propose(Command::ServePhones { node_epoch, addresses }).await {
-                Some(Ok(_)) => said = epoch,
+            match node.propose(Command::ServeSip { node_epoch, addresses }).await {
+                Some(Ok(_)) => announced = epoch,
                 // `NotInForce` lasts until the last node of an older release is upgraded.
                 Some(Err(Refusal::NotInForce { .. })) | None => {}
                 Some(Err(error @ Refusal::Taken { .. })) => {
                     tracing::error!(%error, "cannot claim the service address; check [service] in the config");
-                    said = epoch;
+                    announced = epoch;
                 }
                 Some(Err(error)) => {
                     tracing::debug!(%error, "the announcement that SIP is served was refused")
                 }
             }
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(ANNOUNCE_INTERVAL).await;
     }
 }

@@ -6,42 +6,42 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use tandem_state::Flow;
-use tandem_switching::failover::authority::may_be_said_without;
-use tandem_switching::routing::Here;
+use tandem_switching::failover::authority::may_send_while_fenced;
+use tandem_switching::routing::ThisNode;
 use tandem_transport::sip::{Path, SendError, SipTransport, Transport};
 
 use crate::node::LocalNode;
-use crate::peers::messages::{Tell, encode};
-use crate::sip::authenticated_hosts::Hosts;
+use crate::peers::messages::{CallPeerMessage, encode};
+use crate::sip::authenticated_hosts::AuthenticatedHosts;
 use crate::sip::flow::{flow, path};
-use crate::sip::service_addresses::{self, Service};
+use crate::sip::service_addresses::{self, ServiceAddresses};
 use crate::sip::trace::Trace;
 
 pub(crate) struct Sockets {
     node: Arc<LocalNode>,
     pub(crate) transport: SipTransport,
-    pub(crate) service: Service,
-    pub(crate) hosts: Hosts,
+    pub(crate) service: ServiceAddresses,
+    pub(crate) authenticated_hosts: AuthenticatedHosts,
     pub(crate) trace: Trace,
     /// This node's UDP addresses, the service addresses first.
-    here: Here,
+    here: ThisNode,
     /// The same without the service addresses.
-    here_unserved: Here,
+    here_unserved: ThisNode,
 }
 
 impl Sockets {
-    pub(crate) fn new(node: Arc<LocalNode>, transport: SipTransport, service: Service) -> Sockets {
+    pub(crate) fn new(node: Arc<LocalNode>, transport: SipTransport, service: ServiceAddresses) -> Sockets {
         let locals = transport.locals(Transport::Udp).to_vec();
         let ports: BTreeSet<u16> = locals.iter().map(SocketAddr::port).collect();
         let served =
             service.own.iter().flat_map(|address| ports.iter().map(|port| SocketAddr::new(*address, *port)));
-        let here = Here { node: node.id, udp: served.chain(locals.iter().copied()).collect() };
-        let here_unserved = Here { node: node.id, udp: locals };
+        let here = ThisNode { node: node.id, udp: served.chain(locals.iter().copied()).collect() };
+        let here_unserved = ThisNode { node: node.id, udp: locals };
         Sockets {
             node,
             transport,
             service,
-            hosts: Hosts::default(),
+            authenticated_hosts: AuthenticatedHosts::default(),
             trace: Trace::default(),
             here,
             here_unserved,
@@ -50,9 +50,9 @@ impl Sockets {
 
     /// The addresses that new requests leave from. Without a lease no other node relays for this one, so an emergency
     /// call must leave from an address that is on this machine.
-    pub(crate) fn here(&self, holds_lease: bool) -> &Here {
+    pub(crate) fn here(&self, holds_lease: bool) -> &ThisNode {
         let is_served =
-            holds_lease || self.service.own.iter().all(|address| service_addresses::is_here(*address));
+            holds_lease || self.service.own.iter().all(|address| service_addresses::is_local(*address));
         if is_served { &self.here } else { &self.here_unserved }
     }
 
@@ -60,30 +60,34 @@ impl Sockets {
     pub(crate) fn send(&self, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
         let holder = self.node.cluster.view().holder_of(flow);
         if holder == self.node.id {
-            return self.send_here(flow, bytes);
+            return self.send_local(flow, bytes);
         }
-        if !self.node.lease.holds() && !may_be_said_without(&bytes) {
+        if !self.node.lease.holds() && !may_send_while_fenced(&bytes) {
             // The flow node would check only its own lease, so fence here.
             metrics::counter!("tandem_sip_fenced_total").increment(1);
             return Ok(());
         }
-        let tell = Tell::Send { flow: flow.clone(), bytes: bytes.to_vec(), under: self.node.lease.epoch() };
-        self.node.cluster.tell_peer(holder, encode(&tell)).map_err(|error| {
+        let message = CallPeerMessage::Send {
+            flow: flow.clone(),
+            bytes: bytes.to_vec(),
+            lease_epoch: self.node.lease.epoch(),
+        };
+        self.node.cluster.send_to_peer(holder, encode(&message)).map_err(|error| {
             tracing::debug!(%error, node = %holder, "cannot relay a SIP message to its flow node");
             SendFailed
         })
     }
 
     /// Marks the remote side of this flow as authenticated.
-    pub(crate) fn proved(&self, flow: &Flow) {
-        self.hosts.proved(flow.remote.ip());
+    pub(crate) fn mark_authenticated(&self, flow: &Flow) {
+        self.authenticated_hosts.insert(flow.remote.ip());
         if flow.node == self.node.id {
-            self.transport.vouch(&path(flow));
+            self.transport.mark_authenticated(&path(flow));
         }
     }
 
     /// Whether the flow currently uses this node's sockets.
-    pub(crate) fn has(&self, flow: &Flow) -> bool {
+    pub(crate) fn holds_flow(&self, flow: &Flow) -> bool {
         match self.node.cluster.view().nodes.service_addresses.contains_key(&flow.local.ip())
             && !flow.is_connection()
         {
@@ -102,10 +106,10 @@ impl Sockets {
     }
 
     /// Sends a message over a local flow.
-    pub(crate) fn send_here(&self, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
+    pub(crate) fn send_local(&self, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
         let sent = self.transport.send(&path(flow), bytes.clone());
         if sent.is_ok() {
-            self.trace.passed(self.node.cluster.now(), true, flow, &bytes);
+            self.trace.capture(self.node.cluster.now(), true, flow, &bytes);
         }
         if sent == Err(SendError::Fenced) {
             // The peer has not failed, so its transaction must not end.

@@ -15,7 +15,7 @@ use tandem_switching::endpoint::dialog::DialogId;
 use tokio::task::JoinSet;
 
 use crate::node::LocalNode;
-use crate::peers::messages::{Ask, Told, decode, encode};
+use crate::peers::messages::{CallPeerRequest, CallPeerResponse, decode, encode};
 
 /// The capacity of the buffer in bytes.
 const OCTETS_MAX: usize = 8 << 20;
@@ -24,11 +24,11 @@ const CALLS_MAX: usize = 5_000;
 /// The maximum number of messages that one node returns. The newest are kept.
 const SHOWN_MAX: usize = 400;
 /// The timeout for another node's response.
-const NODE_WAIT: Duration = Duration::from_secs(2);
+const NODE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A SIP message that a node sent or received.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Traced {
+pub struct TraceEntry {
     /// The time when it was sent or received.
     #[n(1)]
     pub at: ClusterTime,
@@ -48,7 +48,7 @@ pub struct Traced {
 
 /// Selects traced messages. A match on any field includes all legs of the same call.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
-pub struct Wanted {
+pub struct TraceFilter {
     /// A call.
     #[n(1)]
     pub call: Option<CallId>,
@@ -65,9 +65,9 @@ pub struct Wanted {
 
 /// One node's result for a [`TraceFilter`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
-pub(crate) struct Found {
+pub(crate) struct TraceResult {
     #[n(1)]
-    messages: Vec<Traced>,
+    messages: Vec<TraceEntry>,
     /// The Call-IDs of the matching dialogs, for querying the other nodes.
     #[n(2)]
     call_ids: Vec<String>,
@@ -75,17 +75,17 @@ pub(crate) struct Found {
 
 /// This node's trace buffer.
 #[derive(Default)]
-pub(crate) struct Trace(Mutex<Kept>);
+pub(crate) struct Trace(Mutex<TraceBuffer>);
 
 #[derive(Default)]
-struct Kept {
-    messages: VecDeque<Passed>,
+struct TraceBuffer {
+    messages: VecDeque<CapturedMessage>,
     octets: usize,
     calls: VecDeque<(CallId, BTreeSet<DialogId>)>,
 }
 
 #[derive(Clone)]
-struct Passed {
+struct CapturedMessage {
     at: ClusterTime,
     is_sent: bool,
     flow: Flow,
@@ -93,45 +93,45 @@ struct Passed {
 }
 
 impl Trace {
-    pub(crate) fn passed(&self, at: ClusterTime, is_sent: bool, flow: &Flow, bytes: &Bytes) {
-        let mut kept = self.lock();
-        kept.octets += bytes.len();
-        kept.messages.push_back(Passed { at, is_sent, flow: flow.clone(), bytes: bytes.clone() });
-        while kept.octets > OCTETS_MAX {
-            let Some(first) = kept.messages.pop_front() else { return };
-            kept.octets -= first.bytes.len();
+    pub(crate) fn capture(&self, at: ClusterTime, is_sent: bool, flow: &Flow, bytes: &Bytes) {
+        let mut buffer = self.lock();
+        buffer.octets += bytes.len();
+        buffer.messages.push_back(CapturedMessage { at, is_sent, flow: flow.clone(), bytes: bytes.clone() });
+        while buffer.octets > OCTETS_MAX {
+            let Some(first) = buffer.messages.pop_front() else { return };
+            buffer.octets -= first.bytes.len();
         }
     }
 
     /// Records that these dialogs are legs of one call.
-    pub(crate) fn call(&self, id: CallId, dialogs: BTreeSet<DialogId>) {
-        let mut kept = self.lock();
-        if kept.calls.len() >= CALLS_MAX {
-            kept.calls.pop_front();
+    pub(crate) fn link_legs(&self, id: CallId, dialogs: BTreeSet<DialogId>) {
+        let mut buffer = self.lock();
+        if buffer.calls.len() >= CALLS_MAX {
+            buffer.calls.pop_front();
         }
-        kept.calls.push_back((id, dialogs));
+        buffer.calls.push_back((id, dialogs));
     }
 
-    fn lock(&self) -> MutexGuard<'_, Kept> {
+    fn lock(&self) -> MutexGuard<'_, TraceBuffer> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn find(&self, node: NodeId, wanted: &Wanted) -> Found {
+    pub(crate) fn find(&self, node: NodeId, filter: &TraceFilter) -> TraceResult {
         let (messages, calls) = {
-            let kept = self.lock();
+            let buffer = self.lock();
             (
-                kept.messages.iter().cloned().collect::<Vec<Passed>>(),
-                kept.calls.iter().cloned().collect::<Vec<_>>(),
+                buffer.messages.iter().cloned().collect::<Vec<CapturedMessage>>(),
+                buffer.calls.iter().cloned().collect::<Vec<_>>(),
             )
         };
         let read =
             messages.iter().filter_map(|passed| Some((passed, Message::parse(passed.bytes.clone()).ok()?)));
-        let read: Vec<(&Passed, Message)> = read.collect();
-        let mut call_ids: BTreeSet<&str> = wanted.call_ids.iter().map(String::as_str).collect();
-        let seeds = read.iter().filter(|(passed, message)| is_wanted(wanted, passed, message));
+        let read: Vec<(&CapturedMessage, Message)> = read.collect();
+        let mut call_ids: BTreeSet<&str> = filter.call_ids.iter().map(String::as_str).collect();
+        let seeds = read.iter().filter(|(passed, message)| matches_filter(filter, passed, message));
         call_ids.extend(seeds.map(|(_, message)| message.call_id()));
         let mut legs: BTreeSet<DialogId> = BTreeSet::new();
-        let of_call = calls.iter().filter(|(id, _)| wanted.call == Some(*id));
+        let of_call = calls.iter().filter(|(id, _)| filter.call == Some(*id));
         legs.extend(of_call.flat_map(|(_, dialogs)| dialogs));
         loop {
             let before = (call_ids.len(), legs.len());
@@ -151,27 +151,27 @@ impl Trace {
             }
         }
         let shown = read.iter().rev().filter(|(_, message)| call_ids.contains(message.call_id()));
-        let shown = shown.take(SHOWN_MAX).map(|(passed, _)| Traced {
+        let shown = shown.take(SHOWN_MAX).map(|(passed, _)| TraceEntry {
             at: passed.at,
             node,
             is_sent: passed.is_sent,
             flow: passed.flow.clone(),
             text: masked(&String::from_utf8_lossy(&passed.bytes)),
         });
-        let mut messages: Vec<Traced> = shown.collect();
+        let mut messages: Vec<TraceEntry> = shown.collect();
         messages.reverse();
-        Found { messages, call_ids: call_ids.into_iter().map(str::to_owned).collect() }
+        TraceResult { messages, call_ids: call_ids.into_iter().map(str::to_owned).collect() }
     }
 }
 
-fn is_wanted(wanted: &Wanted, passed: &Passed, message: &Message) -> bool {
+fn matches_filter(filter: &TraceFilter, passed: &CapturedMessage, message: &Message) -> bool {
     let is_of = |uri: &str, number: &str| {
         Uri::parse(uri).ok().and_then(|uri| uri.number().map(|own| own == number)).unwrap_or(false)
     };
-    let number = wanted.number.as_deref();
+    let number = filter.number.as_deref();
     let by_number =
         number.is_some_and(|number| is_of(message.from().uri, number) || is_of(message.to().uri, number));
-    by_number || wanted.host.is_some_and(|host| passed.flow.remote.ip() == host)
+    by_number || filter.host.is_some_and(|host| passed.flow.remote.ip() == host)
 }
 
 /// The local dialog IDs in a message's From and To tags.
@@ -187,48 +187,49 @@ fn masked(text: &str) -> String {
             Some((head, _)) => &format!("{head}\r\n\r\n***"),
             None => text,
         };
-    const PROOF: &str = "response=\"";
-    let mut parts = text.split(PROOF);
+    const DIGEST_RESPONSE: &str = "response=\"";
+    let mut parts = text.split(DIGEST_RESPONSE);
     let first = parts.next().unwrap_or_default().to_owned();
     parts.fold(first, |shown, part| {
         let rest = part.split_once('"').map_or("", |(_, rest)| rest);
-        shown + PROOF + "***\"" + rest
+        shown + DIGEST_RESPONSE + "***\"" + rest
     })
 }
 
 /// Collects the matching messages from all nodes, in time order. Only a call's owner knows all its legs, so a second
 /// round queries the Call-IDs that the first round found.
-pub(crate) async fn trace(local: &Arc<LocalNode>, own: &Trace, mut wanted: Wanted) -> Vec<Traced> {
+pub(crate) async fn trace(local: &Arc<LocalNode>, own: &Trace, mut filter: TraceFilter) -> Vec<TraceEntry> {
     let mut all = Vec::new();
     for _ in 0..2 {
-        let found = ask_all(local, own, &wanted).await;
+        let found = query_all_nodes(local, own, &filter).await;
         let call_ids: BTreeSet<String> =
             found.iter().flat_map(|found| found.call_ids.iter().cloned()).collect();
         all = found.into_iter().flat_map(|found| found.messages).collect();
-        if call_ids.len() == wanted.call_ids.len() {
+        if call_ids.len() == filter.call_ids.len() {
             break;
         }
-        wanted.call_ids = call_ids.into_iter().take(SHOWN_MAX).collect();
+        filter.call_ids = call_ids.into_iter().take(SHOWN_MAX).collect();
     }
-    all.sort_by_key(|one| one.at);
+    all.sort_by_key(|entry| entry.at);
     all
 }
 
-async fn ask_all(local: &Arc<LocalNode>, own: &Trace, wanted: &Wanted) -> Vec<Found> {
-    let mut asks = JoinSet::new();
+async fn query_all_nodes(local: &Arc<LocalNode>, own: &Trace, filter: &TraceFilter) -> Vec<TraceResult> {
+    let mut requests = JoinSet::new();
     for node in local.cluster.view().nodes.records.keys().copied().filter(|node| *node != local.id) {
-        let (local, ask) = (Arc::clone(local), encode(&Ask::Trace { wanted: wanted.clone() }));
-        asks.spawn(async move {
-            let told = local.cluster.call_peer(node, ask, NODE_WAIT).await.ok()?;
-            match decode::<Told>(&told)? {
-                Told::Trace(found) => Some(found),
+        let (local, request) =
+            (Arc::clone(local), encode(&CallPeerRequest::Trace { filter: filter.clone() }));
+        requests.spawn(async move {
+            let response = local.cluster.call_peer(node, request, NODE_TIMEOUT).await.ok()?;
+            match decode::<CallPeerResponse>(&response)? {
+                CallPeerResponse::Trace(found) => Some(found),
                 _ => None,
             }
         });
     }
-    let mut found = vec![own.find(local.id, wanted)];
-    while let Some(told) = asks.join_next().await {
-        found.extend(told.ok().flatten());
+    let mut found = vec![own.find(local.id, filter)];
+    while let Some(response) = requests.join_next().await {
+        found.extend(response.ok().flatten());
     }
     found
 }
@@ -237,10 +238,10 @@ async fn ask_all(local: &Arc<LocalNode>, own: &Trace, wanted: &Wanted) -> Vec<Fo
 mod tests {
     use super::*;
 
-    fn message(call_id: &str, from: &str, tag: &str, proof: &str) -> Bytes {
+    fn message(call_id: &str, from: &str, tag: &str, credentials: &str) -> Bytes {
         format!(
             "INVITE sip:102@a.example SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK{call_id}\r\nFrom: <sip:{from}@a.example>;tag={tag}\r\n\
-             To: <sip:102@a.example>\r\nCall-ID: {call_id}\r\nCSeq: 1 INVITE\r\n{proof}Content-Length: 0\r\n\r\n"
+             To: <sip:102@a.example>\r\nCall-ID: {call_id}\r\nCSeq: 1 INVITE\r\n{credentials}Content-Length: 0\r\n\r\n"
         )
         .into()
     }
@@ -251,30 +252,31 @@ mod tests {
     }
 
     #[test]
-    fn both_legs_of_a_call_are_found_by_one_and_no_proof_is_shown() {
+    fn a_match_on_one_leg_finds_both_and_digest_responses_are_masked() {
         let trace = Trace::default();
         let legs = [DialogId::from(tandem_state::LegId(0x1a)), DialogId::from(tandem_state::LegId(0x1b))];
-        let proof = "Authorization: Digest username=\"101\", response=\"0123\", nc=1\r\n";
-        let said = [
-            message("one", "101", &legs[0].to_string(), proof),
+        let credentials = "Authorization: Digest username=\"101\", response=\"0123\", nc=1\r\n";
+        let sent = [
+            message("one", "101", &legs[0].to_string(), credentials),
             message("two", "pbx", &legs[1].to_string(), ""),
             message("other", "109", "x", ""),
         ];
-        for (at, bytes) in (0..).zip(&said) {
-            trace.passed(ClusterTime(at), false, &flow(), bytes);
+        for (at, bytes) in (0..).zip(&sent) {
+            trace.capture(ClusterTime(at), false, &flow(), bytes);
         }
-        trace.call(CallId(7), legs.into_iter().collect());
-        let found = trace.find(NodeId(1), &Wanted { number: Some("101".into()), ..Wanted::default() });
+        trace.link_legs(CallId(7), legs.into_iter().collect());
+        let found =
+            trace.find(NodeId(1), &TraceFilter { number: Some("101".into()), ..TraceFilter::default() });
         assert_eq!(found.call_ids, ["one", "two"]);
         assert_eq!(found.messages.len(), 2);
         assert!(found.messages.iter().all(|message| !message.text.contains("0123")));
         assert!(found.messages[0].text.contains("response=\"***\", nc=1"), "{}", found.messages[0].text);
-        let by_call = trace.find(NodeId(1), &Wanted { call: Some(CallId(7)), ..Wanted::default() });
+        let by_call = trace.find(NodeId(1), &TraceFilter { call: Some(CallId(7)), ..TraceFilter::default() });
         assert_eq!(by_call.call_ids, found.call_ids);
     }
 
     #[test]
-    fn no_key_that_was_pressed_is_shown() {
+    fn dtmf_in_an_info_body_is_masked() {
         let info =
             "INFO sip:a SIP/2.0\r\nContent-Type: application/dtmf-relay\r\n\r\nSignal=7\r\nDuration=160\r\n";
         assert_eq!(masked(info), "INFO sip:a SIP/2.0\r\nContent-Type: application/dtmf-relay\r\n\r\n***");
@@ -285,7 +287,7 @@ mod tests {
     fn memory_is_bounded() {
         let trace = Trace::default();
         let long = Bytes::from(vec![b'x'; 60_000]);
-        (0..1_000).for_each(|at| trace.passed(ClusterTime(at), true, &flow(), &long));
+        (0..1_000).for_each(|at| trace.capture(ClusterTime(at), true, &flow(), &long));
         assert!(trace.lock().octets <= OCTETS_MAX && trace.lock().messages.len() < 200);
     }
 }

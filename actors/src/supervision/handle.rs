@@ -22,7 +22,7 @@ pub(crate) struct Supervision {
     pub(crate) registries: Vec<Arc<dyn Children>>,
     tenants: RwLock<Option<ActorRef<Adopt>>>,
     fixtures: PathBuf,
-    fixtures_kept: AtomicU64,
+    fixtures_saved: AtomicU64,
 }
 
 impl Supervision {
@@ -37,7 +37,7 @@ impl Supervision {
             registries,
             tenants: RwLock::default(),
             fixtures,
-            fixtures_kept: AtomicU64::new(0),
+            fixtures_saved: AtomicU64::new(0),
         }
     }
 
@@ -59,16 +59,16 @@ impl Supervision {
 
     /// Saves a panicking input as text, for debugging. It contains no credentials, because the endpoint authenticates a
     /// request before any machine sees it.
-    pub(crate) fn keep_fixture(&self, kind: &str, name: &str, poison: String) {
-        let count = self.fixtures_kept.fetch_add(1, Ordering::Relaxed);
+    pub(crate) fn save_fixture(&self, kind: &str, name: &str, poison: String) {
+        let count = self.fixtures_saved.fetch_add(1, Ordering::Relaxed);
         if count >= FIXTURES_MAX {
             return;
         }
         let path = self.fixtures.join(format!("{kind}-{name}-{count}.txt"));
         let directory = self.fixtures.clone();
         tokio::task::spawn_blocking(move || {
-            let kept = std::fs::create_dir_all(directory).and_then(|()| std::fs::write(&path, poison));
-            match kept {
+            let saved = std::fs::create_dir_all(directory).and_then(|()| std::fs::write(&path, poison));
+            match saved {
                 Ok(()) => tracing::error!(file = %path.display(), "saved the input that caused the panic"),
                 Err(error) => tracing::error!(%error, "cannot save the input that caused the panic"),
             }

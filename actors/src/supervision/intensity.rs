@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_child_is_restarted_so_often_in_a_span_and_then_given_up() {
+    fn restarts_above_the_limit_are_refused_until_the_window_moves_on() {
         let mut intensity = Intensity::new(2, 1_000);
         assert!(intensity.allow(0) && intensity.allow(10));
         assert!(!intensity.allow(999));

@@ -29,12 +29,12 @@ pub(crate) trait Ports: Send + Sync + Sized + 'static {
     /// Identifies the machine in logs.
     fn name(&self) -> String;
     /// Executes one output of the machine in `slot`.
-    fn carry_out(&self, slot: &Arc<Slot<Self::Machine>>, output: <Self::Machine as Machine>::Output);
+    fn execute(&self, slot: &Arc<Slot<Self::Machine>>, output: <Self::Machine as Machine>::Output);
     /// Called when the machine has finished.
-    fn ended(member: &Member<Self>);
+    fn on_finished(member: &Member<Self>);
     /// Called when the supervisor stops restarting the machine after repeated panics.
-    fn given_up(member: &Member<Self>) {
-        Self::ended(member);
+    fn on_given_up(member: &Member<Self>) {
+        Self::on_finished(member);
     }
 }
 
@@ -48,7 +48,7 @@ impl<P> MachineActor<P> {
 }
 
 /// The state of a machine actor: its slot, its ports and one timer.
-pub(crate) struct Running<P: Ports> {
+pub(crate) struct MachineActorState<P: Ports> {
     slot: Arc<Slot<P::Machine>>,
     ports: Arc<P>,
     alarm: Alarm,
@@ -56,7 +56,7 @@ pub(crate) struct Running<P: Ports> {
 
 impl<P: Ports> Actor for MachineActor<P> {
     type Msg = Wake;
-    type State = Running<P>;
+    type State = MachineActorState<P>;
     type Arguments = Member<P>;
 
     async fn pre_start(
@@ -68,7 +68,7 @@ impl<P: Ports> Actor for MachineActor<P> {
         myself.cast(Wake::Timer)?;
         // A stopped actor needs no waking.
         let alarm = Alarm::new(move || drop(myself.cast(Wake::Timer)));
-        Ok(Running { slot, ports, alarm })
+        Ok(MachineActorState { slot, ports, alarm })
     }
 
     async fn handle(
@@ -84,8 +84,8 @@ impl<P: Ports> Actor for MachineActor<P> {
         while let Some(input) = running.slot.next() {
             running.step(|machine, now| machine.handle_input(now, input));
         }
-        let look = |machine: &P::Machine| (machine.is_finished(), machine.poll_timeout());
-        let (is_finished, deadline) = running.slot.with(look);
+        let read_status = |machine: &P::Machine| (machine.is_finished(), machine.poll_timeout());
+        let (is_finished, deadline) = running.slot.with(read_status);
         match deadline {
             _ if is_finished => myself.stop(None),
             Some(deadline_ms) => running.alarm.set(running.ports.now().steady_ms, deadline_ms),
@@ -95,7 +95,7 @@ impl<P: Ports> Actor for MachineActor<P> {
     }
 }
 
-impl<P: Ports> Running<P> {
+impl<P: Ports> MachineActorState<P> {
     /// Runs one step on a copy of the machine, then saves the copy. Outputs are executed only after the save.
     fn step(&self, act: impl FnOnce(&mut P::Machine, Now)) {
         let mut machine = self.slot.machine();
@@ -103,7 +103,7 @@ impl<P: Ports> Running<P> {
         let outputs: Vec<_> = std::iter::from_fn(|| machine.poll_output()).collect();
         self.slot.save(machine);
         for output in outputs {
-            self.ports.carry_out(&self.slot, output);
+            self.ports.execute(&self.slot, output);
         }
     }
 }

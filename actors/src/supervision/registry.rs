@@ -46,9 +46,9 @@ pub(crate) trait Child: Send + Sync {
     /// The input whose step panicked, as text.
     fn take_poison(&self) -> Option<String>;
     /// Called when the machine has finished.
-    fn ended(&self);
+    fn on_finished(&self);
     /// Called when the supervisor stops restarting the machine after repeated panics.
-    fn given_up(&self);
+    fn on_given_up(&self);
 }
 
 /// An actor that is about to start.
@@ -79,12 +79,12 @@ impl<P: Ports> Child for Member<P> {
         self.slot.take_poison().map(|input| format!("{input:#?}"))
     }
 
-    fn ended(&self) {
-        P::ended(self);
+    fn on_finished(&self) {
+        P::on_finished(self);
     }
 
-    fn given_up(&self) {
-        P::given_up(self);
+    fn on_given_up(&self) {
+        P::on_given_up(self);
     }
 }
 
@@ -110,8 +110,8 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
     }
 
     /// The first member that satisfies the predicate.
-    pub(crate) fn find(&self, is_it: impl Fn(&Member<P>) -> bool) -> Option<Member<P>> {
-        self.read().values().find(|member| is_it(member)).cloned()
+    pub(crate) fn find(&self, predicate: impl Fn(&Member<P>) -> bool) -> Option<Member<P>> {
+        self.read().values().find(|member| predicate(member)).cloned()
     }
 
     pub(crate) fn insert(&self, id: K, member: Member<P>) {
@@ -120,10 +120,10 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
 
     /// Returns the member with this ID, or inserts the result of `make` if it is missing or finished. The flag is true
     /// for a new member.
-    pub(crate) fn obtain(&self, id: &K, make: impl FnOnce() -> Member<P>) -> (Member<P>, bool) {
+    pub(crate) fn get_or_insert_with(&self, id: &K, make: impl FnOnce() -> Member<P>) -> (Member<P>, bool) {
         let mut members = self.write();
-        let present = members.get(id).filter(|member| !member.slot.with(P::Machine::is_finished));
-        if let Some(member) = present {
+        let current = members.get(id).filter(|member| !member.slot.with(P::Machine::is_finished));
+        if let Some(member) = current {
             return (member.clone(), false);
         }
         let member = make();
@@ -132,7 +132,7 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
     }
 
     /// Whether `slot` is the current machine for this ID, and not a previous one that is still stopping.
-    pub(crate) fn is_present(&self, id: &K, slot: &Arc<Slot<P::Machine>>) -> bool {
+    pub(crate) fn is_current(&self, id: &K, slot: &Arc<Slot<P::Machine>>) -> bool {
         self.read().get(id).is_some_and(|member| Arc::ptr_eq(&member.slot, slot))
     }
 

@@ -121,8 +121,8 @@ impl Tree {
     async fn start(&mut self, kind: Kind, supervisor: ActorCell) -> Result<(), ActorProcessingErr> {
         let Handles { supervision, dispatch, followers, calls } = &self.handles;
         let id = match kind {
-            Kind::Endpoint(nth) => {
-                Actor::spawn_linked(None, EndpointActor, (Arc::clone(dispatch), nth), supervisor)
+            Kind::Endpoint(index) => {
+                Actor::spawn_linked(None, EndpointActor, (Arc::clone(dispatch), index), supervisor)
                     .await?
                     .0
                     .get_id()

@@ -20,7 +20,7 @@ type Work = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// A handle of the supervisor.
 #[derive(Debug, Clone)]
-pub struct Services(ActorRef<Order>);
+pub struct Services(ActorRef<SupervisorCommand>);
 
 struct Service {
     name: &'static str,
@@ -30,7 +30,7 @@ struct Service {
     fault: tokio::sync::Notify,
 }
 
-enum Order {
+enum SupervisorCommand {
     /// Starts a service, given its number of consecutive panics.
     Start(Arc<Service>, u32),
     #[cfg(feature = "faults")]
@@ -70,13 +70,13 @@ impl Services {
             #[cfg(feature = "faults")]
             fault: tokio::sync::Notify::new(),
         };
-        let _ = self.0.cast(Order::Start(Arc::new(service), 0));
+        let _ = self.0.cast(SupervisorCommand::Start(Arc::new(service), 0));
     }
 
     /// Test builds: makes the service of this name panic.
     #[cfg(feature = "faults")]
     pub fn inject_panic(&self, name: &str) {
-        let _ = self.0.cast(Order::Panic(name.to_owned()));
+        let _ = self.0.cast(SupervisorCommand::Panic(name.to_owned()));
     }
 }
 
@@ -97,29 +97,33 @@ struct Running {
 }
 
 impl Actor for Supervisor {
-    type Msg = Order;
+    type Msg = SupervisorCommand;
     type State = HashMap<ActorId, Running>;
     type Arguments = ();
 
-    async fn pre_start(&self, _: ActorRef<Order>, (): ()) -> Result<Self::State, ActorProcessingErr> {
+    async fn pre_start(
+        &self,
+        _: ActorRef<SupervisorCommand>,
+        (): (),
+    ) -> Result<Self::State, ActorProcessingErr> {
         Ok(HashMap::new())
     }
 
     async fn handle(
         &self,
-        myself: ActorRef<Order>,
-        order: Order,
+        myself: ActorRef<SupervisorCommand>,
+        command: SupervisorCommand,
         children: &mut Self::State,
     ) -> Result<(), ActorProcessingErr> {
-        match order {
-            Order::Start(service, panics) => {
+        match command {
+            SupervisorCommand::Start(service, panics) => {
                 let runner = Runner(Arc::clone(&service));
                 let (child, _) = Actor::spawn_linked(None, runner, (), myself.get_cell()).await?;
                 children.insert(child.get_id(), Running { service, panics, since: Instant::now() });
                 let _ = child.cast(());
             }
             #[cfg(feature = "faults")]
-            Order::Panic(name) => {
+            SupervisorCommand::Panic(name) => {
                 let named = children.values().filter(|child| child.service.name == name);
                 named.for_each(|child| child.service.fault.notify_one());
             }
@@ -129,7 +133,7 @@ impl Actor for Supervisor {
 
     async fn handle_supervisor_evt(
         &self,
-        myself: ActorRef<Order>,
+        myself: ActorRef<SupervisorCommand>,
         event: SupervisionEvent,
         children: &mut Self::State,
     ) -> Result<(), ActorProcessingErr> {
@@ -142,7 +146,7 @@ impl Actor for Supervisor {
                 let wait = backoff(panics, service.backoff_max);
                 tracing::error!(service = service.name, %error, ?wait, "a service panicked and will be restarted");
                 count_restarts(service.name, 1);
-                myself.send_after(wait, move || Order::Start(service, panics.saturating_add(1)));
+                myself.send_after(wait, move || SupervisorCommand::Start(service, panics.saturating_add(1)));
             }
             SupervisionEvent::ActorTerminated(child, ..) => drop(children.remove(&child.get_id())),
             _ => {}

@@ -31,7 +31,7 @@ pub(crate) struct InboxFull;
 pub(crate) struct Slot<M: Machine> {
     inbox: Mutex<VecDeque<M::Input>>,
     machine: Mutex<M>,
-    in_hand: Mutex<Option<M::Input>>,
+    current_input: Mutex<Option<M::Input>>,
     actor: Mutex<Option<ActorRef<Wake>>>,
 }
 
@@ -40,7 +40,7 @@ impl<M: Machine> Slot<M> {
         Slot {
             inbox: Mutex::default(),
             machine: Mutex::new(machine),
-            in_hand: Mutex::default(),
+            current_input: Mutex::default(),
             actor: Mutex::default(),
         }
     }
@@ -67,11 +67,11 @@ impl<M: Machine> Slot<M> {
     }
 
     /// Replaces the whole inbox with this input, and returns the previous contents.
-    pub(crate) fn answer_instead(&self, input: M::Input) -> VecDeque<M::Input> {
-        let instead = VecDeque::from([input]);
-        let waited = std::mem::replace(&mut *lock(&self.inbox), instead);
+    pub(crate) fn replace_inbox(&self, input: M::Input) -> VecDeque<M::Input> {
+        let replacement = VecDeque::from([input]);
+        let previous = std::mem::replace(&mut *lock(&self.inbox), replacement);
         self.wake();
-        waited
+        previous
     }
 
     /// Wakes the actor, if there is one. A new actor checks the inbox when it starts.
@@ -88,25 +88,25 @@ impl<M: Machine> Slot<M> {
     }
 
     /// Reads the machine as of its last completed step.
-    pub(crate) fn with<T>(&self, look: impl FnOnce(&M) -> T) -> T {
-        look(&lock(&self.machine))
+    pub(crate) fn with<T>(&self, read: impl FnOnce(&M) -> T) -> T {
+        read(&lock(&self.machine))
     }
 
     pub(crate) fn save(&self, machine: M) {
         *lock(&self.machine) = machine;
-        *lock(&self.in_hand) = None;
+        *lock(&self.current_input) = None;
     }
 
     /// Dequeues the next input, and remembers it until its step completes.
     pub(crate) fn next(&self) -> Option<M::Input> {
         let input = lock(&self.inbox).pop_front()?;
-        *lock(&self.in_hand) = Some(input.clone());
+        *lock(&self.current_input) = Some(input.clone());
         Some(input)
     }
 
     /// The input whose step panicked.
     pub(crate) fn take_poison(&self) -> Option<M::Input> {
-        lock(&self.in_hand).take()
+        lock(&self.current_input).take()
     }
 
     /// Whether the inbox is empty.

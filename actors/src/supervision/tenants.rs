@@ -129,8 +129,10 @@ impl Actor for Tenant {
         state: &mut Self::State,
     ) -> Result<(), ActorProcessingErr> {
         match event {
-            SupervisionEvent::ActorTerminated(cell, ..) => state.ended(&cell),
-            SupervisionEvent::ActorFailed(cell, error) => state.failed(&myself, &cell, &error).await?,
+            SupervisionEvent::ActorTerminated(cell, ..) => state.on_child_finished(&cell),
+            SupervisionEvent::ActorFailed(cell, error) => {
+                state.on_child_failed(&myself, &cell, &error).await?
+            }
             _ => {}
         }
         Ok(())
@@ -150,15 +152,15 @@ impl TenantState {
     }
 
     /// Cleans up after a machine that has finished.
-    fn ended(&mut self, cell: &ActorCell) {
+    fn on_child_finished(&mut self, cell: &ActorCell) {
         if let Some((child, _)) = self.children.remove(&cell.get_id()) {
-            child.ended();
+            child.on_finished();
         }
     }
 
     /// Handles a panic: drops the input, saves it as a fixture, and starts a new actor from the previous step. Gives up
     /// after too many panics.
-    async fn failed(
+    async fn on_child_failed(
         &mut self,
         myself: &ActorRef<Adopt>,
         cell: &ActorCell,
@@ -169,12 +171,12 @@ impl TenantState {
         tracing::error!(call = %name, kind, tenant = %self.tenant, %error, "an actor panicked");
         metrics::counter!("tandem_actor_restarts_total", "kind" => kind).increment(1);
         if let Some(poison) = child.take_poison() {
-            self.supervision.keep_fixture(kind, &name, poison);
+            self.supervision.save_fixture(kind, &name, poison);
         }
         if !intensity.allow(self.supervision.node.now().steady_ms) {
             tracing::error!(call = %name, kind, "too many panics: giving up on the actor");
             metrics::counter!("tandem_actor_given_up_total").increment(1);
-            child.given_up();
+            child.on_given_up();
             return Ok(());
         }
         self.start(myself, child, intensity).await

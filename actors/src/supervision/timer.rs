@@ -11,13 +11,13 @@ use tokio::time::Sleep;
 /// A timer with a deadline in milliseconds of the monotonic clock. It may fire early, so its owner sets it again each
 /// time it fires.
 pub(crate) struct Alarm {
-    bell: Waker,
+    waker: Waker,
     armed: Option<(u64, Pin<Box<Sleep>>)>,
 }
 
-struct Bell<F>(F);
+struct CallbackWaker<F>(F);
 
-impl<F: Fn()> Wake for Bell<F> {
+impl<F: Fn()> Wake for CallbackWaker<F> {
     fn wake(self: Arc<Self>) {
         (self.0)();
     }
@@ -25,8 +25,8 @@ impl<F: Fn()> Wake for Bell<F> {
 
 impl Alarm {
     /// `on_fire` runs on the runtime's timer and must not block.
-    pub(crate) fn new(ring: impl Fn() + Send + Sync + 'static) -> Alarm {
-        Alarm { bell: Arc::new(Bell(ring)).into(), armed: None }
+    pub(crate) fn new(on_fire: impl Fn() + Send + Sync + 'static) -> Alarm {
+        Alarm { waker: Arc::new(CallbackWaker(on_fire)).into(), armed: None }
     }
 
     /// Fires at `deadline_ms`, replacing any previous deadline.
@@ -36,8 +36,8 @@ impl Alarm {
         }
         let mut sleep =
             Box::pin(tokio::time::sleep(Duration::from_millis(deadline_ms.saturating_sub(now_ms))));
-        if sleep.as_mut().poll(&mut Context::from_waker(&self.bell)).is_ready() {
-            self.bell.wake_by_ref();
+        if sleep.as_mut().poll(&mut Context::from_waker(&self.waker)).is_ready() {
+            self.waker.wake_by_ref();
         }
         self.armed = Some((deadline_ms, sleep));
     }
@@ -65,37 +65,37 @@ mod tests {
     use super::*;
 
     /// The times, in milliseconds, at which a timer fires after this setup.
-    async fn rings(treat: impl FnOnce(&mut Alarm)) -> Vec<u128> {
-        let (began, (ring, mut rung)) = (Instant::now(), mpsc::unbounded_channel());
-        let mut alarm = Alarm::new(move || ring.send(()).unwrap());
-        treat(&mut alarm);
+    async fn fire_times(setup: impl FnOnce(&mut Alarm)) -> Vec<u128> {
+        let (began, (on_fire, mut fired)) = (Instant::now(), mpsc::unbounded_channel());
+        let mut alarm = Alarm::new(move || on_fire.send(()).unwrap());
+        setup(&mut alarm);
         let mut times = Vec::new();
-        while timeout(Duration::from_secs(60), rung.recv()).await.is_ok() {
+        while timeout(Duration::from_secs(60), fired.recv()).await.is_ok() {
             times.push(began.elapsed().as_millis());
         }
         times
     }
 
     #[tokio::test(start_paused = true)]
-    async fn it_rings_once_at_the_time_that_was_set_last() {
-        assert_eq!(rings(|alarm| [200, 900].into_iter().for_each(|at| alarm.set(100, at))).await, [800]);
-        assert_eq!(rings(|alarm| [900, 200].into_iter().for_each(|at| alarm.set(100, at))).await, [100]);
-        assert_eq!(rings(|alarm| alarm.set(100, 50)).await, [0]);
+    async fn the_timer_fires_once_at_the_last_deadline_set() {
+        assert_eq!(fire_times(|alarm| [200, 900].into_iter().for_each(|at| alarm.set(100, at))).await, [800]);
+        assert_eq!(fire_times(|alarm| [900, 200].into_iter().for_each(|at| alarm.set(100, at))).await, [100]);
+        assert_eq!(fire_times(|alarm| alarm.set(100, 50)).await, [0]);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_deadline_that_keeps_moving_does_not_put_it_off() {
+    async fn set_at_latest_keeps_the_earliest_deadline() {
         let moving =
             |alarm: &mut Alarm| [300, 200, 900].into_iter().for_each(|at| alarm.set_at_latest(0, at));
-        assert_eq!(rings(moving).await, [200]);
+        assert_eq!(fire_times(moving).await, [200]);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn one_that_is_cleared_is_silent() {
+    async fn a_cleared_timer_does_not_fire() {
         let cleared = |alarm: &mut Alarm| {
             alarm.set(0, 200);
             alarm.clear();
         };
-        assert!(rings(cleared).await.is_empty());
+        assert!(fire_times(cleared).await.is_empty());
     }
 }

@@ -13,7 +13,7 @@ use tandem_sip::digest::NonceKey;
 use tandem_sip::sdp::webrtc;
 use tandem_state::CallId;
 use tandem_switching::registrar::registration::BindingId;
-use tandem_switching::requests::Terms;
+use tandem_switching::requests::HandlerConfig;
 use tandem_switching::{call, registrar};
 use tandem_transport::rtp::{Engine, Event, RtpConfig};
 use tandem_transport::sip::{Certificate, Gate, Incoming, Limits, SipConfig, SipTransport};
@@ -22,18 +22,18 @@ use tokio::sync::{Mutex, mpsc};
 use super::Switch;
 use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
-use crate::calls::webhooks::Servers;
+use crate::calls::webhooks::WebhookClient;
 use crate::environment::Environment;
 use crate::follower::Followers;
 use crate::media::Media;
 use crate::media::fax::Faxes;
-use crate::media::prompts::{self, Sounds};
+use crate::media::prompts::{self, PromptCache};
 use crate::media::recordings::{self, Recordings};
 use crate::node::LocalNode;
 use crate::peers::Peers;
 use crate::presence::instant_messages;
 use crate::presence::mwi::Mwi;
-use crate::presence::subscriptions::{self, Watches};
+use crate::presence::subscriptions::{self, Subscriptions};
 use crate::registrations::Registrations;
 use crate::registrations::ports::RegistrationPorts;
 use crate::sip::admission::Admission;
@@ -42,16 +42,16 @@ use crate::sip::dialogs::Dialogs;
 use crate::sip::endpoint::Dispatch;
 use crate::sip::gate::Authority;
 use crate::sip::mailboxes::Endpoints;
-use crate::sip::receive::pump;
-use crate::sip::service_addresses::{self, Service};
+use crate::sip::receive::receive_loop;
+use crate::sip::service_addresses::{self, ServiceAddresses};
 use crate::sip::sockets::Sockets;
 use crate::sip::tasks::Tasks;
 use crate::supervision::handle::Supervision;
 use crate::supervision::registry::{Children, Registry};
 use crate::supervision::root::{FromMedia, Handles, Node};
 use crate::supervision::services::Services;
-use crate::trunks::options_pings::{self, Pings};
-use crate::trunks::registration::{self, SignUps};
+use crate::trunks::options_pings::{self, TrunkPings};
+use crate::trunks::registration::{self, TrunkRegistrations};
 use crate::trunks::{dns, rate_decks};
 
 /// The configuration of the switch.
@@ -66,7 +66,7 @@ pub struct Config {
     /// The server certificate for SIP over TLS.
     pub certificate: Certificate,
     /// The floating service addresses, which move to another node on failure.
-    pub service: Service,
+    pub service: ServiceAddresses,
     /// The address that RTP sockets bind to.
     pub rtp_listen: IpAddr,
     /// The RTP address advertised in SDP.
@@ -84,7 +84,7 @@ pub struct Config {
     /// The timers and other settings of calls.
     pub settings: call::Settings,
     /// The limits of the registrar.
-    pub bounds: registrar::Bounds,
+    pub bounds: registrar::RegistrarLimits,
     /// The directory for inputs that made an actor panic.
     pub fixtures: PathBuf,
     /// The spool directory for recordings that are not committed yet.
@@ -128,7 +128,7 @@ pub async fn start(cluster: Cluster, services: &Services, config: Config) -> Res
         (dispatch.client.clone(), Arc::clone(&dispatch.registrations), Arc::new(Mutex::new(incoming)));
     services.spawn_urgent(
         "sip-receive",
-        with(&receiving, |(client, registrations, incoming)| pump(client, registrations, incoming)),
+        with(&receiving, |(client, registrations, incoming)| receive_loop(client, registrations, incoming)),
     );
     let forwarding = (Arc::new(Mutex::new(media_events)), root.clone());
     services.spawn_urgent("media-events", with(&forwarding, |(events, root)| forward(events, root)));
@@ -142,14 +142,14 @@ fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::R
         advertise: config.rtp_advertise,
         ports: config.rtp_ports.clone(),
         workers: config.media_workers,
-        silence: config.no_media,
+        media_timeout: config.no_media,
         identity: config.browser_key,
     })?;
     let recordings =
         Recordings::open(Arc::clone(node), config.recordings.clone()).map_err(StartError::Recordings)?;
     let media = Media {
         engine,
-        prompts: Arc::new(Sounds::new(node.cluster.clone())),
+        prompts: Arc::new(PromptCache::new(node.cluster.clone())),
         recordings: Arc::new(recordings),
         faxes: Arc::new(Faxes { cluster: node.cluster.clone(), wires: Default::default() }),
     };
@@ -162,7 +162,7 @@ fn bind_sip(
     config: &Config,
 ) -> Result<(Sockets, mpsc::Receiver<Incoming>), StartError> {
     let Config { udp, tcp, tls, certificate, service, connections_max, .. } = config.clone();
-    let limits = Limits { connections_max, strangers_max: connections_max / 4, ..Limits::default() };
+    let limits = Limits { connections_max, unauthenticated_max: connections_max / 4, ..Limits::default() };
     let gate: Arc<dyn Gate> = Arc::new(Authority::new(&node.cluster, Arc::clone(dialogs)));
     let sip = SipConfig { udp, tcp, tls, certificate, limits };
     let (transport, incoming) = SipTransport::bind_gated(sip, gate).map_err(StartError::Sip)?;
@@ -179,11 +179,11 @@ fn assemble(
 ) -> Handles {
     let fingerprint = webrtc::fingerprint(&media.engine.fingerprint()).into();
     let settings = call::Settings { secret: secret(), fingerprint, ..config.settings };
-    let terms = Terms {
+    let terms = HandlerConfig {
         nonces: NonceKey::new(config.nonce_key),
         settings: settings.clone(),
-        bounds: config.bounds,
-        intake: Default::default(),
+        registrar_limits: config.bounds,
+        pacer_limits: Default::default(),
         calls_max: config.calls_max,
     };
     let call_registry: Arc<Registry<CallId, CallPorts>> = Arc::default();
@@ -195,7 +195,7 @@ fn assemble(
         sockets: sockets.clone(),
         dialogs,
         hops: Arc::default(),
-        price_lists: Arc::default(),
+        rate_decks: Arc::default(),
         calls: call_registry.clone(),
         registrations: binding_registry.clone(),
     });
@@ -208,7 +208,8 @@ fn assemble(
         product,
     };
     let admission = Arc::new(Admission::new(node.clone(), terms));
-    let (mwi, watches) = (Arc::new(Mwi::new(client.clone())), Arc::new(Watches::new(client.clone())));
+    let (mwi, subscriptions) =
+        (Arc::new(Mwi::new(client.clone())), Arc::new(Subscriptions::new(client.clone())));
     let registrations = Arc::new(Registrations {
         client: client.clone(),
         admission: admission.clone(),
@@ -216,7 +217,7 @@ fn assemble(
         mwi: mwi.clone(),
         registry: binding_registry,
         connections: Default::default(),
-        questions: Default::default(),
+        pings: Default::default(),
     });
     let tasks = Arc::new(Tasks {
         node: node.clone(),
@@ -224,10 +225,10 @@ fn assemble(
         endpoints: endpoints.clone(),
         admission: admission.clone(),
         registrations: registrations.clone(),
-        watches: watches.clone(),
+        subscriptions: subscriptions.clone(),
     });
     let calls = Arc::new(Calls {
-        webhooks: Servers::new(node.cluster.clone()),
+        webhooks: WebhookClient::new(node.cluster.clone()),
         node,
         env,
         sockets,
@@ -237,27 +238,28 @@ fn assemble(
         media,
         settings,
         registry: call_registry,
-        adrift: Default::default(),
+        unnotified: Default::default(),
     });
     let followers = Arc::new(Followers {
         client: client.clone(),
         calls: calls.clone(),
         registrations: registrations.clone(),
         mwi,
-        watches: watches.clone(),
+        subscriptions: subscriptions.clone(),
         #[cfg(feature = "faults")]
         fault: Default::default(),
     });
-    let (pings, sign_ups) = (Arc::new(Pings::new(client.clone())), Arc::new(SignUps::new(client.clone())));
+    let (pings, trunk_registrations) =
+        (Arc::new(TrunkPings::new(client.clone())), Arc::new(TrunkRegistrations::new(client.clone())));
     let dispatch = Arc::new(Dispatch {
         client,
         admission,
         calls: calls.clone(),
         registrations,
         tasks,
-        watches,
+        subscriptions,
         pings,
-        sign_ups,
+        trunk_registrations,
     });
     Handles { supervision, dispatch, followers, calls }
 }
@@ -281,15 +283,15 @@ fn start_services(services: &Services, dispatch: &Dispatch) {
     services
         .spawn("trunk-dns", with(&(node.clone(), env.hops.clone()), |(node, hops)| dns::serve(node, hops)));
     services.spawn("trunk-pings", with(&dispatch.pings, options_pings::serve));
-    services.spawn("trunk-registrations", with(&dispatch.sign_ups, registration::serve));
+    services.spawn("trunk-registrations", with(&dispatch.trunk_registrations, registration::serve));
     services.spawn("recordings", with(&media.recordings, recordings::serve));
     services.spawn(
         "rate-decks",
-        with(&(node.clone(), env.price_lists.clone()), |(node, decks)| rate_decks::serve(node, decks)),
+        with(&(node.clone(), env.rate_decks.clone()), |(node, decks)| rate_decks::serve(node, decks)),
     );
-    services.spawn("subscriptions", with(&dispatch.watches, subscriptions::serve));
+    services.spawn("subscriptions", with(&dispatch.subscriptions, subscriptions::serve));
     services.spawn("instant-messages", with(&dispatch.client, instant_messages::serve));
-    services.spawn("prompts", with(&media.prompts, prompts::prepare));
+    services.spawn("prompts", with(&media.prompts, prompts::preload));
 }
 
 /// Forwards media events to the root actor. The receiver and its queued events survive a panic.

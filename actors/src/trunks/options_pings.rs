@@ -15,20 +15,20 @@ use tandem_switching::routing::trunks;
 
 use crate::sip::client::Client;
 
-pub(crate) struct Pings {
+pub(crate) struct TrunkPings {
     client: Client,
     /// The OPTIONS requests without a response.
     open: Mutex<HashMap<DialogId, SocketAddr>>,
 }
 
 /// The interval between scans for trunks that are due for a ping.
-const LOOK: Duration = Duration::from_secs(1);
+const SCAN_INTERVAL: Duration = Duration::from_secs(1);
 /// The timeout of a ping. The transaction retransmits a lost request within this time.
-const PATIENCE: Duration = Duration::from_secs(5);
+const PING_TIMEOUT: Duration = Duration::from_secs(5);
 
-impl Pings {
-    pub(crate) fn new(client: Client) -> Pings {
-        Pings { client, open: Mutex::default() }
+impl TrunkPings {
+    pub(crate) fn new(client: Client) -> TrunkPings {
+        TrunkPings { client, open: Mutex::default() }
     }
 
     fn with<T>(&self, act: impl FnOnce(&mut HashMap<DialogId, SocketAddr>) -> T) -> T {
@@ -36,24 +36,28 @@ impl Pings {
     }
 
     /// Handles the response to a ping. Any status code shows that the address is reachable.
-    pub(crate) fn answered(&self, dialog: DialogId) {
+    pub(crate) fn on_response(&self, dialog: DialogId) {
         if let Some(address) = self.with(|open| open.remove(&dialog)) {
-            self.client.env.hops.forgive(address);
+            self.client.env.hops.mark_reachable(address);
         }
     }
 }
 
-pub(crate) async fn serve(pings: Arc<Pings>) {
-    let mut asked: HashMap<String, Instant> = HashMap::new();
+pub(crate) async fn serve(pings: Arc<TrunkPings>) {
+    let mut last_ping: HashMap<String, Instant> = HashMap::new();
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(SCAN_INTERVAL).await;
         let view = pings.client.node.cluster.view();
         let trunks: Vec<&Trunk> = view.all_of::<Trunk>(TenantId::PROVIDER).collect();
-        asked.retain(|name, _| trunks.iter().any(|trunk| trunk.name == *name));
-        let troubled = |trunk: &&Trunk| {
-            Some(format!("{} {}", trunk.name, trunks::trouble(&pings.client.env.known(&view), trunk)?))
+        last_ping.retain(|name, _| trunks.iter().any(|trunk| trunk.name == *name));
+        let describe_fault = |trunk: &&Trunk| {
+            Some(format!(
+                "{} {}",
+                trunk.name,
+                trunks::unavailable_reason(&pings.client.env.context(&view), trunk)?
+            ))
         };
-        let faults = trunks.iter().filter(|trunk| !trunk.prefixes.is_empty()).filter_map(troubled);
+        let faults = trunks.iter().filter(|trunk| !trunk.prefixes.is_empty()).filter_map(describe_fault);
         pings.client.node.cluster.warn(
             "ways to carriers",
             faults,
@@ -62,25 +66,25 @@ pub(crate) async fn serve(pings: Arc<Pings>) {
         for trunk in trunks {
             let Some(Span(every_ms)) = trunk.options_ping else { continue };
             let is_due = |at: &Instant| at.elapsed() >= Duration::from_millis(every_ms);
-            if pings.client.node.lease.holds() && asked.get(&trunk.name).is_none_or(is_due) {
-                asked.insert(trunk.name.clone(), Instant::now());
-                ask(&pings, trunk);
+            if pings.client.node.lease.holds() && last_ping.get(&trunk.name).is_none_or(is_due) {
+                last_ping.insert(trunk.name.clone(), Instant::now());
+                ping(&pings, trunk);
             }
         }
     }
 }
 
-fn ask(pings: &Arc<Pings>, trunk: &Trunk) {
+fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
     let view = pings.client.node.cluster.view();
-    let known = pings.client.env.known(&view);
-    let Some(under) = known.lease.epoch else { return };
-    for (dialog, message, flow) in trunks::pings(&known, trunk, &pings.client.product) {
+    let ctx = pings.client.env.context(&view);
+    let Some(lease_epoch) = ctx.lease.epoch else { return };
+    for (dialog, message, flow) in trunks::pings(&ctx, trunk, &pings.client.product) {
         let address = flow.remote;
         pings.with(|open| open.insert(dialog, address));
-        pings.client.endpoints.tell(Input::Request { message, flow, under });
+        pings.client.endpoints.send(Input::Request { message, flow, under: lease_epoch });
         let pings = Arc::clone(pings);
         tokio::spawn(async move {
-            tokio::time::sleep(PATIENCE).await;
+            tokio::time::sleep(PING_TIMEOUT).await;
             if pings.with(|open| open.remove(&dialog)).is_some() {
                 pings.client.env.hops.avoid(address);
             }

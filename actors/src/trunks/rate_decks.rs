@@ -4,57 +4,58 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use tandem_encoding::{Rules, decode};
+use tandem_encoding::{ApplyVersion, decode};
 use tandem_state::FileHash;
 use tandem_state::billing::rates::Rates;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
-use tandem_switching::routing::rating::{self, PriceList};
+use tandem_switching::routing::rating::{self, LoadedRates};
 
 use crate::node::LocalNode;
 
 /// The interval between scans for new files.
-const LOOK: Duration = Duration::from_millis(250);
+const SCAN_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
-pub(crate) struct PriceLists(RwLock<HashMap<FileHash, PriceList>>);
+pub(crate) struct RateDeckCache(RwLock<HashMap<FileHash, LoadedRates>>);
 
-impl PriceLists {
-    pub(crate) fn get(&self, file: FileHash) -> Option<PriceList> {
+impl RateDeckCache {
+    pub(crate) fn get(&self, file: FileHash) -> Option<LoadedRates> {
         self.0.read().unwrap_or_else(PoisonError::into_inner).get(&file).cloned()
     }
 
     /// Evicts the files that are not in `wanted`, and returns those that are not loaded yet.
     fn missing(&self, wanted: &BTreeSet<FileHash>) -> Vec<FileHash> {
-        let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
-        known.retain(|file, _| wanted.contains(file));
-        wanted.iter().filter(|file| !known.contains_key(file)).copied().collect()
+        let mut loaded = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        loaded.retain(|file, _| wanted.contains(file));
+        wanted.iter().filter(|file| !loaded.contains_key(file)).copied().collect()
     }
 }
 
-pub(crate) async fn serve(node: Arc<LocalNode>, lists: Arc<PriceLists>) {
-    let mut refused = BTreeSet::new();
+pub(crate) async fn serve(node: Arc<LocalNode>, cache: Arc<RateDeckCache>) {
+    let mut failed = BTreeSet::new();
     loop {
-        let wanted: BTreeSet<FileHash> = rating::lists(&node.cluster.view()).collect();
-        for file in lists.missing(&wanted) {
+        let wanted: BTreeSet<FileHash> = rating::rate_deck_files(&node.cluster.view()).collect();
+        for file in cache.missing(&wanted) {
             match read(&node, file).await {
                 Some(rates) => {
-                    refused.remove(&file);
+                    failed.remove(&file);
                     tracing::info!(%file, rows = rates.len(), "rate deck loaded");
-                    let mut known = lists.0.write().unwrap_or_else(PoisonError::into_inner);
-                    known.insert(file, Arc::new(rates));
+                    let mut loaded = cache.0.write().unwrap_or_else(PoisonError::into_inner);
+                    loaded.insert(file, Arc::new(rates));
                 }
-                None if refused.insert(file) => {
+                None if failed.insert(file) => {
                     tracing::error!(%file, "cannot load a rate deck; calls are rated with its previous version");
                 }
                 None => {}
             }
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(SCAN_INTERVAL).await;
     }
 }
 
 async fn read(node: &LocalNode, file: FileHash) -> Option<Rates> {
     let bytes = node.cluster.file(file).await.ok()??;
-    let decoded = tokio::task::spawn_blocking(move || decode(&bytes, Rules(NEWEST_APPLY_VERSION)).ok());
+    let decoded =
+        tokio::task::spawn_blocking(move || decode(&bytes, ApplyVersion(NEWEST_APPLY_VERSION)).ok());
     decoded.await.ok()?
 }

@@ -60,7 +60,7 @@ fn annotate_operation(path: &str, verb: &str, operation: &mut Map<String, Value>
     }
     // Only operations without a token override the document's `security`.
     if let (Ok(method), None) = (verb.to_uppercase().parse::<Method>(), operation.get("security")) {
-        let role = serde_json::to_value(rights::needed(&method, path)).unwrap_or_default();
+        let role = serde_json::to_value(rights::required_role(&method, path)).unwrap_or_default();
         operation.insert("x-minimum-role".to_owned(), role);
     }
 }

@@ -10,70 +10,71 @@ use utoipa::ToSchema;
 
 use super::Shared;
 use crate::api::Api;
-use crate::change::{Change, Order, carry_out};
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, WriteRequest, execute};
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
-use crate::views::{AccountView, BalanceView, BlockView, EnteredView, LedgerEntryView};
+use crate::views::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
 
 /// Get a tenant's account
 ///
 /// Returns the balance, the reserved credit and the spend so far. Returns 404 if the tenant has no account, which means
 /// that its calls are not charged.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/account", tag = "money",
-    params(("tenant" = String, Path), Freshness), responses((status = 200, body = AccountView)))]
+    params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = AccountView)))]
 pub(crate) async fn show(
     session: Session,
     Path(tenant): Path<String>,
-) -> Result<Answer<AccountView>, Problem> {
+) -> Result<JsonResponse<AccountView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
     let none = || Problem::not_found(format!("tenant {tenant} has no account: its calls are not charged"));
-    Ok(session.answer(AccountView::of(&session.view, id).ok_or_else(none)?))
+    Ok(session.respond(AccountView::of(&session.view, id).ok_or_else(none)?))
 }
 
 /// List all accounts
 ///
 /// Returns the balance of every tenant that has a prepaid account.
-#[utoipa::path(get, path = "/v1/accounts", tag = "money", params(PageQuery, Freshness),
+#[utoipa::path(get, path = "/v1/accounts", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<BalanceView>)))]
 pub(crate) async fn list(
     session: Session,
     Query(page): Query<PageQuery>,
-) -> Result<Answer<List<BalanceView>>, Problem> {
-    session.operator()?;
+) -> Result<JsonResponse<List<BalanceView>>, Problem> {
+    session.require_operator()?;
     let first = page.after::<TenantId>()?.map_or(Bound::Unbounded, Bound::Excluded);
     let accounts = session.view.billing.accounts.range((first, Bound::Unbounded));
     let accounts = accounts.filter_map(|(id, _)| Some((*id, BalanceView::of(&session.view, *id)?)));
-    let (found, next_cursor) = page.cut(accounts, |(id, _)| *id)?;
-    Ok(session.answer(List { items: found.into_iter().map(|(_, account)| account).collect(), next_cursor }))
+    let (found, next_cursor) = page.paginate(accounts, |(id, _)| *id)?;
+    Ok(session.respond(List { items: found.into_iter().map(|(_, account)| account).collect(), next_cursor }))
 }
 
 /// List a tenant's ledger entries
 ///
 /// Returns every change of the balance, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/ledger", tag = "money",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<LedgerEntryView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<LedgerEntryView>)))]
 pub(crate) async fn ledger(
     api: Shared,
     session: Session,
     Path(tenant): Path<String>,
     Query(page): Query<PageQuery>,
-) -> Result<Answer<List<LedgerEntryView>>, Problem> {
+) -> Result<JsonResponse<List<LedgerEntryView>>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
     let archive = api.cluster.archive();
     let (cursor, limit) = (page.cursor().map(str::to_owned), page.limit()?);
     let found = super::blocking(move || archive.ledger(id, cursor.as_deref(), limit)).await??;
     let items = found.items.iter().map(|entry| LedgerEntryView::of(&session.view, entry)).collect();
-    Ok(session.answer(List { items, next_cursor: found.next_cursor }))
+    Ok(session.respond(List { items, next_cursor: found.next_cursor }))
 }
 
 /// A manual ledger entry.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct EntryBody {
+#[schema(as = EntryBody)]
+pub(crate) struct LedgerEntryBody {
     /// Kind. `top_up` for a payment, `refund`, or `adjustment` for a correction in either direction.
     /// Example: `"top_up"`.
     #[schema(value_type = String)]
@@ -95,15 +96,15 @@ pub(crate) struct EntryBody {
 /// Tops up, refunds or adjusts the account. Only operators and the tenant's reseller may do this. Send an
 /// `Idempotency-Key` header, so that a repeated request is posted only once.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/ledger", tag = "money", params(("tenant" = String, Path)),
-    request_body = EntryBody, responses((status = 201, body = EnteredView)))]
-pub(crate) async fn enter(
+    request_body = LedgerEntryBody, responses((status = 201, body = NewLedgerEntryView)))]
+pub(crate) async fn add_entry(
     api: Shared,
     Path(tenant): Path<String>,
-    Change { session, key, body }: Change<EntryBody>,
-) -> Result<Answer<EnteredView>, Problem> {
+    JsonRequest { session, key, body }: JsonRequest<LedgerEntryBody>,
+) -> Result<JsonResponse<NewLedgerEntryView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
-    session.seller(id)?;
-    let EntryBody { kind, amount, reason, cdr } = body;
+    session.require_reseller(id)?;
+    let LedgerEntryBody { kind, amount, reason, cdr } = body;
     let cdr = cdr.unwrap_or_default();
     let cost = if cdr.is_empty() { None } else { Some(cost_of(&api, id, cdr.clone()).await?) };
     match cost {
@@ -117,10 +118,10 @@ pub(crate) async fn enter(
         _ => {}
     }
     let entry = NewEntry { kind, amount, cdr, reason };
-    let done = carry_out(&api, &session, key, Command::Enter { tenant: id, entry }).await?;
+    let done = execute(&api, &session, key, Command::PostEntry { tenant: id, entry }).await?;
     let Reply::Entered(number, balance) = done.reply else { return Err(Problem::internal()) };
-    let view = EnteredView { id: format!("{id}-{number}"), balance: balance.to_string() };
-    Ok(Answer::created(done.position, view))
+    let view = NewLedgerEntryView { id: format!("{id}-{number}"), balance: balance.to_string() };
+    Ok(JsonResponse::created(done.position, view))
 }
 
 /// The net cost of a call to the tenant, after refunds. `None` if the tenant has no CDR with this ID.
@@ -133,7 +134,7 @@ async fn cost_of(api: &Api, tenant: TenantId, id: String) -> Result<Option<Money
             return Ok(None);
         };
         let mut cost = 0_i64;
-        look_back(&archive, tenant, cdr.end, |entry| {
+        visit_entries_since(&archive, tenant, cdr.end, |entry| {
             if entry.cdr == id {
                 cost = cost.saturating_sub(entry.amount.0);
             }
@@ -145,17 +146,17 @@ async fn cost_of(api: &Api, tenant: TenantId, id: String) -> Result<Option<Money
 }
 
 /// Visits an account's ledger entries from the newest back to `since`. The last page may include older ones.
-pub(super) fn look_back(
+pub(super) fn visit_entries_since(
     archive: &Archive,
     payer: TenantId,
     since: ClusterTime,
-    mut see: impl FnMut(NewEntry),
+    mut visit: impl FnMut(NewEntry),
 ) -> Result<(), ArchiveError> {
     let mut cursor = None;
     loop {
-        let page = archive.ledger(payer, cursor.as_deref(), ENTRIES_AT_ONCE)?;
+        let page = archive.ledger(payer, cursor.as_deref(), LEDGER_PAGE)?;
         let is_before = page.items.last().is_none_or(|entry| entry.at < since);
-        page.items.into_iter().for_each(|entry| see(entry.entry));
+        page.items.into_iter().for_each(|entry| visit(entry.entry));
         cursor = page.next_cursor.filter(|_| !is_before);
         if cursor.is_none() {
             return Ok(());
@@ -163,17 +164,17 @@ pub(super) fn look_back(
     }
 }
 
-const ENTRIES_AT_ONCE: usize = 1_000;
+const LEDGER_PAGE: usize = 1_000;
 
-type Blocks = Result<Answer<List<BlockView>>, Problem>;
+type Blocks = Result<JsonResponse<List<FraudBlockView>>, Problem>;
 
 /// List all blocked extensions
 ///
 /// Returns the extensions of all tenants whose outbound calls fraud detection has blocked.
-#[utoipa::path(get, path = "/v1/blocks", tag = "money", params(PageQuery, Freshness),
-    responses((status = 200, body = List<BlockView>)))]
-pub(crate) async fn blocks_of_all(session: Session, Query(page): Query<PageQuery>) -> Blocks {
-    session.operator()?;
+#[utoipa::path(get, path = "/v1/blocks", tag = "money", params(PageQuery, ReadConsistency),
+    responses((status = 200, body = List<FraudBlockView>)))]
+pub(crate) async fn list_all_blocks(session: Session, Query(page): Query<PageQuery>) -> Blocks {
+    session.require_operator()?;
     blocks_in(&session, &page, None)
 }
 
@@ -181,7 +182,7 @@ pub(crate) async fn blocks_of_all(session: Session, Query(page): Query<PageQuery
 ///
 /// Returns the extensions whose outbound calls fraud detection has blocked.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/blocks", tag = "money",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<BlockView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<FraudBlockView>)))]
 pub(crate) async fn blocks(
     session: Session,
     Path(tenant): Path<String>,
@@ -198,13 +199,13 @@ fn blocks_in(session: &Session, page: &PageQuery, only: Option<TenantId>) -> Blo
     let accounts = accounts.take_while(|(tenant, _)| only.is_none_or(|only| only == **tenant));
     let blocked = accounts.flat_map(|(tenant, account)| {
         let of = |(number, caller): (&String, &_)| {
-            Some(((*tenant, number.clone()), BlockView::of(&session.view, *tenant, number, caller)?))
+            Some(((*tenant, number.clone()), FraudBlockView::of(&session.view, *tenant, number, caller)?))
         };
         account.callers.iter().filter_map(of).collect::<Vec<_>>()
     });
     let blocked = blocked.filter(|(row, _)| after.as_ref().is_none_or(|after| row > after));
-    let (found, next_cursor) = page.cut(blocked, |(row, _)| row.clone())?;
-    Ok(session.answer(List { items: found.into_iter().map(|(_, block)| block).collect(), next_cursor }))
+    let (found, next_cursor) = page.paginate(blocked, |(row, _)| row.clone())?;
+    Ok(session.respond(List { items: found.into_iter().map(|(_, block)| block).collect(), next_cursor }))
 }
 
 /// Unblock an extension
@@ -217,9 +218,9 @@ fn blocks_in(session: &Session, page: &PageQuery, only: Option<TenantId>) -> Blo
 pub(crate) async fn lift_block(
     api: Shared,
     Path((tenant, number)): Path<(String, String)>,
-    Order { session, key }: Order,
-) -> Result<Gone, Problem> {
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<NoContent, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    let done = carry_out(&api, &session, key, Command::LiftBlock { tenant, number }).await?;
-    Ok(Gone { position: done.position })
+    let done = execute(&api, &session, key, Command::LiftBlock { tenant, number }).await?;
+    Ok(NoContent { position: done.position })
 }

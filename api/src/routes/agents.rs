@@ -6,12 +6,12 @@ use tandem_state::{Absence, AgentState, ClusterTime, Command, State, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::change::{Change, carry_out};
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, execute};
+use crate::freshness::ReadConsistency;
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
 use crate::time::rfc3339;
 
@@ -40,9 +40,10 @@ pub(crate) struct AgentView {
 /// A change of an agent's availability for queue calls.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Attendance {
+#[schema(as = Attendance)]
+pub(crate) struct AgentStateBody {
     /// State. The agent's new state.
-    state: Wanted,
+    state: AgentAvailability,
     /// Pause reason. Free text, used only with the state `paused`. Example: `"lunch"`.
     #[serde(default)]
     reason: String,
@@ -51,7 +52,8 @@ pub(crate) struct Attendance {
 /// An agent's availability: `idle` takes queue calls, `paused` is on a break, and `away` is logged out.
 #[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-enum Wanted {
+#[schema(as = Wanted)]
+enum AgentAvailability {
     Idle,
     Paused,
     Away,
@@ -62,11 +64,11 @@ enum Wanted {
 /// Returns the members of the tenant's queues, with their current states. Users see only themselves, and supervisors
 /// see the agents of their queues.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/agents", tag = "queues",
-    params(("tenant" = String, Path), Freshness), responses((status = 200, body = List<AgentView>)))]
+    params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = List<AgentView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
-) -> Result<Answer<List<AgentView>>, Problem> {
+) -> Result<JsonResponse<List<AgentView>>, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
     let view = &session.view;
     let mut agents: Vec<&str> = view
@@ -77,10 +79,10 @@ pub(crate) async fn list(
     agents.sort_unstable();
     agents.dedup();
     agents.retain(|agent| {
-        session.only().is_none_or(|only| only == *agent) && session.sees_agent(tenant, agent)
+        session.only_extension().is_none_or(|only| only == *agent) && session.can_see_agent(tenant, agent)
     });
-    let items = agents.into_iter().map(|agent| shown(view, tenant, agent)).collect();
-    Ok(session.answer(List { items, next_cursor: None }))
+    let items = agents.into_iter().map(|agent| agent_view(view, tenant, agent)).collect();
+    Ok(session.respond(List { items, next_cursor: None }))
 }
 
 /// Set an agent's state
@@ -88,35 +90,37 @@ pub(crate) async fn list(
 /// Makes the agent available, pauses the agent or logs the agent out. Users can set their own state, and supervisors
 /// that of any agent in their queues.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/agents/{extension}", tag = "queues",
-    params(("tenant" = String, Path), ("extension" = String, Path)), request_body = Attendance,
+    params(("tenant" = String, Path), ("extension" = String, Path)), request_body = AgentStateBody,
     responses((status = 200, body = AgentView)))]
-pub(crate) async fn attend(
+pub(crate) async fn set_state(
     api: Shared,
     Path((tenant, extension)): Path<(String, String)>,
-    Change { session, key, body }: Change<Attendance>,
-) -> Result<Answer<AgentView>, Problem> {
+    JsonRequest { session, key, body }: JsonRequest<AgentStateBody>,
+) -> Result<JsonResponse<AgentView>, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    if session.only().is_some_and(|only| only != extension) || !session.sees_agent(tenant, &extension) {
+    if session.only_extension().is_some_and(|only| only != extension)
+        || !session.can_see_agent(tenant, &extension)
+    {
         return Err(Problem::not_found(format!("no agent {extension}")));
     }
     let absence = match body.state {
-        Wanted::Idle => None,
-        Wanted::Paused => Some(Absence::Paused(body.reason)),
-        Wanted::Away => Some(Absence::Away),
+        AgentAvailability::Idle => None,
+        AgentAvailability::Paused => Some(Absence::Paused(body.reason)),
+        AgentAvailability::Away => Some(Absence::LoggedOut),
     };
-    let command = Command::Attend { tenant, number: extension.clone(), absence };
-    let done = carry_out(&api, &session, key, command).await?;
-    Ok(Answer::ok(done.position, shown(&api.cluster.view(), tenant, &extension)))
+    let command = Command::SetAgentStatus { tenant, number: extension.clone(), absence };
+    let done = execute(&api, &session, key, command).await?;
+    Ok(JsonResponse::ok(done.position, agent_view(&api.cluster.view(), tenant, &extension)))
 }
 
-fn shown(view: &State, tenant: TenantId, extension: &str) -> AgentView {
+fn agent_view(view: &State, tenant: TenantId, extension: &str) -> AgentView {
     let (state, since) = view.agent(tenant, extension);
-    let queues = view.all_of::<Queue>(tenant).filter(|queue| queue.is_served_by(extension));
+    let queues = view.all_of::<Queue>(tenant).filter(|queue| queue.has_agent(extension));
     let known = view.queues.agents.get(&(tenant, extension.to_owned()));
     let reason = match known.and_then(|agent| agent.absence.as_ref()) {
         Some(Absence::Paused(reason)) => reason.clone(),
         _ if state != AgentState::Paused => String::new(),
-        _ if view.extension(tenant, extension).is_some_and(|one| one.is_quiet(view.time, "")) => {
+        _ if view.extension(tenant, extension).is_some_and(|one| one.is_dnd(view.time, "")) => {
             "do not disturb".to_owned()
         }
         _ => "missed a call".to_owned(),

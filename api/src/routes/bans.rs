@@ -4,26 +4,26 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Bound;
 
 use axum::http::StatusCode;
-use tandem_state::{Command, RefusedRow, TenantId};
+use tandem_state::{AuthFailureKey, Command, TenantId};
 
 use super::Shared;
-use crate::freshness::Freshness;
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
-use crate::views::{BanView, RefusedView};
+use crate::views::{AuthFailureView, BanView};
 
-type RefusedPhones = Result<Answer<List<RefusedView>>, Problem>;
+type AuthFailureList = Result<JsonResponse<List<AuthFailureView>>, Problem>;
 
 /// List all failed registrations
 ///
 /// Returns the phones that were refused in the last day, including those whose SIP domain belongs to no tenant.
-#[utoipa::path(get, path = "/v1/registrations/refused", tag = "registrations", params(PageQuery, Freshness),
-    responses((status = 200, body = List<RefusedView>)))]
-pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> RefusedPhones {
-    session.operator()?;
+#[utoipa::path(get, path = "/v1/registrations/refused", tag = "registrations", params(PageQuery, ReadConsistency),
+    responses((status = 200, body = List<AuthFailureView>)))]
+pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> AuthFailureList {
+    session.require_operator()?;
     read(&session, None, &page)
 }
 
@@ -31,44 +31,44 @@ pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) ->
 ///
 /// Returns the tenant's phones that were refused in the last day.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations/refused", tag = "registrations",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<RefusedView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<AuthFailureView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
     Query(page): Query<PageQuery>,
-) -> RefusedPhones {
+) -> AuthFailureList {
     let (tenant, _) = session.tenant(&tenant)?;
     read(&session, Some(tenant), &page)
 }
 
-fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> RefusedPhones {
-    let from = page.after::<RefusedRow>()?.map_or(Bound::Unbounded, Bound::Excluded);
+fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> AuthFailureList {
+    let from = page.after::<AuthFailureKey>()?.map_or(Bound::Unbounded, Bound::Excluded);
     let following = session.view.registrations.failures.range((from, Bound::Unbounded));
-    let following = following.filter(|(_, one)| tenant.is_none() || one.phone.tenant == tenant);
-    let (found, next_cursor) = page.cut(following, |(row, _)| (*row).clone())?;
-    let items = found.into_iter().map(|(_, one)| RefusedView::of(&session.view, one)).collect();
-    Ok(session.answer(List { items, next_cursor }))
+    let following = following.filter(|(_, one)| tenant.is_none() || one.report.tenant == tenant);
+    let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
+    let items = found.into_iter().map(|(_, one)| AuthFailureView::of(&session.view, one)).collect();
+    Ok(session.respond(List { items, next_cursor }))
 }
 
 /// List banned hosts
 ///
 /// Returns the hosts that are banned after too many failed SIP logins. Phones that are already registered from such a
 /// host keep working.
-#[utoipa::path(get, path = "/v1/bans", tag = "registrations", params(PageQuery, Freshness),
+#[utoipa::path(get, path = "/v1/bans", tag = "registrations", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<BanView>)))]
 pub(crate) async fn bans(
     api: Shared,
     session: Session,
     Query(page): Query<PageQuery>,
-) -> Result<Answer<List<BanView>>, Problem> {
-    session.operator()?;
+) -> Result<JsonResponse<List<BanView>>, Problem> {
+    session.require_operator()?;
     let now = api.cluster.now();
     let from = page.after::<IpAddr>()?.map_or(Bound::Unbounded, Bound::Excluded);
     let following = session.view.registrations.failing_hosts.range((from, Bound::Unbounded));
     let following = following.filter(|(_, guesser)| guesser.banned_until > now);
-    let (found, next_cursor) = page.cut(following, |(address, _)| **address)?;
+    let (found, next_cursor) = page.paginate(following, |(address, _)| **address)?;
     let items = found.into_iter().map(|(address, guesser)| BanView::of(*address, guesser)).collect();
-    Ok(session.answer(List { items, next_cursor }))
+    Ok(session.respond(List { items, next_cursor }))
 }
 
 /// Lift a ban
@@ -82,7 +82,7 @@ pub(crate) async fn lift(
     session: Session,
     Path(address): Path<String>,
 ) -> Result<StatusCode, Problem> {
-    session.operator()?;
+    session.require_operator()?;
     let unspecified = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
     let address = address
         .strip_suffix("/64")

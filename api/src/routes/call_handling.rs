@@ -8,18 +8,19 @@ use tandem_state::config::{Calendar, ConfigChange, Extension, Forward, Resource,
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::change::{Change, carry_out};
-use crate::config_edge::Here;
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, execute};
+use crate::config_edge::HostEnv;
+use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
 
 /// The call handling settings of an extension, which its user can change.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub(crate) struct Reach {
+#[schema(as = Reach)]
+pub(crate) struct CallHandling {
     /// Do not disturb. The extension does not ring (DND). The `busy` forward, if set, takes all calls.
     do_not_disturb: bool,
     /// Call forwarding. Where calls go always, or when the extension is busy, does not answer or is unreachable.
@@ -41,21 +42,21 @@ pub(crate) struct Reach {
     pin: Option<Secret>,
 }
 
-impl From<&Extension> for Reach {
-    fn from(extension: &Extension) -> Reach {
+impl From<&Extension> for CallHandling {
+    fn from(extension: &Extension) -> CallHandling {
         let forward = extension.forward.as_deref().cloned().unwrap_or_default();
         let mut shown = extension.clone();
-        shown.conceal();
+        shown.redact();
         let Extension { do_not_disturb, one_call, refuses, speed_dials, calendar, pin, .. } = shown;
-        Reach { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin }
+        CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin }
     }
 }
 
-fn own<'a>(session: &'a Session, tenant: &str, number: &str) -> Result<&'a Extension, Problem> {
+fn find_extension<'a>(session: &'a Session, tenant: &str, number: &str) -> Result<&'a Extension, Problem> {
     let (tenant, _) = session.tenant(tenant)?;
     let known = session.view.extension(tenant, number);
-    let is_his = session.who.role >= UserRole::TenantAdmin || session.who.extension == number;
-    let known = known.filter(|_| is_his);
+    let has_access = session.identity.role >= UserRole::TenantAdmin || session.identity.extension == number;
+    let known = known.filter(|_| has_access);
     known.ok_or_else(|| Problem::not_found(format!("no extension {number}")))
 }
 
@@ -64,33 +65,33 @@ fn own<'a>(session: &'a Session, tenant: &str, number: &str) -> Result<&'a Exten
 /// Returns settings such as DND, call forwarding and speed dials. Users and supervisors can read only those of their
 /// own extension.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/reach/{extension}", tag = "extensions",
-    params(("tenant" = String, Path), ("extension" = String, Path), Freshness), responses((status = 200, body = Reach)))]
+    params(("tenant" = String, Path), ("extension" = String, Path), ReadConsistency), responses((status = 200, body = CallHandling)))]
 pub(crate) async fn show(
     session: Session,
     Path((tenant, number)): Path<(String, String)>,
-) -> Result<Answer<Reach>, Problem> {
-    let reach = own(&session, &tenant, &number)?.into();
-    Ok(session.answer(reach))
+) -> Result<JsonResponse<CallHandling>, Problem> {
+    let settings = find_extension(&session, &tenant, &number)?.into();
+    Ok(session.respond(settings))
 }
 
 /// Replace an extension's call handling
 ///
 /// Omitted fields are reset to their defaults, except `pin`. Users and supervisors can change only their own extension.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/reach/{extension}", tag = "extensions",
-    params(("tenant" = String, Path), ("extension" = String, Path)), request_body = Reach,
-    responses((status = 200, body = Reach)))]
+    params(("tenant" = String, Path), ("extension" = String, Path)), request_body = CallHandling,
+    responses((status = 200, body = CallHandling)))]
 pub(crate) async fn change(
     api: Shared,
     Path((tenant, number)): Path<(String, String)>,
-    Change { session, key, body }: Change<Reach>,
-) -> Result<Answer<Reach>, Problem> {
-    let Reach { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin } = body;
+    JsonRequest { session, key, body }: JsonRequest<CallHandling>,
+) -> Result<JsonResponse<CallHandling>, Problem> {
+    let CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin } = body;
     let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
-    let known = own(&session, &tenant, &number)?.clone();
-    let mut now =
+    let known = find_extension(&session, &tenant, &number)?.clone();
+    let mut updated =
         Extension { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, ..known.clone() };
-    now.complete(Some(&known), "", &Here)?;
-    let changes = vec![ConfigChange::put(tenant, now.clone())];
-    let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(Answer::ok(done.position, (&now).into()))
+    updated.complete(Some(&known), "", &HostEnv)?;
+    let changes = vec![ConfigChange::put(tenant, updated.clone())];
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    Ok(JsonResponse::ok(done.position, (&updated).into()))
 }

@@ -8,89 +8,92 @@ use tandem_state::{Call, CallId, LegDirection, State, TenantId};
 
 use super::Shared;
 use crate::api::Api;
-use crate::audit_queue::Writing;
-use crate::change::{Order, audit};
-use crate::freshness::Freshness;
+use crate::audit_queue::PendingAudit;
+use crate::change::{WriteRequest, audit};
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::views::{BusyView, CallView};
 
-type Calls = Result<Answer<List<CallView>>, Problem>;
+type Calls = Result<JsonResponse<List<CallView>>, Problem>;
 
 /// List all active calls
 ///
 /// Returns the active calls of all tenants.
-#[utoipa::path(get, path = "/v1/calls", tag = "calls", params(PageQuery, Freshness),
+#[utoipa::path(get, path = "/v1/calls", tag = "calls", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<CallView>)))]
 pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> Calls {
-    session.operator()?;
-    Ok(session.answer(cut(&session.view, None, None, &page)?))
+    session.require_operator()?;
+    Ok(session.respond(page_of_calls(&session.view, None, None, &page)?))
 }
 
 /// List a tenant's active calls
 ///
 /// Users see only the calls of their own extension.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/calls", tag = "calls",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<CallView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<CallView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
     Query(page): Query<PageQuery>,
 ) -> Calls {
     let (tenant, _) = session.tenant(&tenant)?;
-    let only = session.only();
-    Ok(session.answer(cut(&session.view, Some(tenant), only, &page)?))
+    let only = session.only_extension();
+    Ok(session.respond(page_of_calls(&session.view, Some(tenant), only, &page)?))
 }
 
 /// List busy extensions
 ///
 /// Returns the extensions that are ringing or on a call, as for a BLF panel. Every user of the tenant may read this. It
 /// does not reveal the other party.
-#[utoipa::path(get, path = "/v1/tenants/{tenant}/busy", tag = "calls", params(("tenant" = String, Path), Freshness),
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/busy", tag = "calls", params(("tenant" = String, Path), ReadConsistency),
     responses((status = 200, body = List<BusyView>)))]
 pub(crate) async fn busy(
     session: Session,
     Path(tenant): Path<String>,
-) -> Result<Answer<List<BusyView>>, Problem> {
+) -> Result<JsonResponse<List<BusyView>>, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
     let view = &session.view;
     let legs = view.calls.legs.values().filter_map(|leg| Some((leg, view.calls.active.get(&leg.call)?)));
     let mut found: BTreeMap<&str, bool> = BTreeMap::new();
     for (leg, call) in legs.filter(|(_, call)| call.tenant == tenant) {
         if view.extension(tenant, &leg.party.number).is_some() {
-            let has_called = leg.direction == LegDirection::In;
-            let talks = leg.answered.is_some() || (has_called && call.answer.is_some());
+            let is_caller = leg.direction == LegDirection::In;
+            let talks = leg.answered.is_some() || (is_caller && call.answer.is_some());
             *found.entry(&leg.party.number).or_default() |= talks;
         }
     }
     let items = found.into_iter().map(|(number, talks)| BusyView { number: number.to_owned(), talks });
-    Ok(session.answer(List { items: items.collect(), next_cursor: None }))
+    Ok(session.respond(List { items: items.collect(), next_cursor: None }))
 }
 
 /// Get an active call of any tenant
-#[utoipa::path(get, path = "/v1/calls/{id}", tag = "calls", params(("id" = String, Path), Freshness),
+#[utoipa::path(get, path = "/v1/calls/{id}", tag = "calls", params(("id" = String, Path), ReadConsistency),
     responses((status = 200, body = CallView)))]
-pub(crate) async fn show_any(session: Session, Path(id): Path<String>) -> Result<Answer<CallView>, Problem> {
-    session.operator()?;
+pub(crate) async fn show_any(
+    session: Session,
+    Path(id): Path<String>,
+) -> Result<JsonResponse<CallView>, Problem> {
+    session.require_operator()?;
     let call = find(&session.view, None, &id)?;
-    Ok(session.answer(CallView::of(&session.view, call)))
+    Ok(session.respond(CallView::of(&session.view, call)))
 }
 
 /// Get a tenant's active call
 ///
 /// Returns 404 once the call has ended. Its CDRs are then available.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/calls/{id}", tag = "calls",
-    params(("tenant" = String, Path), ("id" = String, Path), Freshness), responses((status = 200, body = CallView)))]
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency), responses((status = 200, body = CallView)))]
 pub(crate) async fn show(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
-) -> Result<Answer<CallView>, Problem> {
+) -> Result<JsonResponse<CallView>, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    let call = find_own(&session, tenant, &id)?;
-    Ok(session.answer(CallView::of(&session.view, call)))
+    let call = find_visible(&session, tenant, &id)?;
+    Ok(session.respond(CallView::of(&session.view, call)))
 }
 
 /// Hang up a call of any tenant
@@ -98,8 +101,12 @@ pub(crate) async fn show(
 /// The request is safe to repeat. It returns 404 once the call has ended.
 #[utoipa::path(delete, path = "/v1/calls/{id}", tag = "calls", params(("id" = String, Path)),
     responses((status = 204, description = "The node that owns the call has accepted the hang-up")))]
-pub(crate) async fn hangup_any(api: Shared, Path(id): Path<String>, order: Order) -> Result<Gone, Problem> {
-    order.session.operator()?;
+pub(crate) async fn hangup_any(
+    api: Shared,
+    Path(id): Path<String>,
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
+    order.session.require_operator()?;
     hang_up(&api, &order.session, None, &id).await
 }
 
@@ -112,45 +119,50 @@ pub(crate) async fn hangup_any(api: Shared, Path(id): Path<String>, order: Order
 pub(crate) async fn hangup(
     api: Shared,
     Path((tenant, id)): Path<(String, String)>,
-    order: Order,
-) -> Result<Gone, Problem> {
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
     let (tenant, _) = order.session.tenant(&tenant)?;
-    find_own(&order.session, tenant, &id)?;
+    find_visible(&order.session, tenant, &id)?;
     hang_up(&api, &order.session, Some(tenant), &id).await
 }
 
-async fn hang_up(api: &Api, session: &Session, tenant: Option<TenantId>, id: &str) -> Result<Gone, Problem> {
+async fn hang_up(
+    api: &Api,
+    session: &Session,
+    tenant: Option<TenantId>,
+    id: &str,
+) -> Result<NoContent, Problem> {
     let call = find(&session.view, tenant, id)?.id;
-    let place = api.audits.place().ok_or_else(|| {
+    let slot = api.audit_queue.reserve().ok_or_else(|| {
         Problem::unavailable(
             "too many hang-ups are in progress or waiting for their audit records; check that the cluster has a quorum",
         )
     })?;
     tracing::info!(%call, token = session.token_id, "hang-up requested through the API");
     api.switch.hangup(call, session.principal()).await?;
-    if let Some(writing) = place.done(&session.token_id, call) {
-        tokio::spawn(keep_in_audit(api.clone(), session.clone(), call, writing));
+    if let Some(pending) = slot.into_pending(&session.token_id, call) {
+        tokio::spawn(retry_audit(api.clone(), session.clone(), call, pending));
     }
-    Ok(Gone { position: session.view.position })
+    Ok(NoContent { position: session.view.position })
 }
 
 /// Retries a hang-up's audit record until Raft commits it, because the call ends even without a quorum. The retries
 /// stop after some minutes or when the process exits. After a longer outage, only this node's log records the hang-up.
-async fn keep_in_audit(api: Api, session: Session, call: CallId, writing: Writing) {
+async fn retry_audit(api: Api, session: Session, call: CallId, pending: PendingAudit) {
     for _ in 0..AUDIT_TRIES_MAX {
         match audit(&api, &session, format!("hang up call {call}")).await {
-            Ok(()) => return drop(writing),
+            Ok(()) => return drop(pending),
             Err(problem) => {
                 tracing::warn!(%call, ?problem, "cannot write the audit record of a hang-up; retrying")
             }
         }
-        tokio::time::sleep(AUDIT_PAUSE).await;
+        tokio::time::sleep(AUDIT_RETRY).await;
     }
     tracing::error!(%call, token = session.token_id, "gave up writing the audit record of a hang-up");
 }
 
 const AUDIT_TRIES_MAX: u32 = 60;
-const AUDIT_PAUSE: Duration = Duration::from_secs(2);
+const AUDIT_RETRY: Duration = Duration::from_secs(2);
 
 fn find<'a>(state: &'a State, tenant: Option<TenantId>, id: &str) -> Result<&'a Call, Problem> {
     let call = id.parse().ok().and_then(|id: CallId| state.calls.active.get(&id));
@@ -159,20 +171,24 @@ fn find<'a>(state: &'a State, tenant: Option<TenantId>, id: &str) -> Result<&'a 
 }
 
 /// Finds a call that the session may see. Users get 404 for other extensions' calls.
-pub(super) fn find_own<'a>(session: &'a Session, tenant: TenantId, id: &str) -> Result<&'a Call, Problem> {
+pub(super) fn find_visible<'a>(
+    session: &'a Session,
+    tenant: TenantId,
+    id: &str,
+) -> Result<&'a Call, Problem> {
     let call = find(&session.view, Some(tenant), id)?;
-    match session.only().is_none_or(|extension| is_of(&session.view, call, extension)) {
+    match session.only_extension().is_none_or(|extension| involves(&session.view, call, extension)) {
         true => Ok(call),
         false => find(&session.view, Some(tenant), ""),
     }
 }
 
-fn is_of(state: &State, call: &Call, extension: &str) -> bool {
+fn involves(state: &State, call: &Call, extension: &str) -> bool {
     let mut legs = call.legs.iter().filter_map(|leg| state.calls.legs.get(leg));
     legs.any(|leg| leg.party.number == extension)
 }
 
-fn cut(
+fn page_of_calls(
     state: &State,
     tenant: Option<TenantId>,
     only: Option<&str>,
@@ -182,7 +198,7 @@ fn cut(
     let from = after.map_or(Bound::Unbounded, Bound::Excluded);
     let following = state.calls.active.range((from, Bound::Unbounded)).map(|(_, call)| call);
     let following = following.filter(|call| tenant.is_none_or(|tenant| call.tenant == tenant));
-    let following = following.filter(|call| only.is_none_or(|extension| is_of(state, call, extension)));
-    let (calls, next_cursor) = page.cut(following, |call| call.id.to_string())?;
+    let following = following.filter(|call| only.is_none_or(|extension| involves(state, call, extension)));
+    let (calls, next_cursor) = page.paginate(following, |call| call.id.to_string())?;
     Ok(List { items: calls.into_iter().map(|call| CallView::of(state, call)).collect(), next_cursor })
 }

@@ -7,21 +7,21 @@ use utoipa::IntoParams;
 
 use super::Shared;
 use crate::api::Api;
-use crate::freshness::Freshness;
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::CdrView;
 
-type Cdrs = Result<Answer<List<CdrView>>, Problem>;
+type Cdrs = Result<JsonResponse<List<CdrView>>, Problem>;
 
 /// Filters CDRs by start time.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Span {
+pub(crate) struct CdrFilter {
     /// Only calls that started at or after this time (RFC 3339).
     #[param(format = DateTime)]
     since: Option<String>,
@@ -33,16 +33,16 @@ pub(crate) struct Span {
 /// List all CDRs
 ///
 /// Returns the call detail records of all tenants, newest first.
-#[utoipa::path(get, path = "/v1/cdrs", tag = "cdrs", params(Span, PageQuery, Freshness),
+#[utoipa::path(get, path = "/v1/cdrs", tag = "cdrs", params(CdrFilter, PageQuery, ReadConsistency),
     responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list_all(
     api: Shared,
     session: Session,
-    Query(span): Query<Span>,
+    Query(filter): Query<CdrFilter>,
     Query(page): Query<PageQuery>,
 ) -> Cdrs {
-    session.operator()?;
-    read(&api, &session, None, &span, &page).await
+    session.require_operator()?;
+    read(&api, &session, None, &filter, &page).await
 }
 
 /// List a tenant's CDRs
@@ -50,38 +50,48 @@ pub(crate) async fn list_all(
 /// Returns call detail records, newest first. Users see only those of their own extension. Their pages can be short or
 /// empty although more follow, so continue until `next_cursor` is `null`.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/cdrs", tag = "cdrs",
-    params(("tenant" = String, Path), Span, PageQuery, Freshness), responses((status = 200, body = List<CdrView>)))]
+    params(("tenant" = String, Path), CdrFilter, PageQuery, ReadConsistency), responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list(
     api: Shared,
     session: Session,
     Path(tenant): Path<String>,
-    Query(span): Query<Span>,
+    Query(filter): Query<CdrFilter>,
     Query(page): Query<PageQuery>,
 ) -> Cdrs {
     let (tenant, _) = session.tenant(&tenant)?;
-    read(&api, &session, Some(tenant), &span, &page).await
+    read(&api, &session, Some(tenant), &filter, &page).await
 }
 
-async fn read(api: &Api, session: &Session, tenant: Option<TenantId>, span: &Span, page: &PageQuery) -> Cdrs {
+async fn read(
+    api: &Api,
+    session: &Session,
+    tenant: Option<TenantId>,
+    filter: &CdrFilter,
+    page: &PageQuery,
+) -> Cdrs {
     let query = CdrQuery {
         tenant,
-        since: moment("since", span.since.as_deref())?,
-        until: moment("until", span.until.as_deref())?,
+        since: parse_time("since", filter.since.as_deref())?,
+        until: parse_time("until", filter.until.as_deref())?,
         cursor: page.cursor().map(str::to_owned),
         limit: page.limit()?,
     };
-    let (archive, only) = (api.cluster.archive(), session.only().map(str::to_owned));
+    let (archive, only) = (api.cluster.archive(), session.only_extension().map(str::to_owned));
     let found = super::blocking(move || match only {
-        Some(extension) => of_extension(&archive, query, &extension),
+        Some(extension) => read_for_extension(&archive, query, &extension),
         None => archive.cdrs(&query),
     });
     let found = found.await??;
     let items = found.items.iter().map(|cdr| CdrView::of(&session.view, cdr)).collect();
-    Ok(session.answer(List { items, next_cursor: found.next_cursor }))
+    Ok(session.respond(List { items, next_cursor: found.next_cursor }))
 }
 
 /// Reads the CDRs of one extension. A page can be short although more follow.
-fn of_extension(archive: &Archive, mut query: CdrQuery, extension: &str) -> Result<Page<Cdr>, ArchiveError> {
+fn read_for_extension(
+    archive: &Archive,
+    mut query: CdrQuery,
+    extension: &str,
+) -> Result<Page<Cdr>, ArchiveError> {
     for _ in 0..PAGES_MAX {
         let Page { mut items, next_cursor } = archive.cdrs(&query)?;
         items.retain(|cdr| cdr.from.number == extension || cdr.to.number == extension);
@@ -97,7 +107,7 @@ fn of_extension(archive: &Archive, mut query: CdrQuery, extension: &str) -> Resu
 const PAGES_MAX: usize = 50;
 
 /// Parses an optional RFC 3339 query parameter.
-pub(super) fn moment(name: &str, text: Option<&str>) -> Result<Option<ClusterTime>, Problem> {
+pub(super) fn parse_time(name: &str, text: Option<&str>) -> Result<Option<ClusterTime>, Problem> {
     let Some(text) = text else { return Ok(None) };
     let time = parse_rfc3339(text);
     let wrong = || Problem::bad_parameter(name, "expected an RFC 3339 time such as 2026-11-22T13:00:00Z");

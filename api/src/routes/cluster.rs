@@ -8,11 +8,11 @@ use tandem_state::{Role, is_node_name};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::change::{Change, Order, note};
+use crate::change::{JsonRequest, WriteRequest, write_audit_record};
 use crate::problem::Problem;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
-use crate::views::{CheckupView, ClusterKeyView, HashView, InvitationView, StatusView};
+use crate::views::{ClusterKeyView, DoctorView, HashView, JoinTokenView, StatusView};
 
 /// Default validity of a join token.
 const VALID_S: u64 = 3600;
@@ -22,9 +22,10 @@ const VALID_S_MAX: u64 = 24 * 3600;
 /// A request for a join token.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Invitation {
+#[schema(as = Invitation)]
+pub(crate) struct JoinTokenBody {
     /// Role. The new node's role: `full`, which is the default, or `witness`. Example: `"full"`.
-    #[serde(default = "full")]
+    #[serde(default = "default_role")]
     role: String,
     /// Validity. Seconds until the token expires, from 1 to 86400. If omitted, 3600. Example: `3600`.
     valid_s: Option<u64>,
@@ -32,7 +33,7 @@ pub(crate) struct Invitation {
     node: Option<String>,
 }
 
-fn full() -> String {
+fn default_role() -> String {
     "full".to_owned()
 }
 
@@ -40,48 +41,48 @@ fn full() -> String {
 ///
 /// Returns the members, the leader, and which failures the cluster can survive. Works without a quorum.
 #[utoipa::path(get, path = "/v1/cluster", tag = "cluster", responses((status = 200, body = StatusView)))]
-pub(crate) async fn status(api: Shared, session: Session) -> Result<Answer<StatusView>, Problem> {
-    session.operator()?;
+pub(crate) async fn status(api: Shared, session: Session) -> Result<JsonResponse<StatusView>, Problem> {
+    session.require_operator()?;
     let status = StatusView::from(api.cluster.status().await);
-    Ok(session.answer(status))
+    Ok(session.respond(status))
 }
 
 /// Compare the nodes' state hashes
 ///
 /// Returns each node's hash at the same Raft log position. Equal hashes show that the replicas agree.
 #[utoipa::path(get, path = "/v1/cluster/hash", tag = "cluster", responses((status = 200, body = HashView)))]
-pub(crate) async fn hash(api: Shared, session: Session) -> Result<Answer<HashView>, Problem> {
-    session.operator()?;
+pub(crate) async fn hash(api: Shared, session: Session) -> Result<JsonResponse<HashView>, Problem> {
+    session.require_operator()?;
     let report = api.cluster.hash().await.map_err(|error| Problem::unavailable(error.to_string()))?;
-    Ok(Answer::ok(report.position, HashView::from(report)))
+    Ok(JsonResponse::ok(report.position, HashView::from(report)))
 }
 
 /// Run a node's health checks
 ///
 /// Returns the findings of this node about itself and its peers, as `tandem doctor` shows them. Works without a quorum.
-#[utoipa::path(get, path = "/v1/cluster/checkup", tag = "cluster", responses((status = 200, body = CheckupView)))]
-pub(crate) async fn checkup(api: Shared, session: Session) -> Result<Answer<CheckupView>, Problem> {
-    session.operator()?;
-    let mut findings = api.cluster.checkup().await;
+#[utoipa::path(get, path = "/v1/cluster/checkup", tag = "cluster", responses((status = 200, body = DoctorView)))]
+pub(crate) async fn doctor(api: Shared, session: Session) -> Result<JsonResponse<DoctorView>, Problem> {
+    session.require_operator()?;
+    let mut findings = api.cluster.doctor().await;
     findings.push(match api.switch.readiness() {
         Ok(()) => Finding::ok("phones", "this node accepts calls"),
         Err(why) => Finding::bad("phones", Level::Warning, why, ""),
     });
-    let checkup = CheckupView::of(&session.view, api.cluster.node_id(), findings);
-    Ok(session.answer(checkup))
+    let doctor = DoctorView::of(&session.view, api.cluster.node_id(), findings);
+    Ok(session.respond(doctor))
 }
 
 /// Create a join token
 ///
 /// The token lets one node join the cluster, once. The request is recorded in the audit log. The token is not
 /// replicated, and becomes invalid when the node that issued it stops.
-#[utoipa::path(post, path = "/v1/cluster/invite", tag = "cluster", request_body = Invitation,
-    responses((status = 201, body = InvitationView)))]
-pub(crate) async fn invite(
+#[utoipa::path(post, path = "/v1/cluster/invite", tag = "cluster", request_body = JoinTokenBody,
+    responses((status = 201, body = JoinTokenView)))]
+pub(crate) async fn create_join_token(
     api: Shared,
-    change: Change<Invitation>,
-) -> Result<Answer<InvitationView>, Problem> {
-    change.session.operator()?;
+    change: JsonRequest<JoinTokenBody>,
+) -> Result<JsonResponse<JoinTokenView>, Problem> {
+    change.session.require_operator()?;
     let role = match change.body.role.as_str() {
         "full" => Role::Full,
         "witness" => Role::Witness,
@@ -92,7 +93,7 @@ pub(crate) async fn invite(
         return Err(Problem::invalid("valid_s", format!("valid_s must be 1 to {VALID_S_MAX}")));
     }
     let node = change.body.node;
-    let called = node.as_ref().map_or_else(String::new, |name| format!(" {name}"));
+    let name_suffix = node.as_ref().map_or_else(String::new, |name| format!(" {name}"));
     if node.as_ref().is_some_and(|name| !is_node_name(name)) {
         return Err(Problem::invalid("node", "a node name must have 1 to 63 characters from a-z, 0-9 and -"));
     }
@@ -101,13 +102,13 @@ pub(crate) async fn invite(
     {
         return Err(Problem::conflict(format!("node {name} already exists; if it is lost, remove it first")));
     }
-    let action = format!("invite a {} node{called} for {valid_s} s", change.body.role);
+    let action = format!("invite a {} node{name_suffix} for {valid_s} s", change.body.role);
     // Audit first, so that no join token is issued without a record.
-    note(&api, &change.session, None, action).await?;
+    write_audit_record(&api, &change.session, None, action).await?;
     let token = api.cluster.invite_node(node, role, Duration::from_secs(valid_s)).await;
     let token = token.map_err(|error| Problem::unavailable(error.to_string()))?;
-    let invitation = InvitationView { token, role: change.body.role, valid_s };
-    Ok(Answer::created(change.session.view.position, invitation))
+    let invitation = JoinTokenView { token, role: change.body.role, valid_s };
+    Ok(JsonResponse::created(change.session.view.position, invitation))
 }
 
 /// Rotate the cluster key
@@ -118,17 +119,17 @@ pub(crate) async fn invite(
     responses((status = 201, body = ClusterKeyView)))]
 pub(crate) async fn rotate_key(
     api: Shared,
-    Order { session, .. }: Order,
-) -> Result<Answer<ClusterKeyView>, Problem> {
-    session.operator()?;
-    let id = api.cluster.rotate_key(session.principal()).await.map_err(not_rotated)?;
-    Ok(Answer::created(api.cluster.applied(), ClusterKeyView { key_id: id.to_string() }))
+    WriteRequest { session, .. }: WriteRequest,
+) -> Result<JsonResponse<ClusterKeyView>, Problem> {
+    session.require_operator()?;
+    let id = api.cluster.rotate_key(session.principal()).await.map_err(rotation_problem)?;
+    Ok(JsonResponse::created(api.cluster.applied(), ClusterKeyView { key_id: id.to_string() }))
 }
 
-fn not_rotated(error: RotateError) -> Problem {
+fn rotation_problem(error: RotateError) -> Problem {
     match error {
         RotateError::Unreached { .. } => Problem::conflict(error.to_string()),
-        RotateError::NotKept(_) | RotateError::NoRandomness => Problem::unavailable(error.to_string()),
+        RotateError::NotStored(_) | RotateError::NoRandomness => Problem::unavailable(error.to_string()),
         RotateError::Proposed(error) => error.into(),
         RotateError::Refused(refusal) => refusal.into(),
     }

@@ -1,20 +1,21 @@
 //! Conference moderation: lock a room and mute participants. The room resource itself lists the participants.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::config::Room;
-use tandem_state::{CallId, Command, RoomChange};
+use tandem_state::config::Conference;
+use tandem_state::{CallId, Command, ConferenceChange};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::change::{Change, carry_out};
+use crate::change::{JsonRequest, execute};
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 
 /// The lock state of a conference.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Lock {
+#[schema(as = Lock)]
+pub(crate) struct LockBody {
     /// Locked. Only moderators can join, until the conference is unlocked or all current participants have left.
     locked: bool,
 }
@@ -22,7 +23,8 @@ pub(crate) struct Lock {
 /// The mute state of a conference participant.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Mute {
+#[schema(as = Mute)]
+pub(crate) struct MuteBody {
     /// Muted. The others cannot hear the participant. The participant can toggle this with `*6`.
     muted: bool,
 }
@@ -31,40 +33,41 @@ pub(crate) struct Mute {
 ///
 /// The conference must have at least one participant.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/rooms/{room}/lock", tag = "rooms",
-    params(("tenant" = String, Path), ("room" = String, Path)), request_body = Lock, responses((status = 200, body = Lock)))]
+    params(("tenant" = String, Path), ("room" = String, Path)), request_body = LockBody, responses((status = 200, body = LockBody)))]
 pub(crate) async fn lock(
     api: Shared,
-    Path((tenant, room)): Path<(String, String)>,
-    change: Change<Lock>,
-) -> Result<Answer<Lock>, Problem> {
-    moderate(api, (tenant, room), change, |lock| RoomChange::Lock { by: None, on: lock.locked }).await
+    Path((tenant, conference)): Path<(String, String)>,
+    change: JsonRequest<LockBody>,
+) -> Result<JsonResponse<LockBody>, Problem> {
+    moderate(api, (tenant, conference), change, |lock| ConferenceChange::Lock { by: None, on: lock.locked })
+        .await
 }
 
 /// Mute or unmute a participant
 ///
 /// `call` is the ID of the participant's call. To remove the participant, hang up that call.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/rooms/{room}/present/{call}", tag = "rooms",
-    params(("tenant" = String, Path), ("room" = String, Path), ("call" = String, Path)), request_body = Mute,
-    responses((status = 200, body = Mute)))]
+    params(("tenant" = String, Path), ("room" = String, Path), ("call" = String, Path)), request_body = MuteBody,
+    responses((status = 200, body = MuteBody)))]
 pub(crate) async fn mute(
     api: Shared,
-    Path((tenant, room, call)): Path<(String, String, String)>,
-    change: Change<Mute>,
-) -> Result<Answer<Mute>, Problem> {
+    Path((tenant, conference, call)): Path<(String, String, String)>,
+    change: JsonRequest<MuteBody>,
+) -> Result<JsonResponse<MuteBody>, Problem> {
     let call: CallId = call.parse().map_err(|_| Problem::not_found("no such call"))?;
-    moderate(api, (tenant, room), change, |mute| RoomChange::Mute { call, on: mute.muted }).await
+    moderate(api, (tenant, conference), change, |mute| ConferenceChange::Mute { call, on: mute.muted }).await
 }
 
 async fn moderate<T: Copy>(
     api: Shared,
-    (tenant, room): (String, String),
-    Change { session, key, body }: Change<T>,
-    change: impl Fn(T) -> RoomChange,
-) -> Result<Answer<T>, Problem> {
+    (tenant, conference): (String, String),
+    JsonRequest { session, key, body }: JsonRequest<T>,
+    change: impl Fn(T) -> ConferenceChange,
+) -> Result<JsonResponse<T>, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    let known = session.view.find::<Room>(tenant, &room);
-    known.ok_or_else(|| Problem::not_found(format!("no room {room}")))?;
-    let command = Command::Moderate { tenant, room, change: change(body) };
-    let done = carry_out(&api, &session, key, command).await?;
-    Ok(Answer::ok(done.position, body))
+    let known = session.view.find::<Conference>(tenant, &conference);
+    known.ok_or_else(|| Problem::not_found(format!("no room {conference}")))?;
+    let command = Command::Moderate { tenant, room: conference, change: change(body) };
+    let done = execute(&api, &session, key, command).await?;
+    Ok(JsonResponse::ok(done.position, body))
 }

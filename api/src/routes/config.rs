@@ -6,19 +6,19 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::encode;
 use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::ConfigChange;
-use tandem_state::config::apply_file::WantedConfig;
+use tandem_state::config::apply_file::ApplyFile;
 use tandem_state::config::diff::{PlanError, plan};
 use tandem_state::{Command, Reply, State};
 use utoipa::{IntoParams, ToSchema};
 
 use super::Shared;
 use crate::api::Api;
-use crate::change::{Change, carry_out};
-use crate::config_edge::Here;
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, execute};
+use crate::config_edge::HostEnv;
+use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Query;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
 
 /// Maximum encoded size of one command's changes. A larger Raft entry would delay the heartbeats behind it.
@@ -28,7 +28,7 @@ const PART_BYTES: usize = 1024 * 1024;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct How {
+pub(crate) struct ApplyOptions {
     /// Report the changes without making them.
     #[serde(default)]
     dry_run: bool,
@@ -50,7 +50,7 @@ pub(crate) struct AppliedView {
 /// Options for exporting the configuration.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct What {
+pub(crate) struct ExportOptions {
     /// Include clear-text secrets, such as trunk passwords and device secrets.
     #[serde(default)]
     with_secrets: bool,
@@ -59,14 +59,14 @@ pub(crate) struct What {
 /// Export the configuration
 ///
 /// Returns the configuration as an apply file, with digests in place of SIP passwords.
-#[utoipa::path(get, path = "/v1/config", tag = "config", params(What, Freshness),
-    responses((status = 200, body = WantedConfig)))]
+#[utoipa::path(get, path = "/v1/config", tag = "config", params(ExportOptions, ReadConsistency),
+    responses((status = 200, body = ApplyFile)))]
 pub(crate) async fn export(
     session: Session,
-    Query(what): Query<What>,
-) -> Result<Answer<WantedConfig>, Problem> {
-    session.operator()?;
-    Ok(session.answer(session.view.export_config(what.with_secrets)))
+    Query(options): Query<ExportOptions>,
+) -> Result<JsonResponse<ApplyFile>, Problem> {
+    session.require_operator()?;
+    Ok(session.respond(session.view.export_config(options.with_secrets)))
 }
 
 /// Apply a configuration
@@ -75,19 +75,19 @@ pub(crate) async fn export(
 ///
 /// More than 1 MiB of changes is validated as a whole and then written in parts, and does not accept an
 /// `Idempotency-Key`. If a part fails, the error says how many were written. Apply the same file again to finish.
-#[utoipa::path(post, path = "/v1/config", tag = "config", params(How), request_body = WantedConfig,
+#[utoipa::path(post, path = "/v1/config", tag = "config", params(ApplyOptions), request_body = ApplyFile,
     responses((status = 200, body = AppliedView)))]
 pub(crate) async fn apply(
     api: Shared,
-    Query(how): Query<How>,
-    Change { session, key, body: wanted }: Change<WantedConfig>,
-) -> Result<Answer<AppliedView>, Problem> {
-    session.operator()?;
+    Query(options): Query<ApplyOptions>,
+    JsonRequest { session, key, body: file }: JsonRequest<ApplyFile>,
+) -> Result<JsonResponse<AppliedView>, Problem> {
+    session.require_operator()?;
     let view = Arc::clone(&session.view);
-    let drafted = tokio::task::spawn_blocking(move || draft(&wanted, &view, how.prune)).await;
-    let Draft { lines, busy, parts } = drafted.map_err(|_| Problem::internal())??;
-    if how.dry_run || (parts.is_empty() && key.is_none()) {
-        return Ok(session.answer(AppliedView { changes: lines, dry_run: how.dry_run }));
+    let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune)).await;
+    let ApplyPlan { lines, busy, parts } = planned.map_err(|_| Problem::internal())??;
+    if options.dry_run || (parts.is_empty() && key.is_none()) {
+        return Ok(session.respond(AppliedView { changes: lines, dry_run: options.dry_run }));
     }
     if !busy.is_empty() {
         let busy = busy.join(", ");
@@ -101,11 +101,11 @@ pub(crate) async fn apply(
         // Spawned, so that all parts are written even if the client disconnects.
         let written = tokio::spawn(async move { write(&api, &session, parts).await }).await;
         let position = written.map_err(|_| Problem::internal())??;
-        return Ok(Answer::ok(position, AppliedView { changes: lines, dry_run: false }));
+        return Ok(JsonResponse::ok(position, AppliedView { changes: lines, dry_run: false }));
     }
     let keyed = key.is_some();
     let changes = parts.into_iter().next().unwrap_or_default();
-    let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
     let changes = match done.reply {
         // With an idempotency key, return the stored reply, so that a retry gets the same response.
         Reply::Configured(names) if keyed => names,
@@ -116,11 +116,11 @@ pub(crate) async fn apply(
         | Reply::Ended(_)
         | Reply::Entered(..) => lines,
     };
-    Ok(Answer::ok(done.position, AppliedView { changes, dry_run: false }))
+    Ok(JsonResponse::ok(done.position, AppliedView { changes, dry_run: false }))
 }
 
 /// The changes that an apply file would make.
-struct Draft {
+struct ApplyPlan {
     lines: Vec<String>,
     busy: Vec<String>,
     /// The changes in a valid order, grouped into one part per command.
@@ -128,8 +128,8 @@ struct Draft {
 }
 
 /// Plans and validates the changes. This may compute thousands of digests, so run it on the blocking pool.
-fn draft(wanted: &WantedConfig, view: &State, prune: bool) -> Result<Draft, Problem> {
-    let plan = plan(wanted, view, prune, &Here)?;
+fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan, Problem> {
+    let plan = plan(file, view, prune, &HostEnv)?;
     let mut parts: Vec<Vec<ConfigChange>> = Vec::new();
     let mut bytes = PART_BYTES;
     for change in plan.changes {
@@ -146,20 +146,19 @@ fn draft(wanted: &WantedConfig, view: &State, prune: bool) -> Result<Draft, Prob
     if plan.busy.is_empty() {
         view.check_changes(parts.iter().flatten())?;
     }
-    Ok(Draft { lines: plan.lines, busy: plan.busy, parts })
+    Ok(ApplyPlan { lines: plan.lines, busy: plan.busy, parts })
 }
 
 /// Commits the parts in order, and returns the log position of the last.
 async fn write(api: &Api, session: &Session, parts: Vec<Vec<ConfigChange>>) -> Result<u64, Problem> {
     let (mut position, all) = (0, parts.len());
     for (written, changes) in parts.into_iter().enumerate() {
-        match carry_out(api, session, None, Command::Configure { changes }).await {
+        match execute(api, session, None, Command::Configure { changes }).await {
             Ok(done) => position = done.position,
             Err(problem) if written == 0 => return Err(problem),
             Err(problem) => {
-                return Err(
-                    problem.and(&format!("{written} of {all} parts were written; apply the file again"))
-                );
+                return Err(problem
+                    .append_detail(&format!("{written} of {all} parts were written; apply the file again")));
             }
         }
     }

@@ -7,19 +7,19 @@ use axum::Json;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use serde::Deserialize;
-use tandem_state::config::{Clear, ConfigChange, Resource, Secret, User};
+use tandem_state::config::{ConfigChange, PlainPassword, Resource, Secret, User};
 use tandem_state::{Command, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
-use super::session::{LoggedIn, UNSTORED, may_try, step_of};
+use super::session::{ConsoleSession, NO_STORE, check_backoff, totp_step};
 use crate::api::Api;
-use crate::change::{Order, Plain, carry_out};
-use crate::config_edge::Here;
-use crate::login::{self, Party};
+use crate::change::{SmallJson, WriteRequest, execute};
+use crate::config_edge::HostEnv;
+use crate::login::{self, ThrottleKey};
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::response::Gone;
+use crate::response::NoContent;
 use crate::views::SecondFactorView;
 
 /// A password change.
@@ -40,20 +40,20 @@ pub(crate) struct PasswordBody {
     responses((status = 204, description = "The password is changed; log in again")))]
 pub(crate) async fn password(
     api: Shared,
-    session: LoggedIn,
-    Plain(body): Plain<PasswordBody>,
+    session: ConsoleSession,
+    SmallJson(body): SmallJson<PasswordBody>,
 ) -> Result<StatusCode, Problem> {
     let user = session.user()?;
-    let party = [Party::Friend(user.email.clone())];
-    may_try(&api, &party)?;
-    if !user.password_hash.is_none() && !login::knows_password(Some(user), body.present, None).await? {
-        api.guesses.failed(&party, Instant::now());
+    let throttle_keys = [ThrottleKey::TrustedBrowser(user.email.clone())];
+    check_backoff(&api, &throttle_keys)?;
+    if !user.password_hash.is_none() && !login::verify_password(Some(user), body.present, None).await? {
+        api.login_throttle.record_failure(&throttle_keys, Instant::now());
         return Err(Problem::invalid("present", "the current password is wrong"));
     }
-    let mut now = User { password: Clear(Some(body.password)), ..user.clone() };
-    let completed = now.complete(Some(user), "", &Here);
+    let mut now = User { password: PlainPassword(Some(body.password)), ..user.clone() };
+    let completed = now.complete(Some(user), "", &HostEnv);
     completed?;
-    session.change(&api, now).await?;
+    session.update_user(&api, now).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -63,15 +63,16 @@ pub(crate) async fn password(
 /// /v1/session/second-factor`.
 #[utoipa::path(post, path = "/v1/session/second-factor", tag = "session",
     responses((status = 200, body = SecondFactorView)))]
-pub(crate) async fn draw_factor(session: LoggedIn) -> Result<impl IntoResponse, Problem> {
-    let (secret, uri) = login::second_factor(&session.user()?.email).ok_or_else(Problem::internal)?;
-    Ok(([UNSTORED], Json(SecondFactorView { secret, uri })))
+pub(crate) async fn generate_totp(session: ConsoleSession) -> Result<impl IntoResponse, Problem> {
+    let (secret, uri) = login::generate_totp(&session.user()?.email).ok_or_else(Problem::internal)?;
+    Ok(([NO_STORE], Json(SecondFactorView { secret, uri })))
 }
 
 /// A request to enable, replace or disable two-factor authentication.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct FactorBody {
+#[schema(as = FactorBody)]
+pub(crate) struct TotpBody {
     /// TOTP secret. The secret from `POST /v1/session/second-factor`. Omit it to disable two-factor authentication.
     /// Example: `"GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"`.
     secret: Option<String>,
@@ -86,38 +87,38 @@ pub(crate) struct FactorBody {
     password: String,
 }
 
-const NO_CODE: &str = "the authentication code is wrong or was already used";
+const WRONG_CODE: &str = "the authentication code is wrong or was already used";
 
 /// Set your second factor
 ///
 /// Enables, replaces or disables two-factor authentication (TOTP) for the logged-in user.
-#[utoipa::path(put, path = "/v1/session/second-factor", tag = "session", request_body = FactorBody,
+#[utoipa::path(put, path = "/v1/session/second-factor", tag = "session", request_body = TotpBody,
     responses((status = 204, description = "The change applies from the next login")))]
-pub(crate) async fn set_factor(
+pub(crate) async fn set_totp(
     api: Shared,
-    session: LoggedIn,
-    Plain(body): Plain<FactorBody>,
+    session: ConsoleSession,
+    SmallJson(body): SmallJson<TotpBody>,
 ) -> Result<StatusCode, Problem> {
     let (user, now_s) = (session.user()?, session.view.time.0 / 1_000);
-    let party = [Party::Friend(user.email.clone())];
-    may_try(&api, &party)?;
+    let throttle_keys = [ThrottleKey::TrustedBrowser(user.email.clone())];
+    check_backoff(&api, &throttle_keys)?;
     let wrong = |field: &str, why: &str| {
-        api.guesses.failed(&party, Instant::now());
+        api.login_throttle.record_failure(&throttle_keys, Instant::now());
         Problem::invalid(field, why)
     };
-    if !user.password_hash.is_none() && !login::knows_password(Some(user), body.password, None).await? {
+    if !user.password_hash.is_none() && !login::verify_password(Some(user), body.password, None).await? {
         return Err(wrong("password", "the password is wrong"));
     }
-    if !user.totp.is_none() && step_of(user, &body.present, &session.view).is_none() {
-        return Err(wrong("present", NO_CODE));
+    if !user.totp.is_none() && totp_step(user, &body.present, &session.view).is_none() {
+        return Err(wrong("present", WRONG_CODE));
     }
     let secret = body.secret.unwrap_or_default();
-    let step = login::step_of_code(&secret, &body.code, now_s, 0);
+    let step = login::verify_totp(&secret, &body.code, now_s, 0);
     if !secret.is_empty() && step.is_none() {
-        return Err(wrong("code", NO_CODE));
+        return Err(wrong("code", WRONG_CODE));
     }
     let totp_used = step.unwrap_or_default();
-    session.change(&api, User { totp: Secret(secret), totp_used, ..user.clone() }).await?;
+    session.update_user(&api, User { totp: Secret(secret), totp_used, ..user.clone() }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -127,13 +128,13 @@ pub(crate) async fn set_factor(
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/users/{key}/second-factor", tag = "users",
     params(("tenant" = String, Path), ("key" = String, Path)),
     responses((status = 204, description = "The second factor is removed")))]
-pub(crate) async fn lost_factor(
+pub(crate) async fn reset_totp(
     api: Shared,
     Path((tenant, email)): Path<(String, String)>,
-    order: Order,
-) -> Result<Gone, Problem> {
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
     let (owner, _) = order.session.tenant(&tenant)?;
-    take_factor(&api, order, (owner, &tenant), &email).await
+    remove_totp(&api, order, (owner, &tenant), &email).await
 }
 
 /// Reset a provider user's second factor
@@ -142,26 +143,26 @@ pub(crate) async fn lost_factor(
 /// again. You cannot reset your own.
 #[utoipa::path(delete, path = "/v1/users/{key}/second-factor", tag = "users", params(("key" = String, Path)),
     responses((status = 204, description = "The second factor is removed")))]
-pub(crate) async fn lost_factor_of_provider(
+pub(crate) async fn reset_provider_totp(
     api: Shared,
     Path(email): Path<String>,
-    order: Order,
-) -> Result<Gone, Problem> {
-    order.session.operator()?;
-    take_factor(&api, order, (TenantId::PROVIDER, ""), &email).await
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
+    order.session.require_operator()?;
+    remove_totp(&api, order, (TenantId::PROVIDER, ""), &email).await
 }
 
-async fn take_factor(
+async fn remove_totp(
     api: &Api,
-    Order { session, key }: Order,
+    WriteRequest { session, key }: WriteRequest,
     (owner, name): (TenantId, &str),
     email: &str,
-) -> Result<Gone, Problem> {
-    session.is_not_his(email)?;
-    let user = session.view.find::<User>(owner, &User::plain_key(email));
+) -> Result<NoContent, Problem> {
+    session.require_other_user(email)?;
+    let user = session.view.find::<User>(owner, &User::normalize_key(email));
     let user = user.ok_or_else(|| Problem::not_found(format!("no user {email}")))?;
     let changes =
         vec![ConfigChange::put(name, User { totp: Secret::default(), totp_used: 0, ..user.clone() })];
-    let done = carry_out(api, &session, key, Command::Configure { changes }).await?;
-    Ok(Gone { position: done.position })
+    let done = execute(api, &session, key, Command::Configure { changes }).await?;
+    Ok(NoContent { position: done.position })
 }

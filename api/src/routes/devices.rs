@@ -5,23 +5,23 @@ use std::collections::BTreeMap;
 use csv::{ReaderBuilder, StringRecord, Trim};
 use serde::Deserialize;
 use tandem_state::bounds::CHANGES_MAX;
-use tandem_state::config::{ConfigChange, Device, Resource, Unfit};
+use tandem_state::config::{ConfigChange, Device, Resource, ValidationError};
 use tandem_state::{Command, State, TenantId};
 use utoipa::IntoParams;
 
 use super::Shared;
-use crate::change::{Upload, carry_out};
-use crate::config_edge::Here;
-use crate::csv_table::{BadTable, delimiter, plain};
+use crate::change::{Upload, execute};
+use crate::config_edge::HostEnv;
+use crate::csv_table::{CsvError, delimiter, strip_bom};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::views::DeviceImportView;
 
 /// Defaults for values that the file omits.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Usual {
+pub(crate) struct DeviceDefaults {
     /// The vendor for rows that have none, such as `yealink`.
     #[serde(default)]
     vendor: String,
@@ -39,45 +39,45 @@ const COLUMNS: [(&str, &[&str]); 4] = [
 ];
 
 /// Maximum number of invalid rows that are reported.
-const NAMED_MAX: usize = 20;
+const REPORTED_ROWS_MAX: usize = 20;
 
 /// Import desk phones from CSV
 ///
 /// Creates or updates one device for each row. The columns are `mac`, `vendor`, `model` and `extension`. Only `mac` is
 /// required if the query gives `vendor` and `model`. An existing device keeps the values that the file omits. One
 /// invalid row rejects the whole file.
-#[utoipa::path(post, path = "/v1/tenants/{tenant}/devices", tag = "devices", params(("tenant" = String, Path), Usual),
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/devices", tag = "devices", params(("tenant" = String, Path), DeviceDefaults),
     request_body(content = String, content_type = "text/csv"), responses((status = 200, body = DeviceImportView)))]
 pub(crate) async fn import(
     api: Shared,
     Path(name): Path<String>,
-    Query(usual): Query<Usual>,
-    Upload { session, key, bytes, _place }: Upload,
-) -> Result<Answer<DeviceImportView>, Problem> {
-    session.operator()?;
+    Query(defaults): Query<DeviceDefaults>,
+    Upload { session, key, bytes, _permit }: Upload,
+) -> Result<JsonResponse<DeviceImportView>, Problem> {
+    session.require_operator()?;
     let (tenant, own) = session.tenant(&name)?;
-    let devices = read(&bytes, &usual, &session.view, (tenant, &own.domain))?;
+    let devices = read(&bytes, &defaults, &session.view, (tenant, &own.domain))?;
     let rows = u32::try_from(devices.len()).unwrap_or(u32::MAX);
     let changes = devices.into_iter().map(|device| ConfigChange::put(name.as_str(), device)).collect();
-    let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(Answer::ok(done.position, DeviceImportView { rows }))
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    Ok(JsonResponse::ok(done.position, DeviceImportView { rows }))
 }
 
 fn read(
     text: &[u8],
-    usual: &Usual,
+    defaults: &DeviceDefaults,
     view: &State,
     (tenant, domain): (TenantId, &str),
-) -> Result<Vec<Device>, BadTable> {
-    let text = plain(text)?;
+) -> Result<Vec<Device>, CsvError> {
+    let text = strip_bom(text)?;
     let unreadable = |error: csv::Error| format!("invalid CSV: {error}");
     let mut reader =
         ReaderBuilder::new().delimiter(delimiter(text)).flexible(true).trim(Trim::All).from_reader(text);
     let headers = reader.headers().map_err(unreadable)?.clone();
     let columns = columns(&headers);
     if !columns.contains_key("mac") {
-        let there: Vec<&str> = headers.iter().collect();
-        return Err(format!("no column is named mac; found: {}", there.join(", ")).into());
+        let header_list: Vec<&str> = headers.iter().collect();
+        return Err(format!("no column is named mac; found: {}", header_list.join(", ")).into());
     }
     let (mut devices, mut bad) = (BTreeMap::<String, Device>::new(), Vec::new());
     for row in reader.records() {
@@ -91,28 +91,29 @@ fn read(
             }
             continue;
         };
-        let mac = Device::plain_key(mac);
-        let former = view.find::<Device>(tenant, &mac);
-        let mut device = Device { mac: mac.clone(), ..former.cloned().unwrap_or_default() };
-        let said = |name: &str, usual: &str, known: &str| {
-            let said = field(name).or(Some(usual).filter(|usual| !usual.is_empty())).unwrap_or(known);
-            said.to_lowercase().replace([' ', '_'], "-")
+        let mac = Device::normalize_key(mac);
+        let existing = view.find::<Device>(tenant, &mac);
+        let mut device = Device { mac: mac.clone(), ..existing.cloned().unwrap_or_default() };
+        let value_of = |name: &str, defaults: &str, known: &str| {
+            let value_of =
+                field(name).or(Some(defaults).filter(|defaults| !defaults.is_empty())).unwrap_or(known);
+            value_of.to_lowercase().replace([' ', '_'], "-")
         };
-        device.vendor = said("vendor", &usual.vendor, &device.vendor);
-        device.model = said("model", &usual.model, &device.model);
+        device.vendor = value_of("vendor", &defaults.vendor, &device.vendor);
+        device.model = value_of("model", &defaults.model, &device.model);
         device.extension = field("extension").map(str::to_owned).or(device.extension);
-        let fits = device.complete(former, domain, &Here).and_then(|()| device.check());
-        if let Err(Unfit { field, why }) = fits {
+        let checked = device.complete(existing, domain, &HostEnv).and_then(|()| device.check());
+        if let Err(ValidationError { field, why }) = checked {
             bad.push(format!("line {line}: {field} {}", crate::refusal_text::reword(&why)));
         } else if devices.insert(mac.clone(), device).is_some() {
             bad.push(format!("line {line}: {mac} is listed twice"));
         }
     }
-    let more = bad.len().saturating_sub(NAMED_MAX);
-    bad.truncate(NAMED_MAX);
+    let more = bad.len().saturating_sub(REPORTED_ROWS_MAX);
+    bad.truncate(REPORTED_ROWS_MAX);
     bad.extend((more > 0).then(|| format!("and {more} more rows")));
     match devices.len() {
-        _ if !bad.is_empty() => Err(BadTable(bad)),
+        _ if !bad.is_empty() => Err(CsvError(bad)),
         0 => Err("the file has no rows".to_owned().into()),
         many if many > CHANGES_MAX => {
             Err(format!("the file has {many} rows; the limit is {CHANGES_MAX}").into())
@@ -133,22 +134,24 @@ mod tests {
     use super::*;
 
     fn list(text: &str) -> Result<Vec<Device>, String> {
-        let usual = Usual { vendor: "yealink".into(), model: "t54w".into() };
-        read(text.as_bytes(), &usual, &State::default(), (TenantId(1), "acme.example"))
+        let defaults = DeviceDefaults { vendor: "yealink".into(), model: "t54w".into() };
+        read(text.as_bytes(), &defaults, &State::default(), (TenantId(1), "acme.example"))
             .map_err(|bad| bad.to_string())
     }
 
     #[test]
-    fn phones_are_read_from_any_columns() {
-        let made = list("Type;MAC address;Ext.\nT33G;00:15:65:AA:BB:CC;101\n;001565aabbcd;\n").unwrap();
-        let shown: Vec<_> =
-            made.iter().map(|one| (one.mac.as_str(), one.model.as_str(), one.extension.as_deref())).collect();
+    fn devices_are_parsed_from_columns_in_any_order() {
+        let imported = list("Type;MAC address;Ext.\nT33G;00:15:65:AA:BB:CC;101\n;001565aabbcd;\n").unwrap();
+        let shown: Vec<_> = imported
+            .iter()
+            .map(|one| (one.mac.as_str(), one.model.as_str(), one.extension.as_deref()))
+            .collect();
         assert_eq!(shown, [("001565aabbcc", "t33g", Some("101")), ("001565aabbcd", "t54w", None)]);
-        assert!(made.iter().all(|one| !one.phone.is_none() && one.vendor == "yealink"));
+        assert!(imported.iter().all(|one| !one.phone.is_none() && one.vendor == "yealink"));
     }
 
     #[test]
-    fn each_bad_row_is_named_and_then_none_is_taken() {
+    fn each_invalid_row_is_reported_and_nothing_is_imported() {
         let error = list("mac,ext\n001565aabbcc,101\n0015,102\n,103\n00-15-65-aa-bb-cc,104\n").unwrap_err();
         let parts: Vec<&str> = error.split("; ").collect();
         assert!(parts[0].starts_with("line 3: mac"), "{error}");

@@ -20,20 +20,20 @@ use super::Shared;
 use crate::api::Api;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::session::{Session, Who};
+use crate::session::{Session, TokenIdentity};
 use crate::views::{EventView, ResetView};
 
 /// Events per read from the archive.
 const BATCH: usize = 500;
 /// Maximum number of events that are buffered for one client.
-const QUEUE: usize = 1024;
+const BUFFERED_MAX: usize = 1024;
 /// The reconnection delay that the SSE `retry` field gives to clients.
 const RETRY: Duration = Duration::from_millis(1000);
 
 /// Where to resume the stream.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct From {
+pub(crate) struct ResumeQuery {
     /// The ID of the last event received, for clients that cannot send the `Last-Event-ID` header.
     last_event_id: Option<String>,
 }
@@ -44,15 +44,15 @@ pub(crate) struct From {
 /// now, or after `Last-Event-ID`. You can resume it at any node. If the requested events are older than those retained,
 /// the stream sends a `reset` event and ends.
 #[utoipa::path(get, path = "/v1/events", tag = "events",
-    params(From, ("Last-Event-ID" = Option<String>, Header)),
+    params(ResumeQuery, ("Last-Event-ID" = Option<String>, Header)),
     responses((status = 200, body = EventView, content_type = "text/event-stream")))]
 pub(crate) async fn stream_all(
     api: Shared,
     session: Session,
-    Query(from): Query<From>,
+    Query(from): Query<ResumeQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    session.operator()?;
+    session.require_operator()?;
     open(&api, session, None, from, &headers)
 }
 
@@ -62,13 +62,13 @@ pub(crate) async fn stream_all(
 /// `Last-Event-ID`. You can resume it at any node. If the requested events are older than those retained, the stream
 /// sends a `reset` event and ends.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/events", tag = "events",
-    params(("tenant" = String, Path), From, ("Last-Event-ID" = Option<String>, Header)),
+    params(("tenant" = String, Path), ResumeQuery, ("Last-Event-ID" = Option<String>, Header)),
     responses((status = 200, body = EventView, content_type = "text/event-stream")))]
 pub(crate) async fn stream(
     api: Shared,
     session: Session,
     Path(tenant): Path<String>,
-    Query(from): Query<From>,
+    Query(from): Query<ResumeQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
@@ -79,7 +79,7 @@ fn open(
     api: &Api,
     session: Session,
     tenant: Option<TenantId>,
-    from: From,
+    from: ResumeQuery,
     headers: &HeaderMap,
 ) -> Result<Response, Problem> {
     let given = headers.get("last-event-id").map(|value| value.to_str().unwrap_or("?").to_owned());
@@ -90,68 +90,68 @@ fn open(
             Some(text.parse().map_err(wrong)?)
         }
     };
-    let place = api.streams.enter(session.token_id.clone(), Arc::default());
-    let (to, from_pump) = mpsc::channel(QUEUE);
-    let (token_id, who) = (session.token_id, session.who);
-    let pump = Pump { api: api.clone(), token_id, who, tenant, sent: after, to };
+    let slot = api.streams.acquire(session.token_id.clone(), Arc::default());
+    let (sender, receiver) = mpsc::channel(BUFFERED_MAX);
+    let (token_id, identity) = (session.token_id, session.identity);
+    let forwarder = EventForwarder { api: api.clone(), token_id, identity, tenant, sent: after, sender };
     let feed = api.cluster.feed();
     tokio::spawn(async move {
         tokio::select! {
-            _ = pump.run(feed, after.is_some()) => {}
-            () = place.given_up() => metrics::counter!("tandem_api_streams_cut_total").increment(1),
+            _ = forwarder.run(feed, after.is_some()) => {}
+            () = slot.evicted() => metrics::counter!("tandem_api_streams_cut_total").increment(1),
         }
     });
-    let messages = futures_util::stream::unfold(from_pump, |mut from_pump| async {
-        from_pump.recv().await.map(|message| (Ok::<_, Infallible>(message), from_pump))
+    let messages = futures_util::stream::unfold(receiver, |mut receiver| async {
+        receiver.recv().await.map(|message| (Ok::<_, Infallible>(message), receiver))
     });
-    let beat = KeepAlive::new().interval(api.limits.heartbeat).text("beat");
-    Ok(Sse::new(messages).keep_alive(beat).into_response())
+    let heartbeat = KeepAlive::new().interval(api.limits.heartbeat).text("beat");
+    Ok(Sse::new(messages).keep_alive(heartbeat).into_response())
 }
 
 /// Forwards events to one client. It stops when the client disconnects or is too slow; the client then resumes with
 /// `Last-Event-ID`.
-struct Pump {
+struct EventForwarder {
     api: Api,
     token_id: String,
-    who: Who,
+    identity: TokenIdentity,
     tenant: Option<TenantId>,
     /// The last event that was sent or filtered out.
     sent: Option<EventId>,
-    to: mpsc::Sender<Message>,
+    sender: mpsc::Sender<Message>,
 }
 
-struct Over;
+struct StreamClosed;
 
-impl Pump {
+impl EventForwarder {
     /// `feed` must be opened before the archive is read, so that it has the events that are not yet archived.
-    async fn run(mut self, mut feed: Feed, resume: bool) -> Result<(), Over> {
+    async fn run(mut self, mut feed: Feed, resume: bool) -> Result<(), StreamClosed> {
         self.send(Message::default().comment("tandem").retry(RETRY)).await?;
         if resume {
             self.catch_up().await?;
         }
         loop {
             let item = tokio::select! {
-                item = feed.next() => item.map_err(|_| Over)?,
+                item = feed.next() => item.map_err(|_| StreamClosed)?,
                 () = tokio::time::sleep(self.api.limits.heartbeat) => {
                     self.may_read(&self.api.cluster.view())?;
                     continue;
                 }
-                () = self.api.stopped() => return Err(Over),
-                () = self.to.closed() => return Err(Over),
+                () = self.api.stopped() => return Err(StreamClosed),
+                () = self.sender.closed() => return Err(StreamClosed),
             };
             match item {
                 FeedItem::Applied { events, .. } => self.send_new(&events).await?,
                 FeedItem::Reset if self.sent.is_some() => self.catch_up().await?,
-                FeedItem::Reset => return Err(Over),
+                FeedItem::Reset => return Err(StreamClosed),
             }
         }
     }
 
-    async fn catch_up(&mut self) -> Result<(), Over> {
+    async fn catch_up(&mut self) -> Result<(), StreamClosed> {
         loop {
             let (archive, after, tenant) = (self.api.cluster.archive(), self.sent, self.tenant);
             let read = super::blocking(move || archive.events(after, tenant, BATCH)).await;
-            match read.map_err(|_| Over)?.map_err(|_| Over)? {
+            match read.map_err(|_| StreamClosed)?.map_err(|_| StreamClosed)? {
                 EventsRead::Events { events, last, more } => {
                     self.send_new(&events).await?;
                     self.sent = self.sent.max(last);
@@ -161,14 +161,14 @@ impl Pump {
                 }
                 EventsRead::Reset { oldest } => {
                     self.send(reset(oldest)).await?;
-                    return Err(Over);
+                    return Err(StreamClosed);
                 }
             }
         }
     }
 
     /// Sends the events that are new and that this client may see.
-    async fn send_new(&mut self, events: &[Event]) -> Result<(), Over> {
+    async fn send_new(&mut self, events: &[Event]) -> Result<(), StreamClosed> {
         let view = self.api.cluster.view();
         self.may_read(&view)?;
         for event in events {
@@ -176,11 +176,11 @@ impl Pump {
                 continue;
             }
             self.sent = Some(event.id);
-            let is_seen = match &event.kind {
-                EventKind::Queue(news) => self.who.sees_queue(&news.queue),
+            let is_visible = match &event.kind {
+                EventKind::Queue(news) => self.identity.can_see_queue(&news.queue),
                 _ => true,
             };
-            if is_seen && (self.tenant.is_none() || self.tenant == event.tenant) {
+            if is_visible && (self.tenant.is_none() || self.tenant == event.tenant) {
                 self.send(message(&EventView::of(&view, event))).await?;
             }
         }
@@ -188,16 +188,20 @@ impl Pump {
     }
 
     /// Ends the stream if its token has been removed.
-    fn may_read(&self, view: &State) -> Result<(), Over> {
-        if view.index.claims.contains_key(&(Kind::Token, self.token_id.clone())) { Ok(()) } else { Err(Over) }
+    fn may_read(&self, view: &State) -> Result<(), StreamClosed> {
+        if view.index.claims.contains_key(&(Kind::Token, self.token_id.clone())) {
+            Ok(())
+        } else {
+            Err(StreamClosed)
+        }
     }
 
-    async fn send(&self, message: Message) -> Result<(), Over> {
-        let sent = tokio::time::timeout(self.api.limits.stream_stall, self.to.send(message)).await;
+    async fn send(&self, message: Message) -> Result<(), StreamClosed> {
+        let sent = tokio::time::timeout(self.api.limits.stream_stall, self.sender.send(message)).await;
         if sent.is_err() {
             metrics::counter!("tandem_api_streams_cut_total").increment(1);
         }
-        sent.map_err(|_| Over)?.map_err(|_| Over)
+        sent.map_err(|_| StreamClosed)?.map_err(|_| StreamClosed)
     }
 }
 

@@ -4,20 +4,20 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::Shared;
-use crate::freshness::Freshness;
+use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
-use crate::views::ExplainedView;
+use crate::views::ExplanationView;
 
 /// Steps that reveal the provider's costs or its other tenants. Only operators see them.
-const OF_PROVIDER: [&str; 3] = ["carrier", "cap", "reseller"];
+const OPERATOR_ONLY_STEPS: [&str; 3] = ["carrier", "cap", "reseller"];
 
 /// The call to explain.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Asked {
+pub(crate) struct ExplainQuery {
     /// The calling extension. Required.
     #[serde(default)]
     from: String,
@@ -31,13 +31,13 @@ pub(crate) struct Asked {
 /// Shows how Tandem would route and rate the call now, step by step, without placing it. Only operators see the steps
 /// about carriers, spend caps and resellers.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/explain", tag = "calls",
-    params(("tenant" = String, Path), Asked, Freshness), responses((status = 200, body = ExplainedView)))]
+    params(("tenant" = String, Path), ExplainQuery, ReadConsistency), responses((status = 200, body = ExplanationView)))]
 pub(crate) async fn explain(
     api: Shared,
     session: Session,
     Path(tenant): Path<String>,
-    Query(Asked { from, to }): Query<Asked>,
-) -> Result<Answer<ExplainedView>, Problem> {
+    Query(ExplainQuery { from, to }): Query<ExplainQuery>,
+) -> Result<JsonResponse<ExplanationView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
     if from.is_empty() || to.is_empty() {
         return Err(Problem::bad_parameter(
@@ -48,6 +48,6 @@ pub(crate) async fn explain(
     let explained = api.switch.explain(id, &from, &to);
     let none = || Problem::unavailable("this node does not handle calls; use another node");
     let mut explained = explained.ok_or_else(none)?;
-    explained.steps.retain(|one| session.is_operator() || !OF_PROVIDER.contains(&one.step.as_str()));
-    Ok(session.answer(explained))
+    explained.steps.retain(|one| session.is_operator() || !OPERATOR_ONLY_STEPS.contains(&one.step.as_str()));
+    Ok(session.respond(explained))
 }

@@ -5,20 +5,21 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use serde::Deserialize;
 use tandem_state::config::{Callflow, ConfigChange, Resource};
-use tandem_state::simulation::{Caller, Happening, rehearse};
+use tandem_state::simulation::{SimulatedCaller, TranscriptLine, simulate};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::change::Change;
+use crate::change::JsonRequest;
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::response::Answer;
-use crate::views::{RehearsalView, StepView};
+use crate::response::JsonResponse;
+use crate::views::{SimulationView, StepView};
 
 /// A call flow to simulate, and the simulated caller's behaviour.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct RehearsalBody {
+#[schema(as = RehearsalBody)]
+pub(crate) struct SimulationBody {
     /// Call flow. An unsaved version to simulate. If omitted, the saved call flow is used.
     flow: Option<Callflow>,
     /// Local time. The date and time of the call in the tenant's time zone. If omitted, the current time.
@@ -28,7 +29,7 @@ pub(crate) struct RehearsalBody {
     #[serde(default)]
     keys: String,
     /// Dial result. Why the dialled phones do not answer. If omitted, one of them answers.
-    unanswered: Option<Unanswered>,
+    unanswered: Option<DialFailure>,
     /// Webhook outcome. The outcome that `http` steps receive; no request is sent. If omitted, each step's first
     /// outcome other than `failed`. Example: `"done"`.
     server: Option<String>,
@@ -38,7 +39,8 @@ pub(crate) struct RehearsalBody {
 /// reached).
 #[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Unanswered {
+#[schema(as = Unanswered)]
+pub(crate) enum DialFailure {
     Busy,
     NoAnswer,
     Unreachable,
@@ -49,20 +51,20 @@ pub(crate) enum Unanswered {
 /// Returns what a caller would go through, step by step. The simulation places no call, sends no HTTP request and saves
 /// nothing.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/flows/{key}/rehearsal", tag = "flows",
-    params(("tenant" = String, Path), ("key" = String, Path)), request_body = RehearsalBody,
-    responses((status = 200, body = RehearsalView)))]
+    params(("tenant" = String, Path), ("key" = String, Path)), request_body = SimulationBody,
+    responses((status = 200, body = SimulationView)))]
 pub(crate) async fn run(
     api: Shared,
-    Path((name_of_tenant, name)): Path<(String, String)>,
-    Change { session, body, .. }: Change<RehearsalBody>,
-) -> Result<Answer<RehearsalView>, Problem> {
-    let (id, tenant) = session.tenant(&name_of_tenant)?;
+    Path((tenant_name, name)): Path<(String, String)>,
+    JsonRequest { session, body, .. }: JsonRequest<SimulationBody>,
+) -> Result<JsonResponse<SimulationView>, Problem> {
+    let (id, tenant) = session.tenant(&tenant_name)?;
     let saved = || session.view.find::<Callflow>(id, &name).cloned();
     let flow = body.flow.map(|flow| Callflow { name: name.clone(), ..flow }).or_else(saved);
     let flow = flow.ok_or_else(|| Problem::not_found(format!("no call flow {name}")))?;
     // Validate as for saving: the resources that the call flow refers to must exist.
     flow.check()?;
-    session.view.check_changes([ConfigChange::put(name_of_tenant.as_str(), flow.clone())].iter())?;
+    session.view.check_changes([ConfigChange::put(tenant_name.as_str(), flow.clone())].iter())?;
     if !body.keys.bytes().all(|key| key.is_ascii_digit() || b"*#ABCD".contains(&key)) {
         return Err(Problem::invalid("keys", "keys must contain only 0 to 9, *, # and A to D"));
     }
@@ -77,12 +79,19 @@ pub(crate) async fn run(
         }
     };
     let unanswered = body.unanswered.map(|why| match why {
-        Unanswered::Busy => "busy",
-        Unanswered::NoAnswer => "no_answer",
-        Unanswered::Unreachable => "unreachable",
+        DialFailure::Busy => "busy",
+        DialFailure::NoAnswer => "no_answer",
+        DialFailure::Unreachable => "unreachable",
     });
-    let (keys, server) = (body.keys.as_str(), body.server.as_deref());
-    let told = rehearse(&flow.start, &flow.steps, &Caller { at, keys, unanswered: &|_| unanswered, server });
-    let steps = told.into_iter().map(|Happening { step, what, .. }| StepView { step, found: what }).collect();
-    Ok(session.answer(RehearsalView { steps }))
+    let (keys, webhook_outcome) = (body.keys.as_str(), body.server.as_deref());
+    let transcript = simulate(
+        &flow.start,
+        &flow.steps,
+        &SimulatedCaller { at, keys, unanswered: &|_| unanswered, webhook_outcome },
+    );
+    let steps = transcript
+        .into_iter()
+        .map(|TranscriptLine { step, text, .. }| StepView { step, found: text })
+        .collect();
+    Ok(session.respond(SimulationView { steps }))
 }

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use super::Shared;
 use crate::problem::Problem;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 
 /// A successful health check.
 #[derive(Debug, Serialize, ToSchema)]
@@ -20,8 +20,8 @@ pub(crate) struct Health {
 ///
 /// Succeeds while the process runs. No token is required.
 #[utoipa::path(get, path = "/healthz", tag = "health", security(()), responses((status = 200, body = Health)))]
-pub(crate) async fn healthz(api: Shared) -> Answer<Health> {
-    Answer::ok(api.cluster.view().position, Health { status: "ok" })
+pub(crate) async fn healthz(api: Shared) -> JsonResponse<Health> {
+    JsonResponse::ok(api.cluster.view().position, Health { status: "ok" })
 }
 
 /// Check readiness
@@ -29,7 +29,7 @@ pub(crate) async fn healthz(api: Shared) -> Answer<Health> {
 /// Succeeds if the node can take calls and the cluster has a quorum. Otherwise it returns 503 with the reason. No token
 /// is required.
 #[utoipa::path(get, path = "/readyz", tag = "health", security(()), responses((status = 200, body = Health)))]
-pub(crate) async fn readyz(api: Shared) -> Result<Answer<Health>, Problem> {
+pub(crate) async fn readyz(api: Shared) -> Result<JsonResponse<Health>, Problem> {
     if api.is_stopping() {
         return Err(Problem::unavailable("the node is stopping"));
     }
@@ -37,7 +37,7 @@ pub(crate) async fn readyz(api: Shared) -> Result<Answer<Health>, Problem> {
     if !api.cluster.has_quorum() {
         return Err(Problem::unavailable("the cluster has no quorum"));
     }
-    Ok(Answer::ok(api.cluster.view().position, Health { status: "ok" }))
+    Ok(JsonResponse::ok(api.cluster.view().position, Health { status: "ok" }))
 }
 
 /// Get Prometheus metrics

@@ -10,29 +10,29 @@ use tandem_state::config::Invoice;
 
 use super::{Shared, blocking};
 use crate::api::Api;
-use crate::freshness::Freshness;
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
 use crate::views::{InvoiceDocumentView, InvoiceView};
 
-type Invoices = Result<Answer<List<InvoiceView>>, Problem>;
+type Invoices = Result<JsonResponse<List<InvoiceView>>, Problem>;
 
 /// List all invoices
 ///
 /// Returns the invoices of all tenants, ordered by invoice number.
-#[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, Freshness),
+#[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<InvoiceView>)))]
 pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> Invoices {
-    session.operator()?;
+    session.require_operator()?;
     read(&session, None, &page)
 }
 
 /// List a tenant's invoices
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices", tag = "money",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<InvoiceView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<InvoiceView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
@@ -46,31 +46,31 @@ fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoic
     let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
     let following = session.view.config.invoices.range((from, Bound::Unbounded));
     let following = following.filter(|(_, one)| tenant.is_none_or(|tenant| one.tenant == tenant));
-    let (found, next_cursor) = page.cut(following, |(row, _)| (*row).clone())?;
+    let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
     let items = found.into_iter().map(|(_, invoice)| InvoiceView::of(&session.view, invoice)).collect();
-    Ok(session.answer(List { items, next_cursor }))
+    Ok(session.respond(List { items, next_cursor }))
 }
 
 /// Get an invoice
 ///
 /// Returns the invoice with its full content: issuer, address, usage, plans, total and tax.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}", tag = "money",
-    params(("tenant" = String, Path), ("number" = String, Path), Freshness),
+    params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
     responses((status = 200, body = InvoiceDocumentView)))]
 pub(crate) async fn show(
     api: Shared,
     session: Session,
     Path((tenant, number)): Path<(String, String)>,
-) -> Result<Answer<InvoiceDocumentView>, Problem> {
+) -> Result<JsonResponse<InvoiceDocumentView>, Problem> {
     let (invoice, document) = find(&api, &session, &tenant, &number).await?;
-    Ok(session.answer(InvoiceDocumentView::of(&session.view, &invoice, document)))
+    Ok(session.respond(InvoiceDocumentView::of(&session.view, &invoice, document)))
 }
 
 /// Download an invoice as PDF
 ///
 /// The file is byte-identical each time.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}/pdf", tag = "money",
-    params(("tenant" = String, Path), ("number" = String, Path), Freshness),
+    params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
     responses((status = 200, description = "The invoice as PDF", content_type = "application/pdf")))]
 pub(crate) async fn pdf(
     api: Shared,
@@ -93,5 +93,5 @@ async fn find(
     let invoice = found.ok_or_else(|| Problem::not_found(format!("no invoice {number}")))?;
     let bytes = api.cluster.file(invoice.document).await.map_err(|_| Problem::internal())?;
     let bytes = bytes.ok_or_else(|| Problem::unavailable("no reachable node has the invoice"))?;
-    Ok((invoice.clone(), Document::read(&bytes).ok_or_else(Problem::internal)?))
+    Ok((invoice.clone(), Document::from_bytes(&bytes).ok_or_else(Problem::internal)?))
 }

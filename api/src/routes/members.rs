@@ -9,10 +9,10 @@ use utoipa::IntoParams;
 
 use super::Shared;
 use crate::api::Api;
-use crate::change::{Order, note};
+use crate::change::{WriteRequest, write_audit_record};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::views::{DrainView, node_name};
 
@@ -25,8 +25,8 @@ use crate::views::{DrainView, node_name};
 pub(crate) async fn promote(
     api: Shared,
     Path(node): Path<String>,
-    Order { session, .. }: Order,
-) -> Result<Gone, Problem> {
+    WriteRequest { session, .. }: WriteRequest,
+) -> Result<NoContent, Problem> {
     change(&api, &session, &node, "promote node", async |id| api.cluster.promote(id).await).await
 }
 
@@ -36,11 +36,11 @@ pub(crate) async fn promote(
 #[utoipa::path(post, path = "/v1/cluster/nodes/{node}/lead", tag = "cluster",
     params(("node" = String, Path, description = "The node's name or ID")),
     responses((status = 204, description = "The node is the leader")))]
-pub(crate) async fn lead(
+pub(crate) async fn transfer_leadership(
     api: Shared,
     Path(node): Path<String>,
-    Order { session, .. }: Order,
-) -> Result<Gone, Problem> {
+    WriteRequest { session, .. }: WriteRequest,
+) -> Result<NoContent, Problem> {
     change(&api, &session, &node, "hand leadership to", async |id| api.cluster.transfer_leader(id).await)
         .await
 }
@@ -65,8 +65,8 @@ pub(crate) async fn drain(
     api: Shared,
     Path(node): Path<String>,
     Query(DrainQuery { reason }): Query<DrainQuery>,
-    Order { session, key }: Order,
-) -> Result<Answer<DrainView>, Problem> {
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<JsonResponse<DrainView>, Problem> {
     set_draining(&api, session, key, &node, Some(reason)).await
 }
 
@@ -79,8 +79,8 @@ pub(crate) async fn drain(
 pub(crate) async fn undrain(
     api: Shared,
     Path(node): Path<String>,
-    Order { session, key }: Order,
-) -> Result<Answer<DrainView>, Problem> {
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<JsonResponse<DrainView>, Problem> {
     set_draining(&api, session, key, &node, None).await
 }
 
@@ -90,17 +90,17 @@ async fn set_draining(
     key: Option<IdempotencyKey>,
     node: &str,
     reason: Option<String>,
-) -> Result<Answer<DrainView>, Problem> {
-    session.operator()?;
-    let id = if node == "-" { api.cluster.node_id() } else { named(&session.view, node)? };
+) -> Result<JsonResponse<DrainView>, Problem> {
+    session.require_operator()?;
+    let id = if node == "-" { api.cluster.node_id() } else { resolve_node(&session.view, node)? };
     let node = node_name(&session.view, id);
     let draining = reason.is_some();
     let action = format!("{} node {node} ({id})", if draining { "drain" } else { "undrain" });
-    note(api, &session, None, action).await?;
+    write_audit_record(api, &session, None, action).await?;
     let command = Command::Drain { node: id, on: draining, reason: reason.unwrap_or_default() };
     let committed = api.cluster.propose(session.principal(), key, command).await?;
     committed.outcome?;
-    Ok(Answer::ok(committed.position, DrainView { node, draining }))
+    Ok(JsonResponse::ok(committed.position, DrainView { node, draining }))
 }
 
 /// Remove a node
@@ -113,8 +113,8 @@ async fn set_draining(
 pub(crate) async fn remove(
     api: Shared,
     Path(node): Path<String>,
-    Order { session, .. }: Order,
-) -> Result<Gone, Problem> {
+    WriteRequest { session, .. }: WriteRequest,
+) -> Result<NoContent, Problem> {
     change(&api, &session, &node, "remove node", async |id| api.cluster.remove(id).await).await
 }
 
@@ -124,24 +124,24 @@ async fn change(
     session: &Session,
     node: &str,
     action: &str,
-    carry_out: impl AsyncFnOnce(NodeId) -> Result<(), MemberError>,
-) -> Result<Gone, Problem> {
-    session.operator()?;
-    let id = named(&session.view, node)?;
-    note(api, session, None, format!("{action} {node} ({id})")).await?;
-    carry_out(id).await.map_err(|error| refused(node, error))?;
-    Ok(Gone { position: api.cluster.applied() })
+    operation: impl AsyncFnOnce(NodeId) -> Result<(), MemberError>,
+) -> Result<NoContent, Problem> {
+    session.require_operator()?;
+    let id = resolve_node(&session.view, node)?;
+    write_audit_record(api, session, None, format!("{action} {node} ({id})")).await?;
+    operation(id).await.map_err(|error| member_problem(node, error))?;
+    Ok(NoContent { position: api.cluster.applied() })
 }
 
 /// Resolves a node's name or ID.
-fn named(view: &State, text: &str) -> Result<NodeId, Problem> {
+fn resolve_node(view: &State, text: &str) -> Result<NodeId, Problem> {
     let by_name = view.nodes.records.values().find(|node| node.name == text).map(|node| node.id);
     by_name
         .or_else(|| text.parse().ok())
         .ok_or_else(|| Problem::not_found(format!("no node {text}; `tandem cluster status` lists them")))
 }
 
-fn refused(node: &str, error: MemberError) -> Problem {
+fn member_problem(node: &str, error: MemberError) -> Problem {
     match error {
         MemberError::NoNode => Problem::not_found(format!("no node {node} in this cluster")),
         MemberError::Refused(why) => Problem::conflict(why),

@@ -11,28 +11,28 @@ use tandem_state::{Command, FileHash};
 
 use super::{Shared, blocking, resources};
 use crate::api::Api;
-use crate::change::{Order, Upload, carry_out};
-use crate::freshness::Freshness;
+use crate::change::{Upload, WriteRequest, execute};
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::views::ObjectView;
 
 /// The magic number of a PDF file.
-const PDF: &[u8] = b"%PDF-";
+const PDF_MAGIC: &[u8] = b"%PDF-";
 
 /// List a tenant's files
 ///
 /// Returns the uploaded audio prompts and fax documents.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/objects", tag = "objects",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<ObjectView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<ObjectView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
     Query(page): Query<PageQuery>,
-) -> Result<Answer<List<ObjectView>>, Problem> {
+) -> Result<JsonResponse<List<ObjectView>>, Problem> {
     resources::list_as::<Object, ObjectView>(&session, &tenant, &page)
 }
 
@@ -40,7 +40,7 @@ pub(crate) async fn list(
 ///
 /// Returns an audio prompt as WAV, or a fax document as PDF.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/objects/{name}", tag = "objects",
-    params(("tenant" = String, Path), ("name" = String, Path), Freshness),
+    params(("tenant" = String, Path), ("name" = String, Path), ReadConsistency),
     responses((status = 200, description = "The file as it was uploaded", content_type = "audio/wav")))]
 pub(crate) async fn show(
     api: Shared,
@@ -62,12 +62,12 @@ pub(crate) async fn show(
 pub(crate) async fn put(
     api: Shared,
     Path((tenant, name)): Path<(String, String)>,
-    Upload { session, key, bytes, _place }: Upload,
-) -> Result<Answer<ObjectView>, Problem> {
+    Upload { session, key, bytes, _permit }: Upload,
+) -> Result<JsonResponse<ObjectView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
     let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
     let (bytes, checked) = blocking(move || {
-        let checked = if bytes.starts_with(PDF) { Ok(()) } else { audio::of_wav(&bytes).map(drop) };
+        let checked = if bytes.starts_with(PDF_MAGIC) { Ok(()) } else { audio::decode_wav(&bytes).map(drop) };
         (bytes, checked)
     })
     .await?;
@@ -77,13 +77,13 @@ pub(crate) async fn put(
             "the tenant's storage quota (`limits.storage_mb`) is used up; delete prompts, voicemail or recordings",
         ));
     }
-    let hash = api.cluster.keep_file(bytes).await?;
-    let former = session.view.find::<Object>(id, &name).filter(|former| former.hash == hash);
-    let created = former.map_or(session.view.time, |former| former.created);
+    let hash = api.cluster.store_file(bytes).await?;
+    let existing = session.view.find::<Object>(id, &name).filter(|existing| existing.hash == hash);
+    let created = existing.map_or(session.view.time, |existing| existing.created);
     let object = Object { name, hash, bytes: length, created };
     let changes = vec![ConfigChange::put(tenant, object.clone())];
-    let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(Answer::ok(done.position, ObjectView::from(&object)))
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    Ok(JsonResponse::ok(done.position, ObjectView::from(&object)))
 }
 
 /// Delete a file
@@ -94,10 +94,10 @@ pub(crate) async fn put(
     responses((status = 204, description = "The file is deleted")))]
 pub(crate) async fn remove(
     api: Shared,
-    Path(place): Path<(String, String)>,
-    order: Order,
-) -> Result<Gone, Problem> {
-    resources::remove::<Object>(&api, place, order).await
+    Path(path): Path<(String, String)>,
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
+    resources::remove::<Object>(&api, path, order).await
 }
 
 /// Streams a WAV or PDF file in chunks, so that a slow client holds only one chunk in memory.
@@ -108,7 +108,7 @@ pub(super) async fn file(api: &Api, hash: FileHash) -> Result<Response, Problem>
     };
     let first = api.cluster.file_part(hash, 0).await.map_err(unreadable)?;
     let (length, first) = first.ok_or_else(|| Problem::unavailable("no reachable node has the file"))?;
-    let media_type = if first.starts_with(PDF) { "application/pdf" } else { "audio/wav" };
+    let media_type = if first.starts_with(PDF_MAGIC) { "application/pdf" } else { "audio/wav" };
     let cluster = api.cluster.clone();
     let parts = futures_util::stream::try_unfold(
         (cluster, 0, Some(first)),

@@ -8,10 +8,10 @@ use tandem_state::config::Device;
 use tandem_state::{Cdr, Quality, State, TenantId};
 
 use super::{Shared, blocking};
-use crate::freshness::Freshness;
+use crate::freshness::ReadConsistency;
 use crate::page::List;
 use crate::problem::Problem;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
 use crate::views::PhoneModelView;
 
@@ -23,7 +23,7 @@ const PAGE: usize = 1_000;
 type Model = (String, String);
 
 #[derive(Debug, Default)]
-struct Sum {
+struct QualityTotals {
     phones: u32,
     calls: u64,
     mos_x100: u64,
@@ -33,19 +33,22 @@ struct Sum {
 /// List audio quality by phone model
 ///
 /// Returns the average MOS and packet loss of the latest 10,000 calls for each desk phone model, worst first.
-#[utoipa::path(get, path = "/v1/phone-models", tag = "devices", params(Freshness),
+#[utoipa::path(get, path = "/v1/phone-models", tag = "devices", params(ReadConsistency),
     responses((status = 200, body = List<PhoneModelView>)))]
-pub(crate) async fn list(api: Shared, session: Session) -> Result<Answer<List<PhoneModelView>>, Problem> {
-    session.operator()?;
+pub(crate) async fn list(
+    api: Shared,
+    session: Session,
+) -> Result<JsonResponse<List<PhoneModelView>>, Problem> {
+    session.require_operator()?;
     let (archive, view) = (api.cluster.archive(), session.view.clone());
-    let models = blocking(move || summed(&archive, &view)).await??;
-    let mut items: Vec<PhoneModelView> = models.into_iter().map(shown).collect();
+    let models = blocking(move || totals_by_model(&archive, &view)).await??;
+    let mut items: Vec<PhoneModelView> = models.into_iter().map(model_view).collect();
     items.sort_by_key(|model| (model.calls == 0, model.mos_x100, Reverse(model.calls)));
-    Ok(session.answer(List { items, next_cursor: None }))
+    Ok(session.respond(List { items, next_cursor: None }))
 }
 
-fn summed(archive: &Archive, view: &State) -> Result<BTreeMap<Model, Sum>, ArchiveError> {
-    let mut sums: BTreeMap<Model, Sum> = BTreeMap::new();
+fn totals_by_model(archive: &Archive, view: &State) -> Result<BTreeMap<Model, QualityTotals>, ArchiveError> {
+    let mut sums: BTreeMap<Model, QualityTotals> = BTreeMap::new();
     let mut models: BTreeMap<(TenantId, &str), Option<Model>> = BTreeMap::new();
     for ((tenant, _), device) in &view.config.devices {
         let model = model_of(device);
@@ -79,7 +82,7 @@ fn parties(cdr: &Cdr) -> impl Iterator<Item = &str> {
     [cdr.from.number.as_str(), cdr.to.number.as_str()].into_iter()
 }
 
-impl Sum {
+impl QualityTotals {
     fn add(&mut self, quality: Quality) {
         self.calls += 1;
         self.mos_x100 += u64::from(quality.mos_x100);
@@ -87,7 +90,7 @@ impl Sum {
     }
 }
 
-fn shown(((vendor, model), sum): (Model, Sum)) -> PhoneModelView {
+fn model_view(((vendor, model), sum): (Model, QualityTotals)) -> PhoneModelView {
     let mean = |sum_of: u64| sum_of.checked_div(sum.calls).unwrap_or_default();
     PhoneModelView {
         vendor,

@@ -6,11 +6,11 @@ use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Queue;
-use tandem_state::{ClusterTime, QueueFigures, Subject, TenantId};
+use tandem_state::{ClusterTime, QueueStats, StatsSubject, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
-use super::cdrs::moment;
-use crate::freshness::Freshness;
+use super::cdrs::parse_time;
+use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::session::Session;
@@ -19,7 +19,7 @@ use crate::time::rfc3339;
 /// The period and format of the statistics.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Span {
+pub(crate) struct StatsQuery {
     /// Start of the period (RFC 3339), rounded down to the hour. If omitted, the last midnight in the tenant's time
     /// zone.
     #[param(format = DateTime)]
@@ -33,7 +33,8 @@ pub(crate) struct Span {
 
 /// Call statistics of a queue or an agent.
 #[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct FiguresView {
+#[schema(as = FiguresView)]
+pub(crate) struct StatsView {
     /// Offered. Calls that entered the queue. For an agent, calls that rang the agent. Example: `120`.
     offered: u32,
     /// Answered. Calls that were answered. Example: `110`.
@@ -60,24 +61,24 @@ pub(crate) struct FiguresView {
     occupancy_percent: Option<u64>,
 }
 
-impl From<QueueFigures> for FiguresView {
-    fn from(all: QueueFigures) -> FiguresView {
-        let busy_ms = all.talked_ms.saturating_add(all.rested_ms);
+impl From<QueueStats> for StatsView {
+    fn from(all: QueueStats) -> StatsView {
+        let busy_ms = all.talked_ms.saturating_add(all.wrap_up_ms);
         let decided = all.offered.min(all.answered.saturating_add(all.missed).saturating_add(all.left));
-        FiguresView {
+        StatsView {
             offered: all.offered,
             answered: all.answered,
             abandoned: all.missed,
             overflowed: all.left,
-            service_level_percent: (decided > 0 && all.present_ms == 0)
+            service_level_percent: (decided > 0 && all.available_ms == 0)
                 .then(|| all.in_time.saturating_mul(100) / decided),
             answer_speed_s: seconds(all.waited_ms.checked_div(u64::from(all.answered)).unwrap_or(0)),
             longest_wait_s: seconds(all.longest_ms),
             talk_s: seconds(all.talked_ms),
-            wrap_up_s: seconds(all.rested_ms),
+            wrap_up_s: seconds(all.wrap_up_ms),
             occupancy_percent: busy_ms
                 .saturating_mul(100)
-                .checked_div(all.present_ms)
+                .checked_div(all.available_ms)
                 .map(|share| share.min(100)),
         }
     }
@@ -89,7 +90,8 @@ fn seconds(ms: u64) -> u64 {
 
 /// A queue's statistics for a period, in total and by hour.
 #[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct FiguresOfSpan {
+#[schema(as = FiguresOfSpan)]
+pub(crate) struct QueueStatsView {
     /// From. The start of the first hour.
     #[schema(format = DateTime)]
     from: String,
@@ -98,58 +100,60 @@ pub(crate) struct FiguresOfSpan {
     to: String,
     /// Totals. The queue's statistics for the whole period.
     #[serde(flatten)]
-    all: FiguresView,
+    all: StatsView,
     /// Hours. The statistics of each hour. Hours without activity are omitted.
-    hours: Vec<FiguresOfHour>,
+    hours: Vec<HourStatsView>,
 }
 
 /// A queue's statistics for one hour.
 #[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct FiguresOfHour {
+#[schema(as = FiguresOfHour)]
+pub(crate) struct HourStatsView {
     /// Start. The start of the hour.
     #[schema(format = DateTime)]
     start: String,
     /// Totals. The queue's statistics for this hour.
     #[serde(flatten)]
-    all: FiguresView,
+    all: StatsView,
 }
 
 /// The statistics of a tenant's queues and agents for a period.
 #[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct FiguresOfAll {
+#[schema(as = FiguresOfAll)]
+pub(crate) struct TenantStatsView {
     /// Queues. The totals of each queue, by queue name.
-    queues: BTreeMap<String, FiguresView>,
+    queues: BTreeMap<String, StatsView>,
     /// Agents. The totals of each agent, by extension.
-    agents: BTreeMap<String, FiguresView>,
+    agents: BTreeMap<String, StatsView>,
 }
 
 /// Get a queue's statistics
 ///
 /// Returns the totals for a period and for each hour in it. Tandem keeps hourly statistics for 40 days.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/queues/{queue}/figures", tag = "queues",
-    params(("tenant" = String, Path), ("queue" = String, Path), Span, Freshness),
-    responses((status = 200, body = FiguresOfSpan)))]
-pub(crate) async fn of_queue(
+    params(("tenant" = String, Path), ("queue" = String, Path), StatsQuery, ReadConsistency),
+    responses((status = 200, body = QueueStatsView)))]
+pub(crate) async fn queue_stats(
     session: Session,
     Path((tenant, queue)): Path<(String, String)>,
-    Query(span): Query<Span>,
+    Query(query): Query<StatsQuery>,
 ) -> Result<Response, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    if session.view.find::<Queue>(tenant, &queue).is_none() || !session.who.sees_queue(&queue) {
+    if session.view.find::<Queue>(tenant, &queue).is_none() || !session.identity.can_see_queue(&queue) {
         return Err(Problem::not_found(format!("no queue {queue}")));
     }
-    let (from, to) = bounds(&session, tenant, &span)?;
-    let own = Subject::Queue(queue);
-    let mut rows = session.view.figures_of(tenant, (from, to));
+    let (from, to) = bounds(&session, tenant, &query)?;
+    let own = StatsSubject::Queue(queue);
+    let mut rows = session.view.stats_of(tenant, (from, to));
     rows.retain(|(_, subject, _)| *subject == own);
-    if wants_csv(&span)? {
+    if wants_csv(&query)? {
         return Ok(csv(&rows));
     }
-    let all = rows.iter().fold(QueueFigures::default(), |all, (_, _, one)| all.plus(*one)).into();
+    let all = rows.iter().fold(QueueStats::default(), |all, (_, _, one)| all.plus(*one)).into();
     let hours =
-        rows.into_iter().map(|(hour, _, one)| FiguresOfHour { start: rfc3339(hour), all: one.into() });
-    let span = FiguresOfSpan { from: rfc3339(from), to: rfc3339(to), all, hours: hours.collect() };
-    Ok(session.answer(span).into_response())
+        rows.into_iter().map(|(hour, _, one)| HourStatsView { start: rfc3339(hour), all: one.into() });
+    let query = QueueStatsView { from: rfc3339(from), to: rfc3339(to), all, hours: hours.collect() };
+    Ok(session.respond(query).into_response())
 }
 
 /// Get queue and agent statistics
@@ -157,52 +161,59 @@ pub(crate) async fn of_queue(
 /// Returns the totals of each queue and each agent for a period. As CSV, it returns one row per hour for each of them.
 /// Users see only their own statistics, and supervisors those of their queues.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/agents/figures", tag = "queues",
-    params(("tenant" = String, Path), Span, Freshness), responses((status = 200, body = FiguresOfAll)))]
-pub(crate) async fn of_tenant(
+    params(("tenant" = String, Path), StatsQuery, ReadConsistency), responses((status = 200, body = TenantStatsView)))]
+pub(crate) async fn tenant_stats(
     session: Session,
     Path(tenant): Path<String>,
-    Query(span): Query<Span>,
+    Query(query): Query<StatsQuery>,
 ) -> Result<Response, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    let (from, to) = bounds(&session, tenant, &span)?;
-    let mut rows = session.view.figures_of(tenant, (from, to));
+    let (from, to) = bounds(&session, tenant, &query)?;
+    let mut rows = session.view.stats_of(tenant, (from, to));
     rows.retain(|(_, subject, _)| match subject {
-        Subject::Queue(name) => session.only().is_none() && session.who.sees_queue(name),
-        Subject::Agent(number) => {
-            session.only().is_none_or(|only| only == number) && session.sees_agent(tenant, number)
+        StatsSubject::Queue(name) => {
+            session.only_extension().is_none() && session.identity.can_see_queue(name)
+        }
+        StatsSubject::Agent(number) => {
+            session.only_extension().is_none_or(|only| only == number)
+                && session.can_see_agent(tenant, number)
         }
     });
-    if wants_csv(&span)? {
+    if wants_csv(&query)? {
         return Ok(csv(&rows));
     }
-    let mut sums: BTreeMap<Subject, QueueFigures> = BTreeMap::new();
+    let mut sums: BTreeMap<StatsSubject, QueueStats> = BTreeMap::new();
     for (_, subject, one) in rows {
         let sum = sums.entry(subject).or_default();
         *sum = sum.plus(one);
     }
-    let mut found = FiguresOfAll { queues: BTreeMap::new(), agents: BTreeMap::new() };
+    let mut found = TenantStatsView { queues: BTreeMap::new(), agents: BTreeMap::new() };
     for (subject, sum) in sums {
         match subject {
-            Subject::Queue(name) => drop(found.queues.insert(name, sum.into())),
-            Subject::Agent(number) => drop(found.agents.insert(number, sum.into())),
+            StatsSubject::Queue(name) => drop(found.queues.insert(name, sum.into())),
+            StatsSubject::Agent(number) => drop(found.agents.insert(number, sum.into())),
         }
     }
-    Ok(session.answer(found).into_response())
+    Ok(session.respond(found).into_response())
 }
 
-fn wants_csv(span: &Span) -> Result<bool, Problem> {
-    match span.format.as_deref() {
+fn wants_csv(query: &StatsQuery) -> Result<bool, Problem> {
+    match query.format.as_deref() {
         None | Some("json") => Ok(false),
         Some("csv") => Ok(true),
         Some(_) => Err(Problem::bad_parameter("format", "format must be json or csv")),
     }
 }
 
-fn bounds(session: &Session, tenant: TenantId, span: &Span) -> Result<(ClusterTime, ClusterTime), Problem> {
+fn bounds(
+    session: &Session,
+    tenant: TenantId,
+    query: &StatsQuery,
+) -> Result<(ClusterTime, ClusterTime), Problem> {
     let now = session.view.time.plus_ms(1);
     let zone = session.view.tenant(tenant).map_or("UTC", |tenant| tenant.timezone.as_str());
-    let from = moment("from", span.from.as_deref())?.unwrap_or_else(|| midnight(now, zone));
-    let to = moment("to", span.to.as_deref())?.unwrap_or(now);
+    let from = parse_time("from", query.from.as_deref())?.unwrap_or_else(|| midnight(now, zone));
+    let to = parse_time("to", query.to.as_deref())?.unwrap_or(now);
     if to < from {
         return Err(Problem::bad_parameter("to", "`to` must not be before `from`"));
     }
@@ -221,17 +232,17 @@ fn midnight(now: ClusterTime, zone: &str) -> ClusterTime {
 }
 
 /// Renders one row per hour for each queue and agent.
-fn csv(rows: &[(ClusterTime, Subject, QueueFigures)]) -> Response {
+fn csv(rows: &[(ClusterTime, StatsSubject, QueueStats)]) -> Response {
     let mut text = String::from(
         "start,queue,agent,offered,answered,abandoned,overflowed,service_level_percent,answer_speed_s,longest_wait_s,talk_s,\
          wrap_up_s,occupancy_percent\r\n",
     );
     for (hour, subject, one) in rows {
         let (queue, agent) = match subject {
-            Subject::Queue(name) => (name.as_str(), ""),
-            Subject::Agent(number) => ("", number.as_str()),
+            StatsSubject::Queue(name) => (name.as_str(), ""),
+            StatsSubject::Agent(number) => ("", number.as_str()),
         };
-        let all = FiguresView::from(*one);
+        let all = StatsView::from(*one);
         let percent = |share: Option<u64>| share.map_or_else(String::new, |share| share.to_string());
         let cells = [
             rfc3339(*hour),

@@ -7,19 +7,20 @@ use tandem_state::config::Recording;
 use utoipa::ToSchema;
 
 use super::{Shared, calls, objects, resources};
-use crate::change::{Change, Order, audit, carry_out};
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, WriteRequest, audit, execute};
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::views::RecordingView;
 
 /// The recording state of a call.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Taped {
+#[schema(as = Taped)]
+pub(crate) struct RecordingStateBody {
     /// Recording. `true` starts or resumes recording, and `false` pauses it, for example while a card number is read
     /// out. If a quota is reached, it stays `false` and the event `recording.refused` names the quota.
     recording: bool,
@@ -29,24 +30,24 @@ pub(crate) struct Taped {
 ///
 /// Returns call recordings, oldest first. Users see their own, and supervisors those of their queues.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings", tag = "recordings",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<RecordingView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<RecordingView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
     Query(page): Query<PageQuery>,
-) -> Result<Answer<List<RecordingView>>, Problem> {
+) -> Result<JsonResponse<List<RecordingView>>, Problem> {
     resources::list_as::<Recording, RecordingView>(&session, &tenant, &page)
 }
 
 /// Get a recording's details
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings/{id}", tag = "recordings",
-    params(("tenant" = String, Path), ("id" = String, Path), Freshness),
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
     responses((status = 200, body = RecordingView)))]
 pub(crate) async fn show(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
-) -> Result<Answer<RecordingView>, Problem> {
-    Ok(session.answer(resources::find::<Recording>(&session, &tenant, &id)?.into()))
+) -> Result<JsonResponse<RecordingView>, Problem> {
+    Ok(session.respond(resources::find::<Recording>(&session, &tenant, &id)?.into()))
 }
 
 /// Download a recording
@@ -54,16 +55,16 @@ pub(crate) async fn show(
 /// Returns stereo audio with one channel for each party. The access is written to the audit log before any audio is
 /// sent.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings/{id}/sound", tag = "recordings",
-    params(("tenant" = String, Path), ("id" = String, Path), Freshness),
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
     responses((status = 200, description = "WAV: mu-law, 8 kHz, stereo", content_type = "audio/wav")))]
-pub(crate) async fn sound(
+pub(crate) async fn audio(
     api: Shared,
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    let sound = resources::find::<Recording>(&session, &tenant, &id)?.sound;
+    let audio = resources::find::<Recording>(&session, &tenant, &id)?.sound;
     audit(&api, &session, format!("listen to recording {tenant}/{id}")).await?;
-    objects::file(&api, sound).await
+    objects::file(&api, audio).await
 }
 
 /// Delete a recording
@@ -74,32 +75,35 @@ pub(crate) async fn sound(
     responses((status = 204, description = "The recording is deleted")))]
 pub(crate) async fn remove(
     api: Shared,
-    Path(place): Path<(String, String)>,
-    order: Order,
-) -> Result<Gone, Problem> {
-    resources::remove::<Recording>(&api, place, order).await
+    Path(path): Path<(String, String)>,
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
+    resources::remove::<Recording>(&api, path, order).await
 }
 
 /// Start or pause call recording
 ///
 /// The call must be connected. The response has the resulting state.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/calls/{id}/recording", tag = "recordings",
-    params(("tenant" = String, Path), ("id" = String, Path)), request_body = Taped, responses((status = 200, body = Taped)))]
-pub(crate) async fn tape(
+    params(("tenant" = String, Path), ("id" = String, Path)), request_body = RecordingStateBody, responses((status = 200, body = RecordingStateBody)))]
+pub(crate) async fn recording(
     api: Shared,
     Path((tenant, id)): Path<(String, String)>,
-    Change { session, key, body }: Change<Taped>,
-) -> Result<Answer<Taped>, Problem> {
+    JsonRequest { session, key, body }: JsonRequest<RecordingStateBody>,
+) -> Result<JsonResponse<RecordingStateBody>, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
-    let call = calls::find_own(&session, tenant, &id)?;
+    let call = calls::find_visible(&session, tenant, &id)?;
     let queue = call.queued.as_ref().map_or("", |queued| &queued.queue);
-    if !session.who.sees_queue(queue) {
+    if !session.identity.can_see_queue(queue) {
         return Err(Problem::not_found("no such call in your queues"));
     }
     let call = call.id;
-    let command = Command::Tape { call, by: None, on: Some(body.recording) };
-    let done = carry_out(&api, &session, key, command).await?;
+    let command = Command::SetRecording { call, by: None, on: Some(body.recording) };
+    let done = execute(&api, &session, key, command).await?;
     let view = api.cluster.view();
-    let tape = view.calls.active.get(&call).and_then(|call| call.tape.as_ref());
-    Ok(Answer::ok(done.position, Taped { recording: tape.is_some_and(|tape| tape.since.is_some()) }))
+    let recording = view.calls.active.get(&call).and_then(|call| call.recording.as_ref());
+    Ok(JsonResponse::ok(
+        done.position,
+        RecordingStateBody { recording: recording.is_some_and(|recording| recording.since.is_some()) },
+    ))
 }

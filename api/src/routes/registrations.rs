@@ -6,24 +6,24 @@ use tandem_state::{Binding, BindingKey, TenantId};
 
 use super::Shared;
 use crate::api::Api;
-use crate::freshness::Freshness;
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
 use crate::views::RegistrationView;
 
-type Registrations = Result<Answer<List<RegistrationView>>, Problem>;
-type Place = (TenantId, String, BindingKey);
+type Registrations = Result<JsonResponse<List<RegistrationView>>, Problem>;
+type RegistrationCursor = (TenantId, String, BindingKey);
 
 /// List all registrations
 ///
 /// Returns the registered SIP contacts of all tenants.
-#[utoipa::path(get, path = "/v1/registrations", tag = "registrations", params(PageQuery, Freshness),
+#[utoipa::path(get, path = "/v1/registrations", tag = "registrations", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<RegistrationView>)))]
 pub(crate) async fn list_all(api: Shared, session: Session, Query(page): Query<PageQuery>) -> Registrations {
-    session.operator()?;
+    session.require_operator()?;
     read(&api, &session, None, &page).await
 }
 
@@ -31,7 +31,7 @@ pub(crate) async fn list_all(api: Shared, session: Session, Query(page): Query<P
 ///
 /// Returns the registered SIP contacts, with their expiry and reachability.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations", tag = "registrations",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<RegistrationView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<RegistrationView>)))]
 pub(crate) async fn list(
     api: Shared,
     session: Session,
@@ -44,22 +44,22 @@ pub(crate) async fn list(
 
 async fn read(api: &Api, session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Registrations {
     let first = || tenant.map(|tenant| (tenant, String::new(), BindingKey::Instance(String::new(), 0)));
-    let from = match page.after::<Place>()? {
-        Some(place) => Bound::Excluded(place),
+    let from = match page.after::<RegistrationCursor>()? {
+        Some(cursor) => Bound::Excluded(cursor),
         None => first().map_or(Bound::Unbounded, Bound::Included),
     };
     let following = session.view.registrations.bindings.range((from, Bound::Unbounded));
     let following = following.take_while(|((of, ..), _)| tenant.is_none_or(|tenant| *of == tenant));
-    let (found, next_cursor) = page.cut(following, |(place, _)| (*place).clone())?;
+    let (found, next_cursor) = page.paginate(following, |(cursor, _)| (*cursor).clone())?;
     let members = api.liveness.members(&api.cluster).await;
     let found: Vec<Binding> = found.into_iter().map(|(_, binding)| binding.clone()).collect();
     let is_down = |binding: &Binding| members.down.contains(&session.view.holder_of(&binding.spec.flow));
-    let asked = found.iter().filter(|binding| !is_down(binding)).cloned().collect();
-    let mut held = api.switch.held(asked).await.into_iter();
+    let queried = found.iter().filter(|binding| !is_down(binding)).cloned().collect();
+    let mut status = api.switch.binding_statuses(queried).await.into_iter();
     let show = |binding: &Binding| {
-        let held = if is_down(binding) { None } else { held.next().flatten() };
-        RegistrationView::of(&session.view, binding, held, is_down(binding))
+        let status = if is_down(binding) { None } else { status.next().flatten() };
+        RegistrationView::of(&session.view, binding, status, is_down(binding))
     };
     let items = found.iter().map(show).collect();
-    Ok(session.answer(List { items, next_cursor }))
+    Ok(session.respond(List { items, next_cursor }))
 }

@@ -10,13 +10,13 @@ use tandem_state::bounds::CORRECTIONS_MAX;
 use tandem_state::{ClusterTime, Command, Correction, EntryKind, State, TenantId};
 use utoipa::ToSchema;
 
-use super::account::look_back;
+use super::account::visit_entries_since;
 use super::{Shared, blocking};
 use crate::api::Api;
-use crate::change::{Change, carry_out};
+use crate::change::{JsonRequest, execute};
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::{RerateView, RerateViewItem};
@@ -43,10 +43,10 @@ pub(crate) struct RerateBody {
 /// CDRs per read from the archive.
 const PAGE: usize = 1_000;
 /// Maximum number of calls in the response.
-const SHOWN: usize = 1_000;
+const CALLS_SHOWN_MAX: usize = 1_000;
 /// Maximum wait for applied ledger entries to reach the archive.
-const READABLE: Duration = Duration::from_secs(3);
-const LOOK: Duration = Duration::from_millis(50);
+const ARCHIVE_TIMEOUT: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Re-rate a tenant's calls
 ///
@@ -58,20 +58,21 @@ const LOOK: Duration = Duration::from_millis(50);
 pub(crate) async fn rerate(
     api: Shared,
     Path(tenant): Path<String>,
-    Change { session, key, body }: Change<RerateBody>,
-) -> Result<Answer<RerateView>, Problem> {
+    JsonRequest { session, key, body }: JsonRequest<RerateBody>,
+) -> Result<JsonResponse<RerateView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
-    session.operator()?;
+    session.require_operator()?;
     let time = |name: &'static str, text: &str| {
-        let odd = || Problem::invalid(name, "expected an RFC 3339 time such as 2027-01-01T00:00:00Z");
-        parse_rfc3339(text).ok_or_else(odd)
+        let invalid_time =
+            || Problem::invalid(name, "expected an RFC 3339 time such as 2027-01-01T00:00:00Z");
+        parse_rfc3339(text).ok_or_else(invalid_time)
     };
     let since = time("since", &body.since)?;
     let until = body.until.as_deref().map(|until| time("until", until)).transpose()?;
     if until.is_some_and(|until| until <= since) {
         return Err(Problem::invalid("until", "`until` must be after `since`"));
     }
-    let after = session.view.billing.accounts.get(&id).map(|account| account.corrected);
+    let after = session.view.billing.accounts.get(&id).map(|account| account.reratings);
     let none = || Problem::not_found(format!("tenant {tenant} has no account: its calls are not charged"));
     let after = after.ok_or_else(none)?;
     let payers: Vec<TenantId> = std::iter::once(id).chain(session.view.reseller(id)).collect();
@@ -80,25 +81,25 @@ pub(crate) async fn rerate(
     }
     let (known, during) = (Api::clone(&api), (since, until));
     let found = blocking(move || rated(&known, id, &payers, during)).await??;
-    let Rated { looked_at, changes } = found;
+    let RerateResult { examined, changes } = found;
     if changes.len() > CORRECTIONS_MAX {
         let why = format!("more than {CORRECTIONS_MAX} calls would change price; choose a shorter period");
         return Err(Problem::invalid("since", why));
     }
-    let view = shown(&session.view, looked_at, &changes);
+    let view = rerate_view(&session.view, examined, &changes);
     if body.dry_run || changes.is_empty() {
-        return Ok(session.answer(view));
+        return Ok(session.respond(view));
     }
     let corrections = changes.into_iter().map(|(correction, _)| correction).collect();
     let command = Command::Rerate { tenant: id, after, corrections, reason: body.reason };
-    let done = carry_out(&api, &session, key, command).await?;
-    Ok(Answer::ok(done.position, view))
+    let done = execute(&api, &session, key, command).await?;
+    Ok(JsonResponse::ok(done.position, view))
 }
 
 /// Waits until the archive has all of the account's ledger entries that the session's view counts.
 async fn await_ledger(api: &Api, session: &Session, payer: TenantId) -> Result<(), Problem> {
     let entries = session.view.billing.accounts.get(&payer).map_or(0, |account| account.entries);
-    let deadline = tokio::time::Instant::now() + READABLE;
+    let deadline = tokio::time::Instant::now() + ARCHIVE_TIMEOUT;
     loop {
         let archive = api.cluster.archive();
         let last = blocking(move || archive.ledger(payer, None, 1)).await??;
@@ -108,12 +109,12 @@ async fn await_ledger(api: &Api, session: &Session, payer: TenantId) -> Result<(
         if tokio::time::Instant::now() > deadline {
             return Err(Problem::unavailable("this node has not archived all ledger entries yet; try again"));
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-struct Rated {
-    looked_at: u64,
+struct RerateResult {
+    examined: u64,
     /// Each correction, with the call's new cost.
     changes: Vec<(Correction, Money)>,
 }
@@ -123,12 +124,12 @@ fn rated(
     tenant: TenantId,
     payers: &[TenantId],
     (since, until): (ClusterTime, Option<ClusterTime>),
-) -> Result<Rated, ArchiveError> {
+) -> Result<RerateResult, ArchiveError> {
     let archive = api.cluster.archive();
     let mut charged: BTreeMap<(TenantId, String), i64> = BTreeMap::new();
     let mut refunded: BTreeSet<(TenantId, String)> = BTreeSet::new();
     for payer in payers {
-        look_back(&archive, *payer, since, |entry| {
+        visit_entries_since(&archive, *payer, since, |entry| {
             let row = (*payer, entry.cdr);
             match entry.kind {
                 EntryKind::Call => *charged.entry(row).or_default() -= entry.amount.0,
@@ -138,13 +139,13 @@ fn rated(
             }
         })?;
     }
-    let (mut rated, mut cursor) = (Rated { looked_at: 0, changes: Vec::new() }, None);
+    let (mut rated, mut cursor) = (RerateResult { examined: 0, changes: Vec::new() }, None);
     loop {
         let query = CdrQuery { tenant: Some(tenant), since: Some(since), until, cursor, limit: PAGE };
         let page = archive.cdrs(&query)?;
         for cdr in page.items.iter().filter(|cdr| cdr.charge.is_some() && cdr.answer.is_some()) {
-            rated.looked_at += 1;
-            let levels = api.switch.rate_anew(cdr).unwrap_or_default();
+            rated.examined += 1;
+            let levels = api.switch.rerate(cdr).unwrap_or_default();
             for (payer, cost) in levels.into_iter().filter(|(payer, _)| payers.contains(payer)) {
                 let row = (payer, cdr.id.clone());
                 if refunded.contains(&row) {
@@ -164,7 +165,7 @@ fn rated(
     }
 }
 
-fn shown(view: &State, looked_at: u64, changes: &[(Correction, Money)]) -> RerateView {
+fn rerate_view(view: &State, examined: u64, changes: &[(Correction, Money)]) -> RerateView {
     let sum = changes.iter().fold(0_i64, |sum, (correction, _)| sum.saturating_add(correction.amount.0));
     let item = |(Correction { payer, cdr, amount }, cost): &(Correction, Money)| RerateViewItem {
         cdr: cdr.clone(),
@@ -173,9 +174,9 @@ fn shown(view: &State, looked_at: u64, changes: &[(Correction, Money)]) -> Rerat
         after: cost.to_string(),
     };
     RerateView {
-        calls: looked_at,
+        calls: examined,
         changed: changes.iter().map(|(one, _)| &one.cdr).collect::<BTreeSet<_>>().len() as u64,
         difference: Money(sum).to_string(),
-        changes: changes.iter().take(SHOWN).map(item).collect(),
+        changes: changes.iter().take(CALLS_SHOWN_MAX).map(item).collect(),
     }
 }

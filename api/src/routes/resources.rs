@@ -11,13 +11,13 @@ use utoipa_axum::routes;
 
 use super::Shared;
 use crate::api::Api;
-use crate::change::{Change, Order, carry_out, unfit};
-use crate::config_edge::Here;
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, WriteRequest, execute, schema_mismatch};
+use crate::config_edge::HostEnv;
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 
 /// A resource's fields as a request body gives them.
@@ -31,24 +31,24 @@ macro_rules! paths {
 
                 #[utoipa::path(get, path = concat!("/v1/tenants/{tenant}/", stringify!($list)),
                     tag = stringify!($list), summary = concat!("List the ", stringify!($list), " of a tenant"),
-                    params(("tenant" = String, Path), PageQuery, Freshness),
+                    params(("tenant" = String, Path), PageQuery, ReadConsistency),
                     responses((status = 200, body = List<$type>)))]
                 pub(super) async fn list(
                     session: Session,
                     Path(tenant): Path<String>,
                     Query(page): Query<PageQuery>,
-                ) -> Result<Answer<List<Value>>, Problem> {
+                ) -> Result<JsonResponse<List<Value>>, Problem> {
                     super::list::<$type>(&session, &tenant, &page)
                 }
 
                 #[utoipa::path(get, path = concat!("/v1/tenants/{tenant}/", stringify!($list), "/{key}"),
                     tag = stringify!($list), summary = concat!("Get one of the ", stringify!($list), " of a tenant"),
-                    params(("tenant" = String, Path), ("key" = String, Path), Freshness),
+                    params(("tenant" = String, Path), ("key" = String, Path), ReadConsistency),
                     responses((status = 200, body = $type)))]
                 pub(super) async fn show(
                     session: Session,
                     Path((tenant, key)): Path<(String, String)>,
-                ) -> Result<Answer<Value>, Problem> {
+                ) -> Result<JsonResponse<Value>, Problem> {
                     super::show::<$type>(&session, &tenant, &key)
                 }
 
@@ -59,10 +59,10 @@ macro_rules! paths {
                     responses((status = 200, body = $type)))]
                 pub(super) async fn put(
                     api: Shared,
-                    Path(place): Path<(String, String)>,
-                    change: Change<Fields>,
-                ) -> Result<Answer<Value>, Problem> {
-                    super::put::<$type>(&api, place, change).await
+                    Path(path): Path<(String, String)>,
+                    change: JsonRequest<Fields>,
+                ) -> Result<JsonResponse<Value>, Problem> {
+                    super::put::<$type>(&api, path, change).await
                 }
 
                 #[utoipa::path(delete, path = concat!("/v1/tenants/{tenant}/", stringify!($list), "/{key}"),
@@ -72,10 +72,10 @@ macro_rules! paths {
                     responses((status = 204, description = "The resource is deleted")))]
                 pub(super) async fn remove(
                     api: Shared,
-                    Path(place): Path<(String, String)>,
-                    order: Order,
-                ) -> Result<Gone, Problem> {
-                    super::remove::<$type>(&api, place, order).await
+                    Path(path): Path<(String, String)>,
+                    order: WriteRequest,
+                ) -> Result<NoContent, Problem> {
+                    super::remove::<$type>(&api, path, order).await
                 }
             }
         )*
@@ -89,14 +89,14 @@ macro_rules! paths {
         }
 
         /// The read-only fields of each resource type, by schema name: counters and live state.
-        pub(crate) fn figures() -> impl Iterator<Item = (String, &'static [Figure], &'static [Live])> {
-            let tenant = (<Tenant as utoipa::ToSchema>::name().into_owned(), Tenant::FIGURES, Tenant::LIVE);
-            [tenant, $((<$type as utoipa::ToSchema>::name().into_owned(), $type::FIGURES, $type::LIVE)),*].into_iter()
+        pub(crate) fn read_only_fields() -> impl Iterator<Item = (String, &'static [StatField], &'static [LiveField])> {
+            let tenant = (<Tenant as utoipa::ToSchema>::name().into_owned(), Tenant::STATS, Tenant::LIVE_FIELDS);
+            [tenant, $((<$type as utoipa::ToSchema>::name().into_owned(), $type::STATS, $type::LIVE_FIELDS)),*].into_iter()
         }
     };
 }
 
-tandem_state::for_each_belonging!(paths);
+tandem_state::for_each_tenant_resource!(paths);
 
 /// Replaces underscores in a path with dashes at compile time: `rate_decks` is served at `/v1/rate-decks`.
 macro_rules! dashed {
@@ -129,22 +129,22 @@ macro_rules! paths_of_provider {
                 const ONE: &str = dashed!(concat!("/v1/", stringify!($list), "/{key}"));
 
                 #[utoipa::path(get, path = LIST, tag = stringify!($list),
-                    summary = concat!("List the ", stringify!($list), " of the provider"), params(PageQuery, Freshness),
+                    summary = concat!("List the ", stringify!($list), " of the provider"), params(PageQuery, ReadConsistency),
                     responses((status = 200, body = List<$type>)))]
                 pub(super) async fn list(
                     session: Session,
                     Query(page): Query<PageQuery>,
-                ) -> Result<Answer<List<Value>>, Problem> {
+                ) -> Result<JsonResponse<List<Value>>, Problem> {
                     super::list::<$type>(&session, PROVIDER, &page)
                 }
 
                 #[utoipa::path(get, path = ONE, tag = stringify!($list),
                     summary = concat!("Get one of the ", stringify!($list), " of the provider"),
-                    params(("key" = String, Path), Freshness), responses((status = 200, body = $type)))]
+                    params(("key" = String, Path), ReadConsistency), responses((status = 200, body = $type)))]
                 pub(super) async fn show(
                     session: Session,
                     Path(key): Path<String>,
-                ) -> Result<Answer<Value>, Problem> {
+                ) -> Result<JsonResponse<Value>, Problem> {
                     super::show::<$type>(&session, PROVIDER, &key)
                 }
 
@@ -155,8 +155,8 @@ macro_rules! paths_of_provider {
                 pub(super) async fn put(
                     api: Shared,
                     Path(key): Path<String>,
-                    change: Change<Fields>,
-                ) -> Result<Answer<Value>, Problem> {
+                    change: JsonRequest<Fields>,
+                ) -> Result<JsonResponse<Value>, Problem> {
                     super::put::<$type>(&api, (PROVIDER.to_owned(), key), change).await
                 }
 
@@ -167,8 +167,8 @@ macro_rules! paths_of_provider {
                 pub(super) async fn remove(
                     api: Shared,
                     Path(key): Path<String>,
-                    order: Order,
-                ) -> Result<Gone, Problem> {
+                    order: WriteRequest,
+                ) -> Result<NoContent, Problem> {
                     super::remove::<$type>(&api, (PROVIDER.to_owned(), key), order).await
                 }
             }
@@ -188,7 +188,7 @@ macro_rules! paths_of_provider {
 mod of_provider {
     use super::*;
 
-    tandem_state::for_each_of_provider!(paths_of_provider);
+    tandem_state::for_each_provider_resource!(paths_of_provider);
 }
 
 pub(crate) use of_provider::add_to;
@@ -199,123 +199,132 @@ const PROVIDER: &str = "";
 /// Checks access to a tenant or the provider, and returns its ID and SIP domain.
 fn owner<'a>(session: &'a Session, tenant: &str) -> Result<(TenantId, &'a str), Problem> {
     if tenant == PROVIDER {
-        session.operator()?;
+        session.require_operator()?;
         return Ok((TenantId::PROVIDER, ""));
     }
     session.tenant(tenant).map(|(id, tenant)| (id, tenant.domain.as_str()))
 }
 
-pub(super) fn list<T: Listed>(
+pub(super) fn list<T: ResourceTable>(
     session: &Session,
     tenant: &str,
     page: &PageQuery,
-) -> Result<Answer<List<Value>>, Problem> {
+) -> Result<JsonResponse<List<Value>>, Problem> {
     let (owner, _) = owner(session, tenant)?;
-    listed::<T, _>(session, owner, page, |one| shown_to(session, owner, one))
+    list_with::<T, _>(session, owner, page, |one| to_json_for(session, owner, one))
 }
 
 /// Lists a resource type that has its own view type.
-pub(super) fn list_as<T: Listed, V: for<'a> From<&'a T>>(
+pub(super) fn list_as<T: ResourceTable, V: for<'a> From<&'a T>>(
     session: &Session,
     tenant: &str,
     page: &PageQuery,
-) -> Result<Answer<List<V>>, Problem> {
-    listed(session, session.tenant(tenant)?.0, page, |one: &T| one.into())
+) -> Result<JsonResponse<List<V>>, Problem> {
+    list_with(session, session.tenant(tenant)?.0, page, |one: &T| one.into())
 }
 
-fn listed<T: Listed, V>(
+fn list_with<T: ResourceTable, V>(
     session: &Session,
     tenant: TenantId,
     page: &PageQuery,
-    shown: impl Fn(&T) -> V,
-) -> Result<Answer<List<V>>, Problem> {
+    to_json: impl Fn(&T) -> V,
+) -> Result<JsonResponse<List<V>>, Problem> {
     let from = match page.after::<String>()? {
         Some(key) => Bound::Excluded((tenant, key)),
         None => Bound::Included((tenant, String::new())),
     };
     let following = T::rows(&session.view.config).range((from, Bound::Unbounded));
     let following = following.take_while(|((of, _), _)| *of == tenant).map(|(_, one)| &**one);
-    let following = following.filter(|one| is_his(session, *one));
-    let (found, next_cursor) = page.cut(following, |one: &&T| one.key().to_owned())?;
-    let items = found.into_iter().map(shown).collect();
-    Ok(session.answer(List { items, next_cursor }))
+    let following = following.filter(|one| is_visible(session, *one));
+    let (found, next_cursor) = page.paginate(following, |one: &&T| one.key().to_owned())?;
+    let items = found.into_iter().map(to_json).collect();
+    Ok(session.respond(List { items, next_cursor }))
 }
 
-fn is_his<T: Listed>(session: &Session, one: &T) -> bool {
-    session.only().is_none_or(|extension| one.is_of(extension))
-        && one.queue().is_none_or(|queue| session.who.sees_queue(queue))
+fn is_visible<T: ResourceTable>(session: &Session, one: &T) -> bool {
+    session.only_extension().is_none_or(|extension| one.concerns_extension(extension))
+        && one.queue().is_none_or(|queue| session.identity.can_see_queue(queue))
 }
 
 /// Finds a resource that the session may see. Any other gets 404.
-pub(super) fn find<'a, T: Listed>(session: &'a Session, tenant: &str, key: &str) -> Result<&'a T, Problem> {
+pub(super) fn find<'a, T: ResourceTable>(
+    session: &'a Session,
+    tenant: &str,
+    key: &str,
+) -> Result<&'a T, Problem> {
     let (tenant, _) = owner(session, tenant)?;
-    let one = session.view.find::<T>(tenant, &T::plain_key(key)).filter(|one| is_his(session, *one));
+    let one = session.view.find::<T>(tenant, &T::normalize_key(key)).filter(|one| is_visible(session, *one));
     one.ok_or_else(|| Problem::not_found(format!("no {} {key}", T::NOUN)))
 }
 
-pub(super) fn show<T: Listed>(session: &Session, tenant: &str, key: &str) -> Result<Answer<Value>, Problem> {
+pub(super) fn show<T: ResourceTable>(
+    session: &Session,
+    tenant: &str,
+    key: &str,
+) -> Result<JsonResponse<Value>, Problem> {
     let one = find::<T>(session, tenant, key)?;
     let (tenant, _) = owner(session, tenant)?;
-    let mut shown = shown_to(session, tenant, one);
-    let now = |live: &Live| (live.name.to_owned(), (live.value)(&session.view, tenant, one.key()));
-    shown.as_object_mut().into_iter().for_each(|fields| fields.extend(T::LIVE.iter().map(now)));
-    Ok(session.answer(shown))
+    let mut to_json = to_json_for(session, tenant, one);
+    let now = |live: &LiveField| (live.name.to_owned(), (live.value)(&session.view, tenant, one.key()));
+    to_json.as_object_mut().into_iter().for_each(|fields| fields.extend(T::LIVE_FIELDS.iter().map(now)));
+    Ok(session.respond(to_json))
 }
 
-pub(super) async fn put<T: Listed>(
+pub(super) async fn put<T: ResourceTable>(
     api: &Api,
     (tenant, key): (String, String),
-    Change { session, key: once, body }: Change<Fields>,
-) -> Result<Answer<Value>, Problem> {
+    JsonRequest { session, key: idempotency_key, body }: JsonRequest<Fields>,
+) -> Result<JsonResponse<Value>, Problem> {
     let known = match owner(&session, &tenant) {
         // The tenant is being created.
-        Err(_) if T::IS_TENANT && session.operator().is_ok() => None,
+        Err(_) if T::IS_TENANT && session.require_operator().is_ok() => None,
         known => Some(known?),
     };
     if T::KIND == Kind::User
         && User::SECRETS.iter().any(|secret| body.get(*secret).is_some_and(|given| !given.is_null()))
     {
-        session.is_not_his(&key)?;
+        session.require_other_user(&key)?;
     }
-    let mut one: T = named(body, key)?;
-    let former = known.and_then(|(id, _)| session.view.find::<T>(id, one.key()));
-    let is_granted = T::is_granted(one.key()) && former.is_none();
-    if T::IS_TENANT || is_granted || one.is_for_operator(former) {
-        session.operator()?;
+    let mut one: T = parse_body(body, key)?;
+    let existing = known.and_then(|(id, _)| session.view.find::<T>(id, one.key()));
+    let is_granted = T::is_operator_managed(one.key()) && existing.is_none();
+    if T::IS_TENANT || is_granted || one.needs_operator(existing) {
+        session.require_operator()?;
     }
-    if !former.is_none_or(|former| is_his(&session, former)) {
+    if !existing.is_none_or(|existing| is_visible(&session, existing)) {
         return Err(Problem::not_found(format!("no {} {}", T::NOUN, one.key())));
     }
-    if let Some(feature) =
-        known.and_then(|(id, _)| session.view.lacks(id, &one)).filter(|_| session.operator().is_err())
+    if let Some(feature) = known
+        .and_then(|(id, _)| session.view.missing_paid_feature(id, &one))
+        .filter(|_| session.require_operator().is_err())
     {
         let why = format!("the {feature} step is not included in any of the tenant's plans");
         return Err(Problem::invalid("steps", why));
     }
     let domain = known.map_or("", |(_, domain)| domain);
-    one.complete(former, domain, &Here)?;
+    one.complete(existing, domain, &HostEnv)?;
     let mut changes = vec![ConfigChange::put(tenant.clone(), one.clone())];
     if T::IS_TENANT
-        && let (Some((id, former)), Some(domain)) = (known, one.claim())
-        && former != domain
+        && let (Some((id, existing)), Some(domain)) = (known, one.claim())
+        && existing != domain
     {
-        let devices = session.view.devices_for(id, domain, &Here);
+        let devices = session.view.devices_for_domain(id, domain, &HostEnv);
         changes.extend(devices.into_iter().map(|device| ConfigChange::put(tenant.clone(), device)));
     }
-    let done = carry_out(api, &session, once, Command::Configure { changes }).await?;
+    let done = execute(api, &session, idempotency_key, Command::Configure { changes }).await?;
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };
     let id = id.ok_or_else(|| Problem::conflict("the tenant was deleted concurrently"))?;
-    Ok(Answer::ok(done.position, shown(&view, *id, &one)))
+    Ok(JsonResponse::ok(done.position, to_json(&view, *id, &one)))
 }
 
-pub(super) async fn remove<T: Listed>(
+pub(super) async fn remove<T: ResourceTable>(
     api: &Api,
     (tenant, key): (String, String),
-    Order { session, key: once }: Order,
-) -> Result<Gone, Problem> {
+    WriteRequest { session, key: idempotency_key }: WriteRequest,
+) -> Result<NoContent, Problem> {
     // An earlier request with the same `Idempotency-Key` may already have deleted the tenant.
-    if !T::IS_TENANT || session.operator().is_err() {
+    if !T::IS_TENANT || session.require_operator().is_err() {
         owner(&session, &tenant)?;
     }
     let known = session
@@ -323,52 +332,61 @@ pub(super) async fn remove<T: Listed>(
         .tenants
         .by_name
         .get(&tenant)
-        .and_then(|id| session.view.find::<T>(*id, &T::plain_key(&key)));
-    if known.is_some_and(|known| !is_his(&session, known)) {
+        .and_then(|id| session.view.find::<T>(*id, &T::normalize_key(&key)));
+    if known.is_some_and(|known| !is_visible(&session, known)) {
         return Err(Problem::not_found(format!("no {} {key}", T::NOUN)));
     }
-    if T::is_granted(&T::plain_key(&key)) || known.is_some_and(|known| known.is_for_operator(None)) {
-        session.operator()?;
+    if T::is_operator_managed(&T::normalize_key(&key))
+        || known.is_some_and(|known| known.needs_operator(None))
+    {
+        session.require_operator()?;
     }
-    let changes = vec![ConfigChange::remove::<T>(tenant, T::plain_key(&key))];
-    let done = carry_out(api, &session, once, Command::Configure { changes }).await?;
-    Ok(Gone { position: done.position })
+    let changes = vec![ConfigChange::remove::<T>(tenant, T::normalize_key(&key))];
+    let done = execute(api, &session, idempotency_key, Command::Configure { changes }).await?;
+    Ok(NoContent { position: done.position })
 }
 
 /// Parses a resource from a body. The key comes from the path. Read-only fields are dropped, so that a client can send
 /// back what it has read.
-fn named<T: Listed>(mut body: Fields, key: String) -> Result<T, Problem> {
-    T::FIGURES.iter().for_each(|figure| drop(body.remove(figure.name)));
+fn parse_body<T: ResourceTable>(mut body: Fields, key: String) -> Result<T, Problem> {
+    T::STATS.iter().for_each(|stat| drop(body.remove(stat.name)));
     let own = serde_json::to_value(T::default()).unwrap_or_default();
-    T::LIVE.iter().filter(|live| own.get(live.name).is_none()).for_each(|live| drop(body.remove(live.name)));
-    if body.get(T::KEY).is_some_and(|given| given.as_str().map(T::plain_key) != Some(T::plain_key(&key))) {
+    T::LIVE_FIELDS
+        .iter()
+        .filter(|live| own.get(live.name).is_none())
+        .for_each(|live| drop(body.remove(live.name)));
+    if body
+        .get(T::KEY)
+        .is_some_and(|given| given.as_str().map(T::normalize_key) != Some(T::normalize_key(&key)))
+    {
         return Err(Problem::invalid(T::KEY, format!("{} in the body differs from the path", T::KEY)));
     }
     body.insert(T::KEY.to_owned(), Value::String(key));
-    serde_json::from_value(Value::Object(body)).map_err(|error| unfit(&error))
+    serde_json::from_value(Value::Object(body)).map_err(|error| schema_mismatch(&error))
 }
 
 /// Serialises a resource for this session. Users do not see the private fields of other extensions.
-fn shown_to<T: Listed>(session: &Session, tenant: TenantId, one: &T) -> Value {
-    let mut shown = shown(&session.view, tenant, one);
-    if let Some(fields) = shown.as_object_mut().filter(|_| session.only().is_some_and(|own| own != one.key()))
+fn to_json_for<T: ResourceTable>(session: &Session, tenant: TenantId, one: &T) -> Value {
+    let mut to_json = to_json(&session.view, tenant, one);
+    if let Some(fields) =
+        to_json.as_object_mut().filter(|_| session.only_extension().is_some_and(|own| own != one.key()))
     {
         fields.retain(|name, _| !T::PRIVATE.contains(&name.as_str()));
     }
-    shown
+    to_json
 }
 
 /// Serialises a resource without its secrets, and adds its counters.
-pub(super) fn shown<T: Listed>(state: &State, tenant: TenantId, one: &T) -> Value {
+pub(super) fn to_json<T: ResourceTable>(state: &State, tenant: TenantId, one: &T) -> Value {
     let mut one = one.clone();
-    one.conceal();
+    one.redact();
     let mut fields = match serde_json::to_value(&one) {
         Ok(Value::Object(fields)) => fields,
         Ok(_) | Err(_) => Fields::new(),
     };
     fields.retain(|name, _| !T::SECRETS.contains(&name.as_str()));
-    for figure in T::FIGURES {
-        fields.insert(figure.name.to_owned(), (figure.count)(state, tenant, one.key()).into());
+    for stat in T::STATS {
+        fields.insert(stat.name.to_owned(), (stat.count)(state, tenant, one.key()).into());
     }
     Value::Object(fields)
 }

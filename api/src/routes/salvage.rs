@@ -6,9 +6,9 @@ use utoipa::ToSchema;
 
 use super::{Shared, blocking};
 use crate::api::Api;
-use crate::change::{Change, own_key};
+use crate::change::{JsonRequest, internal_key};
 use crate::problem::Problem;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
 use crate::views::SalvageView;
 
@@ -18,7 +18,8 @@ const CDRS_MAX: usize = 256;
 /// CDRs that were recovered from a lost node.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Salvage {
+#[schema(as = Salvage)]
+pub(crate) struct SalvageBody {
     /// CDRs. Up to 256 CDRs in their stored binary form, in hexadecimal, as `tandem salvage` sends them. The example is
     /// shortened. Example: `["b201782235663063"]`.
     cdrs: Vec<String>,
@@ -28,60 +29,68 @@ pub(crate) struct Salvage {
 ///
 /// Adds recovered CDRs that are missing from the archive. Existing CDRs are never changed; the response lists those
 /// that differ. `tandem salvage` uses this route.
-#[utoipa::path(post, path = "/v1/cluster/salvage", tag = "cluster", request_body = Salvage,
+#[utoipa::path(post, path = "/v1/cluster/salvage", tag = "cluster", request_body = SalvageBody,
     responses((status = 200, body = SalvageView)))]
-pub(crate) async fn salvage(api: Shared, change: Change<Salvage>) -> Result<Answer<SalvageView>, Problem> {
-    change.session.operator()?;
+pub(crate) async fn salvage(
+    api: Shared,
+    change: JsonRequest<SalvageBody>,
+) -> Result<JsonResponse<SalvageView>, Problem> {
+    change.session.require_operator()?;
     if change.body.cdrs.len() > CDRS_MAX {
         return Err(Problem::invalid("cdrs", format!("a request may have at most {CDRS_MAX} CDRs")));
     }
-    let mut told = SalvageView::default();
+    let mut report = SalvageView::default();
     for (at, text) in change.body.cdrs.iter().enumerate() {
-        let cdr = tandem_cluster::cdr_of_text(text)
+        let cdr = tandem_cluster::cdr_from_text(text)
             .ok_or_else(|| Problem::invalid("cdrs", format!("item {at} is not a stored CDR")))?;
-        take_over(&api, &change.session, cdr, &mut told).await?;
+        import_if_new(&api, &change.session, cdr, &mut report).await?;
     }
-    Ok(Answer::ok(api.cluster.applied(), told))
+    Ok(JsonResponse::ok(api.cluster.applied(), report))
 }
 
-async fn take_over(api: &Api, session: &Session, cdr: Cdr, told: &mut SalvageView) -> Result<(), Problem> {
+async fn import_if_new(
+    api: &Api,
+    session: &Session,
+    cdr: Cdr,
+    report: &mut SalvageView,
+) -> Result<(), Problem> {
     let archive = api.cluster.archive();
     let call = cdr.call;
-    let known = blocking(move || archive.cdrs_of_call(call)).await??;
-    match known.into_iter().find(|known| known.id == cdr.id) {
-        Some(known) if known == cdr => told.known += 1,
-        Some(_) => told.different.push(cdr.id),
-        None if is_refused(session, &cdr, told)? => {}
-        None => import(api, session, cdr, told).await?,
+    let archived = blocking(move || archive.cdrs_of_call(call)).await??;
+    match archived.into_iter().find(|archived| archived.id == cdr.id) {
+        Some(archived) if archived == cdr => report.known += 1,
+        Some(_) => report.different.push(cdr.id),
+        None if is_refused(session, &cdr, report)? => {}
+        None => import(api, session, cdr, report).await?,
     }
     Ok(())
 }
 
 /// Checks whether the state would refuse the CDR, and reports it if so. Such a CDR is not proposed, because the refusal
 /// would be stored under the idempotency key and block a later, valid import.
-fn is_refused(session: &Session, cdr: &Cdr, told: &mut SalvageView) -> Result<bool, Problem> {
+fn is_refused(session: &Session, cdr: &Cdr, report: &mut SalvageView) -> Result<bool, Problem> {
     let view = &session.view;
     if view.tenant(cdr.tenant).is_none() {
-        told.of_no_tenant.push(cdr.id.clone());
+        report.of_no_tenant.push(cdr.id.clone());
         return Ok(true);
     }
     if view.calls.active.contains_key(&cdr.call) {
-        told.different.push(cdr.id.clone());
+        report.different.push(cdr.id.clone());
         return Ok(true);
     }
     Ok(false)
 }
 
-async fn import(api: &Api, session: &Session, cdr: Cdr, told: &mut SalvageView) -> Result<(), Problem> {
+async fn import(api: &Api, session: &Session, cdr: Cdr, report: &mut SalvageView) -> Result<(), Problem> {
     let id = cdr.id.clone();
     // The key makes concurrent salvages of the same directory import each CDR once.
-    let key = own_key(&format!("salvage {id}"));
+    let key = internal_key(&format!("salvage {id}"));
     let committed =
         api.cluster.propose(session.principal(), Some(key), Command::Salvage { cdr: Box::new(cdr) }).await?;
     match committed.outcome {
-        Ok(_) => told.imported += 1,
-        Err(Refusal::NoTenant(_)) => told.of_no_tenant.push(id),
-        Err(Refusal::Exists(_)) => told.different.push(id),
+        Ok(_) => report.imported += 1,
+        Err(Refusal::NoTenant(_)) => report.of_no_tenant.push(id),
+        Err(Refusal::Exists(_)) => report.different.push(id),
         Err(other) => return Err(other.into()),
     }
     Ok(())

@@ -2,15 +2,15 @@
 //! them `appointments`.
 
 use serde_json::{Map, Value};
-use tandem_state::config::{Appointment, UserRole};
+use tandem_state::config::{ScheduledCall, UserRole};
 
 use super::{Shared, resources};
-use crate::change::{Change, Order};
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, WriteRequest};
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 
 /// List a tenant's scheduled calls
@@ -18,23 +18,23 @@ use crate::session::Session;
 /// Returns the pending calls, including wake-up calls and queue callbacks. A completed call leaves the list and has a
 /// CDR.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/appointments", tag = "appointments",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<Appointment>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<ScheduledCall>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
     Query(page): Query<PageQuery>,
-) -> Result<Answer<List<Value>>, Problem> {
-    resources::list::<Appointment>(&session, &tenant, &page)
+) -> Result<JsonResponse<List<Value>>, Problem> {
+    resources::list::<ScheduledCall>(&session, &tenant, &page)
 }
 
 /// Get a scheduled call
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/appointments/{id}", tag = "appointments",
-    params(("tenant" = String, Path), ("id" = String, Path), Freshness), responses((status = 200, body = Appointment)))]
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency), responses((status = 200, body = ScheduledCall)))]
 pub(crate) async fn show(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
-) -> Result<Answer<Value>, Problem> {
-    resources::show::<Appointment>(&session, &tenant, &id)
+) -> Result<JsonResponse<Value>, Problem> {
+    resources::show::<ScheduledCall>(&session, &tenant, &id)
 }
 
 /// Originate or schedule a call
@@ -43,20 +43,23 @@ pub(crate) async fn show(
 /// (click-to-call). For example, `{"calls":"101","to":{"number":"+442079460000"}}` rings extension 101 and then dials
 /// the number. Users and supervisors can schedule calls only for their own extension.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/appointments/{id}", tag = "appointments",
-    params(("tenant" = String, Path), ("id" = String, Path)), request_body = Appointment,
-    responses((status = 200, body = Appointment)))]
+    params(("tenant" = String, Path), ("id" = String, Path)), request_body = ScheduledCall,
+    responses((status = 200, body = ScheduledCall)))]
 pub(crate) async fn put(
     api: Shared,
-    Path(place): Path<(String, String)>,
-    change: Change<Map<String, Value>>,
-) -> Result<Answer<Value>, Problem> {
-    let who = &change.session.who;
-    let said = |field| change.body.get(field).and_then(Value::as_str).filter(|said| !said.is_empty());
-    if who.role < UserRole::TenantAdmin && said("by").or_else(|| said("calls")) != Some(&who.extension) {
+    Path(path): Path<(String, String)>,
+    change: JsonRequest<Map<String, Value>>,
+) -> Result<JsonResponse<Value>, Problem> {
+    let identity = &change.session.identity;
+    let text_of =
+        |field| change.body.get(field).and_then(Value::as_str).filter(|text_of| !text_of.is_empty());
+    if identity.role < UserRole::TenantAdmin
+        && text_of("by").or_else(|| text_of("calls")) != Some(&identity.extension)
+    {
         return Err(Problem::forbidden("`by`, or `calls` if `by` is omitted, must be your own extension"));
     }
-    may_change(&change.session, &place)?;
-    resources::put::<Appointment>(&api, place, change).await
+    may_change(&change.session, &path)?;
+    resources::put::<ScheduledCall>(&api, path, change).await
 }
 
 /// Cancel a scheduled call
@@ -66,19 +69,19 @@ pub(crate) async fn put(
     params(("tenant" = String, Path), ("id" = String, Path)), responses((status = 204, description = "The call is cancelled")))]
 pub(crate) async fn remove(
     api: Shared,
-    Path(place): Path<(String, String)>,
-    order: Order,
-) -> Result<Gone, Problem> {
-    may_change(&order.session, &place)?;
-    resources::remove::<Appointment>(&api, place, order).await
+    Path(path): Path<(String, String)>,
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
+    may_change(&order.session, &path)?;
+    resources::remove::<ScheduledCall>(&api, path, order).await
 }
 
 /// A supervisor can see other users' scheduled calls, but cannot change them. Queue callbacks are exempt.
 fn may_change(session: &Session, (tenant, id): &(String, String)) -> Result<(), Problem> {
     let (tenant, _) = session.tenant(tenant)?;
-    let known = session.view.find::<Appointment>(tenant, id).filter(|one| one.callback.is_none());
-    let is_others = known.is_some_and(|one| one.maker() != session.who.extension);
-    if session.who.role == UserRole::Supervisor && is_others {
+    let known = session.view.find::<ScheduledCall>(tenant, id).filter(|one| one.callback.is_none());
+    let belongs_to_another = known.is_some_and(|one| one.calling_extension() != session.identity.extension);
+    if session.identity.role == UserRole::Supervisor && belongs_to_another {
         return Err(Problem::forbidden("the scheduled call belongs to another user"));
     }
     Ok(())

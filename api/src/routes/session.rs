@@ -11,33 +11,33 @@ use axum::http::{HeaderMap, HeaderName, StatusCode, header};
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use axum::{Extension, Json};
 use serde::Deserialize;
-use tandem_state::config::{ConfigChange, Digests, Edge, Kind, Resource, Token, User};
+use tandem_state::config::{ConfigChange, Digests, Kind, Resource, ResourceEnv, Token, User};
 use tandem_state::{Command, Principal, State, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
 use crate::api::Api;
-use crate::change::Plain;
-use crate::config_edge::Here;
-use crate::connections::Guest;
-use crate::login::{self, Party};
+use crate::change::SmallJson;
+use crate::config_edge::HostEnv;
+use crate::connections::ConnectionSlot;
+use crate::login::{self, ThrottleKey};
 use crate::problem::Problem;
 use crate::rights;
 use crate::server::OverTls;
-use crate::session::{Who, bearer};
+use crate::session::{TokenIdentity, bearer};
 use crate::time::rfc3339;
 use crate::token;
 use crate::views::{PhoneView, SessionView};
 
-const LASTS_S: u32 = 12 * 3_600;
+const SESSION_TTL_S: u32 = 12 * 3_600;
 /// How long a browser stays trusted after its last login.
-const KNOWN_S: u32 = 180 * 86_400;
+const TRUSTED_BROWSER_TTL_S: u32 = 180 * 86_400;
 /// Maximum number of expired sessions that each login deletes.
-const FORGOTTEN_MAX: usize = 100;
+const PURGED_MAX: usize = 100;
 /// Maximum number of sessions per user. A further login ends the oldest.
 const SESSIONS_MAX: usize = 20;
-const SESSION: &str = "tandem_session";
-const BROWSER: &str = "tandem_browser";
+const SESSION_COOKIE: &str = "tandem_session";
+const BROWSER_COOKIE: &str = "tandem_browser";
 
 /// Login credentials: either the token of a login link, or an e-mail address and a password.
 #[derive(Debug, Default, Deserialize, ToSchema)]
@@ -56,35 +56,35 @@ pub(crate) struct LoginBody {
 }
 
 /// A console session, authenticated by its cookie or bearer token.
-pub(crate) struct LoggedIn {
+pub(crate) struct ConsoleSession {
     secret: String,
     owner: TenantId,
     token: Token,
     pub(super) view: Arc<State>,
 }
 
-impl FromRequestParts<Api> for LoggedIn {
+impl FromRequestParts<Api> for ConsoleSession {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
         let secret = match parts.headers.contains_key(header::AUTHORIZATION) {
             true => bearer(parts)?.to_owned(),
-            false => cookie(&parts.headers, SESSION).ok_or_else(over)?.to_owned(),
+            false => cookie(&parts.headers, SESSION_COOKIE).ok_or_else(expired)?.to_owned(),
         };
         let mut view = api.cluster.view();
         if token::find(&view, &secret).is_none() {
-            view = api.second_look().await?;
+            view = api.consistent_view().await?;
         }
-        let (owner, token) = token::find(&view, &secret).ok_or_else(over)?;
+        let (owner, token) = token::find(&view, &secret).ok_or_else(expired)?;
         if token.once || token.until.is_none() {
-            return Err(over());
+            return Err(expired());
         }
         let token = token.clone();
-        Ok(LoggedIn { secret, owner, token, view })
+        Ok(ConsoleSession { secret, owner, token, view })
     }
 }
 
-impl LoggedIn {
+impl ConsoleSession {
     fn principal(&self) -> Principal {
         let email = Some(&self.token.user).filter(|email| !email.is_empty());
         Principal::Token(email.unwrap_or(&self.token.id).clone())
@@ -100,14 +100,14 @@ impl LoggedIn {
         })
     }
 
-    pub(super) async fn change(&self, api: &Api, user: User) -> Result<(), Problem> {
+    pub(super) async fn update_user(&self, api: &Api, user: User) -> Result<(), Problem> {
         let changes = vec![ConfigChange::put(name_of(&self.view, self.owner), user)];
         api.cluster.propose(self.principal(), None, Command::Configure { changes }).await?.outcome?;
         Ok(())
     }
 }
 
-fn over() -> Problem {
+fn expired() -> Problem {
     Problem::unauthorized("not logged in, or the session has expired")
 }
 
@@ -125,15 +125,15 @@ fn cookie<'a>(headers: &'a HeaderMap, wanted: &str) -> Option<&'a str> {
 fn set_cookie(
     name: &str,
     value: &str,
-    lasts_s: u32,
+    max_age_s: u32,
     tls: Option<Extension<OverTls>>,
 ) -> (HeaderName, String) {
     let secure = if tls.is_some() { "; Secure" } else { "" };
-    let value = format!("{name}={value}; Path=/; HttpOnly; SameSite=Strict; Max-Age={lasts_s}{secure}");
+    let value = format!("{name}={value}; Path=/; HttpOnly; SameSite=Strict; Max-Age={max_age_s}{secure}");
     (header::SET_COOKIE, value)
 }
 
-pub(super) const UNSTORED: (HeaderName, &str) = (header::CACHE_CONTROL, "no-store");
+pub(super) const NO_STORE: (HeaderName, &str) = (header::CACHE_CONTROL, "no-store");
 
 /// Log in
 ///
@@ -141,12 +141,12 @@ pub(super) const UNSTORED: (HeaderName, &str) = (header::CACHE_CONTROL, "no-stor
 /// 429 with `Retry-After`. Logging in requires a quorum.
 #[utoipa::path(post, path = "/v1/session", tag = "session", security(()), request_body = LoginBody,
     responses((status = 201, body = SessionView)))]
-pub(crate) async fn open(
+pub(crate) async fn log_in(
     api: Shared,
-    Extension(guest): Extension<Guest>,
+    Extension(connection): Extension<ConnectionSlot>,
     tls: Option<Extension<OverTls>>,
     headers: HeaderMap,
-    Plain(body): Plain<LoginBody>,
+    SmallJson(body): SmallJson<LoginBody>,
 ) -> Result<Response, Problem> {
     if !api.cluster.has_quorum() {
         return Err(Problem::unavailable(
@@ -155,85 +155,90 @@ pub(crate) async fn open(
     }
     // The user may just have been created at another node. Every login waits for this, so that the response time does
     // not reveal which accounts exist.
-    let view = api.second_look().await?;
+    let view = api.consistent_view().await?;
     match body {
         LoginBody { token: Some(token), email: None, password: None, code: None } => {
             let link = token::find(&view, &token).filter(|(_, token)| token.once && token.device.is_empty());
-            let (owner, link) = link.ok_or_else(used_up)?;
-            let gone = ConfigChange::remove::<Token>(name_of(&view, owner), link.id.clone());
+            let (owner, link) = link.ok_or_else(link_used)?;
+            let removed = ConfigChange::remove::<Token>(name_of(&view, owner), link.id.clone());
             // A concurrent request may consume the link first.
-            begin(&api, &view, owner, link, Some(gone), tls).await.map_err(|problem| match problem.status {
-                404 => used_up(),
+            open_session(&api, &view, owner, link, Some(removed), tls).await.map_err(|problem| match problem
+                .status
+            {
+                404 => link_used(),
                 _ => problem,
             })
         }
         LoginBody { token: None, email: Some(email), password: Some(password), code } => {
-            let email = User::plain_key(&email);
-            let is_known =
-                cookie(&headers, BROWSER).is_some_and(|shown| login::is_friend(&api.cluster, &email, shown));
-            let (parties, from) = match is_known {
-                true => (vec![Party::Friend(email.clone())], None),
-                false => (Party::unknown(guest.from(), &email), Some(guest.from())),
+            let email = User::normalize_key(&email);
+            let is_trusted = cookie(&headers, BROWSER_COOKIE)
+                .is_some_and(|session_view| login::is_trusted_cookie(&api.cluster, &email, session_view));
+            let (throttle_keys, from) = match is_trusted {
+                true => (vec![ThrottleKey::TrustedBrowser(email.clone())], None),
+                false => {
+                    (ThrottleKey::for_unknown_browser(connection.source(), &email), Some(connection.source()))
+                }
             };
-            let (owner, user, step) = proved(&api, &view, (&parties, from), &email, (password, code)).await?;
+            let (owner, user, step) =
+                authenticate(&api, &view, (&throttle_keys, from), &email, (password, code)).await?;
             let extension = user.extension.clone().unwrap_or_default();
             let like = Token { user: email, extension, ..Token::default() };
             let used = step.map(|totp_used| {
                 ConfigChange::put(name_of(&view, owner), User { totp_used, ..user.clone() })
             });
-            begin(&api, &view, owner, &like, used, tls).await
+            open_session(&api, &view, owner, &like, used, tls).await
         }
         _ => Err(Problem::invalid("token", "send either a login link's token alone, or email and password")),
     }
 }
 
-fn used_up() -> Problem {
+fn link_used() -> Problem {
     Problem::unauthorized("the login link has expired or was already used; ask for a new one")
 }
 
 /// Fails with 429 during the back-off after failed logins.
-pub(super) fn may_try(api: &Api, parties: &[Party]) -> Result<(), Problem> {
-    let wait = api.guesses.wait(parties, Instant::now());
-    if wait > Duration::ZERO { Err(login::wait_for(wait)) } else { Ok(()) }
+pub(super) fn check_backoff(api: &Api, throttle_keys: &[ThrottleKey]) -> Result<(), Problem> {
+    let wait = api.login_throttle.backoff(throttle_keys, Instant::now());
+    if wait > Duration::ZERO { Err(login::backoff_problem(wait)) } else { Ok(()) }
 }
 
 /// Verifies the password and the TOTP code. Returns the user's owner, the user, and the code's time step.
-async fn proved<'a>(
+async fn authenticate<'a>(
     api: &Api,
     view: &'a State,
-    (parties, from): (&[Party], Option<IpAddr>),
+    (throttle_keys, from): (&[ThrottleKey], Option<IpAddr>),
     email: &str,
     (password, code): (String, Option<String>),
 ) -> Result<(TenantId, &'a User, Option<u64>), Problem> {
-    may_try(api, parties)?;
+    check_backoff(api, throttle_keys)?;
     // Count the attempt in advance, so that concurrent attempts cannot bypass the limit.
-    api.guesses.failed(parties, Instant::now());
+    api.login_throttle.record_failure(throttle_keys, Instant::now());
     let wrong = || Problem::unauthorized("wrong e-mail address, password or authentication code");
     let known = view.index.claims.get(&(Kind::User, email.to_owned()));
     let known = known.and_then(|(owner, key)| Some((*owner, view.find::<User>(*owner, key)?)));
-    let is_right = login::knows_password(known.map(|(_, user)| user), password, from).await;
+    let is_valid = login::verify_password(known.map(|(_, user)| user), password, from).await;
     // A request that was refused before the check is not a failed login.
-    let is_right = is_right.inspect_err(|_| api.guesses.was_right(parties))?;
-    let (owner, user) = known.filter(|_| is_right).ok_or_else(wrong)?;
+    let is_valid = is_valid.inspect_err(|_| api.login_throttle.record_success(throttle_keys))?;
+    let (owner, user) = known.filter(|_| is_valid).ok_or_else(wrong)?;
     let step = match (user.totp.is_none(), code) {
         (true, _) => None,
         (false, None) => {
-            api.guesses.was_right(parties);
+            api.login_throttle.record_success(throttle_keys);
             return Err(Problem::invalid("code", "a two-factor authentication code is required"));
         }
-        (false, Some(code)) => Some(step_of(user, &code, view).ok_or_else(wrong)?),
+        (false, Some(code)) => Some(totp_step(user, &code, view).ok_or_else(wrong)?),
     };
-    api.guesses.was_right(parties);
+    api.login_throttle.record_success(throttle_keys);
     Ok((owner, user, step))
 }
 
-pub(super) fn step_of(user: &User, code: &str, view: &State) -> Option<u64> {
-    login::step_of_code(&user.totp.0, code, view.time.0 / 1_000, user.totp_used)
+pub(super) fn totp_step(user: &User, code: &str, view: &State) -> Option<u64> {
+    login::verify_totp(&user.totp.0, code, view.time.0 / 1_000, user.totp_used)
 }
 
 /// Opens a session for the user or extension of `like`. The change `with` is committed with it, and consumes the link
 /// or the TOTP code.
-async fn begin(
+async fn open_session(
     api: &Api,
     view: &State,
     owner: TenantId,
@@ -246,36 +251,39 @@ async fn begin(
     let token = Token {
         user: like.user.clone(),
         extension: like.extension.clone(),
-        until: Some(view.time.plus_ms(u64::from(LASTS_S) * 1_000)),
+        until: Some(view.time.plus_ms(u64::from(SESSION_TTL_S) * 1_000)),
         ..token
     };
-    let phone = match view.home_of(owner, &token).and_then(|tenant| view.tenant(tenant)) {
-        Some(tenant) => Here.digests(&token.id, &tenant.domain, &secret),
+    let phone = match view.browser_phone_tenant(owner, &token).and_then(|tenant| view.tenant(tenant)) {
+        Some(tenant) => HostEnv.digests(&token.id, &tenant.domain, &secret),
         None => Digests::default(),
     };
     let token = Token { phone, ..token };
     let name = name_of(view, owner);
-    let over = view.all_of::<Token>(owner).filter(|token| !token.is_good(view.time)).take(FORGOTTEN_MAX);
-    let is_his =
-        |one: &&Token| one.is_good(view.time) && one.until.is_some() && !one.once && speaks_like(one, like);
-    let mut his: Vec<&Token> = view.all_of::<Token>(owner).filter(is_his).collect();
-    his.sort_by_key(|one| std::cmp::Reverse(one.created));
-    let gone = over.chain(his.into_iter().skip(SESSIONS_MAX - 1));
-    let gone = gone.map(|token| ConfigChange::remove::<Token>(name, token.id.clone()));
-    let changes = gone.chain(with).chain([ConfigChange::put(name, token.clone())]).collect();
+    let expired = view.all_of::<Token>(owner).filter(|token| !token.is_unexpired(view.time)).take(PURGED_MAX);
+    let is_own_session = |one: &&Token| {
+        one.is_unexpired(view.time) && one.until.is_some() && !one.once && is_same_identity(one, like)
+    };
+    let mut own_sessions: Vec<&Token> = view.all_of::<Token>(owner).filter(is_own_session).collect();
+    own_sessions.sort_by_key(|one| std::cmp::Reverse(one.created));
+    let removed = expired.chain(own_sessions.into_iter().skip(SESSIONS_MAX - 1));
+    let removed = removed.map(|token| ConfigChange::remove::<Token>(name, token.id.clone()));
+    let changes = removed.chain(with).chain([ConfigChange::put(name, token.clone())]).collect();
     let by = if like.user.is_empty() { &like.id } else { &like.user };
     let committed =
         api.cluster.propose(Principal::Token(by.clone()), None, Command::Configure { changes }).await?;
     committed.outcome?;
-    let session = LoggedIn { secret, owner, token, view: api.cluster.view() };
-    let known = login::friend(&api.cluster, &session.token.user);
-    let known = (!session.token.user.is_empty()).then(|| set_cookie(BROWSER, &known, KNOWN_S, tls));
-    let cookies =
-        AppendHeaders([set_cookie(SESSION, &session.secret, LASTS_S, tls)].into_iter().chain(known));
-    Ok((StatusCode::CREATED, [UNSTORED], cookies, Json(shown(api, &session)?)).into_response())
+    let session = ConsoleSession { secret, owner, token, view: api.cluster.view() };
+    let known = login::trusted_cookie(&api.cluster, &session.token.user);
+    let known = (!session.token.user.is_empty())
+        .then(|| set_cookie(BROWSER_COOKIE, &known, TRUSTED_BROWSER_TTL_S, tls));
+    let cookies = AppendHeaders(
+        [set_cookie(SESSION_COOKIE, &session.secret, SESSION_TTL_S, tls)].into_iter().chain(known),
+    );
+    Ok((StatusCode::CREATED, [NO_STORE], cookies, Json(session_view(api, &session)?)).into_response())
 }
 
-fn speaks_like(one: &Token, other: &Token) -> bool {
+fn is_same_identity(one: &Token, other: &Token) -> bool {
     (&one.user, &one.extension) == (&other.user, &other.extension)
 }
 
@@ -286,28 +294,28 @@ fn speaks_like(one: &Token, other: &Token) -> bool {
 pub(crate) async fn show(
     api: Shared,
     tls: Option<Extension<OverTls>>,
-    session: LoggedIn,
+    session: ConsoleSession,
 ) -> Result<impl IntoResponse, Problem> {
     // Set the cookie, because a console that comes from another node has only the token.
-    let cookies = AppendHeaders([set_cookie(SESSION, &session.secret, LASTS_S, tls)]);
-    Ok(([UNSTORED], cookies, Json(shown(&api, &session)?)))
+    let cookies = AppendHeaders([set_cookie(SESSION_COOKIE, &session.secret, SESSION_TTL_S, tls)]);
+    Ok(([NO_STORE], cookies, Json(session_view(&api, &session)?)))
 }
 
 /// Log out
 ///
 /// Ends the session. The registrations of its browser phone remain until they expire.
 #[utoipa::path(delete, path = "/v1/session", tag = "session", responses((status = 204, description = "Logged out")))]
-pub(crate) async fn close(api: Shared, session: LoggedIn) -> Result<impl IntoResponse, Problem> {
+pub(crate) async fn log_out(api: Shared, session: ConsoleSession) -> Result<impl IntoResponse, Problem> {
     let changes =
         vec![ConfigChange::remove::<Token>(name_of(&session.view, session.owner), session.token.id.clone())];
     api.cluster.propose(session.principal(), None, Command::Configure { changes }).await?.outcome?;
-    Ok((StatusCode::NO_CONTENT, AppendHeaders([set_cookie(SESSION, "", 0, None)])))
+    Ok((StatusCode::NO_CONTENT, AppendHeaders([set_cookie(SESSION_COOKIE, "", 0, None)])))
 }
 
-fn shown(api: &Api, session: &LoggedIn) -> Result<SessionView, Problem> {
-    let LoggedIn { secret, owner, token, view } = session;
-    let who = Who::of(view, *owner, token);
-    let home = view.home_of(*owner, token);
+fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Problem> {
+    let ConsoleSession { secret, owner, token, view } = session;
+    let identity = TokenIdentity::of(view, *owner, token);
+    let home = view.browser_phone_tenant(*owner, token);
     let extension =
         home.and_then(|tenant| Some((view.tenant(tenant)?, view.extension(tenant, &token.extension)?)));
     let here = api.cluster.node_id();
@@ -317,11 +325,11 @@ fn shown(api: &Api, session: &LoggedIn) -> Result<SessionView, Problem> {
     Ok(SessionView {
         token: secret.clone(),
         expires_at: token.until.map(rfc3339).unwrap_or_default(),
-        role: who.role,
-        may: rights::of(who.role),
-        email: Some(who.email).filter(|email| !email.is_empty()),
+        role: identity.role,
+        may: rights::allowed_operations(identity.role),
+        email: Some(identity.email).filter(|email| !email.is_empty()),
         tenant: home.and_then(|home| view.tenant(home)).map(|tenant| tenant.name.clone()),
-        name: who.name,
+        name: identity.name,
         phone: extension.map(|(tenant, extension)| PhoneView {
             extension: extension.number.clone(),
             uri: format!("sip:{}@{}", extension.number, tenant.domain),

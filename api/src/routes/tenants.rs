@@ -6,36 +6,43 @@ use serde_json::{Map, Value};
 use tandem_state::config::Tenant;
 
 use super::{Shared, resources};
-use crate::change::{Change, Order};
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, WriteRequest};
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 
 /// List tenants
 ///
 /// Returns the tenants that the token has access to.
-#[utoipa::path(get, path = "/v1/tenants", tag = "tenants", params(PageQuery, Freshness),
+#[utoipa::path(get, path = "/v1/tenants", tag = "tenants", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<Tenant>)))]
 pub(crate) async fn list(
     session: Session,
     Query(page): Query<PageQuery>,
-) -> Result<Answer<List<Value>>, Problem> {
+) -> Result<JsonResponse<List<Value>>, Problem> {
     let from = page.after::<String>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following =
-        session.view.tenants.by_name.range((from, Bound::Unbounded)).filter(|(_, id)| session.sees(**id));
-    let (found, next_cursor) = page.cut(following, |(name, _)| (*name).clone())?;
+    let following = session
+        .view
+        .tenants
+        .by_name
+        .range((from, Bound::Unbounded))
+        .filter(|(_, id)| session.can_see_tenant(**id));
+    let (found, next_cursor) = page.paginate(following, |(name, _)| (*name).clone())?;
     let found = found.into_iter().filter_map(|(_, id)| Some((*id, session.view.tenant(*id)?)));
-    let items = found.map(|(id, tenant)| resources::shown(&session.view, id, tenant)).collect();
-    Ok(session.answer(List { items, next_cursor }))
+    let items = found.map(|(id, tenant)| resources::to_json(&session.view, id, tenant)).collect();
+    Ok(session.respond(List { items, next_cursor }))
 }
 
 /// Get a tenant
-#[utoipa::path(get, path = "/v1/tenants/{tenant}", tag = "tenants", params(("tenant" = String, Path), Freshness),
+#[utoipa::path(get, path = "/v1/tenants/{tenant}", tag = "tenants", params(("tenant" = String, Path), ReadConsistency),
     responses((status = 200, body = Tenant)))]
-pub(crate) async fn show(session: Session, Path(tenant): Path<String>) -> Result<Answer<Value>, Problem> {
+pub(crate) async fn show(
+    session: Session,
+    Path(tenant): Path<String>,
+) -> Result<JsonResponse<Value>, Problem> {
     resources::show::<Tenant>(&session, &tenant, &tenant)
 }
 
@@ -47,8 +54,8 @@ pub(crate) async fn show(session: Session, Path(tenant): Path<String>) -> Result
 pub(crate) async fn put(
     api: Shared,
     Path(tenant): Path<String>,
-    change: Change<Map<String, Value>>,
-) -> Result<Answer<Value>, Problem> {
+    change: JsonRequest<Map<String, Value>>,
+) -> Result<JsonResponse<Value>, Problem> {
     resources::put::<Tenant>(&api, (tenant.clone(), tenant), change).await
 }
 
@@ -58,6 +65,10 @@ pub(crate) async fn put(
 /// or uninvoiced charges.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}", tag = "tenants", params(("tenant" = String, Path)),
     responses((status = 204, description = "The tenant is deleted")))]
-pub(crate) async fn remove(api: Shared, Path(tenant): Path<String>, order: Order) -> Result<Gone, Problem> {
+pub(crate) async fn remove(
+    api: Shared,
+    Path(tenant): Path<String>,
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
     resources::remove::<Tenant>(&api, (tenant.clone(), tenant), order).await
 }

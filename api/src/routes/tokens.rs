@@ -8,18 +8,18 @@ use tandem_state::{Command, State, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::change::{Change, Order, carry_out};
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, WriteRequest, execute};
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::token;
 use crate::views::{NewTokenView, TokenView};
 
 /// Validity of a one-time token.
-const LINK_MS: u64 = 24 * 3_600_000;
+const ONE_TIME_TTL_MS: u64 = 24 * 3_600_000;
 
 /// A request for a token. Give one of `tenant`, `user` and `device`, or the role `operator`.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -46,7 +46,7 @@ pub(crate) struct TokenBody {
 
 impl TokenBody {
     fn owner(&self, view: &State) -> Result<TenantId, Problem> {
-        if let Some((field, kind, key)) = self.whose() {
+        if let Some((field, kind, key)) = self.subject() {
             if self.tenant.is_some() || self.role.is_some() || self.extension.is_some() {
                 return Err(Problem::invalid(
                     field,
@@ -84,15 +84,17 @@ impl TokenBody {
     }
 
     /// The user or device that the token is for: its field name, kind and key.
-    fn whose(&self) -> Option<(&'static str, Kind, String)> {
-        let user = self.user.as_deref().map(|user| ("user", Kind::User, User::plain_key(user)));
-        let device = || self.device.as_deref().map(|mac| ("device", Kind::Device, Device::plain_key(mac)));
+    fn subject(&self) -> Option<(&'static str, Kind, String)> {
+        let user = self.user.as_deref().map(|user| ("user", Kind::User, User::normalize_key(user)));
+        let device =
+            || self.device.as_deref().map(|mac| ("device", Kind::Device, Device::normalize_key(mac)));
         user.or_else(device)
     }
 
     /// The token's extension: the given one, or the user's.
-    fn phone(&self, view: &State, owner: TenantId) -> String {
-        let of_user = || view.find::<User>(owner, &User::plain_key(self.user.as_deref()?))?.extension.clone();
+    fn resolve_extension(&self, view: &State, owner: TenantId) -> String {
+        let of_user =
+            || view.find::<User>(owner, &User::normalize_key(self.user.as_deref()?))?.extension.clone();
         self.extension.clone().or_else(of_user).unwrap_or_default()
     }
 }
@@ -100,19 +102,19 @@ impl TokenBody {
 /// List API tokens
 ///
 /// Returns all tokens, without their secrets.
-#[utoipa::path(get, path = "/v1/tokens", tag = "tokens", params(PageQuery, Freshness),
+#[utoipa::path(get, path = "/v1/tokens", tag = "tokens", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<TokenView>)))]
 pub(crate) async fn list(
     session: Session,
     Query(page): Query<PageQuery>,
-) -> Result<Answer<List<TokenView>>, Problem> {
-    session.operator()?;
+) -> Result<JsonResponse<List<TokenView>>, Problem> {
+    session.require_operator()?;
     let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
     let following = session.view.config.tokens.range((from, Bound::Unbounded));
-    let (found, next_cursor) = page.cut(following, |(row, _)| (*row).clone())?;
+    let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
     let items =
         found.into_iter().map(|((owner, _), token)| TokenView::of(&session.view, *owner, token)).collect();
-    Ok(session.answer(List { items, next_cursor }))
+    Ok(session.respond(List { items, next_cursor }))
 }
 
 /// Create an API token
@@ -123,14 +125,17 @@ pub(crate) async fn list(
     responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(
     api: Shared,
-    Change { session, key, body }: Change<TokenBody>,
-) -> Result<Answer<NewTokenView>, Problem> {
-    session.operator()?;
+    JsonRequest { session, key, body }: JsonRequest<TokenBody>,
+) -> Result<JsonResponse<NewTokenView>, Problem> {
+    session.require_operator()?;
     let owner = body.owner(&session.view)?;
     let id = match body.id.clone() {
         Some(id) if is_id(&id) => id,
         Some(_) => {
-            return Err(Problem::invalid("id", "a token ID must have 1 to 64 characters from a-z, 0-9 and -"));
+            return Err(Problem::invalid(
+                "id",
+                "a token ID must have 1 to 64 characters from a-z, 0-9 and -",
+            ));
         }
         None => token::random_id().map_err(|_| Problem::internal())?,
     };
@@ -138,24 +143,27 @@ pub(crate) async fn create(
     let tenant = session.view.tenant(owner).map(|tenant| tenant.name.clone()).unwrap_or_default();
     let (secret, token) = token::generate(id, now).map_err(|_| Problem::internal())?;
     let token = Token {
-        extension: body.phone(&session.view, owner),
-        user: body.user.as_deref().map(User::plain_key).unwrap_or_default(),
+        extension: body.resolve_extension(&session.view, owner),
+        user: body.user.as_deref().map(User::normalize_key).unwrap_or_default(),
         // The other roles follow from the token's tenant, user or extension.
         role: body.role.filter(|role| matches!(role, UserRole::Supervisor | UserRole::Reseller)),
-        device: body.device.as_deref().map(Device::plain_key).unwrap_or_default(),
+        device: body.device.as_deref().map(Device::normalize_key).unwrap_or_default(),
         once: body.once || body.device.is_some(),
-        until: (body.once || body.device.is_some()).then(|| now.plus_ms(LINK_MS)),
+        until: (body.once || body.device.is_some()).then(|| now.plus_ms(ONE_TIME_TTL_MS)),
         ..token
     };
     let changes = vec![ConfigChange::put(tenant, token.clone())];
-    let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
     let view = api.cluster.view();
     if token::find(&view, &secret).is_none() {
         return Err(Problem::conflict(
             "an earlier request with this Idempotency-Key made the token; to get a new secret, replace the token",
         ));
     }
-    Ok(Answer::created(done.position, NewTokenView::of(&view, api.cluster.node_id(), owner, &token, secret)))
+    Ok(JsonResponse::created(
+        done.position,
+        NewTokenView::of(&view, api.cluster.node_id(), owner, &token, secret),
+    ))
 }
 
 /// Revoke an API token
@@ -166,9 +174,9 @@ pub(crate) async fn create(
 pub(crate) async fn remove(
     api: Shared,
     Path(id): Path<String>,
-    Order { session, key }: Order,
-) -> Result<Gone, Problem> {
-    session.operator()?;
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<NoContent, Problem> {
+    session.require_operator()?;
     let owner = session.view.index.claims.get(&(Kind::Token, id.clone())).map(|(owner, _)| *owner);
     if key.is_none() && owner.is_none() {
         return Err(Problem::not_found(format!("no token {id}")));
@@ -178,8 +186,8 @@ pub(crate) async fn remove(
     }
     let tenant = owner.and_then(|owner| session.view.tenant(owner)).map_or("", |tenant| &tenant.name);
     let changes = vec![ConfigChange::remove::<Token>(tenant, id)];
-    let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(Gone { position: done.position })
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    Ok(NoContent { position: done.position })
 }
 
 fn is_id(id: &str) -> bool {

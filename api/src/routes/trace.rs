@@ -9,16 +9,16 @@ use super::Shared;
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Query;
-use crate::response::Answer;
+use crate::response::JsonResponse;
 use crate::session::Session;
-use crate::switch::TraceWanted;
+use crate::switch::TraceSelection;
 use crate::views::SipMessageView;
 
 /// Filters for the SIP trace. At least one is required.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Asked {
+pub(crate) struct TraceQuery {
     /// The ID of a call.
     call: Option<String>,
     /// The number of a caller, a callee or a registering extension.
@@ -32,24 +32,24 @@ pub(crate) struct Asked {
 /// Returns the recent SIP messages of a call, number or host, from all nodes and for all legs of the matching calls. At
 /// least one filter is required. Messages are kept only in memory, for a few minutes on a busy node. Credentials are
 /// masked.
-#[utoipa::path(get, path = "/v1/sip/trace", tag = "calls", params(Asked),
+#[utoipa::path(get, path = "/v1/sip/trace", tag = "calls", params(TraceQuery),
     responses((status = 200, body = List<SipMessageView>)))]
 pub(crate) async fn trace(
     api: Shared,
     session: Session,
-    Query(asked): Query<Asked>,
-) -> Result<Answer<List<SipMessageView>>, Problem> {
-    session.operator()?;
+    Query(query): Query<TraceQuery>,
+) -> Result<JsonResponse<List<SipMessageView>>, Problem> {
+    session.require_operator()?;
     let call =
-        asked.call.map(|id| id.parse().map_err(|_| Problem::bad_parameter("call", "call must be a call ID")));
-    let host = asked
+        query.call.map(|id| id.parse().map_err(|_| Problem::bad_parameter("call", "call must be a call ID")));
+    let host = query
         .ip
         .map(|ip| ip.parse::<IpAddr>().map_err(|_| Problem::bad_parameter("ip", "ip must be an IP address")));
-    let wanted = TraceWanted { call: call.transpose()?, number: asked.number, host: host.transpose()? };
-    if wanted == TraceWanted::default() {
+    let filter = TraceSelection { call: call.transpose()?, number: query.number, host: host.transpose()? };
+    if filter == TraceSelection::default() {
         return Err(Problem::bad_parameter("call", "give at least one of call, number and ip"));
     }
-    let found = api.switch.trace(wanted).await;
+    let found = api.switch.trace(filter).await;
     let items = found.iter().map(|message| SipMessageView::of(&session.view, message)).collect();
-    Ok(session.answer(List { items, next_cursor: None }))
+    Ok(session.respond(List { items, next_cursor: None }))
 }

@@ -3,23 +3,24 @@
 use axum::response::Response;
 use serde::Deserialize;
 use tandem_state::Command;
-use tandem_state::config::{ConfigChange, Message};
+use tandem_state::config::{ConfigChange, VoicemailMessage};
 use utoipa::ToSchema;
 
 use super::{Shared, objects, resources};
-use crate::change::{Change, Order, carry_out};
-use crate::freshness::Freshness;
+use crate::change::{JsonRequest, WriteRequest, execute};
+use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::{Answer, Gone};
+use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
-use crate::views::MessageView;
+use crate::views::VoicemailView;
 
 /// An update of a voicemail message.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Heard {
+#[schema(as = Heard)]
+pub(crate) struct VoicemailUpdate {
     /// Heard. Marks the message as heard. It must be `true`: a message cannot be marked as new again.
     heard: Option<bool>,
 }
@@ -28,57 +29,57 @@ pub(crate) struct Heard {
 ///
 /// Returns the voicemail messages and received faxes of all extensions, oldest first. Users see only their own.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages", tag = "messages",
-    params(("tenant" = String, Path), PageQuery, Freshness), responses((status = 200, body = List<MessageView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<VoicemailView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
     Query(page): Query<PageQuery>,
-) -> Result<Answer<List<MessageView>>, Problem> {
-    resources::list_as::<Message, MessageView>(&session, &tenant, &page)
+) -> Result<JsonResponse<List<VoicemailView>>, Problem> {
+    resources::list_as::<VoicemailMessage, VoicemailView>(&session, &tenant, &page)
 }
 
 /// Get a voicemail message's details
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages/{id}", tag = "messages",
-    params(("tenant" = String, Path), ("id" = String, Path), Freshness),
-    responses((status = 200, body = MessageView)))]
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
+    responses((status = 200, body = VoicemailView)))]
 pub(crate) async fn show(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
-) -> Result<Answer<MessageView>, Problem> {
-    Ok(session.answer(resources::find::<Message>(&session, &tenant, &id)?.into()))
+) -> Result<JsonResponse<VoicemailView>, Problem> {
+    Ok(session.respond(resources::find::<VoicemailMessage>(&session, &tenant, &id)?.into()))
 }
 
 /// Download a voicemail message
 ///
 /// Returns the audio as WAV, or a received fax as PDF.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages/{id}/sound", tag = "messages",
-    params(("tenant" = String, Path), ("id" = String, Path), Freshness),
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
     responses((status = 200, description = "WAV (mu-law, 8 kHz), or PDF for a fax", content_type = "audio/wav")))]
-pub(crate) async fn sound(
+pub(crate) async fn audio(
     api: Shared,
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    objects::file(&api, resources::find::<Message>(&session, &tenant, &id)?.sound).await
+    objects::file(&api, resources::find::<VoicemailMessage>(&session, &tenant, &id)?.sound).await
 }
 
 /// Mark a voicemail message as heard
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/messages/{id}", tag = "messages",
-    params(("tenant" = String, Path), ("id" = String, Path)), request_body = Heard,
-    responses((status = 200, body = MessageView)))]
+    params(("tenant" = String, Path), ("id" = String, Path)), request_body = VoicemailUpdate,
+    responses((status = 200, body = VoicemailView)))]
 pub(crate) async fn put(
     api: Shared,
     Path((tenant, id)): Path<(String, String)>,
-    Change { session, key, body }: Change<Heard>,
-) -> Result<Answer<MessageView>, Problem> {
-    let message = resources::find::<Message>(&session, &tenant, &id)?.clone();
+    JsonRequest { session, key, body }: JsonRequest<VoicemailUpdate>,
+) -> Result<JsonResponse<VoicemailView>, Problem> {
+    let message = resources::find::<VoicemailMessage>(&session, &tenant, &id)?.clone();
     if body.heard != Some(true) {
         return Err(Problem::invalid("heard", "heard must be true"));
     }
-    let message = Message { heard: true, ..message };
+    let message = VoicemailMessage { heard: true, ..message };
     let changes = vec![ConfigChange::put(tenant, message.clone())];
-    let done = carry_out(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(Answer::ok(done.position, MessageView::from(&message)))
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    Ok(JsonResponse::ok(done.position, VoicemailView::from(&message)))
 }
 
 /// Delete a voicemail message
@@ -89,8 +90,8 @@ pub(crate) async fn put(
     responses((status = 204, description = "The message is deleted")))]
 pub(crate) async fn remove(
     api: Shared,
-    Path(place): Path<(String, String)>,
-    order: Order,
-) -> Result<Gone, Problem> {
-    resources::remove::<Message>(&api, place, order).await
+    Path(path): Path<(String, String)>,
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
+    resources::remove::<VoicemailMessage>(&api, path, order).await
 }

@@ -15,7 +15,7 @@ use crate::problem::Problem;
 use crate::switch::PhoneSocket;
 
 /// The subprotocol's name (RFC 7118 section 4.1).
-const SIP: &str = "sip";
+const SUBPROTOCOL: &str = "sip";
 
 /// Open a SIP WebSocket
 ///
@@ -26,14 +26,14 @@ const SIP: &str = "sip";
 pub(crate) async fn connect(api: Shared, mut request: Request) -> Result<Response, Problem> {
     let offered = request.headers().get_all(header::SEC_WEBSOCKET_PROTOCOL).iter();
     let mut offered = offered.filter_map(|value| value.to_str().ok()).flat_map(|value| value.split(','));
-    let is_sip = offered.any(|one| one.trim().eq_ignore_ascii_case(SIP));
+    let is_sip = offered.any(|one| one.trim().eq_ignore_ascii_case(SUBPROTOCOL));
     let mut answer = create_response_with_body(&request, Body::empty)
         .map_err(|error| Problem::bad_request(format!("this path requires a WebSocket upgrade: {error}")))?;
     if !is_sip {
         return Err(Problem::bad_request("this path requires the WebSocket subprotocol sip (RFC 7118)"));
     }
     api.switch.readiness().map_err(Problem::unavailable)?;
-    answer.headers_mut().insert(header::SEC_WEBSOCKET_PROTOCOL, HeaderValue::from_static(SIP));
+    answer.headers_mut().insert(header::SEC_WEBSOCKET_PROTOCOL, HeaderValue::from_static(SUBPROTOCOL));
     let (upgrade, switch) = (hyper::upgrade::on(&mut request), std::sync::Arc::clone(&api.switch));
     tokio::spawn(async move {
         if let Some(socket) = upgrade.await.ok().and_then(socket) {

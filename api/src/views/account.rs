@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::{Forward, VOICEMAIL};
-use tandem_state::{Caller, LedgerEntry, State, TenantId};
+use tandem_state::{CallerCounters, LedgerEntry, State, TenantId};
 use utoipa::ToSchema;
 
-use super::{principal, tenant_name, word};
+use super::{principal, tenant_name, variant_name};
 use crate::time::rfc3339;
 
 /// A tenant's prepaid account. Amounts are decimal strings with up to six places.
@@ -33,14 +33,14 @@ impl AccountView {
     /// `None` if the tenant has no account.
     pub(crate) fn of(state: &State, id: TenantId) -> Option<AccountView> {
         let tenant = state.tenant(id)?;
-        let terms = tenant.account.as_ref()?;
+        let settings = tenant.account.as_ref()?;
         let account = state.billing.accounts.get(&id).cloned().unwrap_or_default();
         Some(AccountView {
             balance: account.balance.to_string(),
             reserved: state.tenants.usage.get(&id).copied().unwrap_or_default().reserved.to_string(),
-            credit_limit: terms.credit_limit.to_string(),
+            credit_limit: settings.credit_limit.to_string(),
             currency: tenant.currency.clone(),
-            rate_deck: terms.rate_deck.clone(),
+            rate_deck: settings.rate_deck.clone(),
             spent_today: account.day.spent.to_string(),
             spent_this_month: account.month.spent.to_string(),
         })
@@ -97,7 +97,7 @@ impl LedgerEntryView {
         LedgerEntryView {
             id: format!("{tenant}-{number}"),
             time: rfc3339(*at),
-            kind: word(entry.kind),
+            kind: variant_name(entry.kind),
             amount: entry.amount.to_string(),
             contra_account: entry.kind.contra_account().to_owned(),
             balance: balance.to_string(),
@@ -110,7 +110,8 @@ impl LedgerEntryView {
 
 /// The result of adding a ledger entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct EnteredView {
+#[schema(as = EnteredView)]
+pub struct NewLedgerEntryView {
     /// Entry ID. The ID of the new entry. Example: `"1-42"`.
     pub id: String,
     /// Balance. The balance after the entry. Example: `"31.55"`.
@@ -119,7 +120,8 @@ pub struct EnteredView {
 
 /// An extension whose outbound calls fraud detection has blocked. It can still call extensions and emergency numbers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct BlockView {
+#[schema(as = BlockView)]
+pub struct FraudBlockView {
     /// Tenant. The tenant of the extension. Example: `"acme"`.
     pub tenant: String,
     /// Extension. The number of the blocked extension. Example: `"101"`.
@@ -136,16 +138,27 @@ pub struct BlockView {
     pub forwards: Vec<String>,
 }
 
-impl BlockView {
+impl FraudBlockView {
     /// `None` if the extension is not blocked.
-    pub(crate) fn of(state: &State, tenant: TenantId, extension: &str, caller: &Caller) -> Option<BlockView> {
+    pub(crate) fn of(
+        state: &State,
+        tenant: TenantId,
+        extension: &str,
+        caller: &CallerCounters,
+    ) -> Option<FraudBlockView> {
         let block = caller.blocked?;
         let forward = state.extension(tenant, extension).and_then(|own| own.forward.as_deref());
-        let leads_away = |to: &&String| *to != VOICEMAIL && state.extension(tenant, to).is_none();
-        let away: BTreeSet<&String> =
-            forward.into_iter().flat_map(Forward::targets).filter(leads_away).collect();
-        let forwards = away.into_iter().cloned().collect();
+        let is_external = |to: &&String| *to != VOICEMAIL && state.extension(tenant, to).is_none();
+        let external: BTreeSet<&String> =
+            forward.into_iter().flat_map(Forward::targets).filter(is_external).collect();
+        let forwards = external.into_iter().cloned().collect();
         let (tenant, extension) = (tenant_name(state, tenant), extension.to_owned());
-        Some(BlockView { tenant, extension, why: word(block.why), since: rfc3339(block.since), forwards })
+        Some(FraudBlockView {
+            tenant,
+            extension,
+            why: variant_name(block.why),
+            since: rfc3339(block.since),
+            forwards,
+        })
     }
 }

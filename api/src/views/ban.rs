@@ -3,15 +3,16 @@
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
-use tandem_state::{Guesser, Refused, RefusedFor, State};
+use tandem_state::{AuthFailure, AuthFailureReason, FailingHost, State};
 use utoipa::ToSchema;
 
-use super::{node_name, tenant_name, word};
+use super::{node_name, tenant_name, variant_name};
 use crate::time::rfc3339;
 
 /// A phone whose registrations or calls failed authentication.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct RefusedView {
+#[schema(as = RefusedView)]
+pub struct AuthFailureView {
     /// Tenant. The tenant of the SIP domain that the phone used. `null` if the domain is unknown. Example: `"acme"`.
     pub tenant: Option<String>,
     /// SIP user. The user and domain that the phone claimed. Example: `"101@acme.example.com"`.
@@ -50,37 +51,41 @@ pub struct BanView {
     pub until: String,
 }
 
-impl RefusedView {
-    pub(crate) fn of(state: &State, refused: &Refused) -> RefusedView {
-        let phone = &refused.phone;
-        RefusedView {
+impl AuthFailureView {
+    pub(crate) fn of(state: &State, failure: &AuthFailure) -> AuthFailureView {
+        let phone = &failure.report;
+        AuthFailureView {
             tenant: phone.tenant.map(|tenant| tenant_name(state, tenant)),
             user: phone.user.clone(),
             from: phone.from.to_string(),
-            why: word(phone.why),
+            why: variant_name(phone.why),
             advice: advice(phone.why).to_owned(),
             user_agent: phone.user_agent.clone(),
-            node: node_name(state, refused.node),
+            node: node_name(state, failure.node),
             count: phone.count,
-            since: rfc3339(refused.since),
-            last: rfc3339(refused.last),
+            since: rfc3339(failure.since),
+            last: rfc3339(failure.last),
         }
     }
 }
 
 impl BanView {
-    pub(crate) fn of(address: IpAddr, guesser: &Guesser) -> BanView {
-        let (address, until) = (tandem_fair_slots::written(address), rfc3339(guesser.banned_until));
-        BanView { address, guesses: guesser.guesses, until }
+    pub(crate) fn of(address: IpAddr, host: &FailingHost) -> BanView {
+        let (address, until) = (tandem_fair_slots::format_network(address), rfc3339(host.banned_until));
+        BanView { address, guesses: host.failed_logins, until }
     }
 }
 
-fn advice(why: RefusedFor) -> &'static str {
+fn advice(why: AuthFailureReason) -> &'static str {
     match why {
-        RefusedFor::UnknownDomain => {
+        AuthFailureReason::UnknownDomain => {
             "set the phone's SIP domain or server to the tenant's domain, and its outbound proxy to a node"
         }
-        RefusedFor::UnknownExtension => "the tenant has no such extension; check the phone's user name",
-        RefusedFor::WrongPassword => "the password is wrong; set the extension's SIP password on the phone",
+        AuthFailureReason::UnknownExtension => {
+            "the tenant has no such extension; check the phone's user name"
+        }
+        AuthFailureReason::WrongPassword => {
+            "the password is wrong; set the extension's SIP password on the phone"
+        }
     }
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_state::{Call, LegRecord, State};
 use utoipa::ToSchema;
 
-use super::{node_name, tenant_name, word};
+use super::{node_name, tenant_name, variant_name};
 use crate::time::rfc3339;
 
 /// An extension that is ringing, dialling or on a call.
@@ -67,7 +67,7 @@ impl CallView {
         CallView {
             id: call.id.to_string(),
             tenant: tenant_name(state, call.tenant),
-            state: word(call.phase),
+            state: variant_name(call.phase),
             from: call.from.number.clone(),
             to: call.to.number.clone(),
             start: rfc3339(call.start),
@@ -83,9 +83,9 @@ impl LegView {
     fn of(leg: &LegRecord) -> LegView {
         LegView {
             id: leg.id.to_string(),
-            direction: word(leg.direction),
+            direction: variant_name(leg.direction),
             party: leg.party.number.clone(),
-            transport: word(leg.flow.transport),
+            transport: variant_name(leg.flow.transport),
             remote: leg.flow.remote.to_string(),
             codec: leg.media.codec.clone(),
             held: leg.held,

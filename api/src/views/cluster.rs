@@ -7,7 +7,7 @@ use tandem_cluster::{Finding, HashReport, NodeStatus, Status};
 use tandem_state::{NodeId, State};
 use utoipa::ToSchema;
 
-use super::word;
+use super::variant_name;
 
 /// The drain state of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -41,20 +41,21 @@ pub struct StatusView {
     /// Quorum. A majority of the voters responds.
     pub quorum: bool,
     /// Fault tolerance. The failures that the current membership survives without intervention.
-    pub survives: SurvivesView,
+    pub survives: FaultToleranceView,
     /// Nodes. All members, ordered by name.
     pub nodes: Vec<MemberView>,
 }
 
 /// The results of a node's health checks of itself and its peers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct CheckupView {
+#[schema(as = CheckupView)]
+pub struct DoctorView {
     /// Node. The node that ran the checks. Example: `"n1"`.
     pub node: String,
     /// Findings. The result of each check.
     pub findings: Vec<FindingView>,
     /// Other nodes. The other members, whose checks you can request at their own API URLs.
-    pub others: Vec<OtherView>,
+    pub others: Vec<PeerView>,
 }
 
 /// The result of one health check.
@@ -73,23 +74,22 @@ pub struct FindingView {
 
 /// Another member of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct OtherView {
+#[schema(as = OtherView)]
+pub struct PeerView {
     /// Name. The node's name. Example: `"n2"`.
     pub name: String,
     /// API URL. The base URL of the node's API. Example: `"https://n2.example.com:8080"`.
     pub api: String,
 }
 
-impl CheckupView {
-    pub(crate) fn of(view: &State, node: NodeId, findings: Vec<Finding>) -> CheckupView {
+impl DoctorView {
+    pub(crate) fn of(view: &State, node: NodeId, findings: Vec<Finding>) -> DoctorView {
         let name = |id: NodeId| view.node_name(id);
         let others = view.nodes.records.values().filter(|record| record.id != node);
-        CheckupView {
+        DoctorView {
             node: name(node),
             findings: findings.into_iter().map(FindingView::from).collect(),
-            others: others
-                .map(|one| OtherView { name: one.name.clone(), api: one.api_url.clone() })
-                .collect(),
+            others: others.map(|one| PeerView { name: one.name.clone(), api: one.api_url.clone() }).collect(),
         }
     }
 }
@@ -97,13 +97,14 @@ impl CheckupView {
 impl From<Finding> for FindingView {
     fn from(finding: Finding) -> FindingView {
         let Finding { check, level, what, todo } = finding;
-        FindingView { check, level: word(level), what, todo }
+        FindingView { check, level: variant_name(level), what, todo }
     }
 }
 
 /// The failures that the current membership survives without intervention.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct SurvivesView {
+#[schema(as = SurvivesView)]
+pub struct FaultToleranceView {
     /// Any one node. The cluster keeps its quorum if any one voter fails.
     pub any_one_node: bool,
     /// Sites. For each site, whether the cluster keeps its quorum if that whole site fails.
@@ -210,7 +211,8 @@ pub struct NodeHashView {
 
 /// A join token, which lets one node join the cluster once.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct InvitationView {
+#[schema(as = InvitationView)]
+pub struct JoinTokenView {
     /// Join token. The secret to pass to `tandem cluster join`. The example is a placeholder. Example: `"JOIN-TOKEN"`.
     pub token: String,
     /// Role. The new node's role: `full` or `witness`. Example: `"full"`.
@@ -227,7 +229,10 @@ impl From<Status> for StatusView {
             fork: status.fork,
             leader: status.leader,
             quorum: status.quorum,
-            survives: SurvivesView { any_one_node: status.survives.any_one_node, site: status.survives.site },
+            survives: FaultToleranceView {
+                any_one_node: status.survives.any_one_node,
+                site: status.survives.site,
+            },
             nodes: status.nodes.into_iter().map(MemberView::from).collect(),
         }
     }
@@ -239,9 +244,9 @@ impl From<NodeStatus> for MemberView {
             name: node.name,
             id: node.id.to_string(),
             site: node.site,
-            role: word(node.role),
-            state: word(node.state),
-            raft: word(node.raft),
+            role: variant_name(node.role),
+            state: variant_name(node.state),
+            raft: variant_name(node.raft),
             term: node.term,
             last_log: node.last_log,
             applied: node.applied,
@@ -249,9 +254,9 @@ impl From<NodeStatus> for MemberView {
             lease_ms: node.lease_ms,
             calls: node.calls,
             registrations: node.registrations,
-            storage: word(node.storage),
+            storage: variant_name(node.storage),
             storage_error: node.storage_error,
-            joining: node.joining.map(|at| JoiningView { step: word(at.step), percent: at.percent }),
+            joining: node.joining.map(|at| JoiningView { step: variant_name(at.step), percent: at.percent }),
             refused: node.refused,
             drain_reason: node.drain_reason,
             addresses: node.addresses.iter().map(ToString::to_string).collect(),

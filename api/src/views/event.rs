@@ -1,11 +1,11 @@
 //! JSON types for the event stream.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::event::{CallFacts, QueueStep, TapeStep};
+use tandem_state::event::{CallInfo, QueueEventKind, RecordingEventKind};
 use tandem_state::{Absence, Event, EventId, EventKind, State};
 use utoipa::ToSchema;
 
-use super::{RegistrationView, node_name, tenant_name, word};
+use super::{RegistrationView, node_name, tenant_name, variant_name};
 use crate::time::rfc3339;
 
 /// An event. The fields after `tenant` are present only in the events that they apply to.
@@ -131,27 +131,27 @@ impl EventView {
             room: None,
             agents: Vec::new(),
         };
-        view.tell(state, event);
+        view.fill_details(state, event);
         view
     }
 
-    fn tell(&mut self, state: &State, event: &Event) {
+    fn fill_details(&mut self, state: &State, event: &Event) {
         match &event.kind {
-            EventKind::CallCreated(facts)
-            | EventKind::CallRinging(facts)
-            | EventKind::CallAnswered(facts)
-            | EventKind::CallHeld(facts)
-            | EventKind::CallResumed(facts) => self.call = Some(EventCallView::of(state, facts)),
-            EventKind::CallEnded(facts, cause) | EventKind::CallRefused(facts, cause) => {
-                self.call = Some(EventCallView::of(state, facts));
-                self.cause = Some(word(cause));
+            EventKind::CallCreated(info)
+            | EventKind::CallRinging(info)
+            | EventKind::CallAnswered(info)
+            | EventKind::CallHeld(info)
+            | EventKind::CallResumed(info) => self.call = Some(EventCallView::of(state, info)),
+            EventKind::CallEnded(info, cause) | EventKind::CallRefused(info, cause) => {
+                self.call = Some(EventCallView::of(state, info));
+                self.cause = Some(variant_name(cause));
             }
             EventKind::RegistrationAdded(binding) | EventKind::RegistrationChanged(binding) => {
                 self.registration = Some(RegistrationView::of(state, binding, None, false));
             }
             EventKind::RegistrationRemoved(binding, reason) => {
                 self.registration = Some(RegistrationView::of(state, binding, None, false));
-                self.cause = Some(word(reason));
+                self.cause = Some(variant_name(reason));
             }
             EventKind::NodeUp(node) => self.node = Some(node.name.clone()),
             EventKind::NodeDraining(id, _) => self.node = Some(node_name(state, *id)),
@@ -160,64 +160,66 @@ impl EventView {
                 self.tenant = Some(name.clone())
             }
             EventKind::LimitHit(name) => self.limit = Some(name.clone()),
-            EventKind::CallMoved(facts, moved) => {
-                self.call = Some(EventCallView::of(state, facts));
+            EventKind::CallMoved(info, moved) => {
+                self.call = Some(EventCallView::of(state, info));
                 self.from_node = Some(node_name(state, moved.from));
             }
             EventKind::NodeDown(node, why) => {
                 self.node = Some(node.name.clone());
-                self.cause = Some(word(why));
+                self.cause = Some(variant_name(why));
             }
             EventKind::NodeFenced(node, how) => {
                 self.node = Some(node.name.clone());
                 self.epoch = Some(node.epoch.0);
-                self.cause = Some(word(how));
+                self.cause = Some(variant_name(how));
             }
-            EventKind::PhoneRefused(phone) => {
+            EventKind::AuthFailed(phone) => {
                 self.user = Some(phone.user.clone());
                 self.address = Some(phone.from.to_string());
-                self.cause = Some(word(phone.why));
+                self.cause = Some(variant_name(phone.why));
             }
             EventKind::BanAdded(address) | EventKind::BanLifted(address) => {
-                self.address = Some(tandem_fair_slots::written(*address));
+                self.address = Some(tandem_fair_slots::format_network(*address));
             }
             EventKind::ExtensionSuspected(extension, why) | EventKind::ExtensionBlocked(extension, why) => {
                 self.extension = Some(extension.clone());
-                self.cause = Some(word(why));
+                self.cause = Some(variant_name(why));
             }
             EventKind::ExtensionUnblocked(extension) => self.extension = Some(extension.clone()),
             EventKind::AccountLow(balance) => self.balance = Some(balance.to_string()),
             EventKind::TrunkDemoted(trunk, why) => {
                 self.trunk = Some(trunk.clone());
-                self.cause = Some(word(why));
+                self.cause = Some(variant_name(why));
             }
             EventKind::Queue(news) => {
                 self.call = Some(EventCallView::of(state, &news.call));
                 self.queue = Some(news.queue.clone());
-                match &news.what {
-                    QueueStep::Offered { to, .. } | QueueStep::Missed(to) => self.agents.clone_from(to),
-                    QueueStep::Answered { by, .. } | QueueStep::Served { by, .. } => {
+                match &news.kind {
+                    QueueEventKind::Offered { to, .. } | QueueEventKind::Missed(to) => {
+                        self.agents.clone_from(to)
+                    }
+                    QueueEventKind::Answered { by, .. } | QueueEventKind::Served { by, .. } => {
                         self.agents = vec![by.clone()]
                     }
-                    QueueStep::TurnedAway(why) => self.cause = Some(why.clone()),
-                    QueueStep::Joined
-                    | QueueStep::Left
-                    | QueueStep::Abandoned
-                    | QueueStep::Postponed
-                    | QueueStep::Returned => {}
+                    QueueEventKind::TurnedAway(why) => self.cause = Some(why.clone()),
+                    QueueEventKind::Joined
+                    | QueueEventKind::Left
+                    | QueueEventKind::Abandoned
+                    | QueueEventKind::CallbackRequested
+                    | QueueEventKind::CallbackAnswered => {}
                 }
             }
-            EventKind::Room(news) => {
+            EventKind::Conference(news) => {
                 self.call = Some(EventCallView::of(state, &news.call));
                 self.room = Some(news.room.clone());
             }
-            EventKind::Observed(news) => {
+            EventKind::Monitor(news) => {
                 self.call = Some(EventCallView::of(state, &news.call));
                 self.agents = vec![news.agent.clone()];
             }
-            EventKind::Tape(news) => {
+            EventKind::Recording(news) => {
                 self.call = Some(EventCallView::of(state, &news.call));
-                if let TapeStep::Refused(why) = &news.what {
+                if let RecordingEventKind::Refused(why) = &news.kind {
                     self.cause = Some(why.clone());
                 }
             }
@@ -228,10 +230,10 @@ impl EventView {
                 }
             }
             EventKind::TrunkRestored(trunk) => self.trunk = Some(trunk.clone()),
-            EventKind::AppointmentDue { id, node, .. } => {
+            EventKind::ScheduledCallDue { id, node, .. } => {
                 (self.node, self.appointment) = (Some(node_name(state, *node)), Some(id.clone()));
             }
-            EventKind::AppointmentMissed(id) => self.appointment = Some(id.clone()),
+            EventKind::ScheduledCallMissed(id) => self.appointment = Some(id.clone()),
             EventKind::NodeServing(id) => self.node = Some(node_name(state, *id)),
             EventKind::AddressMoved(moved) => {
                 self.address = Some(moved.address.to_string());
@@ -248,15 +250,15 @@ impl EventView {
 }
 
 impl EventCallView {
-    fn of(state: &State, facts: &CallFacts) -> EventCallView {
+    fn of(state: &State, info: &CallInfo) -> EventCallView {
         EventCallView {
-            id: facts.id.to_string(),
-            interaction: facts.interaction.to_string(),
-            node: node_name(state, facts.node),
-            from: facts.from.number.clone(),
-            from_name: facts.from.name.clone(),
-            to: facts.to.number.clone(),
-            to_name: facts.to.name.clone(),
+            id: info.id.to_string(),
+            interaction: info.interaction.to_string(),
+            node: node_name(state, info.node),
+            from: info.from.number.clone(),
+            from_name: info.from.name.clone(),
+            to: info.to.number.clone(),
+            to_name: info.to.name.clone(),
         }
     }
 }

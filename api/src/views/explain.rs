@@ -5,7 +5,8 @@ use utoipa::ToSchema;
 
 /// How Tandem would route and rate a call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct ExplainedView {
+#[schema(as = ExplainedView)]
+pub struct ExplanationView {
     /// Steps. The checks and lookups that led to the decision, in order.
     pub steps: Vec<StepView>,
     /// Decision. Where the call would go.
@@ -25,7 +26,8 @@ pub struct StepView {
 
 /// The result of a call flow simulation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct RehearsalView {
+#[schema(as = RehearsalView)]
+pub struct SimulationView {
     /// Steps. The result of each step that the caller reaches, in order.
     pub steps: Vec<StepView>,
 }

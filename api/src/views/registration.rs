@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_state::{Binding, BindingKey, State, Transport};
 use utoipa::ToSchema;
 
-use super::{node_name, tenant_name, word};
+use super::{node_name, tenant_name, variant_name};
 use crate::switch::BindingStatus;
 use crate::time::rfc3339;
 
@@ -45,12 +45,12 @@ impl RegistrationView {
     pub(crate) fn of(
         state: &State,
         binding: &Binding,
-        held: Option<BindingStatus>,
+        status: Option<BindingStatus>,
         node_down: bool,
     ) -> RegistrationView {
         let spec = &binding.spec;
-        let reach = match (node_down, spec.flow.is_connection()) {
-            (false, _) if held.is_some_and(|held| held.unreachable) => match spec.flow.transport {
+        let reachability = match (node_down, spec.flow.is_connection()) {
+            (false, _) if status.is_some_and(|status| status.unreachable) => match spec.flow.transport {
                 Transport::Ws | Transport::Wss => "unproven",
                 Transport::Udp | Transport::Tcp | Transport::Tls => "unreachable",
             },
@@ -67,12 +67,12 @@ impl RegistrationView {
             number: spec.number.clone(),
             contact: spec.contact.clone(),
             received: spec.flow.remote.to_string(),
-            transport: word(spec.flow.transport),
+            transport: variant_name(spec.flow.transport),
             node: node_name(state, state.holder_of(&spec.flow)),
             user_agent: spec.user_agent.clone(),
             instance,
-            expires_at: rfc3339(held.map_or(spec.expires, |held| held.expires)),
-            state: reach.to_owned(),
+            expires_at: rfc3339(status.map_or(spec.expires, |status| status.expires)),
+            state: reachability.to_owned(),
         }
     }
 }

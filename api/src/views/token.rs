@@ -6,7 +6,7 @@ use tandem_state::{NodeId, State, TenantId};
 use utoipa::ToSchema;
 
 use super::tenant_name;
-use crate::session::Who;
+use crate::session::TokenIdentity;
 use crate::time::rfc3339;
 
 /// An API token, without its secret.
@@ -52,9 +52,9 @@ pub struct NewTokenView {
 
 impl TokenView {
     pub(crate) fn of(state: &State, owner: TenantId, token: &Token) -> TokenView {
-        let (role, tenant) = speaks_for(state, owner, token);
-        let known = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
-        let (extension, user) = (known(&token.extension), known(&token.user));
+        let (role, tenant) = role_and_tenant(state, owner, token);
+        let non_empty = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
+        let (extension, user) = (non_empty(&token.extension), non_empty(&token.user));
         let (created, until) = (rfc3339(token.created), token.until.map(rfc3339));
         TokenView { id: token.id.clone(), role, tenant, extension, user, created, until }
     }
@@ -63,13 +63,13 @@ impl TokenView {
 impl NewTokenView {
     pub(crate) fn of(
         state: &State,
-        here: NodeId,
+        this_node: NodeId,
         owner: TenantId,
         token: &Token,
         secret: String,
     ) -> NewTokenView {
-        let (role, tenant) = speaks_for(state, owner, token);
-        let node = state.nodes.records.get(&here).filter(|_| token.once);
+        let (role, tenant) = role_and_tenant(state, owner, token);
+        let node = state.nodes.records.get(&this_node).filter(|_| token.once);
         let url = node.map(|node| match token.device.is_empty() {
             true => format!("{}/#link={secret}", node.api_url),
             false => format!("{}/provision/{secret}/", node.api_url),
@@ -78,7 +78,7 @@ impl NewTokenView {
     }
 }
 
-fn speaks_for(state: &State, owner: TenantId, token: &Token) -> (UserRole, Option<String>) {
+fn role_and_tenant(state: &State, owner: TenantId, token: &Token) -> (UserRole, Option<String>) {
     let tenant = (owner != TenantId::PROVIDER).then(|| tenant_name(state, owner));
-    (Who::of(state, owner, token).role, tenant)
+    (TokenIdentity::of(state, owner, token).role, tenant)
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_state::State;
 use utoipa::ToSchema;
 
-use super::{node_name, word};
+use super::{node_name, variant_name};
 use crate::switch::TracedMessage;
 use crate::time::rfc3339;
 
@@ -35,7 +35,7 @@ impl SipMessageView {
             at: rfc3339(message.at),
             node: node_name(state, message.node),
             direction: if message.is_sent { "out" } else { "in" }.to_owned(),
-            transport: word(message.flow.transport),
+            transport: variant_name(message.flow.transport),
             local: message.flow.local.to_string(),
             remote: message.flow.remote.to_string(),
             text: message.text.clone(),

@@ -1,14 +1,15 @@
 //! The JSON type for voicemail messages and received faxes.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::config::Message;
+use tandem_state::config::VoicemailMessage;
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;
 
 /// A voicemail message or a received fax.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct MessageView {
+#[schema(as = MessageView)]
+pub struct VoicemailView {
     /// Message ID. IDs sort in chronological order. Example: `"01a2cf8b5400a7d6e5f4031221300"`.
     pub id: String,
     /// Mailbox. The extension that the message is for. Example: `"101"`.
@@ -33,9 +34,9 @@ pub struct MessageView {
     pub call: String,
 }
 
-impl From<&Message> for MessageView {
-    fn from(message: &Message) -> MessageView {
-        MessageView {
+impl From<&VoicemailMessage> for VoicemailView {
+    fn from(message: &VoicemailMessage) -> VoicemailView {
+        VoicemailView {
             id: message.id.clone(),
             extension: message.extension.clone(),
             from: message.from.clone(),

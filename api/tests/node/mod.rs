@@ -36,7 +36,7 @@ pub struct Reply {
 
 /// An event received from an SSE stream.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Sent {
+pub struct SseEvent {
     pub id: String,
     pub event: String,
     pub data: Value,
@@ -81,7 +81,7 @@ impl Node {
                 "numbers": [{"number": number, "to": {"extension": "101"}}]})
         };
         let file = json!({"tenants": [tenant("acme", "+441"), tenant("globex", "+442")]});
-        let reply = node.ask("POST", "/v1/config", &node.operator, Some(&file), &[]).await;
+        let reply = node.request("POST", "/v1/config", &node.operator, Some(&file), &[]).await;
         assert_eq!(reply.status, 200, "{}", reply.text);
         node
     }
@@ -102,10 +102,10 @@ impl Node {
     }
 
     pub async fn get(&self, path: &str) -> Reply {
-        self.ask("GET", path, &self.operator, None, &[]).await
+        self.request("GET", path, &self.operator, None, &[]).await
     }
 
-    pub async fn ask(
+    pub async fn request(
         &self,
         method: &str,
         path: &str,
@@ -182,8 +182,8 @@ impl Reply {
 
 impl Stream {
     /// The next event; `None` when the stream has ended.
-    pub async fn next(&mut self) -> Option<Sent> {
-        let mut sent = Sent { id: String::new(), event: String::new(), data: Value::Null };
+    pub async fn next(&mut self) -> Option<SseEvent> {
+        let mut sent = SseEvent { id: String::new(), event: String::new(), data: Value::Null };
         loop {
             let mut line = String::new();
             let read = tokio::time::timeout(Duration::from_secs(10), self.lines.read_line(&mut line));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use tandem_state::escape::plain;
+use tandem_state::escape::escape_controls;
 
 use super::CdrView;
 
@@ -22,8 +22,8 @@ fn row(cdr: &CdrView, zone: &TimeZone) -> String {
         party(&cdr.from_name, &cdr.from),
         party(&cdr.to_name, &cdr.to),
         local_time(&cdr.start, zone),
-        clock(cdr.duration_s),
-        if answered { clock(cdr.billed_s) } else { "0".to_owned() },
+        format_duration(cdr.duration_s),
+        if answered { format_duration(cdr.billed_s) } else { "0".to_owned() },
         cdr.cost.clone().unwrap_or_default(),
         if answered { "Answered" } else { "Not Answered" }.to_owned(),
     ];
@@ -33,7 +33,7 @@ fn row(cdr: &CdrView, zone: &TimeZone) -> String {
 /// `John Doe (101)`, or only the number. A tab would break the row, and becomes a space.
 fn party(name: &str, number: &str) -> String {
     let text = if name.is_empty() { number.to_owned() } else { format!("{name} ({number})") };
-    plain(&text.replace('\t', " "))
+    escape_controls(&text.replace('\t', " "))
 }
 
 /// `21 Sep 2014 13:16:22`.
@@ -46,7 +46,7 @@ fn local_time(start: &str, zone: &TimeZone) -> String {
 }
 
 /// `HH:MM:SS`. The hours can exceed 99.
-fn clock(seconds: u32) -> String {
+fn format_duration(seconds: u32) -> String {
     format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
@@ -84,7 +84,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn rows_are_as_people_know_them_in_the_tenants_zone() {
+    fn rows_have_the_classic_layout_in_the_tenants_time_zone() {
         let missed = CdrView {
             from: "+442075866660".into(),
             from_name: String::new(),

@@ -1,7 +1,7 @@
 //! CDRs as CSV (RFC 4180).
 
 use serde_json::Value;
-use tandem_state::escape::plain;
+use tandem_state::escape::escape_controls;
 
 use super::CdrView;
 
@@ -49,7 +49,7 @@ pub fn layout(cdrs: &[CdrView]) -> serde_json::Result<String> {
 fn field(value: Option<&Value>) -> String {
     let text = match value {
         None | Some(Value::Null) => String::new(),
-        Some(Value::String(text)) => plain(text),
+        Some(Value::String(text)) => escape_controls(text),
         Some(other) => other.to_string(),
     };
     let number = text
@@ -65,7 +65,7 @@ mod tests {
     use crate::cdr::classic;
 
     #[test]
-    fn fields_are_quoted_and_formulas_disarmed() {
+    fn fields_are_quoted_and_formulas_are_escaped() {
         let of = |text: &str| field(Some(&text.into()));
         assert_eq!(of("Doe, \"John\""), "\"Doe, \"\"John\"\"\"");
         assert_eq!(of("=cmd()"), "'=cmd()");
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn csv_has_a_column_for_every_member() {
+    fn csv_has_a_column_for_every_json_field() {
         let text = layout(&[classic::tests::cdr()]).unwrap();
         let mut lines = text.lines();
         let (head, row) = (lines.next().unwrap(), lines.next().unwrap());

@@ -149,7 +149,7 @@ mod tests {
     use crate::prompt::shipped;
 
     /// Joins the words, and asserts that each has a shipped prompt.
-    fn said(words: Option<Words>) -> String {
+    fn joined(words: Option<Words>) -> String {
         let words = words.unwrap();
         for word in &words {
             assert!(shipped(&format!("say-{word}")).is_some(), "{word}");
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_spoken_as_people_do() {
+    fn numbers_are_spoken_in_english() {
         for (text, spoken) in [
             ("0", "0"),
             ("7", "7"),
@@ -172,22 +172,22 @@ mod tests {
             ("999000000000", "9 hundred and 90 9 billion"),
             ("-7.05", "minus 7 point 0 5"),
         ] {
-            assert_eq!(said(number(text)), spoken, "{text}");
+            assert_eq!(joined(number(text)), spoken, "{text}");
         }
-        for odd in ["", "-", "1,000", "+5", "1.", ".5", "1e3", "9999999999999", "1.2.3"] {
-            assert_eq!(number(odd), None, "{odd}");
+        for invalid in ["", "-", "1,000", "+5", "1.", ".5", "1e3", "9999999999999", "1.2.3"] {
+            assert_eq!(number(invalid), None, "{invalid}");
         }
-        (0..=1_100).for_each(|number| drop(said(Some(whole(number)))));
+        (0..=1_100).for_each(|number| drop(joined(Some(whole(number)))));
     }
 
     #[test]
-    fn dates_and_times_are_spoken_as_people_do() {
-        assert_eq!(said(date("2026-12-21")), "the 20 1st of december 20 20 6");
-        assert_eq!(said(date("2001-01-30T10:00:00")), "the 30th of january 2 thousand and 1");
-        assert_eq!(said(date("1900-05-12")), "the 12th of may 19 hundred");
-        assert_eq!(said(date("1905-05-03")), "the 3rd of may 19 oh 5");
+    fn dates_and_times_are_spoken_in_english() {
+        assert_eq!(joined(date("2026-12-21")), "the 20 1st of december 20 20 6");
+        assert_eq!(joined(date("2001-01-30T10:00:00")), "the 30th of january 2 thousand and 1");
+        assert_eq!(joined(date("1900-05-12")), "the 12th of may 19 hundred");
+        assert_eq!(joined(date("1905-05-03")), "the 3rd of may 19 oh 5");
         for day in 1..=31 {
-            said(date(&format!("2026-{:02}-{day:02}", day % 2 * 2 + 1)));
+            joined(date(&format!("2026-{:02}-{day:02}", day % 2 * 2 + 1)));
         }
         for (text, spoken) in [
             ("14:05", "2 oh 5 pm"),
@@ -195,7 +195,7 @@ mod tests {
             ("12:00", "12 pm"),
             ("2026-12-21T09:41:00", "9 40 1 am"),
         ] {
-            assert_eq!(said(time(text)), spoken, "{text}");
+            assert_eq!(joined(time(text)), spoken, "{text}");
         }
         assert_eq!((date("21.12.2026"), time("25:00"), date("")), (None, None, None));
     }
@@ -210,9 +210,9 @@ mod tests {
             ("-3 EUR", "minus 3 euros"),
             ("9.90 CHF", "9 point 9 0 c h f"),
         ] {
-            assert_eq!(said(amount(text)), spoken, "{text}");
+            assert_eq!(joined(amount(text)), spoken, "{text}");
         }
         assert_eq!((amount("12"), amount("1.234 EUR"), amount("x EUR")), (None, None, None));
-        assert_eq!(said(Some(characters("A-7 é"))), "a 7");
+        assert_eq!(joined(Some(characters("A-7 é"))), "a 7");
     }
 }

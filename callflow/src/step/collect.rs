@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Named, Wish};
-use crate::dtmf_input::{self, Typing};
+use super::{Action, Event, Kind, ResourceRef};
+use crate::dtmf_input::{self, DtmfInput};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -61,7 +61,7 @@ impl Default for Collect {
 }
 
 impl Kind for Collect {
-    type Stand = Typing;
+    type StepState = DtmfInput;
 
     const OUTCOMES: &'static str = "done, timeout, invalid";
 
@@ -70,99 +70,110 @@ impl Kind for Collect {
         if !is_name(&self.name) {
             return Err("`as` is 1 to 32 of a-z, 0-9 and '_'".to_owned());
         }
-        let fits = 1 <= self.least && self.least <= self.most && self.most <= DIGITS_MAX;
-        if fits { Ok(()) } else { Err(format!("`least` and `most` are 1 to {DIGITS_MAX}, in this order")) }
+        let is_valid = 1 <= self.least && self.least <= self.most && self.most <= DIGITS_MAX;
+        if is_valid {
+            Ok(())
+        } else {
+            Err(format!("`least` and `most` are 1 to {DIGITS_MAX}, in this order"))
+        }
     }
 
-    fn instead_of(outcome: &str) -> Option<&'static str> {
+    fn fallback_outcome(outcome: &str) -> Option<&'static str> {
         (outcome == "invalid").then_some("timeout")
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        vec![Named::Prompt(&self.prompt)]
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        vec![ResourceRef::Prompt(&self.prompt)]
     }
 
-    fn gives(&self) -> Vec<&str> {
+    fn sets_variables(&self) -> Vec<&str> {
         vec![&self.name]
     }
 
-    fn take(&self, stand: &mut Typing, event: Event, _: &Then) -> Vec<Wish> {
+    fn handle_event(&self, state: &mut DtmfInput, event: Event, _: &Then) -> Vec<Action> {
         let again = || vec![self.prompt.clone()];
         match event {
-            Event::Began | Event::Digit('*') => {
-                stand.take();
-                vec![Wish::Play(again())]
+            Event::Started | Event::Digit('*') => {
+                state.take();
+                vec![Action::Play(again())]
             }
             // A digit has already set the timer.
-            Event::Played if !stand.typed().is_empty() => Vec::new(),
-            Event::Played => vec![Wish::Wake(self.timeout)],
-            Event::Digit('#') => self.typed(stand),
+            Event::Played if !state.digits().is_empty() => Vec::new(),
+            Event::Played => vec![Action::SetTimer(self.timeout)],
+            Event::Digit('#') => self.finish_input(state),
             Event::Digit(digit) => {
-                let hush = stand.typed().is_empty().then_some(Wish::Hush);
-                stand.press(digit);
-                let is_last = u32::try_from(stand.typed().len()).is_ok_and(|typed| typed >= self.most);
-                let then = if is_last { self.typed(stand) } else { vec![Wish::Wake(self.timeout)] };
-                hush.into_iter().chain(then).collect()
+                let stop_playback = state.digits().is_empty().then_some(Action::StopPlayback);
+                state.push(digit);
+                let is_last = u32::try_from(state.digits().len()).is_ok_and(|typed| typed >= self.most);
+                let then =
+                    if is_last { self.finish_input(state) } else { vec![Action::SetTimer(self.timeout)] };
+                stop_playback.into_iter().chain(then).collect()
             }
-            Event::Woke if stand.typed().is_empty() => stand.missed(self.tries, "timeout", again()),
-            Event::Woke => self.typed(stand),
+            Event::TimerExpired if state.digits().is_empty() => state.missed(self.tries, "timeout", again()),
+            Event::TimerExpired => self.finish_input(state),
             _ => Vec::new(),
         }
     }
 }
 
 impl Collect {
-    fn typed(&self, stand: &mut Typing) -> Vec<Wish> {
-        if u32::try_from(stand.typed().len()).is_ok_and(|typed| typed < self.least) {
-            let again = vec![Prompt::of_product("invalid-entry"), self.prompt.clone()];
-            return stand.missed(self.tries, "invalid", again);
+    fn finish_input(&self, state: &mut DtmfInput) -> Vec<Action> {
+        if u32::try_from(state.digits().len()).is_ok_and(|typed| typed < self.least) {
+            let again = vec![Prompt::built_in("invalid-entry"), self.prompt.clone()];
+            return state.missed(self.tries, "invalid", again);
         }
-        vec![Wish::Keep(self.name.clone(), stand.take()), Wish::End("done".to_owned())]
+        vec![Action::SetVariable(self.name.clone(), state.take()), Action::End("done".to_owned())]
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Event::{Began, Digit, Played, Woke};
+    use Event::{Digit, Played, Started, TimerExpired};
 
     fn pin() -> Collect {
-        let prompt = Prompt::of_product("enter-pin");
+        let prompt = Prompt::built_in("enter-pin");
         Collect { prompt, name: "pin".into(), least: 2, most: 4, tries: 2, ..Collect::default() }
     }
 
     /// The actions for the last of these events.
-    fn last(events: &[Event]) -> Vec<Wish> {
-        let (then, mut stand) = (Then::new(), Typing::default());
-        events.iter().map(|event| pin().take(&mut stand, event.clone(), &then)).last().unwrap()
+    fn last(events: &[Event]) -> Vec<Action> {
+        let (then, mut state) = (Then::new(), DtmfInput::default());
+        events.iter().map(|event| pin().handle_event(&mut state, event.clone(), &then)).last().unwrap()
     }
 
-    fn kept(digits: &str) -> Vec<Wish> {
-        vec![Wish::Keep("pin".into(), digits.into()), Wish::End("done".into())]
-    }
-
-    #[test]
-    fn digits_end_with_a_key_with_their_number_or_with_a_pause() {
-        let prompt = vec![Prompt::of_product("enter-pin")];
-        assert_eq!(last(&[Began]), [Wish::Play(prompt.clone())]);
-        assert_eq!(last(&[Began, Digit('4')]), [Wish::Hush, Wish::Wake(Span::seconds(5))]);
-        assert_eq!(last(&[Began, Digit('4'), Digit('7'), Digit('#')]), kept("47"));
-        assert_eq!(last(&[Began, Digit('4'), Digit('7'), Woke]), kept("47"));
-        assert_eq!(last(&[Began, Digit('4'), Digit('7'), Digit('1'), Digit('1')]), kept("4711"));
-        assert_eq!(last(&[Began, Digit('4'), Digit('*')]), [Wish::Play(prompt)]);
-        assert_eq!(last(&[Began, Digit('4'), Digit('*'), Digit('7'), Digit('1'), Digit('#')]), kept("71"));
+    fn stored(digits: &str) -> Vec<Action> {
+        vec![Action::SetVariable("pin".into(), digits.into()), Action::End("done".into())]
     }
 
     #[test]
-    fn who_types_nothing_or_too_little_is_asked_again() {
-        let sorry = vec![Prompt::of_product("invalid-entry"), Prompt::of_product("enter-pin")];
-        assert_eq!(last(&[Began, Digit('4'), Digit('#')]), [Wish::Play(sorry)]);
-        assert_eq!(last(&[Began, Digit('#'), Digit('#')]), [Wish::End("invalid".into())]);
-        assert_eq!(last(&[Began, Played, Woke, Played, Woke]), [Wish::End("timeout".into())]);
+    fn input_ends_with_hash_at_the_maximum_length_or_on_timeout() {
+        let prompt = vec![Prompt::built_in("enter-pin")];
+        assert_eq!(last(&[Started]), [Action::Play(prompt.clone())]);
+        assert_eq!(last(&[Started, Digit('4')]), [Action::StopPlayback, Action::SetTimer(Span::seconds(5))]);
+        assert_eq!(last(&[Started, Digit('4'), Digit('7'), Digit('#')]), stored("47"));
+        assert_eq!(last(&[Started, Digit('4'), Digit('7'), TimerExpired]), stored("47"));
+        assert_eq!(last(&[Started, Digit('4'), Digit('7'), Digit('1'), Digit('1')]), stored("4711"));
+        assert_eq!(last(&[Started, Digit('4'), Digit('*')]), [Action::Play(prompt)]);
+        assert_eq!(
+            last(&[Started, Digit('4'), Digit('*'), Digit('7'), Digit('1'), Digit('#')]),
+            stored("71")
+        );
     }
 
     #[test]
-    fn odd_settings_are_refused() {
+    fn missing_or_short_input_repeats_the_prompt() {
+        let retry_prompts = vec![Prompt::built_in("invalid-entry"), Prompt::built_in("enter-pin")];
+        assert_eq!(last(&[Started, Digit('4'), Digit('#')]), [Action::Play(retry_prompts)]);
+        assert_eq!(last(&[Started, Digit('#'), Digit('#')]), [Action::End("invalid".into())]);
+        assert_eq!(
+            last(&[Started, Played, TimerExpired, Played, TimerExpired]),
+            [Action::End("timeout".into())]
+        );
+    }
+
+    #[test]
+    fn invalid_settings_are_rejected() {
         let then = Then::new();
         assert_eq!(pin().check(&then), Ok(()));
         assert!(Collect { name: "my pin".into(), ..pin() }.check(&then).is_err());

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Named, Wish};
+use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
 
@@ -48,10 +48,10 @@ pub struct Dial {
 
 /// The replicated state of a `dial` step. The ringing phones are stored with the call's legs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct Stand {
+pub struct StepState {
     /// How many of the extensions have been dialled.
     #[n(1)]
-    begun: u32,
+    dialled: u32,
     #[n(2)]
     was_unanswered: bool,
     #[n(3)]
@@ -61,24 +61,24 @@ pub struct Stand {
 }
 
 /// The most targets of one step.
-const TO_MAX: usize = 10;
+const TARGETS_MAX: usize = 10;
 
 /// Validates the settings that `dial` and `follow` share.
 pub(super) fn check(targets: usize, ring: Option<Span>) -> Result<(), String> {
-    if !(1..=TO_MAX).contains(&targets) {
-        return Err(format!("`to` names 1 to {TO_MAX} numbers"));
+    if !(1..=TARGETS_MAX).contains(&targets) {
+        return Err(format!("`to` names 1 to {TARGETS_MAX} numbers"));
     }
-    let is_odd = |ring: Span| !(Span::seconds(1)..=Span::seconds(600)).contains(&ring);
-    if ring.is_some_and(is_odd) { Err("`ring` is 1s to 10m".to_owned()) } else { Ok(()) }
+    let is_invalid = |ring: Span| !(Span::seconds(1)..=Span::seconds(600)).contains(&ring);
+    if ring.is_some_and(is_invalid) { Err("`ring` is 1s to 10m".to_owned()) } else { Ok(()) }
 }
 
 /// Every other dial failure falls back to `no_answer`.
-pub(super) fn instead_of(outcome: &str) -> Option<&'static str> {
+pub(super) fn fallback_outcome(outcome: &str) -> Option<&'static str> {
     matches!(outcome, "busy" | "declined" | "unreachable").then_some("no_answer")
 }
 
 impl Kind for Dial {
-    type Stand = Stand;
+    type StepState = StepState;
 
     const OUTCOMES: &'static str = "busy, declined, no_answer, unreachable";
 
@@ -87,46 +87,46 @@ impl Kind for Dial {
         if self.in_turn && self.delay.is_some() {
             return Err("either `in_turn`, or a `delay`".to_owned());
         }
-        let is_odd = |delay: Span| !(Span::seconds(1)..=Span::seconds(120)).contains(&delay);
-        if self.delay.is_some_and(is_odd) { Err("`delay` is 1s to 2m".to_owned()) } else { Ok(()) }
+        let is_invalid = |delay: Span| !(Span::seconds(1)..=Span::seconds(120)).contains(&delay);
+        if self.delay.is_some_and(is_invalid) { Err("`delay` is 1s to 2m".to_owned()) } else { Ok(()) }
     }
 
-    fn instead_of(outcome: &str) -> Option<&'static str> {
-        instead_of(outcome)
+    fn fallback_outcome(outcome: &str) -> Option<&'static str> {
+        fallback_outcome(outcome)
     }
 
-    fn is_at_once(outcome: &str) -> bool {
+    fn is_immediate(outcome: &str) -> bool {
         !matches!(outcome, "no_answer" | "declined")
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        self.to.iter().map(|number| Named::Extension(number)).collect()
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        self.to.iter().map(|number| ResourceRef::Extension(number)).collect()
     }
 
-    fn take(&self, stand: &mut Stand, event: Event, _: &Then) -> Vec<Wish> {
-        let begun = usize::try_from(stand.begun).unwrap_or(usize::MAX);
+    fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
+        let begun = usize::try_from(state.dialled).unwrap_or(usize::MAX);
         match event {
             // After a takeover nothing rings, so the current extensions are dialled again.
-            Event::Began if self.in_turn => self.ring(stand, begun.saturating_sub(1), begun.max(1)),
-            Event::Began if self.delay.is_some() => self.ring(stand, 0, begun.max(1)),
-            Event::Began => self.ring(stand, 0, self.to.len()),
-            Event::Woke if self.delay.is_some() && begun < self.to.len() => {
-                self.ring(stand, begun, begun + 1)
+            Event::Started if self.in_turn => self.ring(state, begun.saturating_sub(1), begun.max(1)),
+            Event::Started if self.delay.is_some() => self.ring(state, 0, begun.max(1)),
+            Event::Started => self.ring(state, 0, self.to.len()),
+            Event::TimerExpired if self.delay.is_some() && begun < self.to.len() => {
+                self.ring(state, begun, begun + 1)
             }
             Event::Unanswered(outcome) => {
-                stand.was_unanswered |= outcome == "no_answer";
-                stand.was_busy |= outcome == "busy";
-                stand.was_declined |= outcome == "declined";
+                state.was_unanswered |= outcome == "no_answer";
+                state.was_busy |= outcome == "busy";
+                state.was_declined |= outcome == "declined";
                 if begun < self.to.len() {
-                    return self.ring(stand, begun, begun + 1);
+                    return self.ring(state, begun, begun + 1);
                 }
-                let outcome = match stand {
-                    Stand { was_unanswered: true, .. } => "no_answer",
-                    Stand { was_declined: true, .. } => "declined",
-                    Stand { was_busy: true, .. } => "busy",
+                let outcome = match state {
+                    StepState { was_unanswered: true, .. } => "no_answer",
+                    StepState { was_declined: true, .. } => "declined",
+                    StepState { was_busy: true, .. } => "busy",
                     _ => "unreachable",
                 };
-                vec![Wish::End(outcome.to_owned())]
+                vec![Action::End(outcome.to_owned())]
             }
             _ => Vec::new(),
         }
@@ -135,11 +135,11 @@ impl Kind for Dial {
 
 impl Dial {
     /// Dials the extensions with the indices `from..to`.
-    fn ring(&self, stand: &mut Stand, from: usize, to: usize) -> Vec<Wish> {
-        stand.begun = u32::try_from(to).unwrap_or(u32::MAX);
-        let some = self.to.get(from..to).unwrap_or_default().to_vec();
-        let dial = Wish::Dial { to: some, ring: self.ring, is_asked: false, is_heard: true };
-        let next = self.delay.filter(|_| to < self.to.len()).map(Wish::Wake);
+    fn ring(&self, state: &mut StepState, from: usize, to: usize) -> Vec<Action> {
+        state.dialled = u32::try_from(to).unwrap_or(u32::MAX);
+        let targets = self.to.get(from..to).unwrap_or_default().to_vec();
+        let dial = Action::Dial { to: targets, ring: self.ring, is_screened: false, plays_ringback: true };
+        let next = self.delay.filter(|_| to < self.to.len()).map(Action::SetTimer);
         [dial].into_iter().chain(next).collect()
     }
 }
@@ -147,59 +147,59 @@ impl Dial {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Event::{Began, Unanswered, Woke};
+    use Event::{Started, TimerExpired, Unanswered};
 
     fn dial() -> Dial {
         Dial { to: vec!["101".into(), "102".into(), "103".into()], ..Dial::default() }
     }
 
-    fn ring(to: &[&str]) -> Wish {
-        Wish::Dial {
+    fn ring(to: &[&str]) -> Action {
+        Action::Dial {
             to: to.iter().map(|to| (*to).to_owned()).collect(),
             ring: None,
-            is_asked: false,
-            is_heard: true,
+            is_screened: false,
+            plays_ringback: true,
         }
     }
 
-    fn end(outcome: &str) -> Vec<Wish> {
-        vec![Wish::End(outcome.into())]
+    fn end(outcome: &str) -> Vec<Action> {
+        vec![Action::End(outcome.into())]
     }
 
     #[test]
-    fn all_ring_at_once_and_it_says_why_nobody_answered() {
-        let (then, mut stand) = (Then::new(), Stand::default());
-        assert_eq!(dial().take(&mut stand, Began, &then), [ring(&["101", "102", "103"])]);
-        assert_eq!(dial().take(&mut stand, Unanswered("busy"), &then), end("busy"));
+    fn a_ring_group_rings_in_parallel_and_reports_why_it_failed() {
+        let (then, mut state) = (Then::new(), StepState::default());
+        assert_eq!(dial().handle_event(&mut state, Started, &then), [ring(&["101", "102", "103"])]);
+        assert_eq!(dial().handle_event(&mut state, Unanswered("busy"), &then), end("busy"));
     }
 
     #[test]
-    fn in_turn_one_stops_before_the_next_begins() {
-        let (then, mut stand) = (Then::new(), Stand::default());
+    fn a_hunt_group_rings_one_extension_at_a_time() {
+        let (then, mut state) = (Then::new(), StepState::default());
         let dial = Dial { in_turn: true, ..dial() };
-        let mut take = |event| dial.take(&mut stand, event, &then);
-        assert_eq!(take(Began), [ring(&["101"])]);
+        let mut take = |event| dial.handle_event(&mut state, event, &then);
+        assert_eq!(take(Started), [ring(&["101"])]);
         assert_eq!(take(Unanswered("busy")), [ring(&["102"])]);
-        assert_eq!(take(Began), [ring(&["102"])], "after a takeover");
+        assert_eq!(take(Started), [ring(&["102"])], "after a takeover");
         assert_eq!(take(Unanswered("no_answer")), [ring(&["103"])]);
         assert_eq!(take(Unanswered("unreachable")), end("no_answer"));
     }
 
     #[test]
-    fn with_a_delay_those_before_ring_on() {
-        let (then, mut stand) = (Then::new(), Stand::default());
+    fn staggered_ringing_keeps_earlier_extensions_ringing() {
+        let (then, mut state) = (Then::new(), StepState::default());
         let delay = Span::seconds(5);
         let dial = Dial { delay: Some(delay), ..dial() };
-        let mut take = |event| dial.take(&mut stand, event, &then);
-        assert_eq!(take(Began), [ring(&["101"]), Wish::Wake(delay)]);
-        assert_eq!(take(Woke), [ring(&["102"]), Wish::Wake(delay)]);
-        assert_eq!(take(Began), [ring(&["101", "102"]), Wish::Wake(delay)], "after a takeover");
+        let mut take = |event| dial.handle_event(&mut state, event, &then);
+        assert_eq!(take(Started), [ring(&["101"]), Action::SetTimer(delay)]);
+        assert_eq!(take(TimerExpired), [ring(&["102"]), Action::SetTimer(delay)]);
+        assert_eq!(take(Started), [ring(&["101", "102"]), Action::SetTimer(delay)], "after a takeover");
         assert_eq!(take(Unanswered("busy")), [ring(&["103"])], "the delay is skipped when nothing rings");
         assert_eq!(take(Unanswered("unreachable")), end("busy"));
     }
 
     #[test]
-    fn odd_settings_are_refused() {
+    fn invalid_settings_are_rejected() {
         let then = Then::new();
         assert_eq!(dial().check(&then), Ok(()));
         assert!(Dial::default().check(&then).is_err());

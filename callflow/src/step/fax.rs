@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Named, Wish};
+use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
 
@@ -37,17 +37,17 @@ pub struct Fax {
 
 /// The replicated state of a `fax` step. After a takeover, an unfinished fax restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct Stand {
+pub struct StepState {
     /// All pages have been transferred.
     #[n(1)]
     pub is_done: bool,
 }
 
 /// Delays the end of the step, so that the fax machines can disconnect and the result is replicated first.
-const SETTLES: Span = Span::seconds(3);
+const END_DELAY: Span = Span::seconds(3);
 
 impl Kind for Fax {
-    type Stand = Stand;
+    type StepState = StepState;
 
     const OUTCOMES: &'static str = "done, failed";
 
@@ -55,20 +55,20 @@ impl Kind for Fax {
         if self.of.is_empty() { Err("`of` names the extension whose fax it is".to_owned()) } else { Ok(()) }
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        vec![Named::Extension(&self.of)]
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        vec![ResourceRef::Extension(&self.of)]
     }
 
-    fn take(&self, stand: &mut Stand, event: Event, _: &Then) -> Vec<Wish> {
+    fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
         match event {
-            Event::Began if stand.is_done => vec![Wish::End("done".to_owned())],
-            Event::Began => vec![Wish::Fax(self.clone())],
-            Event::Faxed(true) => {
-                stand.is_done = true;
-                vec![Wish::Note, Wish::Wake(SETTLES)]
+            Event::Started if state.is_done => vec![Action::End("done".to_owned())],
+            Event::Started => vec![Action::Fax(self.clone())],
+            Event::FaxFinished(true) => {
+                state.is_done = true;
+                vec![Action::Checkpoint, Action::SetTimer(END_DELAY)]
             }
-            Event::Faxed(false) => vec![Wish::End("failed".to_owned())],
-            Event::Woke => vec![Wish::End("done".to_owned())],
+            Event::FaxFinished(false) => vec![Action::End("failed".to_owned())],
+            Event::TimerExpired => vec![Action::End("done".to_owned())],
             _ => Vec::new(),
         }
     }
@@ -79,14 +79,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_log_hears_that_all_pages_are_there() {
-        let (fax, then, mut stand) =
-            (Fax { of: "101".into(), ..Fax::default() }, Then::new(), Stand::default());
-        assert_eq!(fax.take(&mut stand, Event::Began, &then), [Wish::Fax(fax.clone())]);
-        assert_eq!(fax.take(&mut stand, Event::Faxed(false), &then), [Wish::End("failed".into())]);
-        assert_eq!(fax.take(&mut stand, Event::Faxed(true), &then), [Wish::Note, Wish::Wake(SETTLES)]);
-        assert!(stand.is_done);
-        assert_eq!(fax.take(&mut stand, Event::Woke, &then), [Wish::End("done".into())]);
+    fn a_completed_fax_is_replicated() {
+        let (fax, then, mut state) =
+            (Fax { of: "101".into(), ..Fax::default() }, Then::new(), StepState::default());
+        assert_eq!(fax.handle_event(&mut state, Event::Started, &then), [Action::Fax(fax.clone())]);
+        assert_eq!(
+            fax.handle_event(&mut state, Event::FaxFinished(false), &then),
+            [Action::End("failed".into())]
+        );
+        assert_eq!(
+            fax.handle_event(&mut state, Event::FaxFinished(true), &then),
+            [Action::Checkpoint, Action::SetTimer(END_DELAY)]
+        );
+        assert!(state.is_done);
+        assert_eq!(fax.handle_event(&mut state, Event::TimerExpired, &then), [Action::End("done".into())]);
         assert!(Fax::default().check(&then).is_err());
     }
 }

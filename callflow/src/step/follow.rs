@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::transfer::is_number;
-use super::{Dial, Event, Kind, Wish};
+use super::{Action, Dial, Event, Kind};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -40,56 +40,60 @@ pub struct Follow {
 
 /// The replicated state of a `follow` step. After a takeover the step restarts, and records the name again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub enum Stand {
+pub enum StepState {
     #[default]
     #[n(1)]
-    Asking,
+    PromptingForName,
     #[n(2)]
-    Speaking,
+    RecordingName,
     #[n(3)]
     Ringing,
 }
 
 /// The longest recording of the caller's name.
-const NAME: Span = Span::seconds(4);
+const NAME_LENGTH_MAX: Span = Span::seconds(4);
 
 impl Kind for Follow {
-    type Stand = Stand;
+    type StepState = StepState;
 
     const OUTCOMES: &'static str = Dial::OUTCOMES;
 
     fn check(&self, _: &Then) -> Result<(), String> {
         super::dial::check(self.to.len(), self.ring)?;
         match self.to.iter().find(|number| !is_number(number)) {
-            Some(odd) => Err(format!("{odd:?} is no number to dial")),
+            Some(invalid) => Err(format!("{invalid:?} is no number to dial")),
             None => Ok(()),
         }
     }
 
-    fn instead_of(outcome: &str) -> Option<&'static str> {
-        super::dial::instead_of(outcome)
+    fn fallback_outcome(outcome: &str) -> Option<&'static str> {
+        super::dial::fallback_outcome(outcome)
     }
 
-    fn take(&self, stand: &mut Stand, event: Event, _: &Then) -> Vec<Wish> {
-        let beep = Prompt::of_product("beep");
-        match (*stand, event) {
-            (_, Event::Began) => {
-                *stand = Stand::Asking;
-                vec![Wish::Play(vec![Prompt::of_product("your-name"), beep])]
+    fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
+        let beep = Prompt::built_in("beep");
+        match (*state, event) {
+            (_, Event::Started) => {
+                *state = StepState::PromptingForName;
+                vec![Action::Play(vec![Prompt::built_in("your-name"), beep])]
             }
-            (Stand::Asking, Event::Digit(_)) => vec![Wish::Play(vec![beep])],
-            (Stand::Asking, Event::Played) => {
-                *stand = Stand::Speaking;
-                vec![Wish::RecordName, Wish::Wake(NAME)]
+            (StepState::PromptingForName, Event::Digit(_)) => vec![Action::Play(vec![beep])],
+            (StepState::PromptingForName, Event::Played) => {
+                *state = StepState::RecordingName;
+                vec![Action::RecordName, Action::SetTimer(NAME_LENGTH_MAX)]
             }
-            (Stand::Speaking, Event::Digit(_) | Event::Woke) => {
-                *stand = Stand::Ringing;
-                let dial =
-                    Wish::Dial { to: self.to.clone(), ring: self.ring, is_asked: true, is_heard: true };
-                vec![Wish::StopRecording, dial]
+            (StepState::RecordingName, Event::Digit(_) | Event::TimerExpired) => {
+                *state = StepState::Ringing;
+                let dial = Action::Dial {
+                    to: self.to.clone(),
+                    ring: self.ring,
+                    is_screened: true,
+                    plays_ringback: true,
+                };
+                vec![Action::StopRecording, dial]
             }
-            (Stand::Ringing, Event::Unanswered(outcome)) => vec![Wish::End(outcome.to_owned())],
-            (Stand::Asking | Stand::Speaking | Stand::Ringing, _) => Vec::new(),
+            (StepState::Ringing, Event::Unanswered(outcome)) => vec![Action::End(outcome.to_owned())],
+            (StepState::PromptingForName | StepState::RecordingName | StepState::Ringing, _) => Vec::new(),
         }
     }
 }
@@ -97,22 +101,27 @@ impl Kind for Follow {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Event::{Began, Digit, Played, Unanswered, Woke};
+    use Event::{Digit, Played, Started, TimerExpired, Unanswered};
 
     #[test]
-    fn the_caller_says_his_name_before_anybody_rings() {
+    fn the_callers_name_is_recorded_before_dialling() {
         let follow = Follow { to: vec!["+447700900123".into()], ring: Some(Span::seconds(20)) };
         let then = Then::new();
         assert_eq!(follow.check(&then), Ok(()));
-        let dial = Wish::Dial { to: follow.to.clone(), ring: follow.ring, is_asked: true, is_heard: true };
-        for ends in [Woke, Digit('#')] {
-            let mut stand = Stand::default();
-            let mut take = |event| follow.take(&mut stand, event, &then);
-            let (name, beep) = (Prompt::of_product("your-name"), Prompt::of_product("beep"));
-            assert_eq!(take(Began), [Wish::Play(vec![name, beep])]);
-            assert_eq!(take(Played), [Wish::RecordName, Wish::Wake(NAME)]);
-            assert_eq!(take(ends), [Wish::StopRecording, dial.clone()]);
-            assert_eq!(take(Unanswered("no_answer")), [Wish::End("no_answer".into())]);
+        let dial = Action::Dial {
+            to: follow.to.clone(),
+            ring: follow.ring,
+            is_screened: true,
+            plays_ringback: true,
+        };
+        for ends in [TimerExpired, Digit('#')] {
+            let mut state = StepState::default();
+            let mut take = |event| follow.handle_event(&mut state, event, &then);
+            let (name, beep) = (Prompt::built_in("your-name"), Prompt::built_in("beep"));
+            assert_eq!(take(Started), [Action::Play(vec![name, beep])]);
+            assert_eq!(take(Played), [Action::RecordName, Action::SetTimer(NAME_LENGTH_MAX)]);
+            assert_eq!(take(ends), [Action::StopRecording, dial.clone()]);
+            assert_eq!(take(Unanswered("no_answer")), [Action::End("no_answer".into())]);
         }
         assert!(Follow { to: vec!["mobile".into()], ..follow }.check(&then).is_err());
     }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Wish};
+use super::{Action, Event, Kind};
 use crate::graph::Then;
 
 /// Ends the call. The step has no settings and no outcomes.
@@ -15,7 +15,7 @@ use crate::graph::Then;
 pub struct Hangup {}
 
 impl Kind for Hangup {
-    type Stand = ();
+    type StepState = ();
 
     /// `then` must be empty.
     const OUTCOMES: &'static str = "nothing";
@@ -24,7 +24,7 @@ impl Kind for Hangup {
         false
     }
 
-    fn take(&self, (): &mut (), _: Event, _: &Then) -> Vec<Wish> {
-        vec![Wish::End("done".to_owned())]
+    fn handle_event(&self, (): &mut (), _: Event, _: &Then) -> Vec<Action> {
+        vec![Action::End("done".to_owned())]
     }
 }

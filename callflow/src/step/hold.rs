@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Named, Wish};
+use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -32,12 +32,12 @@ pub struct Hold {
 
 impl Default for Hold {
     fn default() -> Self {
-        Hold { music: Prompt::of_product("hold-music"), length: Span::seconds(120) }
+        Hold { music: Prompt::built_in("hold-music"), length: Span::seconds(120) }
     }
 }
 
 impl Kind for Hold {
-    type Stand = ();
+    type StepState = ();
 
     const OUTCOMES: &'static str = "done";
 
@@ -45,18 +45,18 @@ impl Kind for Hold {
         if self.music.name().is_empty() {
             return Err("no music is named".to_owned());
         }
-        let fits = (Span::seconds(1)..=Span::seconds(3_600)).contains(&self.length);
-        if fits { Ok(()) } else { Err("`for` is 1s to 1h".to_owned()) }
+        let is_valid = (Span::seconds(1)..=Span::seconds(3_600)).contains(&self.length);
+        if is_valid { Ok(()) } else { Err("`for` is 1s to 1h".to_owned()) }
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        vec![Named::Prompt(&self.music)]
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        vec![ResourceRef::Prompt(&self.music)]
     }
 
-    fn take(&self, (): &mut (), event: Event, _: &Then) -> Vec<Wish> {
+    fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
-            Event::Began => vec![Wish::PlayOn(vec![self.music.clone()]), Wish::Wake(self.length)],
-            Event::Woke => vec![Wish::End("done".to_owned())],
+            Event::Started => vec![Action::PlayLoop(vec![self.music.clone()]), Action::SetTimer(self.length)],
+            Event::TimerExpired => vec![Action::End("done".to_owned())],
             _ => Vec::new(),
         }
     }
@@ -67,12 +67,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn music_plays_until_the_time_is_over() {
+    fn music_plays_until_the_timer_expires() {
         let (hold, then) = (Hold::default(), Then::new());
-        let music = Wish::PlayOn(vec![Prompt::of_product("hold-music")]);
-        assert_eq!(hold.take(&mut (), Event::Began, &then), [music, Wish::Wake(Span::seconds(120))]);
-        assert_eq!(hold.take(&mut (), Event::Played, &then), []);
-        assert_eq!(hold.take(&mut (), Event::Woke, &then), [Wish::End("done".into())]);
+        let music = Action::PlayLoop(vec![Prompt::built_in("hold-music")]);
+        assert_eq!(
+            hold.handle_event(&mut (), Event::Started, &then),
+            [music, Action::SetTimer(Span::seconds(120))]
+        );
+        assert_eq!(hold.handle_event(&mut (), Event::Played, &then), []);
+        assert_eq!(hold.handle_event(&mut (), Event::TimerExpired, &then), [Action::End("done".into())]);
         assert!(Hold { length: Span(1), ..hold }.check(&then).is_err());
     }
 }

@@ -4,10 +4,10 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Wish};
+use super::{Action, Event, Kind};
 use crate::duration::Span;
 use crate::graph::{Then, is_name as is_outcome};
-use crate::variables::{Values, is_name};
+use crate::variables::{Variables, is_name};
 
 /// Calls a webhook, which chooses the outcome and can set variables. Tandem sends a POST with the JSON fields `call`,
 /// `from`, `to` and `values`. The server replies with JSON such as `{"outcome": "passed", "values": {"mark": "87"}}`,
@@ -43,21 +43,21 @@ pub struct Http {
 
 /// A webhook request with its variables resolved.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Question {
+pub struct WebhookRequest {
     pub url: String,
-    pub values: Values,
+    pub values: Variables,
     pub timeout: Span,
 }
 
 /// A webhook's reply. The default value stands for a failed request.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Answer {
+pub struct WebhookReply {
     pub outcome: String,
-    pub values: Values,
+    pub values: Variables,
 }
 
 const URL_MAX: usize = 500;
-const VALUES_MAX: usize = 20;
+const VARIABLES_MAX: usize = 20;
 
 impl Default for Http {
     fn default() -> Self {
@@ -66,13 +66,15 @@ impl Default for Http {
 }
 
 impl Kind for Http {
-    type Stand = ();
+    type StepState = ();
 
     const OUTCOMES: &'static str = "done, failed, whatever the server says";
 
     fn check(&self, _: &Then) -> Result<(), String> {
-        let place = self.url.strip_prefix("https://").or_else(|| self.url.strip_prefix("http://"));
-        let host = place.and_then(|place| place.split(['/', '?', '#']).next()).unwrap_or_default();
+        let after_scheme = self.url.strip_prefix("https://").or_else(|| self.url.strip_prefix("http://"));
+        let host = after_scheme
+            .and_then(|after_scheme| after_scheme.split(['/', '?', '#']).next())
+            .unwrap_or_default();
         if host.is_empty() || self.url.len() > URL_MAX || !self.url.bytes().all(|b| b.is_ascii_graphic()) {
             return Err("`url` is nothing like https://exams.example/result".to_owned());
         }
@@ -80,14 +82,14 @@ impl Kind for Http {
             return Err("`url` has a password in it, which would be shown".to_owned());
         }
         let names = || self.sends.iter().chain(&self.returns);
-        if let Some(odd) = names().find(|name| !is_name(name)) {
-            return Err(format!("{odd:?}: a value's name is 1 to 32 of a-z, 0-9 and '_'"));
+        if let Some(invalid) = names().find(|name| !is_name(name)) {
+            return Err(format!("{invalid:?}: a value's name is 1 to 32 of a-z, 0-9 and '_'"));
         }
-        if names().count() > VALUES_MAX {
-            return Err(format!("`sends` and `returns` name more than {VALUES_MAX} values"));
+        if names().count() > VARIABLES_MAX {
+            return Err(format!("`sends` and `returns` name more than {VARIABLES_MAX} values"));
         }
-        let fits = (Span::seconds(1)..=Span::seconds(30)).contains(&self.timeout);
-        if fits { Ok(()) } else { Err("the timeout is 1s to 30s".to_owned()) }
+        let is_valid = (Span::seconds(1)..=Span::seconds(30)).contains(&self.timeout);
+        if is_valid { Ok(()) } else { Err("the timeout is 1s to 30s".to_owned()) }
     }
 
     fn ends_with(&self, outcome: &str) -> bool {
@@ -95,31 +97,35 @@ impl Kind for Http {
     }
 
     /// An outcome that `then` does not list counts as a failure.
-    fn instead_of(outcome: &str) -> Option<&'static str> {
+    fn fallback_outcome(outcome: &str) -> Option<&'static str> {
         (outcome != "done").then_some("failed")
     }
 
     /// A server can reply instantly.
-    fn is_at_once(_: &str) -> bool {
+    fn is_immediate(_: &str) -> bool {
         true
     }
 
-    fn needs(&self) -> Vec<&str> {
+    fn reads_variables(&self) -> Vec<&str> {
         self.sends.iter().map(String::as_str).collect()
     }
 
-    fn gives(&self) -> Vec<&str> {
+    fn sets_variables(&self) -> Vec<&str> {
         self.returns.iter().map(String::as_str).collect()
     }
 
-    fn take(&self, (): &mut (), event: Event, _: &Then) -> Vec<Wish> {
+    fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
-            Event::Began => vec![Wish::Ask(self.url.clone(), self.sends.clone(), self.timeout)],
-            Event::Answered(Answer { outcome, values }) => {
-                let given = values.only(&self.returns);
-                let kept = given.iter().map(|(name, value)| Wish::Keep(name.to_owned(), value.to_owned()));
+            Event::Started => {
+                vec![Action::PrepareWebhook(self.url.clone(), self.sends.clone(), self.timeout)]
+            }
+            Event::WebhookReply(WebhookReply { outcome, values }) => {
+                let returned = values.subset(&self.returns);
+                let assignments = returned
+                    .iter()
+                    .map(|(name, value)| Action::SetVariable(name.to_owned(), value.to_owned()));
                 let outcome = if is_outcome(&outcome) { outcome } else { "failed".to_owned() };
-                kept.chain([Wish::End(outcome)]).collect()
+                assignments.chain([Action::End(outcome)]).collect()
             }
             _ => Vec::new(),
         }
@@ -136,27 +142,30 @@ mod tests {
     }
 
     #[test]
-    fn the_server_chooses_the_outcome_and_gives_the_values_that_were_agreed() {
+    fn the_webhook_chooses_the_outcome_and_sets_only_the_declared_variables() {
         let then = Then::new();
-        let asked = Wish::Ask(exams().url, vec!["number".into()], Span::seconds(5));
-        assert_eq!(exams().take(&mut (), Event::Began, &then), [asked]);
-        let given = [("mark", "87"), ("other", "1")].map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let answer =
-            |outcome: &str| Answer { outcome: outcome.into(), values: given.clone().into_iter().collect() };
-        let said = exams().take(&mut (), Event::Answered(answer("passed")), &then);
-        assert_eq!(said, [Wish::Keep("mark".into(), "87".into()), Wish::End("passed".into())]);
-        for odd in ["", "no such\noutcome"] {
-            let said = exams().take(&mut (), Event::Answered(answer(odd)), &then);
-            assert_eq!(said.last(), Some(&Wish::End("failed".into())), "{odd:?}");
+        let request = Action::PrepareWebhook(exams().url, vec!["number".into()], Span::seconds(5));
+        assert_eq!(exams().handle_event(&mut (), Event::Started, &then), [request]);
+        let returned =
+            [("mark", "87"), ("other", "1")].map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let reply = |outcome: &str| WebhookReply {
+            outcome: outcome.into(),
+            values: returned.clone().into_iter().collect(),
+        };
+        let actions = exams().handle_event(&mut (), Event::WebhookReply(reply("passed")), &then);
+        assert_eq!(actions, [Action::SetVariable("mark".into(), "87".into()), Action::End("passed".into())]);
+        for invalid in ["", "no such\noutcome"] {
+            let actions = exams().handle_event(&mut (), Event::WebhookReply(reply(invalid)), &then);
+            assert_eq!(actions.last(), Some(&Action::End("failed".into())), "{invalid:?}");
         }
-        assert_eq!(Http::instead_of("passed"), Some("failed"));
+        assert_eq!(Http::fallback_outcome("passed"), Some("failed"));
     }
 
     #[test]
-    fn odd_settings_are_refused() {
+    fn invalid_settings_are_rejected() {
         let then = Then::new();
         assert_eq!(exams().check(&then), Ok(()));
-        for odd in [
+        for invalid in [
             "",
             "exams.example",
             "ftp://exams.example",
@@ -165,7 +174,7 @@ mod tests {
             "http://a b",
             "https://me:pw@x.example",
         ] {
-            assert!(Http { url: odd.into(), ..exams() }.check(&then).is_err(), "{odd}");
+            assert!(Http { url: invalid.into(), ..exams() }.check(&then).is_err(), "{invalid}");
         }
         assert!(Http { sends: vec!["My PIN".into()], ..exams() }.check(&then).is_err());
         assert!(Http { timeout: Span::seconds(31), ..exams() }.check(&then).is_err());

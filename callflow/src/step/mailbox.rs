@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Mail, Wish};
+use super::{Action, Event, Kind, MailboxAction};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -24,7 +24,7 @@ pub struct Mailbox {}
 
 /// The replicated state of a `mailbox` step. After a takeover it restarts with the unheard messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub enum Stand {
+pub enum StepState {
     /// Looking up the first message.
     #[default]
     #[n(1)]
@@ -41,43 +41,50 @@ pub enum Stand {
 }
 
 /// How long to wait for a key after a message.
-const CHOICE: Span = Span::seconds(8);
+const CHOICE_TIMEOUT: Span = Span::seconds(8);
 
 impl Kind for Mailbox {
-    type Stand = Stand;
+    type StepState = StepState;
 
     const OUTCOMES: &'static str = "done";
 
-    fn take(&self, stand: &mut Stand, event: Event, _: &Then) -> Vec<Wish> {
-        let prompt = |name| vec![Wish::Play(vec![Prompt::of_product(name)])];
+    fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
+        let prompt = |name| vec![Action::Play(vec![Prompt::built_in(name)])];
         let message =
-            |name| vec![Wish::PlayMessage(Prompt::of_product(name), Prompt::of_product("message-menu"))];
-        let next = || vec![Wish::Mail(Mail::Next)];
-        match (*stand, event) {
-            (_, Event::Began) => {
-                *stand = Stand::Opening;
+            |name| vec![Action::PlayMessage(Prompt::built_in(name), Prompt::built_in("message-menu"))];
+        let next = || vec![Action::Mailbox(MailboxAction::Next)];
+        match (*state, event) {
+            (_, Event::Started) => {
+                *state = StepState::Opening;
                 next()
             }
-            (_, Event::Digit('*')) | (Stand::Leaving, Event::Played) => vec![Wish::End("done".to_owned())],
-            (from, Event::Mail(true)) => {
-                *stand = Stand::Listening;
-                message(if from == Stand::Opening { "first-message" } else { "next-message" })
+            (_, Event::Digit('*')) | (StepState::Leaving, Event::Played) => {
+                vec![Action::End("done".to_owned())]
             }
-            (from, Event::Mail(false)) => {
-                *stand = Stand::Leaving;
-                prompt(if from == Stand::Opening { "no-messages" } else { "no-more-messages" })
+            (from, Event::NextMessage(true)) => {
+                *state = StepState::Listening;
+                message(if from == StepState::Opening { "first-message" } else { "next-message" })
             }
-            (Stand::Listening, Event::Played) => vec![Wish::Mail(Mail::Heard), Wish::Wake(CHOICE)],
-            (Stand::Listening, Event::Digit('1')) => message("beep"),
-            (Stand::Listening, Event::Digit('2' | '#')) => {
-                vec![Wish::Mail(Mail::Heard), Wish::Mail(Mail::Next)]
+            (from, Event::NextMessage(false)) => {
+                *state = StepState::Leaving;
+                prompt(if from == StepState::Opening { "no-messages" } else { "no-more-messages" })
             }
-            (Stand::Listening, Event::Digit('3')) => {
-                *stand = Stand::Deleted;
-                [vec![Wish::Mail(Mail::Delete)], prompt("message-deleted")].concat()
+            (StepState::Listening, Event::Played) => {
+                vec![Action::Mailbox(MailboxAction::MarkHeard), Action::SetTimer(CHOICE_TIMEOUT)]
             }
-            (Stand::Listening, Event::Woke) | (Stand::Deleted, Event::Played | Event::Digit(_)) => next(),
-            (Stand::Opening | Stand::Listening | Stand::Deleted | Stand::Leaving, _) => Vec::new(),
+            (StepState::Listening, Event::Digit('1')) => message("beep"),
+            (StepState::Listening, Event::Digit('2' | '#')) => {
+                vec![Action::Mailbox(MailboxAction::MarkHeard), Action::Mailbox(MailboxAction::Next)]
+            }
+            (StepState::Listening, Event::Digit('3')) => {
+                *state = StepState::Deleted;
+                [vec![Action::Mailbox(MailboxAction::Delete)], prompt("message-deleted")].concat()
+            }
+            (StepState::Listening, Event::TimerExpired)
+            | (StepState::Deleted, Event::Played | Event::Digit(_)) => next(),
+            (StepState::Opening | StepState::Listening | StepState::Deleted | StepState::Leaving, _) => {
+                Vec::new()
+            }
         }
     }
 }
@@ -85,25 +92,28 @@ impl Kind for Mailbox {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Event::{Began, Digit, Played, Woke};
+    use Event::{Digit, Played, Started, TimerExpired};
 
     #[test]
-    fn messages_are_heard_one_after_the_other_and_deleted_by_a_key() {
-        let (mut stand, then) = (Stand::default(), Then::new());
-        let mut take = |event| Mailbox {}.take(&mut stand, event, &then);
+    fn messages_play_in_order_and_dtmf_deletes_them() {
+        let (mut state, then) = (StepState::default(), Then::new());
+        let mut take = |event| Mailbox {}.handle_event(&mut state, event, &then);
         let message =
-            |name| vec![Wish::PlayMessage(Prompt::of_product(name), Prompt::of_product("message-menu"))];
-        let played = |name| Wish::Play(vec![Prompt::of_product(name)]);
-        let next = [Wish::Mail(Mail::Next)];
-        assert_eq!(take(Began), next);
-        assert_eq!(take(Event::Mail(true)), message("first-message"));
+            |name| vec![Action::PlayMessage(Prompt::built_in(name), Prompt::built_in("message-menu"))];
+        let played = |name| Action::Play(vec![Prompt::built_in(name)]);
+        let next = [Action::Mailbox(MailboxAction::Next)];
+        assert_eq!(take(Started), next);
+        assert_eq!(take(Event::NextMessage(true)), message("first-message"));
         assert_eq!(take(Digit('1')), message("beep"));
-        assert_eq!(take(Played), [Wish::Mail(Mail::Heard), Wish::Wake(CHOICE)]);
-        assert_eq!(take(Woke), next);
-        assert_eq!(take(Event::Mail(true)), message("next-message"));
-        assert_eq!(take(Digit('3')), [Wish::Mail(Mail::Delete), played("message-deleted")]);
+        assert_eq!(
+            take(Played),
+            [Action::Mailbox(MailboxAction::MarkHeard), Action::SetTimer(CHOICE_TIMEOUT)]
+        );
+        assert_eq!(take(TimerExpired), next);
+        assert_eq!(take(Event::NextMessage(true)), message("next-message"));
+        assert_eq!(take(Digit('3')), [Action::Mailbox(MailboxAction::Delete), played("message-deleted")]);
         assert_eq!(take(Played), next);
-        assert_eq!(take(Event::Mail(false)), [played("no-more-messages")]);
-        assert_eq!(take(Played), [Wish::End("done".into())]);
+        assert_eq!(take(Event::NextMessage(false)), [played("no-more-messages")]);
+        assert_eq!(take(Played), [Action::End("done".into())]);
     }
 }

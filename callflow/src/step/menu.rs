@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Named, Wish};
-use crate::dtmf_input::{self, Typing};
+use super::{Action, Event, Kind, ResourceRef};
+use crate::dtmf_input::{self, DtmfInput};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -45,7 +45,7 @@ pub struct Menu {
 }
 
 /// The inter-digit timeout, while the input is a prefix of a longer choice.
-const NEXT_DIGIT: Span = Span::seconds(3);
+const INTER_DIGIT_TIMEOUT: Span = Span::seconds(3);
 
 impl Default for Menu {
     fn default() -> Self {
@@ -54,7 +54,7 @@ impl Default for Menu {
 }
 
 impl Kind for Menu {
-    type Stand = Typing;
+    type StepState = DtmfInput;
 
     const OUTCOMES: &'static str = "the digits of a choice, timeout, invalid";
 
@@ -74,28 +74,29 @@ impl Kind for Menu {
         is_choice(outcome) || matches!(outcome, "timeout" | "invalid")
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        vec![Named::Prompt(&self.prompt)]
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        vec![ResourceRef::Prompt(&self.prompt)]
     }
 
-    fn take(&self, stand: &mut Typing, event: Event, then: &Then) -> Vec<Wish> {
+    fn handle_event(&self, state: &mut DtmfInput, event: Event, then: &Then) -> Vec<Action> {
         match event {
-            Event::Began => {
-                stand.take();
-                vec![Wish::Play(vec![self.prompt.clone()])]
+            Event::Started => {
+                state.take();
+                vec![Action::Play(vec![self.prompt.clone()])]
             }
             // A digit has already set the timer.
-            Event::Played if !stand.typed().is_empty() => Vec::new(),
-            Event::Played => vec![Wish::Wake(self.timeout)],
+            Event::Played if !state.digits().is_empty() => Vec::new(),
+            Event::Played => vec![Action::SetTimer(self.timeout)],
             Event::Digit(digit) => {
-                let mut wishes = if stand.typed().is_empty() { vec![Wish::Hush] } else { Vec::new() };
-                wishes.extend(self.pressed(stand, digit, then));
-                wishes
+                let mut actions =
+                    if state.digits().is_empty() { vec![Action::StopPlayback] } else { Vec::new() };
+                actions.extend(self.on_dtmf(state, digit, then));
+                actions
             }
-            Event::Woke if stand.typed().is_empty() => {
-                stand.missed(self.tries, "timeout", vec![self.prompt.clone()])
+            Event::TimerExpired if state.digits().is_empty() => {
+                state.missed(self.tries, "timeout", vec![self.prompt.clone()])
             }
-            Event::Woke => self.chosen(stand, then),
+            Event::TimerExpired => self.evaluate(state, then),
             _ => Vec::new(),
         }
     }
@@ -103,22 +104,22 @@ impl Kind for Menu {
 
 impl Menu {
     /// Evaluates the input as soon as it cannot be the prefix of a longer choice.
-    fn pressed(&self, stand: &mut Typing, digit: char, then: &Then) -> Vec<Wish> {
-        if digit == '#' && !stand.typed().is_empty() && !begins(then, &format!("{}#", stand.typed())) {
-            return self.chosen(stand, then);
+    fn on_dtmf(&self, state: &mut DtmfInput, digit: char, then: &Then) -> Vec<Action> {
+        if digit == '#' && !state.digits().is_empty() && !is_prefix(then, &format!("{}#", state.digits())) {
+            return self.evaluate(state, then);
         }
-        stand.press(digit);
-        let typed = stand.typed();
-        let is_longer = choices(then).any(|choice| choice.len() > typed.len() && choice.starts_with(typed));
-        if is_longer { vec![Wish::Wake(NEXT_DIGIT)] } else { self.chosen(stand, then) }
+        state.push(digit);
+        let digits = state.digits();
+        let is_longer = choices(then).any(|choice| choice.len() > digits.len() && choice.starts_with(digits));
+        if is_longer { vec![Action::SetTimer(INTER_DIGIT_TIMEOUT)] } else { self.evaluate(state, then) }
     }
 
-    fn chosen(&self, stand: &mut Typing, then: &Then) -> Vec<Wish> {
-        if choices(then).any(|choice| choice == stand.typed()) {
-            return vec![Wish::End(stand.take())];
+    fn evaluate(&self, state: &mut DtmfInput, then: &Then) -> Vec<Action> {
+        if choices(then).any(|choice| choice == state.digits()) {
+            return vec![Action::End(state.take())];
         }
-        let again = vec![Prompt::of_product("invalid-choice"), self.prompt.clone()];
-        stand.missed(self.tries, "invalid", again)
+        let again = vec![Prompt::built_in("invalid-choice"), self.prompt.clone()];
+        state.missed(self.tries, "invalid", again)
     }
 }
 
@@ -130,8 +131,8 @@ fn choices(then: &Then) -> impl Iterator<Item = &str> {
     then.keys().map(String::as_str).filter(|outcome| is_choice(outcome))
 }
 
-fn begins(then: &Then, typed: &str) -> bool {
-    choices(then).any(|choice| choice.starts_with(typed))
+fn is_prefix(then: &Then, digits: &str) -> bool {
+    choices(then).any(|choice| choice.starts_with(digits))
 }
 
 #[cfg(test)]
@@ -143,49 +144,58 @@ mod tests {
     }
 
     fn menu() -> Menu {
-        Menu { prompt: Prompt::Own("choose".into()), tries: 2, ..Menu::default() }
+        Menu { prompt: Prompt::Uploaded("choose".into()), tries: 2, ..Menu::default() }
     }
 
     /// The actions for the last of these events.
-    fn last(outcomes: &[&str], events: &[Event]) -> Vec<Wish> {
-        let (menu, then, mut stand) = (menu(), then(outcomes), Typing::default());
-        events.iter().map(|event| menu.take(&mut stand, event.clone(), &then)).last().unwrap()
+    fn last(outcomes: &[&str], events: &[Event]) -> Vec<Action> {
+        let (menu, then, mut state) = (menu(), then(outcomes), DtmfInput::default());
+        events.iter().map(|event| menu.handle_event(&mut state, event.clone(), &then)).last().unwrap()
     }
 
-    use Event::{Began, Digit, Played, Woke};
+    use Event::{Digit, Played, Started, TimerExpired};
 
     #[test]
-    fn digits_during_the_prompt_count_and_the_longer_choice_is_reached() {
-        assert_eq!(last(&["8", "89"], &[Began, Digit('8')]), [Wish::Hush, Wish::Wake(NEXT_DIGIT)]);
-        assert_eq!(last(&["8", "89"], &[Began, Digit('8'), Digit('9')]), [Wish::End("89".into())]);
-        assert_eq!(last(&["8", "89"], &[Began, Digit('8'), Woke]), [Wish::End("8".into())]);
-        assert_eq!(last(&["8", "89"], &[Began, Digit('8'), Digit('#')]), [Wish::End("8".into())]);
-    }
-
-    #[test]
-    fn it_acts_at_once_when_no_longer_choice_can_follow() {
-        assert_eq!(last(&["1", "2"], &[Began, Digit('1')]), [Wish::Hush, Wish::End("1".into())]);
-        assert_eq!(last(&["#"], &[Began, Digit('#')]), [Wish::Hush, Wish::End("#".into())]);
+    fn digits_during_the_prompt_count_and_can_select_a_longer_choice() {
+        assert_eq!(
+            last(&["8", "89"], &[Started, Digit('8')]),
+            [Action::StopPlayback, Action::SetTimer(INTER_DIGIT_TIMEOUT)]
+        );
+        assert_eq!(last(&["8", "89"], &[Started, Digit('8'), Digit('9')]), [Action::End("89".into())]);
+        assert_eq!(last(&["8", "89"], &[Started, Digit('8'), TimerExpired]), [Action::End("8".into())]);
+        assert_eq!(last(&["8", "89"], &[Started, Digit('8'), Digit('#')]), [Action::End("8".into())]);
     }
 
     #[test]
-    fn what_there_is_not_is_said_and_the_prompt_comes_again_until_the_tries_are_used_up() {
-        let sorry = vec![Prompt::of_product("invalid-choice"), Prompt::Own("choose".into())];
-        assert_eq!(last(&["1"], &[Began, Digit('7')]), [Wish::Hush, Wish::Play(sorry)]);
-        let ended = [Wish::Hush, Wish::End("invalid".into())];
-        assert_eq!(last(&["1"], &[Began, Digit('7'), Digit('7')]), ended);
+    fn an_unambiguous_choice_ends_the_menu_at_once() {
+        assert_eq!(
+            last(&["1", "2"], &[Started, Digit('1')]),
+            [Action::StopPlayback, Action::End("1".into())]
+        );
+        assert_eq!(last(&["#"], &[Started, Digit('#')]), [Action::StopPlayback, Action::End("#".into())]);
     }
 
     #[test]
-    fn who_says_nothing_hears_the_prompt_again() {
-        assert_eq!(last(&["1"], &[Began, Played]), [Wish::Wake(Span::seconds(5))]);
-        let again = [Wish::Play(vec![Prompt::Own("choose".into())])];
-        assert_eq!(last(&["1"], &[Began, Played, Woke]), again);
-        assert_eq!(last(&["1"], &[Began, Played, Woke, Played, Woke]), [Wish::End("timeout".into())]);
+    fn an_invalid_choice_repeats_the_prompt_until_the_last_try() {
+        let retry_prompts = vec![Prompt::built_in("invalid-choice"), Prompt::Uploaded("choose".into())];
+        assert_eq!(last(&["1"], &[Started, Digit('7')]), [Action::StopPlayback, Action::Play(retry_prompts)]);
+        let ended = [Action::StopPlayback, Action::End("invalid".into())];
+        assert_eq!(last(&["1"], &[Started, Digit('7'), Digit('7')]), ended);
     }
 
     #[test]
-    fn odd_settings_are_refused() {
+    fn a_timeout_repeats_the_prompt() {
+        assert_eq!(last(&["1"], &[Started, Played]), [Action::SetTimer(Span::seconds(5))]);
+        let again = [Action::Play(vec![Prompt::Uploaded("choose".into())])];
+        assert_eq!(last(&["1"], &[Started, Played, TimerExpired]), again);
+        assert_eq!(
+            last(&["1"], &[Started, Played, TimerExpired, Played, TimerExpired]),
+            [Action::End("timeout".into())]
+        );
+    }
+
+    #[test]
+    fn invalid_settings_are_rejected() {
         assert!(menu().check(&then(&["1"])).is_ok());
         assert!(menu().check(&then(&["timeout"])).unwrap_err().contains("no choice"));
         assert!(Menu { digits: Some(1), ..menu() }.check(&then(&["12"])).is_err());

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Named, Wish};
+use super::{Action, Event, Kind, ResourceRef};
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
@@ -25,7 +25,7 @@ pub struct Play {
 }
 
 impl Kind for Play {
-    type Stand = ();
+    type StepState = ();
 
     const OUTCOMES: &'static str = "done";
 
@@ -33,14 +33,14 @@ impl Kind for Play {
         if self.prompt.name().is_empty() { Err("no prompt is named".to_owned()) } else { Ok(()) }
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        vec![Named::Prompt(&self.prompt)]
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        vec![ResourceRef::Prompt(&self.prompt)]
     }
 
-    fn take(&self, (): &mut (), event: Event, _: &Then) -> Vec<Wish> {
+    fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
-            Event::Began => vec![Wish::Play(vec![self.prompt.clone()])],
-            Event::Played => vec![Wish::End("done".to_owned())],
+            Event::Started => vec![Action::Play(vec![self.prompt.clone()])],
+            Event::Played => vec![Action::End("done".to_owned())],
             _ => Vec::new(),
         }
     }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::{PartialSchema, ToSchema};
 
-use super::{Event, Kind, Named, Wish};
+use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -12,8 +12,8 @@ use crate::speech;
 
 /// The settings of the `queue` step. `Written` is their JSON form, and has the reference text.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize)]
-#[serde(from = "Written", into = "Written")]
-pub struct Wait {
+#[serde(from = "QueueStepJson", into = "QueueStepJson")]
+pub struct QueueStep {
     #[n(1)]
     pub queue: String,
     /// The skill that the agent must have, or empty for any agent.
@@ -38,7 +38,8 @@ pub struct Wait {
 /// Example: `{"name": "support", "skill": "german", "level": 3}`.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(untagged, expecting = "a queue name, or an object such as {name: support, skill: german, level: 3}")]
-enum Written {
+#[schema(as = Written)]
+enum QueueStepJson {
     Name(String),
     Skilled {
         /// Queue. The name of the queue. Example: `"support"`.
@@ -51,56 +52,60 @@ enum Written {
     },
 }
 
-impl From<Written> for Wait {
-    fn from(written: Written) -> Wait {
-        match written {
-            Written::Name(queue) => Wait::in_queue(&queue),
-            Written::Skilled { name, skill, level } => Wait { queue: name, skill, level },
+impl From<QueueStepJson> for QueueStep {
+    fn from(json: QueueStepJson) -> QueueStep {
+        match json {
+            QueueStepJson::Name(queue) => QueueStep::in_queue(&queue),
+            QueueStepJson::Skilled { name, skill, level } => QueueStep { queue: name, skill, level },
         }
     }
 }
 
-impl From<Wait> for Written {
-    fn from(Wait { queue, skill, level }: Wait) -> Written {
-        if skill.is_empty() { Written::Name(queue) } else { Written::Skilled { name: queue, skill, level } }
+impl From<QueueStep> for QueueStepJson {
+    fn from(QueueStep { queue, skill, level }: QueueStep) -> QueueStepJson {
+        if skill.is_empty() {
+            QueueStepJson::Name(queue)
+        } else {
+            QueueStepJson::Skilled { name: queue, skill, level }
+        }
     }
 }
 
-impl PartialSchema for Wait {
+impl PartialSchema for QueueStep {
     fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::schema::Schema> {
-        Written::schema()
+        QueueStepJson::schema()
     }
 }
 
-impl ToSchema for Wait {}
+impl ToSchema for QueueStep {}
 
-impl Wait {
+impl QueueStep {
     /// Waits for any agent, without a required skill.
-    pub fn in_queue(queue: &str) -> Wait {
-        Wait { queue: queue.to_owned(), ..Wait::default() }
+    pub fn in_queue(queue: &str) -> QueueStep {
+        QueueStep { queue: queue.to_owned(), ..QueueStep::default() }
     }
 }
 
 /// A caller's current status in a queue, with the queue's settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Standing {
+pub struct QueueStatus {
     /// Music on hold.
     pub music: Prompt,
     /// The interval between position announcements.
     pub announce: Option<Span>,
     /// Starts at 1.
-    pub place: u32,
+    pub position: u32,
     /// The estimated wait. `None` if it is unknown or under a minute.
     pub minutes: Option<u32>,
     /// The caller may request a callback.
-    pub calls_back: bool,
+    pub offers_callback: bool,
     /// The latest update, in case the step has missed it.
-    pub turn: Option<Turn>,
+    pub decision: Option<QueueDecision>,
 }
 
 /// A queue's decision about a waiting caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Turn {
+pub enum QueueDecision {
     /// The caller is offered to agents.
     Offered {
         /// The number of earlier unanswered offers, which identifies this offer.
@@ -111,21 +116,21 @@ pub enum Turn {
         ring: Span,
     },
     /// The wait has ended, with the outcome `timeout` or `full`.
-    Over(String),
+    Ended(String),
 }
 
 /// The replicated state of a `queue` step. Committing it puts the caller in the queue, and the position is stored with
 /// the call.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
-pub struct Stand {
+pub struct StepState {
     #[n(1)]
     pub queue: String,
     #[n(2)]
-    pub in_vain: u32,
+    pub unanswered_offers: u32,
     #[n(3)]
-    rings: bool,
+    is_ringing: bool,
     #[n(4)]
-    hears: Hears,
+    playback: Playback,
     /// The skill that the agent must have.
     #[n(5)]
     pub skill: String,
@@ -133,44 +138,44 @@ pub struct Stand {
     #[n(6)]
     pub level: u32,
     #[n(7)]
-    may_hang_up: bool,
+    may_request_callback: bool,
     /// The caller hangs up and keeps the position for a callback.
     #[n(8)]
-    pub is_called_back: bool,
+    pub wants_callback: bool,
 }
 
-impl Stand {
+impl StepState {
     /// The state of a caller in this queue after a number of unanswered offers.
-    pub fn after(queue: &str, in_vain: u32) -> Stand {
-        Stand { queue: queue.to_owned(), in_vain, ..Stand::default() }
+    pub fn after_offers(queue: &str, unanswered_offers: u32) -> StepState {
+        StepState { queue: queue.to_owned(), unanswered_offers, ..StepState::default() }
     }
 
     /// The state of a caller who has requested a callback.
-    pub fn called_back(queue: &str) -> Stand {
-        Stand { queue: queue.to_owned(), is_called_back: true, ..Stand::default() }
+    pub fn awaiting_callback(queue: &str) -> StepState {
+        StepState { queue: queue.to_owned(), wants_callback: true, ..StepState::default() }
     }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-enum Hears {
+enum Playback {
     #[default]
     #[n(1)]
     Nothing,
     #[n(2)]
-    Place,
+    Announcement,
     #[n(3)]
     Music,
 }
 
 /// How often the status is polled in a queue without announcements. Polling recovers an update that was lost in a node
 /// failure.
-const LOOK: Span = Span::seconds(30);
+const POLL_INTERVAL: Span = Span::seconds(30);
 /// Requests a callback, if the queue offers them.
-const CALL_ME: char = '1';
+const CALLBACK_KEY: char = '1';
 const CALLED_BACK: &str = "called_back";
 
-impl Kind for Wait {
-    type Stand = Stand;
+impl Kind for QueueStep {
+    type StepState = StepState;
 
     const OUTCOMES: &'static str = "timeout, full, called_back, or a key";
 
@@ -182,61 +187,72 @@ impl Kind for Wait {
         matches!(outcome, "timeout" | "full" | CALLED_BACK) || is_key(outcome)
     }
 
-    fn is_at_once(outcome: &str) -> bool {
+    fn is_immediate(outcome: &str) -> bool {
         outcome == "full"
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        vec![Named::Queue(&self.queue)]
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        vec![ResourceRef::Queue(&self.queue)]
     }
 
-    fn take(&self, stand: &mut Stand, event: Event, then: &Then) -> Vec<Wish> {
-        let look = || vec![Wish::Queue(self.queue.clone())];
+    fn handle_event(&self, state: &mut StepState, event: Event, then: &Then) -> Vec<Action> {
+        let query = || vec![Action::QueryQueue(self.queue.clone())];
         match event {
-            Event::Began | Event::Played if stand.is_called_back => vec![Wish::End(CALLED_BACK.to_owned())],
-            _ if stand.is_called_back => Vec::new(),
-            Event::Began => {
-                (stand.queue, stand.rings, stand.hears) = (self.queue.clone(), false, Hears::Nothing);
-                (stand.skill, stand.level) = (self.skill.clone(), self.level);
-                look()
+            Event::Started | Event::Played if state.wants_callback => {
+                vec![Action::End(CALLED_BACK.to_owned())]
             }
-            Event::Standing(Standing { music, announce, place, minutes, calls_back, turn }) => {
-                let is_new = calls_back && stand.hears == Hears::Nothing;
-                let is_told = stand.hears != Hears::Place
+            _ if state.wants_callback => Vec::new(),
+            Event::Started => {
+                (state.queue, state.is_ringing, state.playback) =
+                    (self.queue.clone(), false, Playback::Nothing);
+                (state.skill, state.level) = (self.skill.clone(), self.level);
+                query()
+            }
+            Event::QueueStatus(QueueStatus {
+                music,
+                announce,
+                position,
+                minutes,
+                offers_callback,
+                decision,
+            }) => {
+                let is_new = offers_callback && state.playback == Playback::Nothing;
+                let should_announce = state.playback != Playback::Announcement
                     && (announce.is_some() || is_new)
-                    && turn.is_none()
-                    && !stand.rings;
-                stand.may_hang_up = calls_back;
-                let mut wishes = if is_told {
-                    stand.hears = Hears::Place;
-                    let place = announce.map(|_| speech::place_in_queue(place, minutes));
-                    let offer = calls_back.then(|| Prompt::of_product("call-back-offer"));
-                    vec![Wish::Play(place.into_iter().flatten().chain(offer).collect())]
+                    && decision.is_none()
+                    && !state.is_ringing;
+                state.may_request_callback = offers_callback;
+                let mut actions = if should_announce {
+                    state.playback = Playback::Announcement;
+                    let position = announce.map(|_| speech::queue_position(position, minutes));
+                    let offer = offers_callback.then(|| Prompt::built_in("call-back-offer"));
+                    vec![Action::Play(position.into_iter().flatten().chain(offer).collect())]
                 } else {
-                    let music = (stand.hears != Hears::Music).then(|| Wish::PlayOn(vec![music]));
-                    stand.hears = Hears::Music;
-                    music.into_iter().chain([Wish::Wake(announce.unwrap_or(LOOK))]).collect()
+                    let music = (state.playback != Playback::Music).then(|| Action::PlayLoop(vec![music]));
+                    state.playback = Playback::Music;
+                    music.into_iter().chain([Action::SetTimer(announce.unwrap_or(POLL_INTERVAL))]).collect()
                 };
-                wishes.extend(turn.into_iter().flat_map(|turn| turned(stand, turn)));
-                wishes
+                actions.extend(decision.into_iter().flat_map(|decision| on_decision(state, decision)));
+                actions
             }
-            Event::Turn(turn) => turned(stand, turn),
-            Event::Played | Event::Woke => look(),
+            Event::QueueDecision(decision) => on_decision(state, decision),
+            Event::Played | Event::TimerExpired => query(),
             Event::Unanswered(_) => {
-                (stand.rings, stand.in_vain) = (false, stand.in_vain.saturating_add(1));
-                if stand.may_hang_up {
+                (state.is_ringing, state.unanswered_offers) =
+                    (false, state.unanswered_offers.saturating_add(1));
+                if state.may_request_callback {
                     // The agent's ringing may have cut off the callback offer, so repeat it.
-                    stand.hears = Hears::Nothing;
+                    state.playback = Playback::Nothing;
                 }
-                vec![Wish::Note]
+                vec![Action::Checkpoint]
             }
-            Event::Digit(CALL_ME) if !stand.rings && stand.may_hang_up => {
-                stand.is_called_back = true;
-                vec![Wish::Play(vec![Prompt::of_product("call-back-noted")]), Wish::Note]
+            Event::Digit(CALLBACK_KEY) if !state.is_ringing && state.may_request_callback => {
+                state.wants_callback = true;
+                vec![Action::Play(vec![Prompt::built_in("call-back-noted")]), Action::Checkpoint]
             }
             // Exit keys are ignored while an agent is ringing.
-            Event::Digit(key) if !stand.rings && then.contains_key(&key.to_string()) => {
-                vec![Wish::End(key.to_string())]
+            Event::Digit(key) if !state.is_ringing && then.contains_key(&key.to_string()) => {
+                vec![Action::End(key.to_string())]
             }
             _ => Vec::new(),
         }
@@ -248,121 +264,145 @@ fn is_key(outcome: &str) -> bool {
 }
 
 /// Ignores a duplicate or stale offer.
-fn turned(stand: &mut Stand, turn: Turn) -> Vec<Wish> {
-    match turn {
-        Turn::Offered { number, to, ring } if number == stand.in_vain && !stand.rings => {
-            stand.rings = true;
-            let dial = Wish::Dial { to, ring: Some(ring), is_asked: false, is_heard: false };
+fn on_decision(state: &mut StepState, decision: QueueDecision) -> Vec<Action> {
+    match decision {
+        QueueDecision::Offered { number, to, ring }
+            if number == state.unanswered_offers && !state.is_ringing =>
+        {
+            state.is_ringing = true;
+            let dial = Action::Dial { to, ring: Some(ring), is_screened: false, plays_ringback: false };
             // Keys are ignored while an agent rings, so replace the announcement with music.
-            let look = (stand.hears == Hears::Place).then(|| Wish::Queue(stand.queue.clone()));
-            look.into_iter().chain([dial]).collect()
+            let query =
+                (state.playback == Playback::Announcement).then(|| Action::QueryQueue(state.queue.clone()));
+            query.into_iter().chain([dial]).collect()
         }
-        Turn::Offered { .. } => Vec::new(),
-        Turn::Over(outcome) => vec![Wish::End(outcome)],
+        QueueDecision::Offered { .. } => Vec::new(),
+        QueueDecision::Ended(outcome) => vec![Action::End(outcome)],
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Event::{Began, Digit, Played, Unanswered, Woke};
+    use Event::{Digit, Played, Started, TimerExpired, Unanswered};
 
-    fn standing(place: u32, announce: Option<Span>, turn: Option<Turn>) -> Event {
-        let music = Prompt::of_product("hold-music");
-        Event::Standing(Standing { music, announce, place, minutes: None, calls_back: false, turn })
+    fn status(position: u32, announce: Option<Span>, decision: Option<QueueDecision>) -> Event {
+        let music = Prompt::built_in("hold-music");
+        Event::QueueStatus(QueueStatus {
+            music,
+            announce,
+            position,
+            minutes: None,
+            offers_callback: false,
+            decision,
+        })
     }
 
-    fn offered(number: u32) -> Turn {
-        Turn::Offered { number, to: vec!["101".into()], ring: Span::seconds(15) }
+    fn offered(number: u32) -> QueueDecision {
+        QueueDecision::Offered { number, to: vec!["101".into()], ring: Span::seconds(15) }
     }
 
-    fn music() -> Wish {
-        Wish::PlayOn(vec![Prompt::of_product("hold-music")])
+    fn music() -> Action {
+        Action::PlayLoop(vec![Prompt::built_in("hold-music")])
     }
 
-    fn dial() -> Wish {
-        Wish::Dial { to: vec!["101".into()], ring: Some(Span::seconds(15)), is_asked: false, is_heard: false }
-    }
-
-    #[test]
-    fn a_caller_hears_music_until_somebody_has_time_for_him() {
-        let (wait, then, mut stand) = (Wait::in_queue("support"), Then::new(), Stand::default());
-        let mut take = |event| wait.take(&mut stand, event, &then);
-        let look = [Wish::Queue("support".into())];
-        assert_eq!(take(Began), look);
-        assert_eq!(take(standing(2, None, None)), [music(), Wish::Wake(LOOK)]);
-        assert_eq!(take(Woke), look);
-        assert_eq!(take(standing(1, None, None)), [Wish::Wake(LOOK)], "the music continues");
-        assert_eq!(take(Event::Turn(offered(0))), [dial()]);
-        assert_eq!(take(Event::Turn(offered(0))), [], "a duplicate offer");
-        assert_eq!(take(Unanswered("no_answer")), [Wish::Note]);
-        assert_eq!(take(Event::Turn(offered(0))), [], "a stale offer");
-        assert_eq!(take(Event::Turn(offered(1))), [dial()]);
-        assert_eq!(take(Unanswered("busy")), [Wish::Note]);
-        assert_eq!(take(Event::Turn(Turn::Over("timeout".into()))), [Wish::End("timeout".into())]);
+    fn dial() -> Action {
+        Action::Dial {
+            to: vec!["101".into()],
+            ring: Some(Span::seconds(15)),
+            is_screened: false,
+            plays_ringback: false,
+        }
     }
 
     #[test]
-    fn he_is_told_his_place_now_and_then() {
-        let (wait, then, mut stand) = (Wait::in_queue("support"), Then::new(), Stand::default());
-        let mut take = |event| wait.take(&mut stand, event, &then);
+    fn the_caller_hears_music_until_an_agent_is_available() {
+        let (wait, then, mut state) = (QueueStep::in_queue("support"), Then::new(), StepState::default());
+        let mut take = |event| wait.handle_event(&mut state, event, &then);
+        let query = [Action::QueryQueue("support".into())];
+        assert_eq!(take(Started), query);
+        assert_eq!(take(status(2, None, None)), [music(), Action::SetTimer(POLL_INTERVAL)]);
+        assert_eq!(take(TimerExpired), query);
+        assert_eq!(take(status(1, None, None)), [Action::SetTimer(POLL_INTERVAL)], "the music continues");
+        assert_eq!(take(Event::QueueDecision(offered(0))), [dial()]);
+        assert_eq!(take(Event::QueueDecision(offered(0))), [], "a duplicate offer");
+        assert_eq!(take(Unanswered("no_answer")), [Action::Checkpoint]);
+        assert_eq!(take(Event::QueueDecision(offered(0))), [], "a stale offer");
+        assert_eq!(take(Event::QueueDecision(offered(1))), [dial()]);
+        assert_eq!(take(Unanswered("busy")), [Action::Checkpoint]);
+        assert_eq!(
+            take(Event::QueueDecision(QueueDecision::Ended("timeout".into()))),
+            [Action::End("timeout".into())]
+        );
+    }
+
+    #[test]
+    fn the_position_is_announced_periodically() {
+        let (wait, then, mut state) = (QueueStep::in_queue("support"), Then::new(), StepState::default());
+        let mut take = |event| wait.handle_event(&mut state, event, &then);
         let minute = Some(Span::seconds(60));
-        take(Began);
-        let told = take(standing(3, minute, None));
-        assert_eq!(told, [Wish::Play(speech::place_in_queue(3, None))]);
-        assert_eq!(take(Played), [Wish::Queue("support".into())]);
-        assert_eq!(take(standing(3, minute, None)), [music(), Wish::Wake(Span::seconds(60))]);
-        take(Woke);
-        assert_eq!(take(standing(2, minute, None)), [Wish::Play(speech::place_in_queue(2, None))]);
+        take(Started);
+        let actions = take(status(3, minute, None));
+        assert_eq!(actions, [Action::Play(speech::queue_position(3, None))]);
+        assert_eq!(take(Played), [Action::QueryQueue("support".into())]);
+        assert_eq!(take(status(3, minute, None)), [music(), Action::SetTimer(Span::seconds(60))]);
+        take(TimerExpired);
+        assert_eq!(take(status(2, minute, None)), [Action::Play(speech::queue_position(2, None))]);
     }
 
     #[test]
-    fn who_wants_to_be_called_back_hangs_up_and_keeps_his_place() {
-        let (wait, then, mut stand) = (Wait::in_queue("support"), Then::new(), Stand::default());
-        let mut take = |event| wait.take(&mut stand, event, &then);
-        let music = Prompt::of_product("hold-music");
-        let standing =
-            Standing { music, announce: None, place: 2, minutes: None, calls_back: true, turn: None };
-        let say = |prompt| Wish::Play(vec![Prompt::of_product(prompt)]);
-        take(Began);
-        assert_eq!(take(Event::Standing(standing.clone())), [say("call-back-offer")]);
-        assert_eq!(take(Played), [Wish::Queue("support".into())]);
-        assert_eq!(take(Event::Standing(standing)), [self::music(), Wish::Wake(LOOK)]);
-        assert_eq!(take(Digit('1')), [say("call-back-noted"), Wish::Note]);
-        assert_eq!(take(Event::Turn(offered(0))), [], "the caller is leaving");
-        assert_eq!(take(Played), [Wish::End("called_back".into())]);
-        assert!(stand.is_called_back);
-    }
-
-    #[test]
-    fn another_node_goes_on_where_he_stands() {
-        let (wait, then) = (Wait::in_queue("support"), Then::new());
-        let mut stand = Stand {
-            queue: "support".into(),
-            in_vain: 1,
-            rings: true,
-            hears: Hears::Music,
-            ..Stand::default()
+    fn a_callback_request_ends_the_call_and_keeps_the_position() {
+        let (wait, then, mut state) = (QueueStep::in_queue("support"), Then::new(), StepState::default());
+        let mut take = |event| wait.handle_event(&mut state, event, &then);
+        let music = Prompt::built_in("hold-music");
+        let status = QueueStatus {
+            music,
+            announce: None,
+            position: 2,
+            minutes: None,
+            offers_callback: true,
+            decision: None,
         };
-        wait.take(&mut stand, Began, &then);
-        let wishes = wait.take(&mut stand, standing(1, None, Some(offered(1))), &then);
-        assert_eq!(wishes, [music(), Wish::Wake(LOOK), dial()]);
+        let say = |prompt| Action::Play(vec![Prompt::built_in(prompt)]);
+        take(Started);
+        assert_eq!(take(Event::QueueStatus(status.clone())), [say("call-back-offer")]);
+        assert_eq!(take(Played), [Action::QueryQueue("support".into())]);
+        assert_eq!(take(Event::QueueStatus(status)), [self::music(), Action::SetTimer(POLL_INTERVAL)]);
+        assert_eq!(take(Digit('1')), [say("call-back-noted"), Action::Checkpoint]);
+        assert_eq!(take(Event::QueueDecision(offered(0))), [], "the caller is leaving");
+        assert_eq!(take(Played), [Action::End("called_back".into())]);
+        assert!(state.wants_callback);
     }
 
     #[test]
-    fn a_skill_is_written_beside_the_queue() {
-        let read = |text: &str| serde_json::from_str::<Wait>(text).unwrap();
-        assert_eq!(read("\"support\""), Wait::in_queue("support"));
+    fn the_wait_resumes_after_a_takeover() {
+        let (wait, then) = (QueueStep::in_queue("support"), Then::new());
+        let mut state = StepState {
+            queue: "support".into(),
+            unanswered_offers: 1,
+            is_ringing: true,
+            playback: Playback::Music,
+            ..StepState::default()
+        };
+        wait.handle_event(&mut state, Started, &then);
+        let actions = wait.handle_event(&mut state, status(1, None, Some(offered(1))), &then);
+        assert_eq!(actions, [music(), Action::SetTimer(POLL_INTERVAL), dial()]);
+    }
+
+    #[test]
+    fn the_json_form_can_require_a_skill() {
+        let read = |text: &str| serde_json::from_str::<QueueStep>(text).unwrap();
+        assert_eq!(read("\"support\""), QueueStep::in_queue("support"));
         let text = r#"{"name":"support","skill":"german","level":3}"#;
         assert_eq!((read(text).level, serde_json::to_string(&read(text)).unwrap()), (3, text.to_owned()));
     }
 
     #[test]
-    fn a_key_takes_him_out_where_the_flow_says_so() {
-        let (wait, mut stand) = (Wait::in_queue("support"), Stand::default());
+    fn a_configured_exit_key_leaves_the_queue() {
+        let (wait, mut state) = (QueueStep::in_queue("support"), StepState::default());
         let then = Then::from([("1".to_owned(), "box".to_owned())]);
-        assert_eq!(wait.take(&mut stand, Digit('2'), &then), []);
-        assert_eq!(wait.take(&mut stand, Digit('1'), &then), [Wish::End("1".into())]);
+        assert_eq!(wait.handle_event(&mut state, Digit('2'), &then), []);
+        assert_eq!(wait.handle_event(&mut state, Digit('1'), &then), [Action::End("1".into())]);
         assert!(wait.ends_with("1") && wait.ends_with("full") && !wait.ends_with("busy"));
     }
 }

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Named, Wish};
-use crate::dtmf_input::Typing;
+use super::{Action, Event, Kind, ResourceRef};
+use crate::dtmf_input::DtmfInput;
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -26,26 +26,27 @@ use crate::prompt::Prompt;
 /// Example: `"board"`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(transparent)]
-pub struct Meet(#[n(1)] pub String);
+#[schema(as = Meet)]
+pub struct ConferenceStep(#[n(1)] pub String);
 
 /// The decision on a caller's request to join a conference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Door {
-    Open {
+pub enum AdmissionResult {
+    Admitted {
         /// The caller is a moderator.
-        moderates: bool,
+        is_moderator: bool,
         /// The conference has no other participant.
         is_first: bool,
         is_muted: bool,
         /// The conference plays join and leave tones.
         chimes: bool,
         /// The caller records a name first, which is announced to the participants.
-        names: bool,
+        records_name: bool,
     },
     /// The page ended before the caller joined.
-    Over,
+    PageEnded,
     /// The digits so far are not a valid PIN.
-    Asks {
+    PinRequired {
         /// The input is complete and wrong, rather than incomplete.
         is_wrong: bool,
     },
@@ -55,7 +56,7 @@ pub enum Door {
 
 /// A participant's DTMF command in a conference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RoomOrder {
+pub enum ConferenceCommand {
     /// Mutes or unmutes the participant.
     Mute,
     /// Locks or unlocks the conference.
@@ -65,7 +66,7 @@ pub enum RoomOrder {
 
 /// A change that concerns a participant, or the result of the participant's command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RoomNews {
+pub enum ConferenceUpdate {
     /// Whether the participant is muted.
     Muted(bool),
     /// Whether the conference is locked.
@@ -73,51 +74,51 @@ pub enum RoomNews {
     /// Other callers filled the conference before this join was committed.
     Full,
     /// The caller who paged has left.
-    Over,
+    PageEnded,
 }
 
 /// The replicated state of a `room` step. Committing it makes the caller a participant.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
-pub struct Stand {
+pub struct StepState {
     /// The conference's name, or empty until the caller has joined.
     #[n(1)]
-    pub room: String,
+    pub conference: String,
     /// The caller is a moderator.
     #[n(2)]
-    pub moderates: bool,
+    pub is_moderator: bool,
     #[n(3)]
-    typing: Typing,
+    input: DtmfInput,
     /// The outcome with which the step ends after the current announcement.
     #[n(4)]
-    leaves: Option<String>,
+    exit_outcome: Option<String>,
     #[n(5)]
-    naming: Naming,
+    name_recording: NameRecording,
 }
 
 /// The progress of recording the participant's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-enum Naming {
+enum NameRecording {
     #[default]
     #[n(1)]
-    Unasked,
+    NotStarted,
     #[n(2)]
-    Asked,
+    Prompting,
     #[n(3)]
-    Says,
+    Recording,
     #[n(4)]
-    Said,
+    Recorded,
 }
 
-const TRIES: u32 = 3;
+const PIN_TRIES: u32 = 3;
 /// How long to wait after the PIN prompt and between digits.
-const TIMEOUT: Span = Span::seconds(8);
+const PIN_TIMEOUT: Span = Span::seconds(8);
 /// The longest recording of a participant's name.
-const NAME: Span = Span::seconds(3);
+const NAME_LENGTH_MAX: Span = Span::seconds(3);
 /// Waits for the end of the recorded name, which arrives slightly late.
-const SETTLES: Span = Span(300);
+const NAME_DELAY: Span = Span(300);
 
-impl Kind for Meet {
-    type Stand = Stand;
+impl Kind for ConferenceStep {
+    type StepState = StepState;
 
     const OUTCOMES: &'static str = "full, locked, refused, over";
 
@@ -125,222 +126,251 @@ impl Kind for Meet {
         if self.0.is_empty() { Err("no room is named".to_owned()) } else { Ok(()) }
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        vec![Named::Room(&self.0)]
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        vec![ResourceRef::Conference(&self.0)]
     }
 
-    fn take(&self, stand: &mut Stand, event: Event, then: &Then) -> Vec<Wish> {
-        let play = |name| Wish::Play(vec![Prompt::of_product(name)]);
-        let knock = |pin: &str| vec![Wish::Knock { room: self.0.clone(), pin: pin.to_owned() }];
-        let ask = vec![Prompt::of_product("enter-pin")];
+    fn handle_event(&self, state: &mut StepState, event: Event, then: &Then) -> Vec<Action> {
+        let play = |name| Action::Play(vec![Prompt::built_in(name)]);
+        let request_admission =
+            |pin: &str| vec![Action::RequestAdmission { conference: self.0.clone(), pin: pin.to_owned() }];
+        let ask = vec![Prompt::built_in("enter-pin")];
         match event {
-            Event::Began => {
-                (stand.typing, stand.naming) = (Typing::default(), Naming::default());
-                knock("")
+            Event::Started => {
+                (state.input, state.name_recording) = (DtmfInput::default(), NameRecording::default());
+                request_admission("")
             }
-            Event::Played if stand.naming == Naming::Asked => {
-                stand.naming = Naming::Says;
-                vec![Wish::RecordName, Wish::Wake(NAME)]
+            Event::Played if state.name_recording == NameRecording::Prompting => {
+                state.name_recording = NameRecording::Recording;
+                vec![Action::RecordName, Action::SetTimer(NAME_LENGTH_MAX)]
             }
-            Event::Digit(_) | Event::Woke if stand.naming == Naming::Says => {
-                stand.naming = Naming::Said;
-                vec![Wish::StopRecording, Wish::Wake(SETTLES)]
+            Event::Digit(_) | Event::TimerExpired if state.name_recording == NameRecording::Recording => {
+                state.name_recording = NameRecording::Recorded;
+                vec![Action::StopRecording, Action::SetTimer(NAME_DELAY)]
             }
-            Event::Woke if stand.naming == Naming::Said && !stand.is_in() => knock(stand.typing.typed()),
-            Event::Digit(_) if stand.naming != Naming::Unasked && !stand.is_in() => Vec::new(),
-            Event::Door(Door::Open { names: true, is_muted: false, .. })
-                if stand.naming == Naming::Unasked && !stand.is_in() =>
+            Event::TimerExpired if state.name_recording == NameRecording::Recorded && !state.has_joined() => {
+                request_admission(state.input.digits())
+            }
+            Event::Digit(_) if state.name_recording != NameRecording::NotStarted && !state.has_joined() => {
+                Vec::new()
+            }
+            Event::Admission(AdmissionResult::Admitted { records_name: true, is_muted: false, .. })
+                if state.name_recording == NameRecording::NotStarted && !state.has_joined() =>
             {
-                stand.naming = Naming::Asked;
-                vec![Wish::Play(["your-name", "beep"].map(Prompt::of_product).to_vec())]
+                state.name_recording = NameRecording::Prompting;
+                vec![Action::Play(["your-name", "beep"].map(Prompt::built_in).to_vec())]
             }
-            Event::Door(Door::Open { moderates, is_first, is_muted, chimes, .. }) => {
-                let sit = Wish::Sit { room: self.0.clone(), is_muted, chimes };
-                if stand.is_in() {
-                    return vec![sit];
+            Event::Admission(AdmissionResult::Admitted {
+                is_moderator, is_first, is_muted, chimes, ..
+            }) => {
+                let join = Action::JoinConference { conference: self.0.clone(), is_muted, chimes };
+                if state.has_joined() {
+                    return vec![join];
                 }
-                (stand.room, stand.moderates) = (self.0.clone(), moderates);
-                stand.typing.take();
+                (state.conference, state.is_moderator) = (self.0.clone(), is_moderator);
+                state.input.take();
                 let alone = is_first.then(|| play("room-first"));
-                [Wish::Hush, sit, Wish::Note].into_iter().chain(alone).collect()
+                [Action::StopPlayback, join, Action::Checkpoint].into_iter().chain(alone).collect()
             }
-            Event::Door(Door::Asks { is_wrong: true }) => {
-                let again = [vec![Prompt::of_product("invalid-entry")], ask].concat();
-                stand.typing.missed(TRIES, "refused", again)
+            Event::Admission(AdmissionResult::PinRequired { is_wrong: true }) => {
+                let again = [vec![Prompt::built_in("invalid-entry")], ask].concat();
+                state.input.missed(PIN_TRIES, "refused", again)
             }
-            Event::Door(Door::Asks { .. }) if stand.typing.typed().is_empty() => vec![Wish::Play(ask)],
-            Event::Door(Door::Asks { .. }) => vec![Wish::Wake(TIMEOUT)],
-            Event::Door(Door::Over) | Event::Room(RoomNews::Over) => vec![Wish::End("over".to_owned())],
-            Event::Door(Door::Full) => stand.leave("full", "room-full", then),
-            Event::Door(Door::Locked) => stand.leave("locked", "room-locked", then),
-            Event::Played => match stand.leaves.take() {
-                Some(outcome) => vec![Wish::End(outcome)],
-                None if stand.is_in() => vec![Wish::Hush],
-                None => vec![Wish::Wake(TIMEOUT)],
+            Event::Admission(AdmissionResult::PinRequired { .. }) if state.input.digits().is_empty() => {
+                vec![Action::Play(ask)]
+            }
+            Event::Admission(AdmissionResult::PinRequired { .. }) => vec![Action::SetTimer(PIN_TIMEOUT)],
+            Event::Admission(AdmissionResult::PageEnded) | Event::Conference(ConferenceUpdate::PageEnded) => {
+                vec![Action::End("over".to_owned())]
+            }
+            Event::Admission(AdmissionResult::Full) => state.leave("full", "room-full", then),
+            Event::Admission(AdmissionResult::Locked) => state.leave("locked", "room-locked", then),
+            Event::Played => match state.exit_outcome.take() {
+                Some(outcome) => vec![Action::End(outcome)],
+                None if state.has_joined() => vec![Action::StopPlayback],
+                None => vec![Action::SetTimer(PIN_TIMEOUT)],
             },
-            Event::Digit(key) if stand.is_in() => stand.pressed(key),
-            Event::Digit(_) if stand.leaves.is_some() => Vec::new(),
+            Event::Digit(key) if state.has_joined() => state.on_dtmf(key),
+            Event::Digit(_) if state.exit_outcome.is_some() => Vec::new(),
             Event::Digit('*') => {
-                stand.typing.take();
-                vec![Wish::Play(ask)]
+                state.input.take();
+                vec![Action::Play(ask)]
             }
             Event::Digit(key) => {
-                let hush = stand.typing.typed().is_empty().then_some(Wish::Hush);
-                stand.typing.press(key);
-                hush.into_iter().chain(knock(stand.typing.typed())).collect()
+                let stop_playback = state.input.digits().is_empty().then_some(Action::StopPlayback);
+                state.input.push(key);
+                stop_playback.into_iter().chain(request_admission(state.input.digits())).collect()
             }
-            Event::Woke if !stand.is_in() => stand.typing.missed(TRIES, "refused", ask),
-            Event::Room(RoomNews::Muted(is_muted)) => {
-                let told = play(if is_muted { "room-muted" } else { "room-unmuted" });
-                [vec![told], knock("")].concat()
+            Event::TimerExpired if !state.has_joined() => state.input.missed(PIN_TRIES, "refused", ask),
+            Event::Conference(ConferenceUpdate::Muted(is_muted)) => {
+                let announcement = play(if is_muted { "room-muted" } else { "room-unmuted" });
+                [vec![announcement], request_admission("")].concat()
             }
-            Event::Room(RoomNews::Full) if stand.is_in() => {
-                stand.room.clear();
-                [vec![Wish::Rise, Wish::Note], stand.leave("full", "room-full", then)].concat()
+            Event::Conference(ConferenceUpdate::Full) if state.has_joined() => {
+                state.conference.clear();
+                [vec![Action::LeaveConference, Action::Checkpoint], state.leave("full", "room-full", then)]
+                    .concat()
             }
-            Event::Room(RoomNews::Full) => Vec::new(),
-            Event::Room(RoomNews::Locked(on)) => vec![play(if on { "room-closed" } else { "room-open" })],
+            Event::Conference(ConferenceUpdate::Full) => Vec::new(),
+            Event::Conference(ConferenceUpdate::Locked(on)) => {
+                vec![play(if on { "room-closed" } else { "room-open" })]
+            }
             _ => Vec::new(),
         }
     }
 }
 
-impl Stand {
+impl StepState {
     /// The state of a participant in this conference.
-    pub fn within(room: &str, moderates: bool) -> Stand {
-        Stand { room: room.to_owned(), moderates, ..Stand::default() }
+    pub fn joined(conference: &str, is_moderator: bool) -> StepState {
+        StepState { conference: conference.to_owned(), is_moderator, ..StepState::default() }
     }
 
-    fn is_in(&self) -> bool {
-        !self.room.is_empty()
+    fn has_joined(&self) -> bool {
+        !self.conference.is_empty()
     }
 
     /// Ends the step. If the outcome has no next step, first plays the reason.
-    fn leave(&mut self, outcome: &str, prompt: &str, then: &Then) -> Vec<Wish> {
+    fn leave(&mut self, outcome: &str, prompt: &str, then: &Then) -> Vec<Action> {
         if then.contains_key(outcome) {
-            return vec![Wish::End(outcome.to_owned())];
+            return vec![Action::End(outcome.to_owned())];
         }
-        self.leaves = Some(outcome.to_owned());
-        vec![Wish::Play(vec![Prompt::of_product(prompt)])]
+        self.exit_outcome = Some(outcome.to_owned());
+        vec![Action::Play(vec![Prompt::built_in(prompt)])]
     }
 
     /// Handles DTMF in the conference: a command is `*` and a digit.
-    fn pressed(&mut self, key: char) -> Vec<Wish> {
-        let is_code = self.typing.take() == "*";
-        let order = match key {
+    fn on_dtmf(&mut self, key: char) -> Vec<Action> {
+        let is_code = self.input.take() == "*";
+        let command = match key {
             '*' => {
-                self.typing.press(key);
+                self.input.push(key);
                 return Vec::new();
             }
-            '6' => RoomOrder::Mute,
-            '5' if self.moderates => RoomOrder::Lock,
-            '8' if self.moderates => RoomOrder::MuteOthers,
+            '6' => ConferenceCommand::Mute,
+            '5' if self.is_moderator => ConferenceCommand::Lock,
+            '8' if self.is_moderator => ConferenceCommand::MuteOthers,
             _ => return Vec::new(),
         };
-        if is_code { vec![Wish::Order(order)] } else { Vec::new() }
+        if is_code { vec![Action::ControlConference(command)] } else { Vec::new() }
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Event::{Began, Digit, Played, Woke};
+    use Event::{Digit, Played, Started, TimerExpired};
 
-    fn board() -> Meet {
-        Meet("board".into())
+    fn board() -> ConferenceStep {
+        ConferenceStep("board".into())
     }
 
-    fn knock(pin: &str) -> Wish {
-        Wish::Knock { room: "board".into(), pin: pin.into() }
+    fn request_admission(pin: &str) -> Action {
+        Action::RequestAdmission { conference: "board".into(), pin: pin.into() }
     }
 
-    fn play(names: &[&str]) -> Wish {
-        Wish::Play(names.iter().map(|name| Prompt::of_product(name)).collect())
+    fn play(names: &[&str]) -> Action {
+        Action::Play(names.iter().map(|name| Prompt::built_in(name)).collect())
     }
 
-    fn open(moderates: bool) -> Event {
-        Event::Door(Door::Open { moderates, is_first: false, is_muted: false, chimes: true, names: false })
-    }
-
-    #[test]
-    fn who_comes_in_says_his_name_where_all_want_to_hear_it() {
-        let (then, mut stand) = (Then::new(), Stand::default());
-        let mut take = |event| board().take(&mut stand, event, &then);
-        let named = Event::Door(Door::Open {
-            moderates: false,
+    fn admitted(is_moderator: bool) -> Event {
+        Event::Admission(AdmissionResult::Admitted {
+            is_moderator,
             is_first: false,
             is_muted: false,
             chimes: true,
-            names: true,
+            records_name: false,
+        })
+    }
+
+    #[test]
+    fn a_participant_records_a_name_if_the_conference_announces_names() {
+        let (then, mut state) = (Then::new(), StepState::default());
+        let mut take = |event| board().handle_event(&mut state, event, &then);
+        let named = Event::Admission(AdmissionResult::Admitted {
+            is_moderator: false,
+            is_first: false,
+            is_muted: false,
+            chimes: true,
+            records_name: true,
         });
-        take(Began);
+        take(Started);
         assert_eq!(take(named.clone()), [play(&["your-name", "beep"])]);
-        assert_eq!(take(Played), [Wish::RecordName, Wish::Wake(NAME)]);
-        assert_eq!(take(Digit('#')), [Wish::StopRecording, Wish::Wake(SETTLES)]);
-        assert_eq!(take(Woke), [knock("")]);
-        let sit = Wish::Sit { room: "board".into(), is_muted: false, chimes: true };
-        assert_eq!(take(named), [Wish::Hush, sit, Wish::Note]);
-        assert_eq!(take(Event::Room(RoomNews::Over)), [Wish::End("over".into())]);
+        assert_eq!(take(Played), [Action::RecordName, Action::SetTimer(NAME_LENGTH_MAX)]);
+        assert_eq!(take(Digit('#')), [Action::StopRecording, Action::SetTimer(NAME_DELAY)]);
+        assert_eq!(take(TimerExpired), [request_admission("")]);
+        let join = Action::JoinConference { conference: "board".into(), is_muted: false, chimes: true };
+        assert_eq!(take(named), [Action::StopPlayback, join, Action::Checkpoint]);
+        assert_eq!(take(Event::Conference(ConferenceUpdate::PageEnded)), [Action::End("over".into())]);
     }
 
     #[test]
-    fn a_pin_is_asked_for_until_it_is_right() {
-        let (then, mut stand) = (Then::new(), Stand::default());
-        let mut take = |event| board().take(&mut stand, event, &then);
-        let (asks, wrong) =
-            (Event::Door(Door::Asks { is_wrong: false }), Event::Door(Door::Asks { is_wrong: true }));
-        assert_eq!(take(Began), [knock("")]);
+    fn the_pin_prompt_repeats_after_a_wrong_pin() {
+        let (then, mut state) = (Then::new(), StepState::default());
+        let mut take = |event| board().handle_event(&mut state, event, &then);
+        let (asks, wrong) = (
+            Event::Admission(AdmissionResult::PinRequired { is_wrong: false }),
+            Event::Admission(AdmissionResult::PinRequired { is_wrong: true }),
+        );
+        assert_eq!(take(Started), [request_admission("")]);
         assert_eq!(take(asks.clone()), [play(&["enter-pin"])]);
-        assert_eq!(take(Digit('4')), [Wish::Hush, knock("4")]);
-        assert_eq!(take(asks.clone()), [Wish::Wake(TIMEOUT)]);
-        assert_eq!(take(Digit('8')), [knock("48")]);
+        assert_eq!(take(Digit('4')), [Action::StopPlayback, request_admission("4")]);
+        assert_eq!(take(asks.clone()), [Action::SetTimer(PIN_TIMEOUT)]);
+        assert_eq!(take(Digit('8')), [request_admission("48")]);
         assert_eq!(take(wrong.clone()), [play(&["invalid-entry", "enter-pin"])]);
-        assert_eq!(take(Played), [Wish::Wake(TIMEOUT)]);
-        assert_eq!(take(Woke), [play(&["enter-pin"])]);
+        assert_eq!(take(Played), [Action::SetTimer(PIN_TIMEOUT)]);
+        assert_eq!(take(TimerExpired), [play(&["enter-pin"])]);
         take(Digit('4'));
-        assert_eq!(take(Digit('7')), [knock("47")]);
-        let sit = Wish::Sit { room: "board".into(), is_muted: false, chimes: true };
-        assert_eq!(take(open(false)), [Wish::Hush, sit, Wish::Note]);
-        assert_eq!(stand.room, "board");
-        let mut hopeless = Stand::default();
-        let tries: Vec<_> = (0..3).map(|_| board().take(&mut hopeless, wrong.clone(), &then)).collect();
-        assert_eq!(tries[2], [Wish::End("refused".into())]);
+        assert_eq!(take(Digit('7')), [request_admission("47")]);
+        let join = Action::JoinConference { conference: "board".into(), is_muted: false, chimes: true };
+        assert_eq!(take(admitted(false)), [Action::StopPlayback, join, Action::Checkpoint]);
+        assert_eq!(state.conference, "board");
+        let mut exhausted = StepState::default();
+        let tries: Vec<_> =
+            (0..3).map(|_| board().handle_event(&mut exhausted, wrong.clone(), &then)).collect();
+        assert_eq!(tries[2], [Action::End("refused".into())]);
     }
 
     #[test]
-    fn keys_behind_a_star_are_orders_and_a_moderator_has_more_of_them() {
+    fn star_codes_are_commands_and_some_require_a_moderator() {
         let then = Then::new();
-        for (moderates, keys, order) in [
-            (false, "*6", Some(RoomOrder::Mute)),
+        for (is_moderator, keys, command) in [
+            (false, "*6", Some(ConferenceCommand::Mute)),
             (false, "6", None),
             (false, "*5", None),
-            (true, "*5", Some(RoomOrder::Lock)),
-            (true, "1*8", Some(RoomOrder::MuteOthers)),
+            (true, "*5", Some(ConferenceCommand::Lock)),
+            (true, "1*8", Some(ConferenceCommand::MuteOthers)),
         ] {
-            let mut stand = Stand::default();
-            board().take(&mut stand, open(moderates), &then);
-            let wishes = keys.chars().flat_map(|key| board().take(&mut stand, Digit(key), &then));
-            assert_eq!(wishes.collect::<Vec<_>>(), order.map(Wish::Order).into_iter().collect::<Vec<_>>());
+            let mut state = StepState::default();
+            board().handle_event(&mut state, admitted(is_moderator), &then);
+            let actions = keys.chars().flat_map(|key| board().handle_event(&mut state, Digit(key), &then));
+            assert_eq!(
+                actions.collect::<Vec<_>>(),
+                command.map(Action::ControlConference).into_iter().collect::<Vec<_>>()
+            );
         }
     }
 
     #[test]
-    fn who_was_not_quick_enough_rises_again() {
-        let (then, mut stand) = (Then::new(), Stand::default());
-        board().take(&mut stand, open(false), &then);
-        let told = board().take(&mut stand, Event::Room(RoomNews::Full), &then);
-        assert_eq!(told, [Wish::Rise, Wish::Note, play(&["room-full"])]);
-        assert_eq!(board().take(&mut stand, Played, &then), [Wish::End("full".into())]);
+    fn a_caller_leaves_if_the_conference_fills_before_the_join_commits() {
+        let (then, mut state) = (Then::new(), StepState::default());
+        board().handle_event(&mut state, admitted(false), &then);
+        let announcement = board().handle_event(&mut state, Event::Conference(ConferenceUpdate::Full), &then);
+        assert_eq!(announcement, [Action::LeaveConference, Action::Checkpoint, play(&["room-full"])]);
+        assert_eq!(board().handle_event(&mut state, Played, &then), [Action::End("full".into())]);
     }
 
     #[test]
-    fn who_finds_it_locked_is_told_so_or_led_on() {
-        let (mut then, mut stand) = (Then::new(), Stand::default());
-        let locked = || Event::Door(Door::Locked);
-        assert_eq!(board().take(&mut stand, locked(), &then), [play(&["room-locked"])]);
-        assert_eq!(board().take(&mut stand, Digit('1'), &then), []);
-        assert_eq!(board().take(&mut stand, Played, &then), [Wish::End("locked".into())]);
+    fn a_locked_conference_plays_the_reason_or_continues_the_flow() {
+        let (mut then, mut state) = (Then::new(), StepState::default());
+        let locked = || Event::Admission(AdmissionResult::Locked);
+        assert_eq!(board().handle_event(&mut state, locked(), &then), [play(&["room-locked"])]);
+        assert_eq!(board().handle_event(&mut state, Digit('1'), &then), []);
+        assert_eq!(board().handle_event(&mut state, Played, &then), [Action::End("locked".into())]);
         then.insert("locked".into(), "box".into());
-        assert_eq!(board().take(&mut Stand::default(), locked(), &then), [Wish::End("locked".into())]);
+        assert_eq!(
+            board().handle_event(&mut StepState::default(), locked(), &then),
+            [Action::End("locked".into())]
+        );
     }
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Named, Wish};
+use super::{Action, Event, Kind, ResourceRef};
 use crate::graph::Then;
 use crate::speech::Text;
 
@@ -30,12 +30,12 @@ pub struct Say {
 }
 
 impl Kind for Say {
-    type Stand = ();
+    type StepState = ();
 
     const OUTCOMES: &'static str = "done, failed";
 
     /// `failed` means that a variable is unset, so nothing is played.
-    fn is_at_once(outcome: &str) -> bool {
+    fn is_immediate(outcome: &str) -> bool {
         outcome == "failed"
     }
 
@@ -43,18 +43,18 @@ impl Kind for Say {
         if self.text.is_empty() { Err("`text` is empty".to_owned()) } else { Ok(()) }
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        self.text.prompts().map(Named::Prompt).collect()
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        self.text.prompts().map(ResourceRef::Prompt).collect()
     }
 
-    fn needs(&self) -> Vec<&str> {
-        self.text.values().collect()
+    fn reads_variables(&self) -> Vec<&str> {
+        self.text.variables().collect()
     }
 
-    fn take(&self, (): &mut (), event: Event, _: &Then) -> Vec<Wish> {
+    fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
-            Event::Began => vec![Wish::Say(self.text.clone())],
-            Event::Played => vec![Wish::End("done".to_owned())],
+            Event::Started => vec![Action::Say(self.text.clone())],
+            Event::Played => vec![Action::End("done".to_owned())],
             _ => Vec::new(),
         }
     }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Wish};
+use super::{Action, Event, Kind};
 use crate::graph::Then;
 
 /// Opening hours and holidays in the tenant's time zone. As a call-flow step, it routes the call by the current time.
@@ -31,7 +31,7 @@ pub struct Schedule {
     /// Example: `["Mon-Fri 09:00-17:30", "Sat 10:00-13:00"]`.
     #[n(1)]
     #[schema(value_type = Vec<String>)]
-    pub open: Vec<Opening>,
+    pub open: Vec<OpeningHours>,
     /// Holidays. Up to 100 days on which no opening hours start: a date, or a month and day for every year.
     /// Example: `["2027-03-26", "12-25"]`.
     #[n(2)]
@@ -42,7 +42,7 @@ pub struct Schedule {
 /// A time range on a range of weekdays. If `to` is before `from`, the range ends on the next day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-pub struct Opening {
+pub struct OpeningHours {
     /// The first weekday. Monday is 0.
     #[n(1)]
     first: u32,
@@ -70,13 +70,13 @@ pub struct Holiday {
 }
 
 const DAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
-const DAY: u32 = 24 * 60;
+const DAY_MINUTES: u32 = 24 * 60;
 
 /// The most entries in `open`, and in `holidays`.
-const LINES_MAX: usize = 100;
+const ENTRIES_MAX: usize = 100;
 
 impl Kind for Schedule {
-    type Stand = ();
+    type StepState = ();
 
     const OUTCOMES: &'static str = "open, closed, holiday";
 
@@ -85,21 +85,21 @@ impl Kind for Schedule {
             return Err("`open` has no hours, such as \"Mon-Fri 09:00-17:30\"".to_owned());
         }
         let longest = self.open.len().max(self.holidays.len());
-        if longest > LINES_MAX { Err(format!("has more than {LINES_MAX} lines")) } else { Ok(()) }
+        if longest > ENTRIES_MAX { Err(format!("has more than {ENTRIES_MAX} lines")) } else { Ok(()) }
     }
 
-    fn instead_of(outcome: &str) -> Option<&'static str> {
+    fn fallback_outcome(outcome: &str) -> Option<&'static str> {
         (outcome == "holiday").then_some("closed")
     }
 
-    fn is_at_once(_outcome: &str) -> bool {
+    fn is_immediate(_outcome: &str) -> bool {
         true
     }
 
-    fn take(&self, (): &mut (), event: Event, _: &Then) -> Vec<Wish> {
+    fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
-            Event::Began => vec![Wish::Time],
-            Event::Time(now) => vec![Wish::End(self.at(now).to_owned())],
+            Event::Started => vec![Action::GetLocalTime],
+            Event::LocalTime(now) => vec![Action::End(self.outcome_at(now).to_owned())],
             _ => Vec::new(),
         }
     }
@@ -108,13 +108,17 @@ impl Kind for Schedule {
 impl Schedule {
     /// Whether a local time is within the opening hours.
     pub fn is_open_at(&self, now: DateTime) -> bool {
-        self.at(now) == "open"
+        self.outcome_at(now) == "open"
     }
 
     /// The instants strictly between `from` and `until` at which the schedule opens (true) or closes (false). Takes DST
     /// changes into account.
-    pub fn turns(&self, zone: &TimeZone, from: Timestamp, until: Timestamp) -> Vec<(Timestamp, bool)> {
-        let minutes = self.open.iter().flat_map(|opening| [opening.from % DAY, opening.to % DAY]).chain([0]);
+    pub fn transitions(&self, zone: &TimeZone, from: Timestamp, until: Timestamp) -> Vec<(Timestamp, bool)> {
+        let minutes = self
+            .open
+            .iter()
+            .flat_map(|opening| [opening.from % DAY_MINUTES, opening.to % DAY_MINUTES])
+            .chain([0]);
         let minutes: BTreeSet<u32> = minutes.collect();
         let (mut day, last) = (zone.to_datetime(from).date(), zone.to_datetime(until).date());
         let mut moments: BTreeSet<Timestamp> =
@@ -132,17 +136,17 @@ impl Schedule {
         }
         let mut was_open = self.is_open_at(zone.to_datetime(from));
         let after = moments.range((Bound::Excluded(from), Bound::Excluded(until)));
-        let turn = |at: &Timestamp| {
+        let transition = |at: &Timestamp| {
             let is_open = self.is_open_at(zone.to_datetime(*at));
             (std::mem::replace(&mut was_open, is_open) != is_open).then_some((*at, is_open))
         };
-        after.filter_map(turn).collect()
+        after.filter_map(transition).collect()
     }
 
-    fn at(&self, now: DateTime) -> &'static str {
+    fn outcome_at(&self, now: DateTime) -> &'static str {
         let (today, minute) = (now.date(), minute_of(now));
         // Yesterday's hours can extend past midnight.
-        let opened = [(Some(today), minute), (today.yesterday().ok(), minute + DAY)];
+        let opened = [(Some(today), minute), (today.yesterday().ok(), minute + DAY_MINUTES)];
         let mut opened = opened.into_iter().filter_map(|(day, minute)| Some((day?, minute)));
         if opened.any(|(day, minute)| self.is_open(day, minute)) {
             "open"
@@ -155,11 +159,11 @@ impl Schedule {
 
     /// Whether hours that start on `day` include `minute`, counted from that day's midnight.
     fn is_open(&self, day: Date, minute: u32) -> bool {
-        !self.is_holiday(day) && self.open.iter().any(|opening| opening.has(weekday(day), minute))
+        !self.is_holiday(day) && self.open.iter().any(|opening| opening.contains(weekday(day), minute))
     }
 
     fn is_holiday(&self, day: Date) -> bool {
-        self.holidays.iter().any(|holiday| holiday.is(day))
+        self.holidays.iter().any(|holiday| holiday.falls_on(day))
     }
 }
 
@@ -171,14 +175,14 @@ fn weekday(day: Date) -> u32 {
     u32::from(day.weekday().to_monday_zero_offset().unsigned_abs())
 }
 
-impl Opening {
-    fn has(&self, weekday: u32, minute: u32) -> bool {
+impl OpeningHours {
+    fn contains(&self, weekday: u32, minute: u32) -> bool {
         let after_first = |day: u32| (day + 7 - self.first) % 7;
-        let end = if self.to > self.from { self.to } else { self.to + DAY };
+        let end = if self.to > self.from { self.to } else { self.to + DAY_MINUTES };
         after_first(weekday) <= after_first(self.last) && (self.from..end).contains(&minute)
     }
 
-    fn parse(text: &str) -> Option<Opening> {
+    fn parse(text: &str) -> Option<OpeningHours> {
         let (days, hours) = text.split_once(' ')?;
         let (first, last) = days.split_once('-').unwrap_or((days, days));
         let (from, to) = hours.trim().split_once('-')?;
@@ -186,9 +190,13 @@ impl Opening {
             let at = DAYS.iter().position(|day| day.eq_ignore_ascii_case(name))?;
             u32::try_from(at).ok()
         };
-        let opening =
-            Opening { first: day(first)?, last: day(last)?, from: time_of_day(from)?, to: time_of_day(to)? };
-        (opening.from != opening.to && opening.from < DAY).then_some(opening)
+        let opening = OpeningHours {
+            first: day(first)?,
+            last: day(last)?,
+            from: time_of_day(from)?,
+            to: time_of_day(to)?,
+        };
+        (opening.from != opening.to && opening.from < DAY_MINUTES).then_some(opening)
     }
 }
 
@@ -200,39 +208,39 @@ fn time_of_day(text: &str) -> Option<u32> {
         text.parse::<u32>().ok().filter(|_| is_number)
     };
     let (hour, minute) = (number(hour)?, number(minute).filter(|minute| *minute < 60)?);
-    Some(hour * 60 + minute).filter(|minute| *minute <= DAY)
+    Some(hour * 60 + minute).filter(|minute| *minute <= DAY_MINUTES)
 }
 
-impl TryFrom<String> for Opening {
+impl TryFrom<String> for OpeningHours {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
         let why =
             || format!("{text:?} is not a time range such as \"Mon-Fri 09:00-17:30\" or \"Sat 10:00-13:00\"");
-        Opening::parse(&text).ok_or_else(why)
+        OpeningHours::parse(&text).ok_or_else(why)
     }
 }
 
-impl From<Opening> for String {
-    fn from(opening: Opening) -> String {
+impl From<OpeningHours> for String {
+    fn from(opening: OpeningHours) -> String {
         opening.to_string()
     }
 }
 
-impl fmt::Display for Opening {
+impl fmt::Display for OpeningHours {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let day = |at: u32| usize::try_from(at).ok().and_then(|at| DAYS.get(at)).copied().unwrap_or("?");
         f.write_str(day(self.first))?;
         if self.last != self.first {
             write!(f, "-{}", day(self.last))?;
         }
-        let Opening { from, to, .. } = self;
+        let OpeningHours { from, to, .. } = self;
         write!(f, " {:02}:{:02}-{:02}:{:02}", from / 60, from % 60, to / 60, to % 60)
     }
 }
 
 impl Holiday {
-    fn is(&self, day: Date) -> bool {
+    fn falls_on(&self, day: Date) -> bool {
         let (year, month, of_month) = day_of(day);
         self.year.is_none_or(|of| of == year) && (self.month, self.day) == (month, of_month)
     }
@@ -250,8 +258,8 @@ impl TryFrom<String> for Holiday {
         // Validate a yearly date in a leap year, so that 02-29 is accepted.
         let (is_yearly, whole) =
             if text.len() == "12-25".len() { (true, format!("2024-{text}")) } else { (false, text.clone()) };
-        let is_written_so = whole.len() == "2026-12-25".len();
-        let day = whole.parse::<Date>().ok().filter(|_| is_written_so);
+        let is_canonical = whole.len() == "2026-12-25".len();
+        let day = whole.parse::<Date>().ok().filter(|_| is_canonical);
         let day =
             day.ok_or_else(|| format!("{text:?} is not a date such as 2026-12-25, or 12-25 for every year"))?;
         let (year, month, day) = day_of(day);
@@ -277,15 +285,15 @@ mod tests {
 
     fn at(schedule: &Schedule, now: &str) -> String {
         let then = Then::new();
-        assert_eq!(schedule.take(&mut (), Event::Began, &then), [Wish::Time]);
-        match &schedule.take(&mut (), Event::Time(now.parse().unwrap()), &then)[..] {
-            [Wish::End(outcome)] => outcome.clone(),
+        assert_eq!(schedule.handle_event(&mut (), Event::Started, &then), [Action::GetLocalTime]);
+        match &schedule.handle_event(&mut (), Event::LocalTime(now.parse().unwrap()), &then)[..] {
+            [Action::End(outcome)] => outcome.clone(),
             other => panic!("{other:?}"),
         }
     }
 
     #[test]
-    fn the_first_minute_is_open_and_the_last_is_not() {
+    fn the_start_is_inclusive_and_the_end_is_exclusive() {
         // 2026-12-21 is a Monday.
         let office = schedule(&["Mon-Fri 09:00-17:30", "Sat 10:00-13:00"], &[]);
         for (now, outcome) in [
@@ -302,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn an_evening_that_goes_past_midnight_belongs_to_the_day_on_which_it_began() {
+    fn hours_past_midnight_belong_to_the_day_on_which_they_start() {
         let bar = schedule(&["Sat-Mon 20:00-02:00", "Thu 00:00-24:00"], &["2026-12-27"]);
         for (now, outcome) in [
             ("2026-12-26T19:59:00", "closed"),
@@ -321,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn a_holiday_without_a_year_comes_every_year_and_leads_where_closed_does_unless_told() {
+    fn a_holiday_without_a_year_recurs_and_falls_back_to_closed() {
         let shop = schedule(&["Mon-Sun 00:00-24:00"], &["12-25", "2027-03-26", "02-29"]);
         for (now, outcome) in [
             ("2026-12-25T12:00:00", "holiday"),
@@ -332,25 +340,25 @@ mod tests {
         ] {
             assert_eq!(at(&shop, now), outcome, "{now}");
         }
-        assert_eq!(Schedule::instead_of("holiday"), Some("closed"));
+        assert_eq!(Schedule::fallback_outcome("holiday"), Some("closed"));
     }
 
     #[test]
-    fn it_turns_by_the_clock_on_the_wall_also_when_that_is_changed() {
+    fn transitions_follow_local_time_across_dst_changes() {
         let zone = TimeZone::get("Europe/Berlin").unwrap();
-        let turns = |schedule: &Schedule, from: &str, until: &str| {
-            let found = schedule.turns(&zone, from.parse().unwrap(), until.parse().unwrap());
+        let transitions = |schedule: &Schedule, from: &str, until: &str| {
+            let found = schedule.transitions(&zone, from.parse().unwrap(), until.parse().unwrap());
             found.into_iter().map(|(at, is_open)| format!("{at} {is_open}")).collect::<Vec<_>>()
         };
         let office = schedule(&["Mon-Fri 08:00-18:00"], &["12-25"]);
         assert_eq!(
-            turns(&office, "2026-12-24T10:00:00Z", "2026-12-28T10:00:00Z"),
+            transitions(&office, "2026-12-24T10:00:00Z", "2026-12-28T10:00:00Z"),
             ["2026-12-24T17:00:00Z false", "2026-12-28T07:00:00Z true"]
         );
         // DST ends on this night, so 02:00 to 03:00 occurs twice.
         let night = schedule(&["Sun 02:30-05:00"], &[]);
         assert_eq!(
-            turns(&night, "2026-10-24T22:00:00Z", "2026-10-25T12:00:00Z"),
+            transitions(&night, "2026-10-24T22:00:00Z", "2026-10-25T12:00:00Z"),
             [
                 "2026-10-25T00:30:00Z true",
                 "2026-10-25T01:00:00Z false",
@@ -361,13 +369,13 @@ mod tests {
     }
 
     #[test]
-    fn hours_and_days_are_written_as_they_are_read_and_odd_ones_are_refused() {
+    fn hours_and_holidays_round_trip_and_invalid_ones_are_rejected() {
         let written = schedule(&["mon-fri 9:00-17:30", "Sat 10:00-13:00"], &["12-25", "2026-12-25"]);
         let text = serde_json::to_string(&written).unwrap();
         let expected =
             r#"{"open":["Mon-Fri 09:00-17:30","Sat 10:00-13:00"],"holidays":["12-25","2026-12-25"]}"#;
         assert_eq!(text, expected);
-        for odd in [
+        for invalid in [
             "",
             "Mon",
             "Mon 09:00",
@@ -380,10 +388,10 @@ mod tests {
             "Yes 09:00-17:00",
             "09:00-17:00",
         ] {
-            assert!(Opening::try_from(odd.to_owned()).is_err(), "{odd}");
+            assert!(OpeningHours::try_from(invalid.to_owned()).is_err(), "{invalid}");
         }
-        for odd in ["", "12-32", "02-30", "2026-02-29", "25.12.", "2026-12-25T10", "20261225", "Xmas!"] {
-            assert!(Holiday::try_from(odd.to_owned()).is_err(), "{odd}");
+        for invalid in ["", "12-32", "02-30", "2026-02-29", "25.12.", "2026-12-25T10", "20261225", "Xmas!"] {
+            assert!(Holiday::try_from(invalid.to_owned()).is_err(), "{invalid}");
         }
         assert!(Schedule::default().check(&Then::new()).is_err());
     }

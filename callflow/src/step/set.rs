@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Wish};
+use super::{Action, Event, Kind};
 use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::speech;
@@ -45,7 +45,7 @@ pub enum Setting {
     Forward {
         /// Condition. The kind of call forwarding to change.
         #[n(1)]
-        when: Forwarded,
+        when: ForwardCondition,
         /// Destination. A number, or `voicemail` for the extension's own mailbox. An empty string cancels the
         /// forwarding. Example: `"102"`.
         #[n(2)]
@@ -87,7 +87,8 @@ pub enum Setting {
 /// - `unreachable`: calls while none of the extension's phones can be reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Forwarded {
+#[schema(as = Forwarded)]
+pub enum ForwardCondition {
     /// Call forwarding unconditional (CFU).
     #[n(1)]
     Always,
@@ -103,19 +104,19 @@ pub enum Forwarded {
 }
 
 impl Kind for Setting {
-    type Stand = ();
+    type StepState = ();
 
     const OUTCOMES: &'static str = "done, failed";
 
-    fn take(&self, (): &mut (), event: Event, _: &Then) -> Vec<Wish> {
+    fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
-            Event::Began => vec![Wish::Set(self.clone())],
-            Event::IsSet(Some(prompt)) => vec![Wish::Play(match self {
-                Setting::WakeUp(at) if !at.is_empty() => speech::wake_up_at(at),
-                _ => vec![Prompt::of_product(prompt)],
+            Event::Started => vec![Action::ChangeSetting(self.clone())],
+            Event::SettingChanged(Some(prompt)) => vec![Action::Play(match self {
+                Setting::WakeUp(at) if !at.is_empty() => speech::wake_up_confirmation(at),
+                _ => vec![Prompt::built_in(prompt)],
             })],
-            Event::IsSet(None) => vec![Wish::End("failed".to_owned())],
-            Event::Played => vec![Wish::End("done".to_owned())],
+            Event::SettingChanged(None) => vec![Action::End("failed".to_owned())],
+            Event::Played => vec![Action::End("done".to_owned())],
             _ => Vec::new(),
         }
     }
@@ -126,13 +127,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn he_hears_what_it_is_now() {
+    fn a_prompt_confirms_the_new_setting() {
         let then = Then::new();
-        let take = |event| Setting::Pause.take(&mut (), event, &then);
-        assert_eq!(take(Event::Began), [Wish::Set(Setting::Pause)]);
-        let paused = [Wish::Play(vec![Prompt::of_product("agent-paused")])];
-        assert_eq!(take(Event::IsSet(Some("agent-paused"))), paused);
-        assert_eq!(take(Event::Played), [Wish::End("done".into())]);
-        assert_eq!(take(Event::IsSet(None)), [Wish::End("failed".into())]);
+        let take = |event| Setting::Pause.handle_event(&mut (), event, &then);
+        assert_eq!(take(Event::Started), [Action::ChangeSetting(Setting::Pause)]);
+        let paused = [Action::Play(vec![Prompt::built_in("agent-paused")])];
+        assert_eq!(take(Event::SettingChanged(Some("agent-paused"))), paused);
+        assert_eq!(take(Event::Played), [Action::End("done".into())]);
+        assert_eq!(take(Event::SettingChanged(None)), [Action::End("failed".into())]);
     }
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Wish};
+use super::{Action, Event, Kind};
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
@@ -23,22 +23,22 @@ pub struct Supervise(#[n(1)] pub String);
 
 /// How a supervisor takes part in a call, ordered from least to most intrusive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record)]
-pub enum Joins {
+pub enum MonitorMode {
     /// Neither party hears the supervisor.
     #[default]
     #[n(1)]
-    Listens,
+    Listen,
     /// Only the agent hears the supervisor.
     #[n(2)]
-    Whispers,
+    Whisper,
     /// Both parties hear the supervisor.
     #[n(3)]
-    Speaks,
+    Barge,
 }
 
 /// The call that a supervisor monitors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct Observed {
+pub struct MonitorTarget {
     #[n(1)]
     pub call: u128,
     /// The monitored agent's leg.
@@ -48,16 +48,16 @@ pub struct Observed {
 
 /// The replicated state of a `supervise` step. The monitored call learns of the supervisor through it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct Stand {
+pub struct StepState {
     /// `None` until the call has been found.
     #[n(1)]
-    pub observed: Option<Observed>,
+    pub target: Option<MonitorTarget>,
     #[n(2)]
-    pub joins: Joins,
+    pub mode: MonitorMode,
 }
 
 impl Kind for Supervise {
-    type Stand = Stand;
+    type StepState = StepState;
 
     const OUTCOMES: &'static str = "done";
 
@@ -65,32 +65,32 @@ impl Kind for Supervise {
         if self.0.is_empty() { Err("no extension is named".to_owned()) } else { Ok(()) }
     }
 
-    fn take(&self, stand: &mut Stand, event: Event, _: &Then) -> Vec<Wish> {
-        let over = || vec![Wish::End("done".to_owned())];
+    fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
+        let end = || vec![Action::End("done".to_owned())];
         match event {
-            Event::Began => vec![Wish::Observe(self.0.clone())],
-            Event::Observed(None) => vec![Wish::Play(vec![Prompt::of_product("no-call")])],
-            Event::Observed(Some(observed)) => {
-                stand.observed = Some(observed);
-                stand.join(stand.joins)
+            Event::Started => vec![Action::FindMonitorTarget(self.0.clone())],
+            Event::MonitorTarget(None) => vec![Action::Play(vec![Prompt::built_in("no-call")])],
+            Event::MonitorTarget(Some(target)) => {
+                state.target = Some(target);
+                state.join(state.mode)
             }
-            Event::Played | Event::Gone => over(),
-            Event::Digit('1') => stand.join(Joins::Listens),
-            Event::Digit('2') => stand.join(Joins::Whispers),
-            Event::Digit('3') => stand.join(Joins::Speaks),
+            Event::Played | Event::MonitoredCallEnded => end(),
+            Event::Digit('1') => state.join(MonitorMode::Listen),
+            Event::Digit('2') => state.join(MonitorMode::Whisper),
+            Event::Digit('3') => state.join(MonitorMode::Barge),
             Event::Digit('4') => {
-                stand.observed.map(|observed| Wish::TakeOver(observed.leg)).into_iter().collect()
+                state.target.map(|target| Action::ReplaceLeg(target.leg)).into_iter().collect()
             }
             _ => Vec::new(),
         }
     }
 }
 
-impl Stand {
-    fn join(&mut self, joins: Joins) -> Vec<Wish> {
-        let Some(Observed { call, .. }) = self.observed else { return Vec::new() };
-        self.joins = joins;
-        vec![Wish::Join { call, joins }, Wish::Note]
+impl StepState {
+    fn join(&mut self, mode: MonitorMode) -> Vec<Action> {
+        let Some(MonitorTarget { call, .. }) = self.target else { return Vec::new() };
+        self.mode = mode;
+        vec![Action::Monitor { call, mode }, Action::Checkpoint]
     }
 }
 
@@ -99,16 +99,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_supervisor_listens_first_and_goes_on_as_he_presses() {
-        let (then, mut stand) = (Then::new(), Stand::default());
-        let mut take = |event| Supervise("101".into()).take(&mut stand, event, &then);
-        assert_eq!(take(Event::Began), [Wish::Observe("101".into())]);
+    fn a_supervisor_starts_by_listening_and_changes_mode_by_dtmf() {
+        let (then, mut state) = (Then::new(), StepState::default());
+        let mut take = |event| Supervise("101".into()).handle_event(&mut state, event, &then);
+        assert_eq!(take(Event::Started), [Action::FindMonitorTarget("101".into())]);
         assert_eq!(take(Event::Digit('3')), [], "no call is monitored yet");
-        let join = |joins| [Wish::Join { call: 7, joins }, Wish::Note];
-        assert_eq!(take(Event::Observed(Some(Observed { call: 7, leg: 8 }))), join(Joins::Listens));
-        assert_eq!(take(Event::Digit('2')), join(Joins::Whispers));
-        assert_eq!(take(Event::Digit('3')), join(Joins::Speaks));
-        assert_eq!(take(Event::Digit('4')), [Wish::TakeOver(8)]);
-        assert_eq!(take(Event::Gone), [Wish::End("done".into())]);
+        let join = |mode| [Action::Monitor { call: 7, mode }, Action::Checkpoint];
+        assert_eq!(
+            take(Event::MonitorTarget(Some(MonitorTarget { call: 7, leg: 8 }))),
+            join(MonitorMode::Listen)
+        );
+        assert_eq!(take(Event::Digit('2')), join(MonitorMode::Whisper));
+        assert_eq!(take(Event::Digit('3')), join(MonitorMode::Barge));
+        assert_eq!(take(Event::Digit('4')), [Action::ReplaceLeg(8)]);
+        assert_eq!(take(Event::MonitoredCallEnded), [Action::End("done".into())]);
     }
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Dial, Event, Kind, Wish};
+use super::{Action, Dial, Event, Kind};
 use crate::graph::Then;
 
 /// Transfers the caller to a number: an extension, the number of another call flow, or a PSTN number. The call flow
@@ -30,7 +30,7 @@ pub struct Transfer {
 }
 
 impl Kind for Transfer {
-    type Stand = ();
+    type StepState = ();
 
     const OUTCOMES: &'static str = Dial::OUTCOMES;
 
@@ -38,20 +38,25 @@ impl Kind for Transfer {
         if is_number(&self.to) { Ok(()) } else { Err(format!("{:?} is no number to dial", self.to)) }
     }
 
-    fn instead_of(outcome: &str) -> Option<&'static str> {
-        super::dial::instead_of(outcome)
+    fn fallback_outcome(outcome: &str) -> Option<&'static str> {
+        super::dial::fallback_outcome(outcome)
     }
 
-    fn is_at_once(outcome: &str) -> bool {
+    fn is_immediate(outcome: &str) -> bool {
         outcome != "no_answer"
     }
 
-    fn take(&self, (): &mut (), event: Event, _: &Then) -> Vec<Wish> {
+    fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
-            Event::Began => {
-                vec![Wish::Dial { to: vec![self.to.clone()], ring: None, is_asked: false, is_heard: true }]
+            Event::Started => {
+                vec![Action::Dial {
+                    to: vec![self.to.clone()],
+                    ring: None,
+                    is_screened: false,
+                    plays_ringback: true,
+                }]
             }
-            Event::Unanswered(outcome) => vec![Wish::End(outcome.to_owned())],
+            Event::Unanswered(outcome) => vec![Action::End(outcome.to_owned())],
             _ => Vec::new(),
         }
     }
@@ -68,14 +73,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_leads_on_to_a_number() {
+    fn the_step_transfers_to_a_number() {
         let (to, then) = (Transfer { to: "+442079460000".into() }, Then::new());
         assert_eq!(to.check(&then), Ok(()));
-        let dial = Wish::Dial { to: vec![to.to.clone()], ring: None, is_asked: false, is_heard: true };
-        assert_eq!(to.take(&mut (), Event::Began, &then), [dial]);
-        assert_eq!(to.take(&mut (), Event::Unanswered("busy"), &then), [Wish::End("busy".into())]);
-        for odd in ["", "+", "sales", "101 102", "0".repeat(21).as_str()] {
-            assert!(Transfer { to: odd.into() }.check(&then).is_err(), "{odd}");
+        let dial =
+            Action::Dial { to: vec![to.to.clone()], ring: None, is_screened: false, plays_ringback: true };
+        assert_eq!(to.handle_event(&mut (), Event::Started, &then), [dial]);
+        assert_eq!(to.handle_event(&mut (), Event::Unanswered("busy"), &then), [Action::End("busy".into())]);
+        for invalid in ["", "+", "sales", "101 102", "0".repeat(21).as_str()] {
+            assert!(Transfer { to: invalid.into() }.check(&then).is_err(), "{invalid}");
         }
     }
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Event, Kind, Named, Wish};
+use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -36,7 +36,7 @@ pub struct Voicemail {
 
 /// The replicated state of a `voicemail` step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub enum Stand {
+pub enum StepState {
     #[default]
     #[n(1)]
     Greeting,
@@ -44,18 +44,18 @@ pub enum Stand {
     Recording,
     /// Announcing that the message is saved, or that the mailbox is full.
     #[n(3)]
-    Thanking,
+    Closing,
 }
 
 impl Default for Voicemail {
     fn default() -> Self {
-        let greeting = Prompt::of_product("leave-a-message");
+        let greeting = Prompt::built_in("leave-a-message");
         Voicemail { of: String::new(), greeting, longest: Span::seconds(300) }
     }
 }
 
 impl Kind for Voicemail {
-    type Stand = Stand;
+    type StepState = StepState;
 
     const OUTCOMES: &'static str = "done";
 
@@ -72,33 +72,41 @@ impl Kind for Voicemail {
         Err("`longest` is 5s to 1h".to_owned())
     }
 
-    fn names(&self) -> Vec<Named<'_>> {
-        vec![Named::Extension(&self.of), Named::Prompt(&self.greeting)]
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        vec![ResourceRef::Extension(&self.of), ResourceRef::Prompt(&self.greeting)]
     }
 
-    fn take(&self, stand: &mut Stand, event: Event, _: &Then) -> Vec<Wish> {
-        let beep = Prompt::of_product("beep");
-        match (*stand, event) {
-            (Stand::Greeting, Event::Began) => vec![Wish::Play(vec![self.greeting.clone(), beep])],
-            (Stand::Greeting, Event::Digit(_)) => vec![Wish::Play(vec![beep])],
-            (Stand::Greeting, Event::Played) => {
-                *stand = Stand::Recording;
-                vec![Wish::Record(self.of.clone()), Wish::Wake(self.longest), Wish::Note]
+    fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
+        let beep = Prompt::built_in("beep");
+        match (*state, event) {
+            (StepState::Greeting, Event::Started) => vec![Action::Play(vec![self.greeting.clone(), beep])],
+            (StepState::Greeting, Event::Digit(_)) => vec![Action::Play(vec![beep])],
+            (StepState::Greeting, Event::Played) => {
+                *state = StepState::Recording;
+                vec![Action::Record(self.of.clone()), Action::SetTimer(self.longest), Action::Checkpoint]
             }
             // After a takeover, append to the audio that is already stored.
-            (Stand::Recording, Event::Began) => {
-                vec![Wish::Record(self.of.clone()), Wish::Wake(self.longest)]
+            (StepState::Recording, Event::Started) => {
+                vec![Action::Record(self.of.clone()), Action::SetTimer(self.longest)]
             }
-            (Stand::Recording, Event::Digit(_) | Event::Woke) => {
-                *stand = Stand::Thanking;
-                vec![Wish::StopRecording, Wish::Play(vec![Prompt::of_product("message-saved")]), Wish::Note]
+            (StepState::Recording, Event::Digit(_) | Event::TimerExpired) => {
+                *state = StepState::Closing;
+                vec![
+                    Action::StopRecording,
+                    Action::Play(vec![Prompt::built_in("message-saved")]),
+                    Action::Checkpoint,
+                ]
             }
-            (Stand::Recording, Event::Full) => {
-                *stand = Stand::Thanking;
-                vec![Wish::StopRecording, Wish::Play(vec![Prompt::of_product("mailbox-full")]), Wish::Note]
+            (StepState::Recording, Event::MailboxFull) => {
+                *state = StepState::Closing;
+                vec![
+                    Action::StopRecording,
+                    Action::Play(vec![Prompt::built_in("mailbox-full")]),
+                    Action::Checkpoint,
+                ]
             }
-            (Stand::Thanking, Event::Began | Event::Played) => vec![Wish::End("done".to_owned())],
-            (Stand::Greeting | Stand::Recording | Stand::Thanking, _) => Vec::new(),
+            (StepState::Closing, Event::Started | Event::Played) => vec![Action::End("done".to_owned())],
+            (StepState::Greeting | StepState::Recording | StepState::Closing, _) => Vec::new(),
         }
     }
 }
@@ -106,38 +114,47 @@ impl Kind for Voicemail {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Event::{Began, Digit, Played, Woke};
+    use Event::{Digit, Played, Started, TimerExpired};
 
-    fn taken(stand: Stand, event: Event) -> (Stand, Vec<Wish>) {
+    fn after_event(state: StepState, event: Event) -> (StepState, Vec<Action>) {
         let voicemail = Voicemail { of: "101".into(), ..Voicemail::default() };
-        let mut stand = stand;
-        let wishes = voicemail.take(&mut stand, event, &Then::new());
-        (stand, wishes)
+        let mut state = state;
+        let actions = voicemail.handle_event(&mut state, event, &Then::new());
+        (state, actions)
     }
 
     #[test]
-    fn it_greets_records_and_thanks() {
-        let (beep, longest) = (Prompt::of_product("beep"), Wish::Wake(Span::seconds(300)));
-        let record = Wish::Record("101".into());
-        let greeting = Wish::Play(vec![Prompt::of_product("leave-a-message"), beep.clone()]);
-        assert_eq!(taken(Stand::Greeting, Began), (Stand::Greeting, vec![greeting]));
-        assert_eq!(taken(Stand::Greeting, Digit('5')), (Stand::Greeting, vec![Wish::Play(vec![beep])]));
-        let recording = vec![record.clone(), longest.clone(), Wish::Note];
-        assert_eq!(taken(Stand::Greeting, Played), (Stand::Recording, recording));
-        let saved = Wish::Play(vec![Prompt::of_product("message-saved")]);
-        for event in [Digit('#'), Woke] {
-            let thanks = vec![Wish::StopRecording, saved.clone(), Wish::Note];
-            assert_eq!(taken(Stand::Recording, event), (Stand::Thanking, thanks));
+    fn the_step_greets_records_and_confirms() {
+        let (beep, longest) = (Prompt::built_in("beep"), Action::SetTimer(Span::seconds(300)));
+        let record = Action::Record("101".into());
+        let greeting = Action::Play(vec![Prompt::built_in("leave-a-message"), beep.clone()]);
+        assert_eq!(after_event(StepState::Greeting, Started), (StepState::Greeting, vec![greeting]));
+        assert_eq!(
+            after_event(StepState::Greeting, Digit('5')),
+            (StepState::Greeting, vec![Action::Play(vec![beep])])
+        );
+        let recording = vec![record.clone(), longest.clone(), Action::Checkpoint];
+        assert_eq!(after_event(StepState::Greeting, Played), (StepState::Recording, recording));
+        let saved = Action::Play(vec![Prompt::built_in("message-saved")]);
+        for event in [Digit('#'), TimerExpired] {
+            let thanks = vec![Action::StopRecording, saved.clone(), Action::Checkpoint];
+            assert_eq!(after_event(StepState::Recording, event), (StepState::Closing, thanks));
         }
-        let full =
-            vec![Wish::StopRecording, Wish::Play(vec![Prompt::of_product("mailbox-full")]), Wish::Note];
-        assert_eq!(taken(Stand::Recording, Event::Full), (Stand::Thanking, full));
-        assert_eq!(taken(Stand::Thanking, Played), (Stand::Thanking, vec![Wish::End("done".into())]));
-        assert_eq!(taken(Stand::Recording, Began), (Stand::Recording, vec![record, longest]));
+        let full = vec![
+            Action::StopRecording,
+            Action::Play(vec![Prompt::built_in("mailbox-full")]),
+            Action::Checkpoint,
+        ];
+        assert_eq!(after_event(StepState::Recording, Event::MailboxFull), (StepState::Closing, full));
+        assert_eq!(
+            after_event(StepState::Closing, Played),
+            (StepState::Closing, vec![Action::End("done".into())])
+        );
+        assert_eq!(after_event(StepState::Recording, Started), (StepState::Recording, vec![record, longest]));
     }
 
     #[test]
-    fn odd_settings_are_refused() {
+    fn invalid_settings_are_rejected() {
         let voicemail = Voicemail { of: "101".into(), ..Voicemail::default() };
         let then = Then::new();
         assert_eq!(voicemail.check(&then), Ok(()));

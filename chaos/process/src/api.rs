@@ -16,7 +16,7 @@ pub(crate) struct Api {
 
 /// An HTTP request.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Order<'a> {
+pub(crate) struct ApiRequest<'a> {
     /// The HTTP method.
     pub(crate) method: &'a str,
     /// The path, including the query string.
@@ -24,15 +24,15 @@ pub(crate) struct Order<'a> {
     /// A JSON body, or empty.
     pub(crate) body: &'a str,
     /// The Idempotency-Key, or empty.
-    pub(crate) key: &'a str,
+    pub(crate) idempotency_key: &'a str,
 }
 
-const CONNECT: Duration = Duration::from_millis(500);
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 
 impl Api {
     /// Sends a GET and returns the status and body.
-    pub(crate) fn get(&self, path: &str, wait: Duration) -> io::Result<(u16, String)> {
-        self.order(Order { method: "GET", path, body: "", key: "" }, wait)
+    pub(crate) fn get(&self, path: &str, timeout: Duration) -> io::Result<(u16, String)> {
+        self.request(ApiRequest { method: "GET", path, body: "", idempotency_key: "" }, timeout)
     }
 
     /// Fetches one JSON value. Returns `None` on any failure.
@@ -56,9 +56,9 @@ impl Api {
     }
 
     /// Sends a request and returns the status and body.
-    pub(crate) fn order(&self, order: Order<'_>, wait: Duration) -> io::Result<(u16, String)> {
-        let mut stream = self.begin(order)?;
-        stream.set_read_timeout(Some(wait))?;
+    pub(crate) fn request(&self, request: ApiRequest<'_>, timeout: Duration) -> io::Result<(u16, String)> {
+        let mut stream = self.send(request)?;
+        stream.set_read_timeout(Some(timeout))?;
         let mut text = String::new();
         stream.read_to_string(&mut text)?;
         let (head, body) = text.split_once("\r\n\r\n").ok_or(io::ErrorKind::UnexpectedEof)?;
@@ -68,9 +68,9 @@ impl Api {
 
     /// Sends a request and returns the connection for the caller to read. It uses HTTP/1.0, so the response body is not
     /// chunked and ends when the connection closes.
-    pub(crate) fn begin(&self, order: Order<'_>) -> io::Result<TcpStream> {
-        let mut stream = TcpStream::connect_timeout(&self.address.into(), CONNECT)?;
-        let Order { method, path, body, key } = order;
+    pub(crate) fn send(&self, request: ApiRequest<'_>) -> io::Result<TcpStream> {
+        let mut stream = TcpStream::connect_timeout(&self.address.into(), CONNECT_TIMEOUT)?;
+        let ApiRequest { method, path, body, idempotency_key } = request;
         let mut head = format!(
             "{method} {path} HTTP/1.0\r\nHost: {}\r\nAuthorization: Bearer {}\r\n",
             self.address, self.token
@@ -78,8 +78,8 @@ impl Api {
         if !body.is_empty() {
             head += &format!("Content-Type: application/json\r\nContent-Length: {}\r\n", body.len());
         }
-        if !key.is_empty() {
-            head += &format!("Idempotency-Key: {key}\r\n");
+        if !idempotency_key.is_empty() {
+            head += &format!("Idempotency-Key: {idempotency_key}\r\n");
         }
         stream.write_all(format!("{head}\r\n{body}").as_bytes())?;
         Ok(stream)

@@ -2,10 +2,10 @@
 //! node before and after, its audio gap, how it ended, and its CDR. Everything except the CDR is observed at the
 //! phones.
 
-use crate::history::{History, PhonesSeen};
-use crate::network::Place;
-use crate::run::{self, Ran, tidy};
-use crate::say;
+use crate::history::{History, PhoneGroup};
+use crate::network::NetworkMode;
+use crate::print_line;
+use crate::run::{self, RunResult, remove_data};
 use crate::script::Script;
 use serde_json::Value;
 use std::path::Path;
@@ -17,27 +17,27 @@ const SCRIPT: &str = include_str!("demo_kill/script.yaml");
 pub(crate) fn run(program: &Path, dir: &Path) -> anyhow::Result<bool> {
     let script =
         Script::parse("demo-kill", SCRIPT, 1).map_err(|(line, why)| anyhow::anyhow!("line {line}: {why}"))?;
-    say(
+    print_line(
         "Starting three nodes and ten calls on n1, then killing n1 with SIGKILL. This takes about 30 seconds.",
     );
-    let ran = run::run(&script, 1, &Place::Loopback, program, dir);
-    account(&ran).iter().for_each(|line| say(line));
-    if ran.is_good() {
-        tidy(dir);
+    let result = run::run(&script, 1, &NetworkMode::Loopback, program, dir);
+    summary(&result).iter().for_each(|line| print_line(line));
+    if result.passed() {
+        remove_data(dir);
     }
-    Ok(ran.is_good())
+    Ok(result.passed())
 }
 
-fn account(ran: &Ran) -> Vec<String> {
-    let history = &ran.history;
+fn summary(result: &RunResult) -> Vec<String> {
+    let history = &result.history;
     let mut lines: Vec<String> =
-        history.troubles.iter().map(|trouble| format!("Run error: {trouble}")).collect();
+        history.run_errors.iter().map(|trouble| format!("Run error: {trouble}")).collect();
     if let Some(fault) = history.faults.first() {
-        let down = history.down(0).first().map(|(from, _)| history.time(*from));
+        let down = history.down_intervals(0).first().map(|(from, _)| history.format_time(*from));
         let down = down.unwrap_or_else(|| "no point".to_owned());
         lines.push(format!(
             "n1 was killed at {} and declared down by the other nodes at {down}.",
-            history.time(fault.from_ms)
+            history.format_time(fault.from_ms)
         ));
     }
     lines.push(String::new());
@@ -45,23 +45,23 @@ fn account(ran: &Ran) -> Vec<String> {
         "{:<22} {:<14} {:>17} {:>17}  {:<22} {}",
         "call", "node", "caller heard", "callee heard", "how it ended", "CDR"
     ));
-    for phones in history.standing() {
-        lines.extend(phones.seen.calls.iter().map(|call| told(history, phones, call)));
+    for phones in history.long_call_groups() {
+        lines.extend(phones.observed.calls.iter().map(|call| describe(history, phones, call)));
     }
     lines.push(String::new());
-    for (invariant, judgement) in &ran.verdicts {
-        let (verdict, figures) = match (judgement.holds(), judgement.is_of_something()) {
-            (false, _) => ("NO", judgement.figures.as_str()),
-            (true, true) => ("yes", judgement.figures.as_str()),
+    for (invariant, judgement) in &result.results {
+        let (verdict, figures) = match (judgement.holds(), judgement.is_conclusive()) {
+            (false, _) => ("NO", judgement.stats.as_str()),
+            (true, true) => ("yes", judgement.stats.as_str()),
             (true, false) => ("-", "nothing to check"),
         };
-        lines.push(format!("{verdict:<4}{} ({figures})", invariant.says));
-        lines.extend(judgement.broken.iter().map(|what| format!("      {what}")));
+        lines.push(format!("{verdict:<4}{} ({figures})", invariant.summary));
+        lines.extend(judgement.violations.iter().map(|what| format!("      {what}")));
     }
     lines
 }
 
-fn told(history: &History, phones: &PhonesSeen, call: &Call) -> String {
+fn describe(history: &History, phones: &PhoneGroup, call: &Call) -> String {
     let who = format!("{} to {} ({})", call.from, call.to, phones.tenant);
     let nodes = nodes(history, phones, call);
     let gap = |caller: bool| {
@@ -70,7 +70,7 @@ fn told(history: &History, phones: &PhonesSeen, call: &Call) -> String {
     };
     let end = match (&call.failure, call.ended_ms) {
         (Some(failure), _) => failure.clone(),
-        (None, Some(at)) => format!("hung up at {}", history.time(call.hung_up_ms.unwrap_or(at))),
+        (None, Some(at)) => format!("hung up at {}", history.format_time(call.hung_up_ms.unwrap_or(at))),
         (None, None) => "did not end".to_owned(),
     };
     format!(
@@ -82,8 +82,8 @@ fn told(history: &History, phones: &PhonesSeen, call: &Call) -> String {
 }
 
 /// The call's successive owners, derived from the media addresses in the SDP.
-fn nodes(history: &History, phones: &PhonesSeen, call: &Call) -> String {
-    let of_call = phones.seen.heard.iter().filter(|heard| {
+fn nodes(history: &History, phones: &PhoneGroup, call: &Call) -> String {
+    let of_call = phones.observed.received.iter().filter(|heard| {
         heard.is_of(call) && (heard.kind == Kind::Request || heard.kind == Kind::Response(200))
     });
     let mut names: Vec<String> =
@@ -92,13 +92,13 @@ fn nodes(history: &History, phones: &PhonesSeen, call: &Call) -> String {
     names.join(" then ")
 }
 
-fn cdr(history: &History, phones: &PhonesSeen, call: &Call) -> String {
+fn cdr(history: &History, phones: &PhoneGroup, call: &Call) -> String {
     let text = |cdr: &Value, key: &str| match cdr.get(key) {
         Some(Value::String(text)) => text.clone(),
         Some(other) => other.to_string(),
         None => String::new(),
     };
-    let all = history.end.first().map(|node| node.cdrs.as_slice()).unwrap_or_default();
+    let all = history.final_states.first().map(|node| node.cdrs.as_slice()).unwrap_or_default();
     let own: Vec<&Value> = all
         .iter()
         .filter(|cdr| {
@@ -127,22 +127,22 @@ mod tests {
     use crate::invariants::fixture;
 
     #[test]
-    fn the_script_is_sound() {
+    fn the_demo_script_is_valid() {
         let script = Script::parse("demo-kill", SCRIPT, 1).unwrap();
-        assert_eq!(script.standing(), 10);
+        assert_eq!(script.long_call_count(), 10);
     }
 
     #[test]
-    fn of_a_run_without_calls_nothing_is_said_to_hold() {
+    fn a_run_without_calls_reports_no_invariant_as_holding() {
         let script = Script::parse("demo-kill", SCRIPT, 1).unwrap();
-        let told = |history: History| {
-            let verdicts = script.invariants().into_iter().map(|one| (one, (one.judge)(&history))).collect();
+        let describe = |history: History| {
+            let results = script.invariants().into_iter().map(|one| (one, (one.check)(&history))).collect();
             let took = std::time::Duration::ZERO;
-            account(&Ran { name: script.name.clone(), seed: 1, took, history, verdicts })
+            summary(&RunResult { name: script.name.clone(), seed: 1, took, history, results })
         };
         let holding = |lines: Vec<String>| lines.iter().filter(|line| line.starts_with("yes")).count();
-        assert_eq!(holding(told(fixture::history())), 4);
-        let without = told(History::default());
+        assert_eq!(holding(describe(fixture::history())), 4);
+        let without = describe(History::default());
         assert_eq!(
             without.iter().filter(|line| line.ends_with("(nothing to check)")).count(),
             4,
@@ -152,11 +152,14 @@ mod tests {
     }
 
     #[test]
-    fn of_a_call_that_moved_both_nodes_and_the_silence_are_told() {
+    fn the_row_of_a_moved_call_shows_both_nodes_and_the_audio_gap() {
         let history = fixture::history();
         let phones = &history.phones[0];
-        let told = told(&history, phones, &phones.seen.calls[0]);
-        assert!(told.contains("n1 then n2") && told.contains("nothing for 700 ms"), "{told}");
-        assert!(told.contains("hung up at 10.000 s") && told.contains("answered, 10 s"), "{told}");
+        let describe = describe(&history, phones, &phones.observed.calls[0]);
+        assert!(describe.contains("n1 then n2") && describe.contains("nothing for 700 ms"), "{describe}");
+        assert!(
+            describe.contains("hung up at 10.000 s") && describe.contains("answered, 10 s"),
+            "{describe}"
+        );
     }
 }

@@ -3,8 +3,8 @@
 
 mod directory;
 
-use crate::api::Order;
-use crate::history::FaultSeen;
+use crate::api::ApiRequest;
+use crate::history::FaultRecord;
 use crate::script::{Direction, Fault, Site, Step, Target};
 use crate::world::{World, signal};
 use anyhow::Context;
@@ -20,13 +20,13 @@ pub(crate) enum Undo {
     /// Send SIGCONT to these processes.
     Continue(Vec<u32>),
     /// Bring the node's network link back up.
-    Plug(usize),
+    LinkUp(usize),
     /// Remove all partitions and link faults between nodes.
     Heal,
     /// Clear the node's disk fault.
     DiskOk(usize),
     /// Reset the node's clock.
-    ClockRight(usize),
+    ResetClock(usize),
     /// Undrain the node.
     Undrain(usize),
     /// Replace the node with a new one.
@@ -36,27 +36,27 @@ pub(crate) enum Undo {
 }
 
 /// A fault in progress.
-pub(crate) struct Begun {
+pub(crate) struct ActiveFault {
     /// The history entry. Its end time is not set yet.
-    pub(crate) seen: FaultSeen,
+    pub(crate) record: FaultRecord,
     /// How to undo the fault.
     pub(crate) undo: Undo,
 }
 
 /// How long a killed process may take to exit.
-const GONE: Duration = Duration::from_secs(10);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Prepares faults that need setup before the workload starts.
 pub(crate) fn prepare(world: &World, steps: &[Step]) -> anyhow::Result<()> {
     for step in steps.iter().filter(|step| step.fault == Fault::RestoredDirectory) {
         let node = resolve(world, step.node.unwrap_or(Target::N1))?;
-        directory::keep(world, node)?;
+        directory::back_up(world, node)?;
     }
     Ok(())
 }
 
 /// Injects a fault at `at_ms`.
-pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Begun> {
+pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<ActiveFault> {
     let nodes = match (step.node, step.site) {
         (Some(target), _) => vec![resolve(world, target)?],
         (None, Some(Site::East)) => vec![0, 1],
@@ -65,10 +65,10 @@ pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Be
     };
     let node = nodes.first().copied().unwrap_or(0);
     let undo = match step.fault {
-        Fault::KillWorker => killed(world, node, world.worker(node))?,
-        Fault::KillGuard => killed(world, node, world.guard(node))?,
+        Fault::KillWorker => kill(world, node, world.worker(node))?,
+        Fault::KillGuard => kill(world, node, world.watchdog(node))?,
         Fault::Stop => {
-            signal(world.guard(node).context("the node is not running")?, Signal::TERM)?;
+            signal(world.watchdog(node).context("the node is not running")?, Signal::TERM)?;
             Undo::Start(node)
         }
         Fault::Drain => {
@@ -82,56 +82,56 @@ pub(crate) fn begin(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<Be
         }
         Fault::Freeze => {
             let pids =
-                [world.guard(node), world.worker(node)].map(|pid| pid.context("the node is not running"));
+                [world.watchdog(node), world.worker(node)].map(|pid| pid.context("the node is not running"));
             let pids = pids.into_iter().collect::<anyhow::Result<Vec<u32>>>()?;
             pids.iter().try_for_each(|pid| signal(*pid, Signal::STOP))?;
             Undo::Continue(pids)
         }
         Fault::Cable => {
-            world.place().plug(node, false)?;
-            Undo::Plug(node)
+            world.network_mode().set_link(node, false)?;
+            Undo::LinkUp(node)
         }
-        Fault::Partition => cut(world, &nodes, None)?,
-        Fault::OneWay => cut(world, &nodes, step.direction)?,
-        Fault::Link => link(world, node, step)?,
+        Fault::Partition => partition(world, &nodes, None)?,
+        Fault::OneWay => partition(world, &nodes, step.direction)?,
+        Fault::Link => degrade_links(world, node, step)?,
         Fault::DiskFull => {
-            world.order(node, "disk full")?;
+            world.inject_fault(node, "disk full")?;
             Undo::DiskOk(node)
         }
         Fault::SlowDisk => {
-            world.order(node, &format!("disk slow {}", step.delay_ms.unwrap_or(0)))?;
+            world.inject_fault(node, &format!("disk slow {}", step.delay_ms.unwrap_or(0)))?;
             Undo::DiskOk(node)
         }
         Fault::TornTail => {
             let pid = world.worker(node).context("the node is not running")?;
-            world.order(node, "power 7")?;
-            await_gone(pid)?;
+            world.inject_fault(node, "power 7")?;
+            await_exit(pid)?;
             Undo::Start(node)
         }
         Fault::WipedDirectory => {
-            killed(world, node, world.worker(node))?;
+            kill(world, node, world.worker(node))?;
             std::fs::remove_dir_all(world.data(node))?;
             // The start must fail: the node has lost its identity, and starting does not create one.
             world.start(node)?;
             Undo::Replace(node)
         }
         Fault::RestoredDirectory => {
-            killed(world, node, world.worker(node))?;
-            directory::put_back(world, node)?;
+            kill(world, node, world.worker(node))?;
+            directory::restore(world, node)?;
             // The other nodes know a newer state of this node, so it must exit.
             world.start(node)?;
             Undo::Replace(node)
         }
         Fault::ClockJump => {
-            world.order(node, &format!("clock {}", step.by_s.unwrap_or(0) * 1_000))?;
-            Undo::ClockRight(node)
+            world.inject_fault(node, &format!("clock {}", step.by_s.unwrap_or(0) * 1_000))?;
+            Undo::ResetClock(node)
         }
         Fault::Overload | Fault::Strangers | Fault::Random => Undo::Nothing,
     };
-    let is_deadly = matches!(undo, Undo::Start(_) | Undo::Replace(_));
-    let what = named(step, &nodes);
-    let seen = FaultSeen { what, nodes, from_ms: at_ms, until_ms: u64::MAX, is_deadly };
-    Ok(Begun { seen, undo })
+    let kills_process = matches!(undo, Undo::Start(_) | Undo::Replace(_));
+    let label = step_label(step, &nodes);
+    let record = FaultRecord { label, nodes, from_ms: at_ms, until_ms: u64::MAX, kills_process };
+    Ok(ActiveFault { record, undo })
 }
 
 /// Undoes a fault.
@@ -140,23 +140,23 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
         Undo::Start(node) => world.start(node),
         // The processes may have exited in the meantime.
         Undo::Continue(ref pids) => pids.iter().try_for_each(|pid| signal(*pid, Signal::CONT)).or(Ok(())),
-        Undo::Plug(node) => world.place().plug(node, true),
+        Undo::LinkUp(node) => world.network_mode().set_link(node, true),
         Undo::Heal => {
             // A node's packet filter rules outlive its process.
             for node in 0..3 {
-                world.place().heal(node)?;
+                world.network_mode().heal(node)?;
                 if world.worker(node).is_some() {
-                    world.order(node, "heal")?;
+                    world.inject_fault(node, "heal")?;
                 }
             }
             Ok(())
         }
         Undo::DiskOk(node) => match world.worker(node) {
-            Some(_) => world.order(node, "disk ok"),
+            Some(_) => world.inject_fault(node, "disk ok"),
             // A node exits if its disk fails for too long. Restart it as its supervisor would.
             None => world.start(node),
         },
-        Undo::ClockRight(node) => world.order(node, "clock 0"),
+        Undo::ResetClock(node) => world.inject_fault(node, "clock 0"),
         Undo::Undrain(node) => drain(world, node, "undrain"),
         Undo::Replace(node) => {
             anyhow::ensure!(
@@ -173,21 +173,21 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
 /// Drains or undrains a node.
 fn drain(world: &World, node: usize, what: &str) -> anyhow::Result<()> {
     let path = format!("/v1/cluster/nodes/{}/{what}", world.name(node));
-    let order = Order { method: "POST", path: &path, body: "", key: "" };
-    let (status, told) = world.api(node).order(order, GONE)?;
+    let order = ApiRequest { method: "POST", path: &path, body: "", idempotency_key: "" };
+    let (status, told) = world.api(node).request(order, EXIT_TIMEOUT)?;
     anyhow::ensure!(status < 300, "{what}: {status} {told}");
     Ok(())
 }
 
-fn killed(world: &World, node: usize, pid: Option<u32>) -> anyhow::Result<Undo> {
+fn kill(world: &World, node: usize, pid: Option<u32>) -> anyhow::Result<Undo> {
     let worker = world.worker(node).context("the node is not running")?;
     signal(pid.context("the node is not running")?, Signal::KILL)?;
-    await_gone(worker)?;
+    await_exit(worker)?;
     Ok(Undo::Start(node))
 }
 
-fn await_gone(pid: u32) -> anyhow::Result<()> {
-    let deadline = Instant::now() + GONE;
+fn await_exit(pid: u32) -> anyhow::Result<()> {
+    let deadline = Instant::now() + EXIT_TIMEOUT;
     while crate::world::is_alive(pid) {
         anyhow::ensure!(Instant::now() < deadline, "process {pid} did not exit");
         std::thread::sleep(Duration::from_millis(5));
@@ -196,21 +196,21 @@ fn await_gone(pid: u32) -> anyhow::Result<()> {
 }
 
 /// Partitions `nodes` from all other nodes, at both ends of each link.
-fn cut(world: &World, nodes: &[usize], direction: Option<Direction>) -> anyhow::Result<Undo> {
+fn partition(world: &World, nodes: &[usize], direction: Option<Direction>) -> anyhow::Result<Undo> {
     let others = || (0..3).filter(|other| !nodes.contains(other));
     for (node, other) in nodes.iter().flat_map(|node| others().map(move |other| (*node, other))) {
-        cut_at(world, node, other, direction)?;
+        block_peer(world, node, other, direction)?;
         let opposite = direction.map(|direction| match direction {
             Direction::In => Direction::Out,
             Direction::Out => Direction::In,
         });
-        cut_at(world, other, node, opposite)?;
+        block_peer(world, other, node, opposite)?;
     }
     Ok(Undo::Heal)
 }
 
-fn cut_at(world: &World, node: usize, far: usize, direction: Option<Direction>) -> anyhow::Result<()> {
-    if world.place().cut(node, far, direction)? || world.worker(node).is_none() {
+fn block_peer(world: &World, node: usize, peer: usize, direction: Option<Direction>) -> anyhow::Result<()> {
+    if world.network_mode().block_peer(node, peer, direction)? || world.worker(node).is_none() {
         return Ok(());
     }
     let order = match direction {
@@ -218,17 +218,17 @@ fn cut_at(world: &World, node: usize, far: usize, direction: Option<Direction>) 
         Some(Direction::In) => "cut-in",
         Some(Direction::Out) => "cut-out",
     };
-    world.order(node, &format!("{order} {}", world.name(far)))
+    world.inject_fault(node, &format!("{order} {}", world.name(peer)))
 }
 
 /// Degrades a node's links in both directions. Each end delays what it receives.
-fn link(world: &World, node: usize, step: &Step) -> anyhow::Result<Undo> {
+fn degrade_links(world: &World, node: usize, step: &Step) -> anyhow::Result<Undo> {
     let faults = [("delay", step.delay_ms), ("loss", step.loss_percent), ("rate", step.rate_kbit)];
     for (fault, size) in faults.into_iter().filter_map(|(fault, size)| Some((fault, size?))) {
         for other in (0..3).filter(|other| *other != node) {
-            for (at, far) in [(node, other), (other, node)] {
+            for (at, peer) in [(node, other), (other, node)] {
                 if world.worker(at).is_some() {
-                    world.order(at, &format!("{fault} {} {size}", world.name(far)))?;
+                    world.inject_fault(at, &format!("{fault} {} {size}", world.name(peer)))?;
                 }
             }
         }
@@ -267,7 +267,7 @@ fn owner(world: &World, status: &Value) -> Option<usize> {
 }
 
 /// The label of a step in the report.
-fn named(step: &Step, nodes: &[usize]) -> String {
+fn step_label(step: &Step, nodes: &[usize]) -> String {
     let fault = format!("{:?}", step.fault);
     let mut words = String::new();
     for letter in fault.chars() {
@@ -303,7 +303,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_step_is_named_for_the_reader() {
+    fn a_step_label_names_the_fault_node_and_parameters() {
         let step = Step {
             at_s: 1.0,
             fault: Fault::ClockJump,
@@ -318,6 +318,6 @@ mod tests {
             per_second: None,
             faults: None,
         };
-        assert_eq!(named(&step, &[1]), "clock-jump n2 -60 s");
+        assert_eq!(step_label(&step, &[1]), "clock-jump n2 -60 s");
     }
 }

@@ -1,11 +1,11 @@
 //! Everything that a run observed externally: SIP and RTP at the phones, API responses, each node's cluster status, and
 //! the final state. Invariants check only this history. Times are milliseconds on the runner's clock.
 
-use crate::script::{Bounds, By};
+use crate::script::{Bounds, RouteBy};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use tandem_phones::monitor::{Call, Seen, Silence};
+use tandem_phones::monitor::{Call, Observations, Silence};
 
 /// The observations of one run.
 #[derive(Debug, Clone, Default)]
@@ -19,33 +19,33 @@ pub(crate) struct History {
     /// The addresses of nodes 0 to 2.
     pub(crate) hosts: Vec<Ipv4Addr>,
     /// The faults that were injected.
-    pub(crate) faults: Vec<FaultSeen>,
-    pub(crate) phones: Vec<PhonesSeen>,
+    pub(crate) faults: Vec<FaultRecord>,
+    pub(crate) phones: Vec<PhoneGroup>,
     /// All registration attempts.
     pub(crate) registrations: Vec<Registration>,
     /// All API writes.
     pub(crate) writes: Vec<Write>,
     /// All top-ups and reads of the shop's balance.
-    pub(crate) bookings: Vec<Booking>,
+    pub(crate) balance_ops: Vec<BalanceOp>,
     /// The cluster status as polled from each node.
-    pub(crate) views: Vec<View>,
+    pub(crate) views: Vec<ClusterView>,
     /// Events from all event streams, deduplicated.
-    pub(crate) events: Vec<EventSeen>,
+    pub(crate) events: Vec<ObservedEvent>,
     /// Each node's memory use before the first fault.
     pub(crate) memory_before_kb: Vec<u64>,
     /// Each node's state at the end, when all nodes were up and idle.
-    pub(crate) end: Vec<NodeEnd>,
+    pub(crate) final_states: Vec<FinalNodeState>,
     /// The result of `cluster hash` at the end. `Err` holds its error output.
     pub(crate) hash: Option<Result<String, String>>,
     /// Errors of the run itself. Any such error fails the run.
-    pub(crate) troubles: Vec<String>,
+    pub(crate) run_errors: Vec<String>,
 }
 
 /// One injected fault.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct FaultSeen {
+pub(crate) struct FaultRecord {
     /// The label for the report.
-    pub(crate) what: String,
+    pub(crate) label: String,
     /// The affected nodes.
     pub(crate) nodes: Vec<usize>,
     /// When the fault was injected.
@@ -53,24 +53,24 @@ pub(crate) struct FaultSeen {
     /// When the fault was undone.
     pub(crate) until_ms: u64,
     /// The fault ended the node's process.
-    pub(crate) is_deadly: bool,
+    pub(crate) kills_process: bool,
 }
 
 /// One group of test phones and their observations.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct PhonesSeen {
+pub(crate) struct PhoneGroup {
     /// The label for the report.
-    pub(crate) what: String,
+    pub(crate) label: String,
     /// The phones' tenant.
     pub(crate) tenant: String,
     /// The group's calls last for the whole workload.
-    pub(crate) are_standing: bool,
+    pub(crate) has_long_calls: bool,
     /// How callers reach callees.
-    pub(crate) by: By,
+    pub(crate) by: RouteBy,
     /// The calls must be recorded.
     pub(crate) are_recorded: bool,
     /// The phones' observations.
-    pub(crate) seen: Seen,
+    pub(crate) observed: Observations,
 }
 
 /// One registration attempt.
@@ -94,23 +94,23 @@ pub(crate) struct Write {
     /// When a node acknowledged the write.
     pub(crate) acknowledged_ms: Option<u64>,
     /// The response when the request was sent again after the acknowledgement.
-    pub(crate) again: Option<Again>,
+    pub(crate) retry_response: Option<WriteResponse>,
 }
 
 /// A top-up or a linearizable read of the shop's balance.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Booking {
+pub(crate) struct BalanceOp {
     /// When the request was first sent.
-    pub(crate) asked_ms: u64,
+    pub(crate) requested_ms: u64,
     /// The top-up's unique reason. Empty for a read.
     pub(crate) reason: String,
     /// The response time and the balance in millionths. `None`: the outcome is unknown.
-    pub(crate) told: Option<(u64, i64)>,
+    pub(crate) response: Option<(u64, i64)>,
 }
 
 /// The response to a request with an idempotency key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Again {
+pub(crate) enum WriteResponse {
     /// An earlier request with this key was already applied.
     Replayed,
     /// Any other response, by status code.
@@ -119,11 +119,11 @@ pub(crate) enum Again {
 
 /// The cluster status according to one node.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct View {
+pub(crate) struct ClusterView {
     /// When the status was polled.
     pub(crate) at_ms: u64,
     /// The node that was polled.
-    pub(crate) asked: usize,
+    pub(crate) polled_node: usize,
     /// The Raft leader.
     pub(crate) leader: Option<String>,
     /// The highest Raft term.
@@ -134,7 +134,7 @@ pub(crate) struct View {
 
 /// An event from an event stream.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct EventSeen {
+pub(crate) struct ObservedEvent {
     /// When the event was first received.
     pub(crate) at_ms: u64,
     /// The event type, such as `call.moved`.
@@ -145,7 +145,7 @@ pub(crate) struct EventSeen {
 
 /// A node's state at the end of the run.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct NodeEnd {
+pub(crate) struct FinalNodeState {
     /// The node's name.
     pub(crate) name: String,
     /// Extension and Contact of each registration.
@@ -172,15 +172,15 @@ pub(crate) struct NodeEnd {
 
 impl History {
     /// The phone groups with long calls.
-    pub(crate) fn standing(&self) -> impl Iterator<Item = &PhonesSeen> {
-        self.phones.iter().filter(|phones| phones.are_standing)
+    pub(crate) fn long_call_groups(&self) -> impl Iterator<Item = &PhoneGroup> {
+        self.phones.iter().filter(|phones| phones.has_long_calls)
     }
 
     /// All calls, with their tenant.
     pub(crate) fn calls(&self) -> impl Iterator<Item = (&str, &Call)> {
         self.phones
             .iter()
-            .flat_map(|phones| phones.seen.calls.iter().map(|call| (phones.tenant.as_str(), call)))
+            .flat_map(|phones| phones.observed.calls.iter().map(|call| (phones.tenant.as_str(), call)))
     }
 
     /// The index of the node with this address.
@@ -189,7 +189,7 @@ impl History {
     }
 
     /// The intervals between a node's `node.down` and `node.up` events. An open interval ends at `u64::MAX`.
-    pub(crate) fn down(&self, index: usize) -> Vec<(u64, u64)> {
+    pub(crate) fn down_intervals(&self, index: usize) -> Vec<(u64, u64)> {
         let mut spans = Vec::new();
         let mut since = None;
         for event in self.events.iter().filter(|event| event.is_of_node(index)) {
@@ -204,9 +204,9 @@ impl History {
     }
 
     /// A phone's longest audio gap between the start of the workload and its hangup.
-    pub(crate) fn longest_silence(&self, phones: &PhonesSeen, call: &Call, caller: bool) -> Option<Silence> {
+    pub(crate) fn longest_silence(&self, phones: &PhoneGroup, call: &Call, caller: bool) -> Option<Silence> {
         let end = call.hung_up_ms.unwrap_or(u64::MAX);
-        let silences = phones.seen.silences.iter().filter(|silence| {
+        let silences = phones.observed.silences.iter().filter(|silence| {
             silence.pair == call.pair
                 && silence.caller == caller
                 && silence.until_ms >= self.from_ms
@@ -216,7 +216,7 @@ impl History {
     }
 
     /// Lists the observers that recorded nothing. Invariants that depend on them would hold vacuously.
-    pub(crate) fn unseen(&self) -> Vec<String> {
+    pub(crate) fn missing_observations(&self) -> Vec<String> {
         let seen = [
             (self.views.is_empty(), "no node ever returned a cluster status"),
             (self.events.is_empty(), "no event was ever received"),
@@ -225,14 +225,14 @@ impl History {
     }
 
     /// Formats a time as seconds after all long calls were up.
-    pub(crate) fn time(&self, ms: u64) -> String {
+    pub(crate) fn format_time(&self, ms: u64) -> String {
         let from = i64::try_from(self.from_ms).unwrap_or(0);
         let at = i64::try_from(ms).unwrap_or(i64::MAX).saturating_sub(from);
         format!("{}{}.{:03} s", if at < 0 { "-" } else { "" }, at.abs() / 1000, at.abs() % 1000)
     }
 }
 
-impl EventSeen {
+impl ObservedEvent {
     fn is_of_node(&self, index: usize) -> bool {
         self.body.get("node").and_then(Value::as_str).and_then(node_of) == Some(index)
     }
@@ -249,17 +249,17 @@ mod tests {
     use crate::invariants::fixture;
 
     #[test]
-    fn a_run_in_which_nobody_saw_the_cluster_or_its_events_is_in_trouble() {
+    fn a_run_without_cluster_views_or_events_reports_missing_observations() {
         let mut history = fixture::history();
-        assert_eq!(history.unseen(), [""; 0]);
+        assert_eq!(history.missing_observations(), [""; 0]);
         history.views.clear();
-        assert_eq!(history.unseen(), ["no node ever returned a cluster status"]);
+        assert_eq!(history.missing_observations(), ["no node ever returned a cluster status"]);
         history.events.clear();
-        assert_eq!(history.unseen().len(), 2);
+        assert_eq!(history.missing_observations().len(), 2);
     }
 
     #[test]
-    fn a_node_that_replaces_another_has_its_place() {
+    fn a_replacement_node_has_the_index_of_the_node_it_replaced() {
         assert_eq!(["n1", "n3", "n2bb", "x"].map(node_of), [Some(0), Some(2), Some(1), None]);
     }
 }

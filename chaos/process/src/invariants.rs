@@ -27,112 +27,112 @@ pub(crate) struct Invariant {
     /// The name used in scripts.
     pub(crate) name: &'static str,
     /// A one-line description for the report.
-    pub(crate) says: &'static str,
+    pub(crate) summary: &'static str,
     /// Checks a history.
-    pub(crate) judge: fn(&History) -> Judgement,
+    pub(crate) check: fn(&History) -> CheckResult,
 }
 
 /// The result of checking one invariant.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Judgement {
+pub(crate) struct CheckResult {
     /// The number of items checked.
-    pub(crate) looked_at: usize,
+    pub(crate) checked: usize,
     /// The violations. Empty if the invariant holds.
-    pub(crate) broken: Vec<String>,
+    pub(crate) violations: Vec<String>,
     /// Statistics for the report.
-    pub(crate) figures: String,
+    pub(crate) stats: String,
 }
 
 /// All invariants.
 pub(crate) const ALL: [Invariant; 16] = [
     Invariant {
         name: "no-acknowledged-write-lost",
-        says: "every acknowledged write is on all nodes",
-        judge: no_acknowledged_write_lost::judge,
+        summary: "every acknowledged write is on all nodes",
+        check: no_acknowledged_write_lost::check,
     },
     Invariant {
         name: "applied-once",
-        says: "a write is applied once, however often it was sent",
-        judge: applied_once::judge,
+        summary: "a write is applied once, however often it was sent",
+        check: applied_once::check,
     },
     Invariant {
         name: "one-owner",
-        says: "at most one owner acts per call and epoch, as seen in the packets at the phones",
-        judge: one_owner::judge,
+        summary: "at most one owner acts per call and epoch, as seen in the packets at the phones",
+        check: one_owner::check,
     },
     Invariant {
         name: "one-cdr",
-        says: "each attempt has one CDR, correct and identical on all nodes",
-        judge: one_cdr::judge,
+        summary: "each attempt has one CDR, correct and identical on all nodes",
+        check: one_cdr::check,
     },
     Invariant {
         name: "books-close",
-        says: "CDRs, ledger and balance agree to the last unit on all nodes, and nothing is overspent",
-        judge: ledger_reconciles::judge,
+        summary: "CDRs, ledger and balance agree to the last unit on all nodes, and nothing is overspent",
+        check: ledger_reconciles::check,
     },
     Invariant {
         name: "balance-linearizable",
-        says: "top-ups count once, and a read of the balance sees all earlier acknowledged changes",
-        judge: balance_linearizable::judge,
+        summary: "top-ups count once, and a read of the balance sees all earlier acknowledged changes",
+        check: balance_linearizable::check,
     },
     Invariant {
         name: "hash-equal",
-        says: "all nodes have the same state and archive",
-        judge: hash_equal::judge,
+        summary: "all nodes have the same state and archive",
+        check: hash_equal::check,
     },
     Invariant {
         name: "fenced-is-silent",
-        says: "a fenced node sends only the messages that fencing allows",
-        judge: fenced_is_silent::judge,
+        summary: "a fenced node sends only the messages that fencing allows",
+        check: fenced_is_silent::check,
     },
     Invariant {
         name: "audio-gap",
-        says: "no audio gap in a long call exceeds the bound",
-        judge: audio_gap::judge,
+        summary: "no audio gap in a long call exceeds the bound",
+        check: audio_gap::check,
     },
     Invariant {
         name: "calls-go-on",
-        says: "long calls end only when a phone hangs up",
-        judge: calls_go_on::judge,
+        summary: "long calls end only when a phone hangs up",
+        check: calls_go_on::check,
     },
-    Invariant { name: "nothing-left", says: "no call or RTP port is leaked", judge: nothing_left::judge },
+    Invariant { name: "nothing-left", summary: "no call or RTP port is leaked", check: nothing_left::check },
     Invariant {
         name: "tenants-isolated",
-        says: "no SIP, audio or CDR crosses between tenants",
-        judge: tenants_isolated::judge,
+        summary: "no SIP, audio or CDR crosses between tenants",
+        check: tenants_isolated::check,
     },
-    Invariant { name: "memory-level", says: "memory growth is within bounds", judge: memory_level::judge },
+    Invariant { name: "memory-level", summary: "memory growth is within bounds", check: memory_level::check },
     Invariant {
         name: "recordings-whole",
-        says: "call recordings are complete, except for a few seconds per fault",
-        judge: recordings_whole::judge,
+        summary: "call recordings are complete, except for a few seconds per fault",
+        check: recordings_whole::check,
     },
     Invariant {
         name: "comes-back",
-        says: "a node recovers in time after its fault ends",
-        judge: comes_back::judge,
+        summary: "a node recovers in time after its fault ends",
+        check: comes_back::check,
     },
     Invariant {
         name: "service-goes-on",
-        says: "registrations and writes are accepted throughout",
-        judge: service_goes_on::judge,
+        summary: "registrations and writes are accepted throughout",
+        check: service_goes_on::check,
     },
 ];
 
 /// Looks up an invariant by name.
-pub(crate) fn named(name: &str) -> Option<&'static Invariant> {
+pub(crate) fn by_name(name: &str) -> Option<&'static Invariant> {
     ALL.iter().find(|one| one.name == name)
 }
 
-impl Judgement {
+impl CheckResult {
     /// Whether the invariant holds.
     pub(crate) fn holds(&self) -> bool {
-        self.broken.is_empty()
+        self.violations.is_empty()
     }
 
     /// Whether the check had anything to examine, or found a violation.
-    pub(crate) fn is_of_something(&self) -> bool {
-        self.looked_at > 0 || !self.holds()
+    pub(crate) fn is_conclusive(&self) -> bool {
+        self.checked > 0 || !self.holds()
     }
 }
 
@@ -141,16 +141,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_good_history_holds_everything_and_everything_looks_at_something() {
+    fn every_invariant_holds_conclusively_on_a_good_history() {
         let history = fixture::history();
         for invariant in &ALL {
-            let judgement = (invariant.judge)(&history);
-            assert!(judgement.holds() && judgement.looked_at > 0, "{}: {judgement:?}", invariant.name);
+            let judgement = (invariant.check)(&history);
+            assert!(judgement.holds() && judgement.checked > 0, "{}: {judgement:?}", invariant.name);
         }
     }
 
     #[test]
-    fn names_are_those_of_the_files() {
-        assert!(named("one-owner").is_some() && named("one-ownr").is_none());
+    fn an_invariant_is_found_by_its_exact_name() {
+        assert!(by_name("one-owner").is_some() && by_name("one-ownr").is_none());
     }
 }

@@ -19,7 +19,7 @@ mod world;
 
 use anyhow::{Context, bail};
 use clap::{Args, Parser, Subcommand};
-use network::Place;
+use network::NetworkMode;
 use script::Script;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -96,44 +96,44 @@ fn main() -> ExitCode {
 }
 
 /// Prints one line, ignoring a closed stdout.
-pub(crate) fn say(line: &str) {
+pub(crate) fn print_line(line: &str) {
     let _ = writeln!(std::io::stdout(), "{line}");
 }
 
 fn run_all(args: &RunArgs) -> anyhow::Result<bool> {
     let scripts: Vec<Script> =
         args.scripts.iter().map(|path| Script::read(path, args.seed)).collect::<anyhow::Result<_>>()?;
-    have_own_reports(&scripts, &args.scripts)?;
+    ensure_unique_names(&scripts, &args.scripts)?;
     if args.inside.is_none() && wants_namespaces(args)? {
         let own: Vec<OsString> = std::env::args_os().skip(1).collect();
         let status = network::inside(&std::env::current_exe()?, &own).status().context("bash")?;
         return Ok(status.success());
     }
-    let place = match &args.inside {
-        Some(prefix) => Place::Namespaces { prefix: prefix.clone() },
-        None => Place::Loopback,
+    let network_mode = match &args.inside {
+        Some(prefix) => NetworkMode::Namespaces { prefix: prefix.clone() },
+        None => NetworkMode::Loopback,
     };
     let began = Instant::now();
     let report = &args.world.report;
     std::fs::create_dir_all(report).with_context(|| report.display().to_string())?;
-    let (mut ran, mut again) = (Vec::new(), Vec::new());
+    let (mut ran, mut repeat_commands) = (Vec::new(), Vec::new());
     for (script, path) in scripts.iter().zip(&args.scripts) {
-        let one = run::run(script, args.seed, &place, &args.world.program, &report.join(&script.name));
-        say(&report::line(&one));
-        if one.is_good() {
-            run::tidy(&report.join(&script.name));
+        let one = run::run(script, args.seed, &network_mode, &args.world.program, &report.join(&script.name));
+        print_line(&report::line(&one));
+        if one.passed() {
+            run::remove_data(&report.join(&script.name));
         } else {
-            report::broken(&one).iter().for_each(|line| say(line));
-            again.push(format!("to repeat: {}", command(args, path)));
+            report::failures(&one).iter().for_each(|line| print_line(line));
+            repeat_commands.push(format!("to repeat: {}", command(args, path)));
         }
         ran.push(one);
         std::fs::write(report.join("index.html"), report::page(&ran))?;
     }
-    again.iter().for_each(|line| say(line));
+    repeat_commands.iter().for_each(|line| print_line(line));
     let (good, bad) =
-        (ran.iter().filter(|one| one.is_good()).count(), ran.iter().filter(|one| !one.is_good()).count());
+        (ran.iter().filter(|one| one.passed()).count(), ran.iter().filter(|one| !one.passed()).count());
     let seconds = began.elapsed().as_secs();
-    say(&format!(
+    print_line(&format!(
         "chaos: {} scripts in {seconds} s, {good} passed, {bad} failed; report: {}",
         ran.len(),
         report.join("index.html").display()
@@ -142,7 +142,7 @@ fn run_all(args: &RunArgs) -> anyhow::Result<bool> {
 }
 
 /// Rejects scripts with the same name, because each report directory is named after its script.
-fn have_own_reports(scripts: &[Script], paths: &[PathBuf]) -> anyhow::Result<()> {
+fn ensure_unique_names(scripts: &[Script], paths: &[PathBuf]) -> anyhow::Result<()> {
     let mut named: BTreeMap<&str, &Path> = BTreeMap::new();
     for (script, path) in scripts.iter().zip(paths) {
         if let Some(other) = named.insert(&script.name, path) {
@@ -169,9 +169,9 @@ fn wants_namespaces(args: &RunArgs) -> anyhow::Result<bool> {
 /// The command line that repeats one script.
 fn command(args: &RunArgs, path: &Path) -> String {
     let program = std::env::current_exe().unwrap_or_else(|_| "tandem-chaos".into());
-    let place = if args.inside.is_some() { " --namespaces yes" } else { "" };
+    let network_mode = if args.inside.is_some() { " --namespaces yes" } else { "" };
     format!(
-        "{} run {} --seed {}{place} --program {} --report {}",
+        "{} run {} --seed {}{network_mode} --program {} --report {}",
         program.display(),
         path.display(),
         args.seed,
@@ -189,11 +189,12 @@ mod tests {
         let text = "workload: {for_s: 5}\nsteps: []\ninvariants: [all]\n";
         let script = |name: &str| Script::parse(name, text, 1).unwrap();
         let paths = ["a/pause.yaml", "b/pause.yaml"].map(PathBuf::from);
-        let refused = have_own_reports(&[script("pause"), script("pause")], &paths).unwrap_err().to_string();
+        let refused =
+            ensure_unique_names(&[script("pause"), script("pause")], &paths).unwrap_err().to_string();
         assert!(
             refused.starts_with("a/pause.yaml and b/pause.yaml would both report to pause/"),
             "{refused}"
         );
-        assert!(have_own_reports(&[script("pause"), script("other")], &paths).is_ok());
+        assert!(ensure_unique_names(&[script("pause"), script("other")], &paths).is_ok());
     }
 }

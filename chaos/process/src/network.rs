@@ -11,7 +11,7 @@ use std::process::{Command, Stdio};
 
 /// The network that nodes and phones use.
 #[derive(Debug, Clone)]
-pub(crate) enum Place {
+pub(crate) enum NetworkMode {
     /// Loopback addresses.
     Loopback,
     /// The nodes run in the namespaces PREFIX-1 to PREFIX-3. This process already runs in PREFIX-0.
@@ -22,11 +22,11 @@ pub(crate) enum Place {
 }
 
 /// The /24 subnet on loopback.
-const LOOPBACK: [u8; 3] = [127, 0, 70];
+const LOOPBACK_SUBNET: [u8; 3] = [127, 0, 70];
 /// The /24 subnet in namespaces.
-const INSIDE: [u8; 3] = [10, 77, 0];
+const NAMESPACE_SUBNET: [u8; 3] = [10, 77, 0];
 
-impl Place {
+impl NetworkMode {
     /// The address of node 0, 1 or 2.
     pub(crate) fn node(&self, index: usize) -> Ipv4Addr {
         self.host(u8::try_from(index + 1).unwrap_or(u8::MAX))
@@ -38,9 +38,9 @@ impl Place {
     }
 
     /// The address of a phone host behind NAT. Available only in namespaces.
-    pub(crate) fn phones_at_home(&self, number: usize) -> Option<Ipv4Addr> {
+    pub(crate) fn phones_behind_nat(&self, number: usize) -> Option<Ipv4Addr> {
         let [.., last] = self.phones(number).octets();
-        matches!(self, Place::Namespaces { .. }).then(|| Ipv4Addr::new(192, 168, 77, last))
+        matches!(self, NetworkMode::Namespaces { .. }).then(|| Ipv4Addr::new(192, 168, 77, last))
     }
 
     /// A node's service address, which phones use and which fails over to another node.
@@ -50,17 +50,17 @@ impl Place {
 
     fn host(&self, last: u8) -> Ipv4Addr {
         let [a, b, c] = match self {
-            Place::Loopback => LOOPBACK,
-            Place::Namespaces { .. } => INSIDE,
+            NetworkMode::Loopback => LOOPBACK_SUBNET,
+            NetworkMode::Namespaces { .. } => NAMESPACE_SUBNET,
         };
         Ipv4Addr::new(a, b, c, last)
     }
 
     /// The command prefix that runs a program in a node's namespace.
-    pub(crate) fn before(&self, index: usize) -> Vec<OsString> {
+    pub(crate) fn command_prefix(&self, index: usize) -> Vec<OsString> {
         match self {
-            Place::Loopback => Vec::new(),
-            Place::Namespaces { prefix } => {
+            NetworkMode::Loopback => Vec::new(),
+            NetworkMode::Namespaces { prefix } => {
                 ["ip", "netns", "exec", &namespace(prefix, index)].map(OsString::from).to_vec()
             }
         }
@@ -71,9 +71,14 @@ impl Place {
     ///
     /// # Errors
     /// The packet filter command fails.
-    pub(crate) fn cut(&self, index: usize, far: usize, direction: Option<Direction>) -> anyhow::Result<bool> {
-        let Place::Namespaces { prefix } = self else { return Ok(false) };
-        let address = self.node(far).to_string();
+    pub(crate) fn block_peer(
+        &self,
+        index: usize,
+        peer: usize,
+        direction: Option<Direction>,
+    ) -> anyhow::Result<bool> {
+        let NetworkMode::Namespaces { prefix } = self else { return Ok(false) };
+        let address = self.node(peer).to_string();
         let chains = match direction {
             None => vec![("INPUT", "-s"), ("OUTPUT", "-d")],
             Some(Direction::In) => vec![("INPUT", "-s")],
@@ -89,12 +94,12 @@ impl Place {
     ///
     /// # Errors
     /// The nodes do not run in namespaces, or `ip link` fails.
-    pub(crate) fn plug(&self, index: usize, is_in: bool) -> anyhow::Result<()> {
+    pub(crate) fn set_link(&self, index: usize, is_up: bool) -> anyhow::Result<()> {
         anyhow::ensure!(
-            matches!(self, Place::Namespaces { .. }),
+            matches!(self, NetworkMode::Namespaces { .. }),
             "the cable fault needs --namespaces yes, which needs root"
         );
-        let order = if is_in { "up" } else { "down" };
+        let order = if is_up { "up" } else { "down" };
         let status =
             Command::new("ip").args(["link", "set", &format!("node{}", index + 1), order]).status()?;
         anyhow::ensure!(status.success(), "ip link set {order}: {status}");
@@ -106,7 +111,7 @@ impl Place {
     /// # Errors
     /// The packet filter command fails.
     pub(crate) fn heal(&self, index: usize) -> anyhow::Result<()> {
-        let Place::Namespaces { prefix } = self else { return Ok(()) };
+        let NetworkMode::Namespaces { prefix } = self else { return Ok(()) };
         let flush: &[&str] =
             if has_nft(prefix, index) { &["nft", "flush", "ruleset"] } else { &["iptables", "-F"] };
         run_inside(prefix, index, flush)
@@ -138,8 +143,8 @@ fn run_inside(prefix: &str, index: usize, command: &[&str]) -> anyhow::Result<()
     let mut run = Command::new("ip");
     run.args(["netns", "exec", &namespace(prefix, index)]).args(command);
     let output = run.stdin(Stdio::null()).output().context("ip")?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    anyhow::ensure!(output.status.success(), "{} in n{}: {}", command.join(" "), index + 1, said.trim());
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    anyhow::ensure!(output.status.success(), "{} in n{}: {}", command.join(" "), index + 1, stderr.trim());
     Ok(())
 }
 
@@ -170,22 +175,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_and_phones_have_addresses_of_their_own_in_both_places() {
-        let loopback = Place::Loopback;
-        let inside = Place::Namespaces { prefix: "x".into() };
+    fn nodes_and_phones_have_distinct_addresses_in_both_network_modes() {
+        let loopback = NetworkMode::Loopback;
+        let inside = NetworkMode::Namespaces { prefix: "x".into() };
         assert_eq!(loopback.node(0), Ipv4Addr::new(127, 0, 70, 1));
         assert_eq!(loopback.phones(2), Ipv4Addr::new(127, 0, 70, 102));
         assert_eq!(inside.node(2), Ipv4Addr::new(10, 77, 0, 3));
-        assert!(loopback.before(0).is_empty());
-        assert_eq!(inside.before(1).last(), Some(&OsString::from("x-2")));
+        assert!(loopback.command_prefix(0).is_empty());
+        assert_eq!(inside.command_prefix(1).last(), Some(&OsString::from("x-2")));
     }
 
     #[test]
-    fn a_filter_that_fails_is_no_place_without_one() {
-        assert!(matches!(Place::Loopback.cut(0, 1, None), Ok(false)));
-        assert!(Place::Loopback.heal(0).is_ok());
-        let nowhere = Place::Namespaces { prefix: "no-such-namespace".into() };
-        assert!(nowhere.cut(0, 1, None).is_err());
+    fn a_failing_packet_filter_is_an_error_and_not_a_fallback() {
+        assert!(matches!(NetworkMode::Loopback.block_peer(0, 1, None), Ok(false)));
+        assert!(NetworkMode::Loopback.heal(0).is_ok());
+        let nowhere = NetworkMode::Namespaces { prefix: "no-such-namespace".into() };
+        assert!(nowhere.block_peer(0, 1, None).is_err());
         assert!(nowhere.heal(0).is_err());
     }
 }

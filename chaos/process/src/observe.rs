@@ -1,8 +1,8 @@
 //! Observes the nodes during a run: polls each node's cluster status five times a second, and follows its event stream,
 //! resuming from the last event after a disconnect.
 
-use crate::api::Order;
-use crate::history::{EventSeen, View};
+use crate::api::ApiRequest;
+use crate::history::{ClusterView, ObservedEvent};
 use crate::world::World;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -14,12 +14,12 @@ use std::time::{Duration, Instant};
 /// The observations so far.
 #[derive(Default)]
 pub(crate) struct Observed {
-    views: Mutex<Vec<View>>,
-    events: Mutex<BTreeMap<(u64, u64), EventSeen>>,
+    views: Mutex<Vec<ClusterView>>,
+    events: Mutex<BTreeMap<(u64, u64), ObservedEvent>>,
     stop: AtomicBool,
 }
 
-const PAUSE: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 impl Observed {
     /// Stops all observer threads.
@@ -28,34 +28,34 @@ impl Observed {
     }
 
     /// Returns the status samples in time order and the events in log order.
-    pub(crate) fn take(self) -> (Vec<View>, Vec<EventSeen>) {
+    pub(crate) fn take(self) -> (Vec<ClusterView>, Vec<ObservedEvent>) {
         let mut views = self.views.into_inner().unwrap_or_else(PoisonError::into_inner);
         views.sort_by_key(|view| view.at_ms);
         let events = self.events.into_inner().unwrap_or_else(PoisonError::into_inner);
         (views, events.into_values().collect())
     }
 
-    fn is_over(&self) -> bool {
+    fn is_stopped(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
     }
 
     /// Polls one node's cluster status until stopped.
-    pub(crate) fn watch(&self, world: &World, index: usize, clock: Instant) {
-        while !self.is_over() {
+    pub(crate) fn poll_status(&self, world: &World, index: usize, clock: Instant) {
+        while !self.is_stopped() {
             if let Some(status) = world.status(index) {
                 let view = view(&status, index, ms(clock));
                 self.views.lock().unwrap_or_else(PoisonError::into_inner).push(view);
             }
-            std::thread::sleep(PAUSE);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
     /// Follows one node's event stream until stopped.
-    pub(crate) fn listen(&self, world: &World, index: usize, clock: Instant) {
+    pub(crate) fn follow_events(&self, world: &World, index: usize, clock: Instant) {
         let mut last = String::new();
-        while !self.is_over() {
+        while !self.is_stopped() {
             if self.follow(world, index, clock, &mut last).is_none() {
-                std::thread::sleep(PAUSE);
+                std::thread::sleep(POLL_INTERVAL);
             }
         }
     }
@@ -63,17 +63,17 @@ impl Observed {
     fn follow(&self, world: &World, index: usize, clock: Instant, last: &mut String) -> Option<()> {
         let from = if last.is_empty() { String::new() } else { format!("?last_event_id={last}") };
         let path = format!("/v1/events{from}");
-        let order = Order { method: "GET", path: &path, body: "", key: "" };
-        let stream = world.api(index).begin(order).ok()?;
-        stream.set_read_timeout(Some(PAUSE)).ok()?;
+        let request = ApiRequest { method: "GET", path: &path, body: "", idempotency_key: "" };
+        let stream = world.api(index).send(request).ok()?;
+        stream.set_read_timeout(Some(POLL_INTERVAL)).ok()?;
         let mut lines = BufReader::new(stream);
         let mut line = String::new();
-        while !self.is_over() {
+        while !self.is_stopped() {
             match lines.read_line(&mut line) {
                 Ok(0) => return None,
                 Ok(_) => {
                     if let Some(data) = line.trim().strip_prefix("data:") {
-                        self.told(data, ms(clock), last);
+                        self.record_event(data, ms(clock), last);
                     }
                     line.clear();
                 }
@@ -85,14 +85,14 @@ impl Observed {
         Some(())
     }
 
-    fn told(&self, data: &str, at_ms: u64, last: &mut String) {
+    fn record_event(&self, data: &str, at_ms: u64, last: &mut String) {
         let Ok(body) = serde_json::from_str::<Value>(data) else { return };
         let text = |key: &str| body.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
         let (id, name) = (text("id"), text("event"));
-        let Some(place) = place(&id) else { return };
+        let Some(event_position) = event_position(&id) else { return };
         *last = id;
         let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
-        events.entry(place).or_insert(EventSeen { at_ms, name, body });
+        events.entry(event_position).or_insert(ObservedEvent { at_ms, name, body });
     }
 }
 
@@ -101,18 +101,18 @@ fn ms(clock: Instant) -> u64 {
 }
 
 /// Parses an event id into its log position and index.
-fn place(id: &str) -> Option<(u64, u64)> {
+fn event_position(id: &str) -> Option<(u64, u64)> {
     let (position, index) = id.split_once('.')?;
     Some((position.parse().ok()?, index.parse().ok()?))
 }
 
-fn view(status: &Value, asked: usize, at_ms: u64) -> View {
+fn view(status: &Value, polled_node: usize, at_ms: u64) -> ClusterView {
     let nodes = status.get("nodes").and_then(Value::as_array).cloned().unwrap_or_default();
     let number = |node: &Value, key: &str| node.get(key).and_then(Value::as_u64).unwrap_or(0);
     let text = |node: &Value, key: &str| node.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
-    View {
+    ClusterView {
         at_ms,
-        asked,
+        polled_node,
         leader: status.get("leader").and_then(Value::as_str).map(str::to_owned),
         term: nodes.iter().map(|node| number(node, "term")).max().unwrap_or(0),
         nodes: nodes
@@ -133,6 +133,6 @@ mod tests {
         let seen = view(&status, 1, 5);
         assert_eq!((seen.leader.as_deref(), seen.term), (Some("n2"), 7));
         assert_eq!(seen.nodes, [("n1".into(), "down".into(), 0), ("n2".into(), "up".into(), 3)]);
-        assert!(place("9.1") < place("10.0"));
+        assert!(event_position("9.1") < event_position("10.0"));
     }
 }

@@ -3,7 +3,7 @@
 
 mod timeline;
 
-use crate::run::Ran;
+use crate::run::RunResult;
 use std::fmt::Write as _;
 
 /// The most violations shown per invariant.
@@ -16,40 +16,40 @@ svg{width:100%;height:auto;background:#fbfcfd;border:1px solid #e3e6ea;margin:.6
 fill:#57606a}pre{white-space:pre-wrap;margin:.2em 0;font-size:13px}";
 
 /// The summary line of one script.
-pub(crate) fn line(ran: &Ran) -> String {
-    let judged: Vec<_> = ran.verdicts.iter().filter(|(_, judgement)| judgement.is_of_something()).collect();
-    let held = judged.iter().filter(|(_, judgement)| judgement.holds()).count();
-    let nothing = match ran.verdicts.len() - judged.len() {
+pub(crate) fn line(ran: &RunResult) -> String {
+    let conclusive: Vec<_> = ran.results.iter().filter(|(_, result)| result.is_conclusive()).collect();
+    let held = conclusive.iter().filter(|(_, result)| result.holds()).count();
+    let nothing = match ran.results.len() - conclusive.len() {
         0 => String::new(),
         count => format!(", {count} had nothing to check"),
     };
-    let verdict = if ran.is_good() { "passed" } else { "FAILED" };
+    let verdict = if ran.passed() { "passed" } else { "FAILED" };
     format!(
         "{verdict} {:<20} {held} of {} invariants hold{nothing}, {:.0} s",
         ran.name,
-        judged.len(),
+        conclusive.len(),
         ran.took.as_secs_f64()
     )
 }
 
 /// The run errors and violations of one script.
-pub(crate) fn broken(ran: &Ran) -> Vec<String> {
+pub(crate) fn failures(ran: &RunResult) -> Vec<String> {
     let mut lines: Vec<String> =
-        ran.history.troubles.iter().map(|trouble| format!("  run error: {trouble}")).collect();
-    for (invariant, judgement) in &ran.verdicts {
+        ran.history.run_errors.iter().map(|trouble| format!("  run error: {trouble}")).collect();
+    for (invariant, result) in &ran.results {
         lines.extend(
-            judgement.broken.iter().take(SHOWN_MAX).map(|what| format!("  {}: {what}", invariant.name)),
+            result.violations.iter().take(SHOWN_MAX).map(|what| format!("  {}: {what}", invariant.name)),
         );
-        if judgement.broken.len() > SHOWN_MAX {
-            lines.push(format!("  {}: and {} more", invariant.name, judgement.broken.len() - SHOWN_MAX));
+        if result.violations.len() > SHOWN_MAX {
+            lines.push(format!("  {}: and {} more", invariant.name, result.violations.len() - SHOWN_MAX));
         }
     }
     lines
 }
 
 /// The HTML report.
-pub(crate) fn page(ran: &[Ran]) -> String {
-    let good = ran.iter().filter(|one| one.is_good()).count();
+pub(crate) fn page(ran: &[RunResult]) -> String {
+    let good = ran.iter().filter(|one| one.passed()).count();
     let mut page = format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Tandem: chaos</title><style>{STYLE}</style>\
          <h1>Chaos</h1><p>{good} of {} scripts passed. Each ran against three node processes; time 0 is when all standing \
@@ -57,19 +57,19 @@ pub(crate) fn page(ran: &[Ran]) -> String {
         ran.len()
     );
     for one in ran {
-        let figures: Vec<&str> = one
-            .verdicts
+        let stats: Vec<&str> = one
+            .results
             .iter()
             .filter(|(invariant, _)| ["audio-gap", "calls-go-on", "comes-back"].contains(&invariant.name))
-            .map(|(_, judgement)| judgement.figures.as_str())
+            .map(|(_, result)| result.stats.as_str())
             .collect();
         let _ = write!(
             page,
             "<tr><td><a href=\"#{0}\">{0}</a><td>{1}<td>{2:.0} s<td class=\"note\">{3}</tr>",
             escaped(&one.name),
-            verdict(one.is_good(), true),
+            verdict(one.passed(), true),
             one.took.as_secs_f64(),
-            escaped(&figures.join("; "))
+            escaped(&stats.join("; "))
         );
     }
     page += "</table>";
@@ -85,30 +85,30 @@ fn verdict(is_good: bool, is_seen: bool) -> &'static str {
     }
 }
 
-fn section(ran: &Ran) -> String {
+fn section(ran: &RunResult) -> String {
     let mut text = format!(
         "<h2 id=\"{0}\">{0} {1}</h2><p class=\"note\">seed {2}, {3:.0} s</p>",
         escaped(&ran.name),
-        verdict(ran.is_good(), true),
+        verdict(ran.passed(), true),
         ran.seed,
         ran.took.as_secs_f64()
     );
-    for trouble in &ran.history.troubles {
+    for trouble in &ran.history.run_errors {
         let _ = write!(text, "<p class=\"bad\">Run error: {}</p>", escaped(trouble));
     }
-    text += &timeline::drawn(&ran.history);
+    text += &timeline::render(&ran.history);
     text += "<table>";
-    for (invariant, judgement) in &ran.verdicts {
+    for (invariant, result) in &ran.results {
         let _ = write!(
             text,
             "<tr><td>{}<td>{}<br><span class=\"note\">{}</span><td>{}",
-            verdict(judgement.holds(), judgement.is_of_something()),
+            verdict(result.holds(), result.is_conclusive()),
             escaped(invariant.name),
-            escaped(invariant.says),
-            escaped(&judgement.figures)
+            escaped(invariant.summary),
+            escaped(&result.stats)
         );
-        if !judgement.holds() {
-            let shown: Vec<&str> = judgement.broken.iter().take(SHOWN_MAX).map(String::as_str).collect();
+        if !result.holds() {
+            let shown: Vec<&str> = result.violations.iter().take(SHOWN_MAX).map(String::as_str).collect();
             let _ = write!(text, "<pre>{}</pre>", escaped(&shown.join("\n")));
         }
         text += "</tr>";
@@ -127,22 +127,22 @@ mod tests {
     use crate::invariants;
     use std::time::Duration;
 
-    fn ran(history: History) -> Ran {
-        let verdicts = invariants::ALL.iter().map(|one| (one, (one.judge)(&history))).collect();
-        Ran { name: "a<b".into(), seed: 7, took: Duration::from_secs(3), history, verdicts }
+    fn ran(history: History) -> RunResult {
+        let results = invariants::ALL.iter().map(|one| (one, (one.check)(&history))).collect();
+        RunResult { name: "a<b".into(), seed: 7, took: Duration::from_secs(3), history, results }
     }
 
     #[test]
-    fn a_run_that_went_wrong_is_never_shown_as_good() {
-        let nothing = ran(History { troubles: vec!["no node".into()], ..History::default() });
-        assert!(!nothing.is_good());
+    fn a_run_with_errors_is_never_reported_as_passed() {
+        let nothing = ran(History { run_errors: vec!["no node".into()], ..History::default() });
+        assert!(!nothing.passed());
         assert!(line(&nothing).starts_with("FAILED"), "{}", line(&nothing));
-        assert!(broken(&nothing)[0].contains("no node"));
+        assert!(failures(&nothing)[0].contains("no node"));
         assert!(page(&[nothing]).contains("0 of 1 scripts passed"));
     }
 
     #[test]
-    fn what_looked_at_nothing_is_not_counted_as_holding() {
+    fn an_inconclusive_invariant_is_not_counted_as_holding() {
         let whole = ran(invariants::fixture::history());
         assert!(line(&whole).contains("16 of 16 invariants hold, 3 s"), "{}", line(&whole));
         let mut history = invariants::fixture::history();
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_names_everything_and_lets_no_name_be_markup() {
+    fn the_page_lists_every_invariant_and_escapes_names() {
         let page = page(&[ran(invariants::fixture::history())]);
         assert!(page.contains("1 of 1 scripts passed") && page.contains("a&lt;b") && !page.contains("a<b"));
         assert!(page.contains("<svg") && page.contains("kill-worker n1"));

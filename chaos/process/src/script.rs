@@ -64,15 +64,15 @@ pub(crate) struct Group {
     /// The number of calls.
     pub(crate) count: usize,
     /// The node that the callers use, which owns the calls.
-    pub(crate) from: Name,
+    pub(crate) from: NodeName,
     /// The node where the callees register.
-    pub(crate) to: Name,
+    pub(crate) to: NodeName,
     /// The phones are behind NAT and use the nodes' service addresses.
     #[serde(default)]
     pub(crate) nat: bool,
     /// How callers reach callees.
     #[serde(default)]
-    pub(crate) by: By,
+    pub(crate) by: RouteBy,
     /// The calls are recorded.
     #[serde(default)]
     pub(crate) recorded: bool,
@@ -81,7 +81,7 @@ pub(crate) struct Group {
 /// How a caller reaches the callee.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum By {
+pub(crate) enum RouteBy {
     /// By dialling the callee's extension.
     #[default]
     Number,
@@ -91,13 +91,13 @@ pub(crate) enum By {
     Room,
 }
 
-impl By {
+impl RouteBy {
     /// The prefix that is dialled before the callee's extension.
     pub(crate) fn prefix(self) -> &'static str {
         match self {
-            By::Number => "",
-            By::Queue => "7",
-            By::Room => "8",
+            RouteBy::Number => "",
+            RouteBy::Queue => "7",
+            RouteBy::Room => "8",
         }
     }
 }
@@ -113,15 +113,15 @@ pub(crate) struct ShortCalls {
     #[serde(deserialize_with = "positive")]
     pub(crate) talk_s: f64,
     /// The node that the callers use.
-    pub(crate) from: Name,
+    pub(crate) from: NodeName,
     /// The node where the callees register.
-    pub(crate) to: Name,
+    pub(crate) to: NodeName,
 }
 
 /// A node by name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Name {
+pub(crate) enum NodeName {
     /// The first node, in the site `east`.
     N1,
     /// The second node, in the site `east`.
@@ -288,13 +288,13 @@ impl Default for Bounds {
     }
 }
 
-impl Name {
+impl NodeName {
     /// The node's index: 0, 1 or 2.
     pub(crate) fn index(self) -> usize {
         match self {
-            Name::N1 => 0,
-            Name::N2 => 1,
-            Name::N3 => 2,
+            NodeName::N1 => 0,
+            NodeName::N2 => 1,
+            NodeName::N3 => 2,
         }
     }
 }
@@ -320,21 +320,21 @@ impl Script {
             check_group(number, group.value).map_err(|why| (group.referenced.line(), why))?;
         }
         for step in &script.steps {
-            check(&step.value, script.workload.for_s).map_err(|why| (step.referenced.line(), why))?;
+            check_step(&step.value, script.workload.for_s).map_err(|why| (step.referenced.line(), why))?;
         }
         if script.invariants.value.is_empty() {
             let line = script.invariants.referenced.line();
             return Err((line, "invariants is empty: list at least one, or all".to_owned()));
         }
         for named in &script.invariants.value {
-            if named.value != "all" && invariants::named(&named.value).is_none() {
+            if named.value != "all" && invariants::by_name(&named.value).is_none() {
                 return Err((named.referenced.line(), format!("unknown invariant {}", named.value)));
             }
         }
         if let Some(bounds) = &script.bounds {
             check_bounds(&bounds.value, &script).map_err(|why| (bounds.referenced.line(), why))?;
         }
-        expand::draw(&mut script.steps, seed);
+        expand::expand_random(&mut script.steps, seed);
         Ok(script)
     }
 
@@ -352,13 +352,13 @@ impl Script {
 
     /// The invariants to check.
     pub(crate) fn invariants(&self) -> Vec<&'static invariants::Invariant> {
-        let asked =
+        let is_selected =
             |name: &str| self.invariants.value.iter().any(|one| one.value == "all" || one.value == name);
-        invariants::ALL.iter().filter(|one| asked(one.name)).collect()
+        invariants::ALL.iter().filter(|one| is_selected(one.name)).collect()
     }
 
     /// The workload's duration.
-    pub(crate) fn hold(&self) -> Duration {
+    pub(crate) fn duration(&self) -> Duration {
         Duration::from_secs_f64(self.workload.for_s)
     }
 
@@ -373,7 +373,7 @@ impl Script {
     }
 
     /// The total number of long calls.
-    pub(crate) fn standing(&self) -> usize {
+    pub(crate) fn long_call_count(&self) -> usize {
         self.workload.calls.iter().map(|group| group.value.count).sum()
     }
 }
@@ -400,7 +400,7 @@ fn check_group(number: usize, group: Group) -> Result<(), String> {
 
 /// Rejects bounds that no run could exceed, because their invariants would always hold.
 fn check_bounds(bounds: &Bounds, script: &Script) -> Result<(), String> {
-    let (standing, hold_ms) = (script.standing(), u64::try_from(script.hold().as_millis()));
+    let (standing, hold_ms) = (script.long_call_count(), u64::try_from(script.duration().as_millis()));
     let gap_max_ms = GAP_MAX_MS.min(hold_ms.unwrap_or(u64::MAX));
     let limits = [
         ("audio_gap_ms", bounds.audio_gap_ms, gap_max_ms),
@@ -423,7 +423,7 @@ fn check_bounds(bounds: &Bounds, script: &Script) -> Result<(), String> {
 }
 
 /// Checks that a step has all required parameters and no others.
-fn check(step: &Step, for_s: f64) -> Result<(), String> {
+fn check_step(step: &Step, for_s: f64) -> Result<(), String> {
     let is_within = step.at_s >= 0.0 && step.for_s > 0.0 && step.at_s + step.for_s <= for_s;
     if !is_within {
         return Err(format!("a fault must start and end within the workload, which lasts {for_s} s"));
@@ -448,11 +448,11 @@ fn check(step: &Step, for_s: f64) -> Result<(), String> {
             return Err(format!("{:?} needs {name}", step.fault));
         }
     }
-    makes_sense(step).map_err(|why| format!("{:?} {why}", step.fault))
+    check_values(step).map_err(|why| format!("{:?} {why}", step.fault))
 }
 
 /// Checks parameter values and combinations.
-fn makes_sense(step: &Step) -> Result<(), &'static str> {
+fn check_values(step: &Step) -> Result<(), &'static str> {
     let sizes = [step.delay_ms, step.loss_percent, step.rate_kbit];
     match (step.fault, step.node, step.site) {
         (Fault::Partition, None, None) => Err("needs node or site"),

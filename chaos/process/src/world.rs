@@ -3,10 +3,10 @@
 pub(crate) mod content;
 mod process;
 
-use crate::api::{Api, Order};
-use crate::network::Place;
+use crate::api::{Api, ApiRequest};
+use crate::network::NetworkMode;
 use crate::script::Group;
-use crate::workload::PAYING_HOST;
+use crate::workload::PREPAID_HOST;
 use anyhow::{Context, bail};
 use process::Process;
 use serde_json::Value;
@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 
 /// The cluster under test.
 pub(crate) struct World {
-    place: Place,
+    network_mode: NetworkMode,
     program: PathBuf,
     dir: PathBuf,
     token: String,
@@ -39,10 +39,10 @@ struct Node {
 }
 
 /// How long a new cluster may take to form.
-const STANDS: Duration = Duration::from_secs(90);
+const FORMATION_TIMEOUT: Duration = Duration::from_secs(90);
 /// How long a node may take to apply a write that another node acknowledged.
-const CAUGHT_UP: Duration = Duration::from_secs(10);
-const LOOK: Duration = Duration::from_millis(50);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The first and last RTP port of each node.
 const RTP_PORTS: (u16, u16) = (20_000, 29_999);
 
@@ -53,8 +53,8 @@ pub(crate) fn rtp_port_pairs() -> f64 {
 
 impl World {
     /// Creates a cluster in an empty directory, with extensions for `calls` calls in each group.
-    pub(crate) fn make(
-        (place, has_service): (Place, bool),
+    pub(crate) fn create(
+        (network_mode, has_service): (NetworkMode, bool),
         program: &Path,
         dir: &Path,
         (calls, groups): (u64, &[Group]),
@@ -65,7 +65,7 @@ impl World {
         let program = program.canonicalize().with_context(|| program.display().to_string())?;
         let node = |number: usize| Mutex::new(Node { name: format!("n{number}"), processes: Vec::new() });
         let nodes = [node(1), node(2), node(3)];
-        let mut world = World { place, program, dir, token: String::new(), has_service, nodes };
+        let mut world = World { network_mode, program, dir, token: String::new(), has_service, nodes };
         for index in 0..3 {
             world.write_config(index)?;
         }
@@ -81,21 +81,21 @@ impl World {
             world.join(index, 0)?;
             world.start(index)?;
         }
-        world.await_whole(STANDS)?;
-        fs::write(world.dir.join("apply.yaml"), content::file((calls, groups), world.carrier()))?;
+        world.await_healthy(FORMATION_TIMEOUT)?;
+        fs::write(world.dir.join("apply.yaml"), content::apply_file((calls, groups), world.carrier()))?;
         let file = world.dir.join("apply.yaml").to_string_lossy().into_owned();
         world.cli(0, &["apply", "-f", &file])?;
         // A lagging node would answer 403 to a phone that it does not know yet.
         for index in 0..3 {
-            let caught_up = world.api(index).get("/v1/tenants?consistent=true", CAUGHT_UP)?;
+            let caught_up = world.api(index).get("/v1/tenants?consistent=true", CATCH_UP_TIMEOUT)?;
             anyhow::ensure!(caught_up.0 == 200, "{} has not caught up: {caught_up:?}", world.name(index));
         }
         Ok(world)
     }
 
     /// The run's network.
-    pub(crate) fn place(&self) -> &Place {
-        &self.place
+    pub(crate) fn network_mode(&self) -> &NetworkMode {
+        &self.network_mode
     }
 
     /// A node's current name.
@@ -105,18 +105,19 @@ impl World {
 
     /// A node's SIP address.
     pub(crate) fn sip(&self, index: usize) -> SocketAddrV4 {
-        let host = if self.has_service { self.place.service(index) } else { self.place.node(index) };
+        let host =
+            if self.has_service { self.network_mode.service(index) } else { self.network_mode.node(index) };
         SocketAddrV4::new(host, 5060)
     }
 
     /// The SIP address of the carrier for outbound calls.
     pub(crate) fn carrier(&self) -> SocketAddrV4 {
-        SocketAddrV4::new(self.place.phones(PAYING_HOST), 5060)
+        SocketAddrV4::new(self.network_mode.phones(PREPAID_HOST), 5060)
     }
 
     /// A node's API.
     pub(crate) fn api(&self, index: usize) -> Api {
-        Api { address: SocketAddrV4::new(self.place.node(index), 8080), token: self.token.clone() }
+        Api { address: SocketAddrV4::new(self.network_mode.node(index), 8080), token: self.token.clone() }
     }
 
     /// The folder with a node's config, log and data.
@@ -140,12 +141,14 @@ impl World {
 
     /// Writes a node's `tandem.toml`.
     fn write_config(&self, index: usize) -> anyhow::Result<()> {
-        let (name, host) = (self.name(index), self.place.node(index));
+        let (name, host) = (self.name(index), self.network_mode.node(index));
         let site = if index == 2 { "west" } else { "east" };
         let (first, last) = RTP_PORTS;
         fs::create_dir_all(self.folder(index))?;
-        let service =
-            format!("[service]\naddresses = [\"{}\"]\ninterface = \"eth0\"\n", self.place.service(index));
+        let service = format!(
+            "[service]\naddresses = [\"{}\"]\ninterface = \"eth0\"\n",
+            self.network_mode.service(index)
+        );
         let text = format!(
             "[node]\nname = \"{name}\"\nsite = \"{site}\"\ndata = \"data\"\n\
              [cluster]\nlisten = \"{host}:7400\"\n\
@@ -159,12 +162,13 @@ impl World {
 
     /// Runs the CLI against a node, in that node's namespace. A non-zero exit status is an error.
     pub(crate) fn cli(&self, index: usize, arguments: &[&str]) -> anyhow::Result<Output> {
-        let mut words = self.place.before(index).into_iter().chain([self.program.clone().into()]);
+        let mut words =
+            self.network_mode.command_prefix(index).into_iter().chain([self.program.clone().into()]);
         let first = words.next().context("empty command line")?;
         let output = Command::new(first)
             .args(words)
             .args(arguments)
-            .env("TANDEM_API", format!("http://{}:8080", self.place.node(index)))
+            .env("TANDEM_API", format!("http://{}:8080", self.network_mode.node(index)))
             .env("TANDEM_TOKEN", &self.token)
             .output()
             .with_context(|| self.program.display().to_string())?;
@@ -178,7 +182,7 @@ impl World {
     /// Starts a node.
     pub(crate) fn start(&self, index: usize) -> anyhow::Result<()> {
         let config = self.config(index).into_os_string();
-        let words = self.place.before(index).into_iter().chain([
+        let words = self.network_mode.command_prefix(index).into_iter().chain([
             self.program.clone().into(),
             "node".into(),
             "run".into(),
@@ -192,22 +196,22 @@ impl World {
 
     /// Joins a node without data to the cluster, with an invitation from node `via`.
     fn join(&self, index: usize, via: usize) -> anyhow::Result<()> {
-        let deadline = Instant::now() + STANDS;
-        let invite = Order {
+        let deadline = Instant::now() + FORMATION_TIMEOUT;
+        let invite = ApiRequest {
             method: "POST",
             path: "/v1/cluster/invite",
             body: r#"{"role":"full","valid_s":300}"#,
-            key: "",
+            idempotency_key: "",
         };
         let token = loop {
-            let invited = self.api(via).order(invite, Duration::from_secs(5));
+            let invited = self.api(via).request(invite, Duration::from_secs(5));
             let token = invited.ok().and_then(|(_, body)| {
                 Some(serde_json::from_str::<Value>(&body).ok()?.get("token")?.as_str()?.to_owned())
             });
             match token {
                 Some(token) => break token,
                 None if Instant::now() > deadline => bail!("n{} did not issue a join token", via + 1),
-                None => std::thread::sleep(LOOK),
+                None => std::thread::sleep(POLL_INTERVAL),
             }
         };
         let config = self.config(index).to_string_lossy().into_owned();
@@ -215,7 +219,7 @@ impl World {
             if Instant::now() > deadline {
                 return Err(error);
             }
-            std::thread::sleep(LOOK * 4);
+            std::thread::sleep(POLL_INTERVAL * 4);
         }
         Ok(())
     }
@@ -240,13 +244,13 @@ impl World {
     }
 
     /// The pid of the node's watchdog, which is the worker's parent.
-    pub(crate) fn guard(&self, index: usize) -> Option<u32> {
+    pub(crate) fn watchdog(&self, index: usize) -> Option<u32> {
         let status = fs::read_to_string(format!("/proc/{}/status", self.worker(index)?)).ok()?;
         status.lines().find_map(|line| line.strip_prefix("PPid:"))?.trim().parse().ok()
     }
 
     /// Sends a command to the fault injection socket of a node's test build.
-    pub(crate) fn order(&self, index: usize, order: &str) -> anyhow::Result<()> {
+    pub(crate) fn inject_fault(&self, index: usize, order: &str) -> anyhow::Result<()> {
         let path = self.data(index).join("faults.sock");
         let mut stream = UnixStream::connect(&path).with_context(|| {
             format!("{}: the node must be a running test build (--features faults)", path.display())
@@ -274,29 +278,29 @@ impl World {
     }
 
     /// Waits until all three nodes are up, are voters and are ready for calls.
-    pub(crate) fn await_whole(&self, wait: Duration) -> anyhow::Result<()> {
+    pub(crate) fn await_healthy(&self, wait: Duration) -> anyhow::Result<()> {
         let deadline = Instant::now() + wait;
-        while !self.is_whole() {
+        while !self.is_healthy() {
             if Instant::now() > deadline {
                 let said: Vec<String> =
                     (0..3).filter_map(|index| Some(self.status(index)?.to_string())).collect();
                 bail!("the nodes are not all up within {wait:?}: {}", said.join("\n"));
             }
-            std::thread::sleep(LOOK * 2);
+            std::thread::sleep(POLL_INTERVAL * 2);
         }
         Ok(())
     }
 
-    fn is_whole(&self) -> bool {
+    fn is_healthy(&self) -> bool {
         (0..3).all(|index| {
             let ready = self.api(index).get("/readyz", Duration::from_secs(1));
             ready.is_ok_and(|(status, _)| status == 200)
-                && self.status(index).is_some_and(|status| shows_whole(&status))
+                && self.status(index).is_some_and(|status| shows_healthy(&status))
         })
     }
 }
 
-fn shows_whole(status: &Value) -> bool {
+fn shows_healthy(status: &Value) -> bool {
     let nodes = status.get("nodes").and_then(Value::as_array).cloned().unwrap_or_default();
     let text = |node: &Value, key: &str| node.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
     let votes = |node: &Value| ["leader", "follower"].contains(&text(node, "raft").as_str());
@@ -314,8 +318,8 @@ impl Drop for World {
     fn drop(&mut self) {
         let mut processes: Vec<Process> =
             (0..3).flat_map(|index| std::mem::take(&mut self.node(index).processes)).collect();
-        processes.iter_mut().for_each(Process::tell_to_stop);
-        processes.into_iter().for_each(Process::await_end);
+        processes.iter_mut().for_each(Process::request_stop);
+        processes.into_iter().for_each(Process::await_exit);
     }
 }
 

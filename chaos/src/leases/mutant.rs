@@ -19,7 +19,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// Rewrites an entry to the effect that it would have without compare-and-set.
-    pub(crate) fn read(self, state: &State, batch: &Batch) -> Batch {
+    pub(crate) fn mutate_entry(self, state: &State, batch: &Batch) -> Batch {
         let mut batch = batch.clone();
         if self == Mutant::ExpiryWithoutCompareAndSet {
             for proposal in &mut batch.proposals {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use tandem_state::nodes::lease::{Belief, Holder, Standing, Terms, Watcher};
+use tandem_state::nodes::lease::{AppliedLease, LeaseHolder, LeaseTiming, LeaseValidity, LeaseWatcher};
 use tandem_state::{Applied, Batch, Command, Incarnation, NodeId, State};
 
 use super::Mutant;
 
 /// The lease timing of a new cluster.
-pub(crate) const TERMS: Terms =
-    Terms { lease_ms: 1_800, renew_ms: 400, margin_ms: 200, election_ms: 700, commit_ms: 250 };
+pub(crate) const TERMS: LeaseTiming =
+    LeaseTiming { lease_ms: 1_800, renew_ms: 400, margin_ms: 200, election_ms: 700, commit_ms: 250 };
 
 /// A simulated node.
 pub(crate) struct Node {
@@ -20,15 +20,15 @@ pub(crate) struct Node {
     pub(crate) paused_until_ms: u64,
     pub(crate) slow_until_ms: u64,
     /// The node is partitioned from the Raft log until this time.
-    pub(crate) cut_until_ms: u64,
+    pub(crate) partitioned_until_ms: u64,
     /// The disk is full until this time. The node applies nothing, but still sends and receives.
-    pub(crate) full_until_ms: u64,
+    pub(crate) disk_full_until_ms: u64,
     pub(crate) state: State,
     /// Incremented whenever the timer is set. A timer of an older generation is ignored.
-    pub(crate) armed: u64,
-    pub(crate) held: bool,
-    holder: Holder,
-    watcher: Watcher,
+    pub(crate) timer_generation: u64,
+    pub(crate) held_lease: bool,
+    holder: LeaseHolder,
+    watcher: LeaseWatcher,
     /// The clock's value at the start of the simulation. `speed_ppm` is its rate in parts per million.
     boot_ms: u64,
     speed_ppm: u64,
@@ -48,13 +48,13 @@ impl Node {
             up: true,
             paused_until_ms: 0,
             slow_until_ms: 0,
-            cut_until_ms: 0,
-            full_until_ms: 0,
+            partitioned_until_ms: 0,
+            disk_full_until_ms: 0,
             state,
-            armed: 0,
-            held: false,
-            holder: Holder::new(TERMS.lease_ms, TERMS.renew_ms),
-            watcher: Watcher::new(id, TERMS.margin_ms),
+            timer_generation: 0,
+            held_lease: false,
+            holder: LeaseHolder::new(TERMS.lease_ms, TERMS.renew_ms),
+            watcher: LeaseWatcher::new(id, TERMS.margin_ms),
             boot_ms,
             speed_ppm,
             mutant,
@@ -78,82 +78,82 @@ impl Node {
     }
 
     /// Whether the other nodes can reach this node.
-    pub(crate) fn is_heard(&self, real_ms: u64) -> bool {
-        self.up && self.paused_until_ms <= real_ms && self.cut_until_ms <= real_ms
+    pub(crate) fn is_reachable(&self, real_ms: u64) -> bool {
+        self.up && self.paused_until_ms <= real_ms && self.partitioned_until_ms <= real_ms
     }
 
     /// Starts a new process, which keeps only the replica.
     pub(crate) fn restart(&mut self, real_ms: u64) {
         self.incarnation.0 += 1;
-        (self.up, self.paused_until_ms, self.held) = (true, 0, false);
-        self.holder = Holder::new(TERMS.lease_ms, TERMS.renew_ms);
-        self.watcher = Watcher::new(self.id, TERMS.margin_ms);
+        (self.up, self.paused_until_ms, self.held_lease) = (true, 0, false);
+        self.holder = LeaseHolder::new(TERMS.lease_ms, TERMS.renew_ms);
+        self.watcher = LeaseWatcher::new(self.id, TERMS.margin_ms);
         self.same_as.clear();
         self.from_reply = None;
-        self.tell(real_ms);
+        self.sync_lease_machines(real_ms);
     }
 
     /// Applies the next entry.
     pub(crate) fn apply(&mut self, real_ms: u64, batch: &Batch) -> Applied {
-        let batch = self.mutant.read(&self.state, batch);
+        let batch = self.mutant.mutate_entry(&self.state, batch);
         let applied = self.state.apply_unchecked(self.state.position + 1, &batch);
-        self.tell(real_ms);
+        self.sync_lease_machines(real_ms);
         applied
     }
 
     /// Passes the replica's current state to the lease machines.
-    fn tell(&mut self, real_ms: u64) {
-        let standing = Standing::of(&self.state, self.id, self.incarnation);
-        self.told(real_ms, standing);
+    fn sync_lease_machines(&mut self, real_ms: u64) {
+        let status = AppliedLease::of(&self.state, self.id, self.incarnation);
+        self.on_lease_status(real_ms, status);
         let now_ms = self.clock(real_ms);
         self.watcher.applied(now_ms, &self.state);
     }
 
     /// Passes this node's lease status to the holder, as altered by the mutant.
-    pub(crate) fn told(&mut self, real_ms: u64, mut standing: Standing) {
+    pub(crate) fn on_lease_status(&mut self, real_ms: u64, mut status: AppliedLease) {
         let now_ms = self.clock(real_ms);
-        if let Standing::Leased { attempt, epoch, stands } = &mut standing {
+        if let AppliedLease::Leased { attempt, epoch, is_active } = &mut status {
             if let Some(last) = self.same_as.get(attempt) {
                 *attempt = *last;
             }
-            if *stands && self.from_reply.is_none_or(|(seen, _)| seen < *attempt) && *attempt > 0 {
+            if *is_active && self.from_reply.is_none_or(|(seen, _)| seen < *attempt) && *attempt > 0 {
                 self.from_reply = Some((*attempt, now_ms + TERMS.lease_ms));
             }
             if self.belief_epoch().is_some_and(|before| before != epoch.0) {
                 self.from_reply = None;
             }
         }
-        self.holder.applied(now_ms, standing);
+        self.holder.applied(now_ms, status);
     }
 
     fn belief_epoch(&self) -> Option<u64> {
-        match self.holder.belief() {
-            Belief::Until { epoch, .. } => Some(epoch.0),
-            Belief::None => None,
+        match self.holder.validity() {
+            LeaseValidity::Until { epoch, .. } => Some(epoch.0),
+            LeaseValidity::None => None,
         }
     }
 
-    pub(crate) fn belief(&self) -> Belief {
-        match (self.mutant, self.holder.belief(), self.from_reply) {
-            (Mutant::CountedFromTheReply, Belief::Until { epoch, .. }, Some((_, until_ms))) => {
-                Belief::Until { epoch, until_ms }
+    pub(crate) fn belief(&self) -> LeaseValidity {
+        match (self.mutant, self.holder.validity(), self.from_reply) {
+            (Mutant::CountedFromTheReply, LeaseValidity::Until { epoch, .. }, Some((_, until_ms))) => {
+                LeaseValidity::Until { epoch, until_ms }
             }
             (_, belief, _) => belief,
         }
     }
 
     /// Returns the commands that are due, and the time until the next deadline on this node's clock.
-    pub(crate) fn due(&mut self, real_ms: u64) -> (Vec<Command>, Option<u64>) {
+    pub(crate) fn poll_due(&mut self, real_ms: u64) -> (Vec<Command>, Option<u64>) {
         let now_ms = self.clock(real_ms);
-        self.watcher.own_lease(now_ms, self.belief().holds(now_ms));
-        let renewal = self.holder.handle_timeout(now_ms).map(|command| self.sent_as(command));
-        let over = self.watcher.handle_timeout(now_ms).into_iter().map(Command::from);
-        let commands = renewal.into_iter().chain(over).collect();
+        self.watcher.own_lease(now_ms, self.belief().is_valid(now_ms));
+        let renewal = self.holder.handle_timeout(now_ms).map(|command| self.mutate_renewal(command));
+        let expiries = self.watcher.handle_timeout(now_ms).into_iter().map(Command::from);
+        let commands = renewal.into_iter().chain(expiries).collect();
         let next = self.holder.poll_timeout().into_iter().chain(self.watcher.poll_timeout()).min();
         (commands, next.map(|at_ms| at_ms.saturating_sub(now_ms)))
     }
 
-    fn sent_as(&mut self, mut command: Command) -> Command {
+    fn mutate_renewal(&mut self, mut command: Command) -> Command {
         let known = self.state.nodes.leases.get(&self.id).map_or(0, |lease| lease.attempt);
         if let (Mutant::RenewalDeduplicated, Command::Renew { attempt, .. }) = (self.mutant, &mut command) {
             self.same_as.retain(|sent, _| *sent > known);
@@ -164,22 +164,22 @@ impl Node {
         command
     }
 
-    pub(crate) fn committed(&mut self, attempt: u64) {
+    pub(crate) fn on_committed(&mut self, attempt: u64) {
         self.holder.committed(attempt);
     }
 
-    pub(crate) fn failed(&mut self, real_ms: u64, attempt: u64) {
+    pub(crate) fn on_failed(&mut self, real_ms: u64, attempt: u64) {
         let now_ms = self.clock(real_ms);
         self.holder.failed(now_ms, attempt);
     }
 
-    pub(crate) fn leader_changed(&mut self, real_ms: u64) {
+    pub(crate) fn on_leader_changed(&mut self, real_ms: u64) {
         let now_ms = self.clock(real_ms);
         self.holder.leader_changed(now_ms);
     }
 
     pub(crate) fn leave(&mut self) -> Option<Command> {
-        self.held = false;
+        self.held_lease = false;
         self.holder.leave(self.id, self.incarnation)
     }
 }

@@ -1,14 +1,14 @@
 use super::*;
-use crate::seeds::{repeated, seeds};
+use crate::seeds::{seed_from_env, seeds};
 
 /// The number of seeds in a normal test run.
 const SEEDS: u64 = 300;
 
-fn all_hold(options: Options) -> Report {
+fn run_all_seeds(options: Options) -> Report {
     let mut sum = Report::default();
     for seed in seeds(SEEDS) {
         let report = run(seed, options).unwrap_or_else(|failure| {
-            panic!("seed {}: {}; repeat it: make sim SEED={}", failure.seed, failure.what, failure.seed)
+            panic!("seed {}: {}; repeat it: make sim SEED={}", failure.seed, failure.message, failure.seed)
         });
         sum.entries += report.entries;
         sum.renewals += report.renewals;
@@ -22,22 +22,22 @@ fn all_hold(options: Options) -> Report {
 }
 
 #[test]
-fn no_lease_overlaps_its_successor_whatever_goes_wrong() {
-    let sum = all_hold(Options::default());
-    let tame = sum.expired < 500 || sum.lapses < 500 || sum.renewals < 10_000;
-    assert!(repeated().is_some() || !tame, "the faults are too mild to prove anything: {sum:?}");
+fn no_lease_overlaps_its_successor_under_any_fault() {
+    let sum = run_all_seeds(Options::default());
+    let too_mild = sum.expired < 500 || sum.lapses < 500 || sum.renewals < 10_000;
+    assert!(seed_from_env().is_some() || !too_mild, "the faults are too mild to prove anything: {sum:?}");
 }
 
 #[test]
 fn elections_and_a_slow_log_fence_no_healthy_node() {
-    let sum = all_hold(Options { faults: Faults::Elections, ..Options::default() });
+    let sum = run_all_seeds(Options { faults: Faults::Elections, ..Options::default() });
     assert_eq!((sum.expired, sum.lapses), (0, 0));
-    assert!(repeated().is_some() || sum.elections > 1_000, "{sum:?}");
+    assert!(seed_from_env().is_some() || sum.elections > 1_000, "{sum:?}");
 }
 
 #[test]
-fn a_node_with_a_full_disk_is_called_down_and_nobody_else() {
-    let sum = all_hold(Options { faults: Faults::FullDisk, ..Options::default() });
+fn only_the_node_with_a_full_disk_is_declared_down() {
+    let sum = run_all_seeds(Options { faults: Faults::FullDisk, ..Options::default() });
     let runs = seeds(SEEDS).count();
     assert_eq!((sum.expired, sum.lapses), (runs, runs));
 }
@@ -50,11 +50,11 @@ fn a_seed_repeats_exactly() {
 }
 
 /// Asserts that one of the normal seeds detects the mutant.
-fn caught(mutant: Mutant) {
+fn assert_caught(mutant: Mutant) {
     for seed in 1..=SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
-            println!("{mutant:?} is caught by seed {seed}: {}", failure.what);
-            assert!(failure.what.contains("holds lease epoch"), "{}", failure.what);
+            println!("{mutant:?} is caught by seed {seed}: {}", failure.message);
+            assert!(failure.message.contains("holds lease epoch"), "{}", failure.message);
             return;
         }
     }
@@ -63,20 +63,20 @@ fn caught(mutant: Mutant) {
 
 #[test]
 fn a_renewal_that_is_deduplicated_is_caught() {
-    caught(Mutant::RenewalDeduplicated);
+    assert_caught(Mutant::RenewalDeduplicated);
 }
 
 #[test]
 fn a_lease_counted_from_the_reply_is_caught() {
-    caught(Mutant::CountedFromTheReply);
+    assert_caught(Mutant::CountedFromTheReply);
 }
 
 #[test]
 fn an_expiry_without_compare_and_set_is_caught() {
-    caught(Mutant::ExpiryWithoutCompareAndSet);
+    assert_caught(Mutant::ExpiryWithoutCompareAndSet);
 }
 
 #[test]
 fn a_leader_that_acknowledges_before_it_synced_is_caught() {
-    caught(Mutant::AcknowledgedBeforeSync);
+    assert_caught(Mutant::AcknowledgedBeforeSync);
 }

@@ -7,8 +7,8 @@ mod work;
 
 use std::collections::BTreeMap;
 
-use tandem_encoding::Rules;
-use tandem_state::nodes::lease::Standing;
+use tandem_encoding::ApplyVersion;
+use tandem_state::nodes::lease::AppliedLease;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{
     Applied, Batch, ClusterTime, Command, EventKind, Incarnation, LeaseEnd, NodeEpoch, NodeId, NodeRecord,
@@ -17,15 +17,15 @@ use tandem_state::{
 
 use super::node::Node;
 use super::{Faults, Mutant, Options, Report};
-use crate::model_leader::Office;
-use crate::scheduler::Agenda;
+use crate::model_leader::Leadership;
+use crate::scheduler::Scheduler;
 use crate::world::Random;
 pub(crate) use work::{Idle, Work};
 
 /// A scheduled simulation event.
-pub(crate) enum Happening<H> {
+pub(crate) enum SimEvent<H> {
     /// A node's timer fires. Only the latest timer generation counts.
-    Look(NodeId, Incarnation, u64),
+    Timer(NodeId, Incarnation, u64),
     /// A proposal reaches a node, which may no longer be the leader.
     Arrive(NodeId, Box<Proposal>),
     /// A node learns that its renewal was committed.
@@ -54,13 +54,13 @@ const OWN_SEQ: u64 = 1_000_000;
 pub(crate) struct World<W: Work> {
     pub(crate) options: Options,
     pub(crate) random: Random,
-    pub(crate) agenda: Agenda<Happening<W::Happening>>,
+    pub(crate) scheduler: Scheduler<SimEvent<W::Event>>,
     pub(crate) nodes: BTreeMap<NodeId, Node>,
     pub(crate) work: W,
-    office: Office,
+    leadership: Leadership,
     pub(crate) log: Vec<Batch>,
     /// The result of each entry on the first replica that applied it.
-    pub(crate) made: Vec<Applied>,
+    pub(crate) results: Vec<Applied>,
     seq: u64,
     pub(crate) report: Report,
 }
@@ -71,7 +71,7 @@ impl<W: Work> World<W> {
         let count = if random.chance(750) { 3 } else { 5 };
         let log = vec![genesis(count, work.genesis())];
         let mut state = State::default();
-        let made =
+        let results =
             log.iter().zip(1..).map(|(entry, position)| state.apply_unchecked(position, entry)).collect();
         let mut node = |number| {
             // Any two clocks differ by less than the allowed drift.
@@ -82,12 +82,12 @@ impl<W: Work> World<W> {
         World {
             options,
             random,
-            agenda: Agenda::new(),
+            scheduler: Scheduler::new(),
             nodes,
             work,
-            office: Office::default(),
+            leadership: Leadership::default(),
             log,
-            made,
+            results,
             seq: OWN_SEQ,
             report: Report::default(),
         }
@@ -96,48 +96,48 @@ impl<W: Work> World<W> {
     pub(crate) fn run(mut self) -> Result<(Report, W), String> {
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         for id in ids {
-            self.after(0, 50, Happening::Restart(id));
+            self.schedule(0, 50, SimEvent::Restart(id));
             self.node(id).up = false;
         }
-        self.after(50, 100, Happening::Elect(0));
-        self.after(3_000, 4_000, Happening::Fault);
+        self.schedule(50, 100, SimEvent::Elect(0));
+        self.schedule(3_000, 4_000, SimEvent::Fault);
         W::begin(&mut self);
-        while let Some(happening) = self.agenda.next(self.options.length_ms + W::PEACE_MS) {
-            self.happen(happening)?;
+        while let Some(event) = self.scheduler.next(self.options.length_ms + W::SETTLE_MS) {
+            self.dispatch(event)?;
             self.count_lapses();
         }
-        self.settled()?;
-        W::settled(&self)?;
+        self.check_settled()?;
+        W::check_settled(&self)?;
         self.report.entries = self.log.len();
         Ok((self.report, self.work))
     }
 
-    pub(crate) fn is_peace(&self) -> bool {
-        self.agenda.now_ms() >= self.options.length_ms
+    pub(crate) fn faults_have_stopped(&self) -> bool {
+        self.scheduler.now_ms() >= self.options.length_ms
     }
 
-    pub(crate) fn after(&mut self, low: u64, high: u64, happening: Happening<W::Happening>) {
+    pub(crate) fn schedule(&mut self, low: u64, high: u64, event: SimEvent<W::Event>) {
         let delay_ms = self.random.between(low, high);
-        self.agenda.enter(delay_ms, happening);
+        self.scheduler.schedule(delay_ms, event);
     }
 
     pub(crate) fn node(&mut self, id: NodeId) -> &mut Node {
         self.nodes.get_mut(&id).expect("unknown node id")
     }
 
-    fn happen(&mut self, happening: Happening<W::Happening>) -> Result<(), String> {
-        match happening {
-            Happening::Look(id, incarnation, armed) => self.look(id, incarnation, armed),
-            Happening::Arrive(id, proposal) => self.arrive(id, *proposal),
-            Happening::Committed(id, incarnation, attempt) => self.committed(id, incarnation, attempt),
-            Happening::Failed(id, incarnation, attempt) => self.failed(id, incarnation, attempt),
-            Happening::Commit(term) => self.commit(term),
-            Happening::Advance(id) => return self.advance(id),
-            Happening::Elect(term) => self.elect(term),
-            Happening::Restart(id) => self.restart(id),
-            Happening::Work(work) => return W::happen(self, work),
-            Happening::Announce(id, incarnation) => self.announce(id, incarnation),
-            Happening::Fault => self.fault(),
+    fn dispatch(&mut self, event: SimEvent<W::Event>) -> Result<(), String> {
+        match event {
+            SimEvent::Timer(id, incarnation, generation) => self.on_timer(id, incarnation, generation),
+            SimEvent::Arrive(id, proposal) => self.arrive(id, *proposal),
+            SimEvent::Committed(id, incarnation, attempt) => self.on_committed(id, incarnation, attempt),
+            SimEvent::Failed(id, incarnation, attempt) => self.on_failed(id, incarnation, attempt),
+            SimEvent::Commit(term) => self.commit(term),
+            SimEvent::Advance(id) => return self.advance(id),
+            SimEvent::Elect(term) => self.elect(term),
+            SimEvent::Restart(id) => self.restart(id),
+            SimEvent::Work(work) => return W::dispatch(self, work),
+            SimEvent::Announce(id, incarnation) => self.announce(id, incarnation),
+            SimEvent::Fault => self.fault(),
         }
         Ok(())
     }
@@ -147,27 +147,27 @@ impl<W: Work> World<W> {
     /// Fires a node's timer soon, because new input may have moved its deadline forward.
     fn wake(&mut self, id: NodeId, within_ms: u64) {
         let node = self.node(id);
-        node.armed += 1;
-        let look = Happening::Look(id, node.incarnation, node.armed);
-        self.after(0, within_ms, look);
+        node.timer_generation += 1;
+        let look = SimEvent::Timer(id, node.incarnation, node.timer_generation);
+        self.schedule(0, within_ms, look);
     }
 
-    fn look(&mut self, id: NodeId, incarnation: Incarnation, armed: u64) {
-        let now_ms = self.agenda.now_ms();
+    fn on_timer(&mut self, id: NodeId, incarnation: Incarnation, generation: u64) {
+        let now_ms = self.scheduler.now_ms();
         let node = self.node(id);
-        if !node.is_alive(incarnation) || node.armed != armed {
+        if !node.is_alive(incarnation) || node.timer_generation != generation {
             return;
         }
         if node.paused_until_ms > now_ms {
-            let (left, look) = (node.paused_until_ms - now_ms, Happening::Look(id, incarnation, armed));
-            return self.after(left, left, look);
+            let (left, look) = (node.paused_until_ms - now_ms, SimEvent::Timer(id, incarnation, generation));
+            return self.schedule(left, left, look);
         }
-        let (commands, wait_ms) = node.due(now_ms);
+        let (commands, wait_ms) = node.poll_due(now_ms);
         let span = wait_ms.map_or(100, |wait_ms| node.real_span(wait_ms).min(100));
         for command in commands {
             self.send_own(id, command);
         }
-        self.after(span, span + 5, Happening::Look(id, incarnation, armed));
+        self.schedule(span, span + 5, SimEvent::Timer(id, incarnation, generation));
     }
 
     /// Sends a command to the leader once, without retries.
@@ -178,49 +178,49 @@ impl<W: Work> World<W> {
 
     /// Sends a proposal to the leader. It may be delayed, duplicated or lost.
     pub(crate) fn send_proposal(&mut self, proposal: Proposal) {
-        let (id, now_ms) = (proposal.origin.node, self.agenda.now_ms());
-        if self.node(id).cut_until_ms > now_ms {
+        let (id, now_ms) = (proposal.origin.node, self.scheduler.now_ms());
+        if self.node(id).partitioned_until_ms > now_ms {
             return;
         }
-        let Some(leader) = self.office.leader() else {
+        let Some(leader) = self.leadership.leader() else {
             if let Command::Renew { attempt, .. } = proposal.command {
-                let failed = Happening::Failed(id, proposal.origin.incarnation, attempt);
-                self.after(1, 5, failed);
+                let on_failed = SimEvent::Failed(id, proposal.origin.incarnation, attempt);
+                self.schedule(1, 5, on_failed);
             }
             return;
         };
-        let calm = self.is_peace() || self.options.faults != Faults::All;
+        let is_reliable = self.faults_have_stopped() || self.options.faults != Faults::All;
         let proposal = Box::new(proposal);
         match self.random.between(0, 19) {
-            0 if !calm => {}
-            1 if !calm => {
-                self.after(1, 40, Happening::Arrive(leader, proposal.clone()));
-                self.after(1, 4_000, Happening::Arrive(leader, proposal));
+            0 if !is_reliable => {}
+            1 if !is_reliable => {
+                self.schedule(1, 40, SimEvent::Arrive(leader, proposal.clone()));
+                self.schedule(1, 4_000, SimEvent::Arrive(leader, proposal));
             }
-            2..=4 if !calm => self.after(300, 4_000, Happening::Arrive(leader, proposal)),
-            _ => self.after(1, 40, Happening::Arrive(leader, proposal)),
+            2..=4 if !is_reliable => self.schedule(300, 4_000, SimEvent::Arrive(leader, proposal)),
+            _ => self.schedule(1, 40, SimEvent::Arrive(leader, proposal)),
         }
     }
 
     fn proposal(&mut self, id: NodeId, command: Command) -> Proposal {
         self.seq += 1;
-        let seq = if command.is_of_leases() { 0 } else { self.seq };
+        let seq = if command.is_lease_command() { 0 } else { self.seq };
         let origin = Origin { node: id, incarnation: self.node(id).incarnation, seq, low_water: 0 };
         Proposal { origin, principal: Principal::Node(id), idempotency: None, command }
     }
 
-    fn committed(&mut self, id: NodeId, incarnation: Incarnation, attempt: u64) {
-        let now_ms = self.agenda.now_ms();
+    fn on_committed(&mut self, id: NodeId, incarnation: Incarnation, attempt: u64) {
+        let now_ms = self.scheduler.now_ms();
         let node = self.node(id);
-        if node.is_alive(incarnation) && node.cut_until_ms <= now_ms {
-            node.committed(attempt);
+        if node.is_alive(incarnation) && node.partitioned_until_ms <= now_ms {
+            node.on_committed(attempt);
         }
     }
 
-    fn failed(&mut self, id: NodeId, incarnation: Incarnation, attempt: u64) {
-        let now_ms = self.agenda.now_ms();
+    fn on_failed(&mut self, id: NodeId, incarnation: Incarnation, attempt: u64) {
+        let now_ms = self.scheduler.now_ms();
         if self.node(id).is_alive(incarnation) {
-            self.node(id).failed(now_ms, attempt);
+            self.node(id).on_failed(now_ms, attempt);
             self.wake(id, 1);
         }
     }
@@ -232,54 +232,54 @@ impl<W: Work> World<W> {
             return;
         }
         self.send_own(id, Command::NodeStarted { node: record(id, incarnation) });
-        self.after(100, 300, Happening::Announce(id, incarnation));
+        self.schedule(100, 300, SimEvent::Announce(id, incarnation));
     }
 
     fn restart(&mut self, id: NodeId) {
-        let now_ms = self.agenda.now_ms();
+        let now_ms = self.scheduler.now_ms();
         if self.node(id).up {
             return;
         }
         if self.random.chance(500) {
             let snapshot = self.node(id).state.encode_snapshot();
-            self.node(id).state = State::decode_snapshot(&snapshot, Rules(NEWEST_APPLY_VERSION))
+            self.node(id).state = State::decode_snapshot(&snapshot, ApplyVersion(NEWEST_APPLY_VERSION))
                 .expect("a snapshot must decode");
         }
         self.node(id).restart(now_ms);
         let incarnation = self.node(id).incarnation;
         W::started(self, id);
-        self.after(1, 50, Happening::Announce(id, incarnation));
-        self.after(1, 20, Happening::Advance(id));
+        self.schedule(1, 50, SimEvent::Announce(id, incarnation));
+        self.schedule(1, 20, SimEvent::Advance(id));
         self.wake(id, 5);
     }
 
     // ---- the log ----
 
     fn arrive(&mut self, at: NodeId, proposal: Proposal) {
-        let now_ms = self.agenda.now_ms();
+        let now_ms = self.scheduler.now_ms();
         let node = self.node(at);
         if node.up && node.paused_until_ms > now_ms {
             let left = node.paused_until_ms - now_ms;
-            return self.after(left, left + 5, Happening::Arrive(at, Box::new(proposal)));
+            return self.schedule(left, left + 5, SimEvent::Arrive(at, Box::new(proposal)));
         }
-        if self.office.leader() != Some(at) {
+        if self.leadership.leader() != Some(at) {
             let (origin, command) = (proposal.origin, proposal.command);
             if let Command::Renew { attempt, .. } = command {
-                self.after(1, 40, Happening::Failed(origin.node, origin.incarnation, attempt));
+                self.schedule(1, 40, SimEvent::Failed(origin.node, origin.incarnation, attempt));
             }
             return;
         }
-        self.believed_before_sync(at, &proposal);
-        if let Some(term) = self.office.gather(proposal) {
+        self.acknowledge_before_sync(at, &proposal);
+        if let Some(term) = self.leadership.enqueue(proposal) {
             let slow = self.random.chance(100);
             let most = if slow { 240 } else { 25 };
-            self.after(1, most, Happening::Commit(term));
+            self.schedule(1, most, SimEvent::Commit(term));
         }
     }
 
     /// For [`Mutant::AcknowledgedBeforeSync`]: the leader treats its own renewal as applied on arrival.
-    fn believed_before_sync(&mut self, leader: NodeId, proposal: &Proposal) {
-        let now_ms = self.agenda.now_ms();
+    fn acknowledge_before_sync(&mut self, leader: NodeId, proposal: &Proposal) {
+        let now_ms = self.scheduler.now_ms();
         let Command::Renew { node_epoch, attempt, .. } = proposal.command else { return };
         if self.options.mutant != Mutant::AcknowledgedBeforeSync || proposal.origin.node != leader {
             return;
@@ -287,68 +287,71 @@ impl<W: Work> World<W> {
         let node = self.node(leader);
         let known = node.state.nodes.records.get(&leader).map(|record| (record.incarnation, record.epoch));
         if known == Some((node.incarnation, node_epoch)) {
-            node.told(now_ms, Standing::Leased { epoch: node_epoch, stands: true, attempt });
+            node.on_lease_status(
+                now_ms,
+                AppliedLease::Leased { epoch: node_epoch, is_active: true, attempt },
+            );
         }
     }
 
     fn commit(&mut self, term: u64) {
-        let Some(leader) = self.office.leader_of(term) else { return };
-        let now_ms = self.agenda.now_ms();
-        let up = self.nodes.values().filter(|node| node.is_heard(now_ms)).count();
-        if up * 2 <= self.nodes.len() || !self.node(leader).is_heard(now_ms) {
-            return self.after(50, 50, Happening::Commit(term));
+        let Some(leader) = self.leadership.leader_of(term) else { return };
+        let now_ms = self.scheduler.now_ms();
+        let up = self.nodes.values().filter(|node| node.is_reachable(now_ms)).count();
+        if up * 2 <= self.nodes.len() || !self.node(leader).is_reachable(now_ms) {
+            return self.schedule(50, 50, SimEvent::Commit(term));
         }
-        let proposals = self.office.take();
+        let proposals = self.leadership.take();
         for proposal in &proposals {
             if let Command::Renew { attempt, .. } = proposal.command {
                 let (node, incarnation) = (proposal.origin.node, proposal.origin.incarnation);
-                self.after(1, 40, Happening::Committed(node, incarnation, attempt));
+                self.schedule(1, 40, SimEvent::Committed(node, incarnation, attempt));
             }
         }
         self.log.push(Batch { stamp: ClusterTime(1_000_000 + now_ms), proposals });
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         for id in ids {
             let most = if self.node(id).slow_until_ms > now_ms { 1_500 } else { 20 };
-            self.after(1, most, Happening::Advance(id));
+            self.schedule(1, most, SimEvent::Advance(id));
         }
     }
 
     fn advance(&mut self, id: NodeId) -> Result<(), String> {
-        let now_ms = self.agenda.now_ms();
+        let now_ms = self.scheduler.now_ms();
         let node = self.node(id);
         if !node.up {
             return Ok(());
         }
         if node.paused_until_ms > now_ms {
             let left = node.paused_until_ms - now_ms;
-            self.after(left, left + 5, Happening::Advance(id));
+            self.schedule(left, left + 5, SimEvent::Advance(id));
             return Ok(());
         }
-        let hindered_until_ms = node.cut_until_ms.max(node.full_until_ms);
-        if hindered_until_ms > now_ms {
-            let left = hindered_until_ms - now_ms;
-            self.after(left, left + 100, Happening::Advance(id));
+        let blocked_until_ms = node.partitioned_until_ms.max(node.disk_full_until_ms);
+        if blocked_until_ms > now_ms {
+            let left = blocked_until_ms - now_ms;
+            self.schedule(left, left + 100, SimEvent::Advance(id));
             return Ok(());
         }
         let at = usize::try_from(node.state.position).unwrap_or(usize::MAX);
         let Some(entry) = self.log.get(at).cloned() else { return Ok(()) };
         let node = self.nodes.get(&id).expect("unknown node id");
-        let read = self.work.read(&node.state, &entry);
+        let read = self.work.mutate_entry(&node.state, &entry);
         let applied = self.node(id).apply(now_ms, &read);
-        match self.made.get(at) {
-            Some(made) if *made != applied => {
+        match self.results.get(at) {
+            Some(results) if *results != applied => {
                 return Err(format!("n{id} applied entry {at} differently from the first replica"));
             }
             Some(_) => {}
             None => {
                 self.tally(&applied, &entry);
-                self.made.push(applied.clone());
+                self.results.push(applied.clone());
             }
         }
-        self.no_two_brains(id)?;
+        self.check_no_split_brain(id)?;
         W::applied(self, id, &entry, &applied)?;
         self.wake(id, 1);
-        self.after(0, 5, Happening::Advance(id));
+        self.schedule(0, 5, SimEvent::Advance(id));
         Ok(())
     }
 
@@ -365,29 +368,29 @@ impl<W: Work> World<W> {
     }
 
     fn elect(&mut self, term: u64) {
-        let now_ms = self.agenda.now_ms();
-        if !self.office.is_vacant(term) {
+        let now_ms = self.scheduler.now_ms();
+        if !self.leadership.is_vacant(term) {
             return;
         }
-        let awake = |node: &&Node| node.is_heard(now_ms);
-        let up: Vec<NodeId> = self.nodes.values().filter(awake).map(|node| node.id).collect();
-        if self.office.elect(&up, self.nodes.len(), &mut self.random).is_none() {
-            return self.after(50, 200, Happening::Elect(term));
+        let is_reachable = |node: &&Node| node.is_reachable(now_ms);
+        let up: Vec<NodeId> = self.nodes.values().filter(is_reachable).map(|node| node.id).collect();
+        if self.leadership.elect(&up, self.nodes.len(), &mut self.random).is_none() {
+            return self.schedule(50, 200, SimEvent::Elect(term));
         }
         self.report.elections += 1;
         for id in up {
-            self.node(id).leader_changed(now_ms);
+            self.node(id).on_leader_changed(now_ms);
             self.wake(id, 20);
         }
     }
 
     /// Removes the leader. Its uncommitted proposals are lost.
     fn depose(&mut self) {
-        if self.office.depose().is_none() {
+        if self.leadership.depose().is_none() {
             return;
         }
         let (low, high) = if self.options.faults == Faults::Elections { (20, 700) } else { (20, 1_500) };
-        self.after(low, high, Happening::Elect(self.office.term()));
+        self.schedule(low, high, SimEvent::Elect(self.leadership.term()));
     }
 }
 

@@ -1,38 +1,38 @@
 //! Checks on the log's events, and on the final state: one CDR per call must be all that remains.
 
-use tandem_state::archive::Fact;
+use tandem_state::archive::ArchivePayload;
 use tandem_state::{Applied, EventKind, NodeId};
 
 use super::work::Sim;
-use crate::oracle::{Ownership, Verdict, check};
+use crate::oracle::{Linearizability, Ownership, check};
 
 impl Sim {
     /// Checks and records the result of an entry on the first replica that applies it.
-    pub(super) fn log_seen(&mut self, now_ms: u64, id: NodeId, applied: &Applied) -> Result<(), String> {
+    pub(super) fn observe_entry(&mut self, now_ms: u64, id: NodeId, applied: &Applied) -> Result<(), String> {
         let position = self.state(id).position;
-        if position <= self.work.witness.seen {
+        if position <= self.work.observer.applied_position {
             return Ok(());
         }
-        self.work.witness.seen = position;
+        self.work.observer.applied_position = position;
         for event in &applied.events {
             if let EventKind::CallAnswered(facts) = &event.kind
                 && let Some(call) = self.state(id).calls.active.get(&facts.id)
             {
                 let joined: Vec<_> = call.bridge.keys().copied().collect();
-                self.work.witness.joined.extend(joined);
+                self.work.observer.bridged_legs.extend(joined);
             }
             match &event.kind {
                 EventKind::CallCreated(facts) => {
                     self.work.report.calls += 1;
-                    self.work.witness.created.insert(facts.id);
+                    self.work.observer.created.insert(facts.id);
                 }
                 EventKind::CallAnswered(_) => self.work.report.answered += 1,
                 EventKind::CallMoved(facts, moved) => {
                     self.work.report.moved += 1;
                     self.work.report.waited += usize::from(moved.from == facts.node);
-                    self.work.witness.takes(facts.id, facts.node, moved.epoch, now_ms, Some(now_ms));
+                    self.work.observer.record_take(facts.id, facts.node, moved.epoch, now_ms, Some(now_ms));
                 }
-                EventKind::CallEnded(facts, cause) if self.both_talk(facts.id) => {
+                EventKind::CallEnded(facts, cause) if self.both_connected(facts.id) => {
                     return Err(format!(
                         "at {now_ms} ms the log ends call {} of n{} ({cause:?}) while both parties are connected",
                         facts.id, facts.node
@@ -42,15 +42,15 @@ impl Sim {
             }
         }
         for record in &applied.archive {
-            if let Fact::Cdr(cdr) = &record.record.fact {
-                self.work.witness.cdrs.entry(cdr.call).or_default().push(cdr.answer.is_some());
+            if let ArchivePayload::Cdr(cdr) = &record.record.payload {
+                self.work.observer.cdrs.entry(cdr.call).or_default().push(cdr.answer.is_some());
             }
         }
         Ok(())
     }
 
     /// Checks the final state after the fault-free period.
-    pub(super) fn all_is_over(&self) -> Result<(), String> {
+    pub(super) fn check_final_state(&self) -> Result<(), String> {
         let mut hashes = Vec::new();
         for (id, node) in &self.nodes {
             if let Some(call) = node.state.calls.active.values().next() {
@@ -77,10 +77,10 @@ impl Sim {
     }
 
     fn one_cdr_each(&self) -> Result<(), String> {
-        let witness = &self.work.witness;
-        for call in witness.created.iter().chain(witness.cdrs.keys()) {
-            let talked = witness.talked.contains(call);
-            match witness.cdrs.get(call).map(Vec::as_slice) {
+        let observer = &self.work.observer;
+        for call in observer.created.iter().chain(observer.cdrs.keys()) {
+            let talked = observer.connected_calls.contains(call);
+            match observer.cdrs.get(call).map(Vec::as_slice) {
                 Some([answered]) if *answered || !talked => {}
                 other => {
                     return Err(format!("call {call} (connected: {talked}) has the CDRs {other:?}"));
@@ -91,8 +91,8 @@ impl Sim {
     }
 
     fn ownership_is_linearizable(&self) -> Result<(), String> {
-        for (call, history) in &self.work.witness.histories {
-            if check::<Ownership>(history) != Verdict::Linearizable {
+        for (call, history) in &self.work.observer.histories {
+            if check::<Ownership>(history) != Linearizability::Linearizable {
                 return Err(format!("the ownership of call {call} is not linearizable: {history:?}"));
             }
         }

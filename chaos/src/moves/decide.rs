@@ -5,41 +5,41 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use tandem_state::config::Proxy;
-use tandem_state::nodes::lease::Belief;
+use tandem_state::nodes::lease::LeaseValidity;
 use tandem_state::{CallId, ClusterTime, FileHash, Flow, NodeEpoch, NodeId};
 use tandem_switching::Call;
-use tandem_switching::context::{Known, Lease, Surroundings};
+use tandem_switching::context::{DecisionContext, Lease, NodeContext};
 use tandem_switching::endpoint::Endpoint;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::registrar::registration::BindingId;
-use tandem_switching::requests::Reception;
-use tandem_switching::requests::task::Errand;
-use tandem_switching::routing::Here;
-use tandem_switching::routing::rating::PriceList;
+use tandem_switching::requests::RequestHandler;
+use tandem_switching::requests::task::RequestTask;
+use tandem_switching::routing::ThisNode;
+use tandem_switching::routing::rating::LoadedRates;
 use tandem_switching::routing::trunks::Hop;
 
 use super::Mutant;
-use super::process::Owned;
+use super::process::OwnedCall;
 use super::work::{Sim, flow};
 use crate::world::Random;
 
 /// The decision machines of a node.
 pub(super) struct Deciders<'a> {
     pub(super) endpoint: &'a mut Endpoint,
-    pub(super) reception: &'a mut Reception,
-    pub(super) errands: &'a mut BTreeMap<u64, Box<dyn Errand>>,
+    pub(super) request_handler: &'a mut RequestHandler,
+    pub(super) tasks: &'a mut BTreeMap<u64, Box<dyn RequestTask>>,
 }
 
 /// The rest of the process, as the machines see it. It always reports a quorum: a node that loses the quorum loses its
 /// lease soon after.
-struct Rest<'a> {
-    calls: &'a BTreeMap<CallId, Owned>,
+struct ProcessContext<'a> {
+    calls: &'a BTreeMap<CallId, OwnedCall>,
     dialogs: &'a BTreeMap<DialogId, CallId>,
     is_draining: bool,
     random: &'a RefCell<Random>,
 }
 
-impl Surroundings for Rest<'_> {
+impl DecisionContext for ProcessContext<'_> {
     fn has_dialog(&self, dialog: DialogId) -> bool {
         self.dialogs.contains_key(&dialog)
     }
@@ -64,11 +64,11 @@ impl Surroundings for Rest<'_> {
         true
     }
 
-    fn hears_quorum(&self) -> bool {
+    fn has_recent_quorum_contact(&self) -> bool {
         self.has_quorum()
     }
 
-    fn chance(&self) -> u64 {
+    fn random(&self) -> u64 {
         self.random.borrow_mut().number()
     }
 
@@ -80,7 +80,7 @@ impl Surroundings for Rest<'_> {
         Vec::new()
     }
 
-    fn price_list(&self, _: FileHash) -> Option<PriceList> {
+    fn rate_deck(&self, _: FileHash) -> Option<LoadedRates> {
         None
     }
 
@@ -94,37 +94,37 @@ impl Sim {
     pub(super) fn decide<T>(
         &mut self,
         id: NodeId,
-        decide: impl FnOnce(&mut Deciders<'_>, &Known<'_>) -> T,
+        decide: impl FnOnce(&mut Deciders<'_>, &NodeContext<'_>) -> T,
     ) -> T {
         let (now, lease) = (self.now(id), self.lease(id));
-        let here = Here { node: id, udp: vec![flow(id, ([192, 0, 2, 1], 5060).into()).local] };
+        let here = ThisNode { node: id, udp: vec![flow(id, ([192, 0, 2, 1], 5060).into()).local] };
         let node = self.nodes.get(&id).expect("unknown node id");
         let process = self.work.processes.get_mut(&id).expect("the node is not running");
         let (calls, dialogs, random) = (&process.calls, &process.dialogs, &process.random);
-        let rest = Rest { calls, dialogs, is_draining: process.draining, random };
-        let known = Known { now, view: &node.state, here: &here, lease, around: &rest };
-        let (endpoint, reception) = (&mut process.endpoint, &mut process.reception);
-        let mut deciders = Deciders { endpoint, reception, errands: &mut process.errands };
-        decide(&mut deciders, &known)
+        let process_context = ProcessContext { calls, dialogs, is_draining: process.draining, random };
+        let ctx = NodeContext { now, view: &node.state, here: &here, lease, local: &process_context };
+        let (endpoint, request_handler) = (&mut process.endpoint, &mut process.request_handler);
+        let mut deciders = Deciders { endpoint, request_handler, tasks: &mut process.tasks };
+        decide(&mut deciders, &ctx)
     }
 
     pub(super) fn lease_epoch(&self, id: NodeId) -> Option<NodeEpoch> {
         match self.nodes.get(&id)?.belief() {
-            Belief::None => None,
-            Belief::Until { epoch, .. } => Some(epoch),
+            LeaseValidity::None => None,
+            LeaseValidity::Until { epoch, .. } => Some(epoch),
         }
     }
 
     /// A node's own view of its lease.
     pub(super) fn lease(&self, id: NodeId) -> Lease {
-        let holds = self.holds(id) || self.work.mutant == Mutant::AuthorityNotAsked;
-        Lease { epoch: self.lease_epoch(id), holds }
+        let is_valid = self.holds(id) || self.work.mutant == Mutant::FencingSkipped;
+        Lease { epoch: self.lease_epoch(id), is_valid }
     }
 
     /// The lease epoch under which a node owns a call.
     pub(super) fn lease_of(&self, id: NodeId, call: &Call) -> NodeEpoch {
         match self.work.mutant {
-            Mutant::AuthorityNotAsked => self.lease_epoch(id).unwrap_or(call.node_epoch()),
+            Mutant::FencingSkipped => self.lease_epoch(id).unwrap_or(call.node_epoch()),
             _ => call.node_epoch(),
         }
     }

@@ -6,66 +6,67 @@ use std::collections::BTreeSet;
 use tandem_state::{Applied, Batch, CallId, Command, Event, EventKind, NodeId, Outcome};
 use tandem_switching::call::{Input, Proposal};
 use tandem_switching::endpoint::{self, Abandoned};
-use tandem_switching::failover::follower::{self, Order, Present};
-use tandem_switching::failover::takeover::{self, Succession};
+use tandem_switching::failover::follower::{self, Order, RunningMachines};
+use tandem_switching::failover::takeover::{self, TakeoverPlan};
 use tandem_switching::requests::task::{self, WriteCdr};
 use tandem_switching::{Machine, proposal};
 
 use super::Mutant;
-use super::process::{Asked, Owned, settings};
-use super::work::{Sim, ToNode, media};
+use super::process::{OutcomeRecipient, OwnedCall, settings};
+use super::work::{NodeEvent, Sim, media};
 
 /// How long a node waits for an outcome.
-const PATIENCE_MS: u64 = 4_000;
+const PROPOSAL_TIMEOUT_MS: u64 = 4_000;
 
 impl Sim {
-    pub(super) fn propose(&mut self, id: NodeId, command: Command, asked: Asked) {
-        let is_rash = self.work.mutant == Mutant::EndOfAnyEpoch && matches!(command, Command::EndCall { .. });
-        if proposal::has_to_wait(&command, self.lease(id)) && !is_rash {
-            return self.answered(id, asked, None);
+    pub(super) fn propose(&mut self, id: NodeId, command: Command, requester: OutcomeRecipient) {
+        let skips_lease_check =
+            self.work.mutant == Mutant::EndOfAnyEpoch && matches!(command, Command::EndCall { .. });
+        if proposal::must_wait_for_lease(&command, self.lease(id)) && !skips_lease_check {
+            return self.deliver_outcome(id, requester, None);
         }
         let incarnation = self.node(id).incarnation;
         let process = self.process(id);
-        let seq = process.client.ask(id, incarnation, command);
-        process.asked.insert(seq, asked);
-        self.node_happens(PATIENCE_MS, PATIENCE_MS, id, ToNode::GiveUp(seq));
+        let seq = process.client.propose(id, incarnation, command);
+        process.recipients.insert(seq, requester);
+        self.schedule_for_node(PROPOSAL_TIMEOUT_MS, PROPOSAL_TIMEOUT_MS, id, NodeEvent::GiveUp(seq));
         self.retry(id, seq);
     }
 
     /// Sends a proposal, and schedules retries until it is answered or times out.
     pub(super) fn retry(&mut self, id: NodeId, seq: u64) {
         let Some(mut proposal) = self.process(id).client.to_send(seq) else { return };
-        proposal.idempotency = proposal::once(&proposal.command);
+        proposal.idempotency = proposal::idempotency_key(&proposal.command);
         self.send_proposal(proposal);
-        self.node_happens(150, 400, id, ToNode::Retry(seq));
+        self.schedule_for_node(150, 400, id, NodeEvent::Retry(seq));
     }
 
     /// Delivers a proposal's outcome. `None` means that it timed out.
     pub(super) fn outcome(&mut self, id: NodeId, seq: u64, outcome: Option<Outcome>) {
         let process = self.process(id);
-        if process.client.answered(seq).is_none() {
+        if process.client.complete(seq).is_none() {
             return;
         }
-        let asked = process.asked.remove(&seq).unwrap_or(Asked::Nobody);
+        let requester = process.recipients.remove(&seq).unwrap_or(OutcomeRecipient::Discard);
         self.work.report.unknown += usize::from(outcome.is_none());
-        self.answered(id, asked, outcome);
+        self.deliver_outcome(id, requester, outcome);
     }
 
-    fn answered(&mut self, id: NodeId, asked: Asked, outcome: Option<Outcome>) {
-        match asked {
-            Asked::Call(call, had, what) => {
-                if what == Proposal::Move && matches!(outcome, Some(Ok(_))) {
+    fn deliver_outcome(&mut self, id: NodeId, requester: OutcomeRecipient, outcome: Option<Outcome>) {
+        match requester {
+            OutcomeRecipient::Call(call, epoch, kind) => {
+                if kind == Proposal::Move && matches!(outcome, Some(Ok(_))) {
                     self.work.report.handed_over += 1;
                 }
-                self.input_of(id, call, had, Input::Proposed { what, outcome });
+                self.input_for_epoch(id, call, epoch, Input::Proposed { kind, outcome });
             }
-            Asked::Feature(call, had, inputs) => {
+            OutcomeRecipient::Feature(call, epoch, inputs) => {
                 let (on_success, on_failure) = *inputs;
                 let input = if matches!(outcome, Some(Ok(_))) { on_success } else { on_failure };
-                input.into_iter().for_each(|input| self.input_of(id, call, had, input));
+                input.into_iter().for_each(|input| self.input_for_epoch(id, call, epoch, input));
             }
-            Asked::Errand(nth) => self.errand(id, nth, task::Input::Proposed(outcome)),
-            Asked::Nobody => {}
+            OutcomeRecipient::Task(nth) => self.task(id, nth, task::Input::Proposed(outcome)),
+            OutcomeRecipient::Discard => {}
         }
     }
 
@@ -73,18 +74,19 @@ impl Sim {
 
     /// Called after a replica applied an entry. Delivers its outcomes and events to the node after a short delay.
     pub(super) fn log_applied(&mut self, id: NodeId, entry: &Batch, applied: &Applied) -> Result<(), String> {
-        let now_ms = self.agenda.now_ms();
-        self.log_seen(now_ms, id, applied)?;
+        let now_ms = self.scheduler.now_ms();
+        self.observe_entry(now_ms, id, applied)?;
         let incarnation = self.node(id).incarnation;
         for (proposal, outcome) in entry.proposals.iter().zip(&applied.outcomes) {
             let origin = proposal.origin;
-            if origin.node == id && origin.incarnation == incarnation && !proposal.command.is_of_leases() {
-                self.node_happens(0, 5, id, ToNode::Told(origin.seq, outcome.clone()));
+            if origin.node == id && origin.incarnation == incarnation && !proposal.command.is_lease_command()
+            {
+                self.schedule_for_node(0, 5, id, NodeEvent::Outcome(origin.seq, outcome.clone()));
             }
         }
         let announced =
             self.state(id).nodes.records.get(&id).is_some_and(|record| record.incarnation == incarnation);
-        let late = !self.work.calm && self.random.chance(30);
+        let late = !self.work.is_settling && self.random.chance(30);
         let lag_ms = self.random.between(0, if late { 150 } else { 3 });
         let process = self.process(id);
         for event in &applied.events {
@@ -92,74 +94,87 @@ impl Sim {
                 process.moved.insert(call.id, moved.epoch);
             }
         }
-        if !process.serves {
+        if !process.is_serving {
             if announced {
-                process.serves = true;
+                process.is_serving = true;
                 self.reconcile(id);
                 self.settle(id);
             }
             return Ok(());
         }
-        process.followed_ms = process.followed_ms.max(now_ms + lag_ms);
-        let wait_ms = process.followed_ms - now_ms;
+        process.last_events_ms = process.last_events_ms.max(now_ms + lag_ms);
+        let wait_ms = process.last_events_ms - now_ms;
         if !applied.events.is_empty() {
-            self.node_happens(wait_ms, wait_ms, id, ToNode::Follow(applied.events.clone()));
+            self.schedule_for_node(wait_ms, wait_ms, id, NodeEvent::Follow(applied.events.clone()));
         }
         Ok(())
     }
 
     pub(super) fn follow(&mut self, id: NodeId, events: &[Event]) {
         let kinds = events.iter().map(|event| &event.kind);
-        let orders: Vec<Order> = self.decide(id, |_, known| follower::follow(*known, kinds).collect());
-        orders.into_iter().for_each(|order| self.obey(id, order));
+        let orders: Vec<Order> = self.decide(id, |_, ctx| follower::follow(*ctx, kinds).collect());
+        orders.into_iter().for_each(|order| self.execute(id, order));
     }
 
     /// Reconciles this node's calls with the replicated state.
     fn reconcile(&mut self, id: NodeId) {
-        let recorded = self.process(id).calls.iter().filter(|(_, owned)| owned.machine.is_recorded());
-        let present = Present { recorded: recorded.map(|(call, _)| *call).collect(), bindings: Vec::new() };
-        let orders: Vec<Order> = self.decide(id, |_, known| follower::reconcile(*known, &present).collect());
-        orders.into_iter().for_each(|order| self.obey(id, order));
+        let recorded = self.process(id).calls.iter().filter(|(_, owned)| owned.machine.is_replicated());
+        let present = RunningMachines {
+            replicated_calls: recorded.map(|(call, _)| *call).collect(),
+            bindings: Vec::new(),
+        };
+        let orders: Vec<Order> = self.decide(id, |_, ctx| follower::reconcile(*ctx, &present).collect());
+        orders.into_iter().for_each(|order| self.execute(id, order));
     }
 
-    fn obey(&mut self, id: NodeId, order: Order) {
+    fn execute(&mut self, id: NodeId, order: Order) {
         match order {
             // This simulation has no registration machines.
-            Order::Hold(_) | Order::LetGo(_) | Order::Close(_) => {}
+            Order::StartBinding(_) | Order::StopBinding(_) | Order::Close(_) => {}
             // This simulation has no scheduled calls.
-            Order::Call(..) | Order::HangUp(_) => {}
-            Order::CameBack(binding) => {
-                self.tell_calls(id, |known, call| takeover::came_back(known, call, &binding));
+            Order::Originate(..) | Order::HangUp(_) => {}
+            Order::PhoneRegistered(binding) => {
+                self.notify_calls(id, |ctx, call| takeover::on_phone_registered(ctx, call, &binding));
             }
-            Order::Lose(calls) => self.lose_calls(id, &calls),
-            Order::Turn(call, turn) => self.input(id, call, tandem_switching::call::Input::Turn(turn)),
-            Order::Tell(call, event) => self.input(id, call, tandem_switching::call::Input::Told(event)),
-            Order::Meet(call, at) => self.input(id, call, tandem_switching::call::Input::Meet { at }),
-            Order::Tape(call, what) => self.input(id, call, tandem_switching::call::Input::Taped(what)),
-            Order::Observe(call, heard) => self.input(id, call, tandem_switching::call::Input::Heard(heard)),
-            Order::TakeOver { call, is_proven } => self.take_over(id, call, is_proven),
+            Order::DropCalls(calls) => self.lose_calls(id, &calls),
+            Order::QueueEvent(call, turn) => {
+                self.input(id, call, tandem_switching::call::Input::QueueEvent(turn))
+            }
+            Order::FlowEvent(call, event) => {
+                self.input(id, call, tandem_switching::call::Input::FlowEvent(event))
+            }
+            Order::ConferenceHost(call, at) => {
+                self.input(id, call, tandem_switching::call::Input::ConferenceHost { at })
+            }
+            Order::Recording(call, what) => {
+                self.input(id, call, tandem_switching::call::Input::RecordingDecision(what))
+            }
+            Order::Monitoring(call, heard) => {
+                self.input(id, call, tandem_switching::call::Input::Monitoring(heard))
+            }
+            Order::TakeOver { call, exit_confirmed } => self.take_over(id, call, exit_confirmed),
             Order::EndInLog(call) => self.end_in_log(id, call),
             Order::FlowNodeLost(node) => {
-                self.tell_calls(id, |known, call| takeover::flow_node_lost(known, call, node));
+                self.notify_calls(id, |ctx, call| takeover::on_flow_node_lost(ctx, call, node));
             }
             Order::FlowNodeBack(node) => {
-                self.tell_calls(id, |known, call| takeover::flow_node_back(known, call, node));
+                self.notify_calls(id, |ctx, call| takeover::on_flow_node_back(ctx, call, node));
             }
             Order::Drain(on) => self.follow_drain(id, on),
         }
     }
 
-    fn tell_calls(
+    fn notify_calls(
         &mut self,
         id: NodeId,
-        told: impl Fn(&tandem_switching::context::Known<'_>, &tandem_switching::Call) -> Vec<Input>,
+        inputs_for: impl Fn(&tandem_switching::context::NodeContext<'_>, &tandem_switching::Call) -> Vec<Input>,
     ) {
         let calls: Vec<CallId> = self.process(id).calls.keys().copied().collect();
         for call in calls {
             let Some(machine) = self.process(id).calls.get(&call).map(|owned| owned.machine.clone()) else {
                 continue;
             };
-            let inputs = self.decide(id, |_, known| told(known, &machine));
+            let inputs = self.decide(id, |_, ctx| inputs_for(ctx, &machine));
             inputs.into_iter().for_each(|input| self.input(id, call, input));
         }
     }
@@ -171,7 +186,7 @@ impl Sim {
         for call in calls {
             if let Some(owned) = self.process(id).calls.get_mut(call) {
                 dialogs.extend(owned.machine.dialogs());
-                owned.machine.handle_input(now, Input::Lost);
+                owned.machine.handle_input(now, Input::OwnershipLost);
             }
         }
         if !dialogs.is_empty() {
@@ -189,13 +204,13 @@ impl Sim {
             return;
         }
         let mutant = self.work.mutant;
-        let begun = self.decide(id, |_, known| {
-            let record = known.view.calls.active.get(&call)?;
-            let mut succession = Succession::new(known, record, is_proven)?;
-            succession.record.epoch = mutant.numbered(record.epoch);
-            let media = media(id, succession.ends());
-            let machine = succession.begin(known, &media, &settings())?;
-            Some(Owned { machine, epoch: record.epoch })
+        let begun = self.decide(id, |_, ctx| {
+            let record = ctx.view.calls.active.get(&call)?;
+            let mut takeover = TakeoverPlan::new(ctx, record, is_proven)?;
+            takeover.record.epoch = mutant.cseq_epoch(record.epoch);
+            let media = media(id, takeover.ends());
+            let machine = takeover.begin(ctx, &media, &settings())?;
+            Some(OwnedCall { machine, epoch: record.epoch })
         });
         match begun {
             Some(owned) => {
@@ -207,21 +222,21 @@ impl Sim {
     }
 
     fn end_in_log(&mut self, id: NodeId, call: CallId) {
-        let errand = self.decide(id, |_, known| WriteCdr::of_ended(known, call));
-        self.run_errand(id, Box::new(errand));
+        let task = self.decide(id, |_, ctx| WriteCdr::of_ended(ctx, call));
+        self.start_task(id, Box::new(task));
     }
 
     // ---- draining ----
 
-    pub(super) fn order_drain(&mut self, id: NodeId, on: bool) {
-        self.propose(id, Command::Drain { node: id, on, reason: String::new() }, Asked::Nobody);
+    pub(super) fn propose_drain(&mut self, id: NodeId, on: bool) {
+        self.propose(id, Command::Drain { node: id, on, reason: String::new() }, OutcomeRecipient::Discard);
     }
 
     fn follow_drain(&mut self, id: NodeId, on: bool) {
         let process = self.process(id);
         let was_on = std::mem::replace(&mut process.draining, on);
         if on && !was_on {
-            self.node_happens(0, 0, id, ToNode::HandOver);
+            self.schedule_for_node(0, 0, id, NodeEvent::HandOver);
         }
     }
 
@@ -233,25 +248,25 @@ impl Sim {
         let ids: Vec<CallId> = self.process(id).calls.keys().copied().collect();
         for call in ids {
             let Some(to) = self.state(id).successor_for(call, id) else { break };
-            self.order_move(id, call, to);
+            self.start_move(id, call, to);
             self.settle(id);
         }
-        self.node_happens(500, 500, id, ToNode::HandOver);
+        self.schedule_for_node(500, 500, id, NodeEvent::HandOver);
     }
 
-    fn order_move(&mut self, id: NodeId, call: CallId, to: NodeId) {
+    fn start_move(&mut self, id: NodeId, call: CallId, to: NodeId) {
         let now = self.now(id);
-        let leaves_freeze_out = self.work.mutant == Mutant::FreezeLeftOut;
+        let skips_freeze = self.work.mutant == Mutant::FreezeSkipped;
         let Some(owned) = self.process(id).calls.get_mut(&call) else { return };
         let mut before = owned.machine.clone();
         owned.machine.handle_input(now, Input::Move { to });
-        if !leaves_freeze_out || !owned.machine.is_frozen() {
+        if !skips_freeze || !owned.machine.is_frozen() {
             return;
         }
         let proposed = owned.machine.poll_output();
         std::mem::swap(&mut owned.machine, &mut before);
         if let Some(output) = proposed {
-            self.call_asks(id, call, output);
+            self.on_call_output(id, call, output);
         }
     }
 }

@@ -8,15 +8,15 @@ pub enum Mutant {
     /// No bug.
     None,
     /// A node sends messages without checking its lease.
-    AuthorityNotAsked,
+    FencingSkipped,
     /// Fencing checks the node's lease, but not whether the node owns the call.
-    LeaseAloneAsked,
+    OwnershipNotChecked,
     /// Fencing is checked when a message is created, not when it is sent.
-    AuthorityAskedTooEarly,
+    FencingCheckedTooEarly,
     /// A call is not frozen during its handover.
-    FreezeLeftOut,
+    FreezeSkipped,
     /// A new owner reuses the first owner's CSeq range.
-    NumbersReused,
+    CseqReused,
     /// `EndCall` is accepted from any node under any epoch, and fenced nodes propose it too.
     EndOfAnyEpoch,
 }
@@ -26,7 +26,7 @@ const SEQ: u64 = 1 << 40;
 
 impl Mutant {
     /// Rewrites an entry so that a stale `EndCall` appears to come from the current owner.
-    pub(super) fn read(self, state: &State, batch: &Batch) -> Batch {
+    pub(super) fn mutate_entry(self, state: &State, batch: &Batch) -> Batch {
         let mut batch = batch.clone();
         if self != Mutant::EndOfAnyEpoch {
             return batch;
@@ -45,20 +45,20 @@ impl Mutant {
     }
 
     /// The epoch from which a new owner derives its CSeq range.
-    pub(super) fn numbered(self, epoch: CallEpoch) -> CallEpoch {
-        if self == Mutant::NumbersReused { CallEpoch(1) } else { epoch }
+    pub(super) fn cseq_epoch(self, epoch: CallEpoch) -> CallEpoch {
+        if self == Mutant::CseqReused { CallEpoch(1) } else { epoch }
     }
 
     /// Restores the true epoch in a proposal, because the call machine only knows the one from [`Mutant::cseq_epoch`].
-    pub(super) fn proposed(self, had: CallEpoch, mut command: Command) -> Command {
-        if self != Mutant::NumbersReused {
+    pub(super) fn restore_epoch(self, true_epoch: CallEpoch, mut command: Command) -> Command {
+        if self != Mutant::CseqReused {
             return command;
         }
         if let Command::Checkpoint { epoch, .. }
         | Command::EndCall { epoch, .. }
         | Command::MoveCall { epoch, .. } = &mut command
         {
-            *epoch = had;
+            *epoch = true_epoch;
         }
         command
     }

@@ -17,7 +17,7 @@ use crate::world::Random;
 use account::Account;
 pub(super) use account::extension;
 pub(super) use dialog::{Dialog, Stage};
-use text::Text;
+use text::MessageText;
 
 /// A message and its destination node.
 pub(super) type Sent = (NodeId, Message);
@@ -35,7 +35,7 @@ pub(super) struct Phone {
     account: Account,
     dialogs: BTreeMap<String, Dialog>,
     /// Incremented whenever the timer is set. A timer of an older generation is ignored.
-    pub(super) armed: u64,
+    pub(super) timer_generation: u64,
 }
 
 impl Phone {
@@ -48,7 +48,7 @@ impl Phone {
             talk_ms,
             account: Account::default(),
             dialogs: BTreeMap::new(),
-            armed: 0,
+            timer_generation: 0,
         }
     }
 
@@ -66,20 +66,20 @@ impl Phone {
     pub(super) fn call(&mut self, now_ms: u64, callee: &str, random: &mut Random) -> Vec<Sent> {
         let id = format!("c{}-{}", self.number, self.dialogs.len());
         let mut dialog = Dialog::calling(id.clone(), &self.text(), self.home, callee);
-        dialog.gives_up_ms =
+        dialog.cancel_at_ms =
             Some(now_ms + if random.chance(100) { random.between(200, 4_000) } else { 60_000 });
-        dialog.proof = self.account.proof(&self.number, "INVITE", dialog.uri());
+        dialog.authorization = self.account.authorization(&self.number, "INVITE", dialog.uri());
         let sent = dialog.begin_invite(now_ms, &self.text());
         self.dialogs.insert(id, dialog);
         sent
     }
 
-    fn text(&self) -> Text {
-        Text { number: self.number.clone(), address: self.address }
+    fn text(&self) -> MessageText {
+        MessageText { number: self.number.clone(), address: self.address }
     }
 
     /// Handles a message from a node.
-    pub(super) fn hears(
+    pub(super) fn on_message(
         &mut self,
         now_ms: u64,
         from: NodeId,
@@ -88,39 +88,39 @@ impl Phone {
     ) -> Vec<Sent> {
         let (text, talk_ms) = (self.text(), self.talk_ms);
         if message.status() == Some(401) {
-            self.account.is_challenged(message);
+            self.account.on_challenge(message);
             if let Some(dialog) = self.dialogs.get_mut(message.call_id()) {
-                let proof = self.account.proof(&self.number, "INVITE", dialog.uri());
-                dialog.proof = proof.filter(|_| dialog.stage == Stage::Early);
+                let authorization = self.account.authorization(&self.number, "INVITE", dialog.uri());
+                dialog.authorization = authorization.filter(|_| dialog.stage == Stage::Early);
             }
         }
         if *message.method() == Method::Register {
-            return self.account.is_answered(now_ms, message, &text, self.home);
+            return self.account.on_response(now_ms, message, &text, self.home);
         }
         let known = self.dialogs.get_mut(message.call_id());
         if message.is_response() {
-            let answers = known.map(|dialog| dialog.is_answered(now_ms, message, &text, talk_ms, random));
-            return answers.unwrap_or_default();
+            let responses = known.map(|dialog| dialog.on_response(now_ms, message, &text, talk_ms, random));
+            return responses.unwrap_or_default();
         }
-        let answers = match known {
-            Some(dialog) => dialog.is_asked(now_ms, message, &text, talk_ms, random),
+        let responses = match known {
+            Some(dialog) => dialog.on_request(now_ms, message, &text, talk_ms, random),
             None if *message.method() == Method::Invite && message.to().tag().is_none() => {
                 let mut dialog = Dialog::called(message, &text, from);
-                let answers = dialog.rings(now_ms, message, &text, random);
+                let responses = dialog.on_invite(now_ms, message, &text, random);
                 self.dialogs.insert(message.call_id().to_owned(), dialog);
-                answers
+                responses
             }
             None if *message.method() == Method::Ack => Vec::new(),
             None => text.response(message, 481, None).into_iter().collect(),
         };
-        answers.into_iter().map(|answer| (from, answer)).collect()
+        responses.into_iter().map(|answer| (from, answer)).collect()
     }
 
     /// Handles the phone's timer.
-    pub(super) fn wakes(&mut self, now_ms: u64, random: &mut Random) -> Vec<Sent> {
+    pub(super) fn on_timer(&mut self, now_ms: u64, random: &mut Random) -> Vec<Sent> {
         let text = self.text();
-        let mut sent = self.account.wakes(now_ms, &text, self.home);
-        sent.extend(self.dialogs.values_mut().flat_map(|dialog| dialog.wakes(now_ms, &text, random)));
+        let mut sent = self.account.on_timer(now_ms, &text, self.home);
+        sent.extend(self.dialogs.values_mut().flat_map(|dialog| dialog.on_timer(now_ms, &text, random)));
         sent
     }
 
@@ -130,11 +130,11 @@ impl Phone {
     }
 
     /// Makes the phone end all its calls by `at_ms`, and stop registering.
-    pub(super) fn is_tired(&mut self, at_ms: u64) {
-        self.account.rests();
+    pub(super) fn hang_up_by(&mut self, at_ms: u64) {
+        self.account.stop();
         for dialog in self.dialogs.values_mut() {
-            dialog.leaves_ms = dialog.leaves_ms.map(|at| at.min(at_ms));
-            dialog.gives_up_ms = dialog.gives_up_ms.map(|at| at.min(at_ms));
+            dialog.hangup_at_ms = dialog.hangup_at_ms.map(|at| at.min(at_ms));
+            dialog.cancel_at_ms = dialog.cancel_at_ms.map(|at| at.min(at_ms));
         }
     }
 
@@ -154,7 +154,7 @@ impl Phone {
 impl Dialog {
     /// Tandem's leg for this dialog, once the remote tag is known.
     pub(super) fn leg(&self) -> Option<LegId> {
-        let (_, tag) = self.far.split_once(";tag=")?;
+        let (_, tag) = self.remote.split_once(";tag=")?;
         DialogId::of_tag(tag).map(LegId::from)
     }
 }

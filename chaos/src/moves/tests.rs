@@ -1,15 +1,15 @@
 use super::*;
-use crate::seeds::{repeated, seeds};
+use crate::seeds::{seed_from_env, seeds};
 
 /// The number of seeds in a normal test run.
 const SEEDS: u64 = 200;
 
 #[test]
-fn one_node_speaks_for_a_call_and_it_goes_on_until_its_phones_hang_up() {
+fn a_call_has_one_owner_and_survives_until_a_phone_hangs_up() {
     let mut sum = Report::default();
     for seed in seeds(SEEDS) {
         let report = run(seed, Options::default()).unwrap_or_else(|failure| {
-            panic!("seed {}: {}; repeat it: make sim SEED={}", failure.seed, failure.what, failure.seed)
+            panic!("seed {}: {}; repeat it: make sim SEED={}", failure.seed, failure.message, failure.seed)
         });
         sum.calls += report.calls;
         sum.answered += report.answered;
@@ -17,14 +17,15 @@ fn one_node_speaks_for_a_call_and_it_goes_on_until_its_phones_hang_up() {
         sum.handed_over += report.handed_over;
         sum.taken_over += report.taken_over;
         sum.waited += report.waited;
-        sum.acts += report.acts;
+        sum.owner_messages += report.owner_messages;
         sum.fenced += report.fenced;
         sum.unknown += report.unknown;
     }
     println!("{sum:?}");
-    let tame = sum.answered < 1_000 || sum.handed_over < 300 || sum.taken_over < 1_000 || sum.fenced < 1_000;
-    let tame = tame || sum.waited < 10;
-    assert!(repeated().is_some() || !tame, "the faults are too mild to prove anything: {sum:?}");
+    let too_mild =
+        sum.answered < 1_000 || sum.handed_over < 300 || sum.taken_over < 1_000 || sum.fenced < 1_000;
+    let too_mild = too_mild || sum.waited < 10;
+    assert!(seed_from_env().is_some() || !too_mild, "the faults are too mild to prove anything: {sum:?}");
 }
 
 #[test]
@@ -35,11 +36,11 @@ fn a_seed_repeats_exactly() {
 }
 
 /// Asserts that one of the normal seeds detects the mutant, with a message that contains one of `by`.
-fn caught(mutant: Mutant, by: &[&str]) {
+fn assert_caught(mutant: Mutant, by: &[&str]) {
     for seed in 1..=SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
-            println!("{mutant:?} is caught by seed {seed}: {}", failure.what);
-            assert!(by.iter().any(|what| failure.what.contains(what)), "{}", failure.what);
+            println!("{mutant:?} is caught by seed {seed}: {}", failure.message);
+            assert!(by.iter().any(|what| failure.message.contains(what)), "{}", failure.message);
             return;
         }
     }
@@ -47,34 +48,34 @@ fn caught(mutant: Mutant, by: &[&str]) {
 }
 
 /// The messages for a phone that receives SIP from a stale owner.
-const ACTS: &[&str] = &["acts for call", "is not linearizable", "comes after"];
+const STALE_OWNER: &[&str] = &["acts for call", "is not linearizable", "comes after"];
 
 #[test]
-fn authority_that_is_not_asked_is_caught() {
-    caught(Mutant::AuthorityNotAsked, ACTS);
+fn skipped_fencing_is_caught() {
+    assert_caught(Mutant::FencingSkipped, STALE_OWNER);
 }
 
 #[test]
-fn authority_that_is_asked_when_a_message_is_made_is_caught() {
-    caught(Mutant::AuthorityAskedTooEarly, ACTS);
+fn fencing_checked_at_message_creation_is_caught() {
+    assert_caught(Mutant::FencingCheckedTooEarly, STALE_OWNER);
 }
 
 #[test]
-fn authority_that_is_asked_for_the_node_alone_is_caught() {
-    caught(Mutant::LeaseAloneAsked, ACTS);
+fn fencing_without_an_ownership_check_is_caught() {
+    assert_caught(Mutant::OwnershipNotChecked, STALE_OWNER);
 }
 
 #[test]
 fn a_move_without_a_freeze_is_caught() {
-    caught(Mutant::FreezeLeftOut, ACTS);
+    assert_caught(Mutant::FreezeSkipped, STALE_OWNER);
 }
 
 #[test]
-fn numbers_that_a_successor_uses_again_are_caught() {
-    caught(Mutant::NumbersReused, &["a CSeq is reused"]);
+fn a_cseq_reused_by_a_successor_is_caught() {
+    assert_caught(Mutant::CseqReused, &["a CSeq is reused"]);
 }
 
 #[test]
 fn an_end_under_any_epoch_is_caught() {
-    caught(Mutant::EndOfAnyEpoch, &["while both parties are connected"]);
+    assert_caught(Mutant::EndOfAnyEpoch, &["while both parties are connected"]);
 }

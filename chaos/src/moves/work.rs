@@ -13,28 +13,28 @@ use tandem_switching::call::Input;
 use tandem_switching::requests::task;
 
 use super::callers::PHONES_MAX;
-use super::observer::Witness;
+use super::observer::Observer;
 use super::phone::{Phone, extension};
 use super::process::Process;
-use super::wire::{Packet, Tell};
+use super::wire::{Packet, PeerMessage};
 use super::{Mutant, Report};
-use crate::leases::{Happening, Work, World};
+use crate::leases::{SimEvent, Work, World};
 
 /// The workload's state: node processes, phones and the observer.
 pub(crate) struct Calls {
     pub(super) mutant: Mutant,
     pub(super) processes: BTreeMap<NodeId, Process>,
     pub(super) phones: Vec<Phone>,
-    pub(super) witness: Witness,
+    pub(super) observer: Observer,
     pub(super) report: Report,
-    pub(super) calm: bool,
+    pub(super) is_settling: bool,
 }
 
 /// The simulation with the call workload.
 pub(super) type Sim = World<Calls>;
 
 /// A scheduled event of the call workload.
-pub(crate) enum Happens {
+pub(crate) enum CallEvent {
     /// Two new phones register.
     Dial,
     /// A phone calls its partner.
@@ -44,21 +44,21 @@ pub(crate) enum Happens {
     /// A node's message reaches a phone.
     ToPhone(usize, NodeId, Message),
     /// An event for a node's process, which may be paused or dead by then. `None` matches any incarnation.
-    Node(NodeId, Option<Incarnation>, Box<ToNode>),
+    Node(NodeId, Option<Incarnation>, Box<NodeEvent>),
     /// Media timeouts are checked.
-    Listen,
+    CheckMedia,
     /// A node is undrained.
     Undrain(NodeId),
 }
 
 /// An event for a node's process.
-pub(crate) enum ToNode {
+pub(crate) enum NodeEvent {
     /// A message from a phone arrives.
     Datagram(Flow, Message),
     /// A message from another node arrives.
-    Tell(Tell),
+    Peer(PeerMessage),
     /// The first message in a flow's queue is sent.
-    Leave(Packet),
+    Transmit(Packet),
     /// The timer fires. Only the latest generation counts.
     Timer(u64),
     /// A proposal is resent if it is still unanswered.
@@ -66,7 +66,7 @@ pub(crate) enum ToNode {
     /// A proposal times out.
     GiveUp(u64),
     /// A proposal's outcome arrives.
-    Told(u64, Outcome),
+    Outcome(u64, Outcome),
     /// Applied events arrive.
     Follow(Vec<Event>),
     /// An input arrives for a call that the node owned under this epoch.
@@ -85,16 +85,16 @@ impl Calls {
             mutant,
             processes: BTreeMap::new(),
             phones: Vec::new(),
-            witness: Witness::default(),
+            observer: Observer::default(),
             report: Report::default(),
-            calm: false,
+            is_settling: false,
         }
     }
 }
 
 impl Work for Calls {
-    type Happening = Happens;
-    const PEACE_MS: u64 = 75_000;
+    type Event = CallEvent;
+    const SETTLE_MS: u64 = 75_000;
 
     fn genesis(&self) -> Vec<Command> {
         let tenant = Tenant {
@@ -117,26 +117,26 @@ impl Work for Calls {
     }
 
     fn begin(world: &mut World<Self>) {
-        world.happens(1_500, 2_500, Happens::Dial);
-        world.happens(1_000, 1_000, Happens::Listen);
+        world.happens(1_500, 2_500, CallEvent::Dial);
+        world.happens(1_000, 1_000, CallEvent::CheckMedia);
     }
 
-    fn happen(world: &mut World<Self>, happening: Happens) -> Result<(), String> {
-        world.keep_peace();
-        match happening {
-            Happens::Dial => world.dial(),
-            Happens::Call(caller) => world.call(caller),
-            Happens::Phone(nth, armed) => world.phone_wakes(nth, armed),
-            Happens::ToPhone(nth, from, message) => return world.phone_hears(nth, from, &message),
-            Happens::Node(id, incarnation, what) => return world.reach(id, incarnation, what),
-            Happens::Listen => world.listen(),
-            Happens::Undrain(id) => world.node_happens(0, 0, id, ToNode::Drain(false)),
+    fn dispatch(world: &mut World<Self>, event: CallEvent) -> Result<(), String> {
+        world.begin_settling();
+        match event {
+            CallEvent::Dial => world.dial(),
+            CallEvent::Call(caller) => world.call(caller),
+            CallEvent::Phone(nth, generation) => world.on_phone_timer(nth, generation),
+            CallEvent::ToPhone(nth, from, message) => return world.deliver_to_phone(nth, from, &message),
+            CallEvent::Node(id, incarnation, event) => return world.dispatch_to_node(id, incarnation, event),
+            CallEvent::CheckMedia => world.check_media_timeouts(),
+            CallEvent::Undrain(id) => world.schedule_for_node(0, 0, id, NodeEvent::Drain(false)),
         }
         Ok(())
     }
 
-    fn read(&self, state: &State, entry: &Batch) -> Batch {
-        self.mutant.read(state, entry)
+    fn mutate_entry(&self, state: &State, entry: &Batch) -> Batch {
+        self.mutant.mutate_entry(state, entry)
     }
 
     fn applied(world: &mut World<Self>, id: NodeId, entry: &Batch, applied: &Applied) -> Result<(), String> {
@@ -155,15 +155,15 @@ impl Work for Calls {
     fn fault(world: &mut World<Self>) -> bool {
         let ids: Vec<NodeId> = world.nodes.keys().copied().collect();
         let Some(id) = world.random.pick(&ids).copied() else { return false };
-        let now_ms = world.agenda.now_ms();
+        let now_ms = world.scheduler.now_ms();
         match world.random.between(0, 9) {
             0..=1 => {
                 let until_ms = now_ms + world.random.between(500, 8_000);
-                world.cut_off(id, until_ms);
+                world.partition(id, until_ms);
             }
             2..=4 => {
-                world.node_happens(0, 0, id, ToNode::Drain(true));
-                world.happens(1_500, 6_000, Happens::Undrain(id));
+                world.schedule_for_node(0, 0, id, NodeEvent::Drain(true));
+                world.happens(1_500, 6_000, CallEvent::Undrain(id));
             }
             // A power failure at all sites.
             5 if world.random.chance(900) => ids.into_iter().for_each(|id| world.crash(id)),
@@ -172,20 +172,20 @@ impl Work for Calls {
         true
     }
 
-    fn settled(world: &World<Self>) -> Result<(), String> {
-        world.all_is_over()
+    fn check_settled(world: &World<Self>) -> Result<(), String> {
+        world.check_final_state()
     }
 }
 
 impl Sim {
-    pub(super) fn happens(&mut self, low: u64, high: u64, happens: Happens) {
-        self.after(low, high, Happening::Work(happens));
+    pub(super) fn happens(&mut self, low: u64, high: u64, happens: CallEvent) {
+        self.schedule(low, high, SimEvent::Work(happens));
     }
 
     /// Schedules an event for the node's current incarnation.
-    pub(super) fn node_happens(&mut self, low: u64, high: u64, id: NodeId, what: ToNode) {
+    pub(super) fn schedule_for_node(&mut self, low: u64, high: u64, id: NodeId, event: NodeEvent) {
         let incarnation = self.node(id).incarnation;
-        self.happens(low, high, Happens::Node(id, Some(incarnation), Box::new(what)));
+        self.happens(low, high, CallEvent::Node(id, Some(incarnation), Box::new(event)));
     }
 
     pub(super) fn process(&mut self, id: NodeId) -> &mut Process {
@@ -193,7 +193,7 @@ impl Sim {
     }
 
     pub(super) fn now(&self, id: NodeId) -> Now {
-        let real_ms = self.agenda.now_ms();
+        let real_ms = self.scheduler.now_ms();
         let steady_ms = self.nodes.get(&id).map_or(0, |node| node.clock(real_ms));
         Now { steady_ms, cluster: tandem_state::ClusterTime(1_000_000 + real_ms), stalled_ms: 0 }
     }
@@ -204,34 +204,39 @@ impl Sim {
 
     /// Whether the node's lease is valid now.
     pub(super) fn holds(&self, id: NodeId) -> bool {
-        let real_ms = self.agenda.now_ms();
-        self.nodes.get(&id).is_some_and(|node| node.belief().holds(node.clock(real_ms)))
+        let real_ms = self.scheduler.now_ms();
+        self.nodes.get(&id).is_some_and(|node| node.belief().is_valid(node.clock(real_ms)))
     }
 
-    fn reach(&mut self, id: NodeId, of: Option<Incarnation>, what: Box<ToNode>) -> Result<(), String> {
-        let now_ms = self.agenda.now_ms();
+    fn dispatch_to_node(
+        &mut self,
+        id: NodeId,
+        of: Option<Incarnation>,
+        event: Box<NodeEvent>,
+    ) -> Result<(), String> {
+        let now_ms = self.scheduler.now_ms();
         let node = self.node(id);
         if !node.up || of.is_some_and(|incarnation| incarnation != node.incarnation) {
             return Ok(());
         }
         if node.paused_until_ms > now_ms {
             let left_ms = node.paused_until_ms - now_ms;
-            self.happens(left_ms, left_ms, Happens::Node(id, of, what));
+            self.happens(left_ms, left_ms, CallEvent::Node(id, of, event));
             return Ok(());
         }
-        match *what {
-            ToNode::Datagram(flow, message) => self.incoming(id, flow, message),
-            ToNode::Tell(tell) => self.told_by_a_peer(id, tell),
-            ToNode::Leave(packet) => return self.leaves(id, packet),
-            ToNode::Timer(armed) => self.timer(id, armed),
-            ToNode::Retry(seq) => self.retry(id, seq),
-            ToNode::GiveUp(seq) => self.outcome(id, seq, None),
-            ToNode::Told(seq, outcome) => self.outcome(id, seq, Some(outcome)),
-            ToNode::Follow(events) => self.follow(id, &events),
-            ToNode::Input(call, had, input) => self.input_of(id, call, had, input),
-            ToNode::CaughtUp(nth) => self.errand(id, nth, task::Input::CaughtUp(true)),
-            ToNode::HandOver => self.hand_over(id),
-            ToNode::Drain(on) => self.order_drain(id, on),
+        match *event {
+            NodeEvent::Datagram(flow, message) => self.incoming(id, flow, message),
+            NodeEvent::Peer(message) => self.on_peer_message(id, message),
+            NodeEvent::Transmit(packet) => return self.transmit(id, packet),
+            NodeEvent::Timer(generation) => self.timer(id, generation),
+            NodeEvent::Retry(seq) => self.retry(id, seq),
+            NodeEvent::GiveUp(seq) => self.outcome(id, seq, None),
+            NodeEvent::Outcome(seq, outcome) => self.outcome(id, seq, Some(outcome)),
+            NodeEvent::Follow(events) => self.follow(id, &events),
+            NodeEvent::Input(call, epoch, input) => self.input_for_epoch(id, call, epoch, input),
+            NodeEvent::CaughtUp(nth) => self.task(id, nth, task::Input::CaughtUp(true)),
+            NodeEvent::HandOver => self.hand_over(id),
+            NodeEvent::Drain(on) => self.propose_drain(id, on),
         }
         self.settle(id);
         Ok(())

@@ -19,23 +19,23 @@ pub enum BindingOp {
 
 /// The response to a [`BindingOp`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum BindingSaid {
+pub enum BindingResponse {
     /// 200 OK.
     Done,
     /// Whether the binding exists.
-    There(bool),
+    Exists(bool),
 }
 
 impl Model for Binding {
     type State = bool;
     type Op = BindingOp;
-    type Said = BindingSaid;
+    type Response = BindingResponse;
 
-    fn step(there: &bool, op: &BindingOp) -> (bool, BindingSaid) {
+    fn step(exists: &bool, op: &BindingOp) -> (bool, BindingResponse) {
         match op {
-            BindingOp::Bind => (true, BindingSaid::Done),
-            BindingOp::Unbind => (false, BindingSaid::Done),
-            BindingOp::Read => (*there, BindingSaid::There(*there)),
+            BindingOp::Bind => (true, BindingResponse::Done),
+            BindingOp::Unbind => (false, BindingResponse::Done),
+            BindingOp::Read => (*exists, BindingResponse::Exists(*exists)),
         }
     }
 }

@@ -22,30 +22,30 @@ pub enum NumberOp {
 
 /// The response to a [`NumberOp`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum NumberSaid {
+pub enum NumberResponse {
     /// The operation succeeded.
     Done,
     /// The DID belongs to another tenant, or to none.
     Refused,
     /// The destination. `None`: this tenant does not own the DID.
-    Leads(Option<String>),
+    Destination(Option<String>),
 }
 
 impl Model for Number {
     type State = Option<Owner>;
     type Op = NumberOp;
-    type Said = NumberSaid;
+    type Response = NumberResponse;
 
-    fn step(state: &Option<Owner>, op: &NumberOp) -> (Option<Owner>, NumberSaid) {
+    fn step(state: &Option<Owner>, op: &NumberOp) -> (Option<Owner>, NumberResponse) {
         let owned_by = |tenant: &String| state.as_ref().filter(|(owner, _)| owner == tenant);
         match op {
             NumberOp::Take(owner) if state.is_none() || owned_by(&owner.0).is_some() => {
-                (Some(owner.clone()), NumberSaid::Done)
+                (Some(owner.clone()), NumberResponse::Done)
             }
-            NumberOp::Free(tenant) if owned_by(tenant).is_some() => (None, NumberSaid::Done),
-            NumberOp::Take(_) | NumberOp::Free(_) => (state.clone(), NumberSaid::Refused),
+            NumberOp::Free(tenant) if owned_by(tenant).is_some() => (None, NumberResponse::Done),
+            NumberOp::Take(_) | NumberOp::Free(_) => (state.clone(), NumberResponse::Refused),
             NumberOp::Read(tenant) => {
-                (state.clone(), NumberSaid::Leads(owned_by(tenant).map(|(_, to)| to.clone())))
+                (state.clone(), NumberResponse::Destination(owned_by(tenant).map(|(_, to)| to.clone())))
             }
         }
     }

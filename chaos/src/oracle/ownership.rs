@@ -19,7 +19,7 @@ pub enum OwnershipOp {
 
 /// The response to an [`OwnershipOp`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OwnershipSaid {
+pub enum OwnershipResponse {
     /// The operation succeeded.
     Done,
     /// The node or the epoch is wrong.
@@ -29,14 +29,16 @@ pub enum OwnershipSaid {
 impl Model for Ownership {
     type State = Option<(NodeId, CallEpoch)>;
     type Op = OwnershipOp;
-    type Said = OwnershipSaid;
+    type Response = OwnershipResponse;
 
-    fn step(owner: &Self::State, op: &OwnershipOp) -> (Self::State, OwnershipSaid) {
+    fn step(owner: &Self::State, op: &OwnershipOp) -> (Self::State, OwnershipResponse) {
         let next = CallEpoch(owner.map_or(0, |(_, epoch)| epoch.0) + 1);
         match *op {
-            OwnershipOp::Take(node, epoch) if epoch == next => (Some((node, epoch)), OwnershipSaid::Done),
-            OwnershipOp::Act(node, epoch) if *owner == Some((node, epoch)) => (*owner, OwnershipSaid::Done),
-            OwnershipOp::Take(..) | OwnershipOp::Act(..) => (*owner, OwnershipSaid::Refused),
+            OwnershipOp::Take(node, epoch) if epoch == next => (Some((node, epoch)), OwnershipResponse::Done),
+            OwnershipOp::Act(node, epoch) if *owner == Some((node, epoch)) => {
+                (*owner, OwnershipResponse::Done)
+            }
+            OwnershipOp::Take(..) | OwnershipOp::Act(..) => (*owner, OwnershipResponse::Refused),
         }
     }
 }

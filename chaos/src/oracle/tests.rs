@@ -4,14 +4,19 @@ use tandem_state::{CallEpoch, NodeId};
 
 use super::*;
 
-type Numbers = Vec<Operation<NumberOp, NumberSaid>>;
+type Numbers = Vec<Operation<NumberOp, NumberResponse>>;
 
-fn said(called: u64, answered: u64, op: NumberOp, answer: NumberSaid) -> Operation<NumberOp, NumberSaid> {
-    Operation { called, answered: Some((answered, answer)), op }
+fn completed(
+    invoked_at: u64,
+    answered: u64,
+    op: NumberOp,
+    answer: NumberResponse,
+) -> Operation<NumberOp, NumberResponse> {
+    Operation { invoked_at, response: Some((answered, answer)), op }
 }
 
-fn unanswered(called: u64, op: NumberOp) -> Operation<NumberOp, NumberSaid> {
-    Operation { called, answered: None, op }
+fn unanswered(invoked_at: u64, op: NumberOp) -> Operation<NumberOp, NumberResponse> {
+    Operation { invoked_at, response: None, op }
 }
 
 fn take(tenant: &str, to: &str) -> NumberOp {
@@ -22,67 +27,71 @@ fn read(tenant: &str) -> NumberOp {
     NumberOp::Read(tenant.into())
 }
 
-fn leads(to: &str) -> NumberSaid {
-    NumberSaid::Leads((!to.is_empty()).then(|| to.into()))
+fn destination(to: &str) -> NumberResponse {
+    NumberResponse::Destination((!to.is_empty()).then(|| to.into()))
 }
 
-fn verdict(history: &Numbers) -> Verdict {
+fn verdict(history: &Numbers) -> Linearizability {
     check::<Number>(history)
 }
 
 #[test]
-fn operations_one_after_the_other_must_fit() {
+fn sequential_operations_must_follow_the_model() {
     let right = vec![
-        said(0, 1, take("acme", "101"), NumberSaid::Done),
-        said(2, 3, take("globex", "201"), NumberSaid::Refused),
-        said(4, 5, read("acme"), leads("101")),
-        said(6, 7, NumberOp::Free("acme".into()), NumberSaid::Done),
-        said(8, 9, read("acme"), leads("")),
+        completed(0, 1, take("acme", "101"), NumberResponse::Done),
+        completed(2, 3, take("globex", "201"), NumberResponse::Refused),
+        completed(4, 5, read("acme"), destination("101")),
+        completed(6, 7, NumberOp::Free("acme".into()), NumberResponse::Done),
+        completed(8, 9, read("acme"), destination("")),
     ];
-    assert_eq!(verdict(&right), Verdict::Linearizable);
+    assert_eq!(verdict(&right), Linearizability::Linearizable);
     let mut two_owners = right.clone();
-    two_owners[1] = said(2, 3, take("globex", "201"), NumberSaid::Done);
-    assert_eq!(verdict(&two_owners), Verdict::Not);
+    two_owners[1] = completed(2, 3, take("globex", "201"), NumberResponse::Done);
+    assert_eq!(verdict(&two_owners), Linearizability::NotLinearizable);
 }
 
 #[test]
-fn a_read_that_misses_what_was_acknowledged_before_it_began_is_a_lie() {
+fn a_stale_read_is_not_linearizable() {
     let stale = vec![
-        said(0, 1, take("acme", "101"), NumberSaid::Done),
-        said(2, 3, take("acme", "102"), NumberSaid::Done),
-        said(4, 5, read("acme"), leads("101")),
+        completed(0, 1, take("acme", "101"), NumberResponse::Done),
+        completed(2, 3, take("acme", "102"), NumberResponse::Done),
+        completed(4, 5, read("acme"), destination("101")),
     ];
-    assert_eq!(verdict(&stale), Verdict::Not);
+    assert_eq!(verdict(&stale), Linearizability::NotLinearizable);
 }
 
 #[test]
-fn a_read_beside_a_write_may_see_either_but_not_first_the_new_and_then_the_old() {
-    let write = said(2, 9, take("acme", "102"), NumberSaid::Done);
+fn reads_concurrent_with_a_write_see_either_value_but_never_go_back() {
+    let write = completed(2, 9, take("acme", "102"), NumberResponse::Done);
     let history = |first: &str, second: &str| {
         vec![
-            said(0, 1, take("acme", "101"), NumberSaid::Done),
+            completed(0, 1, take("acme", "101"), NumberResponse::Done),
             write.clone(),
-            said(3, 4, read("acme"), leads(first)),
-            said(5, 6, read("acme"), leads(second)),
+            completed(3, 4, read("acme"), destination(first)),
+            completed(5, 6, read("acme"), destination(second)),
         ]
     };
-    assert_eq!(verdict(&history("101", "101")), Verdict::Linearizable);
-    assert_eq!(verdict(&history("101", "102")), Verdict::Linearizable);
-    assert_eq!(verdict(&history("102", "102")), Verdict::Linearizable);
-    assert_eq!(verdict(&history("102", "101")), Verdict::Not);
+    assert_eq!(verdict(&history("101", "101")), Linearizability::Linearizable);
+    assert_eq!(verdict(&history("101", "102")), Linearizability::Linearizable);
+    assert_eq!(verdict(&history("102", "102")), Linearizability::Linearizable);
+    assert_eq!(verdict(&history("102", "101")), Linearizability::NotLinearizable);
 }
 
 #[test]
 fn a_write_without_an_answer_may_have_been_done_late_or_never_but_not_undone() {
     let history = |reads: [&str; 3]| {
-        let mut history =
-            vec![said(0, 1, take("acme", "101"), NumberSaid::Done), unanswered(2, take("acme", "102"))];
-        history.extend((3..).step_by(2).zip(reads).map(|(at, to)| said(at, at + 1, read("acme"), leads(to))));
+        let mut history = vec![
+            completed(0, 1, take("acme", "101"), NumberResponse::Done),
+            unanswered(2, take("acme", "102")),
+        ];
+        history.extend(
+            (3..).step_by(2).zip(reads).map(|(at, to)| completed(at, at + 1, read("acme"), destination(to))),
+        );
         history
     };
-    assert_eq!(verdict(&history(["101", "101", "101"])), Verdict::Linearizable);
-    assert_eq!(verdict(&history(["101", "101", "102"])), Verdict::Linearizable);
-    assert_eq!(verdict(&history(["102", "101", "101"])), Verdict::Not);
+    assert_eq!(verdict(&history(["101", "101", "101"])), Linearizability::Linearizable);
+    assert_eq!(verdict(&history(["101", "101", "102"])), Linearizability::Linearizable);
+    assert_eq!(verdict(&history(["102", "101", "101"])), Linearizability::NotLinearizable);
 }
 
 #[test]
@@ -91,56 +100,60 @@ fn a_lost_write_is_found_also_between_many_others() {
     let mut history: Numbers = Vec::new();
     for at in 0..60_u64 {
         let to = format!("{}", 100 + at);
-        history.push(said(at * 10, at * 10 + 6, take("acme", &to), NumberSaid::Done));
-        history.push(said(at * 10 + 7, at * 10 + 9, read("acme"), leads(&to)));
+        history.push(completed(at * 10, at * 10 + 6, take("acme", &to), NumberResponse::Done));
+        history.push(completed(at * 10 + 7, at * 10 + 9, read("acme"), destination(&to)));
     }
-    assert_eq!(verdict(&history), Verdict::Linearizable);
-    history[61] = said(307, 309, read("acme"), leads("129"));
-    assert_eq!(verdict(&history), Verdict::Not);
+    assert_eq!(verdict(&history), Linearizability::Linearizable);
+    history[61] = completed(307, 309, read("acme"), destination("129"));
+    assert_eq!(verdict(&history), Linearizability::NotLinearizable);
 }
 
 #[test]
-fn twenty_operations_at_once_are_no_trouble() {
+fn the_checker_handles_twenty_concurrent_operations() {
     let history: Numbers = (0..20)
-        .map(|at| said(at, 1000 + at, take("acme", &at.to_string()), NumberSaid::Done))
-        .chain([said(2000, 2001, read("acme"), leads("7"))])
+        .map(|at| completed(at, 1000 + at, take("acme", &at.to_string()), NumberResponse::Done))
+        .chain([completed(2000, 2001, read("acme"), destination("7"))])
         .collect();
-    assert_eq!(verdict(&history), Verdict::Linearizable);
+    assert_eq!(verdict(&history), Linearizability::Linearizable);
     let mut wrong = history;
-    wrong[20] = said(2000, 2001, read("acme"), leads("99"));
-    assert_ne!(verdict(&wrong), Verdict::Linearizable);
+    wrong[20] = completed(2000, 2001, read("acme"), destination("99"));
+    assert_ne!(verdict(&wrong), Linearizability::Linearizable);
 }
 
 #[test]
-fn a_binding_that_was_acknowledged_is_there_until_it_is_taken_away() {
-    let done = |called, answered, op, said| Operation { called, answered: Some((answered, said)), op };
+fn an_acknowledged_binding_exists_until_it_is_removed() {
+    let done = |invoked_at, answered, op, completed| Operation {
+        invoked_at,
+        response: Some((answered, completed)),
+        op,
+    };
     let right = [
-        done(0, 1, BindingOp::Read, BindingSaid::There(false)),
-        done(2, 3, BindingOp::Bind, BindingSaid::Done),
-        done(4, 5, BindingOp::Read, BindingSaid::There(true)),
-        done(6, 9, BindingOp::Unbind, BindingSaid::Done),
-        done(7, 8, BindingOp::Read, BindingSaid::There(true)),
-        done(10, 11, BindingOp::Read, BindingSaid::There(false)),
+        done(0, 1, BindingOp::Read, BindingResponse::Exists(false)),
+        done(2, 3, BindingOp::Bind, BindingResponse::Done),
+        done(4, 5, BindingOp::Read, BindingResponse::Exists(true)),
+        done(6, 9, BindingOp::Unbind, BindingResponse::Done),
+        done(7, 8, BindingOp::Read, BindingResponse::Exists(true)),
+        done(10, 11, BindingOp::Read, BindingResponse::Exists(false)),
     ];
-    assert_eq!(check::<Binding>(&right), Verdict::Linearizable);
-    let lost = [right[1].clone(), done(4, 5, BindingOp::Read, BindingSaid::There(false))];
-    assert_eq!(check::<Binding>(&lost), Verdict::Not);
+    assert_eq!(check::<Binding>(&right), Linearizability::Linearizable);
+    let lost = [right[1].clone(), done(4, 5, BindingOp::Read, BindingResponse::Exists(false))];
+    assert_eq!(check::<Binding>(&lost), Linearizability::NotLinearizable);
 }
 
-type Owned = Operation<OwnershipOp, OwnershipSaid>;
+type Owned = Operation<OwnershipOp, OwnershipResponse>;
 
-fn took(called: u64, answered: Option<u64>, node: u64, epoch: u64) -> Owned {
+fn took(invoked_at: u64, answered: Option<u64>, node: u64, epoch: u64) -> Owned {
     let op = OwnershipOp::Take(NodeId(node), CallEpoch(epoch));
-    Operation { called, answered: answered.map(|at| (at, OwnershipSaid::Done)), op }
+    Operation { invoked_at, response: answered.map(|at| (at, OwnershipResponse::Done)), op }
 }
 
-fn acted(called: u64, answered: u64, node: u64, epoch: u64) -> Owned {
+fn acted(invoked_at: u64, answered: u64, node: u64, epoch: u64) -> Owned {
     let op = OwnershipOp::Act(NodeId(node), CallEpoch(epoch));
-    Operation { called, answered: Some((answered, OwnershipSaid::Done)), op }
+    Operation { invoked_at, response: Some((answered, OwnershipResponse::Done)), op }
 }
 
 #[test]
-fn a_node_speaks_for_a_call_from_when_it_has_it_until_another_has() {
+fn a_node_acts_for_a_call_only_while_it_is_the_owner() {
     let right = [
         took(0, Some(4), 1, 1),
         acted(1, 2, 1, 1),
@@ -148,31 +161,44 @@ fn a_node_speaks_for_a_call_from_when_it_has_it_until_another_has() {
         acted(6, 8, 1, 1),
         acted(7, 9, 2, 2),
     ];
-    assert_eq!(check::<Ownership>(&right), Verdict::Linearizable);
+    assert_eq!(check::<Ownership>(&right), Linearizability::Linearizable);
     let after_another = [right[0].clone(), right[2].clone(), acted(6, 7, 2, 2), acted(8, 10, 1, 1)];
-    assert_eq!(check::<Ownership>(&after_another), Verdict::Not);
+    assert_eq!(check::<Ownership>(&after_another), Linearizability::NotLinearizable);
     let after_it_was_acknowledged = [right[0].clone(), right[2].clone(), acted(10, 11, 1, 1)];
-    assert_eq!(check::<Ownership>(&after_it_was_acknowledged), Verdict::Not);
+    assert_eq!(check::<Ownership>(&after_it_was_acknowledged), Linearizability::NotLinearizable);
     let before_it_had_it = [right[0].clone(), right[2].clone(), acted(3, 4, 2, 2)];
-    assert_eq!(check::<Ownership>(&before_it_had_it), Verdict::Not);
+    assert_eq!(check::<Ownership>(&before_it_had_it), Linearizability::NotLinearizable);
 }
 
 #[test]
-fn two_nodes_never_speak_under_one_epoch_nor_does_an_epoch_come_twice() {
+fn an_epoch_has_one_owner_and_is_never_reused() {
     let two = [took(0, Some(1), 1, 1), acted(2, 3, 1, 1), acted(2, 3, 2, 1)];
-    assert_eq!(check::<Ownership>(&two), Verdict::Not);
+    assert_eq!(check::<Ownership>(&two), Linearizability::NotLinearizable);
     let twice = [took(0, Some(1), 1, 1), took(2, Some(3), 2, 2), took(4, Some(5), 3, 2)];
-    assert_eq!(check::<Ownership>(&twice), Verdict::Not);
+    assert_eq!(check::<Ownership>(&twice), Linearizability::NotLinearizable);
     let back = [took(0, Some(1), 1, 1), took(2, Some(3), 2, 2), took(4, Some(5), 1, 3), acted(6, 7, 1, 1)];
-    assert_eq!(check::<Ownership>(&back), Verdict::Not, "the node owns the call again, but in a later epoch");
+    assert_eq!(
+        check::<Ownership>(&back),
+        Linearizability::NotLinearizable,
+        "the node owns the call again, but in a later epoch"
+    );
 }
 
 #[test]
-fn a_move_whose_outcome_nobody_heard_counts_once_the_new_owner_speaks() {
+fn a_move_with_an_unknown_outcome_counts_once_the_new_owner_acts() {
     let history = |acts: [Owned; 2]| {
         [took(0, Some(1), 1, 1), took(2, None, 2, 2)].into_iter().chain(acts).collect::<Vec<_>>()
     };
-    assert_eq!(check::<Ownership>(&history([acted(3, 4, 1, 1), acted(5, 6, 1, 1)])), Verdict::Linearizable);
-    assert_eq!(check::<Ownership>(&history([acted(3, 4, 1, 1), acted(5, 6, 2, 2)])), Verdict::Linearizable);
-    assert_eq!(check::<Ownership>(&history([acted(3, 4, 2, 2), acted(5, 6, 1, 1)])), Verdict::Not);
+    assert_eq!(
+        check::<Ownership>(&history([acted(3, 4, 1, 1), acted(5, 6, 1, 1)])),
+        Linearizability::Linearizable
+    );
+    assert_eq!(
+        check::<Ownership>(&history([acted(3, 4, 1, 1), acted(5, 6, 2, 2)])),
+        Linearizability::Linearizable
+    );
+    assert_eq!(
+        check::<Ownership>(&history([acted(3, 4, 2, 2), acted(5, 6, 1, 1)])),
+        Linearizability::NotLinearizable
+    );
 }

@@ -1,21 +1,21 @@
 //! Random actions of callers and agents.
 
-use tandem_callflow::{QueueStand, Span, Stand};
+use tandem_callflow::{QueueStepState, Span, StepState};
 use tandem_state::command::{Batch, Command, Origin, Principal, Proposal};
 use tandem_state::config::{
-    Appointment, ConfigChange, Digests, Extension, Queue, QueueAgent, QueueStrategy, Tenant,
+    ConfigChange, Digests, Extension, Queue, QueueAgent, QueueStrategy, ScheduledCall, Tenant,
 };
 use tandem_state::*;
 
 use super::Options;
-use super::observer::{Caller, Witness};
-use super::records::{NODE, TENANT, flow, leg, new_call, stands, waits};
+use super::observer::{Caller, Observer};
+use super::records::{NODE, TENANT, flow, leg, new_call, queue_program, waiting_in};
 use crate::world::Random;
 use crate::world::cluster::record;
 
-pub(super) struct People {
+pub(super) struct QueueSimulation {
     pub(super) state: State,
-    pub(super) witness: Witness,
+    pub(super) observer: Observer,
     random: Random,
     now: u64,
     seq: u64,
@@ -24,11 +24,11 @@ pub(super) struct People {
     due: Vec<String>,
 }
 
-impl People {
-    pub(super) fn new(seed: u64, options: Options) -> People {
-        People {
+impl QueueSimulation {
+    pub(super) fn new(seed: u64, options: Options) -> QueueSimulation {
+        QueueSimulation {
             state: State::default(),
-            witness: Witness::default(),
+            observer: Observer::default(),
             random: Random::new(seed),
             now: 1_000,
             seq: 0,
@@ -41,13 +41,17 @@ impl People {
         (100 + below(&mut self.random, u64::from(self.options.agents))).to_string()
     }
 
-    pub(super) fn open(&mut self) -> Result<(), String> {
+    pub(super) fn set_up(&mut self) -> Result<(), String> {
         let node = NodeRecord { apply_version: 2, ..record(NODE, Incarnation(1)) };
-        self.tell(Command::NodeStarted { node })?;
-        let lease =
-            Command::Renew { node_epoch: NodeEpoch(1), attempt: 1, lease_ms: 1_000, mark: Mark::default() };
-        self.tell(lease)?;
-        self.tell(Command::RaiseApplyVersion { to: 2 })?;
+        self.apply(Command::NodeStarted { node })?;
+        let lease = Command::Renew {
+            node_epoch: NodeEpoch(1),
+            attempt: 1,
+            lease_ms: 1_000,
+            mark: DiskProgress::default(),
+        };
+        self.apply(lease)?;
+        self.apply(Command::RaiseApplyVersion { to: 2 })?;
         let (name, domain) = ("acme".to_owned(), "acme.example".to_owned());
         let mut changes =
             vec![ConfigChange::tenant(Tenant { name, domain, currency: "GBP".into(), ..Tenant::default() })];
@@ -77,7 +81,7 @@ impl People {
                 Queue { name, agents: tiers, strategy, places, longest_wait, wrap_up, ..Queue::default() };
             changes.push(ConfigChange::put("acme", queue));
         }
-        self.tell(Command::Configure { changes })?;
+        self.apply(Command::Configure { changes })?;
         for number in agents {
             let contact = format!("sip:{number}@192.0.2.1");
             let binding = NewBinding {
@@ -93,13 +97,13 @@ impl People {
                 user_agent: String::new(),
                 expires: ClusterTime(u64::MAX),
             };
-            self.tell(Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None })?;
+            self.apply(Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None })?;
         }
         Ok(())
     }
 
     /// Applies a command, and passes its events to the observer.
-    fn tell(&mut self, command: Command) -> Result<(), String> {
+    fn apply(&mut self, command: Command) -> Result<(), String> {
         self.seq += 1;
         let origin = Origin { node: NODE, incarnation: Incarnation(1), seq: self.seq, low_water: self.seq };
         let proposal = Proposal {
@@ -115,61 +119,63 @@ impl People {
         }
         for event in &applied.events {
             match &event.kind {
-                EventKind::Queue(news) => {
-                    self.witness.hear(self.now, news).map_err(|what| format!("at {}: {what}", self.now))?;
+                EventKind::Queue(queue_event) => {
+                    self.observer
+                        .on_event(self.now, queue_event)
+                        .map_err(|what| format!("at {}: {what}", self.now))?;
                 }
-                EventKind::AppointmentDue { id, .. } => self.due.push(id.clone()),
+                EventKind::ScheduledCallDue { id, .. } => self.due.push(id.clone()),
                 _ => {}
             }
         }
         Ok(())
     }
 
-    pub(super) fn some_caller(&mut self, fits: impl Fn(&Caller) -> bool) -> Option<(CallId, Caller, u32)> {
-        let all: Vec<_> = self.witness.callers.iter().filter(|(_, (caller, _))| fits(caller)).collect();
+    pub(super) fn random_caller(&mut self, fits: impl Fn(&Caller) -> bool) -> Option<(CallId, Caller, u32)> {
+        let all: Vec<_> = self.observer.callers.iter().filter(|(_, (caller, _))| fits(caller)).collect();
         let at = usize::try_from(below(&mut self.random, all.len().max(1) as u64)).ok()?;
-        all.get(at).map(|(id, (caller, in_vain))| (**id, caller.clone(), *in_vain))
+        all.get(at).map(|(id, (caller, unanswered))| (**id, caller.clone(), *unanswered))
     }
 
     pub(super) fn step(&mut self) -> Result<(), String> {
         self.now += below(&mut self.random, 1_500);
         if below(&mut self.random, 100) < self.options.callers_percent {
-            return self.comes();
+            return self.caller_arrives();
         }
         match below(&mut self.random, 10) {
-            0..4 => self.is_rung(),
-            4..7 => match self.some_caller(|caller| matches!(caller, Caller::Answered(_))) {
-                Some((id, ..)) => self.hangs_up(id),
-                None => self.tell(Command::Tick),
+            0..4 => self.resolve_offer(),
+            4..7 => match self.random_caller(|caller| matches!(caller, Caller::Answered(_))) {
+                Some((id, ..)) => self.hang_up(id),
+                None => self.apply(Command::Tick),
             },
-            7 => match self.some_caller(|caller| matches!(caller, Caller::Waits | Caller::TurnedAway)) {
-                Some((id, Caller::Waits, _)) if below(&mut self.random, 2) == 0 => {
-                    self.wants_to_be_called(id)
+            7 => match self.random_caller(|caller| matches!(caller, Caller::Waiting | Caller::Rejected)) {
+                Some((id, Caller::Waiting, _)) if below(&mut self.random, 2) == 0 => {
+                    self.request_callback(id)
                 }
-                Some((id, ..)) => self.hangs_up(id),
-                None => self.is_called(),
+                Some((id, ..)) => self.hang_up(id),
+                None => self.originate_callback(),
             },
-            8 if below(&mut self.random, 2) == 0 => self.is_called(),
-            8 => self.does_something_else(),
-            _ => self.tell(Command::Tick),
+            8 if below(&mut self.random, 2) == 0 => self.originate_callback(),
+            8 => self.other_agent_activity(),
+            _ => self.apply(Command::Tick),
         }
     }
 
-    pub(super) fn comes(&mut self) -> Result<(), String> {
+    pub(super) fn caller_arrives(&mut self) -> Result<(), String> {
         let queue = format!("q{}", below(&mut self.random, u64::from(self.options.queues)));
         let id = CallId(u128::from(self.seq) + 1_000_000);
         // Each caller gets a distinct arrival time.
         self.now += 1;
-        let call = new_call(id, &format!("+44{}", self.seq), waits(&queue, 0));
-        self.tell(Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None })
+        let call = new_call(id, &format!("+44{}", self.seq), waiting_in(&queue, 0));
+        self.apply(Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None })
     }
 
     /// Picks an offered call, which an agent then answers or misses.
-    pub(super) fn is_rung(&mut self) -> Result<(), String> {
-        let Some((id, Caller::Offered(to), in_vain)) =
-            self.some_caller(|one| matches!(one, Caller::Offered(_)))
+    pub(super) fn resolve_offer(&mut self) -> Result<(), String> {
+        let Some((id, Caller::Offered(to), unanswered)) =
+            self.random_caller(|one| matches!(one, Caller::Offered(_)))
         else {
-            return self.tell(Command::Tick);
+            return self.apply(Command::Tick);
         };
         let change = if below(&mut self.random, 4) == 0 {
             let queue = self
@@ -179,9 +185,9 @@ impl People {
                 .get(&id)
                 .and_then(|call| call.queued.as_ref())
                 .map(|one| one.queue.clone());
-            self.witness.callers.entry(id).and_modify(|(_, count)| *count += 1);
+            self.observer.callers.entry(id).and_modify(|(_, count)| *count += 1);
             CallChange {
-                program: Some(waits(&queue.unwrap_or_default(), in_vain + 1)),
+                program: Some(waiting_in(&queue.unwrap_or_default(), unanswered + 1)),
                 ..CallChange::default()
             }
         } else {
@@ -203,69 +209,73 @@ impl People {
                 charge: None,
                 carriers: Vec::new(),
             };
-            let program = Some(Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None });
+            let program =
+                Some(Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None });
             CallChange { program, legs: vec![leg], attempts: vec![attempt], ..CallChange::default() }
         };
-        self.tell(Command::Checkpoint { call: id, epoch: CallEpoch(1), change })
+        self.apply(Command::Checkpoint { call: id, epoch: CallEpoch(1), change })
     }
 
-    pub(super) fn hangs_up(&mut self, id: CallId) -> Result<(), String> {
+    pub(super) fn hang_up(&mut self, id: CallId) -> Result<(), String> {
         // The same entry frees the agent.
-        self.witness.callers.remove(&id);
-        self.tell(Command::EndCall { call: id, epoch: CallEpoch(1), change: CallChange::default() })
+        self.observer.callers.remove(&id);
+        self.apply(Command::EndCall { call: id, epoch: CallEpoch(1), change: CallChange::default() })
     }
 
-    fn wants_to_be_called(&mut self, id: CallId) -> Result<(), String> {
+    fn request_callback(&mut self, id: CallId) -> Result<(), String> {
         let queued = self.state.calls.active.get(&id).and_then(|call| call.queued.as_ref());
-        let Some(queued) = queued else { return self.hangs_up(id) };
-        self.witness.leaves(id, Appointment::id_in_queue(&queued.queue, queued.place));
-        let program = Some(stands(QueueStand::called_back(&queued.queue)));
+        let Some(queued) = queued else { return self.hang_up(id) };
+        self.observer.on_callback_requested(id, ScheduledCall::callback_id(&queued.queue, queued.position));
+        let program = Some(queue_program(QueueStepState::awaiting_callback(&queued.queue)));
         let change = CallChange { program, ..CallChange::default() };
-        self.tell(Command::Checkpoint { call: id, epoch: CallEpoch(1), change })?;
-        self.hangs_up(id)
+        self.apply(Command::Checkpoint { call: id, epoch: CallEpoch(1), change })?;
+        self.hang_up(id)
     }
 
     /// Originates a callback that is due. The customer does not always answer.
-    fn is_called(&mut self) -> Result<(), String> {
-        let Some(appointment) = self.due.pop() else { return self.tell(Command::Tick) };
-        let Some(queue) = appointment.split('~').nth(1).map(str::to_owned) else { return Ok(()) };
-        let is_there =
-            self.state.find::<Appointment>(TENANT, &appointment).is_some_and(|one| one.call.is_none());
-        if !is_there {
+    fn originate_callback(&mut self) -> Result<(), String> {
+        let Some(scheduled_call) = self.due.pop() else { return self.apply(Command::Tick) };
+        let Some(queue) = scheduled_call.split('~').nth(1).map(str::to_owned) else { return Ok(()) };
+        let is_pending =
+            self.state.find::<ScheduledCall>(TENANT, &scheduled_call).is_some_and(|one| one.call.is_none());
+        if !is_pending {
             return Ok(());
         }
         let id = CallId(u128::from(self.seq) + 1_000_000);
-        self.witness.is_called(&appointment, id);
-        let kind = StepKind::Named(Stand::Dial(Default::default()));
-        let path = vec![Step { id: appointment, kind }];
-        let mut call =
-            new_call(id, "700", Program { flow: APPOINTMENT.into(), path, recorded: 0, payer: None });
+        self.observer.on_callback(&scheduled_call, id);
+        let kind = StepKind::Named(StepState::Dial(Default::default()));
+        let path = vec![ProgramStep { id: scheduled_call, kind }];
+        let mut call = new_call(
+            id,
+            "700",
+            Program { flow: ORIGINATE_FLOW.into(), path, recordings_done: 0, payer: None },
+        );
         call.direction = CallDirection::Outbound;
-        self.tell(Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None })?;
+        self.apply(Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None })?;
         if below(&mut self.random, 4) == 0 {
-            return self.hangs_up(id);
+            return self.hang_up(id);
         }
-        let change = CallChange { program: Some(waits(&queue, 0)), ..CallChange::default() };
-        self.tell(Command::Checkpoint { call: id, epoch: CallEpoch(1), change })
+        let change = CallChange { program: Some(waiting_in(&queue, 0)), ..CallChange::default() };
+        self.apply(Command::Checkpoint { call: id, epoch: CallEpoch(1), change })
     }
 
-    fn does_something_else(&mut self) -> Result<(), String> {
+    fn other_agent_activity(&mut self) -> Result<(), String> {
         let agent = self.agent();
-        let is_free = self.witness.has_time(self.now, &agent).is_ok();
+        let is_free = self.observer.check_available(self.now, &agent).is_ok();
         match below(&mut self.random, 3) {
             0 if is_free => {
                 let id = CallId(u128::from(self.seq) + 1_000_000);
                 let mut call = new_call(
                     id,
                     &agent,
-                    Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
+                    Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None },
                 );
                 call.direction = CallDirection::Internal;
-                self.witness.busy.insert(id, agent);
-                self.tell(Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None })
+                self.observer.busy.insert(id, agent);
+                self.apply(Command::CreateCall { node_epoch: NodeEpoch(1), call, invite: None })
             }
-            1 => match self.witness.busy.pop_first() {
-                Some((id, _)) => self.tell(Command::EndCall {
+            1 => match self.observer.busy.pop_first() {
+                Some((id, _)) => self.apply(Command::EndCall {
                     call: id,
                     epoch: CallEpoch(1),
                     change: CallChange::default(),
@@ -274,11 +284,11 @@ impl People {
             },
             _ if !self.state.is_agent(TENANT, &agent) => Ok(()),
             _ => {
-                let absence = (!self.witness.paused.remove(&agent)).then_some(Absence::Away);
+                let absence = (!self.observer.paused.remove(&agent)).then_some(Absence::LoggedOut);
                 if absence.is_some() {
-                    self.witness.paused.insert(agent.clone());
+                    self.observer.paused.insert(agent.clone());
                 }
-                self.tell(Command::Attend { tenant: TENANT, number: agent, absence })
+                self.apply(Command::SetAgentStatus { tenant: TENANT, number: agent, absence })
             }
         }
     }

@@ -1,18 +1,18 @@
 //! Builds the records that a call's owner would propose.
 
-use tandem_callflow::{QueueStand, Stand};
+use tandem_callflow::{QueueStepState, StepState};
 use tandem_state::*;
 
 pub(super) const TENANT: TenantId = TenantId(1);
 pub(super) const NODE: NodeId = NodeId(1);
 
-pub(super) fn waits(queue: &str, in_vain: u32) -> Program {
-    stands(QueueStand::after(queue, in_vain))
+pub(super) fn waiting_in(queue: &str, unanswered: u32) -> Program {
+    queue_program(QueueStepState::after_offers(queue, unanswered))
 }
 
-pub(super) fn stands(stand: QueueStand) -> Program {
-    let (id, kind) = (stand.queue.clone(), StepKind::Named(Stand::Wait(stand)));
-    Program { flow: "(queue)".into(), path: vec![Step { id, kind }], recorded: 0, payer: None }
+pub(super) fn queue_program(step_state: QueueStepState) -> Program {
+    let (id, kind) = (step_state.queue.clone(), StepKind::Named(StepState::QueueStep(step_state)));
+    Program { flow: "(queue)".into(), path: vec![ProgramStep { id, kind }], recordings_done: 0, payer: None }
 }
 
 pub(super) fn new_call(id: CallId, from: &str, program: Program) -> NewCall {

@@ -12,16 +12,17 @@ use super::history::History;
 use super::replica::Replica;
 
 /// The result of a check. An error describes the violation.
-type Checked = Result<(), String>;
+type CheckResult = Result<(), String>;
 
 /// Runs all checks on the final state.
 pub fn all(history: &History, replicas: &[&Replica]) -> Result<(), (&'static str, String)> {
-    replicas::equal_at_the_end(history, replicas).map_err(|what| ("replicas are equal", what))?;
+    replicas::equal_at_the_end(history, replicas).map_err(|message| ("replicas are equal", message))?;
     archives::equal_and_chained(history, replicas)
-        .map_err(|what| ("archives are equal and chained", what))?;
-    once::applied_once(history).map_err(|what| ("an acknowledged proposal is applied exactly once", what))?;
-    cdrs::one_per_attempt(history, replicas).map_err(|what| ("one CDR per attempt", what))?;
-    bindings::never_resurrect(history, replicas).map_err(|what| ("bindings never resurrect", what))
+        .map_err(|message| ("archives are equal and chained", message))?;
+    once::applied_once(history)
+        .map_err(|message| ("an acknowledged proposal is applied exactly once", message))?;
+    cdrs::one_per_attempt(history, replicas).map_err(|message| ("one CDR per attempt", message))?;
+    bindings::never_resurrect(history, replicas).map_err(|message| ("bindings never resurrect", message))
 }
 
 /// Compares a replica's result for an entry with the first replica's.
@@ -30,7 +31,7 @@ pub fn same_everywhere(
     replica: &Replica,
     applied: Applied,
 ) -> Result<(), (&'static str, String)> {
-    replicas::same_as_the_first(history, replica, applied).map_err(|what| ("replicas are equal", what))
+    replicas::same_as_the_first(history, replica, applied).map_err(|message| ("replicas are equal", message))
 }
 
 /// A command's name, for traces.
@@ -47,26 +48,26 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::CreateCall { .. } => "CreateCall",
         Command::MoveCall { .. } => "MoveCall",
         Command::Drain { .. } => "Drain",
-        Command::ServePhones { .. } => "ServePhones",
-        Command::Refused { .. } => "Refused",
+        Command::ServeSip { .. } => "ServePhones",
+        Command::ReportAuthFailures { .. } => "Refused",
         Command::LiftBan { .. } => "LiftBan",
         Command::Checkpoint { .. } => "Checkpoint",
         Command::EndCall { .. } => "EndCall",
         Command::RefuseCall { .. } => "RefuseCall",
         Command::Moderate { .. } => "Moderate",
-        Command::Tape { .. } => "Tape",
+        Command::SetRecording { .. } => "Tape",
         Command::Audit { .. } => "Audit",
         Command::Renew { .. } => "Renew",
         Command::ExpireLease { .. } => "ExpireLease",
         Command::EndLease { .. } => "EndLease",
         Command::Salvage { .. } => "Salvage",
         Command::UseClusterKey { .. } => "UseClusterKey",
-        Command::Enter { .. } => "Enter",
+        Command::PostEntry { .. } => "Enter",
         Command::LiftBlock { .. } => "LiftBlock",
         Command::Rerate { .. } => "Rerate",
-        Command::Attend { .. } => "Attend",
+        Command::SetAgentStatus { .. } => "Attend",
         Command::OpenPeriods { .. } => "OpenPeriods",
         Command::Invoice { .. } => "Invoice",
-        Command::FeedRead { .. } => "FeedRead",
+        Command::AdvanceFeed { .. } => "FeedRead",
     }
 }

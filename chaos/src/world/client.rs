@@ -14,7 +14,7 @@ pub struct Client {
 
 impl Client {
     /// Registers a new proposal and returns its sequence number.
-    pub fn ask(&mut self, node: NodeId, incarnation: Incarnation, command: Command) -> u64 {
+    pub fn propose(&mut self, node: NodeId, incarnation: Incarnation, command: Command) -> u64 {
         self.last_seq += 1;
         let origin = Origin { node, incarnation, seq: self.last_seq, low_water: 0 };
         let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
@@ -30,7 +30,7 @@ impl Client {
     }
 
     /// Completes a proposal. Returns `None` if it is no longer in flight.
-    pub fn answered(&mut self, seq: u64) -> Option<Proposal> {
+    pub fn complete(&mut self, seq: u64) -> Option<Proposal> {
         self.in_flight.remove(&seq)
     }
 
@@ -45,11 +45,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_low_water_mark_is_the_oldest_request_that_is_waited_for() {
+    fn the_low_water_mark_is_the_oldest_proposal_in_flight() {
         let mut client = Client::default();
-        let mut ask = || client.ask(NodeId(1), Incarnation(1), Command::Tick);
+        let mut ask = || client.propose(NodeId(1), Incarnation(1), Command::Tick);
         assert_eq!((ask(), ask(), ask()), (1, 2, 3));
-        assert!(client.answered(1).is_some() && client.answered(1).is_none());
+        assert!(client.complete(1).is_some() && client.complete(1).is_none());
         assert_eq!(client.to_send(3).unwrap().origin.low_water, 2);
         assert_eq!(client.to_send(1), None);
         assert_eq!(client.waiting(), 2);

@@ -11,21 +11,23 @@ mod node;
 use std::collections::BTreeMap;
 
 use tandem_state::bounds::LEASE_MS_MAX;
-use tandem_state::{Command, Incarnation, Mark, NodeId, NodeRecord, Outcome, Proposal, Refusal, Role};
+use tandem_state::{
+    Command, DiskProgress, Incarnation, NodeId, NodeRecord, Outcome, Proposal, Refusal, Role,
+};
 
 use super::history::{History, request};
 use super::trace::Trace;
 use super::{Failure, Options, Random, Report, View, Workload, checks};
-use crate::model_leader::Office;
-use crate::scheduler::Agenda;
+use crate::model_leader::Leadership;
+use crate::scheduler::Scheduler;
 use node::Node;
 
 /// The length of the fault-free period. All in-flight proposals must be answered within it.
-const PEACE_MS: u64 = 20_000;
+const SETTLE_MS: u64 = 20_000;
 
 /// A scheduled simulation event.
 #[derive(Debug)]
-enum Happening {
+enum SimEvent {
     /// A node runs its workload.
     Turn(NodeId, Incarnation),
     /// A proposal reaches the current leader.
@@ -49,16 +51,16 @@ enum Happening {
 }
 
 /// The name of a violated invariant, and the details.
-type Found = (&'static str, String);
+type Violation = (&'static str, String);
 
 /// A simulated cluster.
 pub struct World<W> {
     seed: u64,
     options: Options,
     random: Random,
-    agenda: Agenda<Happening>,
+    scheduler: Scheduler<SimEvent>,
     nodes: BTreeMap<NodeId, Node>,
-    office: Office,
+    leadership: Leadership,
     history: History,
     trace: Trace,
     workload: W,
@@ -77,9 +79,9 @@ impl<W: Workload> World<W> {
             seed,
             options,
             random,
-            agenda: Agenda::new(),
+            scheduler: Scheduler::new(),
             nodes,
-            office: Office::default(),
+            leadership: Leadership::default(),
             history: History::default(),
             trace: Trace::new(options.trace),
             genesis: workload.genesis(),
@@ -93,9 +95,9 @@ impl<W: Workload> World<W> {
     pub fn run(mut self) -> Result<Report, Box<Failure>> {
         match self.run_all() {
             Ok(()) => Ok(self.report()),
-            Err((check, what)) => {
-                self.trace.line(self.agenda.now_ms(), format_args!("FAILED: {check}: {what}"));
-                Err(Box::new(Failure { seed: self.seed, check, what, trace: self.trace.into_lines() }))
+            Err((check, message)) => {
+                self.trace.line(self.scheduler.now_ms(), format_args!("FAILED: {check}: {message}"));
+                Err(Box::new(Failure { seed: self.seed, check, message, trace: self.trace.into_lines() }))
             }
         }
     }
@@ -116,60 +118,60 @@ impl<W: Workload> World<W> {
         }
     }
 
-    fn run_all(&mut self) -> Result<(), Found> {
+    fn run_all(&mut self) -> Result<(), Violation> {
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         for id in ids {
-            self.after(0, 20, Happening::Restart(id));
+            self.schedule(0, 20, SimEvent::Restart(id));
         }
-        self.after(50, 200, Happening::Elect(0));
-        self.after(300, 600, Happening::Tick);
-        self.after(500, 1500, Happening::Fault);
+        self.schedule(50, 200, SimEvent::Elect(0));
+        self.schedule(300, 600, SimEvent::Tick);
+        self.schedule(500, 1500, SimEvent::Fault);
         self.run_until(self.options.length_ms)?;
-        self.make_peace();
-        self.run_until(self.options.length_ms + PEACE_MS)?;
-        self.settled()?;
+        self.stop_faults();
+        self.run_until(self.options.length_ms + SETTLE_MS)?;
+        self.check_settled()?;
         let replicas: Vec<_> = self.nodes.values().map(|node| &node.replica).collect();
         checks::all(&self.history, &replicas)?;
         self.workload.check(&self.history).map_err(|what| ("the workload's own checks", what))
     }
 
-    fn run_until(&mut self, end_ms: u64) -> Result<(), Found> {
-        while let Some(happening) = self.agenda.next(end_ms) {
-            self.happen(happening)?;
+    fn run_until(&mut self, end_ms: u64) -> Result<(), Violation> {
+        while let Some(event) = self.scheduler.next(end_ms) {
+            self.dispatch(event)?;
         }
         Ok(())
     }
 
-    fn happen(&mut self, happening: Happening) -> Result<(), Found> {
-        match happening {
-            Happening::Turn(id, incarnation) => self.turn(id, incarnation),
-            Happening::Arrive(proposal) => self.arrive(*proposal),
-            Happening::Retry(id, incarnation, seq) => self.retry(id, incarnation, seq),
-            Happening::Commit(term) => self.commit(term),
-            Happening::Advance(id, incarnation) => return self.advance(id, incarnation),
-            Happening::Answer(id, incarnation, seq, outcome) => {
+    fn dispatch(&mut self, event: SimEvent) -> Result<(), Violation> {
+        match event {
+            SimEvent::Turn(id, incarnation) => self.turn(id, incarnation),
+            SimEvent::Arrive(proposal) => self.arrive(*proposal),
+            SimEvent::Retry(id, incarnation, seq) => self.retry(id, incarnation, seq),
+            SimEvent::Commit(term) => self.commit(term),
+            SimEvent::Advance(id, incarnation) => return self.advance(id, incarnation),
+            SimEvent::Answer(id, incarnation, seq, outcome) => {
                 return self.answer(id, incarnation, seq, outcome);
             }
-            Happening::Tick => self.tick(),
-            Happening::Elect(term) => self.elect(term),
-            Happening::Restart(id) => return self.restart(id),
-            Happening::Fault => self.fault(),
+            SimEvent::Tick => self.tick(),
+            SimEvent::Elect(term) => self.elect(term),
+            SimEvent::Restart(id) => return self.restart(id),
+            SimEvent::Fault => self.fault(),
         }
         Ok(())
     }
 
     /// Schedules an event between `low` and `high` milliseconds from now.
-    fn after(&mut self, low: u64, high: u64, happening: Happening) {
+    fn schedule(&mut self, low: u64, high: u64, event: SimEvent) {
         let delay_ms = self.random.between(low, high);
-        self.agenda.enter(delay_ms, happening);
+        self.scheduler.schedule(delay_ms, event);
     }
 
     fn node(&mut self, id: NodeId) -> &mut Node {
         self.nodes.get_mut(&id).expect("unknown node id")
     }
 
-    fn is_peace(&self) -> bool {
-        self.agenda.now_ms() >= self.options.length_ms
+    fn faults_have_stopped(&self) -> bool {
+        self.scheduler.now_ms() >= self.options.length_ms
     }
 
     // ---- nodes ----
@@ -178,12 +180,12 @@ impl<W: Workload> World<W> {
         if !self.node(id).is_alive(incarnation) {
             return;
         }
-        if !self.node(id).announced {
+        if !self.node(id).has_lease {
             self.take_lease(id);
-            return self.after(5, 60, Happening::Turn(id, incarnation));
+            return self.schedule(5, 60, SimEvent::Turn(id, incarnation));
         }
-        let is_peace = self.is_peace();
-        if is_peace && !self.workload.works_in_peace() {
+        let faults_have_stopped = self.faults_have_stopped();
+        if faults_have_stopped && !self.workload.needs_settling() {
             return;
         }
         if let Some(node) = self.nodes.get(&id)
@@ -194,19 +196,19 @@ impl<W: Workload> World<W> {
             let view = View {
                 node: id,
                 incarnation,
-                steady_ms: self.agenda.now_ms(),
+                steady_ms: self.scheduler.now_ms(),
                 now,
                 state: &node.replica.state,
             };
-            let commands = match is_peace {
+            let commands = match faults_have_stopped {
                 false => self.workload.turn(view, &mut self.random),
-                true => self.workload.rest(view, &mut self.random),
+                true => self.workload.settle(view, &mut self.random),
             };
             for command in commands {
                 self.propose(id, command);
             }
         }
-        self.after(5, 60, Happening::Turn(id, incarnation));
+        self.schedule(5, 60, SimEvent::Turn(id, incarnation));
     }
 
     /// Requests the node's lease once its replica has applied its `NodeStarted`. In this simulation a lease never
@@ -216,7 +218,7 @@ impl<W: Workload> World<W> {
         let record = node.replica.state.nodes.records.get(&id);
         let Some(record) = record.filter(|record| record.incarnation == node.incarnation) else { return };
         if node.client.waiting() == 0 {
-            let (node_epoch, mark) = (record.epoch, Mark::default());
+            let (node_epoch, mark) = (record.epoch, DiskProgress::default());
             self.propose(id, Command::Renew { node_epoch, attempt: 1, lease_ms: LEASE_MS_MAX, mark });
         }
     }
@@ -225,8 +227,9 @@ impl<W: Workload> World<W> {
         let name = checks::name_of(&command);
         let node = self.node(id);
         let incarnation = node.incarnation;
-        let seq = node.client.ask(id, incarnation, command);
-        self.trace.line(self.agenda.now_ms(), format_args!("n{} proposes {incarnation}/{seq} {name}", id.0));
+        let seq = node.client.propose(id, incarnation, command);
+        self.trace
+            .line(self.scheduler.now_ms(), format_args!("n{} proposes {incarnation}/{seq} {name}", id.0));
         self.send(id, incarnation, seq);
     }
 
@@ -234,17 +237,17 @@ impl<W: Workload> World<W> {
     fn send(&mut self, id: NodeId, incarnation: Incarnation, seq: u64) {
         let Some(proposal) = self.node(id).client.to_send(seq) else { return };
         let proposal = Box::new(proposal);
-        let copies = if self.is_peace() { 1 } else { self.random.between(0, 19) };
+        let copies = if self.faults_have_stopped() { 1 } else { self.random.between(0, 19) };
         match copies {
             0 => {}
-            1 if !self.is_peace() => {
-                self.after(1, 30, Happening::Arrive(proposal.clone()));
-                self.after(1, 2_000, Happening::Arrive(proposal));
+            1 if !self.faults_have_stopped() => {
+                self.schedule(1, 30, SimEvent::Arrive(proposal.clone()));
+                self.schedule(1, 2_000, SimEvent::Arrive(proposal));
             }
-            2 => self.after(100, 1_500, Happening::Arrive(proposal)),
-            _ => self.after(1, 30, Happening::Arrive(proposal)),
+            2 => self.schedule(100, 1_500, SimEvent::Arrive(proposal)),
+            _ => self.schedule(1, 30, SimEvent::Arrive(proposal)),
         }
-        self.after(150, 400, Happening::Retry(id, incarnation, seq));
+        self.schedule(150, 400, SimEvent::Retry(id, incarnation, seq));
     }
 
     fn retry(&mut self, id: NodeId, incarnation: Incarnation, seq: u64) {
@@ -259,23 +262,23 @@ impl<W: Workload> World<W> {
         incarnation: Incarnation,
         seq: u64,
         outcome: Outcome,
-    ) -> Result<(), Found> {
+    ) -> Result<(), Violation> {
         let node = self.node(id);
         if !node.is_alive(incarnation) {
             return Ok(());
         }
-        let Some(proposal) = node.client.answered(seq) else { return Ok(()) };
+        let Some(proposal) = node.client.complete(seq) else { return Ok(()) };
         if outcome == Err(Refusal::OutcomeForgotten) {
             return Err(("in-flight outcomes are kept", format!("n{} {incarnation}/{seq}", id.0)));
         }
         // A refused renewal is a duplicate, so its first copy was accepted.
-        node.announced |= matches!(proposal.command, Command::Renew { .. });
+        node.has_lease |= matches!(proposal.command, Command::Renew { .. });
         let said = match &outcome {
             Ok(reply) => format!("{reply:?}"),
             Err(refusal) => format!("refused, {refusal}"),
         };
         self.trace
-            .line(self.agenda.now_ms(), format_args!("n{} is answered {incarnation}/{seq}: {said}", id.0));
+            .line(self.scheduler.now_ms(), format_args!("n{} is answered {incarnation}/{seq}: {said}", id.0));
         self.workload.answered(id, &proposal.command, &outcome);
         self.history.acknowledged.insert(request(&proposal), outcome);
         Ok(())
@@ -283,7 +286,7 @@ impl<W: Workload> World<W> {
 
     // ---- replicas ----
 
-    fn advance(&mut self, id: NodeId, incarnation: Incarnation) -> Result<(), Found> {
+    fn advance(&mut self, id: NodeId, incarnation: Incarnation) -> Result<(), Violation> {
         if !self.node(id).is_alive(incarnation) {
             return Ok(());
         }
@@ -291,24 +294,24 @@ impl<W: Workload> World<W> {
             let position = self.node(id).replica.state.position + 1;
             let Some(entry) = self.history.entry(position).cloned() else { return Ok(()) };
             let applied = self.node(id).replica.apply(&entry)?;
-            if self.office.leader() == Some(id) {
+            if self.leadership.leader() == Some(id) {
                 self.answer_all(&entry.proposals, &applied.outcomes);
             }
-            self.told(id, &applied);
+            self.notify_workload(id, &applied);
             let replica = &self.nodes.get(&id).expect("unknown node id").replica;
             checks::same_everywhere(&mut self.history, replica, applied)?;
             if self.random.chance(25) {
                 self.node(id).replica.save();
             }
         }
-        self.after(1, 10, Happening::Advance(id, incarnation));
+        self.schedule(1, 10, SimEvent::Advance(id, incarnation));
         Ok(())
     }
 
-    fn told(&mut self, id: NodeId, applied: &tandem_state::Applied) {
-        let Some(node) = self.nodes.get(&id).filter(|node| node.announced) else { return };
+    fn notify_workload(&mut self, id: NodeId, applied: &tandem_state::Applied) {
+        let Some(node) = self.nodes.get(&id).filter(|node| node.has_lease) else { return };
         let state = &node.replica.state;
-        let (incarnation, steady_ms) = (node.incarnation, self.agenda.now_ms());
+        let (incarnation, steady_ms) = (node.incarnation, self.scheduler.now_ms());
         let view = View { node: id, incarnation, steady_ms, now: state.time, state };
         for command in self.workload.applied(view, applied, &mut self.random) {
             self.propose(id, command);
@@ -318,10 +321,10 @@ impl<W: Workload> World<W> {
     // ---- final checks ----
 
     /// Checks that no proposal is in flight and that each replica's state is valid.
-    fn settled(&self) -> Result<(), Found> {
+    fn check_settled(&self) -> Result<(), Violation> {
         for node in self.nodes.values() {
             let waiting = node.client.waiting();
-            if waiting > 0 || !node.announced {
+            if waiting > 0 || !node.has_lease {
                 let what = format!("n{} still has {waiting} proposals in flight", node.id.0);
                 return Err(("all proposals are answered after the faults stop", what));
             }

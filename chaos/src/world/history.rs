@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use tandem_state::archive::{ArchiveRecord, Fact};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord};
 use tandem_state::{Applied, Batch, Cdr, Event, Incarnation, NodeId, Outcome, Proposal};
 
 /// A request: node, incarnation, sequence number.
@@ -63,9 +63,9 @@ impl History {
 
     /// All CDRs, in order.
     pub fn cdrs(&self) -> impl Iterator<Item = &Cdr> {
-        self.archive().filter_map(|record| match &record.fact {
-            Fact::Cdr(cdr) => Some(&**cdr),
-            Fact::Event(_) | Fact::Audit(_) | Fact::Entry(_) => None,
+        self.archive().filter_map(|record| match &record.payload {
+            ArchivePayload::Cdr(cdr) => Some(&**cdr),
+            ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Entry(_) => None,
         })
     }
 }

@@ -1,6 +1,6 @@
 //! Planted bugs in the replicated state. The simulation must detect each within its normal seeds.
 
-use tandem_state::nodes::Window;
+use tandem_state::nodes::DedupWindow;
 use tandem_state::{Batch, ClusterTime, State};
 
 /// A planted bug.
@@ -62,7 +62,7 @@ impl Mutant {
     }
 }
 
-fn each_window(state: &mut State, edit: impl Fn(&mut Window)) {
+fn each_window(state: &mut State, edit: impl Fn(&mut DedupWindow)) {
     let nodes: Vec<_> = state.nodes.windows.keys().copied().collect();
     for node in nodes {
         if let Some(window) = state.nodes.windows.get_mut(&node) {

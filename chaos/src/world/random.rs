@@ -47,13 +47,13 @@ mod tests {
 
     #[test]
     fn a_seed_gives_the_same_choices_and_another_gives_others() {
-        let draw = |seed| {
+        let generate = |seed| {
             let mut random = Random::new(seed);
             (0..8).map(|_| random.between(3, 9)).collect::<Vec<_>>()
         };
-        assert_eq!(draw(1), draw(1));
-        assert_ne!(draw(1), draw(2));
-        assert!(draw(1).iter().all(|n| (3..=9).contains(n)));
+        assert_eq!(generate(1), generate(1));
+        assert_ne!(generate(1), generate(2));
+        assert!(generate(1).iter().all(|n| (3..=9).contains(n)));
         assert_eq!(Random::new(1).pick::<u8>(&[]), None);
     }
 }

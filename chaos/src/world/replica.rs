@@ -1,6 +1,6 @@
 //! A node's replica: the real state, and the snapshot and archive that survive a crash.
 
-use tandem_encoding::Rules;
+use tandem_encoding::ApplyVersion;
 use tandem_state::archive::{ArchiveRecord, Stream};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Applied, Batch, State};
@@ -42,7 +42,7 @@ impl Replica {
             self.check()?;
         }
         for archived in &applied.archive {
-            self.keep(&archived.record)?;
+            self.append_to_archive(&archived.record)?;
         }
         Ok(applied)
     }
@@ -53,11 +53,11 @@ impl Replica {
     }
 
     /// Appends a record to the archive. A record that exists from before a restart must be identical.
-    fn keep(&mut self, record: &ArchiveRecord) -> Result<(), (&'static str, String)> {
+    fn append_to_archive(&mut self, record: &ArchiveRecord) -> Result<(), (&'static str, String)> {
         let stream = stream_of(&mut self.archive, record.stream);
         let at = usize::try_from(record.seq).unwrap_or(usize::MAX);
         match stream.get(at) {
-            Some(kept) if kept == record => Ok(()),
+            Some(existing) if existing == record => Ok(()),
             None if at == stream.len() => {
                 stream.push(record.clone());
                 Ok(())
@@ -83,7 +83,7 @@ impl Replica {
 
     /// Restores the state from the snapshot after a restart.
     pub fn restart(&mut self) -> Result<(), (&'static str, String)> {
-        let read = State::decode_snapshot(&self.snapshot, Rules(NEWEST_APPLY_VERSION));
+        let read = State::decode_snapshot(&self.snapshot, ApplyVersion(NEWEST_APPLY_VERSION));
         self.state = read.map_err(|e| ("snapshots decode", e.to_string()))?;
         self.mutant.after_restart(&mut self.state);
         Ok(())

@@ -2,7 +2,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
 use super::*;
-use crate::seeds::repeated;
+use crate::seeds::seed_from_env;
 
 mod machines;
 
@@ -15,50 +15,50 @@ type RunOne = fn(u64, Options) -> Result<Report, Box<Failure>>;
 fn run_seeds(seeds: u64, options: Options, run: RunOne) -> (Vec<Failure>, Vec<Report>) {
     let next = AtomicU64::new(1);
     let work = || {
-        let (mut failed, mut held) = (Vec::new(), Vec::new());
+        let (mut failed, mut passed) = (Vec::new(), Vec::new());
         loop {
             let seed = next.fetch_add(1, Ordering::Relaxed);
             if seed > seeds {
-                return (failed, held);
+                return (failed, passed);
             }
             match run(seed, options) {
-                Ok(report) => held.push(report),
+                Ok(report) => passed.push(report),
                 Err(failure) => failed.push(*failure),
             }
         }
     };
-    let (mut failed, mut held) = (Vec::new(), Vec::new());
+    let (mut failed, mut passed) = (Vec::new(), Vec::new());
     thread::scope(|scope| {
         let threads = thread::available_parallelism().map_or(1, usize::from);
         let running: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
         for thread in running {
-            let (more_failed, more_held) = thread.join().unwrap();
+            let (more_failed, more_passed) = thread.join().unwrap();
             failed.extend(more_failed);
-            held.extend(more_held);
+            passed.extend(more_passed);
         }
     });
     failed.sort_by_key(|failure| failure.seed);
-    (failed, held)
+    (failed, passed)
 }
 
 #[test]
 fn everything_holds_for_hundreds_of_seeds() {
-    if let Some(seed) = repeated() {
+    if let Some(seed) = seed_from_env() {
         let result = run(seed, Options { trace: true, ..Options::default() });
         let trace = result.as_ref().map_or_else(|failure| &failure.trace, |report| &report.trace);
         trace.iter().for_each(|line| println!("{line}"));
         assert!(result.is_ok(), "{}", result.unwrap_err());
         return;
     }
-    let (failed, held) = run_seeds(SEEDS, Options::default(), run);
+    let (failed, passed) = run_seeds(SEEDS, Options::default(), run);
     for failure in &failed {
         println!("{failure}");
     }
     assert!(failed.is_empty(), "{} of {SEEDS} seeds failed", failed.len());
-    let sum = |of: fn(&Report) -> usize| held.iter().map(of).sum::<usize>();
+    let sum = |of: fn(&Report) -> usize| passed.iter().map(of).sum::<usize>();
     println!(
         "{} seeds: {} entries, {} proposals acknowledged, {} duplicates, {} CDRs, {} crashes, {} elections",
-        held.len(),
+        passed.len(),
         sum(|r| r.entries),
         sum(|r| r.acknowledged),
         sum(|r| r.repeated),
@@ -89,7 +89,7 @@ fn a_seed_repeats_exactly() {
 fn caught(mutant: Mutant) -> &'static str {
     for seed in 1..=SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
-            println!("{mutant:?} is caught by seed {seed}: {}: {}", failure.check, failure.what);
+            println!("{mutant:?} is caught by seed {seed}: {}: {}", failure.check, failure.message);
             return failure.check;
         }
     }

@@ -46,12 +46,12 @@ pub trait Workload {
     fn turn(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command>;
 
     /// Whether [`Workload::settle`] is called in the fault-free period.
-    fn works_in_peace(&self) -> bool {
+    fn needs_settling(&self) -> bool {
         false
     }
 
     /// The commands that a node proposes in the fault-free period to finish its work.
-    fn rest(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
+    fn settle(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
         let _ = (view, random);
         Vec::new()
     }

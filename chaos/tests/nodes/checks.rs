@@ -7,4 +7,4 @@ pub(crate) mod recovery;
 pub(crate) mod replicas;
 
 /// The result of a check. An error describes the violation.
-pub(crate) type Checked = Result<(), String>;
+pub(crate) type CheckResult = Result<(), String>;

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use tandem_chaos::oracle::{BindingOp, BindingSaid, NumberOp, NumberSaid};
+use tandem_chaos::oracle::{BindingOp, BindingResponse, NumberOp, NumberResponse};
 use tandem_chaos::world::Random;
 use tandem_cluster::Cluster;
 use tandem_state::config::*;
 use tandem_state::*;
 
-use crate::record::{Contact, Record};
+use crate::record::{Contact, Recorder};
 
 pub(crate) const TENANTS: [&str; 2] = ["acme", "globex"];
 const NUMBERS: u64 = 3;
@@ -21,9 +21,9 @@ const PHONES: u64 = 2;
 /// State that all clients share.
 #[derive(Clone)]
 pub(crate) struct Clients {
-    pub(crate) record: Record,
+    pub(crate) record: Recorder,
     /// When set, clients start no new operations.
-    pub(crate) quiet: Arc<AtomicBool>,
+    pub(crate) stop: Arc<AtomicBool>,
     /// For the mutant: a linearizable read uses the local state without a read index.
     pub(crate) reads_own_view: bool,
 }
@@ -62,7 +62,7 @@ fn put_extension(tenant: &str, number: u64) -> ConfigChange {
 }
 
 /// Proposes a command. Returns `None` if the outcome is unknown.
-pub(crate) async fn put(node: &Cluster, command: Command) -> Option<Outcome> {
+pub(crate) async fn propose(node: &Cluster, command: Command) -> Option<Outcome> {
     let principal = Principal::Node(node.node_id());
     match node.propose(principal, None, command).await {
         Ok(committed) => Some(committed.outcome),
@@ -77,7 +77,7 @@ pub(crate) async fn read(node: &Cluster) -> Option<Arc<State>> {
 }
 
 /// Whether a refusal leaves it unknown if an earlier copy of the proposal was applied.
-fn is_open(outcome: &Outcome) -> bool {
+fn is_outcome_unknown(outcome: &Outcome) -> bool {
     matches!(outcome, Err(Refusal::OutcomeForgotten | Refusal::StaleIncarnation))
 }
 
@@ -92,19 +92,19 @@ impl Client {
     /// Runs random operations until stopped.
     pub(crate) async fn run(mut self) {
         while !self.node.announced(Duration::from_secs(5)).await {}
-        while !self.clients.quiet.load(Ordering::Relaxed) {
+        while !self.clients.stop.load(Ordering::Relaxed) {
             match self.random.between(0, 99) {
-                0..40 => self.on_a_number().await,
-                40..80 => self.on_a_binding().await,
-                80 => self.lead().await,
-                _ => self.on_a_call().await,
+                0..40 => self.number_operation().await,
+                40..80 => self.binding_operation().await,
+                80 => self.take_leadership().await,
+                _ => self.call_operation().await,
             }
             tokio::time::sleep(Duration::from_millis(self.random.between(5, 60))).await;
         }
     }
 
     /// Transfers leadership to this node, as an operator would.
-    async fn lead(&mut self) {
+    async fn take_leadership(&mut self) {
         let refused = self.node.transfer_leader(self.node.node_id()).await;
         drop(refused);
     }
@@ -114,7 +114,7 @@ impl Client {
         if self.clients.reads_own_view { Some(self.node.view()) } else { read(&self.node).await }
     }
 
-    async fn on_a_number(&mut self) {
+    async fn number_operation(&mut self) {
         let number = format!("+44207000000{}", self.random.between(1, NUMBERS));
         let tenant = TENANTS[self.random.between(0, 1) as usize].to_owned();
         let op = match self.random.between(0, 9) {
@@ -123,29 +123,31 @@ impl Client {
             _ => NumberOp::Read(tenant.clone()),
         };
         let record = self.clients.record.clone();
-        let called = record.call_number(&number, op.clone());
+        let invocation = record.invoke_number(&number, op.clone());
         match op {
             NumberOp::Take((_, to)) => {
                 let config = Number { number, to: NumberTarget::Extension(to) };
                 let change = ConfigChange::put(tenant, config);
-                called.answer(number_said(self.configure(change).await));
+                invocation.answer(number_response(self.configure(change).await));
             }
             NumberOp::Free(_) => {
                 let change = ConfigChange::remove::<Number>(tenant, number);
-                called.answer(number_said(self.configure(change).await));
+                invocation.answer(number_response(self.configure(change).await));
             }
             NumberOp::Read(_) => match self.read().await {
-                Some(view) => called.answer(Some(NumberSaid::Leads(leads(&view, &tenant, &number)))),
-                None => called.forget(),
+                Some(view) => {
+                    invocation.answer(Some(NumberResponse::Destination(destination(&view, &tenant, &number))))
+                }
+                None => invocation.forget(),
             },
         }
     }
 
     async fn configure(&mut self, change: ConfigChange) -> Option<Outcome> {
-        put(&self.node, Command::Configure { changes: vec![change] }).await
+        propose(&self.node, Command::Configure { changes: vec![change] }).await
     }
 
-    async fn on_a_binding(&mut self) {
+    async fn binding_operation(&mut self) {
         let extension = (100 + self.random.between(1, EXTENSIONS)).to_string();
         let contact = Contact { extension, phone: self.random.between(1, PHONES) };
         let op = match self.random.between(0, 9) {
@@ -154,25 +156,27 @@ impl Client {
             _ => BindingOp::Read,
         };
         let record = self.clients.record.clone();
-        let called = record.call_binding(&contact, op);
+        let invocation = record.invoke_binding(&contact, op);
         if op == BindingOp::Read {
             return match self.read().await {
-                Some(view) => called.answer(Some(BindingSaid::There(bound(&view, &contact).is_some()))),
-                None => called.forget(),
+                Some(view) => {
+                    invocation.answer(Some(BindingResponse::Exists(find_binding(&view, &contact).is_some())))
+                }
+                None => invocation.forget(),
             };
         }
         let view = self.node.view();
-        let command = match (op, bound(&view, &contact)) {
+        let command = match (op, find_binding(&view, &contact)) {
             (BindingOp::Bind, former) => self.bind(&view, &contact, former),
             (_, Some(former)) => self.unbind(&view, &contact, former),
-            (_, None) => return called.forget(),
+            (_, None) => return invocation.forget(),
         };
-        match put(&self.node, command).await {
-            None => called.answer(None),
-            Some(outcome) if is_open(&outcome) => called.answer(None),
-            Some(Ok(_)) => called.answer(Some(BindingSaid::Done)),
+        match propose(&self.node, command).await {
+            None => invocation.answer(None),
+            Some(outcome) if is_outcome_unknown(&outcome) => invocation.answer(None),
+            Some(Ok(_)) => invocation.answer(Some(BindingResponse::Done)),
             // The view was stale, so the command had no effect. A real phone would be asked to retry.
-            Some(Err(_)) => called.forget(),
+            Some(Err(_)) => invocation.forget(),
         }
     }
 
@@ -213,7 +217,7 @@ impl Client {
     }
 
     /// Creates a call and, if that succeeds, ends it.
-    async fn on_a_call(&mut self) {
+    async fn call_operation(&mut self) {
         let (id, view) = (CallId(self.random.id()), self.node.view());
         let party = |number: &str| Party { name: String::new(), number: number.into() };
         let attempt = Attempt {
@@ -237,35 +241,35 @@ impl Client {
             from: party("101"),
             to: party("102"),
             start: view.time,
-            program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
+            program: Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None },
             change: CallChange { attempts: vec![attempt], ..CallChange::default() },
         };
         let create = Command::CreateCall { node_epoch: self.node.node_epoch(), call, invite: None };
-        let Some(Ok(Reply::Created(epoch))) = put(&self.node, create).await else { return };
-        self.clients.record.made(id);
+        let Some(Ok(Reply::Created(epoch))) = propose(&self.node, create).await else { return };
+        self.clients.record.created(id);
         tokio::time::sleep(Duration::from_millis(self.random.between(10, 800))).await;
         let end = Command::EndCall { call: id, epoch, change: CallChange::default() };
-        if let Some(Ok(_)) = put(&self.node, end).await {
+        if let Some(Ok(_)) = propose(&self.node, end).await {
             self.clients.record.ended(id);
         }
     }
 }
 
-fn number_said(outcome: Option<Outcome>) -> Option<NumberSaid> {
+fn number_response(outcome: Option<Outcome>) -> Option<NumberResponse> {
     match outcome? {
-        Ok(_) => Some(NumberSaid::Done),
-        Err(Refusal::Taken { .. } | Refusal::NoSuch(_)) => Some(NumberSaid::Refused),
+        Ok(_) => Some(NumberResponse::Done),
+        Err(Refusal::Taken { .. } | Refusal::NoSuch(_)) => Some(NumberResponse::Refused),
         Err(_) => None,
     }
 }
 
-pub(crate) fn leads(view: &State, tenant: &str, number: &str) -> Option<String> {
+pub(crate) fn destination(view: &State, tenant: &str, number: &str) -> Option<String> {
     let id = view.tenant_by_name(tenant)?.0;
     let NumberTarget::Extension(to) = &view.find::<Number>(id, number)?.to else { return None };
     Some(to.clone())
 }
 
-pub(crate) fn bound<'a>(view: &'a State, contact: &Contact) -> Option<&'a Binding> {
+pub(crate) fn find_binding<'a>(view: &'a State, contact: &Contact) -> Option<&'a Binding> {
     view.registrations.bindings.get(&(acme(view), contact.extension.clone(), contact.key()))
 }
 

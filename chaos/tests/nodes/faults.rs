@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use tandem_chaos::scheduler::Agenda;
+use tandem_chaos::scheduler::Scheduler;
 use tandem_chaos::world::Random;
 
 use crate::world::World;
 
 /// The fault schedule of a run.
 pub(crate) struct Faults {
-    agenda: Agenda<Happening>,
+    scheduler: Scheduler<FaultEvent>,
     random: Random,
     pub(crate) count: Count,
 }
@@ -20,7 +20,7 @@ pub(crate) struct Count {
     pub(crate) kills: usize,
     pub(crate) power_cuts: usize,
     pub(crate) stops: usize,
-    pub(crate) cuts: usize,
+    pub(crate) partitions: usize,
     pub(crate) resets: usize,
     pub(crate) slow: usize,
     pub(crate) failed_syncs: usize,
@@ -32,7 +32,7 @@ impl Count {
         self.kills += other.kills;
         self.power_cuts += other.power_cuts;
         self.stops += other.stops;
-        self.cuts += other.cuts;
+        self.partitions += other.partitions;
         self.resets += other.resets;
         self.slow += other.slow;
         self.failed_syncs += other.failed_syncs;
@@ -40,13 +40,13 @@ impl Count {
     }
 }
 
-enum Happening {
-    Strike,
+enum FaultEvent {
+    Inject,
     Restart(usize),
     Resume(usize),
-    Mend(Vec<(usize, usize)>),
-    Quick,
-    SyncQuick(usize),
+    Heal(Vec<(usize, usize)>),
+    ResetDelay,
+    ResetSync(usize),
 }
 
 const NODES: usize = 3;
@@ -58,27 +58,28 @@ const DRIFT_PPM: u64 = 4_900;
 
 impl Faults {
     pub(crate) fn begin(seed: u64, world: &mut World) -> Faults {
-        let mut faults = Faults { agenda: Agenda::new(), random: Random::new(seed), count: Count::default() };
+        let mut faults =
+            Faults { scheduler: Scheduler::new(), random: Random::new(seed), count: Count::default() };
         for machine in &world.machines {
             let drift = faults.random.between(0, 2 * DRIFT_PPM) as i64 - DRIFT_PPM as i64;
             machine.host.set_clocks(|clocks| clocks.drift_ppm = drift);
             machine.host.faults().slow_sync(SYNC);
         }
         world.network.set_delay_us(DELAY_US.0, DELAY_US.1);
-        faults.agenda.enter(200, Happening::Strike);
+        faults.scheduler.schedule(200, FaultEvent::Inject);
         faults
     }
 
     /// Runs the events that are due by `at_ms` after the start.
-    pub(crate) fn until(&mut self, at_ms: u64, world: &mut World) {
-        while let Some(happening) = self.agenda.next(at_ms) {
-            match happening {
-                Happening::Strike => {
-                    self.strike(world);
+    pub(crate) fn run_until(&mut self, at_ms: u64, world: &mut World) {
+        while let Some(event) = self.scheduler.next(at_ms) {
+            match event {
+                FaultEvent::Inject => {
+                    self.inject(world);
                     let pause = self.random.between(100, 1_800);
-                    self.agenda.enter(pause, Happening::Strike);
+                    self.scheduler.schedule(pause, FaultEvent::Inject);
                 }
-                other => self.mend(other, world),
+                other => self.undo(other, world),
             }
         }
     }
@@ -86,36 +87,36 @@ impl Faults {
     /// Undoes all faults.
     pub(crate) fn end(&mut self, world: &mut World) {
         for from in 0..NODES {
-            self.mend(Happening::Mend((0..NODES).map(|to| (from, to)).collect()), world);
-            self.mend(Happening::Resume(from), world);
-            self.mend(Happening::SyncQuick(from), world);
-            self.mend(Happening::Restart(from), world);
+            self.undo(FaultEvent::Heal((0..NODES).map(|to| (from, to)).collect()), world);
+            self.undo(FaultEvent::Resume(from), world);
+            self.undo(FaultEvent::ResetSync(from), world);
+            self.undo(FaultEvent::Restart(from), world);
             world.machines[from].host.set_clocks(|clocks| clocks.wall_ahead_ms = 0);
         }
-        self.mend(Happening::Quick, world);
+        self.undo(FaultEvent::ResetDelay, world);
     }
 
-    fn mend(&mut self, happening: Happening, world: &mut World) {
-        match happening {
-            Happening::Strike => {}
-            Happening::Restart(at) => world.restart(at),
-            Happening::Resume(at) => world.machines[at].stop(false),
-            Happening::Mend(ways) => ways.into_iter().for_each(|way| world.cut(way, false)),
-            Happening::Quick => world.network.set_delay_us(DELAY_US.0, DELAY_US.1),
-            Happening::SyncQuick(at) => {
+    fn undo(&mut self, event: FaultEvent, world: &mut World) {
+        match event {
+            FaultEvent::Inject => {}
+            FaultEvent::Restart(at) => world.restart(at),
+            FaultEvent::Resume(at) => world.machines[at].stop(false),
+            FaultEvent::Heal(links) => links.into_iter().for_each(|link| world.cut(link, false)),
+            FaultEvent::ResetDelay => world.network.set_delay_us(DELAY_US.0, DELAY_US.1),
+            FaultEvent::ResetSync(at) => {
                 world.machines[at].host.faults().slow_sync(SYNC);
             }
         }
     }
 
-    fn strike(&mut self, world: &mut World) {
+    fn inject(&mut self, world: &mut World) {
         let at = self.victim(world);
         match self.random.between(0, 99) {
             0..=14 => self.kill(at, world),
             15..=39 => self.cut_power(at, world),
             40..=42 => (0..NODES).for_each(|at| self.cut_power(at, world)),
             43..=56 => self.stop(at, world),
-            57..=76 => self.cut(at, world),
+            57..=76 => self.partition(at, world),
             77..=84 => self.reset(at, world),
             85..=91 => self.slow(at, world),
             92..=95 => self.fail_syncs(at, world),
@@ -126,8 +127,8 @@ impl Faults {
     /// A random node, biased towards the leader.
     fn victim(&mut self, world: &World) -> usize {
         let any = self.random.between(0, NODES as u64 - 1) as usize;
-        let leads = self.random.chance(400).then(|| world.leader()).flatten();
-        leads.unwrap_or(any)
+        let leader = self.random.chance(400).then(|| world.leader()).flatten();
+        leader.unwrap_or(any)
     }
 
     fn down_for(&mut self) -> u64 {
@@ -142,7 +143,7 @@ impl Faults {
         self.count.kills += 1;
         world.machines[at].kill();
         let down = self.down_for();
-        self.agenda.enter(down, Happening::Restart(at));
+        self.scheduler.schedule(down, FaultEvent::Restart(at));
     }
 
     fn cut_power(&mut self, at: usize, world: &mut World) {
@@ -150,32 +151,32 @@ impl Faults {
         let torn = if self.random.chance(500) { self.random.between(0, 2_000) } else { 0 };
         world.machines[at].cut_power(torn);
         let down = self.down_for();
-        self.agenda.enter(down, Happening::Restart(at));
+        self.scheduler.schedule(down, FaultEvent::Restart(at));
     }
 
     fn stop(&mut self, at: usize, world: &mut World) {
         self.count.stops += 1;
         world.machines[at].stop(true);
         let pause = self.down_for();
-        self.agenda.enter(pause, Happening::Resume(at));
+        self.scheduler.schedule(pause, FaultEvent::Resume(at));
     }
 
     /// Blocks one or all of a machine's links, in one or both directions.
-    fn cut(&mut self, at: usize, world: &mut World) {
-        self.count.cuts += 1;
+    fn partition(&mut self, at: usize, world: &mut World) {
+        self.count.partitions += 1;
         let all = self.random.chance(500);
         let others = (1..NODES).map(|step| (at + step) % NODES).take(if all { NODES } else { 1 });
         let kind = self.random.between(0, 3);
-        let ways = others.flat_map(|other| match kind {
+        let links = others.flat_map(|other| match kind {
             0 => vec![(at, other)],
             1 => vec![(other, at)],
             _ => vec![(at, other), (other, at)],
         });
-        let ways: Vec<_> = ways.collect();
-        ways.iter().for_each(|way| world.cut(*way, true));
+        let links: Vec<_> = links.collect();
+        links.iter().for_each(|link| world.cut(*link, true));
         let outlives_leases = self.random.chance(400);
         let down = if outlives_leases { self.random.between(2_500, 6_000) } else { self.down_for() };
-        self.agenda.enter(down, Happening::Mend(ways));
+        self.scheduler.schedule(down, FaultEvent::Heal(links));
     }
 
     fn reset(&mut self, at: usize, world: &World) {
@@ -191,11 +192,11 @@ impl Faults {
         if self.random.chance(500) {
             let high = self.random.between(10_000, 200_000);
             world.network.set_delay_us(high / 10, high);
-            self.agenda.enter(800, Happening::Quick);
+            self.scheduler.schedule(800, FaultEvent::ResetDelay);
         } else {
             let delay = Duration::from_millis(self.random.between(5, 150));
             world.machines[at].host.faults().slow_sync(delay);
-            self.agenda.enter(1_500, Happening::SyncQuick(at));
+            self.scheduler.schedule(1_500, FaultEvent::ResetSync(at));
         }
     }
 

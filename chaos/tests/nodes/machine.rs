@@ -20,7 +20,7 @@ pub(crate) struct Machine {
     data: PathBuf,
     process: Option<Process>,
     lease: Duration,
-    powerless: bool,
+    powered_off: bool,
     /// The time that has passed while the process was paused.
     behind: Duration,
     stopped: bool,
@@ -41,7 +41,7 @@ fn timing(lease: Duration) -> Timing {
     Timing {
         propose_deadline: Duration::from_secs(4),
         lease,
-        home_after: Duration::from_secs(8),
+        preferred_site_after: Duration::from_secs(8),
         snapshot_after: 50,
         log_keep: 10,
         segment_bytes: 16 * 1024,
@@ -60,7 +60,7 @@ impl Machine {
             data,
             process: None,
             lease,
-            powerless: false,
+            powered_off: false,
             behind: Duration::ZERO,
             stopped: false,
         }
@@ -81,7 +81,7 @@ impl Machine {
     }
 
     /// Creates a process without starting a node in it.
-    fn begin(&mut self) {
+    fn create_process(&mut self) {
         let host = self.host.clone();
         let runtime = Builder::new_current_thread()
             .enable_time()
@@ -95,11 +95,11 @@ impl Machine {
 
     /// Starts the node, in the existing process or a new one, and then its clients.
     pub(crate) fn start(&mut self, clients: Vec<(Random, Clients)>) {
-        if std::mem::take(&mut self.powerless) {
+        if std::mem::take(&mut self.powered_off) {
             self.host.power_on();
         }
         if self.process.is_none() {
-            self.begin();
+            self.create_process();
         }
         let config = self.config();
         let Some(Process { cluster, failed, runtime }) = &self.process else { return };
@@ -142,7 +142,7 @@ impl Machine {
         work: impl Future<Output = T> + Send + 'static,
     ) -> JoinHandle<T> {
         if self.process.is_none() {
-            self.begin();
+            self.create_process();
         }
         self.process.as_ref().expect("the process was just created").runtime.spawn(work)
     }
@@ -183,7 +183,7 @@ impl Machine {
     /// Simulates a power failure. Each file keeps only `torn` bytes of its unsynced data.
     pub(crate) fn cut_power(&mut self, torn: u64) {
         self.kill();
-        self.powerless = true;
+        self.powered_off = true;
         self.host.cut_power(torn).expect("cannot truncate the files");
     }
 }

@@ -62,36 +62,36 @@ fn run_seeds(seeds: std::ops::RangeInclusive<u64>) -> (Vec<Failure>, Vec<Report>
         let running: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
         running.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
     });
-    let (mut failed, mut held) = (Vec::new(), Vec::new());
+    let (mut failed, mut passed) = (Vec::new(), Vec::new());
     for result in ended {
         match result {
-            Ok(report) => held.push(report),
+            Ok(report) => passed.push(report),
             Err(failure) => failed.push(failure),
         }
     }
-    (failed, held)
+    (failed, passed)
 }
 
 #[test]
-fn everything_holds_on_real_nodes_whatever_goes_wrong() {
+fn all_invariants_hold_on_real_nodes_under_random_faults() {
     let seeds = match number("SEED") {
         Some(seed) => seed..=seed,
         None => 1..=number("NODES_SEEDS").unwrap_or(SEEDS),
     };
     let begun = Instant::now();
-    let (failed, held) = run_seeds(seeds);
+    let (failed, passed) = run_seeds(seeds);
     let mut faults = faults::Count::default();
-    held.iter().for_each(|report| faults.add(report.faults));
-    let sum = |of: fn(&Report) -> usize| held.iter().map(of).sum::<usize>();
+    passed.iter().for_each(|report| faults.add(report.faults));
+    let sum = |of: fn(&Report) -> usize| passed.iter().map(of).sum::<usize>();
     println!(
         "{} seeds in {:?}: {} operations, {} unanswered, {} calls, {} entries, recovered in {} ms at most, {faults:?}",
-        held.len(),
+        passed.len(),
         begun.elapsed(),
         sum(|report| report.operations),
-        sum(|report| report.open),
+        sum(|report| report.unanswered),
         sum(|report| report.calls),
         sum(|report| report.applied as usize),
-        held.iter().map(|report| report.recovered_ms).max().unwrap_or(0),
+        passed.iter().map(|report| report.recovered_ms).max().unwrap_or(0),
     );
     assert!(failed.is_empty(), "{} seeds failed", failed.len());
 }
@@ -102,7 +102,7 @@ fn three_nodes_form_a_cluster() {
 }
 
 /// Asserts that one of the checks in `by` detects the mutant.
-fn caught(mutant: Mutant, by: &[&str]) {
+fn assert_caught(mutant: Mutant, by: &[&str]) {
     for seed in 1..=MUTANT_SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
             println!("{mutant:?} is caught by seed {seed}: {}: {:.300}", failure.check, failure.what);
@@ -115,15 +115,15 @@ fn caught(mutant: Mutant, by: &[&str]) {
 
 #[test]
 fn a_log_that_is_acknowledged_before_its_sync_is_caught() {
-    caught(Mutant::AcknowledgedBeforeSync, &["linear", "once", "recovery", "replicas"]);
+    assert_caught(Mutant::AcknowledgedBeforeSync, &["linear", "once", "recovery", "replicas"]);
 }
 
 #[test]
 fn a_read_without_a_quorum_is_caught() {
-    caught(Mutant::ReadWithoutQuorum, &["linear"]);
+    assert_caught(Mutant::ReadWithoutQuorum, &["linear"]);
 }
 
 #[test]
 fn a_lease_that_is_counted_for_too_long_is_caught() {
-    caught(Mutant::LeaseCountedTooLong, &["leases"]);
+    assert_caught(Mutant::LeaseCountedTooLong, &["leases"]);
 }

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use crate::checks::{Checked, leases, linearizability, once, recovery, replicas};
-use crate::clients::{Clients, genesis, put, read};
+use crate::checks::{CheckResult, leases, linearizability, once, recovery, replicas};
+use crate::clients::{Clients, genesis, propose, read};
 use crate::faults::{Count, Faults};
-use crate::record::Record;
+use crate::record::Recorder;
 use crate::world::World;
 
 /// A planted bug.
@@ -40,7 +40,7 @@ impl Default for Options {
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Report {
     pub(crate) operations: usize,
-    pub(crate) open: usize,
+    pub(crate) unanswered: usize,
     pub(crate) calls: usize,
     pub(crate) applied: u64,
     pub(crate) faults: Count,
@@ -67,43 +67,43 @@ impl std::fmt::Display for Failure {
 pub(crate) fn run(seed: u64, options: Options) -> Result<Report, Failure> {
     let of = |check| move |what| Failure { seed, check, what };
     let mut world = World::formed(seed, 3).map_err(of("recovery"))?;
-    let record = Record::new(&world.network);
-    let quiet = Arc::new(AtomicBool::new(false));
+    let record = Recorder::new(&world.network);
+    let stop = Arc::new(AtomicBool::new(false));
     let reads_own_view = options.mutant == Mutant::ReadWithoutQuorum;
     let node = world.node(0).expect("n1 is not running");
-    let made = world.on(0, async move { put(&node, genesis()).await });
+    let made = world.run_on(0, async move { propose(&node, genesis()).await });
     assert!(matches!(made, Some(Ok(_))), "{made:?}");
-    world.begin_clients(&Clients { record: record.clone(), quiet: Arc::clone(&quiet), reads_own_view });
+    world.start_clients(&Clients { record: record.clone(), stop: Arc::clone(&stop), reads_own_view });
 
     let faults = with_faults(seed, options, &mut world)?;
-    let mended_us = world.network.now_us();
-    recovery::recovers(&mut world, leases::no_two_brains).map_err(of("recovery"))?;
-    let recovered_ms = (world.network.now_us() - mended_us) / 1_000;
-    quiet.store(true, Ordering::Relaxed);
+    let faults_ended_us = world.network.now_us();
+    recovery::recovers(&mut world, leases::check_no_split_brain).map_err(of("recovery"))?;
+    let recovered_ms = (world.network.now_us() - faults_ended_us) / 1_000;
+    stop.store(true, Ordering::Relaxed);
     // Let the clients' last proposals finish.
-    world.pass(Duration::from_secs(2));
+    world.advance(Duration::from_secs(2));
 
     world.no_node_failed().map_err(of("recovery"))?;
     let node = world.node(0).expect("n1 is not running");
-    let view = world.on(0, async move { read(&node).await });
+    let view = world.run_on(0, async move { read(&node).await });
     let view = view.ok_or_else(|| of("recovery")("a read failed after recovery".into()))?;
     record.read_all(&view);
-    let (operations, open) = linearizability::histories(&record).map_err(of("linear"))?;
+    let (operations, unanswered) = linearizability::histories(&record).map_err(of("linear"))?;
     replicas::same_state(&mut world).map_err(of("replicas"))?;
     let archived = replicas::same_archive(&mut world).map_err(of("replicas"))?;
     let state = world.node(0).expect("n1 is not running").view();
     once::applied_once(&record, &archived, &state).map_err(of("once"))?;
-    let (calls, applied) = (record.kept().made.len(), state.position);
-    Ok(Report { operations, open, calls, applied, faults, recovered_ms })
+    let (calls, applied) = (record.recorded().created.len(), state.position);
+    Ok(Report { operations, unanswered, calls, applied, faults, recovered_ms })
 }
 
 fn with_faults(seed: u64, options: Options, world: &mut World) -> Result<Count, Failure> {
     let mut faults = Faults::begin(seed, world);
-    break_rule(options.mutant, world);
+    plant_bug(options.mutant, world);
     for at_ms in 0..options.length.as_millis() as u64 {
-        faults.until(at_ms, world);
+        faults.run_until(at_ms, world);
         world.tick();
-        let held: Checked = leases::no_two_brains(world);
+        let held: CheckResult = leases::check_no_split_brain(world);
         held.map_err(|what| Failure { seed, check: "leases", what })?;
         world.no_node_failed().map_err(|what| Failure { seed, check: "recovery", what })?;
     }
@@ -111,7 +111,7 @@ fn with_faults(seed: u64, options: Options, world: &mut World) -> Result<Count, 
     Ok(faults.count)
 }
 
-fn break_rule(mutant: Mutant, world: &World) {
+fn plant_bug(mutant: Mutant, world: &World) {
     for machine in &world.machines {
         match mutant {
             Mutant::None | Mutant::ReadWithoutQuorum => {}

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::clients::{genesis, put};
+use crate::clients::{genesis, propose};
 use crate::world::World;
 
 /// Slows the disks to these flush times, in the order leader, follower, follower. Kills the leader, or cuts it off.
@@ -13,7 +13,7 @@ fn failover(seed: u64, lease: Duration, flushes_ms: [u64; 3], is_killed: bool) -
     for (nth, flush_ms) in flushes_ms.into_iter().enumerate() {
         world.machines[(leader + nth) % 3].host.faults().slow_sync(Duration::from_millis(flush_ms));
     }
-    world.pass(Duration::from_secs(3));
+    world.advance(Duration::from_secs(3));
     let leader = world.leader().expect("slow disks alone must not depose the leader");
     let others = [(leader + 1) % 3, (leader + 2) % 3];
     if is_killed {
@@ -25,7 +25,7 @@ fn failover(seed: u64, lease: Duration, flushes_ms: [u64; 3], is_killed: bool) -
     }
     let (began_us, node) = (world.network.now_us(), world.node(others[0]).unwrap());
     let commit =
-        world.machines[others[0]].spawn(async move { while put(&node, genesis()).await.is_none() {} });
+        world.machines[others[0]].spawn(async move { while propose(&node, genesis()).await.is_none() {} });
     while !commit.is_finished() {
         world.tick();
         assert!(

@@ -9,7 +9,7 @@ use tandem_cluster::{Cluster, MemberState};
 use tandem_state::Role;
 use tempfile::TempDir;
 
-use crate::checks::Checked;
+use crate::checks::CheckResult;
 use crate::clients::Clients;
 use crate::machine::{Machine, NOT_STARTED};
 
@@ -53,16 +53,18 @@ impl World {
             tandem_cluster::init(first.data()).expect("cluster init failed");
         }
         world.machines[0].start(Vec::new());
-        world.until("the first node starts", |world| world.node(0).is_some())?;
+        world.wait_until("the first node starts", |world| world.node(0).is_some())?;
         for at in 1..usize::from(count) {
             let node = world.node(0).expect("n1 is not running");
-            let token = world.on(0, async move { node.invite(Role::Full, WAIT).await });
+            let token = world.run_on(0, async move { node.invite(Role::Full, WAIT).await });
             let (data, token) = (world.machines[at].data().to_owned(), token.expect("invite failed"));
-            world.on(at, async move { tandem_cluster::join(&data, &token, "").await }).expect("join failed");
+            world
+                .run_on(at, async move { tandem_cluster::join(&data, &token, "").await })
+                .expect("join failed");
             world.machines[at].start(Vec::new());
         }
-        world.until("all nodes are voters", World::all_vote)?;
-        world.until("all nodes hold leases", |world| world.all_hold_leases())?;
+        world.wait_until("all nodes are voters", World::all_vote)?;
+        world.wait_until("all nodes hold leases", |world| world.all_hold_leases())?;
         Ok(world)
     }
 
@@ -78,26 +80,26 @@ impl World {
         }
     }
 
-    pub(crate) fn pass(&mut self, span: Duration) {
+    pub(crate) fn advance(&mut self, span: Duration) {
         for _ in 0..span.as_millis() {
             self.tick();
         }
     }
 
     /// Advances time until the condition is met.
-    fn until(&mut self, what: &str, met: impl Fn(&mut World) -> bool) -> Checked {
-        const LOOK: Duration = Duration::from_millis(100);
-        for _ in 0..WAIT.as_millis() / LOOK.as_millis() {
+    fn wait_until(&mut self, what: &str, met: impl Fn(&mut World) -> bool) -> CheckResult {
+        const POLL_INTERVAL: Duration = Duration::from_millis(100);
+        for _ in 0..WAIT.as_millis() / POLL_INTERVAL.as_millis() {
             if met(self) {
                 return Ok(());
             }
-            self.pass(LOOK);
+            self.advance(POLL_INTERVAL);
         }
         Err(format!("timed out waiting until {what}: {}", self.describe()))
     }
 
     /// Runs a task on a machine, and advances time until it finishes. There is no timeout.
-    pub(crate) fn on<T: Send + 'static>(
+    pub(crate) fn run_on<T: Send + 'static>(
         &mut self,
         at: usize,
         work: impl Future<Output = T> + Send + 'static,
@@ -110,7 +112,7 @@ impl World {
     }
 
     /// Starts clients on all running nodes, and on every node that starts later.
-    pub(crate) fn begin_clients(&mut self, clients: &Clients) {
+    pub(crate) fn start_clients(&mut self, clients: &Clients) {
         self.clients = Some(clients.clone());
         for at in 0..self.machines.len() {
             let Some(node) = self.node(at) else { continue };
@@ -140,7 +142,7 @@ impl World {
 
     /// A node that considers itself the leader.
     pub(crate) fn leader(&self) -> Option<usize> {
-        (0..self.machines.len()).find(|at| self.node(*at).is_some_and(|node| node.seems_to_lead()))
+        (0..self.machines.len()).find(|at| self.node(*at).is_some_and(|node| node.considers_itself_leader()))
     }
 
     pub(crate) fn all_hold_leases(&self) -> bool {
@@ -152,7 +154,7 @@ impl World {
 
     /// Checks that no node has failed. A node that hit a disk error at startup is restarted, as its supervisor would
     /// do.
-    pub(crate) fn no_node_failed(&mut self) -> Checked {
+    pub(crate) fn no_node_failed(&mut self) -> CheckResult {
         for at in 0..self.machines.len() {
             match self.machines[at].failure() {
                 Some(why) if why.starts_with(NOT_STARTED) && why.contains("Input/output error") => {
@@ -171,7 +173,8 @@ impl World {
         let each = self.machines.iter().map(|machine| {
             let _entered = machine.host.enter();
             let Some(node) = machine.cluster() else { return format!("n{} is down", machine.id.0) };
-            let (applied, leads, holds) = (node.applied(), node.seems_to_lead(), node.lease().holds());
+            let (applied, leads, holds) =
+                (node.applied(), node.considers_itself_leader(), node.lease().holds());
             format!("n{} applied {applied}, leads {leads}, holds its lease {holds}", machine.id.0)
         });
         each.collect::<Vec<_>>().join("; ")
@@ -180,7 +183,7 @@ impl World {
     fn all_vote(&mut self) -> bool {
         let count = self.machines.len();
         let Some(node) = self.node(0) else { return false };
-        let status = self.on(0, async move { node.status().await });
+        let status = self.run_on(0, async move { node.status().await });
         let up = status.nodes.iter().filter(|node| node.state == MemberState::Up).count();
         status.quorum && up == count && (count < 3 || status.survives.any_one_node)
     }

@@ -30,14 +30,14 @@ fn main() -> Result<(), Failed> {
     let delay = Duration::from_millis(args.next().map_or(Ok(0), |text| text.parse())?);
     let scratch = tempfile::tempdir()?;
     let mut cluster = Cluster::start(scratch.path(), delay)?;
-    let mut spans = Vec::new();
+    let mut outages = Vec::new();
     for _ in 0..kills {
-        spans.push(cluster.kill_leader()?);
+        outages.push(cluster.kill_leader()?);
     }
-    spans.sort_unstable();
+    outages.sort_unstable();
     let at = |percent: usize| {
-        let at = (spans.len() * percent / 100).min(spans.len().saturating_sub(1));
-        spans.get(at).map_or(0.0, |span| span.as_secs_f64() * 1000.0)
+        let at = (outages.len() * percent / 100).min(outages.len().saturating_sub(1));
+        outages.get(at).map_or(0.0, |outage| outage.as_secs_f64() * 1000.0)
     };
     let line = format!(
         "{{\"bench\":\"failover\",\"kills\":{kills},\"delay_ms\":{},\"median_ms\":{:.1},\"p99_ms\":{:.1},\"max_ms\":{:.1}}}",
@@ -62,7 +62,7 @@ impl Cluster {
         let mut nodes: Vec<Node> = Vec::new();
         for at in 0..3 {
             let token = match nodes.first_mut() {
-                Some(first) => first.ask("invite")?,
+                Some(first) => first.command("invite")?,
                 None => "first".into(),
             };
             let mut node = Node::prepare(directory.join(format!("n{at}")), delay)?;
@@ -77,22 +77,22 @@ impl Cluster {
     /// Waits until all three nodes are voters, have caught up and agree on the leader. Returns the leader's index.
     fn settle(&mut self) -> Result<usize, Failed> {
         let deadline = Instant::now() + Duration::from_secs(60);
-        let mut said = Vec::new();
+        let mut last_statuses = Vec::new();
         while Instant::now() < deadline {
-            let words =
-                self.nodes.iter_mut().map(|node| node.ask("status")).collect::<Result<Vec<_>, _>>()?;
-            let leader = words.iter().position(|word| word.starts_with("leader voters=3"));
-            let same = words.iter().filter_map(|word| word.split_once(' ')).map(|(_, rest)| rest);
+            let statuses =
+                self.nodes.iter_mut().map(|node| node.command("status")).collect::<Result<Vec<_>, _>>()?;
+            let leader = statuses.iter().position(|status| status.starts_with("leader voters=3"));
+            let same = statuses.iter().filter_map(|status| status.split_once(' ')).map(|(_, rest)| rest);
             let mut same = same.collect::<Vec<_>>();
             same.dedup();
             let settled = (leader, same.len());
             if let (Some(leader), 1) = settled {
                 return Ok(leader);
             }
-            said = words;
+            last_statuses = statuses;
             std::thread::sleep(Duration::from_millis(50));
         }
-        Err(format!("the cluster did not converge within a minute: {said:?}").into())
+        Err(format!("the cluster did not converge within a minute: {last_statuses:?}").into())
     }
 
     fn kill_leader(&mut self) -> Result<Duration, Failed> {
@@ -100,12 +100,12 @@ impl Cluster {
         let killed = Instant::now();
         self.nodes.get_mut(leader).ok_or("no leader")?.kill()?;
         let survivor = self.nodes.get_mut((leader + 1) % 3).ok_or("no survivor")?;
-        if survivor.ask("write")? != "written" {
+        if survivor.command("write")? != "written" {
             return Err("a survivor refused a write".into());
         }
-        let span = killed.elapsed();
+        let outage = killed.elapsed();
         self.nodes.get_mut(leader).ok_or("no leader")?.start("again")?;
-        Ok(span)
+        Ok(outage)
     }
 }
 
@@ -134,20 +134,20 @@ impl Node {
         self.link.open()?;
         let mut child = Command::new(std::env::current_exe()?)
             .args(["node".as_ref(), self.data.as_os_str()])
-            .args([self.link.inner().to_string(), self.link.outer().to_string()])
+            .args([self.link.listen().to_string(), self.link.advertise().to_string()])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;
         let stdin = child.stdin.take().ok_or("no stdin")?;
         let stdout = BufReader::new(child.stdout.take().ok_or("no stdout")?);
         self.process = Some((child, stdin, stdout));
-        match self.ask(token)?.as_str() {
+        match self.command(token)?.as_str() {
             "ready" => Ok(()),
             other => Err(format!("a node did not start: {other}").into()),
         }
     }
 
-    fn ask(&mut self, question: &str) -> Result<String, Failed> {
+    fn command(&mut self, question: &str) -> Result<String, Failed> {
         let (_, stdin, stdout) = self.process.as_mut().ok_or("the node is down")?;
         writeln!(stdin, "{question}")?;
         let mut answer = String::new();

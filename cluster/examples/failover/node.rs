@@ -24,9 +24,9 @@ pub(crate) fn run(mut args: impl Iterator<Item = String>) -> Result<(), Failed> 
         prepare(&config, &token).await?;
         Ok::<_, Failed>(Cluster::start(config).await?)
     })?;
-    say("ready")?;
+    print_line("ready")?;
     for (at, line) in lines.enumerate() {
-        say(&runtime.block_on(answer(&node, &line?, at)))?;
+        print_line(&runtime.block_on(execute(&node, &line?, at)))?;
     }
     Ok(())
 }
@@ -40,8 +40,8 @@ async fn prepare(config: &NodeConfig, token: &str) -> Result<(), Failed> {
     Ok(())
 }
 
-async fn answer(node: &Cluster, question: &str, at: usize) -> String {
-    match question {
+async fn execute(node: &Cluster, command: &str, at: usize) -> String {
+    match command {
         "status" => status(node).await,
         "invite" => match node.invite(Role::Full, Duration::from_secs(60)).await {
             Ok(token) => token,
@@ -61,8 +61,8 @@ const LAG: u64 = 16;
 
 async fn status(node: &Cluster) -> String {
     let status = node.status().await;
-    let mine = status.nodes.iter().find(|one| one.id == node.node_id());
-    let role = match mine.map(|mine| mine.raft) {
+    let own = status.nodes.iter().find(|one| one.id == node.node_id());
+    let role = match own.map(|own| own.raft) {
         Some(RaftRole::Leader) => "leader",
         _ => "other",
     };
@@ -81,7 +81,7 @@ fn write(at: usize) -> Command {
     Command::Configure { changes: vec![support::tenant("acme", limits)] }
 }
 
-fn say(line: &str) -> Result<(), Failed> {
+fn print_line(line: &str) -> Result<(), Failed> {
     let mut out = std::io::stdout().lock();
     writeln!(out, "{line}")?;
     Ok(out.flush()?)

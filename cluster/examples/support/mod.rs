@@ -32,13 +32,13 @@ pub(crate) fn tenant(name: &str, limits: Limits) -> ConfigChange {
 
 /// `count` extensions of a tenant, numbered from `first`.
 pub(crate) fn extensions(tenant: &str, first: u32, count: u32) -> impl Iterator<Item = ConfigChange> {
-    let of_one = |number: u32| Extension {
+    let extension = |number: u32| Extension {
         number: number.to_string(),
         name: "Bench".into(),
         secret: Digests { md5: "0".repeat(32), sha256: "0".repeat(64) },
         ..Extension::default()
     };
-    (first..first + count).map(move |number| ConfigChange::put(tenant, of_one(number)))
+    (first..first + count).map(move |number| ConfigChange::put(tenant, extension(number)))
 }
 
 /// A tenant with its extensions.

@@ -14,16 +14,16 @@ use tokio::time::Instant;
 use super::{StartError, tasks};
 use crate::config::{NodeConfig, Timing};
 use crate::files;
-use crate::leadership::election::{self, Observed};
+use crate::leadership::election::{self, SharedLossReports};
 use crate::leadership::lease::{self, LANE_MAX, Lanes};
-use crate::leadership::quorum::Heard;
+use crate::leadership::quorum::LastContact;
 use crate::leadership::{leader, slow_disk, transfer};
-use crate::membership::identity::{DirectoryLock, Identity, IdentityError, raise_incarnation};
+use crate::membership::identity::{DirectoryLock, Identity, IdentityError, increment_incarnation};
 use crate::membership::invitation::Invitations;
 use crate::membership::lost::{self, Forks};
 use crate::membership::newest_seen::NewestSeen;
 use crate::membership::{member, names};
-use crate::node::{Node, PeerFetch, follow_addresses};
+use crate::node::{Node, PeerFetch, sync_addresses};
 use crate::proposals::propose;
 use crate::proposals::propose::Proposer;
 use crate::raft::Raft;
@@ -32,10 +32,10 @@ use crate::raft::machine::Machine;
 use crate::raft::network::Network;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::recovery::directory;
-use crate::reports::reconciliation::{self, Verdict};
-use crate::rpc::client::{Caller, Peers};
-use crate::rpc::handshake::{Client, Start, random_number};
-use crate::rpc::net::{FORMER_WAIT, Listener, bound};
+use crate::reports::reconciliation::{self, ReconciliationResult};
+use crate::rpc::client::{Connector, Peers};
+use crate::rpc::handshake::{Client, ProcessStart, random_number};
+use crate::rpc::net::{Listener, PREVIOUS_PROCESS_WAIT, bind_with_retry};
 use crate::rpc::server::serve;
 use crate::security::secrets::{Secrets, SecretsError, was_removed};
 use crate::security::{keys, renewal};
@@ -81,9 +81,9 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let lock = take_lock(data).await?;
     let identity = Identity::load(data)?;
     let secrets = Arc::new(Secrets::open(data, identity.cluster, identity.node)?);
-    renewal::at_start(&secrets, config.timing.certificate)?;
+    renewal::renew_at_start(&secrets, config.timing.certificate)?;
     let listen_error = |source| StartError::Listen { address: config.listen, source };
-    let listener = bound(|| Listener::bind(config.listen)).await.map_err(listen_error)?;
+    let listener = bind_with_retry(|| Listener::bind(config.listen)).await.map_err(listen_error)?;
     let address = listener.address().map_err(listen_error)?;
     #[cfg(feature = "faults")]
     let faults = crate::sim::disk_faults().unwrap_or_default();
@@ -95,7 +95,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let health = Arc::clone(&storage.health);
     let (stores, files) = open_stores(data, config.timing, storage).await?;
     // Only after the log is created: a node that has ever run must have a log.
-    let incarnation = raise_incarnation(data, &lock)?;
+    let incarnation = increment_incarnation(data, &lock)?;
     let record = record(&config, &identity, incarnation, address);
 
     let stop = watch::Sender::new(false);
@@ -103,12 +103,12 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     shared.learn_names(names::Cache::load(data).names());
     let newest_seen = Arc::new(NewestSeen::new(Arc::clone(&shared)));
     let (term, position) = stores.log.end();
-    let start = Start { incarnation, process: drawn(data)?, term, position };
-    let condemned = watch::Sender::new(None);
-    let condemned_too = condemned.subscribe();
-    let caller = Caller {
-        introduction: introduction(&identity, start, &record),
-        condemned,
+    let start = ProcessStart { incarnation, process: random_process_id(data)?, term, position };
+    let rejection = watch::Sender::new(None);
+    let rejection_rx = rejection.subscribe();
+    let caller = Connector {
+        identity: client_identity(&identity, start, &record),
+        rejection,
         secrets: Arc::clone(&secrets),
         newest_seen: Arc::clone(&newest_seen),
     };
@@ -116,8 +116,8 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     for (member, address) in &identity.members {
         peers.set_address(*member, address);
     }
-    let (proposer, numbers) = Proposer::new(config.timing.proposals_max);
-    let (submissions, gathered) = mpsc::channel(1024);
+    let (proposer, queued) = Proposer::new(config.timing.proposals_max);
+    let (submissions, submissions_rx) = mpsc::channel(1024);
     let (lease_lane, leases) = mpsc::channel(LANE_MAX);
     let node = Arc::new(Node {
         record,
@@ -136,16 +136,16 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         incoming: Mutex::default(),
         snapshots: stores.snapshots.clone(),
         files,
-        heard: Heard::never(),
-        observed: Observed::default(),
+        last_contact: LastContact::never(),
+        loss_reports: SharedLossReports::default(),
         newest_seen,
         forks: Forks::default(),
-        books: Verdict::default(),
+        reconciliation: ReconciliationResult::default(),
         warnings: Default::default(),
         secrets: Arc::clone(&secrets),
         start,
         log: stores.log.clone(),
-        condemned: condemned_too,
+        rejection: rejection_rx,
         removed: watch::Sender::new(Vec::new()),
         stop,
         identity,
@@ -153,27 +153,31 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let (archive, log) = (stores.archive.sync_handle(), stores.log.clone());
     let raft = start_raft(&node, stores).await?;
     let _ = node.raft.set(raft);
-    begin_cluster(&node).await?;
+    bootstrap_cluster(&node).await?;
 
     let serving = serve(listener, Arc::clone(&node), secrets, node.stop.subscribe());
     tasks::abort_on_panic("rpc", serving);
-    tasks::vital(&node, "gather", leader::gather(Arc::clone(&node), Lanes { leases, submissions: gathered }));
-    tasks::vital(&node, "proposals", propose::forward(Arc::clone(&node), numbers));
-    tasks::vital(&node, "lease", lease::tend(Arc::clone(&node)));
-    tasks::vital(&node, "superseded", lease::leave_when_superseded(Arc::clone(&node)));
-    tasks::vital(&node, "election-pacing", slow_disk::pace_elections(Arc::clone(&node)));
-    tasks::restarted(&node, "raft-leader", leader::tend);
-    tasks::restarted(&node, "raft-leadership-transfer", transfer::tend);
+    tasks::critical(
+        &node,
+        "gather",
+        leader::run_batcher(Arc::clone(&node), Lanes { leases, submissions: submissions_rx }),
+    );
+    tasks::critical(&node, "proposals", propose::forward(Arc::clone(&node), queued));
+    tasks::critical(&node, "lease", lease::run(Arc::clone(&node)));
+    tasks::critical(&node, "superseded", lease::leave_when_superseded(Arc::clone(&node)));
+    tasks::critical(&node, "election-pacing", slow_disk::pace_elections(Arc::clone(&node)));
+    tasks::restarted(&node, "raft-leader", leader::run);
+    tasks::restarted(&node, "raft-leadership-transfer", transfer::run);
     tasks::restarted(&node, "raft-leader-watch", election::watch);
-    tasks::restarted(&node, "member-addresses", follow_addresses);
+    tasks::restarted(&node, "member-addresses", sync_addresses);
     tasks::restarted(&node, "member-announcement", member::announce);
-    tasks::restarted(&node, "membership", member::tend);
-    tasks::restarted(&node, "file-replication", files::tend);
-    tasks::restarted(&node, "node-certificate", renewal::tend);
-    tasks::restarted(&node, "cluster-keys", keys::tend);
-    tasks::restarted(&node, "node-names", names::tend);
-    tasks::restarted(&node, "lost-nodes", lost::look);
-    tasks::restarted(&node, "ledger-reconciliation", reconciliation::tend);
+    tasks::restarted(&node, "membership", member::maintain_membership);
+    tasks::restarted(&node, "file-replication", files::run);
+    tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
+    tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);
+    tasks::restarted(&node, "node-names", names::maintain_cache);
+    tasks::restarted(&node, "lost-nodes", lost::probe_lost_voters);
+    tasks::restarted(&node, "ledger-reconciliation", reconciliation::reconcile_continuously);
     tracing::info!(node = %node.id(), incarnation = incarnation.0, %address, "node started");
     Ok(Running {
         node,
@@ -191,7 +195,7 @@ impl Running {
         if *self.node.stop.borrow() {
             return;
         }
-        self.node.take_leave().await;
+        self.node.release_lease().await;
         if self.node.stop.send_replace(true) {
             return;
         }
@@ -214,12 +218,12 @@ impl Drop for Running {
 }
 
 /// A random ID for this process.
-fn drawn(data: &Path) -> Result<u64, StartError> {
+fn random_process_id(data: &Path) -> Result<u64, StartError> {
     random_number().map_err(|source| StartError::Io { path: data.display().to_string(), source })
 }
 
 async fn take_lock(data: &Path) -> Result<DirectoryLock, StartError> {
-    let deadline = Instant::now() + FORMER_WAIT;
+    let deadline = Instant::now() + PREVIOUS_PROCESS_WAIT;
     loop {
         if let Some(lock) = DirectoryLock::take(data)? {
             return Ok(lock);
@@ -275,7 +279,7 @@ fn record(
     }
 }
 
-fn introduction(identity: &Identity, start: Start, record: &NodeRecord) -> Client {
+fn client_identity(identity: &Identity, start: ProcessStart, record: &NodeRecord) -> Client {
     Client {
         cluster: identity.cluster,
         generation: identity.generation,
@@ -330,9 +334,9 @@ fn raft_config(cluster_name: String, timing: Timing) -> Config {
 }
 
 /// On the node that `init` created, initialises Raft with that node as the only voter.
-async fn begin_cluster(node: &Node) -> Result<(), StartError> {
+async fn bootstrap_cluster(node: &Node) -> Result<(), StartError> {
     let raft_error = |e: &dyn std::fmt::Display| StartError::Raft(e.to_string());
-    if !node.identity.first || node.raft().is_initialized().await.map_err(|e| raft_error(&e))? {
+    if !node.identity.is_bootstrap || node.raft().is_initialized().await.map_err(|e| raft_error(&e))? {
         return Ok(());
     }
     let me = BasicNode::new(node.record.cluster_address.clone());
@@ -353,7 +357,7 @@ impl From<SecretsError> for StartError {
         match error {
             SecretsError::File(error) => error.into(),
             SecretsError::Certificate(error) => StartError::Damaged(format!("secrets.json: {error}")),
-            error @ (SecretsError::Open { .. } | SecretsError::NotOwn { .. }) => {
+            error @ (SecretsError::Exposed { .. } | SecretsError::NotOwn { .. }) => {
                 StartError::Secrets(error.to_string())
             }
         }

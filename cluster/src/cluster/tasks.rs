@@ -23,7 +23,7 @@ pub(super) fn abort_on_panic(name: &'static str, work: impl Future<Output = ()> 
 }
 
 /// Like [`abort_on_panic`], and cancels the task when the node stops.
-pub(super) fn vital(node: &Node, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
+pub(super) fn critical(node: &Node, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
     let mut stop = node.stop.subscribe();
     abort_on_panic(name, async move {
         tokio::select! {
@@ -39,7 +39,7 @@ where
     F: Future<Output = ()> + Send + 'static,
 {
     let own = Arc::clone(node);
-    vital(node, name, restarting(name, move || work(Arc::clone(&own))));
+    critical(node, name, restarting(name, move || work(Arc::clone(&own))));
 }
 
 async fn restarting<F: Future<Output = ()>>(name: &'static str, work: impl Fn() -> F) {

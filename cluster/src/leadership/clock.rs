@@ -12,14 +12,14 @@ pub(crate) struct Clock {
     /// Cluster time minus boot time in microseconds, as of the boot time `at_us`.
     offset_us: i128,
     at_us: i128,
-    told_ms: u64,
+    last_ms: u64,
     /// Until the first timestamp, cluster time starts at 0.
-    begun: bool,
+    is_initialised: bool,
 }
 
 /// The slew and decay rates, as one part in this many.
 const SLEW: i128 = 1000;
-const LEAK: i128 = 500;
+const DECAY: i128 = 500;
 
 /// A larger lag is stepped instead of slewed.
 pub(crate) const STEP_MS: u64 = 5_000;
@@ -29,44 +29,44 @@ pub(crate) const FIRST_STEP_MS: u64 = 250;
 
 impl Clock {
     /// Records a timestamp that was applied at `boot_us` on the boot-time clock.
-    pub(crate) fn saw(&mut self, stamp: ClusterTime, boot_us: u64) {
+    pub(crate) fn observe(&mut self, stamp: ClusterTime, boot_us: u64) {
         let boot = i128::from(boot_us);
         let seen = i128::from(stamp.0) * 1000 - boot;
-        let leaked = self.offset_us - (boot - self.at_us).max(0) / LEAK;
-        self.offset_us = if self.begun { leaked.max(seen) } else { seen };
+        let decayed = self.offset_us - (boot - self.at_us).max(0) / DECAY;
+        self.offset_us = if self.is_initialised { decayed.max(seen) } else { seen };
         self.at_us = boot;
-        self.begun = true;
+        self.is_initialised = true;
     }
 
     /// Cluster time at `boot_us`. Monotonic.
     pub(crate) fn now(&mut self, boot_us: u64) -> ClusterTime {
-        self.begin(boot_us);
+        self.initialise(boot_us);
         let ms = u64::try_from((self.offset_us + i128::from(boot_us)) / 1000).unwrap_or(0);
-        self.told_ms = self.told_ms.max(ms);
-        ClusterTime(self.told_ms)
+        self.last_ms = self.last_ms.max(ms);
+        ClusterTime(self.last_ms)
     }
 
     /// How far cluster time is behind a wall clock; 0 when it is ahead.
-    pub(crate) fn missing_ms(&mut self, boot_us: u64, wall_ms: u64) -> u64 {
-        self.begin(boot_us);
+    pub(crate) fn lag_ms(&mut self, boot_us: u64, wall_ms: u64) -> u64 {
+        self.initialise(boot_us);
         let now_ms = (self.offset_us + i128::from(boot_us)) / 1000;
         u64::try_from(i128::from(wall_ms) - now_ms).unwrap_or(0)
     }
 
     /// The leader's timestamp: advances with the boot-time clock, and slews towards the wall clock at a bounded rate.
     pub(crate) fn stamp(&mut self, boot_us: u64, wall_ms: u64) -> ClusterTime {
-        self.begin(boot_us);
+        self.initialise(boot_us);
         let boot = i128::from(boot_us);
         let bound = (boot - self.at_us).clamp(0, 3_600_000_000) / SLEW;
-        let wrong = i128::from(wall_ms) * 1000 - (self.offset_us + boot);
-        self.offset_us += wrong.clamp(-bound, bound);
+        let error = i128::from(wall_ms) * 1000 - (self.offset_us + boot);
+        self.offset_us += error.clamp(-bound, bound);
         self.at_us = boot;
         self.now(boot_us)
     }
 
-    fn begin(&mut self, boot_us: u64) {
-        if !self.begun {
-            self.saw(ClusterTime(0), boot_us);
+    fn initialise(&mut self, boot_us: u64) {
+        if !self.is_initialised {
+            self.observe(ClusterTime(0), boot_us);
         }
     }
 }
@@ -91,17 +91,17 @@ pub(crate) fn wall_ms() -> u64 {
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     let ms = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
     #[cfg(feature = "faults")]
-    let ms = ms.saturating_add_signed(SET_OFF_MS.load(std::sync::atomic::Ordering::Relaxed));
+    let ms = ms.saturating_add_signed(WALL_OFFSET_MS.load(std::sync::atomic::Ordering::Relaxed));
     ms
 }
 
 #[cfg(feature = "faults")]
-static SET_OFF_MS: std::sync::atomic::AtomicI64 = std::sync::atomic::AtomicI64::new(0);
+static WALL_OFFSET_MS: std::sync::atomic::AtomicI64 = std::sync::atomic::AtomicI64::new(0);
 
 /// Offsets this process's wall clock, to simulate a wrongly set system clock. Test builds only.
 #[cfg(feature = "faults")]
-pub fn set_wall_off(by_ms: i64) {
-    SET_OFF_MS.store(by_ms, std::sync::atomic::Ordering::Relaxed);
+pub fn set_wall_clock_offset(by_ms: i64) {
+    WALL_OFFSET_MS.store(by_ms, std::sync::atomic::Ordering::Relaxed);
 }
 
 /// The wall clock in seconds since the Unix epoch.
@@ -125,17 +125,17 @@ mod tests {
     const S: u64 = 1_000_000;
 
     #[test]
-    fn time_goes_on_by_the_boot_clock_between_stamps() {
+    fn time_advances_with_the_boot_clock_between_timestamps() {
         let mut clock = Clock::default();
-        clock.saw(ClusterTime(5_000), 100 * S);
+        clock.observe(ClusterTime(5_000), 100 * S);
         assert_eq!(clock.now(103 * S), ClusterTime(8_000));
     }
 
     #[test]
     fn a_stamp_that_was_seen_late_does_not_set_time_back() {
         let mut clock = Clock::default();
-        clock.saw(ClusterTime(5_000), 100 * S);
-        clock.saw(ClusterTime(5_900), 101 * S);
+        clock.observe(ClusterTime(5_000), 100 * S);
+        clock.observe(ClusterTime(5_900), 101 * S);
         assert_eq!(clock.now(101 * S), ClusterTime(5_998));
         assert_eq!(Clock::default().now(101 * S), ClusterTime(0));
     }
@@ -144,7 +144,7 @@ mod tests {
     fn the_leader_slews_at_most_one_in_a_thousand_either_way() {
         for (wall, expected) in [(20_000, 15_010), (10_000, 14_990)] {
             let mut clock = Clock::default();
-            clock.saw(ClusterTime(5_000), 100 * S);
+            clock.observe(ClusterTime(5_000), 100 * S);
             assert_eq!(clock.stamp(110 * S, wall), ClusterTime(expected));
         }
     }
@@ -152,16 +152,16 @@ mod tests {
     #[test]
     fn time_never_goes_back() {
         let mut clock = Clock::default();
-        clock.saw(ClusterTime(5_000), 100 * S);
+        clock.observe(ClusterTime(5_000), 100 * S);
         assert_eq!(clock.now(110 * S), ClusterTime(15_000));
         assert_eq!(clock.stamp(110 * S, 0), ClusterTime(15_000));
     }
 
     #[test]
-    fn missing_time_is_measured_against_the_wall() {
+    fn lag_is_measured_against_the_wall_clock() {
         let mut clock = Clock::default();
-        clock.saw(ClusterTime(5_000), 100 * S);
-        assert_eq!((clock.missing_ms(101 * S, 16_000), clock.missing_ms(101 * S, 10)), (10_000, 0));
+        clock.observe(ClusterTime(5_000), 100 * S);
+        assert_eq!((clock.lag_ms(101 * S, 16_000), clock.lag_ms(101 * S, 10)), (10_000, 0));
     }
 
     #[test]

@@ -28,46 +28,46 @@ use crate::version::read_message;
 /// The data that the watchdog needs to announce a process's exit. Opaque to other crates; it is passed through a pipe
 /// as bytes.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Testament {
+pub struct ExitNotice {
     #[n(1)]
-    who: Client,
+    client: Client,
     /// The other members and their addresses.
     #[n(2)]
     peers: Vec<(NodeId, String)>,
 }
 
-impl Testament {
+impl ExitNotice {
     /// Encodes the notice.
     pub fn to_bytes(&self) -> Vec<u8> {
         encode(self)
     }
 
     /// Decodes the output of [`ExitNotice::to_bytes`].
-    pub fn of_bytes(bytes: &[u8]) -> Option<Testament> {
+    pub fn from_bytes(bytes: &[u8]) -> Option<ExitNotice> {
         read_message(bytes).ok()
     }
 }
 
 /// The retry interval and the timeout for proposing `EndLease`.
-const AGAIN: Duration = Duration::from_millis(20);
-const TAKEN_WAIT: Duration = Duration::from_secs(3);
+const RETRY_INTERVAL: Duration = Duration::from_millis(20);
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Notifies the members that the process has died, using the secrets in its data directory. Gives up after `wait`.
 /// Returns how many members acknowledged.
-pub async fn tell_death(data: &Path, testament: Testament, wait: Duration) -> usize {
-    let secrets = match Secrets::open(data, testament.who.cluster, testament.who.node) {
+pub async fn send_exit_notice(data: &Path, exit_notice: ExitNotice, wait: Duration) -> usize {
+    let secrets = match Secrets::open(data, exit_notice.client.cluster, exit_notice.client.node) {
         Ok(secrets) => Arc::new(secrets),
         Err(error) => {
             tracing::warn!(%error, "cannot send the exit notice");
             return 0;
         }
     };
-    let who = Arc::new(testament.who);
-    let tells = testament.peers.into_iter().map(|(peer, address)| {
-        let (secrets, who) = (Arc::clone(&secrets), Arc::clone(&who));
+    let client = Arc::new(exit_notice.client);
+    let notifications = exit_notice.peers.into_iter().map(|(peer, address)| {
+        let (secrets, client) = (Arc::clone(&secrets), Arc::clone(&client));
         async move {
-            let told = tokio::time::timeout(wait, tell(&secrets, &who, peer, &address)).await;
-            match told {
+            let delivered = tokio::time::timeout(wait, notify_peer(&secrets, &client, peer, &address)).await;
+            match delivered {
                 Ok(Ok(())) => true,
                 Ok(Err(error)) => {
                     tracing::info!(node = %peer, %error, "cannot deliver the exit notice to a member");
@@ -77,16 +77,21 @@ pub async fn tell_death(data: &Path, testament: Testament, wait: Duration) -> us
             }
         }
     });
-    futures_util::future::join_all(tells).await.into_iter().filter(|told| *told).count()
+    futures_util::future::join_all(notifications).await.into_iter().filter(|delivered| *delivered).count()
 }
 
-async fn tell(secrets: &Secrets, who: &Client, peer: NodeId, address: &str) -> Result<(), HandshakeError> {
+async fn notify_peer(
+    secrets: &Secrets,
+    client: &Client,
+    peer: NodeId,
+    address: &str,
+) -> Result<(), HandshakeError> {
     let stream = net::connect(address).await?;
-    let mut link = secrets.ends().connect(stream, who.cluster, peer).await?;
-    who.open(&mut link, Lane::Raft, peer).await?;
-    let payload = encode(&who.start.incarnation).into();
+    let mut link = secrets.tls().connect(stream, client.cluster, peer).await?;
+    client.open(&mut link, Lane::Raft, peer).await?;
+    let payload = encode(&client.start.incarnation).into();
     let mut buffer = BytesMut::new();
-    let (kind, method) = (Kind::Request, Method::Dead.byte());
+    let (kind, method) = (Kind::Request, Method::ProcessExited.byte());
     Frame { kind, id: 1, method, payload }.put(&mut buffer);
     link.write_all(&buffer).await?;
     link.flush().await?;
@@ -100,14 +105,14 @@ async fn tell(secrets: &Secrets, who: &Client, peer: NodeId, address: &str) -> R
             Kind::Failed => {
                 return Err(io::Error::other(String::from_utf8_lossy(&frame.payload).into_owned()).into());
             }
-            Kind::Pulse | Kind::Request | Kind::OneWay => {}
+            Kind::Keepalive | Kind::Request | Kind::OneWay => {}
         }
     }
 }
 
 /// Of the dead nodes that are not yet declared down, the one whose lease should end next. That is the one with the
 /// fewest calls, because it would otherwise be chosen to take over another dead node's calls.
-fn next(view: &State, deaths: &BTreeMap<NodeId, Incarnation>) -> Option<NodeId> {
+fn next_lease_to_end(view: &State, deaths: &BTreeMap<NodeId, Incarnation>) -> Option<NodeId> {
     let is_dead = |node: NodeId| {
         view.nodes.records.get(&node).map(|record| record.incarnation) == deaths.get(&node).copied()
     };
@@ -118,15 +123,15 @@ fn next(view: &State, deaths: &BTreeMap<NodeId, Incarnation>) -> Option<NodeId> 
 
 impl Node {
     /// This process's exit notice.
-    pub(crate) fn testament(&self) -> Testament {
+    pub(crate) fn exit_notice(&self) -> ExitNotice {
         let view = self.shared.view.load();
         let others = view.nodes.records.values().filter(|record| record.id != self.id());
         let peers = others.map(|record| (record.id, record.cluster_address.clone())).collect();
-        Testament { who: self.peers.introduction().clone(), peers }
+        ExitNotice { client: self.peers.identity().clone(), peers }
     }
 
     /// Handles an exit notice from a member's watchdog by ending that member's lease.
-    pub(crate) async fn take_death(&self, node: NodeId, incarnation: Incarnation) -> Result<(), String> {
+    pub(crate) async fn on_exit_notice(&self, node: NodeId, incarnation: Incarnation) -> Result<(), String> {
         tracing::warn!(%node, %incarnation, "a node's watchdog reports that its process has died");
         metrics::counter!("tandem_death_notices_total").increment(1);
         self.shared.deaths().insert(node, incarnation);
@@ -135,13 +140,15 @@ impl Node {
                 let view = self.shared.view.load_full();
                 let record = view.nodes.records.get(&node).filter(|record| record.incarnation == incarnation);
                 let Some(record) = record.filter(|_| !view.is_down(node)) else { return };
-                if next(&view, &self.shared.deaths()) == Some(node) {
+                if next_lease_to_end(&view, &self.shared.deaths()) == Some(node) {
                     let _ =
                         self.send_lease(Command::EndLease { node, epoch: record.epoch, incarnation }).await;
                 }
-                tokio::time::sleep(AGAIN).await;
+                tokio::time::sleep(RETRY_INTERVAL).await;
             }
         };
-        tokio::time::timeout(TAKEN_WAIT, ended).await.map_err(|_| "no leader committed it in time".to_owned())
+        tokio::time::timeout(COMMIT_TIMEOUT, ended)
+            .await
+            .map_err(|_| "no leader committed it in time".to_owned())
     }
 }

@@ -24,11 +24,11 @@ use crate::rpc::Method;
 /// A voter that was not chosen waits this long, plus a round trip, for the chosen one to win. Then it campaigns itself.
 const CHOSEN_WAIT: Duration = Duration::from_millis(60);
 /// The timeout for sending a report or a ping to another voter. After it, the ordinary election has begun.
-const TELL_TIMEOUT: Duration = Duration::from_millis(300);
+const REPORT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// A follower's report that the leader of `vote` is gone, with the follower's last log index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub(crate) struct Finding {
+pub(crate) struct LossReport {
     #[n(1)]
     vote: VoteRecord,
     #[n(2)]
@@ -37,29 +37,29 @@ pub(crate) struct Finding {
 
 /// The voters' independent reports.
 #[derive(Debug, Default)]
-pub(crate) struct Findings {
-    found: BTreeMap<NodeId, Finding>,
+pub(crate) struct LossReports {
+    by_node: BTreeMap<NodeId, LossReport>,
     /// The last vote that triggered a fast election.
     acted: Option<Vote>,
 }
 
-impl Findings {
+impl LossReports {
     /// Records a node's report, and discards reports about other votes.
-    fn add(&mut self, node: NodeId, finding: Finding) {
-        self.found.retain(|_, other| other.vote == finding.vote);
-        self.found.insert(node, finding);
+    fn add(&mut self, node: NodeId, report: LossReport) {
+        self.by_node.retain(|_, other| other.vote == report.vote);
+        self.by_node.insert(node, report);
     }
 
     /// The node to elect, once a quorum that includes this node has reported the leader of `vote` gone. Returns it only
     /// once per vote. All voters choose the same node: the longest log, then the lowest ID.
-    fn verdict(&mut self, me: NodeId, vote: Vote, quorum: usize) -> Option<NodeId> {
-        let found = || self.found.iter().filter(|(_, finding)| finding.vote == vote.into());
-        let proven =
-            self.found.get(&me).is_some_and(|own| own.vote == vote.into()) && found().count() >= quorum;
-        if !proven || self.acted == Some(vote) {
+    fn choose_candidate(&mut self, me: NodeId, vote: Vote, quorum: usize) -> Option<NodeId> {
+        let found = || self.by_node.iter().filter(|(_, report)| report.vote == vote.into());
+        let is_confirmed =
+            self.by_node.get(&me).is_some_and(|own| own.vote == vote.into()) && found().count() >= quorum;
+        if !is_confirmed || self.acted == Some(vote) {
             return None;
         }
-        let chosen = found().max_by_key(|(node, finding)| (finding.last_log, std::cmp::Reverse(**node)));
+        let chosen = found().max_by_key(|(node, report)| (report.last_log, std::cmp::Reverse(**node)));
         let chosen = chosen.map(|(node, _)| *node);
         self.acted = Some(vote);
         chosen
@@ -68,10 +68,10 @@ impl Findings {
 
 /// A node's [`LossReports`] behind a lock.
 #[derive(Debug, Default)]
-pub(crate) struct Observed(Mutex<Findings>);
+pub(crate) struct SharedLossReports(Mutex<LossReports>);
 
-impl Observed {
-    fn with<T>(&self, work: impl FnOnce(&mut Findings) -> T) -> T {
+impl SharedLossReports {
+    fn with<T>(&self, work: impl FnOnce(&mut LossReports) -> T) -> T {
         work(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
@@ -79,43 +79,44 @@ impl Observed {
 /// Watches the current leader until the node stops.
 pub(crate) async fn watch(node: Arc<Node>) {
     loop {
-        let led = node.until_led().await;
-        let (leader, vote) = led;
+        let followed_leader = node.until_following().await;
+        let (leader, vote) = followed_leader;
         tokio::select! {
             () = node.peers.until_gone(leader) => {}
-            () = node.until_not(led) => continue,
+            () = node.until_leader_changes(followed_leader) => continue,
         }
         tracing::info!(node = %leader, "the leader closed its connections and refuses new ones");
-        node.found_gone(leader, vote).await;
-        node.until_not(led).await;
+        node.report_leader_loss(leader, vote).await;
+        node.until_leader_changes(followed_leader).await;
     }
 }
 
 impl Node {
     /// Handles another voter's report.
-    pub(crate) fn take_finding(self: &Arc<Node>, from: NodeId, finding: Finding) {
+    pub(crate) fn on_loss_report(self: &Arc<Node>, from: NodeId, report: LossReport) {
         let is_voter = self.shared.membership.load().membership().voter_ids().any(|id| id == from.0);
         if is_voter {
-            self.observed.with(|findings| findings.add(from, finding));
-            self.act_on_findings();
+            self.loss_reports.with(|reports| reports.add(from, report));
+            self.act_on_loss_reports();
         }
     }
 
-    async fn found_gone(self: &Arc<Node>, leader: NodeId, vote: Vote) {
-        let finding = Finding { vote: vote.into(), last_log: self.metrics().last_log_index.unwrap_or(0) };
-        self.observed.with(|findings| findings.add(self.id(), finding));
-        self.act_on_findings();
-        let bytes = Bytes::from(encode(&finding));
+    async fn report_leader_loss(self: &Arc<Node>, leader: NodeId, vote: Vote) {
+        let report = LossReport { vote: vote.into(), last_log: self.metrics().last_log_index.unwrap_or(0) };
+        self.loss_reports.with(|reports| reports.add(self.id(), report));
+        self.act_on_loss_reports();
+        let bytes = Bytes::from(encode(&report));
         let voters = self.shared.membership.load_full();
         let others =
             voters.membership().voter_ids().map(NodeId).filter(|id| ![leader, self.id()].contains(id));
-        let told = others.map(|other| self.peers.call(other, Method::Gone, bytes.clone(), TELL_TIMEOUT));
-        futures_util::future::join_all(told).await;
+        let sends =
+            others.map(|other| self.peers.call(other, Method::LeaderLost, bytes.clone(), REPORT_TIMEOUT));
+        futures_util::future::join_all(sends).await;
     }
 
-    fn act_on_findings(self: &Arc<Node>) {
+    fn act_on_loss_reports(self: &Arc<Node>) {
         let (vote, me, quorum) = (self.metrics().vote, self.id(), self.quorum_size());
-        if let Some(chosen) = self.observed.with(|findings| findings.verdict(me, vote, quorum)) {
+        if let Some(chosen) = self.loss_reports.with(|reports| reports.choose_candidate(me, vote, quorum)) {
             metrics::counter!("tandem_raft_early_elections_total").increment(1);
             tracing::info!(%chosen, "a quorum reports the leader gone; starting an election");
             tokio::spawn(Arc::clone(self).replace_leader(vote, chosen));
@@ -131,7 +132,7 @@ impl Node {
         }
         // The chosen node may receive this node's report one trip later, and its vote request takes another trip. On a
         // slow link, not waiting for both would split the vote every time.
-        let _ = self.peers.call(chosen, Method::Ping, Bytes::new(), TELL_TIMEOUT).await;
+        let _ = self.peers.call(chosen, Method::Ping, Bytes::new(), REPORT_TIMEOUT).await;
         tokio::time::sleep(CHOSEN_WAIT).await;
         if self.metrics().vote == vote {
             let me = TransferLeaderRequest::new(vote, self.id().0, None);
@@ -140,11 +141,11 @@ impl Node {
     }
 
     /// Waits until this node is a voter and follows a leader.
-    async fn until_led(&self) -> (NodeId, Vote) {
+    async fn until_following(&self) -> (NodeId, Vote) {
         let mut metrics = self.raft().server_metrics();
         loop {
-            if let Some(led) = self.led() {
-                return led;
+            if let Some(followed_leader) = self.followed_leader() {
+                return followed_leader;
             }
             if metrics.changed().await.is_err() {
                 std::future::pending::<()>().await;
@@ -153,16 +154,16 @@ impl Node {
     }
 
     /// Waits until the leader or its vote changes.
-    async fn until_not(&self, led: (NodeId, Vote)) {
+    async fn until_leader_changes(&self, followed_leader: (NodeId, Vote)) {
         let mut metrics = self.raft().server_metrics();
-        while self.led() == Some(led) {
+        while self.followed_leader() == Some(followed_leader) {
             if metrics.changed().await.is_err() {
                 std::future::pending::<()>().await;
             }
         }
     }
 
-    fn led(&self) -> Option<(NodeId, Vote)> {
+    fn followed_leader(&self) -> Option<(NodeId, Vote)> {
         let metrics = self.raft().server_metrics();
         let metrics = metrics.borrow_watched();
         let votes = metrics.membership_config.voter_ids().any(|id| id == metrics.id);
@@ -175,46 +176,49 @@ impl Node {
 mod tests {
     use super::*;
 
-    fn finding(term: u64, last_log: u64) -> Finding {
-        Finding { vote: Vote::new_committed(term, 1).into(), last_log }
+    fn report(term: u64, last_log: u64) -> LossReport {
+        LossReport { vote: Vote::new_committed(term, 1).into(), last_log }
     }
 
-    fn verdict(findings: &mut Findings, me: u64) -> Option<NodeId> {
-        findings.verdict(NodeId(me), Vote::new_committed(3, 1), 2)
-    }
-
-    #[test]
-    fn one_observer_alone_elects_nobody() {
-        let mut findings = Findings::default();
-        findings.add(NodeId(2), finding(3, 9));
-        assert_eq!((verdict(&mut findings, 2), verdict(&mut findings, 3)), (None, None));
+    fn choose_candidate(reports: &mut LossReports, me: u64) -> Option<NodeId> {
+        reports.choose_candidate(NodeId(me), Vote::new_committed(3, 1), 2)
     }
 
     #[test]
-    fn a_node_that_did_not_find_it_itself_believes_no_others() {
-        let mut findings = Findings::default();
-        findings.add(NodeId(2), finding(3, 9));
-        findings.add(NodeId(4), finding(3, 9));
-        assert_eq!(verdict(&mut findings, 3), None);
-        findings.add(NodeId(3), finding(3, 8));
-        assert_eq!(verdict(&mut findings, 3), Some(NodeId(2)));
+    fn a_single_report_starts_no_election() {
+        let mut reports = LossReports::default();
+        reports.add(NodeId(2), report(3, 9));
+        assert_eq!((choose_candidate(&mut reports, 2), choose_candidate(&mut reports, 3)), (None, None));
+    }
+
+    #[test]
+    fn a_node_acts_only_after_it_observed_the_loss_itself() {
+        let mut reports = LossReports::default();
+        reports.add(NodeId(2), report(3, 9));
+        reports.add(NodeId(4), report(3, 9));
+        assert_eq!(choose_candidate(&mut reports, 3), None);
+        reports.add(NodeId(3), report(3, 8));
+        assert_eq!(choose_candidate(&mut reports, 3), Some(NodeId(2)));
     }
 
     #[test]
     fn the_longest_log_is_chosen_and_only_once() {
-        let mut findings = Findings::default();
-        findings.add(NodeId(2), finding(3, 8));
-        findings.add(NodeId(3), finding(3, 9));
-        assert_eq!((verdict(&mut findings, 2), verdict(&mut findings, 2)), (Some(NodeId(3)), None));
+        let mut reports = LossReports::default();
+        reports.add(NodeId(2), report(3, 8));
+        reports.add(NodeId(3), report(3, 9));
+        assert_eq!(
+            (choose_candidate(&mut reports, 2), choose_candidate(&mut reports, 2)),
+            (Some(NodeId(3)), None)
+        );
     }
 
     #[test]
-    fn findings_about_another_vote_do_not_count() {
-        let mut findings = Findings::default();
-        findings.add(NodeId(2), finding(2, 9));
-        findings.add(NodeId(3), finding(3, 9));
-        assert_eq!(verdict(&mut findings, 3), None);
-        findings.add(NodeId(2), finding(4, 9));
-        assert_eq!(verdict(&mut findings, 2), None);
+    fn reports_about_another_vote_are_ignored() {
+        let mut reports = LossReports::default();
+        reports.add(NodeId(2), report(2, 9));
+        reports.add(NodeId(3), report(3, 9));
+        assert_eq!(choose_candidate(&mut reports, 3), None);
+        reports.add(NodeId(2), report(4, 9));
+        assert_eq!(choose_candidate(&mut reports, 2), None);
     }
 }

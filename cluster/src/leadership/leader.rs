@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 use crate::leadership::clock::{FIRST_STEP_MS, STEP_MS, median_of_quorum};
 use crate::leadership::lease::Lanes;
-use crate::leadership::preference::Reign;
+use crate::leadership::preference::Tenure;
 use crate::node::Node;
 use crate::proposals::group_limit::{GroupLimit, GroupPermit, LARGE};
 use crate::raft::{LogBatch, Types};
@@ -27,7 +27,7 @@ use crate::version;
 pub(crate) struct Submission {
     pub(crate) proposals: Vec<Proposal>,
     /// Receives `Ok` once the proposals are applied on the leader, or else the current leader, if known.
-    pub(crate) told: oneshot::Sender<Result<(), NotLeader>>,
+    pub(crate) reply_to: oneshot::Sender<Result<(), NotLeader>>,
 }
 
 /// This node is not the leader.
@@ -47,54 +47,58 @@ const STEP_PAUSE: Duration = Duration::from_secs(10);
 type Written = oneshot::Receiver<ClientWriteResult<Types>>;
 
 /// Batches submissions into entries until the node stops.
-pub(crate) async fn gather(node: Arc<Node>, mut lanes: Lanes) {
+pub(crate) async fn run_batcher(node: Arc<Node>, mut lanes: Lanes) {
     let group_limit = GroupLimit::new();
     let mut step_tried: Option<Instant> = None;
     let mut step_ms = FIRST_STEP_MS;
-    let mut waiting = Gathered::default();
-    while let Some((permit, mut gathered)) = next_entry(&group_limit, &mut waiting, &mut lanes).await {
-        let may_ask = permit.is_some() && step_tried.is_none_or(|at| at.elapsed() > STEP_PAUSE);
-        if may_ask && node.shared.missing_ms() > step_ms {
-            let mut asked = std::pin::pin!(step_time(&node, step_ms));
+    let mut waiting = EntryBuilder::default();
+    while let Some((permit, mut entry)) = next_entry(&group_limit, &mut waiting, &mut lanes).await {
+        let may_query_clocks = permit.is_some() && step_tried.is_none_or(|at| at.elapsed() > STEP_PAUSE);
+        if may_query_clocks && node.shared.lag_ms() > step_ms {
+            let mut clock_query = std::pin::pin!(step_time(&node, step_ms));
             let step = loop {
-                match beside_leases(asked.as_mut(), &mut lanes.leases).await {
+                match or_lease_commands(clock_query.as_mut(), &mut lanes.leases).await {
                     ControlFlow::Continue(of_leases) => write(&node, None, of_leases).await,
                     ControlFlow::Break(step) => break step,
                 }
             };
             step_tried = step.is_none().then(Instant::now);
-            gathered.proposals.splice(0..0, step);
+            entry.proposals.splice(0..0, step);
         }
-        if may_ask && node.leader_hint() == Some(node.id()) {
+        if may_query_clocks && node.leader_hint() == Some(node.id()) {
             step_ms = STEP_MS;
         }
-        write(&node, permit, gathered).await;
+        write(&node, permit, entry).await;
     }
 }
 
 /// Returns lease commands or `answer`, whichever is ready first, so that renewals do not wait while the peers' clocks
 /// are queried.
-async fn beside_leases<T>(
+async fn or_lease_commands<T>(
     answer: impl Future<Output = T>,
     leases: &mut mpsc::Receiver<Submission>,
-) -> ControlFlow<T, Gathered> {
+) -> ControlFlow<T, EntryBuilder> {
     tokio::select! {
         biased;
-        Some(first) = leases.recv() => ControlFlow::Continue(Gathered::of_leases(first, leases)),
+        Some(first) = leases.recv() => ControlFlow::Continue(EntryBuilder::of_leases(first, leases)),
         answer = answer => ControlFlow::Break(answer),
     }
 }
 
 /// Appends an entry to the Raft log. Entries are appended in timestamp order; a spawned task awaits each result.
-async fn write(node: &Node, permit: Option<GroupPermit>, Gathered { proposals, told, .. }: Gathered) {
+async fn write(
+    node: &Node,
+    permit: Option<GroupPermit>,
+    EntryBuilder { proposals, reply_to, .. }: EntryBuilder,
+) {
     metrics::histogram!("tandem_raft_entry_proposals").record(proposals.len() as f64);
     let batch = LogBatch::from(Batch { stamp: node.shared.stamp(), proposals });
     let (responder, written) = ProgressResponder::complete_only();
     let sent = node.raft().client_write_ff(batch, Some(responder)).await;
     tokio::spawn(async move {
-        let result = if sent.is_ok() { end_of(written).await } else { Err(NotLeader { leader: None }) };
-        for tell in told {
-            let _ = tell.send(result);
+        let result = if sent.is_ok() { write_result(written).await } else { Err(NotLeader { leader: None }) };
+        for sender in reply_to {
+            let _ = sender.send(result);
         }
         drop(permit);
     });
@@ -102,25 +106,25 @@ async fn write(node: &Node, permit: Option<GroupPermit>, Gathered { proposals, t
 
 /// The contents of the next entry.
 #[derive(Default)]
-struct Gathered {
+struct EntryBuilder {
     proposals: Vec<Proposal>,
-    told: Vec<oneshot::Sender<Result<(), NotLeader>>>,
+    reply_to: Vec<oneshot::Sender<Result<(), NotLeader>>>,
     bytes: usize,
 }
 
-impl Gathered {
+impl EntryBuilder {
     /// Drains the lease lane.
-    fn of_leases(first: Submission, leases: &mut mpsc::Receiver<Submission>) -> Gathered {
-        let mut gathered = Gathered::default();
-        gathered.add(first);
-        gathered.fill(leases);
-        gathered
+    fn of_leases(first: Submission, leases: &mut mpsc::Receiver<Submission>) -> EntryBuilder {
+        let mut entry = EntryBuilder::default();
+        entry.add(first);
+        entry.fill(leases);
+        entry
     }
 
     fn add(&mut self, submission: Submission) {
-        self.bytes += submission.proposals.iter().map(weight).sum::<usize>();
+        self.bytes += submission.proposals.iter().map(estimated_size).sum::<usize>();
         self.proposals.extend(submission.proposals);
-        self.told.push(submission.told);
+        self.reply_to.push(submission.reply_to);
     }
 
     fn fill(&mut self, submissions: &mut mpsc::Receiver<Submission>) {
@@ -138,42 +142,42 @@ impl Gathered {
 /// The next entry. Lease commands go at once. Other proposals need a group permit, and stay in `waiting` until then.
 async fn next_entry(
     group_limit: &GroupLimit,
-    waiting: &mut Gathered,
+    waiting: &mut EntryBuilder,
     lanes: &mut Lanes,
-) -> Option<(Option<GroupPermit>, Gathered)> {
+) -> Option<(Option<GroupPermit>, EntryBuilder)> {
     tokio::select! {
         biased;
-        Some(first) = lanes.leases.recv() => Some((None, Gathered::of_leases(first, &mut lanes.leases))),
-        permit = depart(group_limit, waiting, &mut lanes.submissions) => Some((Some(permit?), std::mem::take(waiting))),
+        Some(first) = lanes.leases.recv() => Some((None, EntryBuilder::of_leases(first, &mut lanes.leases))),
+        permit = await_permit(group_limit, waiting, &mut lanes.submissions) => Some((Some(permit?), std::mem::take(waiting))),
     }
 }
 
 /// Waits for a group permit, and meanwhile adds submissions until the entry is full.
-async fn depart(
+async fn await_permit(
     group_limit: &GroupLimit,
-    gathered: &mut Gathered,
+    entry: &mut EntryBuilder,
     submissions: &mut mpsc::Receiver<Submission>,
 ) -> Option<GroupPermit> {
-    if gathered.told.is_empty() {
-        gathered.add(submissions.recv().await?);
+    if entry.reply_to.is_empty() {
+        entry.add(submissions.recv().await?);
     }
     let mut permit = None;
-    while permit.is_none() && gathered.proposals.len() < LARGE && !gathered.is_full() {
+    while permit.is_none() && entry.proposals.len() < LARGE && !entry.is_full() {
         tokio::select! {
             biased;
-            alone = group_limit.alone() => permit = Some(alone?),
-            next = submissions.recv() => gathered.add(next?),
+            alone = group_limit.exclusive() => permit = Some(alone?),
+            next = submissions.recv() => entry.add(next?),
         }
     }
     let permit = match permit {
         Some(alone) => alone,
-        None => group_limit.beside().await?,
+        None => group_limit.pipelined().await?,
     };
-    gathered.fill(submissions);
+    entry.fill(submissions);
     Some(permit)
 }
 
-async fn end_of(written: Written) -> Result<(), NotLeader> {
+async fn write_result(written: Written) -> Result<(), NotLeader> {
     match written.await {
         Ok(Ok(_)) => Ok(()),
         Ok(Err(ClientWriteError::ForwardToLeader(to) | ClientWriteError::LogEntryDiscarded(to))) => {
@@ -184,7 +188,7 @@ async fn end_of(written: Written) -> Result<(), NotLeader> {
 }
 
 /// A proposal's approximate encoded size. The most frequent commands are small and are not measured.
-fn weight(proposal: &Proposal) -> usize {
+fn estimated_size(proposal: &Proposal) -> usize {
     if matches!(proposal.command, Command::Renew { .. } | Command::Tick | Command::StepTime { .. }) {
         return 64;
     }
@@ -194,7 +198,7 @@ fn weight(proposal: &Proposal) -> usize {
 /// Called when cluster time lags this node's clock by more than `step_ms`. Returns a `StepTime` proposal if the median
 /// of a quorum's clocks confirms the lag.
 async fn step_time(node: &Node, step_ms: u64) -> Option<Proposal> {
-    let walls = node.walls(&node.measured().await).into_iter().map(|(_, wall_ms)| wall_ms).collect();
+    let walls = node.wall_clocks(&node.probe_peers().await).into_iter().map(|(_, wall_ms)| wall_ms).collect();
     let median = median_of_quorum(walls, node.quorum_size());
     let now = node.shared.now();
     match median.map(ClusterTime).filter(|to| to.since_ms(now) > step_ms) {
@@ -211,7 +215,7 @@ async fn step_time(node: &Node, step_ms: u64) -> Option<Proposal> {
             node.shared.pending.forget(seq);
             proposal
         }
-        None if node.shared.missing_ms() <= STEP_MS => None,
+        None if node.shared.lag_ms() <= STEP_MS => None,
         None => {
             tracing::warn!(
                 "this node's clock is far ahead of cluster time, and no quorum of clocks agrees with it"
@@ -223,27 +227,27 @@ async fn step_time(node: &Node, step_ms: u64) -> Option<Proposal> {
 
 /// While this node leads: proposes `Tick`, raises the state machine version, and transfers leadership to the preferred
 /// site.
-pub(crate) async fn tend(node: Arc<Node>) {
-    const LOOK: Duration = Duration::from_millis(200);
+pub(crate) async fn run(node: Arc<Node>) {
+    const POLL_INTERVAL: Duration = Duration::from_millis(200);
     let mut ticked = Instant::now();
     let mut raised = None;
-    let mut reign = Reign::default();
+    let mut tenure = Tenure::default();
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         node.gauge();
         if node.leader_hint() != Some(node.id()) {
             ticked = Instant::now();
-            reign.ended();
+            tenure.reset();
             continue;
         }
-        node.lead_from_home(&mut reign).await;
-        raise_rules(&node, &mut raised);
+        node.transfer_to_preferred_site(&mut tenure).await;
+        raise_apply_version(&node, &mut raised);
         let view = node.shared.view.load();
         let idle = view.registrations.expiries.is_empty()
             && view.nodes.idempotency.is_empty()
             && view.calls.active.is_empty();
         let due = if idle { node.timing.tick_idle } else { node.timing.tick };
-        if ticked.elapsed() + LOOK / 2 >= due {
+        if ticked.elapsed() + POLL_INTERVAL / 2 >= due {
             ticked = Instant::now();
             let node = Arc::clone(&node);
             tokio::spawn(async move { node.propose(Principal::Node(node.id()), None, Command::Tick).await });
@@ -255,7 +259,7 @@ pub(crate) async fn tend(node: Arc<Node>) {
 const RAISE_PAUSE: Duration = Duration::from_secs(2);
 
 /// Raises the state machine version once every member has announced support for a newer one.
-fn raise_rules(node: &Arc<Node>, raised: &mut Option<Instant>) {
+fn raise_apply_version(node: &Arc<Node>, raised: &mut Option<Instant>) {
     let view = node.shared.view.load();
     let membership = node.shared.membership.load();
     let of_member = |id: u64| view.nodes.records.get(&NodeId(id)).map_or(0, |record| record.apply_version);
@@ -278,33 +282,40 @@ fn raise_rules(node: &Arc<Node>, raised: &mut Option<Instant>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tandem_state::{Incarnation, Mark, NodeEpoch, Origin};
+    use tandem_state::{DiskProgress, Incarnation, NodeEpoch, Origin};
 
     fn renewal(seq: u64) -> Submission {
         let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
-        let (node_epoch, mark) = (NodeEpoch(1), Mark::default());
+        let (node_epoch, mark) = (NodeEpoch(1), DiskProgress::default());
         let command = Command::Renew { node_epoch, attempt: seq, lease_ms: 1_800, mark };
         let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
-        Submission { proposals: vec![proposal], told: oneshot::channel().0 }
+        Submission { proposals: vec![proposal], reply_to: oneshot::channel().0 }
     }
 
     #[tokio::test]
-    async fn renewals_go_while_others_are_asked_for_the_time() {
+    async fn lease_renewals_proceed_while_peer_clocks_are_queried() {
         let (lane, mut leases) = mpsc::channel(8);
-        let (answer, asked) = oneshot::channel::<u8>();
-        let mut asked = std::pin::pin!(asked);
+        let (answer, clock_query) = oneshot::channel::<u8>();
+        let mut clock_query = std::pin::pin!(clock_query);
         for expected in [1, 2] {
             for seq in 1..=expected {
                 lane.try_send(renewal(seq)).unwrap();
             }
-            let ControlFlow::Continue(gathered) = beside_leases(asked.as_mut(), &mut leases).await else {
+            let ControlFlow::Continue(entry) = or_lease_commands(clock_query.as_mut(), &mut leases).await
+            else {
                 panic!("the clock query is still pending");
             };
-            assert_eq!(gathered.proposals.len() as u64, expected);
+            assert_eq!(entry.proposals.len() as u64, expected);
         }
         answer.send(7).unwrap();
         lane.try_send(renewal(3)).unwrap();
-        assert!(matches!(beside_leases(asked.as_mut(), &mut leases).await, ControlFlow::Continue(_)));
-        assert!(matches!(beside_leases(asked.as_mut(), &mut leases).await, ControlFlow::Break(Ok(7))));
+        assert!(matches!(
+            or_lease_commands(clock_query.as_mut(), &mut leases).await,
+            ControlFlow::Continue(_)
+        ));
+        assert!(matches!(
+            or_lease_commands(clock_query.as_mut(), &mut leases).await,
+            ControlFlow::Break(Ok(7))
+        ));
     }
 }

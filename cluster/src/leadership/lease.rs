@@ -10,10 +10,10 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use imbl::OrdMap;
 use tandem_encoding::encode;
-use tandem_state::nodes::lease::{Belief, Holder, Standing, Terms, Watcher};
+use tandem_state::nodes::lease::{AppliedLease, LeaseHolder, LeaseTiming, LeaseValidity, LeaseWatcher};
 use tandem_state::{
-    Command, Incarnation, LeaseRecord, Mark, NodeEpoch, NodeId, NodeRecord, Origin, Principal, Proposal,
-    State,
+    Command, DiskProgress, Incarnation, LeaseRecord, NodeEpoch, NodeId, NodeRecord, Origin, Principal,
+    Proposal, State,
 };
 use tokio::sync::{Notify, mpsc, oneshot};
 
@@ -30,14 +30,14 @@ pub struct Lease(pub(crate) Arc<Leases>);
 impl Lease {
     /// Whether this node may act now. The lease counts as expired slightly early, and at once when the epoch changes.
     pub fn holds(&self) -> bool {
-        self.0.belief.load().holds(boot_ms())
+        self.0.belief.load().is_valid(boot_ms())
     }
 
     /// The epoch of the lease that this node assumes it holds, if any.
     pub fn epoch(&self) -> Option<NodeEpoch> {
         match **self.0.belief.load() {
-            Belief::None => None,
-            Belief::Until { epoch, .. } => Some(epoch),
+            LeaseValidity::None => None,
+            LeaseValidity::Until { epoch, .. } => Some(epoch),
         }
     }
 
@@ -52,22 +52,22 @@ pub(crate) struct Leases {
     node: NodeId,
     incarnation: Incarnation,
     machines: Mutex<Machines>,
-    belief: ArcSwap<Belief>,
+    belief: ArcSwap<LeaseValidity>,
     /// Notified when a deadline may have moved earlier.
     wake: Notify,
 }
 
 struct Machines {
-    holder: Holder,
-    watcher: Watcher,
+    holder: LeaseHolder,
+    watcher: LeaseWatcher,
     /// The tables that the machines last processed.
-    seen: Option<Seen>,
+    seen: Option<SeenTables>,
     leader: Option<NodeId>,
     counted: (u64, u64),
 }
 
 /// The state machine version, the node records and the leases.
-type Seen = (u16, OrdMap<NodeId, NodeRecord>, OrdMap<NodeId, LeaseRecord>);
+type SeenTables = (u16, OrdMap<NodeId, NodeRecord>, OrdMap<NodeId, LeaseRecord>);
 
 /// The commands to propose now, and the time until the next poll.
 pub(crate) struct Due {
@@ -76,7 +76,7 @@ pub(crate) struct Due {
 }
 
 /// The maximum poll interval. Polling also detects leader changes.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The capacity of the lease lane. Each node has only a few commands in flight.
 pub(crate) const LANE_MAX: usize = 256;
 
@@ -85,10 +85,10 @@ fn boot_ms() -> u64 {
 }
 
 impl Leases {
-    pub(crate) fn new(node: NodeId, incarnation: Incarnation, terms: Terms) -> Leases {
+    pub(crate) fn new(node: NodeId, incarnation: Incarnation, terms: LeaseTiming) -> Leases {
         let machines = Machines {
-            holder: Holder::new(terms.lease_ms, terms.renew_ms),
-            watcher: Watcher::new(node, terms.margin_ms),
+            holder: LeaseHolder::new(terms.lease_ms, terms.renew_ms),
+            watcher: LeaseWatcher::new(node, terms.margin_ms),
             seen: None,
             leader: None,
             counted: (0, 0),
@@ -115,9 +115,9 @@ impl Leases {
         }
         machines.seen = Some((state.apply_version, state.nodes.records.clone(), state.nodes.leases.clone()));
         let now_ms = boot_ms();
-        machines.holder.applied(now_ms, Standing::of(state, self.node, self.incarnation));
+        machines.holder.applied(now_ms, AppliedLease::of(state, self.node, self.incarnation));
         machines.watcher.applied(now_ms, state);
-        self.tell(&mut machines);
+        self.publish(&mut machines);
         drop(machines);
         self.wake.notify_one();
     }
@@ -131,21 +131,21 @@ impl Leases {
             machines.leader = leader;
             machines.holder.leader_changed(now_ms);
         }
-        let holds = machines.holder.belief().holds(now_ms);
+        let holds = machines.holder.validity().is_valid(now_ms);
         machines.watcher.own_lease(now_ms, holds);
         let mut commands: Vec<Command> = machines.holder.handle_timeout(now_ms).into_iter().collect();
         commands.extend(machines.watcher.handle_timeout(now_ms).into_iter().map(Command::from));
         let next = machines.holder.poll_timeout().into_iter().chain(machines.watcher.poll_timeout()).min();
-        let wait = next.map_or(LOOK, |at_ms| Duration::from_millis(at_ms.saturating_sub(now_ms)));
-        self.tell(&mut machines);
-        Due { commands, wait: wait.min(LOOK) }
+        let wait = next.map_or(POLL_INTERVAL, |at_ms| Duration::from_millis(at_ms.saturating_sub(now_ms)));
+        self.publish(&mut machines);
+        Due { commands, wait: wait.min(POLL_INTERVAL) }
     }
 
     /// Gives up the lease locally, and returns the command that ends it for the peers.
     pub(crate) fn leave(&self) -> Option<Command> {
         let mut machines = self.machines();
         let goodbye = machines.holder.leave(self.node, self.incarnation);
-        self.tell(&mut machines);
+        self.publish(&mut machines);
         goodbye
     }
 
@@ -166,8 +166,8 @@ impl Leases {
         self.machines().watcher.remaining_ms(boot_ms(), node)
     }
 
-    fn tell(&self, machines: &mut Machines) {
-        let belief = machines.holder.belief();
+    fn publish(&self, machines: &mut Machines) {
+        let belief = machines.holder.validity();
         if **self.belief.load() != belief {
             self.belief.store(Arc::new(belief));
         }
@@ -186,42 +186,42 @@ impl Leases {
 impl Node {
     /// On the leader, submits a lease command to the batcher, ahead of all other proposals.
     pub(crate) async fn submit_lease(&self, proposal: Proposal) -> Result<(), NotLeader> {
-        let (tell, told) = oneshot::channel();
-        let nobody = NotLeader { leader: None };
-        let submission = Submission { proposals: vec![proposal], told: tell };
+        let (tell, result) = oneshot::channel();
+        let no_leader = NotLeader { leader: None };
+        let submission = Submission { proposals: vec![proposal], reply_to: tell };
         self.lease_lane.try_send(submission).map_err(|_| {
             metrics::counter!("tandem_proposals_refused_total").increment(1);
-            nobody
+            no_leader
         })?;
-        told.await.unwrap_or(Err(nobody))
+        result.await.unwrap_or(Err(no_leader))
     }
 
     /// Sends a lease command to the leader once. A late command is replaced by a new one, not retried.
     pub(crate) async fn send_lease(&self, command: Command) -> Result<(), NotLeader> {
-        let nobody = NotLeader { leader: None };
-        let leader = self.leader_hint().ok_or(nobody)?;
+        let no_leader = NotLeader { leader: None };
+        let leader = self.leader_hint().ok_or(no_leader)?;
         // Lease commands bypass the deduplication window, so `seq` is unused.
         let (node, incarnation) = (self.id(), self.shared.incarnation);
         let origin = Origin { node, incarnation, seq: 0, low_water: 0 };
         let mut command = self.with_mark(command);
-        version::follow(&mut command, self.shared.view.load().apply_version).map_err(|_| nobody)?;
+        version::downgrade(&mut command, self.shared.view.load().apply_version).map_err(|_| no_leader)?;
         let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
         if leader == node {
             return tokio::time::timeout(self.timing.disk_wait(), self.submit_lease(proposal))
                 .await
-                .unwrap_or(Err(nobody));
+                .unwrap_or(Err(no_leader));
         }
         let answer =
             self.peers.call(leader, Method::Lease, encode(&proposal).into(), self.timing.disk_wait()).await;
-        let answer = answer.map_err(|_| nobody)?;
-        read_message::<Result<(), NotLeader>>(&answer).unwrap_or(Err(nobody))
+        let answer = answer.map_err(|_| no_leader)?;
+        read_message::<Result<(), NotLeader>>(&answer).unwrap_or(Err(no_leader))
     }
 
     /// Adds the durable log position to a renewal. Only applied entries count, because they are never truncated.
     fn with_mark(&self, command: Command) -> Command {
         let Command::Renew { node_epoch, attempt, lease_ms, .. } = command else { return command };
         let (term, durable) = self.log.durable();
-        let mark = Mark {
+        let mark = DiskProgress {
             incarnation: self.start.incarnation,
             process: self.start.process,
             term,
@@ -231,14 +231,14 @@ impl Node {
     }
 
     /// Releases the lease at shutdown, so that peers need not wait for it to expire.
-    pub(crate) async fn take_leave(&self) {
+    pub(crate) async fn release_lease(&self) {
         let Some(goodbye) = self.shared.leases.leave() else { return };
-        let say = async {
+        let release = async {
             while self.send_lease(goodbye.clone()).await.is_err() {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
-        if tokio::time::timeout(GOODBYE_WAIT, say).await.is_err() {
+        if tokio::time::timeout(RELEASE_TIMEOUT, release).await.is_err() {
             tracing::info!("no quorum committed the lease release; the lease will expire");
         }
     }
@@ -265,14 +265,14 @@ impl Node {
 }
 
 /// How long shutdown waits for the lease release to commit.
-const GOODBYE_WAIT: Duration = Duration::from_millis(700);
+const RELEASE_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// Renews this node's lease and expires the peers' leases, until the node stops.
-pub(crate) async fn tend(node: Arc<Node>) {
+pub(crate) async fn run(node: Arc<Node>) {
     loop {
         let due = node.shared.leases.due(node.leader_hint());
         for command in due.commands {
-            tokio::spawn(put(Arc::clone(&node), command));
+            tokio::spawn(send_command(Arc::clone(&node), command));
         }
         tokio::select! {
             () = tokio::time::sleep(due.wait) => {}
@@ -287,9 +287,9 @@ pub(crate) async fn leave_when_superseded(node: Arc<Node>) {
     let _goodbye = node.shared.leases.leave();
 }
 
-async fn put(node: Arc<Node>, command: Command) {
-    if let Command::ExpireLease { node: whose, epoch, .. } = &command {
-        tracing::warn!(node = %whose, %epoch, "a node did not renew its lease; declaring it down");
+async fn send_command(node: Arc<Node>, command: Command) {
+    if let Command::ExpireLease { node: expired, epoch, .. } = &command {
+        tracing::warn!(node = %expired, %epoch, "a node did not renew its lease; declaring it down");
     }
     let sent = node.send_lease(command.clone()).await;
     match (sent, command) {

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use tandem_state::NodeId;
 use tokio::time::Instant;
 
-use crate::membership::member::MemberAnswer;
+use crate::membership::member::MemberResponse;
 use crate::node::Node;
 
 /// A voter and its site.
@@ -20,7 +20,7 @@ struct Voter {
 }
 
 /// The site with most voters; the first by name on a tie. `None` if all sites have equally many voters.
-fn home(voters: &[Voter]) -> Option<&str> {
+fn preferred_site(voters: &[Voter]) -> Option<&str> {
     let mut sites: BTreeMap<&str, usize> = BTreeMap::new();
     for voter in voters {
         *sites.entry(&voter.site).or_default() += 1;
@@ -31,21 +31,21 @@ fn home(voters: &[Voter]) -> Option<&str> {
 }
 
 /// The voters that should lead instead of `leader`. Empty if it is at the preferred site.
-fn better(voters: &[Voter], leader: NodeId) -> Vec<NodeId> {
-    let Some(home) = home(voters) else { return Vec::new() };
-    let at_home = |id: NodeId| voters.iter().any(|voter| voter.id == id && voter.site == home);
-    if at_home(leader) {
+fn preferred_leaders(voters: &[Voter], leader: NodeId) -> Vec<NodeId> {
+    let Some(preferred_site) = preferred_site(voters) else { return Vec::new() };
+    let is_preferred = |id: NodeId| voters.iter().any(|voter| voter.id == id && voter.site == preferred_site);
+    if is_preferred(leader) {
         return Vec::new();
     }
-    voters.iter().map(|voter| voter.id).filter(|id| at_home(*id)).collect()
+    voters.iter().map(|voter| voter.id).filter(|id| is_preferred(*id)).collect()
 }
 
 /// The time since which this node has led without interruption.
 #[derive(Debug, Default)]
-pub(crate) struct Reign(Option<Instant>);
+pub(crate) struct Tenure(Option<Instant>);
 
-impl Reign {
-    pub(crate) fn ended(&mut self) {
+impl Tenure {
+    pub(crate) fn reset(&mut self) {
         self.0 = None;
     }
 }
@@ -53,20 +53,20 @@ impl Reign {
 impl Node {
     /// On the leader, transfers leadership to the preferred site when that is due. After a failure it waits the same
     /// time again.
-    pub(crate) async fn lead_from_home(&self, reign: &mut Reign) {
-        if reign.0.get_or_insert_with(Instant::now).elapsed() < self.timing.home_after {
+    pub(crate) async fn transfer_to_preferred_site(&self, tenure: &mut Tenure) {
+        if tenure.0.get_or_insert_with(Instant::now).elapsed() < self.timing.preferred_site_after {
             return;
         }
-        reign.0 = Some(Instant::now());
-        let better = better(&self.voters_by_site(), self.id());
-        if better.is_empty() {
+        tenure.0 = Some(Instant::now());
+        let preferred_leaders = preferred_leaders(&self.voters_by_site(), self.id());
+        if preferred_leaders.is_empty() {
             return;
         }
         // A node with a skewed clock would give up leadership again.
-        let clocks_off = self.clocks_off(&self.measured().await);
-        for to in better.into_iter().filter(|id| !clocks_off.contains_key(id)) {
-            match self.hand_over(to).await {
-                Ok(MemberAnswer::Done) => {
+        let skewed = self.skewed_clocks(&self.probe_peers().await);
+        for to in preferred_leaders.into_iter().filter(|id| !skewed.contains_key(id)) {
+            match self.transfer_leadership_to(to).await {
+                Ok(MemberResponse::Done) => {
                     tracing::info!(node = %to, "transferred leadership to the site with most voters");
                     return;
                 }
@@ -96,19 +96,19 @@ mod tests {
     #[test]
     fn the_site_with_most_voters_is_preferred() {
         let three = voters(&["east", "east", "west"]);
-        assert_eq!(better(&three, NodeId(3)), [NodeId(1), NodeId(2)]);
-        assert_eq!(better(&three, NodeId(1)), []);
+        assert_eq!(preferred_leaders(&three, NodeId(3)), [NodeId(1), NodeId(2)]);
+        assert_eq!(preferred_leaders(&three, NodeId(1)), []);
     }
 
     #[test]
     fn sites_with_equally_many_voters_leave_the_leader_where_it_is() {
         for sites in [&["here", "here", "here"][..], &["a", "b", "c"], &["a", "b"], &["a"], &[]] {
-            assert_eq!(better(&voters(sites), NodeId(1)), [], "{sites:?}");
+            assert_eq!(preferred_leaders(&voters(sites), NodeId(1)), [], "{sites:?}");
         }
     }
 
     #[test]
     fn of_two_large_sites_the_first_by_name_is_preferred_over_a_small_one() {
-        assert_eq!(better(&voters(&["b", "b", "a", "a", "c"]), NodeId(5)), [NodeId(3), NodeId(4)]);
+        assert_eq!(preferred_leaders(&voters(&["b", "b", "a", "a", "c"]), NodeId(5)), [NodeId(3), NodeId(4)]);
     }
 }

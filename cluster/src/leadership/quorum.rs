@@ -24,19 +24,19 @@ const HEARTBEATS: u32 = 4;
 
 /// When this node last heard from its leader, or from its quorum before it transferred leadership.
 #[derive(Debug)]
-pub(crate) struct Heard {
+pub(crate) struct LastContact {
     started: Instant,
     /// Milliseconds since `started`, plus one; 0 means never.
     at_ms: AtomicU64,
 }
 
-impl Heard {
-    pub(crate) fn never() -> Heard {
-        Heard { started: Instant::now(), at_ms: AtomicU64::new(0) }
+impl LastContact {
+    pub(crate) fn never() -> LastContact {
+        LastContact { started: Instant::now(), at_ms: AtomicU64::new(0) }
     }
 
     /// Records the response to an append. `HigherVote` means that the sender is not the current leader.
-    pub(crate) fn answered(&self, response: &AppendEntriesResponse<Types>) {
+    pub(crate) fn on_append(&self, response: &AppendEntriesResponse<Types>) {
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
             self.note(Duration::ZERO);
         }
@@ -57,27 +57,27 @@ impl Heard {
 impl Node {
     /// See `Cluster::has_quorum`.
     pub(crate) fn has_quorum(&self) -> bool {
-        self.heard_within(self.timing.election_max * ELECTIONS)
+        self.had_contact_within(self.timing.election_max * ELECTIONS)
     }
 
     /// See `Cluster::has_recent_quorum`.
-    pub(crate) fn hears_quorum(&self) -> bool {
-        self.heard_within(self.timing.heartbeat * HEARTBEATS)
+    pub(crate) fn has_recent_quorum(&self) -> bool {
+        self.had_contact_within(self.timing.heartbeat * HEARTBEATS)
     }
 
     /// Raft forgets the quorum's last answer when a leader steps down. Without this note, the node would refuse calls
     /// until the next leader's first append.
     pub(crate) fn remember_quorum(&self) {
         if let Some(age) = acknowledged(&self.metrics()) {
-            self.heard.note(age);
+            self.last_contact.note(age);
         }
     }
 
-    fn heard_within(&self, longest: Duration) -> bool {
+    fn had_contact_within(&self, max_age: Duration) -> bool {
         use openraft::async_runtime::WatchReceiver;
         let metrics = self.raft().metrics();
         let metrics = metrics.borrow_watched();
-        is_alone(&metrics) || is_known(longest, [acknowledged(&metrics), self.heard.age()])
+        is_alone(&metrics) || is_recent(max_age, [acknowledged(&metrics), self.last_contact.age()])
     }
 }
 
@@ -93,8 +93,8 @@ fn acknowledged(metrics: &RaftMetrics<Types>) -> Option<Duration> {
     Some(last.elapsed())
 }
 
-fn is_known(longest: Duration, ages: [Option<Duration>; 2]) -> bool {
-    ages.into_iter().flatten().any(|age| age <= longest)
+fn is_recent(max_age: Duration, ages: [Option<Duration>; 2]) -> bool {
+    ages.into_iter().flatten().any(|age| age <= max_age)
 }
 
 #[cfg(test)]
@@ -102,21 +102,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_quorum_is_known_for_a_while_after_its_last_sign_on_either_side() {
-        let (ms, longest) = (|ms| Some(Duration::from_millis(ms)), Duration::from_millis(300));
-        assert!(!is_known(longest, [None, None]));
-        assert!(is_known(longest, [ms(300), None]));
-        assert!(is_known(longest, [ms(9_000), ms(0)]));
-        assert!(!is_known(longest, [ms(301), ms(301)]));
+    fn a_quorum_is_assumed_for_a_while_after_the_last_ack_or_append() {
+        let (ms, max_age) = (|ms| Some(Duration::from_millis(ms)), Duration::from_millis(300));
+        assert!(!is_recent(max_age, [None, None]));
+        assert!(is_recent(max_age, [ms(300), None]));
+        assert!(is_recent(max_age, [ms(9_000), ms(0)]));
+        assert!(!is_recent(max_age, [ms(301), ms(301)]));
     }
 
     #[test]
-    fn a_sender_of_a_lower_vote_is_not_heard_as_the_leader() {
-        let heard = Heard::never();
-        assert_eq!(heard.age(), None);
-        heard.answered(&AppendEntriesResponse::HigherVote(crate::raft::Vote::new(2, 1)));
-        assert_eq!(heard.age(), None);
-        heard.answered(&AppendEntriesResponse::Success);
-        assert!(heard.age().is_some());
+    fn an_append_with_a_stale_vote_is_not_leader_contact() {
+        let contact = LastContact::never();
+        assert_eq!(contact.age(), None);
+        contact.on_append(&AppendEntriesResponse::HigherVote(crate::raft::Vote::new(2, 1)));
+        assert_eq!(contact.age(), None);
+        contact.on_append(&AppendEntriesResponse::Success);
+        assert!(contact.age().is_some());
     }
 }

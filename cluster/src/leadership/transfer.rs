@@ -11,34 +11,36 @@ use tandem_state::NodeId;
 use tokio::time::Instant;
 
 use crate::leadership::clock::median_of_quorum;
-use crate::node::{Measured, Node};
+use crate::node::{Node, PeerProbe};
 use crate::reports::status::{RaftRole, StorageState};
 
 /// How often the leader queries the peers' clocks.
-const CLOCKS: Duration = Duration::from_secs(5);
+const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// The leader's maximum skew from the median. Cluster time slews towards the leader's clock.
-const CLOCK_OFF_MS: u64 = 2_000;
-const LOOK: Duration = Duration::from_millis(200);
+const CLOCK_SKEW_MAX_MS: u64 = 2_000;
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The pause between transfer attempts.
-const AGAIN: Duration = Duration::from_secs(2);
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Checks the leader's health until the node stops.
-pub(crate) async fn tend(node: Arc<Node>) {
-    let mut clocks_asked = Instant::now();
+pub(crate) async fn run(node: Arc<Node>) {
+    let mut clocks_checked = Instant::now();
     loop {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         if node.leader_hint() != Some(node.id()) {
             continue;
         }
         let (disk, _) = node.health.state();
-        let ask_clocks = clocks_asked.elapsed() >= CLOCKS;
+        let check_clocks = clocks_checked.elapsed() >= CLOCK_CHECK_INTERVAL;
         let (kind, why) = if disk != StorageState::Ok {
-            ("disk", format!("its disk is {}", disk.word()))
-        } else if ask_clocks && let Some(off_ms) = node.clocks_off(&node.measured().await).get(&node.id()) {
+            ("disk", format!("its disk is {}", disk.as_str()))
+        } else if check_clocks
+            && let Some(off_ms) = node.skewed_clocks(&node.probe_peers().await).get(&node.id())
+        {
             ("clock", format!("its clock is {off_ms} ms from the quorum's median"))
         } else {
-            if ask_clocks {
-                clocks_asked = Instant::now();
+            if check_clocks {
+                clocks_checked = Instant::now();
             }
             continue;
         };
@@ -46,38 +48,38 @@ pub(crate) async fn tend(node: Arc<Node>) {
             Some(to) => {
                 tracing::warn!(%to, why, "this node gives up leadership");
                 metrics::counter!("tandem_leader_handovers_total", "why" => kind).increment(1);
-                if let Err(refused) = node.hand_over(to).await {
+                if let Err(refused) = node.transfer_leadership_to(to).await {
                     tracing::warn!(?refused, "the leadership transfer failed");
                 }
             }
             None => tracing::warn!(why, "no healthy voter is reachable to take over leadership"),
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RETRY_INTERVAL).await;
     }
 }
 
 impl Node {
     /// The nodes whose clocks are too far from the quorum's median to timestamp entries, with their skew. Empty if no
     /// quorum of clocks agrees.
-    pub(crate) fn clocks_off(&self, measured: &[(NodeId, Measured)]) -> BTreeMap<NodeId, u64> {
-        let walls = self.walls(measured);
-        let shown = walls.iter().map(|(_, wall_ms)| *wall_ms).collect();
-        let Some(median) = median_of_quorum(shown, self.quorum_size()) else { return BTreeMap::new() };
+    pub(crate) fn skewed_clocks(&self, measured: &[(NodeId, PeerProbe)]) -> BTreeMap<NodeId, u64> {
+        let walls = self.wall_clocks(measured);
+        let times_ms = walls.iter().map(|(_, wall_ms)| *wall_ms).collect();
+        let Some(median) = median_of_quorum(times_ms, self.quorum_size()) else { return BTreeMap::new() };
         let off = walls.into_iter().map(|(id, wall_ms)| (id, wall_ms.abs_diff(median)));
-        off.filter(|(_, off_ms)| *off_ms > CLOCK_OFF_MS).collect()
+        off.filter(|(_, off_ms)| *off_ms > CLOCK_SKEW_MAX_MS).collect()
     }
 
     /// The most up-to-date follower with a healthy disk. One with a skewed clock is chosen only as a last resort.
     async fn successor(&self) -> Option<NodeId> {
         let voters: Vec<NodeId> = self.metrics().membership_config.voter_ids().map(NodeId).collect();
-        let measured = self.measured().await;
-        let clocks_off = self.clocks_off(&measured);
-        let well = measured.iter().filter(|(id, _)| voters.contains(id)).filter_map(|(id, measured)| {
+        let measured = self.probe_peers().await;
+        let skewed_clocks = self.skewed_clocks(&measured);
+        let healthy = measured.iter().filter(|(id, _)| voters.contains(id)).filter_map(|(id, measured)| {
             let pong = &measured.pong;
             // Disks on shared storage slow down together. A vote would then outlast Raft's timeout, leaving no leader.
             let fit = pong.storage == StorageState::Ok && !pong.is_slowing && pong.raft == RaftRole::Follower;
-            fit.then_some((!clocks_off.contains_key(id), pong.last_log, *id))
+            fit.then_some((!skewed_clocks.contains_key(id), pong.last_log, *id))
         });
-        well.max().map(|(.., id)| id)
+        healthy.max().map(|(.., id)| id)
     }
 }

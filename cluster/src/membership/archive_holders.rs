@@ -11,7 +11,7 @@ use tandem_state::archive::StreamHead;
 
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::storage::archive::READING;
+use crate::storage::archive::STILL_VERIFYING;
 use crate::storage::archive::record::STREAMS;
 use crate::version::read_message;
 
@@ -24,46 +24,46 @@ const TIMEOUT: Duration = Duration::from_secs(8);
 
 impl Node {
     /// Waits until this node has applied `position`, then verifies its archive.
-    pub(crate) async fn archive_heads_here(&self, position: u64) -> ArchiveHeads {
+    pub(crate) async fn local_archive_heads(&self, position: u64) -> ArchiveHeads {
         if !self.wait_applied(position, WAIT).await {
             return Err(format!("has not applied position {position} yet"));
         }
         let archive = self.archive.clone();
-        let check = tokio::task::spawn_blocking(move || archive.shared.check_whole());
+        let check = tokio::task::spawn_blocking(move || archive.shared.verify());
         match tokio::time::timeout(WAIT, check).await {
             Ok(Ok(checked)) => checked.map(Vec::from),
             Ok(Err(error)) => Err(error.to_string()),
-            Err(_) => Err(READING.to_owned()),
+            Err(_) => Err(STILL_VERIFYING.to_owned()),
         }
     }
 
     async fn archive_heads_of(&self, id: NodeId, position: u64) -> ArchiveHeads {
         if id == self.id() {
-            return self.archive_heads_here(position).await;
+            return self.local_archive_heads(position).await;
         }
-        let answer = self.peers.call(id, Method::Held, encode(&position).into(), TIMEOUT).await;
+        let answer = self.peers.call(id, Method::ArchiveHeads, encode(&position).into(), TIMEOUT).await;
         read_message::<ArchiveHeads>(&answer.map_err(|e| e.to_string())?).map_err(|e| e.to_string())?
     }
 
     /// Why node `id` does not have the complete archive, compared with this node's state. `None` if it does.
-    pub(crate) async fn lacks_archive(&self, id: NodeId) -> Option<String> {
+    pub(crate) async fn archive_defect(&self, id: NodeId) -> Option<String> {
         let view = self.shared.view.load_full();
-        let held = match self.archive_heads_of(id, view.position).await {
-            Ok(held) => held,
+        let heads = match self.archive_heads_of(id, view.position).await {
+            Ok(heads) => heads,
             Err(why) => return Some(why),
         };
-        STREAMS.into_iter().zip(held).find_map(|(stream, head)| {
+        STREAMS.into_iter().zip(heads).find_map(|(stream, head)| {
             let wanted = view.streams.get(&stream).copied().unwrap_or_default();
             lacking(head, wanted).map(|what| format!("{stream:?}: {what}"))
         })
     }
 
     /// Why a voter cannot be removed: fewer than a majority of the remaining voters have the complete archive.
-    pub(crate) async fn archive_needs(&self, leaving: NodeId) -> Option<String> {
+    pub(crate) async fn archive_blocks_removal(&self, leaving: NodeId) -> Option<String> {
         let voters: Vec<NodeId> = self.metrics().membership_config.voter_ids().map(NodeId).collect();
         let staying: Vec<NodeId> = voters.into_iter().filter(|id| *id != leaving).collect();
-        let asks = staying.iter().map(|id| async { (*id, self.lacks_archive(*id).await) });
-        let lacking: Vec<String> = futures_util::future::join_all(asks)
+        let requests = staying.iter().map(|id| async { (*id, self.archive_defect(*id).await) });
+        let lacking: Vec<String> = futures_util::future::join_all(requests)
             .await
             .into_iter()
             .filter_map(|(id, lacks)| {
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn fewer_records_or_others_are_lacking_and_more_are_not() {
+    fn missing_or_different_records_are_a_defect_but_extra_records_are_not() {
         assert_eq!(lacking(head(2, 1), head(3, 2)), Some("it has 2 of 3 records".to_owned()));
         assert_eq!(lacking(head(3, 1), head(3, 2)), Some("the records differ from the cluster's".to_owned()));
         assert_eq!(lacking(head(3, 2), head(3, 2)), None);

@@ -30,7 +30,7 @@ impl fmt::Display for Fork {
 
 /// A voter that was declared lost when the quorum was forced.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Lost {
+pub(crate) struct LostVoter {
     pub(crate) node: NodeId,
     pub(crate) name: String,
     pub(crate) address: String,
@@ -45,16 +45,16 @@ pub(crate) struct Identity {
     pub(crate) node: NodeId,
     pub(crate) role: Role,
     /// Created by `init`: this node bootstraps the cluster.
-    pub(crate) first: bool,
+    pub(crate) is_bootstrap: bool,
     /// The members' addresses when this node joined.
     pub(crate) members: Vec<(NodeId, String)>,
     /// The voters declared lost. Set only on the node on which the quorum was forced.
-    pub(crate) lost: Vec<Lost>,
+    pub(crate) lost: Vec<LostVoter>,
 }
 
 /// The inode and birth time that distinguish a file from its copies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-struct Birth {
+struct FileFingerprint {
     inode: u64,
     born_ns: u64,
 }
@@ -62,7 +62,7 @@ struct Birth {
 /// The JSON form. Ids are text, so that operators can read the file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct IdentityFile {
     layout: u32,
     cluster_id: String,
     generation: u64,
@@ -77,7 +77,7 @@ struct Written {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     lost: Vec<(String, String, String)>,
     /// Of this file. `None` if the file system reports no birth time.
-    birth: Option<Birth>,
+    birth: Option<FileFingerprint>,
 }
 
 /// Why the identity cannot be loaded.
@@ -91,9 +91,9 @@ pub(crate) enum IdentityError {
 
 /// Whether the file system allows copies of the directory to be detected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Copies {
-    Told,
-    NotTold,
+pub(crate) enum CopyDetection {
+    Supported,
+    Unsupported,
 }
 
 pub(crate) const FILE: &str = "identity.json";
@@ -106,13 +106,13 @@ pub(crate) fn exists(data: &Path) -> bool {
 
 impl Identity {
     /// Writes the identity durably.
-    pub(crate) fn store(&self, data: &Path) -> Result<Copies, SegmentError> {
+    pub(crate) fn store(&self, data: &Path) -> Result<CopyDetection, SegmentError> {
         let path = data.join(FILE);
-        let beside = path.with_extension("new");
+        let temporary = path.with_extension("new");
         let write = || {
-            let _ = std::fs::remove_file(&beside);
-            let copies = self.write_new(&beside)?;
-            std::fs::rename(&beside, &path)?;
+            let _ = std::fs::remove_file(&temporary);
+            let copies = self.write_new(&temporary)?;
+            std::fs::rename(&temporary, &path)?;
             Ok(copies)
         };
         let copies = write().map_err(|e| SegmentError::io(&path, e))?;
@@ -121,25 +121,25 @@ impl Identity {
     }
 
     /// Writes and flushes a new identity file. It stays valid when it is renamed.
-    pub(crate) fn write_new(&self, path: &Path) -> io::Result<Copies> {
+    pub(crate) fn write_new(&self, path: &Path) -> io::Result<CopyDetection> {
         let mut file = File::options().create_new(true).write(true).mode(0o600).open(path)?;
-        let birth = Birth::of(&file)?;
-        file.write_all(&serde_json::to_vec_pretty(&self.written(birth))?)?;
+        let birth = FileFingerprint::of(&file)?;
+        file.write_all(&serde_json::to_vec_pretty(&self.to_file(birth))?)?;
         file.sync_all()?;
-        Ok(if birth.is_some() { Copies::Told } else { Copies::NotTold })
+        Ok(if birth.is_some() { CopyDetection::Supported } else { CopyDetection::Unsupported })
     }
 
-    fn written(&self, birth: Option<Birth>) -> Written {
-        Written {
+    fn to_file(&self, birth: Option<FileFingerprint>) -> IdentityFile {
+        IdentityFile {
             layout: LAYOUT,
             cluster_id: self.cluster.to_string(),
             generation: self.generation,
             fork: (self.fork != Fork::default()).then(|| self.fork.to_string()),
             node_id: self.node.to_string(),
             role: self.role,
-            first: self.first,
+            first: self.is_bootstrap,
             members: self.members.iter().map(|(node, address)| (node.to_string(), address.clone())).collect(),
-            lost: self.lost.iter().map(Lost::written).collect(),
+            lost: self.lost.iter().map(LostVoter::to_tuple).collect(),
             birth,
         }
     }
@@ -156,21 +156,22 @@ impl Identity {
     pub(crate) fn read(data: &Path) -> Result<(Identity, bool), SegmentError> {
         let path = data.join(FILE);
         let io = |e| SegmentError::io(&path, e);
-        let rot = |what: &str| SegmentError::rot(&path, 0, what);
+        let corrupt = |what: &str| SegmentError::corrupt(&path, 0, what);
         let file = File::open(&path).map_err(io)?;
         let json: serde_json::Value =
-            serde_json::from_reader(io::BufReader::new(&file)).map_err(|e| rot(&e.to_string()))?;
+            serde_json::from_reader(io::BufReader::new(&file)).map_err(|e| corrupt(&e.to_string()))?;
         let layout = json.get("layout").and_then(serde_json::Value::as_u64);
         if let Some(layout) = layout.filter(|layout| *layout > u64::from(LAYOUT)) {
             return Err(SegmentError::newer(&path, format!("it has layout {layout}")));
         }
-        let written: Written = serde_json::from_value(json).map_err(|e| rot(&e.to_string()))?;
-        let identity = Identity::of(&written).ok_or_else(|| rot("a field is invalid"))?;
-        let is_original = written.birth.is_none() || written.birth == Birth::of(&file).map_err(io)?;
+        let written: IdentityFile = serde_json::from_value(json).map_err(|e| corrupt(&e.to_string()))?;
+        let identity = Identity::from_file(&written).ok_or_else(|| corrupt("a field is invalid"))?;
+        let is_original =
+            written.birth.is_none() || written.birth == FileFingerprint::of(&file).map_err(io)?;
         Ok((identity, is_original))
     }
 
-    fn of(written: &Written) -> Option<Identity> {
+    fn from_file(written: &IdentityFile) -> Option<Identity> {
         let member = |(node, address): &(String, String)| Some((node.parse().ok()?, address.clone()));
         (written.layout == LAYOUT).then_some(())?;
         Some(Identity {
@@ -182,25 +183,25 @@ impl Identity {
             },
             node: written.node_id.parse().ok()?,
             role: written.role,
-            first: written.first,
+            is_bootstrap: written.first,
             members: written.members.iter().map(member).collect::<Option<_>>()?,
-            lost: written.lost.iter().map(Lost::of).collect::<Option<_>>()?,
+            lost: written.lost.iter().map(LostVoter::from_tuple).collect::<Option<_>>()?,
         })
     }
 }
 
-impl Lost {
-    fn written(&self) -> (String, String, String) {
+impl LostVoter {
+    fn to_tuple(&self) -> (String, String, String) {
         (self.node.to_string(), self.name.clone(), self.address.clone())
     }
 
-    fn of((node, name, address): &(String, String, String)) -> Option<Lost> {
-        Some(Lost { node: node.parse().ok()?, name: name.clone(), address: address.clone() })
+    fn from_tuple((node, name, address): &(String, String, String)) -> Option<LostVoter> {
+        Some(LostVoter { node: node.parse().ok()?, name: name.clone(), address: address.clone() })
     }
 }
 
-impl Birth {
-    fn of(file: &File) -> io::Result<Option<Birth>> {
+impl FileFingerprint {
+    fn of(file: &File) -> io::Result<Option<FileFingerprint>> {
         let metadata = file.metadata()?;
         let born = match metadata.created() {
             Ok(born) => born.duration_since(UNIX_EPOCH).ok(),
@@ -208,7 +209,7 @@ impl Birth {
             Err(error) => return Err(error),
         };
         let born_ns = born.and_then(|since| u64::try_from(since.as_nanos()).ok()).filter(|ns| *ns > 0);
-        Ok(born_ns.map(|born_ns| Birth { inode: metadata.ino(), born_ns }))
+        Ok(born_ns.map(|born_ns| FileFingerprint { inode: metadata.ino(), born_ns }))
     }
 }
 
@@ -244,10 +245,10 @@ pub(crate) fn has_run(data: &Path) -> bool {
 }
 
 /// Increments the incarnation number durably. Requires the directory lock.
-pub(crate) fn raise_incarnation(data: &Path, _under: &DirectoryLock) -> Result<Incarnation, SegmentError> {
+pub(crate) fn increment_incarnation(data: &Path, _lock: &DirectoryLock) -> Result<Incarnation, SegmentError> {
     let path: PathBuf = data.join(INCARNATION);
     let last: u64 = match std::fs::read_to_string(&path) {
-        Ok(text) => text.trim().parse().map_err(|_| SegmentError::rot(&path, 0, "it is not a number"))?,
+        Ok(text) => text.trim().parse().map_err(|_| SegmentError::corrupt(&path, 0, "it is not a number"))?,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => 0,
         Err(error) => return Err(SegmentError::io(&path, error)),
     };
@@ -279,24 +280,24 @@ mod tests {
             fork: Fork::default(),
             node: NodeId(6),
             role: Role::Witness,
-            first: false,
+            is_bootstrap: false,
             members: vec![(NodeId(7), "127.0.0.1:7400".into())],
             lost: Vec::new(),
         }
     }
 
     #[test]
-    fn a_file_of_a_release_without_forks_reads_and_is_written_as_ever_until_a_quorum_is_forced() {
+    fn the_identity_file_keeps_its_old_format_until_a_quorum_is_forced() {
         let dir = tempfile::tempdir().unwrap();
         let older = r#"{"layout":2,"cluster_id":"00000000000000000000000000000005","generation":1,
             "node_id":"0000000000000006","role":"witness","first":false,
             "members":[["0000000000000007","127.0.0.1:7400"]],"birth":null}"#;
         std::fs::write(dir.path().join(FILE), older).unwrap();
         assert_eq!(Identity::load(dir.path()).unwrap(), identity());
-        let again = serde_json::to_value(identity().written(None)).unwrap();
+        let again = serde_json::to_value(identity().to_file(None)).unwrap();
         assert_eq!(again, serde_json::from_str::<serde_json::Value>(older).unwrap());
 
-        let lost = Lost { node: NodeId(7), name: "n7".into(), address: "127.0.0.1:7400".into() };
+        let lost = LostVoter { node: NodeId(7), name: "n7".into(), address: "127.0.0.1:7400".into() };
         let forced = Identity { generation: 2, fork: Fork(0xab), lost: vec![lost], ..identity() };
         forced.store(dir.path()).unwrap();
         assert_eq!(Identity::load(dir.path()).unwrap(), forced);
@@ -314,36 +315,39 @@ mod tests {
     }
 
     #[test]
-    fn a_copied_file_is_no_identity_where_births_are_known() {
+    fn a_copied_identity_is_rejected_if_the_file_system_has_birth_times() {
         let dir = tempfile::tempdir().unwrap();
         let copy = tempfile::tempdir().unwrap();
         let copies = identity().store(dir.path()).unwrap();
         std::fs::copy(dir.path().join(FILE), copy.path().join(FILE)).unwrap();
         let loaded = Identity::load(copy.path());
         match copies {
-            Copies::Told => assert!(matches!(loaded, Err(IdentityError::Copied(_))), "{loaded:?}"),
-            Copies::NotTold => assert_eq!(loaded.unwrap(), identity()),
+            CopyDetection::Supported => {
+                assert!(matches!(loaded, Err(IdentityError::Copied(_))), "{loaded:?}")
+            }
+            CopyDetection::Unsupported => assert_eq!(loaded.unwrap(), identity()),
         }
     }
 
     #[test]
-    fn where_no_birth_was_known_a_copy_is_not_told() {
+    fn a_copy_is_not_detected_without_a_recorded_birth_time() {
         let dir = tempfile::tempdir().unwrap();
-        let text = serde_json::to_vec(&identity().written(None)).unwrap();
+        let text = serde_json::to_vec(&identity().to_file(None)).unwrap();
         std::fs::write(dir.path().join(FILE), text).unwrap();
         assert_eq!(Identity::load(dir.path()).unwrap(), identity());
-        let text = serde_json::to_vec(&identity().written(Some(Birth { inode: 1, born_ns: 1 }))).unwrap();
+        let text =
+            serde_json::to_vec(&identity().to_file(Some(FileFingerprint { inode: 1, born_ns: 1 }))).unwrap();
         std::fs::write(dir.path().join(FILE), text).unwrap();
         assert!(matches!(Identity::load(dir.path()), Err(IdentityError::Copied(_))));
     }
 
     #[test]
-    fn only_one_holds_the_directory_and_each_start_counts() {
+    fn the_directory_lock_is_exclusive_and_each_start_increments_the_incarnation() {
         let dir = tempfile::tempdir().unwrap();
         let lock = DirectoryLock::take(dir.path()).unwrap().unwrap();
         assert!(DirectoryLock::take(dir.path()).unwrap().is_none());
-        assert_eq!(raise_incarnation(dir.path(), &lock).unwrap(), Incarnation(1));
-        assert_eq!(raise_incarnation(dir.path(), &lock).unwrap(), Incarnation(2));
+        assert_eq!(increment_incarnation(dir.path(), &lock).unwrap(), Incarnation(1));
+        assert_eq!(increment_incarnation(dir.path(), &lock).unwrap(), Incarnation(2));
     }
 
     #[test]

@@ -61,20 +61,20 @@ impl JoinToken {
 /// This node's invitations. Used and expired ones are kept for a while, so that a refusal can give the reason.
 #[derive(Debug, Default)]
 pub(crate) struct Invitations {
-    made: Mutex<BTreeMap<u64, Invitation>>,
+    stored: Mutex<BTreeMap<u64, Invitation>>,
 }
 
 #[derive(Debug)]
 struct Invitation {
     secret: Key,
     role: Role,
-    until: Instant,
+    expires: Instant,
     used: bool,
 }
 
 impl Invitation {
     fn check(&self) -> Result<(), Refused> {
-        match (self.used, self.until > Instant::now()) {
+        match (self.used, self.expires > Instant::now()) {
             (true, _) => Err(Refused::InvitationUsed),
             (false, false) => Err(Refused::InvitationExpired),
             (false, true) => Ok(()),
@@ -85,27 +85,27 @@ impl Invitation {
 /// The limit on valid invitations.
 const OPEN_MAX: usize = 64;
 /// The limit on stored invitations, including used and expired ones.
-const MADE_MAX: usize = 256;
+const STORED_MAX: usize = 256;
 
 impl Invitations {
     /// Creates an invitation. Returns its number and secret.
     pub(crate) fn invite(&self, role: Role, ttl: Duration) -> Result<(u64, Key), InviteError> {
         let secret = random().map_err(|_| InviteError::NoRandomness)?;
         let number = random_number().map_err(|_| InviteError::NoRandomness)?;
-        let mut made = self.made();
+        let mut made = self.stored();
         if made.values().filter(|invitation| invitation.check().is_ok()).count() >= OPEN_MAX {
             return Err(InviteError::TooMany);
         }
-        if made.len() >= MADE_MAX {
+        if made.len() >= STORED_MAX {
             made.retain(|_, invitation| invitation.check().is_ok());
         }
-        made.insert(number, Invitation { secret, role, until: Instant::now() + ttl, used: false });
+        made.insert(number, Invitation { secret, role, expires: Instant::now() + ttl, used: false });
         Ok((number, secret))
     }
 
     /// The secret of an invitation that is still valid.
     pub(crate) fn secret(&self, number: u64) -> Result<Key, Refused> {
-        let made = self.made();
+        let made = self.stored();
         let invitation = made.get(&number).ok_or(Refused::InvitationUnknown)?;
         invitation.check()?;
         Ok(invitation.secret)
@@ -113,15 +113,15 @@ impl Invitations {
 
     /// Marks an invitation as used.
     pub(crate) fn take(&self, number: u64) -> Result<Role, Refused> {
-        let mut made = self.made();
+        let mut made = self.stored();
         let invitation = made.get_mut(&number).ok_or(Refused::InvitationUnknown)?;
         invitation.check()?;
         invitation.used = true;
         Ok(invitation.role)
     }
 
-    fn made(&self) -> MutexGuard<'_, BTreeMap<u64, Invitation>> {
-        self.made.lock().unwrap_or_else(PoisonError::into_inner)
+    fn stored(&self) -> MutexGuard<'_, BTreeMap<u64, Invitation>> {
+        self.stored.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -167,10 +167,10 @@ mod tests {
     #[test]
     fn open_invitations_and_remembered_ones_are_bounded() {
         let invitations = Invitations::default();
-        for _ in 0..2 * MADE_MAX {
+        for _ in 0..2 * STORED_MAX {
             invitations.invite(Role::Full, Duration::ZERO).unwrap();
         }
-        assert!(invitations.made().len() <= MADE_MAX);
+        assert!(invitations.stored().len() <= STORED_MAX);
         for _ in 0..OPEN_MAX {
             invitations.invite(Role::Full, Duration::from_secs(60)).unwrap();
         }

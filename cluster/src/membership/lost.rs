@@ -11,21 +11,21 @@ use std::time::Duration;
 use tandem_state::NodeId;
 use tokio::time::Instant;
 
-use crate::membership::identity::{Fork, Lost};
+use crate::membership::identity::{Fork, LostVoter};
 use crate::node::Node;
 use crate::rpc::handshake::{HandshakeError, Refused};
 
 /// The interval between probes.
-const PAUSE: Duration = Duration::from_secs(10);
+const PROBE_INTERVAL: Duration = Duration::from_secs(10);
 /// A fork is forgotten after this long without contact.
-const GONE: Duration = Duration::from_secs(60);
+const FORK_EXPIRY: Duration = Duration::from_secs(60);
 
 /// Nodes of other forks. Each has presented a certificate of this cluster, so the map stays small.
 #[derive(Default)]
 pub(crate) struct Forks(Mutex<BTreeMap<NodeId, (Fork, Instant)>>);
 
 impl Forks {
-    pub(crate) fn met(&self, node: NodeId, fork: Fork) {
+    pub(crate) fn record(&self, node: NodeId, fork: Fork) {
         if self.lock().insert(node, (fork, Instant::now())).is_none() {
             tracing::error!(
                 %node, %fork,
@@ -35,9 +35,9 @@ impl Forks {
     }
 
     /// The nodes seen within [`FORK_EXPIRY`].
-    pub(crate) fn up(&self) -> BTreeMap<NodeId, Fork> {
+    pub(crate) fn running(&self) -> BTreeMap<NodeId, Fork> {
         let mut met = self.lock();
-        met.retain(|_, (_, at)| at.elapsed() < GONE);
+        met.retain(|_, (_, at)| at.elapsed() < FORK_EXPIRY);
         met.iter().map(|(node, (fork, _))| (*node, *fork)).collect()
     }
 
@@ -51,11 +51,11 @@ impl Node {
     pub(crate) fn other_forks(&self) -> Vec<(String, Fork)> {
         let lost = |id| self.identity.lost.iter().find(|lost| lost.node == id);
         let name = |id: NodeId| lost(id).map_or_else(|| id.to_string(), |lost| lost.name.clone());
-        self.forks.up().into_iter().map(|(id, fork)| (name(id), fork)).collect()
+        self.forks.running().into_iter().map(|(id, fork)| (name(id), fork)).collect()
     }
 
     /// A lost voter is no longer probed once another member uses its address.
-    fn is_missed(&self, lost: &Lost) -> bool {
+    fn should_probe(&self, lost: &LostVoter) -> bool {
         let view = self.shared.view.load();
         !view
             .nodes
@@ -66,29 +66,29 @@ impl Node {
 }
 
 /// Probes the lost voters until the node stops.
-pub(crate) async fn look(node: Arc<Node>) {
-    let mut told = BTreeSet::new();
+pub(crate) async fn probe_lost_voters(node: Arc<Node>) {
+    let mut notified = BTreeSet::new();
     loop {
-        for lost in node.identity.lost.iter().filter(|lost| node.is_missed(lost)) {
-            match node.peers.knock(lost.node, &lost.address).await {
+        for lost in node.identity.lost.iter().filter(|lost| node.should_probe(lost)) {
+            match node.peers.probe(lost.node, &lost.address).await {
                 Err(
                     HandshakeError::Refused(Refused::Fork { called, .. })
                     | HandshakeError::Refusing(Refused::Fork { called, .. }),
-                ) => node.forks.met(lost.node, called),
+                ) => node.forks.record(lost.node, called),
                 // An older release does not compare forks, and regards this node as removed.
                 Err(HandshakeError::Refused(Refused::Removed(_))) => {
-                    node.forks.met(lost.node, Fork::default());
+                    node.forks.record(lost.node, Fork::default());
                 }
                 // The peer was forced more often than this node. Neither node makes the other exit.
                 Err(HandshakeError::Refused(Refused::Generation { called, .. }))
                     if called > node.identity.generation =>
                 {
-                    node.forks.met(lost.node, Fork::default());
+                    node.forks.record(lost.node, Fork::default());
                 }
                 // The peer learned of this generation at the last probe and did not exit. It was also forced, but less
                 // often.
-                Err(HandshakeError::Refused(Refused::Generation { .. })) if !told.insert(lost.node) => {
-                    node.forks.met(lost.node, Fork::default());
+                Err(HandshakeError::Refused(Refused::Generation { .. })) if !notified.insert(lost.node) => {
+                    node.forks.record(lost.node, Fork::default());
                 }
                 Err(HandshakeError::Refused(Refused::Generation { called, .. })) => {
                     tracing::warn!(
@@ -98,10 +98,10 @@ pub(crate) async fn look(node: Arc<Node>) {
                     );
                 }
                 Ok(()) | Err(_) => {
-                    told.remove(&lost.node);
+                    notified.remove(&lost.node);
                 }
             }
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(PROBE_INTERVAL).await;
     }
 }

@@ -16,7 +16,7 @@ use crate::version::read_message;
 
 /// A membership change to request from the leader.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub(crate) enum MemberAsk {
+pub(crate) enum MemberRequest {
     #[n(1)]
     AddLearner {
         #[n(1)]
@@ -34,7 +34,7 @@ pub(crate) enum MemberAsk {
 
 /// The response to a [`MemberRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub(crate) enum MemberAnswer {
+pub(crate) enum MemberResponse {
     #[n(1)]
     Done,
     #[n(2)]
@@ -46,27 +46,29 @@ pub(crate) enum MemberAnswer {
 }
 
 /// The retry interval of a node that the cluster refused. Each attempt costs a Raft log entry.
-const REFUSED_AGAIN: Duration = Duration::from_secs(3);
+const REFUSED_RETRY: Duration = Duration::from_secs(3);
 /// How long one change may take.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 
 impl Node {
     /// Finds the leader and has it execute the change.
-    pub(crate) async fn change_membership(&self, ask: MemberAsk) -> Result<(), MemberError> {
+    pub(crate) async fn change_membership(&self, request: MemberRequest) -> Result<(), MemberError> {
         let deadline = Instant::now() + CHANGE_TIMEOUT;
         let mut leader = self.leader_hint();
         while Instant::now() < deadline && !self.stopping() {
             let answer = match leader {
-                Some(leader) if leader == self.id() => Some(self.member_here(ask.clone()).await),
-                Some(leader) => self.ask_member(leader, &ask).await,
+                Some(leader) if leader == self.id() => {
+                    Some(self.handle_member_request(request.clone()).await)
+                }
+                Some(leader) => self.send_member_request(leader, &request).await,
                 None => None,
             };
             match answer {
-                Some(MemberAnswer::Done) => return Ok(()),
-                Some(MemberAnswer::Refused(why)) => return Err(MemberError::Refused(why)),
-                Some(MemberAnswer::NoNode) => return Err(MemberError::NoNode),
-                Some(MemberAnswer::NotLeader(Some(other))) if Some(other) != leader => leader = Some(other),
-                Some(MemberAnswer::NotLeader(_)) | None => {
+                Some(MemberResponse::Done) => return Ok(()),
+                Some(MemberResponse::Refused(why)) => return Err(MemberError::Refused(why)),
+                Some(MemberResponse::NoNode) => return Err(MemberError::NoNode),
+                Some(MemberResponse::NotLeader(Some(other))) if Some(other) != leader => leader = Some(other),
+                Some(MemberResponse::NotLeader(_)) | None => {
                     tokio::time::sleep(Duration::from_millis(50)).await;
                     leader = self.leader_hint();
                 }
@@ -76,19 +78,24 @@ impl Node {
     }
 
     /// Sends the request to one node, which may redirect to the leader.
-    pub(crate) async fn ask_member(&self, node: NodeId, ask: &MemberAsk) -> Option<MemberAnswer> {
-        let answer = self.peers.call(node, Method::Member, encode(ask).into(), CHANGE_TIMEOUT).await.ok()?;
+    pub(crate) async fn send_member_request(
+        &self,
+        node: NodeId,
+        request: &MemberRequest,
+    ) -> Option<MemberResponse> {
+        let answer =
+            self.peers.call(node, Method::Member, encode(request).into(), CHANGE_TIMEOUT).await.ok()?;
         read_message(&answer).ok()
     }
 
     /// Executes a change if this node is the leader.
-    pub(crate) async fn member_here(&self, ask: MemberAsk) -> MemberAnswer {
+    pub(crate) async fn handle_member_request(&self, request: MemberRequest) -> MemberResponse {
         let leader = self.leader_hint();
         if leader != Some(self.id()) {
-            return MemberAnswer::NotLeader(leader);
+            return MemberResponse::NotLeader(leader);
         }
-        let done = tokio::time::timeout(CHANGE_TIMEOUT, self.change_here(ask)).await;
-        done.unwrap_or_else(|_| MemberAnswer::Refused("the change was not committed in time".into()))
+        let done = tokio::time::timeout(CHANGE_TIMEOUT, self.execute_member_request(request)).await;
+        done.unwrap_or_else(|_| MemberResponse::Refused("the change was not committed in time".into()))
     }
 }
 
@@ -111,7 +118,7 @@ pub(crate) async fn announce(node: Arc<Node>) {
                 if refused.is_none() {
                     return;
                 }
-                tokio::time::sleep(REFUSED_AGAIN).await;
+                tokio::time::sleep(REFUSED_RETRY).await;
             }
             Err(error) => {
                 tracing::warn!(%error, "cannot commit this node's start; retrying");
@@ -123,19 +130,19 @@ pub(crate) async fn announce(node: Arc<Node>) {
 
 /// Calls [`Node::reconcile_members`] while this node is the leader, until it stops. This is separate from the leader's
 /// main loop, because a learner may take seconds to verify its archive.
-pub(crate) async fn tend(node: Arc<Node>) {
-    const LOOK: Duration = Duration::from_millis(200);
-    const AGAIN: Duration = Duration::from_secs(2);
+pub(crate) async fn maintain_membership(node: Arc<Node>) {
+    const POLL_INTERVAL: Duration = Duration::from_millis(200);
+    const RETRY_DELAY: Duration = Duration::from_secs(2);
     loop {
-        tokio::time::sleep(LOOK).await;
-        if node.leader_hint() == Some(node.id()) && !node.tend_members().await {
-            tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
+        if node.leader_hint() == Some(node.id()) && !node.reconcile_members().await {
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 }
 
 async fn join_as_learner(node: &Node) {
-    let ask = MemberAsk::AddLearner { node: node.id(), address: node.record.cluster_address.clone() };
+    let request = MemberRequest::AddLearner { node: node.id(), address: node.record.cluster_address.clone() };
     let mut turn = 0_usize;
     let mut hint = None;
     while !node.stopping() {
@@ -144,12 +151,12 @@ async fn join_as_learner(node: &Node) {
             return;
         }
         let members = &node.identity.members;
-        let turned = members.get(turn % members.len().max(1)).map(|(id, _)| *id);
+        let next_member = members.get(turn % members.len().max(1)).map(|(id, _)| *id);
         turn += 1;
-        let Some(asked) = hint.take().or(turned) else { return };
-        match node.ask_member(asked, &ask).await {
-            Some(MemberAnswer::NotLeader(Some(leader))) => hint = Some(leader),
-            Some(MemberAnswer::Refused(why)) => {
+        let Some(target) = hint.take().or(next_member) else { return };
+        match node.send_member_request(target, &request).await {
+            Some(MemberResponse::NotLeader(Some(leader))) => hint = Some(leader),
+            Some(MemberResponse::Refused(why)) => {
                 tracing::warn!(why, "the cluster refused to add this node as a learner; retrying")
             }
             Some(_) | None => {}

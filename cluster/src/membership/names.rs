@@ -11,12 +11,12 @@ use std::time::Duration;
 
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
-use tandem_state::archive::{ArchiveRecord, Fact, Stream};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
 use tandem_state::{EventKind, NodeId};
 
 use crate::node::Node;
 use crate::storage::archive::ArchiveError;
-use crate::storage::archive::record::Stored;
+use crate::storage::archive::record::StoredRecord;
 use crate::storage::segment::{Cursor, SegmentError, replace_file};
 
 pub(crate) type Names = OrdMap<NodeId, String>;
@@ -59,13 +59,13 @@ impl Cache {
 
 /// The node that a `node.up` event names.
 pub(crate) fn named_in(record: &ArchiveRecord) -> Option<(NodeId, String)> {
-    let Fact::Event(event) = &record.fact else { return None };
+    let ArchivePayload::Event(event) = &record.payload else { return None };
     let EventKind::NodeUp(node) = &event.kind else { return None };
     Some((node.id, node.name.clone()))
 }
 
 /// Scans the events that the cache does not cover.
-pub(crate) async fn tend(node: Arc<Node>) {
+pub(crate) async fn maintain_cache(node: Arc<Node>) {
     let mut scanned = Cache::load(&node.data).events;
     loop {
         let count = node.shared.view.load().streams.get(&Stream::Events).map_or(0, |head| head.count);
@@ -85,10 +85,10 @@ pub(crate) async fn tend(node: Arc<Node>) {
 fn scan(node: &Node, mut seq: u64, count: u64) -> Result<u64, ArchiveError> {
     let (reader, mut cursor) = (node.archive.shared.reader(Stream::Events)?, Cursor::at(seq));
     while seq < count && !*node.stop.borrow() {
-        let found = reader.pass(&mut cursor)?;
+        let found = reader.scan(&mut cursor)?;
         let Some(last) = found.last() else { break };
         seq = last.number + 1;
-        let records = found.into_iter().map(|passed| Stored(passed.payload).decode());
+        let records = found.into_iter().map(|passed| StoredRecord(passed.payload).decode());
         let records = records.collect::<Result<Vec<_>, _>>()?;
         node.shared.learn_names(records.iter().filter_map(named_in).collect());
     }

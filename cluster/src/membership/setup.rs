@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use tandem_state::{ClusterId, NodeId, Role};
 
-use crate::config::CERTIFICATE;
+use crate::config::CERTIFICATE_LIFETIME;
 use crate::leadership::clock::wall_s;
-use crate::membership::identity::{self, Copies, DirectoryLock, Fork, Identity, LOCK};
+use crate::membership::identity::{self, CopyDetection, DirectoryLock, Fork, Identity, LOCK};
 use crate::membership::invitation::JoinToken;
-use crate::rpc::handshake::{Client, Grant, HandshakeError, Key, Start, random, random_number};
+use crate::rpc::handshake::{Client, Grant, HandshakeError, Key, ProcessStart, random, random_number};
 use crate::rpc::net;
 use crate::security::secrets::NodeSecrets;
-use crate::security::tls::{Authority, CertificateError, Request, connect_pinned};
+use crate::security::tls::{Authority, CertificateError, CertificateRequest, connect_pinned};
 use crate::storage::segment::SegmentError;
 
 /// The result of [`init`].
@@ -25,7 +25,7 @@ pub struct Initialised {
     /// Its first node.
     pub node_id: NodeId,
     /// Whether copies of the directory can be detected. This needs a file system with birth times.
-    pub tells_copies: bool,
+    pub detects_copies: bool,
 }
 
 /// Why a directory could not be prepared.
@@ -63,7 +63,7 @@ pub struct Joined {
     /// The role that the invitation granted.
     pub role: Role,
     /// Whether copies of the directory can be detected.
-    pub tells_copies: bool,
+    pub detects_copies: bool,
 }
 
 /// Why a node could not join.
@@ -76,7 +76,7 @@ pub enum JoinError {
     #[error("this is not a join token")]
     BadToken,
     /// The inviting node is unreachable, or does not belong to the token's cluster.
-    #[error("the inviting node at {address}: {why}{}", also_late(*.late))]
+    #[error("the inviting node at {address}: {why}{}", expiry_hint(*.late))]
     Unreachable {
         /// The last address tried.
         address: String,
@@ -90,7 +90,7 @@ pub enum JoinError {
     Refused(String),
 }
 
-fn also_late(late: bool) -> &'static str {
+fn expiry_hint(late: bool) -> &'static str {
     if late { " (by this machine's clock the token has expired, too)" } else { "" }
 }
 
@@ -103,7 +103,7 @@ pub fn init(data: &Path) -> Result<Initialised, InitError> {
 pub fn init_with(data: &Path, more: impl FnOnce() -> std::io::Result<()>) -> Result<Initialised, InitError> {
     let _lock = claim(data)?;
     let made = || {
-        let identity = secrets_of_first(data, vec![random_bytes(data)?])?;
+        let identity = create_first_node_secrets(data, vec![random_bytes(data)?])?;
         more().map_err(|source| InitError::Io { path: data.display().to_string(), source })?;
         finish(data, &identity)
     };
@@ -112,23 +112,23 @@ pub fn init_with(data: &Path, more: impl FnOnce() -> std::io::Result<()>) -> Res
 
 /// Writes the secrets of a new cluster's first node, with the given cluster keys, oldest first. Returns the identity
 /// without writing it, so the directory holds no node yet.
-pub(crate) fn secrets_of_first(data: &Path, keys: Vec<Key>) -> Result<Identity, InitError> {
+pub(crate) fn create_first_node_secrets(data: &Path, keys: Vec<Key>) -> Result<Identity, InitError> {
     let cluster = ClusterId(number(&random_bytes(data)?));
     let node = node_id(data)?;
-    let authority = Authority::make(cluster)?;
-    let request = Request::make(cluster, node)?;
-    let until_s = wall_s().saturating_add(CERTIFICATE.as_secs());
+    let authority = Authority::generate(cluster)?;
+    let request = CertificateRequest::generate(cluster, node)?;
+    let until_s = wall_s().saturating_add(CERTIFICATE_LIFETIME.as_secs());
     let certificate = authority.issue(cluster, node, &request.der, until_s)?;
-    let certificate = request.with(certificate, until_s)?;
-    let held = NodeSecrets { keys, authority, certificate };
-    held.store(data).map_err(|e| refused(data, e))?;
+    let certificate = request.with_certificate(certificate, until_s)?;
+    let secrets = NodeSecrets { keys, authority, certificate };
+    secrets.store(data).map_err(|e| io_error(data, e))?;
     Ok(Identity {
         cluster,
         generation: 1,
         fork: Fork::default(),
         node,
         role: Role::Full,
-        first: true,
+        is_bootstrap: true,
         members: Vec::new(),
         lost: Vec::new(),
     })
@@ -136,9 +136,9 @@ pub(crate) fn secrets_of_first(data: &Path, keys: Vec<Key>) -> Result<Identity, 
 
 /// Writes the identity, after which the directory holds a node.
 pub(crate) fn finish(data: &Path, identity: &Identity) -> Result<Initialised, InitError> {
-    let copies = identity.store(data).map_err(|e| refused(data, e))?;
+    let copies = identity.store(data).map_err(|e| io_error(data, e))?;
     let (cluster_id, node_id) = (identity.cluster, identity.node);
-    Ok(Initialised { cluster_id, node_id, tells_copies: copies == Copies::Told })
+    Ok(Initialised { cluster_id, node_id, detects_copies: copies == CopyDetection::Supported })
 }
 
 /// Prepares `data` as an additional node called `name`, by contacting the node that issued `token`. Once started, the
@@ -147,35 +147,35 @@ pub async fn join(data: &Path, token: &str, name: &str) -> Result<Joined, JoinEr
     let token = JoinToken::parse(token).ok_or(JoinError::BadToken)?;
     let _lock = claim(data)?;
     let node = node_id(data)?;
-    let request = Request::make(token.cluster, node).map_err(InitError::from)?;
-    let grant = ask_in_turn(&token, (node, name), &request).await?;
-    let certificate = request.with(grant.certificate, grant.until_s).map_err(InitError::from)?;
-    let held = NodeSecrets { keys: grant.keys, authority: grant.authority, certificate };
-    held.store(data).map_err(|e| refused(data, e))?;
+    let request = CertificateRequest::generate(token.cluster, node).map_err(InitError::from)?;
+    let grant = request_grant_from_any(&token, (node, name), &request).await?;
+    let certificate = request.with_certificate(grant.certificate, grant.until_s).map_err(InitError::from)?;
+    let secrets = NodeSecrets { keys: grant.keys, authority: grant.authority, certificate };
+    secrets.store(data).map_err(|e| io_error(data, e))?;
     let identity = Identity {
         cluster: token.cluster,
         generation: grant.generation,
         fork: grant.fork,
         node,
         role: grant.role,
-        first: false,
+        is_bootstrap: false,
         members: grant.members,
         lost: Vec::new(),
     };
-    let copies = identity.store(data).map_err(|e| refused(data, e))?;
-    let tells_copies = copies == Copies::Told;
-    Ok(Joined { cluster_id: identity.cluster, node_id: node, role: identity.role, tells_copies })
+    let copies = identity.store(data).map_err(|e| io_error(data, e))?;
+    let detects_copies = copies == CopyDetection::Supported;
+    Ok(Joined { cluster_id: identity.cluster, node_id: node, role: identity.role, detects_copies })
 }
 
 /// Tries the token's addresses in order until one answers. A refusal counts as an answer.
-async fn ask_in_turn(
+async fn request_grant_from_any(
     token: &JoinToken,
     joining: (NodeId, &str),
-    request: &Request,
+    request: &CertificateRequest,
 ) -> Result<Grant, JoinError> {
     let mut last = JoinError::BadToken;
     for address in &token.addresses {
-        match ask(address, token, joining, request).await {
+        match request_grant(address, token, joining, request).await {
             Err(unreachable @ JoinError::Unreachable { .. }) => last = unreachable,
             answered => return answered,
         }
@@ -183,11 +183,11 @@ async fn ask_in_turn(
     Err(last)
 }
 
-async fn ask(
+async fn request_grant(
     address: &str,
     token: &JoinToken,
     (node, name): (NodeId, &str),
-    request: &Request,
+    request: &CertificateRequest,
 ) -> Result<Grant, JoinError> {
     const TIMEOUT: Duration = Duration::from_secs(5);
     let late = wall_s() > token.until_s;
@@ -197,17 +197,17 @@ async fn ask(
         generation: 0,
         fork: Fork::default(),
         node,
-        start: Start::default(),
+        start: ProcessStart::default(),
         address: String::new(),
         name: name.to_owned(),
     };
-    let asked = tokio::time::timeout(TIMEOUT, async {
+    let handshake = tokio::time::timeout(TIMEOUT, async {
         let stream = net::connect(address).await?;
         let mut link = connect_pinned(stream, token.cluster, token.pin).await?;
         let invitation = (token.invitation, &token.secret);
         introduction.join(&mut link, invitation, request.der.clone()).await
     });
-    match asked.await {
+    match handshake.await {
         Ok(Ok(grant)) => Ok(grant),
         Ok(Err(HandshakeError::Refused(why))) => Err(JoinError::Refused(why.to_string())),
         Ok(Err(other)) => Err(unreachable(other.to_string())),
@@ -219,7 +219,7 @@ async fn ask(
 /// another process may then claim the directory.
 pub(crate) fn undo(data: &Path) {
     let entries = std::fs::read_dir(data).into_iter().flatten().flatten();
-    let made = entries.filter(|entry| !is_of_nobody(&entry.file_name())).map(|entry| entry.path());
+    let made = entries.filter(|entry| !is_ignorable(&entry.file_name())).map(|entry| entry.path());
     for path in made.chain([data.join(LOCK)]) {
         let removed =
             if path.is_dir() { std::fs::remove_dir_all(&path) } else { std::fs::remove_file(&path) };
@@ -240,7 +240,7 @@ pub(crate) fn claim(data: &Path) -> Result<DirectoryLock, InitError> {
     // Check first, so that a directory in use is not changed, not even by a lock file.
     refuse_used(data, &names().map_err(io)?)?;
     std::fs::set_permissions(data, std::fs::Permissions::from_mode(0o700)).map_err(io)?;
-    let lock = DirectoryLock::take(data).map_err(|e| refused(data, e))?;
+    let lock = DirectoryLock::take(data).map_err(|e| io_error(data, e))?;
     let lock = lock.ok_or_else(|| InitError::InUse(name()))?;
     // Another process may have prepared it in between.
     refuse_used(data, &names().map_err(io)?)?;
@@ -252,14 +252,14 @@ fn refuse_used(data: &Path, names: &[OsString]) -> Result<(), InitError> {
     if identity::exists(data) {
         return Err(InitError::Exists(name));
     }
-    match names.iter().all(|name| is_of_nobody(name)) {
+    match names.iter().all(|name| is_ignorable(name)) {
         true => Ok(()),
         false => Err(InitError::NotEmpty(name)),
     }
 }
 
 /// Entries that an empty directory may have: the lock file of a refused attempt, and the `lost+found` of a new disk.
-pub(crate) fn is_of_nobody(name: &OsStr) -> bool {
+pub(crate) fn is_ignorable(name: &OsStr) -> bool {
     name == LOCK || name == "lost+found"
 }
 
@@ -273,12 +273,12 @@ fn number(bytes: &[u8; 32]) -> u128 {
 
 /// Never 0, which means "no node".
 fn node_id(data: &Path) -> Result<NodeId, InitError> {
-    let drawn = random_number();
-    let number = drawn.map_err(|source| InitError::Io { path: data.display().to_string(), source })?;
+    let generated = random_number();
+    let number = generated.map_err(|source| InitError::Io { path: data.display().to_string(), source })?;
     Ok(NodeId(number.max(1)))
 }
 
-fn refused(data: &Path, error: SegmentError) -> InitError {
+fn io_error(data: &Path, error: SegmentError) -> InitError {
     InitError::Io { path: data.display().to_string(), source: std::io::Error::other(error) }
 }
 
@@ -293,7 +293,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_directory_is_prepared_once_for_its_owner_alone() {
+    fn init_runs_once_and_writes_owner_only_files() {
         let dir = tempfile::tempdir().unwrap();
         let data = dir.path().join("data");
         let made = init(&data).unwrap();
@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn of_preparations_at_one_moment_one_is_made_and_the_rest_are_told() {
+    fn only_one_of_several_concurrent_inits_succeeds() {
         let dir = tempfile::tempdir().unwrap();
         let data = dir.path().join("data");
         let all_at_once = std::sync::Barrier::new(8);
@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn a_preparation_that_fails_leaves_what_was_there_and_no_more() {
+    fn a_failed_init_removes_only_its_own_files() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::create_dir(dir.path().join("lost+found")).unwrap();
         let full = || Err(std::io::Error::from(std::io::ErrorKind::StorageFull));
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_with_anything_in_it_is_left_as_it_is() {
+    fn init_does_not_touch_a_directory_that_is_not_empty() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("notes"), "mine").unwrap();
         assert!(matches!(init(dir.path()), Err(InitError::NotEmpty(_))));

@@ -25,12 +25,12 @@ impl GroupLimit {
     }
 
     /// For a small group: waits until no other group is in flight.
-    pub(crate) async fn alone(&self) -> Option<GroupPermit> {
+    pub(crate) async fn exclusive(&self) -> Option<GroupPermit> {
         Arc::clone(&self.0).acquire_many_owned(GROUPS_MAX).await.ok()
     }
 
     /// For a large group: waits for one free slot.
-    pub(crate) async fn beside(&self) -> Option<GroupPermit> {
+    pub(crate) async fn pipelined(&self) -> Option<GroupPermit> {
         Arc::clone(&self.0).acquire_owned().await.ok()
     }
 }
@@ -44,17 +44,17 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_small_group_waits_for_every_other_and_large_ones_go_beside_each_other() {
+    async fn small_groups_run_exclusively_and_large_groups_are_pipelined() {
         let group_limit = GroupLimit::new();
-        let small = group_limit.alone().await;
-        assert!(!is_open(group_limit.alone()).await && !is_open(group_limit.beside()).await);
+        let small = group_limit.exclusive().await;
+        assert!(!is_open(group_limit.exclusive()).await && !is_open(group_limit.pipelined()).await);
         drop(small);
         let mut large = Vec::new();
         for _ in 0..GROUPS_MAX {
-            large.push(group_limit.beside().await);
+            large.push(group_limit.pipelined().await);
         }
-        assert!(!is_open(group_limit.beside()).await && !is_open(group_limit.alone()).await);
+        assert!(!is_open(group_limit.pipelined()).await && !is_open(group_limit.exclusive()).await);
         large.pop();
-        assert!(is_open(group_limit.beside()).await && !is_open(group_limit.alone()).await);
+        assert!(is_open(group_limit.pipelined()).await && !is_open(group_limit.exclusive()).await);
     }
 }

@@ -26,7 +26,7 @@ struct Waiting {
     principal: Principal,
     idempotency: Option<IdempotencyKey>,
     command: Command,
-    tell: oneshot::Sender<Committed>,
+    reply: oneshot::Sender<Committed>,
 }
 
 /// Less than `tandem_state::bounds::OUTCOMES_MAX`.
@@ -45,7 +45,7 @@ impl Pending {
         idempotency: Option<IdempotencyKey>,
         command: Command,
     ) -> Option<(u64, oneshot::Receiver<Committed>)> {
-        let (tell, told) = oneshot::channel();
+        let (reply, receiver) = oneshot::channel();
         let mut table = self.table();
         let oldest = table.waiting.first_key_value().map_or(table.last_seq, |(seq, _)| *seq);
         if table.last_seq - oldest >= SPREAD_MAX {
@@ -53,9 +53,9 @@ impl Pending {
         }
         table.last_seq += 1;
         let seq = table.last_seq;
-        table.waiting.insert(seq, Waiting { principal, idempotency, command, tell });
+        table.waiting.insert(seq, Waiting { principal, idempotency, command, reply });
         metrics::gauge!("tandem_proposals_pending").set(table.waiting.len() as f64);
-        Some((seq, told))
+        Some((seq, receiver))
     }
 
     /// Those of these proposals that are still pending, ready to send.
@@ -80,10 +80,10 @@ impl Pending {
     }
 
     /// Completes a proposal that this node has applied.
-    pub(crate) fn answer(&self, seq: u64, position: u64, outcome: Outcome) {
+    pub(crate) fn complete(&self, seq: u64, position: u64, outcome: Outcome) {
         let waiting = self.table().waiting.remove(&seq);
         if let Some(waiting) = waiting {
-            let _ = waiting.tell.send(Committed { position, outcome });
+            let _ = waiting.reply.send(Committed { position, outcome });
         }
     }
 

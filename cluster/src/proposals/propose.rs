@@ -29,34 +29,34 @@ const COMMAND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// The entry point for proposals, with admission control.
 pub(crate) struct Proposer {
-    places: Arc<Semaphore>,
-    numbers: mpsc::UnboundedSender<Numbered>,
+    permits: Arc<Semaphore>,
+    queue: mpsc::UnboundedSender<Queued>,
 }
 
 /// A proposal's sequence number, and whether its latency matters to the caller.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Numbered {
+pub(crate) struct Queued {
     seq: u64,
     awaited: bool,
 }
 
 impl Proposer {
     /// The receiver goes to [`forward`].
-    pub(crate) fn new(proposals_max: usize) -> (Proposer, mpsc::UnboundedReceiver<Numbered>) {
+    pub(crate) fn new(proposals_max: usize) -> (Proposer, mpsc::UnboundedReceiver<Queued>) {
         // The semaphore bounds this channel.
-        let (numbers, receiver) = mpsc::unbounded_channel();
-        (Proposer { places: Arc::new(Semaphore::new(proposals_max)), numbers }, receiver)
+        let (queue, receiver) = mpsc::unbounded_channel();
+        (Proposer { permits: Arc::new(Semaphore::new(proposals_max)), queue }, receiver)
     }
 
-    fn send(&self, number: Numbered) {
-        let _ = self.numbers.send(number);
+    fn send(&self, queued: Queued) {
+        let _ = self.queue.send(queued);
     }
 }
 
 /// Removes the pending proposal when its caller is dropped.
-struct Forget<'a>(&'a Node, u64);
+struct PendingGuard<'a>(&'a Node, u64);
 
-impl Drop for Forget<'_> {
+impl Drop for PendingGuard<'_> {
     fn drop(&mut self) {
         self.0.shared.pending.forget(self.1);
     }
@@ -72,14 +72,14 @@ impl Node {
     ) -> Result<Committed, ProposeError> {
         let is_active = self.await_version(&principal, &command).await;
         let view = self.shared.view.load();
-        if let Err(refusal) = is_active.and_then(|()| version::follow(&mut command, view.apply_version)) {
+        if let Err(refusal) = is_active.and_then(|()| version::downgrade(&mut command, view.apply_version)) {
             return Ok(Committed { position: view.position, outcome: Err(refusal) });
         }
         drop(view);
         if encode(&command).len() > COMMAND_BYTES_MAX {
             return Err(ProposeError::TooLong);
         }
-        let Ok(_place) = self.proposer.places.try_acquire() else {
+        let Ok(_permit) = self.proposer.permits.try_acquire() else {
             metrics::counter!("tandem_proposals_refused_total").increment(1);
             return Err(ProposeError::Overloaded);
         };
@@ -88,17 +88,17 @@ impl Node {
         }
         let started = Instant::now();
         let awaited = command.is_awaited();
-        let Some((seq, told)) = self.shared.pending.add(principal, idempotency, command) else {
+        let Some((seq, result)) = self.shared.pending.add(principal, idempotency, command) else {
             metrics::counter!("tandem_proposals_refused_total").increment(1);
             return Err(ProposeError::Overloaded);
         };
-        let _forget = Forget(self, seq);
-        self.proposer.send(Numbered { seq, awaited });
+        let _guard = PendingGuard(self, seq);
+        self.proposer.send(Queued { seq, awaited });
         let mut stop = self.stop.subscribe();
         tokio::select! {
-            told = told => {
+            result = result => {
                 metrics::histogram!("tandem_commit_seconds").record(started.elapsed().as_secs_f64());
-                told.map_err(|_| ProposeError::Stopped)
+                result.map_err(|_| ProposeError::Stopped)
             }
             () = tokio::time::sleep(self.timing.propose_deadline) => {
                 metrics::counter!("tandem_proposals_unknown_total").increment(1);
@@ -127,21 +127,21 @@ impl Node {
 
     /// On the leader, submits proposals to the batcher.
     pub(crate) async fn submit(&self, proposals: Vec<Proposal>) -> Result<(), NotLeader> {
-        let (tell, told) = oneshot::channel();
-        let nobody = NotLeader { leader: None };
-        self.submissions.send(Submission { proposals, told: tell }).await.map_err(|_| nobody)?;
-        told.await.unwrap_or(Err(nobody))
+        let (reply, result) = oneshot::channel();
+        let no_leader = NotLeader { leader: None };
+        self.submissions.send(Submission { proposals, reply_to: reply }).await.map_err(|_| no_leader)?;
+        result.await.unwrap_or(Err(no_leader))
     }
 }
 
 /// Sends queued proposals to the leader until the node stops.
-pub(crate) async fn forward(node: Arc<Node>, mut numbers: mpsc::UnboundedReceiver<Numbered>) {
+pub(crate) async fn forward(node: Arc<Node>, mut queue: mpsc::UnboundedReceiver<Queued>) {
     let group_limit = GroupLimit::new();
     loop {
-        let Some(mut group) = company(&mut numbers).await else { return };
-        let Some(permit) = depart(&group_limit, &mut group, &mut numbers).await else { return };
+        let Some(mut group) = start_group(&mut queue).await else { return };
+        let Some(permit) = await_permit(&group_limit, &mut group, &mut queue).await else { return };
         while group.len() < GROUP_MAX {
-            let Ok(next) = numbers.try_recv() else { break };
+            let Ok(next) = queue.try_recv() else { break };
             group.push(next.seq);
         }
         let node = Arc::clone(&node);
@@ -153,8 +153,8 @@ pub(crate) async fn forward(node: Arc<Node>, mut numbers: mpsc::UnboundedReceive
 }
 
 /// Starts a group. Background proposals linger until an awaited one arrives, the group is large, or [`LINGER`] passes.
-async fn company(numbers: &mut mpsc::UnboundedReceiver<Numbered>) -> Option<Vec<u64>> {
-    let first = numbers.recv().await?;
+async fn start_group(queue: &mut mpsc::UnboundedReceiver<Queued>) -> Option<Vec<u64>> {
+    let first = queue.recv().await?;
     let mut group = vec![first.seq];
     let mut awaited = first.awaited;
     let lingered = tokio::time::sleep(LINGER);
@@ -162,7 +162,7 @@ async fn company(numbers: &mut mpsc::UnboundedReceiver<Numbered>) -> Option<Vec<
     while !awaited && group.len() < LARGE {
         tokio::select! {
             biased;
-            next = numbers.recv() => {
+            next = queue.recv() => {
                 let next = next?;
                 group.push(next.seq);
                 awaited = next.awaited;
@@ -174,31 +174,31 @@ async fn company(numbers: &mut mpsc::UnboundedReceiver<Numbered>) -> Option<Vec<
 }
 
 /// Waits for a group permit, and meanwhile adds proposals to the group.
-async fn depart(
+async fn await_permit(
     group_limit: &GroupLimit,
     group: &mut Vec<u64>,
-    numbers: &mut mpsc::UnboundedReceiver<Numbered>,
+    queue: &mut mpsc::UnboundedReceiver<Queued>,
 ) -> Option<GroupPermit> {
     while group.len() < LARGE {
         tokio::select! {
             biased;
-            permit = group_limit.alone() => return permit,
-            next = numbers.recv() => group.push(next?.seq),
+            permit = group_limit.exclusive() => return permit,
+            next = queue.recv() => group.push(next?.seq),
         }
     }
-    group_limit.beside().await
+    group_limit.pipelined().await
 }
 
 /// Retries until the leader accepts the group or none of its proposals is pending.
 async fn deliver(node: &Arc<Node>, group: &[u64]) {
     const PAUSE: Duration = Duration::from_millis(20);
-    let mut told_leader = None;
+    let mut redirect = None;
     loop {
         let proposals = node.shared.pending.proposals(group);
         if proposals.is_empty() || node.stopping() {
             return;
         }
-        let leader = match told_leader.take().or_else(|| node.leader_hint()) {
+        let leader = match redirect.take().or_else(|| node.leader_hint()) {
             Some(leader) => leader,
             None => {
                 tokio::time::sleep(PAUSE).await;
@@ -207,10 +207,10 @@ async fn deliver(node: &Arc<Node>, group: &[u64]) {
         };
         match send_to(node, leader, proposals).await {
             Ok(()) => return,
-            Err(not) => {
+            Err(not_leader) => {
                 metrics::counter!("tandem_proposals_resent_total").increment(1);
-                told_leader = not.leader.filter(|other| *other != leader);
-                if told_leader.is_none() {
+                redirect = not_leader.leader.filter(|other| *other != leader);
+                if redirect.is_none() {
                     tokio::time::sleep(PAUSE).await;
                 }
             }
@@ -219,7 +219,7 @@ async fn deliver(node: &Arc<Node>, group: &[u64]) {
 }
 
 async fn send_to(node: &Arc<Node>, leader: NodeId, proposals: Vec<Proposal>) -> Result<(), NotLeader> {
-    let nobody = NotLeader { leader: None };
+    let no_leader = NotLeader { leader: None };
     if leader == node.id() {
         return node.submit(proposals).await;
     }
@@ -228,6 +228,6 @@ async fn send_to(node: &Arc<Node>, leader: NodeId, proposals: Vec<Proposal>) -> 
         .peers
         .call(leader, Method::Propose, encode(&proposals).into(), retry)
         .await
-        .map_err(|_| nobody)?;
-    read_message::<Result<(), NotLeader>>(&answer).unwrap_or(Err(nobody))
+        .map_err(|_| no_leader)?;
+    read_message::<Result<(), NotLeader>>(&answer).unwrap_or(Err(no_leader))
 }

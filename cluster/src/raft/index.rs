@@ -17,8 +17,8 @@ pub(crate) struct LogIndex {
     pub(crate) purged: Option<LogId>,
     slots: VecDeque<Slot>,
     /// Entries before this index are not kept in memory.
-    kept_from: u64,
-    kept_bytes: u64,
+    cached_from: u64,
+    cached_bytes: u64,
 }
 
 #[derive(Debug)]
@@ -32,26 +32,26 @@ struct Slot {
 
 /// An entry, or its location on disk.
 #[derive(Debug, Clone)]
-pub(crate) enum Found {
+pub(crate) enum EntrySource {
     Memory(Entry),
     Disk(Location),
 }
 
 /// The cache size for entries that are already on disk, for replication and apply. A reader that lags further reads the
 /// disk.
-const KEPT_BYTES: u64 = 8 * 1024 * 1024;
+const CACHE_BYTES: u64 = 8 * 1024 * 1024;
 
 impl Slot {
     /// The approximate memory that evicting the entry would free; 0 until it is on disk. Each proposal takes the size
     /// of the largest command, and its heap data about as much as on disk.
-    fn kept_bytes(&self) -> u64 {
+    fn cached_bytes(&self) -> u64 {
         let (Some(entry), Some(location)) = (&self.entry, self.location) else { return 0 };
         let proposals = match &entry.payload {
             EntryPayload::Normal(batch) => batch.batch().map_or(0, |batch| batch.proposals.len()),
             EntryPayload::Blank | EntryPayload::Membership(_) => 0,
         };
-        let room = proposals.saturating_mul(size_of::<Proposal>());
-        location.size.saturating_add(u64::try_from(room).unwrap_or(u64::MAX))
+        let inline_bytes = proposals.saturating_mul(size_of::<Proposal>());
+        location.size.saturating_add(u64::try_from(inline_bytes).unwrap_or(u64::MAX))
     }
 }
 
@@ -83,29 +83,29 @@ impl LogIndex {
     }
 
     /// Records that an entry is on disk.
-    pub(crate) fn located(&mut self, index: u64, ticket: u64, location: Location) {
+    pub(crate) fn set_location(&mut self, index: u64, ticket: u64, location: Location) {
         if let Some(slot) = self.slot_mut(index).filter(|slot| slot.ticket == ticket) {
             slot.location = Some(location);
-            self.kept_bytes += slot.kept_bytes();
-            self.shed();
+            self.cached_bytes += slot.cached_bytes();
+            self.evict();
         }
     }
 
-    fn shed(&mut self) {
-        while self.kept_bytes > KEPT_BYTES {
-            let index = self.kept_from.max(self.first_index().unwrap_or(0));
-            self.kept_from = index + 1;
+    fn evict(&mut self) {
+        while self.cached_bytes > CACHE_BYTES {
+            let index = self.cached_from.max(self.first_index().unwrap_or(0));
+            self.cached_from = index + 1;
             let Some(slot) = self.slot_mut(index) else {
-                self.kept_bytes = 0;
+                self.cached_bytes = 0;
                 return;
             };
             if slot.location.is_none() {
-                self.kept_from = index;
+                self.cached_from = index;
                 return;
             }
-            let freed = slot.kept_bytes();
+            let freed = slot.cached_bytes();
             slot.entry = None;
-            self.kept_bytes = self.kept_bytes.saturating_sub(freed);
+            self.cached_bytes = self.cached_bytes.saturating_sub(freed);
         }
     }
 
@@ -113,16 +113,16 @@ impl LogIndex {
     pub(crate) fn truncate_after(&mut self, last: Option<LogId>) {
         while self.slots.back().is_some_and(|slot| last.is_none_or(|last| slot.log_id.index > last.index)) {
             let gone = self.slots.pop_back();
-            self.kept_bytes = self.kept_bytes.saturating_sub(gone.map_or(0, |slot| slot.kept_bytes()));
+            self.cached_bytes = self.cached_bytes.saturating_sub(gone.map_or(0, |slot| slot.cached_bytes()));
         }
-        self.kept_from = self.kept_from.min(self.last_log_id().map_or(0, |id| id.index + 1));
+        self.cached_from = self.cached_from.min(self.last_log_id().map_or(0, |id| id.index + 1));
     }
 
     /// Drops entries up to `log_id`.
     pub(crate) fn purge(&mut self, log_id: LogId) {
         while self.slots.front().is_some_and(|slot| slot.log_id.index <= log_id.index) {
             let gone = self.slots.pop_front();
-            self.kept_bytes = self.kept_bytes.saturating_sub(gone.map_or(0, |slot| slot.kept_bytes()));
+            self.cached_bytes = self.cached_bytes.saturating_sub(gone.map_or(0, |slot| slot.cached_bytes()));
         }
         self.purged = self.purged.max(Some(log_id));
     }
@@ -137,7 +137,7 @@ impl LogIndex {
     }
 
     /// The available entries of `range`, up to the first gap.
-    pub(crate) fn find(&self, range: Range<u64>) -> Vec<(LogId, Found)> {
+    pub(crate) fn find(&self, range: Range<u64>) -> Vec<(LogId, EntrySource)> {
         let Some(first) = self.first_index() else { return Vec::new() };
         let from = range.start.saturating_sub(first);
         let count = range.end.saturating_sub(range.start.max(first));
@@ -145,8 +145,8 @@ impl LogIndex {
             return Vec::new();
         };
         let found = |slot: &Slot| match (&slot.entry, slot.location) {
-            (Some(entry), _) => Some((slot.log_id, Found::Memory(entry.clone()))),
-            (None, Some(location)) => Some((slot.log_id, Found::Disk(location))),
+            (Some(entry), _) => Some((slot.log_id, EntrySource::Memory(entry.clone()))),
+            (None, Some(location)) => Some((slot.log_id, EntrySource::Disk(location))),
             (None, None) => None,
         };
         self.slots.iter().skip(from).take(count).map_while(found).collect()
@@ -162,7 +162,7 @@ impl LogIndex {
 mod tests {
     use super::*;
     use tandem_state::{
-        Batch, ClusterTime, Command, Incarnation, Mark, NodeEpoch, NodeId, Origin, Principal,
+        Batch, ClusterTime, Command, DiskProgress, Incarnation, NodeEpoch, NodeId, Origin, Principal,
     };
 
     fn log_id(index: u64) -> LogId {
@@ -173,7 +173,7 @@ mod tests {
     fn renewal(index: u64) -> Entry {
         let (node, incarnation) = (NodeId(1), Incarnation(1));
         let origin = Origin { node, incarnation, seq: 0, low_water: 0 };
-        let (node_epoch, mark) = (NodeEpoch(1), Mark::default());
+        let (node_epoch, mark) = (NodeEpoch(1), DiskProgress::default());
         let command = Command::Renew { node_epoch, attempt: index, lease_ms: 1_800, mark };
         let proposal = Proposal { origin, principal: Principal::Node(node), idempotency: None, command };
         let batch = Batch { stamp: ClusterTime(index), proposals: vec![proposal] };
@@ -185,33 +185,33 @@ mod tests {
         let mut index = LogIndex::default();
         for at in 1..=count {
             assert!(index.push(log_id(at), at, None, Some(renewal(at))));
-            index.located(at, at, Location { segment: 1, offset: 100 * at, size: 100 });
+            index.set_location(at, at, Location { segment: 1, offset: 100 * at, size: 100 });
         }
         index
     }
 
     fn in_memory(index: &LogIndex) -> u64 {
         let all = index.find(0..u64::MAX);
-        all.iter().filter(|(_, found)| matches!(found, Found::Memory(_))).count() as u64
+        all.iter().filter(|(_, found)| matches!(found, EntrySource::Memory(_))).count() as u64
     }
 
     #[test]
-    fn what_entries_take_in_memory_is_bounded_however_small_they_are_on_disk() {
+    fn the_cache_is_bounded_by_memory_size_not_disk_size() {
         let index = renewed(25_000);
         let each = 100 + size_of::<Proposal>() as u64;
-        assert_eq!(in_memory(&index), KEPT_BYTES / each);
-        assert_eq!(index.kept_bytes, KEPT_BYTES / each * each);
+        assert_eq!(in_memory(&index), CACHE_BYTES / each);
+        assert_eq!(index.cached_bytes, CACHE_BYTES / each * each);
         assert_eq!(index.find(1..25_001).len(), 25_000, "the others are on disk");
     }
 
     #[test]
-    fn nothing_is_counted_of_entries_that_are_gone() {
+    fn truncated_and_purged_entries_leave_the_cache_size() {
         let mut index = renewed(25_000);
         index.truncate_after(Some(log_id(24_000)));
         index.purge(log_id(23_000));
         let each = 100 + size_of::<Proposal>() as u64;
-        assert_eq!((in_memory(&index), index.kept_bytes), (1_000, 1_000 * each));
+        assert_eq!((in_memory(&index), index.cached_bytes), (1_000, 1_000 * each));
         index.truncate_after(None);
-        assert_eq!(index.kept_bytes, 0);
+        assert_eq!(index.cached_bytes, 0);
     }
 }

@@ -11,8 +11,8 @@ use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use tokio::sync::oneshot;
 
-use super::index::{Found, LogIndex};
-use super::log_io::{Ask, Head, LogIo, LogRecord};
+use super::index::{EntrySource, LogIndex};
+use super::log_io::{Head, LogIo, LogRecord, LogRequest};
 use super::{Entry, LogId, Types, Vote};
 use crate::membership::identity;
 use crate::storage::disk::Disk;
@@ -26,7 +26,7 @@ use crate::version::read_stored;
 pub(crate) struct Log {
     index: Arc<Mutex<LogIndex>>,
     tickets: Arc<Mutex<u64>>,
-    asks: Sender<Ask>,
+    requests: Sender<LogRequest>,
     reader: Reader,
     flushing_vote: tokio::sync::watch::Sender<bool>,
 }
@@ -59,15 +59,15 @@ impl Log {
         segment_bytes: u64,
     ) -> Result<Log, SegmentError> {
         let mut index = LogIndex::default();
-        let mut oldest_hole = None;
+        let mut oldest_gap = None;
         let segments =
             Segments::open(disk, directory, segment_bytes, true, &mut |number, location, payload| {
                 let record = read_stored::<LogRecord>(payload).map_err(|error| {
                     let path = directory.join(format!("{:020}.seg", location.segment));
                     SegmentError::unreadable(&path, location.offset, &error)
                 })?;
-                scan(&mut index, record, number, location, &mut oldest_hole)
-                    .map_err(|what| SegmentError::rot(directory, location.offset, what))
+                scan(&mut index, record, number, location, &mut oldest_gap)
+                    .map_err(|what| SegmentError::corrupt(directory, location.offset, what))
             })?;
         // The stored commit index can be ahead of the entries, which may have been waiting for the next sync.
         index.committed = index.committed.min(index.last_log_id());
@@ -78,11 +78,11 @@ impl Log {
         };
         let reader = segments.reader();
         let index = Arc::new(Mutex::new(index));
-        let (asks, receiver) = channel();
+        let (requests, receiver) = channel();
         let health = Arc::clone(health);
-        let io = LogIo { segments, head, index: Arc::clone(&index), asks: receiver, health };
+        let io = LogIo { segments, head, index: Arc::clone(&index), requests: receiver, health };
         thread::start(io).map_err(|e| SegmentError::io(directory, e))?;
-        Ok(Log { index, tickets: Arc::default(), asks, reader, flushing_vote: Default::default() })
+        Ok(Log { index, tickets: Arc::default(), requests, reader, flushing_vote: Default::default() })
     }
 
     /// True while a vote is being flushed.
@@ -112,7 +112,7 @@ impl Log {
     /// Syncs and closes the files.
     pub(crate) async fn close(&self) {
         let (stopped, wait) = oneshot::channel();
-        if self.asks.send(Ask::Stop(stopped)).is_ok() {
+        if self.requests.send(LogRequest::Stop(stopped)).is_ok() {
             let _ = wait.await;
         }
     }
@@ -121,10 +121,13 @@ impl Log {
         self.index.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn ask(&self, ask: impl FnOnce(oneshot::Sender<io::Result<()>>) -> Ask) -> io::Result<()> {
-        let (tell, told) = oneshot::channel();
-        self.asks.send(ask(tell)).map_err(|_| closed())?;
-        told.await.unwrap_or_else(|_| Err(closed()))
+    async fn request(
+        &self,
+        request: impl FnOnce(oneshot::Sender<io::Result<()>>) -> LogRequest,
+    ) -> io::Result<()> {
+        let (reply, result) = oneshot::channel();
+        self.requests.send(request(reply)).map_err(|_| closed())?;
+        result.await.unwrap_or_else(|_| Err(closed()))
     }
 
     fn read_disk(&self, log_id: LogId, location: Location) -> io::Result<Entry> {
@@ -141,7 +144,7 @@ fn scan(
     record: LogRecord,
     number: u64,
     location: Location,
-    hole: &mut Option<u64>,
+    gap: &mut Option<u64>,
 ) -> Result<(), String> {
     match record {
         LogRecord::Head(head) => {
@@ -156,14 +159,14 @@ fn scan(
         LogRecord::Entry(entry) => {
             let log_id = LogId::from(entry.id);
             if !index.push(log_id, number, Some(location), None) {
-                *hole = Some(log_id.index);
+                *gap = Some(log_id.index);
             }
         }
         LogRecord::Truncate(after) => index.truncate_after(after.map(Into::into)),
         LogRecord::Purge(upto) => index.purge(upto.into()),
         LogRecord::Committed(committed) => index.committed = committed.map(Into::into),
     }
-    match hole {
+    match gap {
         Some(at) if index.first_index().is_some_and(|first| first < *at) => {
             Err(format!("the log has a gap before entry {at}"))
         }
@@ -192,8 +195,8 @@ impl RaftLogReader<Types> for Log {
         };
         let found = self.index().find(start..end);
         let read = |(log_id, found)| match found {
-            Found::Memory(entry) => Ok(entry),
-            Found::Disk(location) => self.read_disk(log_id, location),
+            EntrySource::Memory(entry) => Ok(entry),
+            EntrySource::Disk(location) => self.read_disk(log_id, location),
         };
         found.into_iter().map(read).collect()
     }
@@ -204,8 +207,8 @@ impl RaftLogReader<Types> for Log {
         let mut read_bytes = 0;
         for (log_id, found) in found {
             entries.push(match found {
-                Found::Memory(entry) => entry,
-                Found::Disk(location) => {
+                EntrySource::Memory(entry) => entry,
+                EntrySource::Disk(location) => {
                     read_bytes += location.size;
                     self.read_disk(log_id, location)?
                 }
@@ -237,7 +240,7 @@ impl RaftLogStorage<Types> for Log {
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         self.index().vote = Some(*vote);
         self.flushing_vote.send_replace(true);
-        let flushed = self.ask(|tell| Ask::Vote(*vote, tell)).await;
+        let flushed = self.request(|reply| LogRequest::Vote(*vote, reply)).await;
         self.flushing_vote.send_replace(false);
         flushed
     }
@@ -267,17 +270,17 @@ impl RaftLogStorage<Types> for Log {
                 index.push(entry.log_id, ticket, None, Some(entry.clone()));
             }
         }
-        self.asks.send(Ask::Append { first_ticket, entries, done }).map_err(|_| closed())
+        self.requests.send(LogRequest::Append { first_ticket, entries, done }).map_err(|_| closed())
     }
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> Result<(), io::Error> {
         self.index().truncate_after(last);
-        self.ask(|tell| Ask::Truncate(last, tell)).await
+        self.request(|reply| LogRequest::Truncate(last, reply)).await
     }
 
     async fn purge(&mut self, upto: LogId) -> Result<(), io::Error> {
         self.index().purge(upto);
-        self.ask(|tell| Ask::Purge(upto, tell)).await
+        self.request(|reply| LogRequest::Purge(upto, reply)).await
     }
 }
 
@@ -295,9 +298,9 @@ mod tests {
     }
 
     async fn append(log: &mut Log, indexes: std::ops::RangeInclusive<u64>) -> io::Result<()> {
-        let (tell, told) = <TokioRuntime as AsyncRuntime>::Oneshot::channel();
-        log.append(indexes.map(entry), IOFlushed::signal(tell)).await?;
-        told.await.unwrap_or_else(|_| Err(closed()))
+        let (reply, result) = <TokioRuntime as AsyncRuntime>::Oneshot::channel();
+        log.append(indexes.map(entry), IOFlushed::signal(reply)).await?;
+        result.await.unwrap_or_else(|_| Err(closed()))
     }
 
     fn open(faults: &Faults, directory: &Path) -> Log {
@@ -310,7 +313,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn acknowledged_votes_and_entries_outlive_failed_syncs_a_purge_and_a_power_cut() {
+    async fn acknowledged_votes_and_entries_survive_failed_syncs_a_purge_and_a_power_cut() {
         let dir = tempfile::tempdir().unwrap();
         let faults = Faults::default();
         let mut log = open(&faults, dir.path());
@@ -331,7 +334,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn what_was_committed_beyond_the_entries_that_a_power_cut_left_is_not_believed() {
+    async fn the_commit_index_is_clamped_to_the_entries_that_survived_a_power_cut() {
         let dir = tempfile::tempdir().unwrap();
         let faults = Faults::default();
         let mut log = open(&faults, dir.path());
@@ -346,7 +349,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn a_full_disk_withholds_the_reply_until_there_is_room() {
+    async fn a_full_disk_delays_the_reply_until_space_is_free() {
         let dir = tempfile::tempdir().unwrap();
         let (faults, health) = (Faults::default(), Arc::new(Health::default()));
         let mut log = Log::open(&faults.disk(), &health, dir.path(), 400).unwrap();

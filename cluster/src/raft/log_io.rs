@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 use super::index::LogIndex;
 use super::records::{EntryRecord, LogIdRecord, VoteRecord};
 use super::{Entry, LogId, Types, Vote};
-use crate::storage::health::{Health, Part};
+use crate::storage::health::{Health, StoreKind};
 use crate::storage::segment::{Location, SegmentError, Segments};
 use crate::storage::thread::Worker;
 
@@ -46,7 +46,7 @@ pub(crate) struct Head {
 }
 
 /// A request to the I/O thread.
-pub(crate) enum Ask {
+pub(crate) enum LogRequest {
     Append { first_ticket: u64, entries: Vec<Entry>, done: IOFlushed<Types> },
     Vote(Vote, oneshot::Sender<io::Result<()>>),
     Truncate(Option<LogId>, oneshot::Sender<io::Result<()>>),
@@ -54,17 +54,17 @@ pub(crate) enum Ask {
     Stop(oneshot::Sender<()>),
 }
 
-enum Done {
+enum Completion {
     Flushed(IOFlushed<Types>),
-    Told(oneshot::Sender<io::Result<()>>),
+    Reply(oneshot::Sender<io::Result<()>>),
 }
 
-impl Done {
-    fn tell(self, failed: Option<&str>) {
+impl Completion {
+    fn complete(self, failed: Option<&str>) {
         let result = || failed.map_or(Ok(()), |why| Err(io::Error::other(why.to_owned())));
         match self {
-            Done::Flushed(callback) => callback.io_completed(result()),
-            Done::Told(tell) => drop(tell.send(result())),
+            Completion::Flushed(callback) => callback.io_completed(result()),
+            Completion::Reply(tell) => drop(tell.send(result())),
         }
     }
 }
@@ -73,14 +73,14 @@ pub(crate) struct LogIo {
     pub(crate) segments: Segments,
     pub(crate) head: Head,
     pub(crate) index: Arc<Mutex<LogIndex>>,
-    pub(crate) asks: Receiver<Ask>,
+    pub(crate) requests: Receiver<LogRequest>,
     pub(crate) health: Arc<Health>,
 }
 
 struct Round {
     started: Instant,
     located: Vec<(u64, u64, Location)>,
-    done: Vec<Done>,
+    done: Vec<Completion>,
     purged: bool,
     stop: Option<oneshot::Sender<()>>,
 }
@@ -103,22 +103,22 @@ impl Worker for LogIo {
     fn run(mut self) {
         let mut failed: Option<String> = None;
         loop {
-            let first = match self.asks.recv_timeout(IDLE) {
-                Ok(ask) => ask,
+            let first = match self.requests.recv_timeout(IDLE) {
+                Ok(request) => request,
                 Err(RecvTimeoutError::Timeout) => {
                     if failed.is_none() {
                         failed = self.idle().err().map(|e| e.to_string());
                     }
-                    match self.asks.recv() {
-                        Ok(ask) => ask,
+                    match self.requests.recv() {
+                        Ok(request) => request,
                         Err(_) => return,
                     }
                 }
                 Err(RecvTimeoutError::Disconnected) => return,
             };
-            let mut asks = vec![first];
-            asks.extend(self.asks.try_iter().take(MERGE_MAX));
-            let round = self.begin(asks, &mut failed);
+            let mut requests = vec![first];
+            requests.extend(self.requests.try_iter().take(MERGE_MAX));
+            let round = self.begin(requests, &mut failed);
             if let Some(stopped) = self.end(round, &mut failed) {
                 drop(self);
                 let _ = stopped.send(());
@@ -130,25 +130,25 @@ impl Worker for LogIo {
     /// Each round writes its bytes some time before it syncs them, so that a simulated power cut can fall in between.
     #[cfg(feature = "faults")]
     async fn simulate(mut self) {
-        const LOOK: Duration = Duration::from_millis(1);
+        const POLL_INTERVAL: Duration = Duration::from_millis(1);
         let mut failed: Option<String> = None;
         let mut idle = Duration::ZERO;
         loop {
-            let asks: Vec<Ask> = self.asks.try_iter().take(MERGE_MAX).collect();
-            if asks.is_empty() {
-                idle += LOOK;
+            let requests: Vec<LogRequest> = self.requests.try_iter().take(MERGE_MAX).collect();
+            if requests.is_empty() {
+                idle += POLL_INTERVAL;
                 if idle == IDLE && failed.is_none() {
                     failed = self.idle().err().map(|e| e.to_string());
                 }
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
                 continue;
             }
             idle = Duration::ZERO;
-            let round = self.begin(asks, &mut failed);
+            let round = self.begin(requests, &mut failed);
             if failed.is_none() {
                 failed = self.segments.write().err().map(|e| e.to_string());
             }
-            crate::sim::sync_takes_time().await;
+            crate::sim::sleep_for_sync().await;
             if let Some(stopped) = self.end(round, &mut failed) {
                 drop(self);
                 let _ = stopped.send(());
@@ -160,15 +160,15 @@ impl Worker for LogIo {
 
 impl LogIo {
     /// Appends the requests' records to the write buffer.
-    fn begin(&mut self, asks: Vec<Ask>, failed: &mut Option<String>) -> Round {
+    fn begin(&mut self, requests: Vec<LogRequest>, failed: &mut Option<String>) -> Round {
         let mut round = Round::new();
         if failed.is_none() {
             *failed = self.roll_when_full().err().map(|e| e.to_string());
         }
-        for ask in asks {
-            if let Ask::Stop(stopped) = ask {
+        for request in requests {
+            if let LogRequest::Stop(stopped) = request {
                 round.stop = Some(stopped);
-            } else if let Err(error) = self.carry_out(ask, &mut round, failed.is_some()) {
+            } else if let Err(error) = self.execute(request, &mut round, failed.is_some()) {
                 *failed = Some(error.to_string());
             }
         }
@@ -194,15 +194,15 @@ impl LogIo {
             tracing::error!(why, "cannot write the raft log");
         }
         for done in round.done {
-            done.tell(failed.as_deref());
+            done.complete(failed.as_deref());
         }
         round.stop
     }
 
-    fn carry_out(&mut self, ask: Ask, round: &mut Round, failed: bool) -> Result<(), SegmentError> {
-        match ask {
-            Ask::Append { first_ticket, entries, done } => {
-                round.done.push(Done::Flushed(done));
+    fn execute(&mut self, request: LogRequest, round: &mut Round, failed: bool) -> Result<(), SegmentError> {
+        match request {
+            LogRequest::Append { first_ticket, entries, done } => {
+                round.done.push(Completion::Flushed(done));
                 if failed {
                     return Ok(());
                 }
@@ -212,22 +212,22 @@ impl LogIo {
                 }
                 Ok(())
             }
-            Ask::Vote(vote, told) => {
-                round.done.push(Done::Told(told));
+            LogRequest::Vote(vote, reply) => {
+                round.done.push(Completion::Reply(reply));
                 self.head.vote = Some(vote.into());
                 self.put(&LogRecord::Vote(vote.into())).map(drop)
             }
-            Ask::Truncate(after, told) => {
-                round.done.push(Done::Told(told));
+            LogRequest::Truncate(after, reply) => {
+                round.done.push(Completion::Reply(reply));
                 self.put(&LogRecord::Truncate(after.map(Into::into))).map(drop)
             }
-            Ask::Purge(upto, told) => {
-                round.done.push(Done::Told(told));
+            LogRequest::Purge(upto, reply) => {
+                round.done.push(Completion::Reply(reply));
                 round.purged = true;
                 self.head.purged = Some(upto.into());
                 self.put(&LogRecord::Purge(upto.into())).map(drop)
             }
-            Ask::Stop(_) => Ok(()),
+            LogRequest::Stop(_) => Ok(()),
         }
     }
 
@@ -257,19 +257,19 @@ impl LogIo {
 
     /// Rolls over only between rounds, so that a record's segment is known when it is appended.
     fn roll_when_full(&mut self) -> Result<(), SegmentError> {
-        if !self.segments.full() {
+        if !self.segments.is_full() {
             return Ok(());
         }
         let segments = &mut self.segments;
-        self.health.persist(Part::Log, || segments.roll())?;
+        self.health.persist(StoreKind::Log, || segments.roll())?;
         self.put(&LogRecord::Head(self.head.clone())).map(drop)
     }
 
     /// No request of a round is acknowledged before this returns.
     fn flush(&mut self) -> Result<(), SegmentError> {
         let (segments, health) = (&mut self.segments, &self.health);
-        health.persist(Part::Log, || {
-            health.flush_begins();
+        health.persist(StoreKind::Log, || {
+            health.flush_started();
             let flushed = segments.sync();
             health.flush_ended();
             flushed
@@ -296,7 +296,7 @@ impl LogIo {
         self.follow_moves(round)?;
         let mut index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
         for (at, ticket, location) in &round.located {
-            index.located(*at, *ticket, *location);
+            index.set_location(*at, *ticket, *location);
         }
         let oldest = if index.is_empty() { Some(self.segments.next()) } else { index.oldest_segment() };
         drop(index);

@@ -7,7 +7,7 @@ use std::time::Instant;
 use futures_util::{Stream, StreamExt};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
-use tandem_encoding::Unreadable;
+use tandem_encoding::DecodeError;
 use tandem_state::archive::Archived;
 use tandem_state::{Batch, Command, Refusal, State};
 
@@ -18,7 +18,7 @@ use crate::storage::archive::ArchiveError;
 use crate::storage::archive::record::STREAMS;
 use crate::storage::archive::store::{ArchiveStore, ArchiveSync};
 use crate::storage::fetch::Fetch;
-use crate::storage::health::{Health, Part};
+use crate::storage::health::{Health, StoreKind};
 use crate::version;
 
 /// The state machine, owned by openraft.
@@ -76,31 +76,31 @@ impl Machine {
         self.check_archive(&applied.archive).map_err(io::Error::other)?;
         // Retain the state before publishing, so that a task waiting for this position finds it.
         if batch.proposals.iter().any(|proposal| proposal.command == Command::Tick) {
-            self.shared.keep_for_hash(position, &self.state);
+            self.shared.retain_for_hash(position, &self.state);
         }
         self.publish();
         metrics::counter!("tandem_raft_applied_total").increment(batch.proposals.len() as u64);
         metrics::histogram!("tandem_raft_apply_seconds").record(started.elapsed().as_secs_f64());
-        self.shared.answer(position, batch, applied.outcomes);
+        self.shared.complete_proposals(position, batch, applied.outcomes);
         self.shared.feed(position, self.state.time, applied.events);
         Ok(())
     }
 
     /// A release that does not support the active state machine version must stop, because applying the entry would
     /// make its state diverge.
-    fn check_rules(&self) -> Result<(), Refusal> {
+    fn check_apply_version(&self) -> Result<(), Refusal> {
         let (in_force, newest) = (self.state.apply_version, version::newest());
         if in_force <= newest { Ok(()) } else { Err(Refusal::TooOld { in_force, newest }) }
     }
 
     /// Checks that the archive's count and hash chain match the state. A replica that differs stops.
-    fn check_archive(&self, made: &[Archived]) -> Result<(), ArchiveError> {
+    fn check_archive(&self, appended: &[Archived]) -> Result<(), ArchiveError> {
         for stream in STREAMS {
             let (ours, wanted) = (self.archive.head(stream), self.state.streams.get(&stream).copied());
             let differs =
                 wanted.is_some_and(|wanted| ours.count == wanted.count && ours.chain != wanted.chain);
             let behind = ours.count < wanted.unwrap_or_default().count;
-            if made.iter().any(|made| made.record.stream == stream) && (differs || behind) {
+            if appended.iter().any(|appended| appended.record.stream == stream) && (differs || behind) {
                 return Err(ArchiveError::Storage(format!(
                     "the archive stream {stream:?} does not match the state"
                 )));
@@ -121,17 +121,17 @@ impl Machine {
         self.archive.sync_handle().sync().await.map_err(io::Error::other)?;
         let (files, stored, health) = (self.snapshots.clone(), meta.clone(), Arc::clone(&self.health));
         on_disk(move || {
-            let keep = || files.keep(&stored, &received);
-            health.persist(Part::Snapshots, keep).map_err(io::Error::other)
+            let keep = || files.store_received(&stored, &received);
+            health.persist(StoreKind::Snapshots, keep).map_err(io::Error::other)
         })
         .await?;
-        self.shared.fetches(None);
+        self.shared.set_join_progress(None);
         self.shared.learn_names(self.archive.fetched_names());
         self.state = state;
         self.applied = meta.last_log_id;
         self.membership = meta.last_membership.clone();
         self.publish();
-        self.shared.installed(&self.state);
+        self.shared.on_snapshot_installed(&self.state);
         metrics::counter!("tandem_raft_snapshots_installed_total").increment(1);
         tracing::info!(position = self.applied.map_or(0, |id| id.index), "installed a snapshot");
         Ok(())
@@ -157,7 +157,7 @@ impl RaftStateMachine<Types> for Machine {
                 EntryPayload::Blank => self.publish(),
                 EntryPayload::Normal(batch) => {
                     // Check first, because an older release may not even be able to decode the entry.
-                    self.check_rules().map_err(io::Error::other)?;
+                    self.check_apply_version().map_err(io::Error::other)?;
                     let batch = batch.batch().map_err(|error| unreadable(&entry.log_id, &error))?;
                     self.apply_batch(entry.log_id.index, batch)?;
                 }
@@ -216,7 +216,7 @@ impl RaftSnapshotBuilder<Types> for Builder {
         let health = Arc::clone(&self.health);
         let started = Instant::now();
         let snapshot = on_disk(move || {
-            health.persist(Part::Snapshots, || files.store(&meta, &state)).map_err(io::Error::other)
+            health.persist(StoreKind::Snapshots, || files.store(&meta, &state)).map_err(io::Error::other)
         })
         .await?;
         metrics::histogram!("tandem_raft_snapshot_seconds").record(started.elapsed().as_secs_f64());
@@ -227,7 +227,7 @@ impl RaftSnapshotBuilder<Types> for Builder {
 }
 
 /// Skipping the entry would make the state diverge, so the node stops with this error.
-fn unreadable(log_id: &LogId, error: &Unreadable) -> io::Error {
+fn unreadable(log_id: &LogId, error: &DecodeError) -> io::Error {
     io::Error::other(format!("log entry {} can't be applied: {error}", log_id.index))
 }
 

@@ -37,7 +37,7 @@ pub(crate) enum Appended {
 
 /// [`VoteRequest`].
 #[derive(Debug, Record)]
-pub(crate) struct AskVote {
+pub(crate) struct RequestVote {
     #[n(1)]
     vote: VoteRecord,
     #[n(2)]
@@ -133,15 +133,15 @@ impl From<Appended> for AppendEntriesResponse<Types> {
     }
 }
 
-impl From<&VoteRequest<Types>> for AskVote {
+impl From<&VoteRequest<Types>> for RequestVote {
     fn from(request: &VoteRequest<Types>) -> Self {
         let last = request.last_log_id.map(Into::into);
-        AskVote { vote: request.vote.into(), last, is_transfer: request.leadership_transfer }
+        RequestVote { vote: request.vote.into(), last, is_transfer: request.leadership_transfer }
     }
 }
 
-impl From<AskVote> for VoteRequest<Types> {
-    fn from(AskVote { vote, last, is_transfer }: AskVote) -> Self {
+impl From<RequestVote> for VoteRequest<Types> {
+    fn from(RequestVote { vote, last, is_transfer }: RequestVote) -> Self {
         let mut request = VoteRequest::new(vote.into(), last.map(Into::into));
         request.leadership_transfer = is_transfer;
         request

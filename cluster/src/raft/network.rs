@@ -15,7 +15,7 @@ use openraft::{BasicNode, OptionalSend};
 use tandem_encoding::{Record, encode};
 use tandem_state::NodeId;
 
-use super::messages::{Append, Appended, AskVote, Transfer, Transferred, Voted};
+use super::messages::{Append, Appended, RequestVote, Transfer, Transferred, Voted};
 use super::records::{SnapshotMetaRecord, VoteRecord};
 use super::snapshot::SnapshotFile;
 use super::{Snapshot, Types, Vote};
@@ -59,7 +59,7 @@ pub(crate) struct SnapshotPart {
 
 /// The response to a snapshot chunk.
 #[derive(Debug, Record)]
-pub(crate) enum PartAnswer {
+pub(crate) enum PartResponse {
     /// The receiver has all bytes before this offset.
     #[n(1)]
     From(#[n(1)] u64),
@@ -88,20 +88,20 @@ impl RaftNetworkFactory<Types> for Network {
 }
 
 impl NetworkClient {
-    async fn ask<Q: Record, A: Record>(
+    async fn call<Q: Record, A: Record>(
         &self,
         method: Method,
-        question: &Q,
+        request: &Q,
         timeout: Duration,
     ) -> Result<A, RPCError<Types>> {
-        let question = encode(question).into();
-        let answer = self.peers.call(self.target, method, question, timeout).await.map_err(failed)?;
+        let request = encode(request).into();
+        let answer = self.peers.call(self.target, method, request, timeout).await.map_err(rpc_error)?;
         Ok(read_message(&answer).map_err(|e| NetworkError::new(&e))?)
     }
 }
 
 /// Maps the error so that openraft backs off from an unreachable node, and retries a slow one at once.
-fn failed(error: PeerError) -> RPCError<Types> {
+fn rpc_error(error: PeerError) -> RPCError<Types> {
     match error {
         PeerError::Timeout | PeerError::Overloaded => RPCError::Network(NetworkError::new(&error)),
         _ => RPCError::Unreachable(Unreachable::new(&error)),
@@ -117,7 +117,7 @@ impl RaftNetworkV2<Types> for NetworkClient {
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
         let timeout = option.hard_ttl().max(self.disk_wait);
-        let answer = self.ask::<_, Appended>(Method::Append, &Append::from(&rpc), timeout).await?.into();
+        let answer = self.call::<_, Appended>(Method::Append, &Append::from(&rpc), timeout).await?.into();
         if let (AppendEntriesResponse::Success, Some(last)) = (&answer, rpc.entries.last()) {
             self.peers.acknowledged(self.target, rpc.vote.leader_id.term, last.log_id.index);
         }
@@ -130,7 +130,7 @@ impl RaftNetworkV2<Types> for NetworkClient {
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
         let timeout = option.hard_ttl().max(self.disk_wait);
-        Ok(self.ask::<_, Voted>(Method::Vote, &AskVote::from(&rpc), timeout).await?.into())
+        Ok(self.call::<_, Voted>(Method::Vote, &RequestVote::from(&rpc), timeout).await?.into())
     }
 
     async fn pre_vote(
@@ -139,7 +139,7 @@ impl RaftNetworkV2<Types> for NetworkClient {
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
         let timeout = option.hard_ttl().max(self.disk_wait);
-        Ok(self.ask::<_, Voted>(Method::PreVote, &AskVote::from(&rpc), timeout).await?.into())
+        Ok(self.call::<_, Voted>(Method::PreVote, &RequestVote::from(&rpc), timeout).await?.into())
     }
 
     async fn transfer_leader(
@@ -147,8 +147,8 @@ impl RaftNetworkV2<Types> for NetworkClient {
         req: TransferLeaderRequest<Types>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
-        let question = Transfer::from(&req);
-        Ok(self.ask::<_, Transferred>(Method::Transfer, &question, option.hard_ttl()).await?.into())
+        let request = Transfer::from(&req);
+        Ok(self.call::<_, Transferred>(Method::Transfer, &request, option.hard_ttl()).await?.into())
     }
 
     async fn full_snapshot(
@@ -166,8 +166,8 @@ impl RaftNetworkV2<Types> for NetworkClient {
 }
 
 /// Consecutive failures without progress that a snapshot transfer tolerates.
-const BREAKS_MAX: u32 = 20;
-const BREAK_PAUSE: Duration = Duration::from_millis(250);
+const FAILURES_MAX: u32 = 20;
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 impl NetworkClient {
     /// Sends the snapshot from the receiver's offset, and resumes after broken connections.
@@ -177,33 +177,33 @@ impl NetworkClient {
         snapshot: Snapshot,
     ) -> Result<SnapshotResponse<Types>, RPCError<Types>> {
         let Snapshot { meta, snapshot: file } = snapshot;
-        let (mut known, mut breaks) = (None, 0);
+        let (mut peer_offset, mut failures) = (None, 0);
         loop {
             let part = SnapshotPart {
                 vote: vote.into(),
                 meta: (&meta).into(),
-                offset: known.unwrap_or(0),
+                offset: peer_offset.unwrap_or(0),
                 total: file.bytes,
-                bytes: match known {
-                    Some(offset) => piece(&file, offset, self.part_bytes).await?,
+                bytes: match peer_offset {
+                    Some(offset) => read_chunk(&file, offset, self.part_bytes).await?,
                     None => Bytes::new(),
                 },
             };
             let end = part.offset + part.bytes.len() as u64;
             let timeout = if end == part.total { INSTALL_TIMEOUT } else { PART_TIMEOUT };
-            match self.ask::<_, PartAnswer>(Method::Snapshot, &part, timeout).await {
-                Ok(PartAnswer::Installed(answer)) => return Ok(answer.into()),
-                Ok(PartAnswer::From(offset)) => {
-                    breaks = if known == Some(offset) { breaks + 1 } else { 0 };
-                    known = Some(offset);
+            match self.call::<_, PartResponse>(Method::Snapshot, &part, timeout).await {
+                Ok(PartResponse::Installed(answer)) => return Ok(answer.into()),
+                Ok(PartResponse::From(offset)) => {
+                    failures = if peer_offset == Some(offset) { failures + 1 } else { 0 };
+                    peer_offset = Some(offset);
                 }
-                Err(error) if breaks >= BREAKS_MAX => return Err(error),
+                Err(error) if failures >= FAILURES_MAX => return Err(error),
                 Err(_) => {
-                    (known, breaks) = (None, breaks + 1);
-                    tokio::time::sleep(BREAK_PAUSE).await;
+                    (peer_offset, failures) = (None, failures + 1);
+                    tokio::time::sleep(RETRY_PAUSE).await;
                 }
             }
-            if breaks > BREAKS_MAX {
+            if failures > FAILURES_MAX {
                 let why = std::io::Error::other("the snapshot transfer makes no progress");
                 return Err(NetworkError::new(&why).into());
             }
@@ -211,9 +211,9 @@ impl NetworkClient {
     }
 }
 
-async fn piece(file: &SnapshotFile, offset: u64, longest: usize) -> Result<Bytes, RPCError<Types>> {
+async fn read_chunk(file: &SnapshotFile, offset: u64, max_bytes: usize) -> Result<Bytes, RPCError<Types>> {
     let file = file.clone();
-    let read = tokio::task::spawn_blocking(move || file.read_at(offset, longest)).await;
+    let read = tokio::task::spawn_blocking(move || file.read_at(offset, max_bytes)).await;
     let bytes = read.unwrap_or_else(|e| Err(std::io::Error::other(e)));
     bytes.map(Bytes::from).map_err(|e| NetworkError::new(&e).into())
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use openraft::vote::RaftLeaderId;
 use openraft::{BasicNode, EntryPayload, Membership};
-use tandem_encoding::{Record, Unreadable, encode};
+use tandem_encoding::{DecodeError, Record, encode};
 use tandem_state::Batch;
 
 use super::{Entry, LogId, SnapshotMeta, StoredMembership, Vote};
@@ -20,7 +20,7 @@ use crate::version;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LogBatch {
     bytes: Bytes,
-    read: Result<Arc<Batch>, Unreadable>,
+    read: Result<Arc<Batch>, DecodeError>,
 }
 
 impl LogBatch {
@@ -31,7 +31,7 @@ impl LogBatch {
     }
 
     /// The decoded batch. An error must stop the node, because skipping the entry would make the state diverge.
-    pub(crate) fn batch(&self) -> Result<&Arc<Batch>, Unreadable> {
+    pub(crate) fn batch(&self) -> Result<&Arc<Batch>, DecodeError> {
         self.read.as_ref().map_err(Clone::clone)
     }
 }

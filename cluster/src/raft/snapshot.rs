@@ -6,7 +6,7 @@
 mod parts;
 mod writing;
 
-pub(crate) use parts::Incoming;
+pub(crate) use parts::IncomingSnapshot;
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -14,15 +14,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
-use tandem_encoding::{Rules, encode};
+use tandem_encoding::{ApplyVersion, encode};
 use tandem_state::State;
 
 use super::records::SnapshotMetaRecord;
 use super::{Snapshot, SnapshotMeta};
-use crate::storage::disk::{Disk, put_in_place};
+use crate::storage::disk::{Disk, rename_durably};
 use crate::storage::segment::SegmentError;
 use crate::version::{is_newer_snapshot, newest, read_stored};
-use writing::Writing;
+use writing::SnapshotWriter;
 
 const MAGIC: &[u8; 8] = b"TANDEMP1";
 const HEADER: usize = 8 + 32;
@@ -62,33 +62,33 @@ impl SnapshotFile {
     pub(crate) fn read(&self) -> Result<(SnapshotMeta, State), SegmentError> {
         let whole = usize::try_from(self.bytes).unwrap_or(usize::MAX);
         let bytes = self.read_at(0, whole).map_err(|e| SegmentError::io(&self.path, e))?;
-        let (meta, state) = split(&bytes).map_err(|what| SegmentError::rot(&self.path, 0, what))?;
-        let state = State::decode_snapshot(state, Rules(newest()));
+        let (meta, state) = split(&bytes).map_err(|what| SegmentError::corrupt(&self.path, 0, what))?;
+        let state = State::decode_snapshot(state, ApplyVersion(newest()));
         let state = state.map_err(|error| match is_newer_snapshot(&error) {
             true => SegmentError::newer(&self.path, error),
-            false => SegmentError::rot(&self.path, 0, error.to_string()),
+            false => SegmentError::corrupt(&self.path, 0, error.to_string()),
         });
         Ok((meta, state?))
     }
 
     /// Whether the checksum matches.
-    pub(crate) fn is_sound(&self) -> std::io::Result<bool> {
+    pub(crate) fn has_valid_checksum(&self) -> std::io::Result<bool> {
         let head = self.read_at(0, HEADER)?;
         let (mut hash, mut at) = (Sha256::new(), HEADER as u64);
         while at < self.bytes {
-            let piece = self.read_at(at, 256 * 1024)?;
-            hash.update(&piece);
-            at += piece.len() as u64;
+            let chunk = self.read_at(at, 256 * 1024)?;
+            hash.update(&chunk);
+            at += chunk.len() as u64;
         }
         Ok(head.get(8..) == Some(hash.finalize().as_slice()))
     }
 
     /// Reads only the metadata.
     fn meta(&self) -> Result<SnapshotMeta, SegmentError> {
-        const LONG: usize = 64 * 1024;
-        let head = self.read_at(0, LONG).map_err(|e| SegmentError::io(&self.path, e))?;
+        const META_MAX: usize = 64 * 1024;
+        let head = self.read_at(0, META_MAX).map_err(|e| SegmentError::io(&self.path, e))?;
         let meta = parse_meta(&head).map(|(meta, _)| meta);
-        meta.map_err(|what| SegmentError::rot(&self.path, 0, what))
+        meta.map_err(|what| SegmentError::corrupt(&self.path, 0, what))
     }
 }
 
@@ -107,20 +107,24 @@ impl SnapshotFiles {
     pub(crate) fn store(&self, meta: &SnapshotMeta, state: &State) -> Result<Snapshot, SegmentError> {
         let encoded = encode(&SnapshotMetaRecord::from(meta));
         self.put(meta, |writing| {
-            writing.rest(&u32::try_from(encoded.len()).unwrap_or(u32::MAX).to_le_bytes())?;
-            writing.rest(&encoded)?;
+            writing.append(&u32::try_from(encoded.len()).unwrap_or(u32::MAX).to_le_bytes())?;
+            writing.append(&encoded)?;
             state.write_snapshot(writing)
         })
     }
 
     /// Stores a snapshot that was received from a peer and verified by [`SnapshotFile::read`].
-    pub(crate) fn keep(&self, meta: &SnapshotMeta, from: &SnapshotFile) -> Result<Snapshot, SegmentError> {
+    pub(crate) fn store_received(
+        &self,
+        meta: &SnapshotMeta,
+        from: &SnapshotFile,
+    ) -> Result<Snapshot, SegmentError> {
         self.put(meta, |writing| {
             let mut at = HEADER as u64;
             while at < from.bytes {
-                let piece = from.read_at(at, 256 * 1024)?;
-                writing.rest(&piece)?;
-                at += piece.len() as u64;
+                let chunk = from.read_at(at, 256 * 1024)?;
+                writing.append(&chunk)?;
+                at += chunk.len() as u64;
             }
             Ok(())
         })
@@ -129,16 +133,16 @@ impl SnapshotFiles {
     fn put(
         &self,
         meta: &SnapshotMeta,
-        write: impl FnOnce(&mut Writing) -> std::io::Result<()>,
+        write: impl FnOnce(&mut SnapshotWriter) -> std::io::Result<()>,
     ) -> Result<Snapshot, SegmentError> {
         let position = position(meta);
         let path = self.path(position);
-        let beside = path.with_extension("new");
+        let temporary = path.with_extension("new");
         let made = || {
-            let mut writing = Writing::begin(self.disk.create(&beside)?)?;
+            let mut writing = SnapshotWriter::begin(self.disk.create(&temporary)?)?;
             write(&mut writing)?;
-            writing.end()?;
-            put_in_place(&*self.disk, &beside, &path)
+            writing.finish()?;
+            rename_durably(&*self.disk, &temporary, &path)
         };
         made().map_err(|e| SegmentError::io(&path, e))?;
         let file = SnapshotFile::open(&path)?;
@@ -243,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn one_from_elsewhere_is_kept_as_it_is() {
+    fn a_received_snapshot_is_stored_unchanged() {
         let (here, there) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let sent = SnapshotFiles::open(&system(), there.path())
             .unwrap()
@@ -251,30 +255,30 @@ mod tests {
             .unwrap()
             .snapshot;
         let files = SnapshotFiles::open(&system(), here.path()).unwrap();
-        let kept = files.keep(&meta(5), &sent).unwrap().snapshot;
-        assert!(sent.is_sound().unwrap() && kept.is_sound().unwrap());
+        let kept = files.store_received(&meta(5), &sent).unwrap().snapshot;
+        assert!(sent.has_valid_checksum().unwrap() && kept.has_valid_checksum().unwrap());
         assert_eq!(kept.read().unwrap(), (meta(5), state(50)));
         let bytes = |file: &SnapshotFile| file.read_at(0, usize::MAX).unwrap();
         assert_eq!(bytes(&kept), bytes(&sent));
     }
 
     #[test]
-    fn a_snapshot_that_is_gone_is_missed() {
+    fn a_missing_snapshot_is_reported() {
         let dir = tempfile::tempdir().unwrap();
         let files = SnapshotFiles::open(&system(), dir.path()).unwrap();
         files.check_covers(0).unwrap();
         files.store(&meta(5), &state(50)).unwrap();
         files.check_covers(5).unwrap();
-        let told = files.check_covers(6).unwrap_err().to_string();
-        assert!(told.starts_with(&dir.path().display().to_string()), "{told}");
+        let message = files.check_covers(6).unwrap_err().to_string();
+        assert!(message.starts_with(&dir.path().display().to_string()), "{message}");
         assert!(
-            told.contains("a snapshot of the entries up to 6") && told.contains("cluster remove"),
-            "{told}"
+            message.contains("a snapshot of the entries up to 6") && message.contains("cluster remove"),
+            "{message}"
         );
     }
 
     #[test]
-    fn a_damaged_snapshot_is_refused_by_name() {
+    fn the_error_for_a_corrupt_snapshot_names_the_file() {
         let dir = tempfile::tempdir().unwrap();
         let files = SnapshotFiles::open(&system(), dir.path()).unwrap();
         files.store(&meta(5), &state(50)).unwrap();
@@ -283,7 +287,7 @@ mod tests {
         *bytes.last_mut().unwrap() ^= 1;
         std::fs::write(&path, bytes).unwrap();
         let found = files.newest().unwrap().unwrap();
-        assert!(!found.snapshot.is_sound().unwrap());
+        assert!(!found.snapshot.has_valid_checksum().unwrap());
         assert!(found.snapshot.read().unwrap_err().to_string().contains("00005.snap"));
     }
 }

@@ -19,7 +19,7 @@ use openraft::vote::RaftLeaderId;
 use openraft::{BasicNode, Membership};
 use sha2::{Digest, Sha256};
 use tandem_encoding::Record;
-use tandem_encoding::{Rules, encode};
+use tandem_encoding::{ApplyVersion, encode};
 use tandem_state::archive::Stream;
 use tandem_state::{
     Batch, ClusterId, ClusterTime, Command, FileHash, Incarnation, NodeId, Origin, Principal, Proposal, State,
@@ -33,11 +33,11 @@ use crate::node::Node;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{LogId, SnapshotMeta, StoredMembership};
 use crate::rpc::handshake::Key;
-use crate::storage::archive::record::{STREAMS, Stored};
+use crate::storage::archive::record::{STREAMS, StoredRecord};
 use crate::storage::archive::store::ArchiveStore;
 use crate::storage::files::Files;
 use crate::version::{is_newer, is_newer_snapshot, newest, read_stored};
-use encryption::{OpenError, Opener, Sealer};
+use encryption::{DecryptError, Decryptor, Encryptor};
 
 /// The header of a backup.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -58,7 +58,7 @@ pub struct BackupHead {
 
 /// The parts of a backup, in file order. Each part is one frame.
 #[derive(Record)]
-enum Part {
+enum BackupPart {
     #[n(1)]
     Head(#[n(1)] BackupHead),
     /// Cluster keys, oldest first.
@@ -100,7 +100,7 @@ pub enum RestoreError {
     Directory(#[from] InitError),
     /// Decryption failed: the file is not a backup, is modified or truncated, or the passphrase is wrong.
     #[error("{0}")]
-    Sealed(String),
+    Decryption(String),
     /// Reading or writing failed.
     #[error(transparent)]
     Io(#[from] io::Error),
@@ -137,29 +137,29 @@ impl Node {
             time: state.time,
             records: STREAMS.map(count).to_vec(),
         };
-        let mut sealer = Sealer::new(to, passphrase)?;
-        put(&mut sealer, &Part::Head(head.clone()))?;
-        put(&mut sealer, &Part::Keys(self.secrets.held().keys))?;
-        let checksum = put_state(&mut sealer, &state)?;
+        let mut encryptor = Encryptor::new(to, passphrase)?;
+        put(&mut encryptor, &BackupPart::Head(head.clone()))?;
+        put(&mut encryptor, &BackupPart::Keys(self.secrets.current().keys))?;
+        let checksum = put_state(&mut encryptor, &state)?;
         for stream in STREAMS {
-            self.put_records(&mut sealer, stream, count(stream))?;
+            self.put_records(&mut encryptor, stream, count(stream))?;
         }
         for hash in state.files().collect::<BTreeSet<FileHash>>() {
-            self.put_file(&mut sealer, hash)?;
+            self.put_file(&mut encryptor, hash)?;
         }
-        put(&mut sealer, &Part::End(checksum))?;
-        sealer.finish()?;
+        put(&mut encryptor, &BackupPart::End(checksum))?;
+        encryptor.finish()?;
         Ok(head)
     }
 
     fn put_file(&self, to: &mut impl Write, hash: FileHash) -> Result<(), BackupError> {
         let mut offset = 0;
         loop {
-            let Some((length, piece)) = self.files.part(hash, offset, PART_BYTES)? else {
+            let Some((length, chunk)) = self.files.part(hash, offset, PART_BYTES)? else {
                 return Err(BackupError::File(hash));
             };
-            offset += piece.len() as u64;
-            put(to, &Part::File(hash, piece, offset >= length))?;
+            offset += chunk.len() as u64;
+            put(to, &BackupPart::File(hash, chunk, offset >= length))?;
             if offset >= length {
                 return Ok(());
             }
@@ -177,7 +177,7 @@ impl Node {
             let wanted = usize::try_from(count - seq).unwrap_or(usize::MAX);
             let records: Vec<Vec<u8>> = found.into_iter().take(wanted).map(|stored| stored.0).collect();
             seq += records.len() as u64;
-            put(to, &Part::Records(stream, records))?;
+            put(to, &BackupPart::Records(stream, records))?;
         }
         Ok(())
     }
@@ -185,7 +185,7 @@ impl Node {
 
 /// Streams the state in chunks, so that its encoding is never fully in memory. Returns its SHA-256.
 fn put_state(to: &mut impl Write, state: &State) -> io::Result<[u8; 32]> {
-    let mut pieces = Pieces { to, hash: Sha256::new() };
+    let mut pieces = StateWriter { to, hash: Sha256::new() };
     let mut buffered = BufWriter::with_capacity(PART_BYTES, &mut pieces);
     state.write_snapshot(&mut buffered)?;
     buffered.flush()?;
@@ -194,17 +194,17 @@ fn put_state(to: &mut impl Write, state: &State) -> io::Result<[u8; 32]> {
 }
 
 /// Turns each write into a [`BackupPart::State`].
-struct Pieces<'a, W> {
+struct StateWriter<'a, W> {
     to: &'a mut W,
     hash: Sha256,
 }
 
-impl<W: Write> Write for Pieces<'_, W> {
+impl<W: Write> Write for StateWriter<'_, W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let piece = bytes.get(..PART_BYTES).unwrap_or(bytes);
-        put(self.to, &Part::State(piece.to_vec()))?;
-        self.hash.update(piece);
-        Ok(piece.len())
+        let chunk = bytes.get(..PART_BYTES).unwrap_or(bytes);
+        put(self.to, &BackupPart::State(chunk.to_vec()))?;
+        self.hash.update(chunk);
+        Ok(chunk.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -212,7 +212,7 @@ impl<W: Write> Write for Pieces<'_, W> {
     }
 }
 
-fn put(to: &mut impl Write, part: &Part) -> io::Result<()> {
+fn put(to: &mut impl Write, part: &BackupPart) -> io::Result<()> {
     let bytes = encode(part);
     let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
     to.write_all(&length.to_le_bytes())?;
@@ -222,12 +222,12 @@ fn put(to: &mut impl Write, part: &Part) -> io::Result<()> {
 /// Restores a backup into `data` as the first node of a new cluster, offline. Active calls are ended, phones must
 /// register again, and API tokens stay valid.
 pub async fn restore(data: &Path, from: impl Read, passphrase: &str) -> Result<Restored, RestoreError> {
-    let opener = Opener::new(from, passphrase).map_err(sealed)?;
-    let mut parts = Parts { opener, waiting: Vec::new(), migration: None };
-    let Part::Head(head) = parts.first()? else { return Err(damaged("it has no header")) };
-    let Part::Keys(keys) = parts.next()? else { return Err(damaged("it has no keys")) };
+    let decryptor = Decryptor::new(from, passphrase).map_err(decryption_error)?;
+    let mut parts = PartReader { decryptor, buffer: Vec::new(), migration: None };
+    let BackupPart::Head(head) = parts.first()? else { return Err(damaged("it has no header")) };
+    let BackupPart::Keys(keys) = parts.next()? else { return Err(damaged("it has no keys")) };
     let _lock = crate::membership::setup::claim(data)?;
-    match fill(data, &mut parts, keys, &head).await {
+    match restore_into(data, &mut parts, keys, &head).await {
         // The identity is written last, so that a partly restored directory holds no node.
         Ok(identity) => {
             let node = crate::membership::setup::finish(data, &identity)?;
@@ -240,16 +240,16 @@ pub async fn restore(data: &Path, from: impl Read, passphrase: &str) -> Result<R
     }
 }
 
-async fn fill(
+async fn restore_into(
     data: &Path,
-    parts: &mut Parts<impl Read>,
+    parts: &mut PartReader<impl Read>,
     keys: Vec<Key>,
     head: &BackupHead,
 ) -> Result<Identity, RestoreError> {
     if keys.is_empty() {
         return Err(damaged("it has no keys"));
     }
-    let identity = crate::membership::setup::secrets_of_first(data, keys)?;
+    let identity = crate::membership::setup::create_first_node_secrets(data, keys)?;
     let (disk, health) = (crate::storage::disk::system(), Arc::default());
     let segment_bytes = Timing::default().segment_bytes;
     let archive = ArchiveStore::open(&disk, &health, &data.join("archive"), segment_bytes);
@@ -258,9 +258,9 @@ async fn fill(
     let (mut encoded, mut file) = (Vec::new(), Vec::new());
     let checksum = loop {
         match parts.next()? {
-            Part::State(piece) => encoded.extend(piece),
-            Part::Records(stream, records) => {
-                let records = records.into_iter().map(Stored).collect();
+            BackupPart::State(chunk) => encoded.extend(chunk),
+            BackupPart::Records(stream, records) => {
+                let records = records.into_iter().map(StoredRecord).collect();
                 // The state precedes the records, and tells whether a later release wrote them.
                 archive.append_fetched(stream, records).map_err(|e| match decode_state(&encoded) {
                     Err(newer @ RestoreError::Newer(_)) if parts.migration.is_none() => newer,
@@ -269,14 +269,14 @@ async fn fill(
                 // Sync, so that at most one part is buffered in memory.
                 archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
             }
-            Part::File(hash, piece, is_whole) => {
-                file.extend(piece);
-                if is_whole && files.write(&std::mem::take(&mut file))? != hash {
+            BackupPart::File(hash, chunk, is_complete) => {
+                file.extend(chunk);
+                if is_complete && files.write(&std::mem::take(&mut file))? != hash {
                     return Err(damaged("a file does not match its hash"));
                 }
             }
-            Part::End(checksum) => break checksum,
-            Part::Head(_) | Part::Keys(_) => return Err(damaged("a part is out of order")),
+            BackupPart::End(checksum) => break checksum,
+            BackupPart::Head(_) | BackupPart::Keys(_) => return Err(damaged("a part is out of order")),
         }
     };
     if !parts.is_at_end()? {
@@ -289,26 +289,28 @@ async fn fill(
         encoded = migration.state(&encoded).map_err(|e| damaged(&e))?;
     }
     let mut state = decode_state(&encoded)?;
-    let is_whole =
+    let is_complete =
         |stream: &Stream| state.streams.get(stream).copied().unwrap_or_default() == archive.head(*stream);
-    if state.position != head.position || !STREAMS.iter().all(is_whole) {
+    if state.position != head.position || !STREAMS.iter().all(is_complete) {
         return Err(damaged("the state and the archive are at different positions"));
     }
     store_names(data, &state, &archive)?;
     let position = head.position + 1;
-    let applied = state.apply_unchecked(position, &without_nodes(&state, identity.node));
+    let applied = state.apply_unchecked(position, &remove_all_nodes(&state, identity.node));
     archive.append(&applied.archive).map_err(|e| damaged(&e))?;
     archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
     archive.sync_handle().close().await;
     let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots")).map_err(|e| damaged(&e))?;
-    snapshots.store(&alone(identity.node, position), &state).map_err(|e| damaged(&e))?;
+    snapshots.store(&single_node_meta(identity.node, position), &state).map_err(|e| damaged(&e))?;
     Ok(identity)
 }
 
 fn decode_state(snapshot: &[u8]) -> Result<State, RestoreError> {
-    State::decode_snapshot(snapshot, Rules(newest())).map_err(|error| match is_newer_snapshot(&error) {
-        true => RestoreError::Newer(error.to_string()),
-        false => damaged(&error),
+    State::decode_snapshot(snapshot, ApplyVersion(newest())).map_err(|error| {
+        match is_newer_snapshot(&error) {
+            true => RestoreError::Newer(error.to_string()),
+            false => damaged(&error),
+        }
     })
 }
 
@@ -320,7 +322,7 @@ fn store_names(data: &Path, state: &State, archive: &ArchiveStore) -> io::Result
 }
 
 /// A batch that removes every node of the old cluster, which ends their calls and deletes their bindings.
-fn without_nodes(state: &State, me: NodeId) -> Batch {
+fn remove_all_nodes(state: &State, me: NodeId) -> Batch {
     let remove = |(seq, node): (u64, &NodeId)| Proposal {
         // Incarnation 0 precedes this node's first start.
         origin: Origin { node: me, incarnation: Incarnation(0), seq, low_water: 0 },
@@ -332,7 +334,7 @@ fn without_nodes(state: &State, me: NodeId) -> Batch {
 }
 
 /// Snapshot metadata with this node as the only member.
-fn alone(node: NodeId, position: u64) -> SnapshotMeta {
+fn single_node_meta(node: NodeId, position: u64) -> SnapshotMeta {
     let log_id = LogId::new(RaftLeaderId::new(1, node.0), position);
     let members = Membership::new_with_defaults(vec![[node.0].into()], []);
     let _: &Membership<u64, BasicNode> = &members;
@@ -340,27 +342,27 @@ fn alone(node: NodeId, position: u64) -> SnapshotMeta {
 }
 
 /// Reads the parts of a backup.
-struct Parts<R> {
-    opener: Opener<R>,
-    waiting: Vec<u8>,
+struct PartReader<R> {
+    decryptor: Decryptor<R>,
+    buffer: Vec<u8>,
     /// Set if the backup is of format 0.
     migration: Option<format0::Migration>,
 }
 
-impl<R: Read> Parts<R> {
+impl<R: Read> PartReader<R> {
     /// The first part, which determines the format.
-    fn first(&mut self) -> Result<Part, RestoreError> {
+    fn first(&mut self) -> Result<BackupPart, RestoreError> {
         let frame = self.frame()?;
         self.migration = format0::is_first_frame(&frame).then(Default::default);
         self.decode(&frame)
     }
 
-    fn next(&mut self) -> Result<Part, RestoreError> {
+    fn next(&mut self) -> Result<BackupPart, RestoreError> {
         let frame = self.frame()?;
         self.decode(&frame)
     }
 
-    fn decode(&mut self, frame: &[u8]) -> Result<Part, RestoreError> {
+    fn decode(&mut self, frame: &[u8]) -> Result<BackupPart, RestoreError> {
         match &mut self.migration {
             Some(migration) => migration.part(frame).map_err(|e| damaged(&e)),
             None => read_stored(frame).map_err(|error| match is_newer(&error) {
@@ -378,20 +380,20 @@ impl<R: Read> Parts<R> {
     }
 
     fn is_at_end(&mut self) -> Result<bool, RestoreError> {
-        Ok(self.waiting.is_empty()
-            && self.opener.next().map_err(sealed)?.is_none()
-            && self.opener.is_at_end()?)
+        Ok(self.buffer.is_empty()
+            && self.decryptor.next().map_err(decryption_error)?.is_none()
+            && self.decryptor.is_at_end()?)
     }
 
     fn take(&mut self, count: usize) -> Result<Vec<u8>, RestoreError> {
-        while self.waiting.len() < count {
-            match self.opener.next().map_err(sealed)? {
-                Some(piece) => self.waiting.extend(piece),
+        while self.buffer.len() < count {
+            match self.decryptor.next().map_err(decryption_error)? {
+                Some(chunk) => self.buffer.extend(chunk),
                 None => return Err(damaged("it is truncated")),
             }
         }
-        let rest = self.waiting.split_off(count);
-        Ok(std::mem::replace(&mut self.waiting, rest))
+        let rest = self.buffer.split_off(count);
+        Ok(std::mem::replace(&mut self.buffer, rest))
     }
 }
 
@@ -403,9 +405,9 @@ fn damaged(why: &(impl Display + ?Sized)) -> RestoreError {
     RestoreError::Damaged(why.to_string())
 }
 
-fn sealed(error: OpenError) -> RestoreError {
+fn decryption_error(error: DecryptError) -> RestoreError {
     match error {
-        OpenError::Newer => RestoreError::Newer(error.to_string()),
-        _ => RestoreError::Sealed(error.to_string()),
+        DecryptError::Newer => RestoreError::Newer(error.to_string()),
+        _ => RestoreError::Decryption(error.to_string()),
     }
 }

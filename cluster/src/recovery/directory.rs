@@ -6,7 +6,7 @@ use crate::cluster::StartError;
 use crate::membership::identity;
 use crate::raft::log_io::LogRecord;
 use crate::recovery::relocate;
-use crate::storage::archive::record::Stored;
+use crate::storage::archive::record::StoredRecord;
 use crate::storage::segment::first_record;
 use crate::version::{is_newer, read_stored};
 
@@ -30,7 +30,7 @@ pub(super) fn why_no_node(data: &Path) -> StartError {
 /// field with the number 0, which no record has.
 fn has_format0_events(data: &Path) -> bool {
     first_record(&data.join("archive/events"))
-        .is_some_and(|first| Stored(first).record().starts_with(&[1, 0]))
+        .is_some_and(|first| StoredRecord(first).record().starts_with(&[1, 0]))
 }
 
 /// A log record of format 0 starts with a variant index from 0 to 5. The record's checksum rules out corruption.

@@ -19,7 +19,7 @@ use tokio::net::TcpStream;
 
 use crate::cluster::StartError;
 use crate::config::Timing;
-use crate::membership::identity::{DirectoryLock, Fork, Identity, Lost};
+use crate::membership::identity::{DirectoryLock, Fork, Identity, LostVoter};
 use crate::raft::log::Log;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{Entry, LogId, Vote};
@@ -28,7 +28,7 @@ use crate::storage::segment::SegmentError;
 
 /// A summary of a stopped node's data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Remains {
+pub struct SurvivorInfo {
     /// Its cluster.
     pub cluster_id: ClusterId,
     /// The cluster's generation, as known to this node.
@@ -36,7 +36,7 @@ pub struct Remains {
     /// The node's name.
     pub name: String,
     /// The other voters, sorted by name.
-    pub others: Vec<Other>,
+    pub others: Vec<OtherVoter>,
     /// The last position in its Raft log. Later entries are lost with the other voters.
     pub last_log: u64,
     /// Cluster time at that position.
@@ -45,7 +45,7 @@ pub struct Remains {
 
 /// Another voter.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Other {
+pub struct OtherVoter {
     /// Its name, or its id if the state has none.
     pub name: String,
     /// Its cluster address.
@@ -54,7 +54,7 @@ pub struct Other {
 
 /// The result of [`force_quorum`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Forced {
+pub struct ForcedQuorum {
     /// The cluster's new generation.
     pub generation: u64,
     /// The new fork id.
@@ -63,13 +63,13 @@ pub struct Forced {
 
 /// Why a quorum was not forced. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
-pub enum RescueError {
+pub enum ForceQuorumError {
     /// The directory can't be used.
     #[error(transparent)]
     Directory(#[from] StartError),
     /// The node is not a voter, so it may lack acknowledged entries.
     #[error("{0} is not a voter: a quorum can be forced only on a voter")]
-    NoVoter(String),
+    NotAVoter(String),
     /// A name given as lost is not that of another voter.
     #[error("no voter is named {name}; the others are {}", others.join(", "))]
     NoSuchVoter {
@@ -95,44 +95,44 @@ pub enum RescueError {
 const ALIVE_WAIT: Duration = Duration::from_secs(2);
 
 /// Inspects a stopped node's data directory.
-pub async fn examine(data: &Path) -> Result<Remains, RescueError> {
-    let rescue = Rescue::open(data).await?;
-    let remains = rescue.remains();
-    rescue.log.close().await;
-    Ok(remains)
+pub async fn examine(data: &Path) -> Result<SurvivorInfo, ForceQuorumError> {
+    let survivor = OfflineNode::open(data).await?;
+    let info = survivor.info();
+    survivor.log.close().await;
+    Ok(info)
 }
 
 /// Makes a stopped node the only voter of its cluster, in the next generation. `lost` must name every other voter, and
 /// none of them may be reachable.
-pub async fn force_quorum(data: &Path, lost: &[String]) -> Result<Forced, RescueError> {
+pub async fn force_quorum(data: &Path, lost: &[String]) -> Result<ForcedQuorum, ForceQuorumError> {
     if crate::security::secrets::was_removed(data) {
         return Err(StartError::Removed(data.display().to_string()).into());
     }
     super::directory::check(data)?;
     Identity::load(data).map_err(StartError::from)?;
-    let mut rescue = Rescue::open(data).await?;
-    let forced = match rescue.check(lost).await {
-        Ok(()) => rescue.rewrite(data).await.map_err(RescueError::from),
+    let mut survivor = OfflineNode::open(data).await?;
+    let forced = match survivor.check(lost).await {
+        Ok(()) => survivor.rewrite(data).await.map_err(ForceQuorumError::from),
         Err(refused) => Err(refused),
     };
-    rescue.log.close().await;
+    survivor.log.close().await;
     forced
 }
 
 /// A stopped node's data directory, or a copy of it, opened offline.
-pub(crate) struct Rescue {
+pub(crate) struct OfflineNode {
     pub(crate) identity: Identity,
     state: State,
     membership: Membership<u64, BasicNode>,
     last: LogId,
     /// The archive records produced by replaying its Raft log.
-    pub(crate) made: Vec<Archived>,
+    pub(crate) replayed: Vec<Archived>,
     pub(crate) log: Log,
     _lock: DirectoryLock,
 }
 
-impl Rescue {
-    pub(crate) async fn open(data: &Path) -> Result<Rescue, StartError> {
+impl OfflineNode {
+    pub(crate) async fn open(data: &Path) -> Result<OfflineNode, StartError> {
         super::directory::check(data)?;
         let lock = DirectoryLock::take(data)?.ok_or_else(|| StartError::InUse(data.display().to_string()))?;
         let (identity, _) = Identity::read(data)?;
@@ -147,7 +147,7 @@ impl Rescue {
             applied = found.meta.last_log_id;
             membership = found.meta.last_membership.membership().clone();
         }
-        let mut made = Vec::new();
+        let mut replayed = Vec::new();
         let next = applied.map_or(0, |id: LogId| id.index + 1);
         for entry in log.try_get_log_entries(next..).await.map_err(|e| damaged(&e))? {
             match entry.payload {
@@ -155,7 +155,7 @@ impl Rescue {
                 EntryPayload::Normal(batch) => {
                     let batch =
                         batch.batch().map_err(|e| SegmentError::unreadable(&data.join("raft"), 0, &e))?;
-                    made.extend(state.apply_unchecked(entry.log_id.index, batch).archive);
+                    replayed.extend(state.apply_unchecked(entry.log_id.index, batch).archive);
                     if state.apply_version > crate::version::newest() {
                         let what = format!("state machine version {} is active", state.apply_version);
                         return Err(SegmentError::newer(data, what).into());
@@ -168,7 +168,7 @@ impl Rescue {
         let last = applied.ok_or_else(|| {
             StartError::Damaged("the Raft log is empty: there is no state to recover".into())
         })?;
-        Ok(Rescue { identity, state, membership, last, made, log, _lock: lock })
+        Ok(OfflineNode { identity, state, membership, last, replayed, log, _lock: lock })
     }
 
     fn name_of(&self, id: NodeId) -> String {
@@ -176,30 +176,34 @@ impl Rescue {
     }
 
     /// All voters except this node. They are declared lost when the quorum is forced.
-    fn lost(&self) -> Vec<Lost> {
+    fn lost(&self) -> Vec<LostVoter> {
         let ids = self.membership.voter_ids().map(NodeId).filter(|id| *id != self.identity.node);
         let address =
             |id: NodeId| self.state.nodes.records.get(&id).map(|record| record.cluster_address.clone());
-        ids.map(|node| Lost { node, name: self.name_of(node), address: address(node).unwrap_or_default() })
-            .collect()
+        ids.map(|node| LostVoter {
+            node,
+            name: self.name_of(node),
+            address: address(node).unwrap_or_default(),
+        })
+        .collect()
     }
 
     /// [`OfflineNode::lost`], plus the voters declared lost earlier that have not returned.
-    fn all_lost(&self) -> Vec<Lost> {
-        let is_back = |old: &Lost| self.membership.get_node(&old.node.0).is_some();
+    fn all_lost(&self) -> Vec<LostVoter> {
+        let is_back = |old: &LostVoter| self.membership.get_node(&old.node.0).is_some();
         let earlier = self.identity.lost.iter().filter(|old| !is_back(old)).cloned();
         self.lost().into_iter().chain(earlier).collect()
     }
 
-    fn others(&self) -> Vec<Other> {
-        let named = |lost: Lost| Other { name: lost.name, address: lost.address };
-        let mut others: Vec<Other> = self.lost().into_iter().map(named).collect();
+    fn others(&self) -> Vec<OtherVoter> {
+        let named = |lost: LostVoter| OtherVoter { name: lost.name, address: lost.address };
+        let mut others: Vec<OtherVoter> = self.lost().into_iter().map(named).collect();
         others.sort_by(|a, b| a.name.cmp(&b.name));
         others
     }
 
-    fn remains(&self) -> Remains {
-        Remains {
+    fn info(&self) -> SurvivorInfo {
+        SurvivorInfo {
             cluster_id: self.identity.cluster,
             generation: self.identity.generation,
             name: self.name_of(self.identity.node),
@@ -209,23 +213,23 @@ impl Rescue {
         }
     }
 
-    async fn check(&self, lost: &[String]) -> Result<(), RescueError> {
+    async fn check(&self, lost: &[String]) -> Result<(), ForceQuorumError> {
         let me = self.identity.node;
         if !self.membership.voter_ids().any(|id| id == me.0) {
-            return Err(RescueError::NoVoter(self.name_of(me)));
+            return Err(ForceQuorumError::NotAVoter(self.name_of(me)));
         }
         let others = self.others();
         if let Some(name) = lost.iter().find(|name| !others.iter().any(|other| other.name == **name)) {
             let others = others.into_iter().map(|other| other.name).collect();
-            return Err(RescueError::NoSuchVoter { name: name.clone(), others });
+            return Err(ForceQuorumError::NoSuchVoter { name: name.clone(), others });
         }
         if let Some(other) = others.iter().find(|other| !lost.contains(&other.name)) {
-            return Err(RescueError::NotNamed(other.name.clone()));
+            return Err(ForceQuorumError::NotNamed(other.name.clone()));
         }
-        for Other { name, address } in others {
+        for OtherVoter { name, address } in others {
             let answered = tokio::time::timeout(ALIVE_WAIT, TcpStream::connect(&address)).await;
             if matches!(answered, Ok(Ok(_))) {
-                return Err(RescueError::Alive { name, address });
+                return Err(ForceQuorumError::Alive { name, address });
             }
         }
         Ok(())
@@ -233,10 +237,10 @@ impl Rescue {
 
     /// Writes the generation first. If the command is interrupted, the node still has no quorum, and the command can be
     /// repeated.
-    async fn rewrite(&mut self, data: &Path) -> Result<Forced, StartError> {
+    async fn rewrite(&mut self, data: &Path) -> Result<ForcedQuorum, StartError> {
         let identity = Identity {
             generation: self.identity.generation + 1,
-            fork: drawn(data)?,
+            fork: generate_fork(data)?,
             members: Vec::new(),
             lost: self.all_lost(),
             ..self.identity.clone()
@@ -248,18 +252,18 @@ impl Rescue {
         let term = vote.map_or(0, |vote| vote.leader_id.term).max(self.last.leader_id.term) + 1;
         self.log.save_vote(&Vote::new(term, me)).await.map_err(|e| raft(&e))?;
         let address = self.membership.get_node(&me).cloned().unwrap_or_default();
-        let alone = Membership::new(vec![BTreeSet::from([me])], BTreeMap::from([(me, address)]));
+        let single_voter = Membership::new(vec![BTreeSet::from([me])], BTreeMap::from([(me, address)]));
         let entry = Entry {
             log_id: LogId::new(RaftLeaderId::new(term, me), self.last.index + 1),
-            payload: EntryPayload::Membership(alone.map_err(|e| raft(&e))?),
+            payload: EntryPayload::Membership(single_voter.map_err(|e| raft(&e))?),
         };
         self.log.blocking_append([entry]).await.map_err(|e| raft(&e))?;
-        Ok(Forced { generation: identity.generation, fork: identity.fork.to_string() })
+        Ok(ForcedQuorum { generation: identity.generation, fork: identity.fork.to_string() })
     }
 }
 
 /// Never 0, which means that no quorum was forced.
-fn drawn(data: &Path) -> Result<Fork, StartError> {
+fn generate_fork(data: &Path) -> Result<Fork, StartError> {
     let io = |source| StartError::Io { path: data.display().to_string(), source };
     Ok(Fork(random_number().map_err(io)?.max(1)))
 }

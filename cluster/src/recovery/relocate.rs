@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 use crate::cluster::StartError;
 use crate::membership::identity::{self, DirectoryLock, Identity, LOCK};
-use crate::membership::setup::{InitError, claim, is_of_nobody, undo};
+use crate::membership::setup::{InitError, claim, is_ignorable, undo};
 use crate::recovery::directory;
 use crate::rpc::handshake::random_number;
 use crate::storage::segment::{replace_file, sync_directory};
@@ -131,7 +131,7 @@ fn stage(from: &Path, to: &Path, identity: &Identity) -> Result<String, MoveErro
         like.and_then(|like| finish_copy(&File::open(&copy)?, &like)).map_err(copy_error(&copy))?;
     }
     let is_data =
-        |name: &std::ffi::OsStr| !is_of_nobody(name) && name != identity::FILE && name != INCOMPLETE;
+        |name: &std::ffi::OsStr| !is_ignorable(name) && name != identity::FILE && name != INCOMPLETE;
     copy_directory(from, to, &is_data)?;
     sync(&to.join("..")).map_err(copy_error(to))?;
     Ok(number)

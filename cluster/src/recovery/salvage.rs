@@ -5,13 +5,13 @@
 use std::path::Path;
 
 use tandem_encoding::encode;
-use tandem_state::archive::{ArchiveRecord, Fact, Stream};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
 use tandem_state::{Cdr, ClusterId};
 
 use crate::cluster::StartError;
 use crate::config::Timing;
 use crate::membership::identity::{from_hex, to_hex};
-use crate::recovery::force_quorum::Rescue;
+use crate::recovery::force_quorum::OfflineNode;
 use crate::storage::archive::store::ArchiveStore;
 use crate::version::read_stored;
 
@@ -27,13 +27,13 @@ pub struct Salvaged {
 }
 
 /// Bytes read at once.
-const PIECE_BYTES: usize = 4 * 1024 * 1024;
+const CHUNK_BYTES: usize = 4 * 1024 * 1024;
 
 /// Reads the CDRs in a stopped node's data directory. The directory is opened as the node would open it: this locks it,
 /// truncates torn tails, writes durable marks and updates the index. It must therefore be writable, and may be a copy.
 /// No acknowledged record is removed.
 pub async fn salvage(data: &Path) -> Result<Salvaged, StartError> {
-    let rescue = Rescue::open(data).await?;
+    let node = OfflineNode::open(data).await?;
     let damaged = |e: &dyn std::fmt::Display| StartError::Damaged(e.to_string());
     let (disk, health) = (crate::storage::disk::system(), std::sync::Arc::default());
     let bytes = Timing::default().segment_bytes;
@@ -44,7 +44,7 @@ pub async fn salvage(data: &Path) -> Result<Salvaged, StartError> {
     let mut seq = 0;
     while seq < count {
         let found =
-            archive.reader().shared.stored_from(Stream::Cdrs, seq, PIECE_BYTES).map_err(|e| damaged(&e))?;
+            archive.reader().shared.stored_from(Stream::Cdrs, seq, CHUNK_BYTES).map_err(|e| damaged(&e))?;
         if found.is_empty() {
             return Err(StartError::Damaged(format!("CDR {seq} of {count} is missing")));
         }
@@ -53,12 +53,12 @@ pub async fn salvage(data: &Path) -> Result<Salvaged, StartError> {
             cdrs.extend(cdr_of(stored.decode().map_err(|e| damaged(&e))?));
         }
     }
-    let later = rescue.made.iter().map(|archived| &archived.record);
+    let later = node.replayed.iter().map(|archived| &archived.record);
     let later = later.filter(|record| record.stream == Stream::Cdrs && record.seq >= count);
     cdrs.extend(later.cloned().filter_map(cdr_of));
     archive.sync_handle().close().await;
-    rescue.log.close().await;
-    Ok(Salvaged { cluster_id: rescue.identity.cluster, generation: rescue.identity.generation, cdrs })
+    node.log.close().await;
+    Ok(Salvaged { cluster_id: node.identity.cluster, generation: node.identity.generation, cdrs })
 }
 
 /// Encodes a CDR as text, for import into another cluster.
@@ -67,13 +67,13 @@ pub fn cdr_to_text(cdr: &Cdr) -> String {
 }
 
 /// Decodes the output of [`cdr_to_text`]. `None` if the text is invalid.
-pub fn cdr_of_text(text: &str) -> Option<Cdr> {
+pub fn cdr_from_text(text: &str) -> Option<Cdr> {
     read_stored(&from_hex(text)?).ok()
 }
 
 fn cdr_of(record: ArchiveRecord) -> Option<Cdr> {
-    match record.fact {
-        Fact::Cdr(cdr) => Some(*cdr),
-        Fact::Event(_) | Fact::Audit(_) | Fact::Entry(_) => None,
+    match record.payload {
+        ArchivePayload::Cdr(cdr) => Some(*cdr),
+        ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Entry(_) => None,
     }
 }

@@ -14,7 +14,7 @@ use tandem_state::{Demotion, NodeRecord, State};
 
 use crate::leadership::clock::{wall_ms, wall_s};
 use crate::membership::identity::Fork;
-use crate::node::{Measured, Node};
+use crate::node::{Node, PeerProbe};
 use crate::version;
 
 /// The severity of a finding.
@@ -90,20 +90,20 @@ const FILES_GOOD: u64 = 65_536;
 
 impl Node {
     /// See `Cluster::doctor`.
-    pub(crate) async fn checkup(&self) -> Vec<Finding> {
+    pub(crate) async fn doctor(&self) -> Vec<Finding> {
         let view = self.shared.view.load_full();
         let peers: Vec<NodeRecord> =
             view.nodes.records.values().filter(|record| record.id != self.id()).cloned().collect();
-        let asked = peers.iter().map(|peer| async move { (peer, self.measure(peer.id).await) });
-        let answers = futures_util::future::join_all(asked).await;
+        let probes = peers.iter().map(|peer| async move { (peer, self.probe(peer.id).await) });
+        let answers = futures_util::future::join_all(probes).await;
         let status = self.status().await;
         let mut found = vec![quorum(status.quorum, status.leader.as_deref(), status.survives.any_one_node)];
-        found.extend(answers.iter().map(|(peer, answer)| reach(peer, answer.as_ref())));
-        found.push(clock(&clocks(&answers)));
+        found.extend(answers.iter().map(|(peer, answer)| reachability(peer, answer.as_ref())));
+        found.push(clock(&clock_offsets(&answers)));
         found.push(cluster_time(self.shared.now().0, wall_ms()));
         found.push(versions(&self.record.version, &answers, view.apply_version));
         found.push(self.lease_finding());
-        found.push(self.books.finding());
+        found.push(self.reconciliation.finding());
         found.push(carriers(&view));
         found.extend(self.warnings.all());
         found.extend(self.shared.refused().map(|why| {
@@ -111,7 +111,7 @@ impl Node {
             Finding::bad("membership", Level::Failure, format!("the cluster refuses this node: {why}"), todo)
         }));
         found.extend(forks(self.identity.generation, self.identity.fork, &self.other_forks()));
-        found.push(certificate(self.secrets.held().certificate.until_s, wall_s()));
+        found.push(certificate(self.secrets.current().certificate.until_s, wall_s()));
         for record in peers.iter().chain([&self.record]) {
             found.push(resolves(&record.name, &record.cluster_address).await);
         }
@@ -138,9 +138,9 @@ impl Node {
     }
 }
 
-fn quorum(stands: bool, leader: Option<&str>, any_one: bool) -> Finding {
-    match (stands, leader) {
-        (true, Some(leader)) if any_one => {
+fn quorum(has_quorum: bool, leader: Option<&str>, survives_any_one: bool) -> Finding {
+    match (has_quorum, leader) {
+        (true, Some(leader)) if survives_any_one => {
             Finding::ok("quorum", format!("{leader} is leader; any one node may fail"))
         }
         (true, Some(leader)) => Finding::bad(
@@ -173,12 +173,12 @@ fn forks(generation: u64, own: Fork, others: &[(String, Fork)]) -> Option<Findin
     ))
 }
 
-fn reach(peer: &NodeRecord, answer: Option<&Measured>) -> Finding {
+fn reachability(peer: &NodeRecord, answer: Option<&PeerProbe>) -> Finding {
     let check = format!("port to {}", peer.name);
     match answer {
         Some(answer) => Finding::ok(
             &check,
-            format!("{} answers in {:.1} ms", peer.cluster_address, answer.took.as_secs_f64() * 1e3),
+            format!("{} answers in {:.1} ms", peer.cluster_address, answer.rtt.as_secs_f64() * 1e3),
         ),
         None => Finding::bad(
             &check,
@@ -190,7 +190,7 @@ fn reach(peer: &NodeRecord, answer: Option<&Measured>) -> Finding {
 }
 
 /// How far each peer's clock is ahead of this node's.
-fn clocks(answers: &[(&NodeRecord, Option<Measured>)]) -> Vec<(String, i64)> {
+fn clock_offsets(answers: &[(&NodeRecord, Option<PeerProbe>)]) -> Vec<(String, i64)> {
     answers.iter().filter_map(|(peer, answer)| Some((peer.name.clone(), answer.as_ref()?.ahead_ms))).collect()
 }
 
@@ -220,19 +220,19 @@ fn cluster_time(cluster_ms: u64, wall_ms: u64) -> Finding {
     }
 }
 
-fn versions(own: &str, answers: &[(&NodeRecord, Option<Measured>)], in_force: u16) -> Finding {
+fn versions(own: &str, answers: &[(&NodeRecord, Option<PeerProbe>)], in_force: u16) -> Finding {
     let others =
         answers.iter().filter_map(|(peer, answer)| Some((&peer.name, &answer.as_ref()?.pong.version)));
-    let odd: Vec<String> = others
+    let mismatched: Vec<String> = others
         .filter(|(_, version)| *version != own)
         .map(|(name, version)| format!("{name} runs {version}"))
         .collect();
-    if odd.is_empty() && in_force == version::newest() {
+    if mismatched.is_empty() && in_force == version::newest() {
         return Finding::ok("versions", format!("all run {own}, state machine version {in_force} is active"));
     }
-    let what = match odd.is_empty() {
+    let what = match mismatched.is_empty() {
         true => format!("state machine version {in_force} is active, this release has {}", version::newest()),
-        false => format!("this node runs {own}, {}", odd.join(", ")),
+        false => format!("this node runs {own}, {}", mismatched.join(", ")),
     };
     Finding::bad(
         "versions",
@@ -244,8 +244,8 @@ fn versions(own: &str, answers: &[(&NodeRecord, Option<Measured>)], in_force: u1
 
 /// Lists the trunks that were automatically demoted for poor quality.
 fn carriers(view: &State) -> Finding {
-    let told = |(trunk, demotion): (&str, Demotion)| format!("{trunk} {}", demotion.why.words());
-    let all: Vec<String> = view.demoted().map(told).collect();
+    let describe = |(trunk, demotion): (&str, Demotion)| format!("{trunk} {}", demotion.why.as_text());
+    let all: Vec<String> = view.demoted().map(describe).collect();
     if all.is_empty() {
         return Finding::ok("carriers", "no trunk is demoted");
     }
@@ -265,8 +265,8 @@ fn certificate(until_s: u64, now_s: u64) -> Finding {
     }
 }
 
-async fn resolves(whose: &str, address: &str) -> Finding {
-    let check = format!("name of {whose}");
+async fn resolves(owner: &str, address: &str) -> Finding {
+    let check = format!("name of {owner}");
     match tokio::time::timeout(Duration::from_secs(3), tokio::net::lookup_host(address)).await {
         Ok(Ok(mut found)) => match found.next() {
             Some(_) => Finding::ok(&check, address),
@@ -294,8 +294,8 @@ fn advertised(own: &NodeRecord, peers: &[NodeRecord]) -> Finding {
     let is_local = |address: &str| {
         address.starts_with("127.") || address.starts_with("localhost") || address.starts_with("[::1]")
     };
-    let all_here = peers.iter().all(|peer| is_local(&peer.cluster_address));
-    if is_local(&own.sip_advertise) && !all_here {
+    let all_local = peers.iter().all(|peer| is_local(&peer.cluster_address));
+    if is_local(&own.sip_advertise) && !all_local {
         return Finding::bad(
             "sip.advertise",
             Level::Failure,
@@ -314,10 +314,10 @@ fn measure_flush(data: &Path) -> io::Result<Vec<Duration>> {
     // Unlink at once: the file needs no name. A concurrent check may already have removed it.
     let _ = std::fs::remove_file(&path);
     let took = (0..TIMES).map(|_| {
-        let begun = Instant::now();
+        let started = Instant::now();
         file.write_all(&[0; 4096])?;
         file.sync_data()?;
-        Ok(begun.elapsed())
+        Ok(started.elapsed())
     });
     took.collect()
 }
@@ -344,7 +344,7 @@ fn flush(took: &io::Result<Vec<Duration>>) -> Finding {
 
 fn space(data: &Path) -> Finding {
     match rustix::fs::statvfs(data) {
-        Ok(disk) => judged_space(
+        Ok(disk) => evaluate_space(
             disk.f_bavail.saturating_mul(disk.f_frsize),
             disk.f_blocks.saturating_mul(disk.f_frsize),
         ),
@@ -357,7 +357,7 @@ fn space(data: &Path) -> Finding {
     }
 }
 
-fn judged_space(free: u64, total: u64) -> Finding {
+fn evaluate_space(free: u64, total: u64) -> Finding {
     let what = format!("{:.1} of {:.1} GB free", free as f64 / 1e9, total as f64 / 1e9);
     let todo =
         "free up space or enlarge the data directory's disk: a node that cannot write acknowledges nothing";
@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_is_judged_by_the_peer_that_it_differs_from_most() {
+    fn the_clock_check_uses_the_largest_skew() {
         let peers = |ms| [("n2".to_owned(), 0), ("n3".to_owned(), ms)];
         assert_eq!(
             levels([-400, 1_000, -3_000].map(|ms| clock(&peers(ms)))),
@@ -415,19 +415,19 @@ mod tests {
     }
 
     #[test]
-    fn little_room_is_a_warning_and_next_to_none_a_failure() {
+    fn low_disk_space_is_a_warning_and_almost_none_a_failure() {
         let gb = 1_000_000_000;
         assert_eq!(
             levels(
                 [(50 * gb, 100 * gb), (24 * gb, 271 * gb), (5 * gb, 100 * gb), (gb / 10, gb)]
-                    .map(|(free, total)| judged_space(free, total))
+                    .map(|(free, total)| evaluate_space(free, total))
             ),
             [Level::Ok, Level::Ok, Level::Warning, Level::Failure]
         );
     }
 
     #[test]
-    fn a_certificate_that_did_not_renew_is_told_of_in_time() {
+    fn an_unrenewed_certificate_is_reported_before_it_expires() {
         let day = 86_400;
         assert_eq!(
             levels([89, 24, 2].map(|days| certificate(1_000 + days * day, 1_000))),
@@ -437,7 +437,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quorum_that_can_lose_nobody_is_a_warning() {
+    fn a_quorum_that_cannot_lose_a_node_is_a_warning() {
         assert_eq!(
             levels([
                 quorum(true, Some("n1"), true),
@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_address_needs_no_server_and_a_name_without_one_is_a_failure() {
+    async fn an_ip_address_needs_no_dns_and_an_unresolvable_name_is_a_failure() {
         assert_eq!(resolves("n2", "127.0.0.2:7400").await.level, Level::Ok);
         assert_eq!(resolves("n2", "no port").await.level, Level::Failure);
     }

@@ -7,64 +7,64 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use tandem_state::archive::{Fact, Stream};
+use tandem_state::archive::{ArchivePayload, Stream};
 use tandem_state::billing::money::Money;
 use tandem_state::{EntryKind, State, TenantId};
 use tokio::time::Instant;
 
 use crate::node::Node;
 use crate::reports::doctor::{Finding, Level};
-use crate::storage::archive::record::Stored;
+use crate::storage::archive::record::StoredRecord;
 use crate::storage::archive::{Archive, ArchiveError};
 use crate::storage::segment::Cursor;
 
 /// The pause after a reconciliation has caught up.
-const PAUSE: Duration = Duration::from_secs(5);
+const INTERVAL: Duration = Duration::from_secs(5);
 /// While catching up, sleep this many times as long as each step took, so that years of archive do not slow calls.
-const REST: u32 = 9;
+const IDLE_FACTOR: u32 = 9;
 /// The approximate delay until an applied record is readable.
-const WAIT: Duration = Duration::from_millis(100);
+const READ_DELAY: Duration = Duration::from_millis(100);
 /// The limit on mismatched accounts that a finding lists.
-const NAMED_MAX: usize = 5;
+const LISTED_MAX: usize = 5;
 
 /// The mismatched accounts of the last reconciliation. `None` until the first one completes.
 #[derive(Debug, Default)]
-pub(crate) struct Verdict(Mutex<Option<Vec<String>>>);
+pub(crate) struct ReconciliationResult(Mutex<Option<Vec<String>>>);
 
 /// Reconciles new records until the node stops.
-pub(crate) async fn tend(node: Arc<Node>) {
-    let mut books = Books::default();
+pub(crate) async fn reconcile_continuously(node: Arc<Node>) {
+    let mut reconciler = Reconciler::default();
     loop {
-        let (archive, view, begun) = (node.archive.clone(), node.shared.view.load_full(), Instant::now());
+        let (archive, view, started) = (node.archive.clone(), node.shared.view.load_full(), Instant::now());
         let read = tokio::task::spawn_blocking(move || {
-            let found = books.read_some(&archive, &view);
-            (books, found)
+            let found = reconciler.step(&archive, &view);
+            (reconciler, found)
         });
         let Ok((kept, found)) = read.await else { return };
-        books = kept;
+        reconciler = kept;
         let pause = match found {
-            Ok(None) => (begun.elapsed() * REST).max(WAIT),
-            Ok(Some(wrong)) => {
-                node.books.say(wrong);
-                PAUSE
+            Ok(None) => (started.elapsed() * IDLE_FACTOR).max(READ_DELAY),
+            Ok(Some(mismatches)) => {
+                node.reconciliation.publish(mismatches);
+                INTERVAL
             }
             Err(error) => {
                 tracing::warn!(%error, "ledger reconciliation failed; retrying");
-                PAUSE
+                INTERVAL
             }
         };
         tokio::time::sleep(pause).await;
     }
 }
 
-impl Verdict {
-    fn say(&self, wrong: Vec<String>) {
-        metrics::gauge!("tandem_books_wrong").set(u32::try_from(wrong.len()).unwrap_or(u32::MAX));
+impl ReconciliationResult {
+    fn publish(&self, mismatches: Vec<String>) {
+        metrics::gauge!("tandem_books_wrong").set(u32::try_from(mismatches.len()).unwrap_or(u32::MAX));
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if !wrong.is_empty() && known.as_ref() != Some(&wrong) {
-            tracing::error!(accounts = wrong.join("; "), "balances, ledger and CDRs do not match");
+        if !mismatches.is_empty() && known.as_ref() != Some(&mismatches) {
+            tracing::error!(accounts = mismatches.join("; "), "balances, ledger and CDRs do not match");
         }
-        *known = Some(wrong);
+        *known = Some(mismatches);
     }
 
     /// For `doctor`.
@@ -73,12 +73,12 @@ impl Verdict {
         match known.as_deref() {
             None => Finding::ok("books", "reconciliation is in progress"),
             Some([]) => Finding::ok("books", "balances, ledger and CDRs agree"),
-            Some(wrong) => {
-                let named = wrong.iter().take(NAMED_MAX).cloned().collect::<Vec<_>>().join("; ");
+            Some(mismatches) => {
+                let named = mismatches.iter().take(LISTED_MAX).cloned().collect::<Vec<_>>().join("; ");
                 Finding::bad(
                     "books",
                     Level::Failure,
-                    format!("{} accounts do not reconcile: {named}", wrong.len()),
+                    format!("{} accounts do not reconcile: {named}", mismatches.len()),
                     "keep all data directories, and compare `tandem cluster hash`: deploy/runbooks/books-differ.md",
                 )
             }
@@ -88,17 +88,17 @@ impl Verdict {
 
 /// Per-tenant totals of the archive records read so far.
 #[derive(Debug)]
-struct Books {
-    columns: [Column; 2],
+struct Reconciler {
+    tallies: [StreamTally; 2],
     sums: BTreeMap<TenantId, Sums>,
 }
 
 #[derive(Debug)]
-struct Column {
+struct StreamTally {
     stream: Stream,
     cursor: Cursor,
     /// Records read but not summed yet, because they may be newer than the state being compared.
-    read: VecDeque<(u64, TenantId, Sums)>,
+    pending: VecDeque<(u64, TenantId, Sums)>,
 }
 
 /// The totals of an account's records.
@@ -110,47 +110,47 @@ struct Sums {
     calls: i128,
 }
 
-impl Default for Books {
-    fn default() -> Books {
-        let column = |stream| Column { stream, cursor: Cursor::at(0), read: VecDeque::new() };
-        Books { columns: [column(Stream::Ledger), column(Stream::Cdrs)], sums: BTreeMap::new() }
+impl Default for Reconciler {
+    fn default() -> Reconciler {
+        let tally = |stream| StreamTally { stream, cursor: Cursor::at(0), pending: VecDeque::new() };
+        Reconciler { tallies: [tally(Stream::Ledger), tally(Stream::Cdrs)], sums: BTreeMap::new() }
     }
 }
 
 impl Archive {
     /// Reconciles this node's archive from the first record up to `state`. Returns the mismatched accounts.
-    pub fn audited(&self, state: &State) -> Result<Vec<String>, ArchiveError> {
-        let mut books = Books::default();
+    pub fn reconcile(&self, state: &State) -> Result<Vec<String>, ArchiveError> {
+        let mut reconciler = Reconciler::default();
         loop {
-            if let Some(wrong) = books.read_some(self, state)? {
-                return Ok(wrong);
+            if let Some(mismatches) = reconciler.step(self, state)? {
+                return Ok(mismatches);
             }
         }
     }
 }
 
-impl Books {
+impl Reconciler {
     /// Reads one chunk. Returns the mismatched accounts once all records up to `state` are read.
-    fn read_some(&mut self, archive: &Archive, state: &State) -> Result<Option<Vec<String>>, ArchiveError> {
+    fn step(&mut self, archive: &Archive, state: &State) -> Result<Option<Vec<String>>, ArchiveError> {
         let mut is_done = true;
-        for column in &mut self.columns {
-            let end = state.streams.get(&column.stream).map_or(0, |head| head.count);
-            if column.cursor.number() < end {
-                column.pass(archive)?;
+        for tally in &mut self.tallies {
+            let end = state.streams.get(&tally.stream).map_or(0, |head| head.count);
+            if tally.cursor.number() < end {
+                tally.read_chunk(archive)?;
             }
-            is_done &= column.cursor.number() >= end;
-            while column.read.front().is_some_and(|(number, ..)| *number < end)
-                && let Some((_, tenant, sums)) = column.read.pop_front()
+            is_done &= tally.cursor.number() >= end;
+            while tally.pending.front().is_some_and(|(number, ..)| *number < end)
+                && let Some((_, tenant, sums)) = tally.pending.pop_front()
             {
                 let sum = self.sums.entry(tenant).or_default();
                 (sum.entries, sum.calls) = (sum.entries + sums.entries, sum.calls + sums.calls);
             }
         }
-        Ok(is_done.then(|| self.wrong(state)))
+        Ok(is_done.then(|| self.mismatches(state)))
     }
 
-    fn wrong(&self, state: &State) -> Vec<String> {
-        let judge = |(tenant, account): (&TenantId, &tandem_state::Account)| {
+    fn mismatches(&self, state: &State) -> Vec<String> {
+        let check_account = |(tenant, account): (&TenantId, &tandem_state::Account)| {
             let sums = self.sums.get(tenant).copied().unwrap_or_default();
             let balance = i128::from(account.balance.0);
             let name = state.tenant(*tenant).map_or_else(|| format!("#{tenant}"), |own| own.name.clone());
@@ -159,35 +159,36 @@ impl Books {
                 format!("{name} (ledger {off:+}, CDRs {:+} millionths)", sums.calls)
             })
         };
-        state.billing.accounts.iter().filter_map(judge).collect()
+        state.billing.accounts.iter().filter_map(check_account).collect()
     }
 }
 
-impl Column {
-    fn pass(&mut self, archive: &Archive) -> Result<(), ArchiveError> {
-        for record in archive.shared.reader(self.stream)?.pass(&mut self.cursor)? {
-            let (tenant, sums) = match Stored(record.payload).decode()?.fact {
-                Fact::Cdr(cdr) => {
+impl StreamTally {
+    fn read_chunk(&mut self, archive: &Archive) -> Result<(), ArchiveError> {
+        for record in archive.shared.reader(self.stream)?.scan(&mut self.cursor)? {
+            let (tenant, sums) = match StoredRecord(record.payload).decode()?.payload {
+                ArchivePayload::Cdr(cdr) => {
                     let sums = |cost: Option<Money>| Sums {
                         entries: 0,
                         calls: cost.map_or(0, |cost| i128::from(cost.0)),
                     };
-                    let above = cdr.charge.iter().flat_map(|charge| charge.levels());
-                    let above = above.map(|level| (record.number, level.by, sums(level.cost)));
-                    self.read.extend(above.filter(|(_, _, sums)| *sums != Sums::default()));
+                    let reseller_charges = cdr.charge.iter().flat_map(|charge| charge.reseller_charges());
+                    let reseller_charges =
+                        reseller_charges.map(|level| (record.number, level.reseller, sums(level.cost)));
+                    self.pending.extend(reseller_charges.filter(|(_, _, sums)| *sums != Sums::default()));
                     (cdr.tenant, sums(cdr.cost))
                 }
-                Fact::Entry(entry) => {
+                ArchivePayload::Entry(entry) => {
                     let amount = i128::from(entry.entry.amount.0);
                     // A call entry with a reason is a charge beyond the cost in its CDR.
                     let is_of_cdr = entry.entry.kind == EntryKind::Call && entry.entry.reason.is_empty();
                     let calls = if is_of_cdr { amount } else { 0 };
                     (entry.tenant, Sums { entries: amount, calls })
                 }
-                Fact::Event(_) | Fact::Audit(_) => continue,
+                ArchivePayload::Event(_) | ArchivePayload::Audit(_) => continue,
             };
             if sums != Sums::default() {
-                self.read.push_back((record.number, tenant, sums));
+                self.pending.push_back((record.number, tenant, sums));
             }
         }
         Ok(())
@@ -213,9 +214,15 @@ mod tests {
             reason: "cash".into(),
         };
         let (author, at, balance) = (Principal::Node(NodeId(1)), ClusterTime(seq), Money(0));
-        let fact =
-            Fact::Entry(Box::new(LedgerEntry { tenant: ACME, number: seq + 1, at, entry, balance, author }));
-        ArchiveRecord { stream: Stream::Ledger, seq, position: seq + 1, fact }
+        let payload = ArchivePayload::Entry(Box::new(LedgerEntry {
+            tenant: ACME,
+            number: seq + 1,
+            at,
+            entry,
+            balance,
+            author,
+        }));
+        ArchiveRecord { stream: Stream::Ledger, seq, position: seq + 1, payload }
     }
 
     fn state(count: u64, balance: i64) -> State {
@@ -225,27 +232,27 @@ mod tests {
         state
     }
 
-    fn audit(books: &mut Books, archive: &Archive, state: &State) -> Vec<String> {
-        (0..100).find_map(|_| books.read_some(archive, state).unwrap()).unwrap()
+    fn run_to_end(reconciler: &mut Reconciler, archive: &Archive, state: &State) -> Vec<String> {
+        (0..100).find_map(|_| reconciler.step(archive, state).unwrap()).unwrap()
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn a_balance_that_is_one_unit_off_its_ledger_is_named() {
+    async fn a_balance_that_is_one_unit_off_its_ledger_is_reported() {
         let dir = tempfile::tempdir().unwrap();
         let mut store = ArchiveStore::open(&system(), &Arc::default(), dir.path(), 64 * 1024).unwrap();
         for seq in 0..3 {
             store.append(&[entry(seq, 100).into()]).unwrap();
         }
-        let (archive, mut books) = (store.reader(), Books::default());
+        let (archive, mut reconciler) = (store.reader(), Reconciler::default());
         archive.shared.wait_indexed();
         // The third entry is newer than this state.
-        assert_eq!(audit(&mut books, &archive, &state(2, 200)), [""; 0]);
-        assert_eq!(audit(&mut books, &archive, &state(3, 300)), [""; 0]);
-        let wrong = audit(&mut books, &archive, &state(3, 299));
-        assert_eq!(wrong, ["#1 (ledger +1, CDRs +0 millionths)"]);
-        let verdict = Verdict::default();
-        verdict.say(wrong);
-        assert_eq!(verdict.finding().level, Level::Failure);
+        assert_eq!(run_to_end(&mut reconciler, &archive, &state(2, 200)), [""; 0]);
+        assert_eq!(run_to_end(&mut reconciler, &archive, &state(3, 300)), [""; 0]);
+        let mismatches = run_to_end(&mut reconciler, &archive, &state(3, 299));
+        assert_eq!(mismatches, ["#1 (ledger +1, CDRs +0 millionths)"]);
+        let result = ReconciliationResult::default();
+        result.publish(mismatches);
+        assert_eq!(result.finding().level, Level::Failure);
         store.sync_handle().close().await;
     }
 }

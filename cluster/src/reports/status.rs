@@ -182,7 +182,7 @@ pub enum StorageState {
 
 impl StorageState {
     /// The name used in output, logs and metric labels.
-    pub fn word(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             StorageState::Unknown => "unknown",
             StorageState::Ok => "ok",

@@ -26,31 +26,34 @@ impl Node {
         if !ids.contains(&self.id()) {
             ids.push(self.id());
         }
-        let asks = ids.into_iter().map(|id| async move {
-            let asked = Instant::now();
+        let requests = ids.into_iter().map(|id| async move {
+            let sent_at = Instant::now();
             let pong = self.ping(id).await;
-            let rtt_ms = if id == self.id() { 0.0 } else { asked.elapsed().as_secs_f64() * 1000.0 };
+            let rtt_ms = if id == self.id() { 0.0 } else { sent_at.elapsed().as_secs_f64() * 1000.0 };
             (id, pong, (rtt_ms * 100.0).round() / 100.0)
         });
-        let answers = futures_util::future::join_all(asks).await;
-        let unheard = unheard_leader(&answers, &voters, self.id());
-        let leader = leader_of(&answers, &voters).or(unheard);
-        let last = answers.iter().filter_map(|(_, pong, _)| Some(pong.as_ref()?.last_log)).max().unwrap_or(0);
-        let led = Led { by: leader, last };
+        let answers = futures_util::future::join_all(requests).await;
+        let unreachable = unreachable_leader(&answers, &voters, self.id());
+        let leader = leader_of(&answers, &voters).or(unreachable);
+        let last_log =
+            answers.iter().filter_map(|(_, pong, _)| Some(pong.as_ref()?.last_log)).max().unwrap_or(0);
+        let leadership = Leadership { leader, last_log };
         let quorum = answers.iter().any(|(id, pong, _)| {
-            let said = pong.as_ref().is_some_and(|pong| pong.has_quorum.unwrap_or(true));
-            Some(*id) == leader && said
-        }) || (leader.is_some() && leader == unheard);
+            let claims_quorum = pong.as_ref().is_some_and(|pong| pong.has_quorum.unwrap_or(true));
+            Some(*id) == leader && claims_quorum
+        }) || (leader.is_some() && leader == unreachable);
         let keep_up: BTreeSet<NodeId> = answers
             .iter()
             .filter(|(id, pong, _)| {
-                pong.as_ref().is_some_and(|pong| led.keeps_up(pong, self.lease_ms(*id, Some(pong))))
+                pong.as_ref().is_some_and(|pong| leadership.keeps_up(pong, self.lease_ms(*id, Some(pong))))
             })
             .map(|(id, ..)| *id)
             .collect();
         let mut nodes: Vec<NodeStatus> = answers
             .into_iter()
-            .map(|(id, pong, rtt_ms)| self.node_status(&view, id, voters.contains(&id), (pong, rtt_ms), led))
+            .map(|(id, pong, rtt_ms)| {
+                self.node_status(&view, id, voters.contains(&id), (pong, rtt_ms), leadership)
+            })
             .collect();
         nodes.sort_by(|a, b| (&a.name, a.id).cmp(&(&b.name, b.id)));
         let site = |id: &NodeId| view.nodes.records.get(id).map_or("", |record| &record.site);
@@ -79,7 +82,7 @@ impl Node {
         id: NodeId,
         votes: bool,
         (pong, rtt_ms): (Option<Pong>, f64),
-        led: Led,
+        leadership: Leadership,
     ) -> NodeStatus {
         let record = if id == self.id() { Some(&self.record) } else { view.nodes.records.get(&id) };
         let lease_ms = self.lease_ms(id, pong.as_ref());
@@ -97,25 +100,25 @@ impl Node {
             site: record.map_or_else(String::new, |record| record.site.clone()),
             role: record.map_or(Role::Full, |record| record.role),
             state,
-            raft: pong.as_ref().map_or(RaftRole::Unreachable, |pong| led.role(id, pong)),
+            raft: pong.as_ref().map_or(RaftRole::Unreachable, |pong| leadership.role(id, pong)),
             term: pong.as_ref().map_or(0, |pong| pong.term),
             last_log: pong.as_ref().map_or(0, |pong| pong.last_log),
             applied: pong.as_ref().map_or(0, |pong| pong.applied),
             epoch: view.nodes.records.get(&id).map_or(1, |record| record.epoch.0),
             lease_ms,
             calls: view.calls.active.values().filter(|call| call.owner == id).count() as u64,
-            registrations: u64::from(view.held_by(id)),
+            registrations: u64::from(view.bindings_at(id)),
             joining: pong
                 .as_ref()
                 .filter(|_| state == MemberState::Joining)
-                .map(|pong| pong.joining(led.last)),
+                .map(|pong| pong.joining(leadership.last_log)),
             refused: pong.as_ref().and_then(|pong| pong.refused.clone()),
             drain_reason: view
                 .nodes
                 .records
                 .get(&id)
                 .map_or_else(String::new, |record| record.drain_reason.clone()),
-            addresses: held_by(view, id, pong.as_ref(), lease_ms),
+            addresses: addresses_held_by(view, id, pong.as_ref(), lease_ms),
             index_rebuild_percent: pong.as_ref().and_then(|pong| pong.index_percent),
             storage: pong.as_ref().map_or(StorageState::Unknown, |pong| pong.storage),
             storage_error: pong.as_ref().and_then(|pong| pong.storage_error.clone()),
@@ -131,8 +134,8 @@ impl Node {
     /// The remaining time of a node's lease: as that node reports it, or else this node's estimate. On a node that lags
     /// behind the Raft log, the estimates for all other nodes run out.
     fn lease_ms(&self, id: NodeId, pong: Option<&Pong>) -> u64 {
-        let told = pong.and_then(|pong| pong.lease_ms);
-        told.or_else(|| self.shared.leases.remaining_ms(id)).unwrap_or(0)
+        let reported = pong.and_then(|pong| pong.lease_ms);
+        reported.or_else(|| self.shared.leases.remaining_ms(id)).unwrap_or(0)
     }
 
     pub(crate) fn name_of(&self, view: &State, id: NodeId) -> String {
@@ -150,8 +153,8 @@ impl Node {
         let view = self.shared.view.load_full();
         let mut ids = self.others();
         ids.push(self.id());
-        let asks = ids.into_iter().map(|id| async move { (id, self.hash_of(id, position).await) });
-        let answers = futures_util::future::join_all(asks).await;
+        let requests = ids.into_iter().map(|id| async move { (id, self.hash_of(id, position).await) });
+        let answers = futures_util::future::join_all(requests).await;
         let first = answers.iter().find_map(|(_, hash)| hash.as_ref().ok().copied());
         let equal = answers.iter().all(|(_, hash)| hash.is_ok() && hash.as_ref().ok().copied() == first);
         let mut nodes: Vec<NodeHash> = answers
@@ -180,49 +183,49 @@ impl Node {
 
 /// The node that claims leadership and that a majority of voters follows in its term.
 fn leader_of(answers: &[(NodeId, Option<Pong>, f64)], voters: &[NodeId]) -> Option<NodeId> {
-    let voices = || answers.iter().filter_map(|(id, pong, _)| pong.as_ref().map(|pong| (*id, pong)));
-    let claims = voices().filter(|(id, pong)| pong.raft == RaftRole::Leader && pong.leader == Some(*id));
+    let pongs = || answers.iter().filter_map(|(id, pong, _)| pong.as_ref().map(|pong| (*id, pong)));
+    let claims = pongs().filter(|(id, pong)| pong.raft == RaftRole::Leader && pong.leader == Some(*id));
     let (leader, claim) = claims.max_by_key(|(_, pong)| pong.term)?;
-    let named = voices()
+    let followers = pongs()
         .filter(|(id, pong)| voters.contains(id) && pong.leader == Some(leader) && pong.term == claim.term)
         .count();
-    (named > voters.len() / 2).then_some(leader)
+    (followers > voters.len() / 2).then_some(leader)
 }
 
 /// The leader that another voter follows, if this node cannot reach that leader. The voter's lease shows that a quorum
 /// exists, because only a quorum grants leases.
-fn unheard_leader(
+fn unreachable_leader(
     answers: &[(NodeId, Option<Pong>, f64)],
     voters: &[NodeId],
     here: NodeId,
 ) -> Option<NodeId> {
     let others = answers.iter().filter(|(id, ..)| *id != here && voters.contains(id));
-    let served = others.filter_map(|(_, pong, _)| pong.as_ref().filter(|pong| pong.lease_ms > Some(0)));
-    let leader = served.max_by_key(|pong| pong.term)?.leader?;
-    let is_heard = answers.iter().any(|(id, pong, _)| *id == leader && pong.is_some());
-    (!is_heard).then_some(leader)
+    let leased = others.filter_map(|(_, pong, _)| pong.as_ref().filter(|pong| pong.lease_ms > Some(0)));
+    let leader = leased.max_by_key(|pong| pong.term)?.leader?;
+    let is_reachable = answers.iter().any(|(id, pong, _)| *id == leader && pong.is_some());
+    (!is_reachable).then_some(leader)
 }
 
 /// The leader that a majority confirms, and the highest log position on any node.
 #[derive(Debug, Clone, Copy)]
-struct Led {
-    by: Option<NodeId>,
-    last: u64,
+struct Leadership {
+    leader: Option<NodeId>,
+    last_log: u64,
 }
 
-impl Led {
+impl Leadership {
     /// Whether a reachable node counts towards a majority: it follows the leader, its disk accepts writes, and its
     /// lease shows that it applies the Raft log.
     fn keeps_up(self, pong: &Pong, lease_ms: u64) -> bool {
-        let is_led = self.by.is_some() && pong.leader == self.by;
+        let follows_leader = self.leader.is_some() && pong.leader == self.leader;
         let writes = !matches!(pong.storage, StorageState::Full | StorageState::Failing);
-        is_led && writes && lease_ms > 0
+        follows_leader && writes && lease_ms > 0
     }
 
     /// A node's Raft role. A leader that no majority follows is reported as a candidate.
     fn role(self, id: NodeId, pong: &Pong) -> RaftRole {
         match pong.raft {
-            RaftRole::Leader if self.by != Some(id) => RaftRole::Candidate,
+            RaftRole::Leader if self.leader != Some(id) => RaftRole::Candidate,
             role => role,
         }
     }
@@ -237,10 +240,10 @@ fn survives<'a>(voters: impl Iterator<Item = (&'a str, bool)>) -> Survives {
         *up_by_site.entry(site.to_owned()).or_default() += usize::from(up);
     }
     let up: usize = up_by_site.values().sum();
-    let stands = |lost: usize| up.saturating_sub(lost) > count / 2;
+    let keeps_quorum = |lost: usize| up.saturating_sub(lost) > count / 2;
     Survives {
-        any_one_node: stands(1),
-        site: up_by_site.into_iter().map(|(site, lost)| (site, stands(lost))).collect(),
+        any_one_node: keeps_quorum(1),
+        site: up_by_site.into_iter().map(|(site, lost)| (site, keeps_quorum(lost))).collect(),
     }
 }
 
@@ -248,8 +251,8 @@ impl Survives {
     /// The failures that both survive.
     fn and(mut self, other: Survives) -> Survives {
         self.any_one_node &= other.any_one_node;
-        for (site, stands) in other.site {
-            self.site.entry(site).and_modify(|both| *both &= stands).or_insert(stands);
+        for (site, keeps_quorum) in other.site {
+            self.site.entry(site).and_modify(|both| *both &= keeps_quorum).or_insert(keeps_quorum);
         }
         self
     }
@@ -257,7 +260,7 @@ impl Survives {
 
 /// The service addresses that the state assigns to a node, except those that it reports missing. An unreachable node
 /// has them only while it holds a lease.
-fn held_by(view: &State, id: NodeId, pong: Option<&Pong>, lease_ms: u64) -> Vec<std::net::IpAddr> {
+fn addresses_held_by(view: &State, id: NodeId, pong: Option<&Pong>, lease_ms: u64) -> Vec<std::net::IpAddr> {
     let held = view
         .nodes
         .service_addresses
@@ -294,27 +297,33 @@ mod tests {
     }
 
     #[test]
-    fn a_node_keeps_up_that_has_the_leader_a_disk_and_a_lease() {
-        let led = Led { by: Some(NodeId(1)), last: 5_000 };
+    fn a_node_keeps_up_if_it_follows_the_leader_can_write_and_holds_a_lease() {
+        let leadership = Leadership { leader: Some(NodeId(1)), last_log: 5_000 };
         let follower = |applied, storage, leader| {
             let pong = pong(RaftRole::Follower, 4, leader).unwrap();
             Pong { applied, storage, ..pong }
         };
-        let well = follower(4_990, StorageState::Slow, Some(1));
-        assert!(led.keeps_up(&well, 900));
-        assert!(!led.keeps_up(&well, 0), "it answers, and applies nothing");
-        assert!(!led.keeps_up(&follower(5_000, StorageState::Full, Some(1)), 900));
+        let healthy = follower(4_990, StorageState::Slow, Some(1));
+        assert!(leadership.keeps_up(&healthy, 900));
+        assert!(!leadership.keeps_up(&healthy, 0), "it answers, and applies nothing");
+        assert!(!leadership.keeps_up(&follower(5_000, StorageState::Full, Some(1)), 900));
         for leader in [None, Some(2)] {
-            assert!(!led.keeps_up(&follower(5_000, StorageState::Ok, leader), 900));
+            assert!(!leadership.keeps_up(&follower(5_000, StorageState::Ok, leader), 900));
         }
-        assert!(!Led { by: None, ..led }.keeps_up(&follower(5_000, StorageState::Ok, None), 900));
+        assert!(
+            !Leadership { leader: None, ..leadership }
+                .keeps_up(&follower(5_000, StorageState::Ok, None), 900)
+        );
     }
 
     #[test]
-    fn who_takes_itself_for_the_leader_and_is_followed_by_no_majority_is_none() {
+    fn a_leader_without_a_majority_is_reported_as_a_candidate() {
         let leader = pong(RaftRole::Leader, 4, Some(1)).unwrap();
-        assert_eq!(Led { by: Some(NodeId(1)), last: 0 }.role(NodeId(1), &leader), RaftRole::Leader);
-        assert_eq!(Led { by: None, last: 0 }.role(NodeId(1), &leader), RaftRole::Candidate);
+        assert_eq!(
+            Leadership { leader: Some(NodeId(1)), last_log: 0 }.role(NodeId(1), &leader),
+            RaftRole::Leader
+        );
+        assert_eq!(Leadership { leader: None, last_log: 0 }.role(NodeId(1), &leader), RaftRole::Candidate);
     }
 
     #[test]
@@ -343,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn while_voters_change_both_sets_must_stand() {
+    fn joint_consensus_needs_a_majority_of_both_voter_sets() {
         let three = survives([("east", true), ("east", true), ("west", true)].into_iter());
         let two = survives([("east", true), ("east", true)].into_iter());
         let both = three.and(two);
@@ -352,28 +361,28 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_is_not_heard_here_is_known_by_who_holds_a_lease_of_its_quorum() {
+    fn an_unreachable_leader_is_inferred_from_a_follower_with_a_lease() {
         let voters = [NodeId(1), NodeId(2), NodeId(3)];
-        let served = |lease_ms| {
+        let leased = |lease_ms| {
             let follower = pong(RaftRole::Follower, 4, Some(1)).unwrap();
             Some(Pong { lease_ms: Some(lease_ms), ..follower })
         };
-        let asked_at_3 = |first, second| {
-            let answers = [(NodeId(1), first, 0.0), (NodeId(2), second, 0.0), (NodeId(3), served(900), 0.0)];
-            unheard_leader(&answers, &voters, NodeId(3))
+        let seen_from_3 = |first, second| {
+            let answers = [(NodeId(1), first, 0.0), (NodeId(2), second, 0.0), (NodeId(3), leased(900), 0.0)];
+            unreachable_leader(&answers, &voters, NodeId(3))
         };
-        assert_eq!(asked_at_3(None, served(900)), Some(NodeId(1)));
-        assert_eq!(asked_at_3(None, served(0)), None, "the follower has no lease");
-        assert_eq!(asked_at_3(None, None), None, "the local lease does not count");
+        assert_eq!(seen_from_3(None, leased(900)), Some(NodeId(1)));
+        assert_eq!(seen_from_3(None, leased(0)), None, "the follower has no lease");
+        assert_eq!(seen_from_3(None, None), None, "the local lease does not count");
         assert_eq!(
-            asked_at_3(pong(RaftRole::Follower, 5, None), served(900)),
+            seen_from_3(pong(RaftRole::Follower, 5, None), leased(900)),
             None,
             "node 1 is not the leader"
         );
     }
 
     #[test]
-    fn a_leader_is_one_that_a_majority_names() {
+    fn the_leader_is_the_node_that_a_majority_follows() {
         let voters = [NodeId(1), NodeId(2), NodeId(3)];
         let mut answers = vec![
             (NodeId(1), pong(RaftRole::Leader, 4, Some(1)), 0.0),

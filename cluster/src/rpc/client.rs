@@ -22,21 +22,21 @@ use crate::security::secrets::Secrets;
 
 /// This node's peers: their addresses and outgoing lanes.
 pub(crate) struct Peers {
-    caller: Arc<Caller>,
+    connector: Arc<Connector>,
     addresses: Arc<Addresses>,
     lanes: Mutex<HashMap<(NodeId, Lane), mpsc::Sender<Outgoing>>>,
     /// The highest cluster generation seen so far.
-    newer: Arc<watch::Sender<u64>>,
+    highest_generation: Arc<watch::Sender<u64>>,
     stop: watch::Receiver<bool>,
 }
 
 /// The identity and credentials with which this node connects to peers.
-pub(crate) struct Caller {
-    pub(crate) introduction: Client,
+pub(crate) struct Connector {
+    pub(crate) identity: Client,
     pub(crate) secrets: Arc<Secrets>,
     pub(crate) newest_seen: Arc<NewestSeen>,
     /// Set to the reason when a peer rejects this node permanently.
-    pub(crate) condemned: watch::Sender<Option<String>>,
+    pub(crate) rejection: watch::Sender<Option<String>>,
 }
 
 #[derive(Default)]
@@ -61,43 +61,43 @@ struct Outgoing {
 /// The queue limit for each peer and lane.
 const QUEUE_MAX: usize = 4096;
 /// The limit on outstanding requests per connection.
-const OPEN_MAX: usize = 16_384;
+const OUTSTANDING_MAX: usize = 16_384;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// After a failed connect, messages fail for this long without another attempt.
 const COOL_DOWN: Duration = Duration::from_millis(100);
 /// The reconnect delay right after a watch connection closed.
-const WATCH_AGAIN: Duration = Duration::from_millis(5);
+const WATCH_RETRY: Duration = Duration::from_millis(5);
 /// A connection with outstanding requests is closed after this long without any frame.
-const SILENCE: Duration = Duration::from_secs(3);
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Peers {
-    pub(crate) fn new(caller: Caller, stop: watch::Receiver<bool>) -> Peers {
+    pub(crate) fn new(connector: Connector, stop: watch::Receiver<bool>) -> Peers {
         Peers {
-            caller: Arc::new(caller),
+            connector: Arc::new(connector),
             addresses: Arc::default(),
             lanes: Mutex::default(),
-            newer: Arc::new(watch::Sender::new(0)),
+            highest_generation: Arc::new(watch::Sender::new(0)),
             stop,
         }
     }
 
     /// The identity that this node presents in handshakes.
-    pub(crate) fn introduction(&self) -> &Client {
-        &self.caller.introduction
+    pub(crate) fn identity(&self) -> &Client {
+        &self.connector.identity
     }
 
     /// Records a cluster generation that a peer reported.
-    pub(crate) fn heard_of(&self, generation: u64) {
-        hear(&self.newer, generation);
+    pub(crate) fn observe_generation(&self, generation: u64) {
+        raise_generation(&self.highest_generation, generation);
     }
 
     /// Resolves once a generation higher than this node's has been seen.
     pub(crate) async fn superseded(&self) -> u64 {
-        let mut newer = self.newer.subscribe();
-        let own = self.caller.introduction.generation;
-        let heard = newer.wait_for(|heard| *heard > own).await.map(|heard| *heard);
-        match heard {
-            Ok(heard) => heard,
+        let mut highest_generation = self.highest_generation.subscribe();
+        let own = self.connector.identity.generation;
+        let latest = highest_generation.wait_for(|latest| *latest > own).await.map(|latest| *latest);
+        match latest {
+            Ok(latest) => latest,
             Err(_) => std::future::pending().await,
         }
     }
@@ -118,7 +118,7 @@ impl Peers {
     }
 
     /// Whether any peer has this IP address. Addresses given as host names never match.
-    pub(crate) fn are_at(&self, host: IpAddr) -> bool {
+    pub(crate) fn has_address(&self, host: IpAddr) -> bool {
         let addresses = self.addresses.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut known = addresses.values().filter_map(|address| address.parse::<SocketAddr>().ok());
         known.any(|address| address.ip().to_canonical() == host.to_canonical())
@@ -132,9 +132,9 @@ impl Peers {
         payload: Bytes,
         timeout: Duration,
     ) -> Result<Bytes, PeerError> {
-        let (reply, told) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         self.send(node, Outgoing { method, payload, reply: Some(reply) })?;
-        match tokio::time::timeout(timeout, told).await {
+        match tokio::time::timeout(timeout, response).await {
             Ok(Ok(result)) => result,
             Ok(Err(_)) => Err(PeerError::Stopped),
             Err(_) => Err(PeerError::Timeout),
@@ -143,11 +143,11 @@ impl Peers {
 
     /// On the leader of `term`, records that a peer has the log on disk up to `position`.
     pub(crate) fn acknowledged(&self, node: NodeId, term: u64, position: u64) {
-        self.caller.newest_seen.acknowledged(node, term, position);
+        self.connector.newest_seen.record_ack(node, term, position);
     }
 
     /// Queues a one-way message.
-    pub(crate) fn tell(&self, node: NodeId, method: Method, payload: Bytes) -> Result<(), PeerError> {
+    pub(crate) fn send_one_way(&self, node: NodeId, method: Method, payload: Bytes) -> Result<(), PeerError> {
         self.send(node, Outgoing { method, payload, reply: None })
     }
 
@@ -163,23 +163,24 @@ impl Peers {
                 Err(_) => {}
             }
             let fresh = ended.is_some_and(|at| at.elapsed() < Duration::from_secs(1));
-            tokio::time::sleep(if fresh { WATCH_AGAIN } else { COOL_DOWN }).await;
+            tokio::time::sleep(if fresh { WATCH_RETRY } else { COOL_DOWN }).await;
         }
     }
 
     /// Attempts a handshake with the address of a node from an earlier generation. The node there learns this node's
     /// identity. Its refusal does not stop this node.
-    pub(crate) async fn knock(&self, node: NodeId, address: &str) -> Result<(), HandshakeError> {
-        let knocked = self.caller.meet(address, Lane::Watch, node);
-        let late = || HandshakeError::from(io::Error::from(io::ErrorKind::TimedOut));
-        tokio::time::timeout(CONNECT_TIMEOUT, knocked).await.unwrap_or_else(|_| Err(late())).map(drop)
+    pub(crate) async fn probe(&self, node: NodeId, address: &str) -> Result<(), HandshakeError> {
+        let attempt = self.connector.connect(address, Lane::Watch, node);
+        let timed_out = || HandshakeError::from(io::Error::from(io::ErrorKind::TimedOut));
+        tokio::time::timeout(CONNECT_TIMEOUT, attempt).await.unwrap_or_else(|_| Err(timed_out())).map(drop)
     }
 
     /// Connects to a node and waits until the connection closes.
     async fn watch(&self, node: NodeId) -> io::Result<()> {
         let address = self.addresses.get(node).ok_or(io::ErrorKind::AddrNotAvailable)?;
-        let made = tokio::time::timeout(CONNECT_TIMEOUT, self.caller.dial(&address, Lane::Watch, node)).await;
-        let mut link = made.map_err(io::Error::from)?.map_err(|error| match error {
+        let attempt =
+            tokio::time::timeout(CONNECT_TIMEOUT, self.connector.dial(&address, Lane::Watch, node)).await;
+        let mut link = attempt.map_err(io::Error::from)?.map_err(|error| match error {
             HandshakeError::Io(error) => error,
             other => io::Error::other(other),
         })?;
@@ -211,12 +212,12 @@ impl Peers {
         let task = LaneTask {
             node,
             lane,
-            caller: Arc::clone(&self.caller),
+            connector: Arc::clone(&self.connector),
             addresses: Arc::clone(&self.addresses),
-            newer: Arc::clone(&self.newer),
+            highest_generation: Arc::clone(&self.highest_generation),
             queue,
             refused: None,
-            said: String::new(),
+            last_logged: String::new(),
         };
         let mut stop = self.stop.clone();
         tokio::spawn(async move {
@@ -233,29 +234,29 @@ impl Peers {
 struct LaneTask {
     node: NodeId,
     lane: Lane,
-    caller: Arc<Caller>,
+    connector: Arc<Connector>,
     addresses: Arc<Addresses>,
-    newer: Arc<watch::Sender<u64>>,
+    highest_generation: Arc<watch::Sender<u64>>,
     queue: mpsc::Receiver<Outgoing>,
     /// The time and reason of the last failed attempt.
     refused: Option<(Instant, String)>,
     /// The last logged error, to avoid repeating it for hours.
-    said: String,
+    last_logged: String,
 }
 
-type Open = Arc<Mutex<HashMap<u64, oneshot::Sender<Result<Bytes, PeerError>>>>>;
+type Outstanding = Arc<Mutex<HashMap<u64, oneshot::Sender<Result<Bytes, PeerError>>>>>;
 
 impl LaneTask {
     async fn run(mut self) {
         while let Some(first) = self.queue.recv().await {
             match self.connect().await {
                 Ok(link) => {
-                    self.said.clear();
-                    let why = self.talk(link, first).await;
+                    self.last_logged.clear();
+                    let why = self.exchange(link, first).await;
                     tracing::debug!(node = %self.node, lane = ?self.lane, %why, "connection ended");
                 }
                 Err(why) => {
-                    if why != self.said {
+                    if why != self.last_logged {
                         // Warn for only one of the peer's lanes.
                         match self.lane {
                             Lane::Raft => {
@@ -265,7 +266,7 @@ impl LaneTask {
                                 tracing::debug!(node = %self.node, ?lane, %why, "no connection to the node")
                             }
                         }
-                        self.said.clone_from(&why);
+                        self.last_logged.clone_from(&why);
                     }
                     refuse(first, &why);
                     while let Ok(waiting) = self.queue.try_recv() {
@@ -283,13 +284,13 @@ impl LaneTask {
             return Err(why.clone());
         }
         let address = self.addresses.get(self.node).ok_or("its address is not known")?;
-        let made =
-            tokio::time::timeout(CONNECT_TIMEOUT, self.caller.dial(&address, self.lane, self.node)).await;
-        let result = match made {
+        let attempt =
+            tokio::time::timeout(CONNECT_TIMEOUT, self.connector.dial(&address, self.lane, self.node)).await;
+        let result = match attempt {
             Ok(Ok(link)) => Ok(link),
             Ok(Err(error)) => {
                 if let HandshakeError::Refused(Refused::Generation { called, .. }) = &error {
-                    hear(&self.newer, *called);
+                    raise_generation(&self.highest_generation, *called);
                 }
                 Err(format!("{address}: {error}"))
             }
@@ -300,16 +301,16 @@ impl LaneTask {
     }
 
     /// Sends and receives until the connection closes, and returns the reason.
-    async fn talk(&mut self, link: Box<dyn Link>, first: Outgoing) -> String {
+    async fn exchange(&mut self, link: Box<dyn Link>, first: Outgoing) -> String {
         let (mut reading, mut writing) = tokio::io::split(link);
-        let open: Open = Arc::default();
-        let heard = Arc::new(Mutex::new(Instant::now()));
-        let receive = receive(&mut reading, &open, &heard);
+        let open: Outstanding = Arc::default();
+        let latest = Arc::new(Mutex::new(Instant::now()));
+        let receive = receive(&mut reading, &open, &latest);
         let send = send(&mut self.queue, &mut writing, first, &open);
         let why = tokio::select! {
             ended = receive => ended,
             ended = send => ended,
-            () = silence(&open, &heard) => Err(io::ErrorKind::TimedOut.into()),
+            () = silence(&open, &latest) => Err(io::ErrorKind::TimedOut.into()),
         };
         let why = why.map_or_else(|e| e.to_string(), |()| "closed".to_owned());
         let mut open = open.lock().unwrap_or_else(PoisonError::into_inner);
@@ -320,40 +321,46 @@ impl LaneTask {
     }
 }
 
-impl Caller {
+impl Connector {
     /// Like [`Connector::connect`], and stops this node if the peer rejects it as a stale copy or as removed.
     async fn dial(&self, address: &str, lane: Lane, node: NodeId) -> Result<Box<dyn Link>, HandshakeError> {
-        let met = self.meet(address, lane, node).await;
-        if let Err(HandshakeError::Refused(why)) = &met
-            && why.ends(self.introduction.node)
+        let peer = self.connect(address, lane, node).await;
+        if let Err(HandshakeError::Refused(why)) = &peer
+            && why.is_fatal_for(self.identity.node)
         {
             if matches!(why, Refused::Removed(_))
-                && let Err(error) = self.secrets.keep_removed()
+                && let Err(error) = self.secrets.mark_removed()
             {
                 tracing::error!(%error, "cannot record on disk that this node was removed");
             }
-            self.condemned.send_replace(Some(why.to_string()));
+            self.rejection.send_replace(Some(why.to_string()));
         }
-        met
+        peer
     }
 
     /// Connects, authenticates both sides with TLS, and performs the handshake.
-    async fn meet(&self, address: &str, lane: Lane, node: NodeId) -> Result<Box<dyn Link>, HandshakeError> {
+    async fn connect(
+        &self,
+        address: &str,
+        lane: Lane,
+        node: NodeId,
+    ) -> Result<Box<dyn Link>, HandshakeError> {
         #[cfg(any(test, feature = "faults"))]
-        super::faults::passable(node).await;
+        super::faults::until_unblocked(node).await;
         let stream = net::connect(address).await?;
         #[cfg(any(test, feature = "faults"))]
-        let stream = super::faults::over(stream, super::faults::Whose::of(node));
-        let ends = self.secrets.ends();
-        let mut link = ends.connect(stream, self.introduction.cluster, node).await?;
-        let met = self.introduction.open(&mut link, lane, node).await?;
-        self.newest_seen.meet(node, met).map_err(HandshakeError::Refusing)?;
+        let stream = super::faults::wrap(stream, super::faults::LinkPeer::of(node));
+        let ends = self.secrets.tls();
+        let mut link = ends.connect(stream, self.identity.cluster, node).await?;
+        let peer = self.identity.open(&mut link, lane, node).await?;
+        self.newest_seen.check_peer(node, peer).map_err(HandshakeError::Refusing)?;
         Ok(link)
     }
 }
 
-fn hear(newer: &watch::Sender<u64>, generation: u64) {
-    newer.send_if_modified(|heard| std::mem::replace(heard, generation.max(*heard)) < generation);
+fn raise_generation(highest_generation: &watch::Sender<u64>, generation: u64) {
+    highest_generation
+        .send_if_modified(|latest| std::mem::replace(latest, generation.max(*latest)) < generation);
 }
 
 fn refuse(outgoing: Outgoing, why: &str) {
@@ -367,7 +374,7 @@ async fn send(
     queue: &mut mpsc::Receiver<Outgoing>,
     to: &mut (impl tokio::io::AsyncWrite + Unpin),
     first: Outgoing,
-    open: &Open,
+    open: &Outstanding,
 ) -> io::Result<()> {
     const BUFFER: usize = 64 * 1024;
     let mut id = 0;
@@ -389,13 +396,13 @@ async fn send(
     Ok(())
 }
 
-fn frame(outgoing: Outgoing, id: u64, open: &Open, buffer: &mut BytesMut) {
+fn frame(outgoing: Outgoing, id: u64, open: &Outstanding, buffer: &mut BytesMut) {
     let kind = if let Some(reply) = outgoing.reply {
         let mut open = open.lock().unwrap_or_else(PoisonError::into_inner);
-        if open.len() >= OPEN_MAX {
+        if open.len() >= OUTSTANDING_MAX {
             open.retain(|_, reply| !reply.is_closed());
         }
-        if open.len() >= OPEN_MAX {
+        if open.len() >= OUTSTANDING_MAX {
             let _ = reply.send(Err(PeerError::Overloaded));
             return;
         }
@@ -409,16 +416,16 @@ fn frame(outgoing: Outgoing, id: u64, open: &Open, buffer: &mut BytesMut) {
 
 async fn receive(
     from: &mut (impl tokio::io::AsyncRead + Unpin),
-    open: &Open,
-    heard: &Mutex<Instant>,
+    open: &Outstanding,
+    latest: &Mutex<Instant>,
 ) -> io::Result<()> {
     let mut buffer = BytesMut::new();
     while let Some(frame) = read(from, &mut buffer).await? {
-        *heard.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+        *latest.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
         let result = match frame.kind {
             Kind::Done => Ok(frame.payload),
             Kind::Failed => Err(failure(&frame.payload)),
-            Kind::Pulse | Kind::Request | Kind::OneWay => continue,
+            Kind::Keepalive | Kind::Request | Kind::OneWay => continue,
         };
         if let Some(reply) = open.lock().unwrap_or_else(PoisonError::into_inner).remove(&frame.id) {
             let _ = reply.send(result);
@@ -436,16 +443,16 @@ fn failure(payload: &[u8]) -> PeerError {
 }
 
 /// Resolves when requests are outstanding and no frame has arrived for [`SILENCE_TIMEOUT`].
-async fn silence(open: &Open, heard: &Mutex<Instant>) {
+async fn silence(open: &Outstanding, latest: &Mutex<Instant>) {
     let mut idle_since = Instant::now();
     loop {
         tokio::time::sleep(Duration::from_millis(250)).await;
-        let owed = !open.lock().unwrap_or_else(PoisonError::into_inner).is_empty();
-        if !owed {
+        let is_waiting = !open.lock().unwrap_or_else(PoisonError::into_inner).is_empty();
+        if !is_waiting {
             idle_since = Instant::now();
         }
-        let last = *heard.lock().unwrap_or_else(PoisonError::into_inner);
-        if owed && last.max(idle_since).elapsed() > SILENCE {
+        let last = *latest.lock().unwrap_or_else(PoisonError::into_inner);
+        if is_waiting && last.max(idle_since).elapsed() > SILENCE_TIMEOUT {
             return;
         }
     }

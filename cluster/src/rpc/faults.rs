@@ -56,38 +56,38 @@ fn fault(node: NodeId) -> LinkFault {
 }
 
 /// The poll interval of a partitioned link.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// TCP's minimum retransmission timeout.
-const RESEND: Duration = Duration::from_millis(200);
+const RETRANSMIT_TIMEOUT: Duration = Duration::from_millis(200);
 /// The limit on chunks in flight per connection.
 const WAITING_MAX: usize = 64;
 
 /// Waits until neither direction to the node is blocked, because connecting needs both.
-pub(super) async fn passable(node: NodeId) {
+pub(super) async fn until_unblocked(node: NodeId) {
     while fault(node).cut_in || fault(node).cut_out {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 /// The peer of a connection, once it is known.
 #[derive(Clone, Default)]
-pub(super) struct Whose(Arc<AtomicU64>);
+pub(super) struct LinkPeer(Arc<AtomicU64>);
 
-impl Whose {
-    pub(super) fn of(node: NodeId) -> Whose {
-        let whose = Whose::default();
-        whose.is(node);
-        whose
+impl LinkPeer {
+    pub(super) fn of(node: NodeId) -> LinkPeer {
+        let peer = LinkPeer::default();
+        peer.set(node);
+        peer
     }
 
-    pub(super) fn is(&self, node: NodeId) {
+    pub(super) fn set(&self, node: NodeId) {
         self.0.store(node.0, Ordering::Relaxed);
     }
 
     /// Sets the peer to the first node with a faulty link that matches the predicate.
-    pub(super) fn is_one_of(&self, is: impl Fn(NodeId) -> bool) {
+    pub(super) fn set_if_faulty(&self, is: impl Fn(NodeId) -> bool) {
         if let Some(node) = faults().keys().copied().find(|node| is(*node)) {
-            self.is(node);
+            self.set(node);
         }
     }
 
@@ -97,69 +97,69 @@ impl Whose {
 }
 
 /// Received bytes that are not yet delivered.
-struct Piece {
+struct Chunk {
     due: Instant,
     bytes: Vec<u8>,
 }
 
 /// Wraps a connection for fault injection. On a simulated host, the simulated network injects the faults instead.
-pub(super) fn over(stream: Box<dyn Link>, whose: Whose) -> Box<dyn Link> {
+pub(super) fn wrap(stream: Box<dyn Link>, peer: LinkPeer) -> Box<dyn Link> {
     #[cfg(feature = "faults")]
     if crate::storage::thread::is_simulated() {
         return stream;
     }
-    Box::new(Line::over(stream, whose))
+    Box::new(FaultyLink::wrap(stream, peer))
 }
 
 /// A connection with injected faults.
-struct Line {
+struct FaultyLink {
     stream: Box<dyn Link>,
-    whose: Whose,
-    waiting: VecDeque<Piece>,
+    peer: LinkPeer,
+    waiting: VecDeque<Chunk>,
     ended: bool,
-    pieces: u64,
-    again: Pin<Box<Sleep>>,
+    chunks: u64,
+    timer: Pin<Box<Sleep>>,
 }
 
-impl Line {
-    fn over(stream: Box<dyn Link>, whose: Whose) -> Line {
-        let again = Box::pin(tokio::time::sleep(Duration::ZERO));
-        Line { stream, whose, waiting: VecDeque::new(), ended: false, pieces: 0, again }
+impl FaultyLink {
+    fn wrap(stream: Box<dyn Link>, peer: LinkPeer) -> FaultyLink {
+        let timer = Box::pin(tokio::time::sleep(Duration::ZERO));
+        FaultyLink { stream, peer, waiting: VecDeque::new(), ended: false, chunks: 0, timer }
     }
 
-    fn look_again<T>(&mut self, at: Instant, context: &mut Context<'_>) -> Poll<T> {
-        self.again.as_mut().reset(at);
-        if self.again.as_mut().poll(context).is_ready() {
+    fn poll_again<T>(&mut self, at: Instant, context: &mut Context<'_>) -> Poll<T> {
+        self.timer.as_mut().reset(at);
+        if self.timer.as_mut().poll(context).is_ready() {
             context.waker().wake_by_ref();
         }
         Poll::Pending
     }
 
     /// Reads the available bytes into the delay queue.
-    fn take_in(&mut self, fault: LinkFault, context: &mut Context<'_>) -> io::Result<()> {
+    fn fill_queue(&mut self, fault: LinkFault, context: &mut Context<'_>) -> io::Result<()> {
         while !self.ended && self.waiting.len() < WAITING_MAX {
-            let mut room = [0; 16 * 1024];
-            let mut buffer = ReadBuf::new(&mut room);
+            let mut storage = [0; 16 * 1024];
+            let mut buffer = ReadBuf::new(&mut storage);
             let Poll::Ready(read) = Pin::new(&mut self.stream).poll_read(context, &mut buffer) else {
                 return Ok(());
             };
             read?;
             let bytes = buffer.filled().to_vec();
             self.ended = bytes.is_empty();
-            self.pieces += 1;
-            let before = self.waiting.back().map(|piece| piece.due);
-            let due = due(fault, bytes.len(), self.pieces, Instant::now(), before);
-            self.waiting.push_back(Piece { due, bytes });
+            self.chunks += 1;
+            let before = self.waiting.back().map(|chunk| chunk.due);
+            let due = due(fault, bytes.len(), self.chunks, Instant::now(), before);
+            self.waiting.push_back(Chunk { due, bytes });
         }
         Ok(())
     }
 
-    fn hand_on(&mut self, buffer: &mut ReadBuf<'_>) {
-        let Some(piece) = self.waiting.front_mut() else { return };
-        let rest = piece.bytes.split_off(piece.bytes.len().min(buffer.remaining()));
-        buffer.put_slice(&piece.bytes);
-        piece.bytes = rest;
-        if piece.bytes.is_empty() {
+    fn deliver(&mut self, buffer: &mut ReadBuf<'_>) {
+        let Some(chunk) = self.waiting.front_mut() else { return };
+        let rest = chunk.bytes.split_off(chunk.bytes.len().min(buffer.remaining()));
+        buffer.put_slice(&chunk.bytes);
+        chunk.bytes = rest;
+        if chunk.bytes.is_empty() {
             self.waiting.pop_front();
         }
     }
@@ -170,48 +170,48 @@ fn due(fault: LinkFault, bytes: usize, number: u64, now: Instant, before: Option
     let bits = u64::try_from(bytes).unwrap_or(u64::MAX).saturating_mul(8);
     let wire = Duration::from_millis(bits.checked_div(u64::from(fault.rate_kbit)).unwrap_or(0));
     // Deterministic, so that each run loses the same chunks.
-    let drawn = number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
-    let lost = drawn % 100 < u64::from(fault.loss_percent);
-    let resent = if lost { RESEND } else { Duration::ZERO };
+    let random = number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
+    let lost = random % 100 < u64::from(fault.loss_percent);
+    let resent = if lost { RETRANSMIT_TIMEOUT } else { Duration::ZERO };
     before.map_or(now, |before| before.max(now)).max(now + fault.delay + resent) + wire
 }
 
-impl AsyncRead for Line {
+impl AsyncRead for FaultyLink {
     fn poll_read(
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let line = self.get_mut();
-        let fault = line.whose.fault();
-        if fault == LinkFault::default() && line.waiting.is_empty() && !line.ended {
+        let link = self.get_mut();
+        let fault = link.peer.fault();
+        if fault == LinkFault::default() && link.waiting.is_empty() && !link.ended {
             // A fault set while the link is idle takes effect with the next data.
-            return Pin::new(&mut line.stream).poll_read(context, buffer);
+            return Pin::new(&mut link.stream).poll_read(context, buffer);
         }
         if fault.cut_in {
-            return line.look_again(Instant::now() + LOOK, context);
+            return link.poll_again(Instant::now() + POLL_INTERVAL, context);
         }
-        line.take_in(fault, context)?;
-        match line.waiting.front() {
-            Some(piece) if piece.due <= Instant::now() => line.hand_on(buffer),
-            Some(piece) => {
-                let at = piece.due;
-                return line.look_again(at, context);
+        link.fill_queue(fault, context)?;
+        match link.waiting.front() {
+            Some(chunk) if chunk.due <= Instant::now() => link.deliver(buffer),
+            Some(chunk) => {
+                let at = chunk.due;
+                return link.poll_again(at, context);
             }
-            None if line.ended => {}
+            None if link.ended => {}
             None => return Poll::Pending,
         }
         Poll::Ready(Ok(()))
     }
 }
 
-impl AsyncWrite for Line {
+impl AsyncWrite for FaultyLink {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        let line = self.get_mut();
-        if line.whose.fault().cut_out {
-            return line.look_again(Instant::now() + LOOK, context);
+        let link = self.get_mut();
+        if link.peer.fault().cut_out {
+            return link.poll_again(Instant::now() + POLL_INTERVAL, context);
         }
-        Pin::new(&mut line.stream).poll_write(context, bytes)
+        Pin::new(&mut link.stream).poll_write(context, bytes)
     }
 
     fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -219,12 +219,12 @@ impl AsyncWrite for Line {
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let line = self.get_mut();
-        if line.whose.fault().cut_out {
+        let link = self.get_mut();
+        if link.peer.fault().cut_out {
             // The FIN would be dropped too, and shutdown waits for no reply.
             return Poll::Ready(Ok(()));
         }
-        ready!(Pin::new(&mut line.stream).poll_shutdown(context))?;
+        ready!(Pin::new(&mut link.stream).poll_shutdown(context))?;
         Poll::Ready(Ok(()))
     }
 }
@@ -235,52 +235,55 @@ mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::{TcpListener, TcpStream};
 
-    const WHOLE: LinkFault =
+    const HEALTHY: LinkFault =
         LinkFault { cut_in: false, cut_out: false, delay: Duration::ZERO, loss_percent: 0, rate_kbit: 0 };
 
     #[test]
-    fn a_piece_comes_after_delay_loss_and_the_time_on_the_wire_and_never_before_an_earlier_one() {
+    fn chunks_arrive_in_order_after_latency_retransmission_and_transmission_time() {
         let now = Instant::now();
         let ms = Duration::from_millis;
-        assert_eq!(due(WHOLE, 1000, 1, now, None), now);
-        assert_eq!(due(LinkFault { delay: ms(50), ..WHOLE }, 1000, 1, now, None), now + ms(50));
-        assert_eq!(due(LinkFault { rate_kbit: 8, ..WHOLE }, 1000, 1, now, None), now + ms(1000));
-        assert_eq!(due(LinkFault { loss_percent: 100, ..WHOLE }, 1000, 1, now, None), now + RESEND);
-        assert_eq!(due(WHOLE, 1000, 1, now, Some(now + ms(70))), now + ms(70));
+        assert_eq!(due(HEALTHY, 1000, 1, now, None), now);
+        assert_eq!(due(LinkFault { delay: ms(50), ..HEALTHY }, 1000, 1, now, None), now + ms(50));
+        assert_eq!(due(LinkFault { rate_kbit: 8, ..HEALTHY }, 1000, 1, now, None), now + ms(1000));
+        assert_eq!(
+            due(LinkFault { loss_percent: 100, ..HEALTHY }, 1000, 1, now, None),
+            now + RETRANSMIT_TIMEOUT
+        );
+        assert_eq!(due(HEALTHY, 1000, 1, now, Some(now + ms(70))), now + ms(70));
     }
 
-    async fn pair(node: NodeId) -> (Line, TcpStream) {
+    async fn pair(node: NodeId) -> (FaultyLink, TcpStream) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (here, there) =
             tokio::join!(TcpStream::connect(listener.local_addr().unwrap()), listener.accept());
-        (Line::over(Box::new(here.unwrap()), Whose::of(node)), there.unwrap().0)
+        (FaultyLink::wrap(Box::new(here.unwrap()), LinkPeer::of(node)), there.unwrap().0)
     }
 
-    async fn comes(line: &mut Line) -> bool {
+    async fn receives(link: &mut FaultyLink) -> bool {
         let mut byte = [0];
-        tokio::time::timeout(Duration::from_millis(60), line.read_exact(&mut byte)).await.is_ok()
+        tokio::time::timeout(Duration::from_millis(60), link.read_exact(&mut byte)).await.is_ok()
     }
 
     #[tokio::test]
-    async fn what_is_cut_stands_still_until_it_is_healed() {
+    async fn a_partitioned_link_stalls_until_it_is_healed() {
         // A node ID that no other test uses, because the fault table is global.
         let node = NodeId(0xfa17);
-        let (mut line, mut far) = pair(node).await;
+        let (mut link, mut far) = pair(node).await;
         far.write_all(b"ab").await.unwrap();
-        assert!(comes(&mut line).await);
+        assert!(receives(&mut link).await);
         set_link_fault(node, |fault| fault.cut_in = true);
-        assert!(!comes(&mut line).await);
-        line.write_all(b"x").await.unwrap();
+        assert!(!receives(&mut link).await);
+        link.write_all(b"x").await.unwrap();
         assert_eq!(far.read_u8().await.unwrap(), b'x');
-        set_link_fault(node, |fault| *fault = LinkFault { cut_out: true, ..WHOLE });
-        assert!(comes(&mut line).await);
-        let written = tokio::time::timeout(Duration::from_millis(60), line.write_all(b"y")).await;
+        set_link_fault(node, |fault| *fault = LinkFault { cut_out: true, ..HEALTHY });
+        assert!(receives(&mut link).await);
+        let written = tokio::time::timeout(Duration::from_millis(60), link.write_all(b"y")).await;
         assert!(written.is_err());
-        let passed = tokio::time::timeout(Duration::from_millis(60), passable(node)).await;
+        let passed = tokio::time::timeout(Duration::from_millis(60), until_unblocked(node)).await;
         assert!(passed.is_err());
-        set_link_fault(node, |fault| *fault = WHOLE);
-        line.write_all(b"z").await.unwrap();
+        set_link_fault(node, |fault| *fault = HEALTHY);
+        link.write_all(b"z").await.unwrap();
         assert_eq!(far.read_u8().await.unwrap(), b'z');
-        passable(node).await;
+        until_unblocked(node).await;
     }
 }

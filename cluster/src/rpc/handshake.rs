@@ -16,7 +16,7 @@ use tandem_state::{ClusterId, Incarnation, NodeId, Role};
 use super::wire::{decode_plain, read_bytes, read_plain, write_plain};
 use super::{Lane, Link};
 use crate::membership::identity::Fork;
-use crate::security::tls::{Authority, Presented};
+use crate::security::tls::{Authority, PeerCertificate};
 
 /// This release's protocol version. Each release supports its own and the previous one.
 pub(crate) const VERSION: u16 = 2;
@@ -44,7 +44,7 @@ impl Opening {
 
 /// Identifies one process of a node, and the state of its disk at startup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub(crate) struct Start {
+pub(crate) struct ProcessStart {
     #[n(1)]
     pub(crate) incarnation: Incarnation,
     /// A random ID.
@@ -68,7 +68,7 @@ pub(crate) struct Hello {
     #[n(3)]
     pub(crate) node: NodeId,
     #[n(4)]
-    pub(crate) start: Start,
+    pub(crate) start: ProcessStart,
     /// The address of the client's own cluster port.
     #[n(5)]
     pub(crate) address: String,
@@ -112,7 +112,7 @@ enum Welcome {
         #[n(2)]
         node: NodeId,
         #[n(3)]
-        start: Start,
+        start: ProcessStart,
         #[n(4)]
         nonce: [u8; 32],
         #[n(5)]
@@ -126,7 +126,7 @@ enum Welcome {
 struct Proof([u8; 32]);
 
 #[derive(Record)]
-enum Verdict {
+enum JoinResponse {
     #[n(1)]
     Granted(#[n(1)] Box<Grant>),
     #[n(2)]
@@ -267,7 +267,7 @@ pub(crate) enum Refused {
 
 impl Refused {
     /// Whether the refusal is permanent for node `me`, which must then stop: it is a stale copy or was removed.
-    pub(crate) fn ends(&self, me: NodeId) -> bool {
+    pub(crate) fn is_fatal_for(&self, me: NodeId) -> bool {
         match self {
             Refused::Incarnation { node, .. } | Refused::Behind { node, .. } | Refused::Removed(node) => {
                 *node == me
@@ -300,9 +300,9 @@ pub(crate) enum HandshakeError {
 }
 
 /// The admission checks that the server's handshake delegates to its node.
-pub(crate) trait Gate: Send + Sync {
+pub(crate) trait Admission: Send + Sync {
     /// This node's cluster, ID and process.
-    fn me(&self) -> (ClusterId, NodeId, Start);
+    fn me(&self) -> (ClusterId, NodeId, ProcessStart);
     /// The cluster's fork ID.
     fn fork(&self) -> Fork;
     /// Checks a hello. For a lane, the certificate has already been matched to it. For a join, returns the secret that
@@ -324,7 +324,7 @@ pub(crate) struct Client {
     #[n(4)]
     pub(crate) node: NodeId,
     #[n(5)]
-    pub(crate) start: Start,
+    pub(crate) start: ProcessStart,
     #[n(6)]
     pub(crate) address: String,
     #[n(7)]
@@ -332,9 +332,9 @@ pub(crate) struct Client {
 }
 
 /// The server's identity and nonce from an accepting `Welcome`.
-struct Called {
+struct ServerHello {
     node: NodeId,
-    start: Start,
+    start: ProcessStart,
     nonce: [u8; 32],
     fork: Fork,
 }
@@ -359,8 +359,8 @@ impl Client {
         link: &mut dyn Link,
         lane: Lane,
         target: NodeId,
-    ) -> Result<Start, HandshakeError> {
-        let (_, called) = self.say(link, Purpose::Lane { lane, target }).await?;
+    ) -> Result<ProcessStart, HandshakeError> {
+        let (_, called) = self.send_hello(link, Purpose::Lane { lane, target }).await?;
         if called.node != target {
             return Err(HandshakeError::Refusing(Refused::Node { wanted: target, called: called.node }));
         }
@@ -379,21 +379,25 @@ impl Client {
         (invitation, secret): (u64, &Key),
         request: Vec<u8>,
     ) -> Result<Grant, HandshakeError> {
-        let (hello, called) = self.say(link, Purpose::Join { invitation, request }).await?;
+        let (hello, called) = self.send_hello(link, Purpose::Join { invitation, request }).await?;
         write_plain(link, &Proof(mac(secret, &hello, &called.nonce).finalize().into_bytes().into())).await?;
-        match read_plain::<Verdict>(link).await? {
-            Verdict::Granted(grant) => Ok(*grant),
-            Verdict::Refused(why) => Err(HandshakeError::Refused(why)),
+        match read_plain::<JoinResponse>(link).await? {
+            JoinResponse::Granted(grant) => Ok(*grant),
+            JoinResponse::Refused(why) => Err(HandshakeError::Refused(why)),
         }
     }
 
-    async fn say(&self, link: &mut dyn Link, purpose: Purpose) -> Result<(Vec<u8>, Called), HandshakeError> {
+    async fn send_hello(
+        &self,
+        link: &mut dyn Link,
+        purpose: Purpose,
+    ) -> Result<(Vec<u8>, ServerHello), HandshakeError> {
         let hello = self.hello(purpose);
         write_plain(link, &Opening::OURS).await?;
         write_plain(link, &hello).await?;
         match read_plain::<Welcome>(link).await? {
             Welcome::Accepted { node, start, nonce, fork, .. } => {
-                Ok((encode(&hello), Called { node, start, nonce, fork }))
+                Ok((encode(&hello), ServerHello { node, start, nonce, fork }))
             }
             Welcome::Refused(why) => Err(HandshakeError::Refused(why)),
         }
@@ -403,35 +407,35 @@ impl Client {
 /// The server's side of the handshake. Returns the client's hello. After a join, the connection is not used further.
 pub(crate) async fn receive(
     link: &mut dyn Link,
-    presented: &Presented,
-    gate: &dyn Gate,
+    presented: &PeerCertificate,
+    admission: &dyn Admission,
 ) -> Result<Hello, HandshakeError> {
     // Read both before refusing: closing a socket with unread data resets it, and the response would be lost.
     let (opening, hello_bytes) = (read_plain(link).await?, read_bytes(link).await?);
-    let version = match overlap(opening)? {
+    let version = match negotiate_version(opening)? {
         Ok(version) => version,
         Err(why) => return refuse(link, &Welcome::Refused(why.clone()), why).await,
     };
     let hello: Hello = decode_plain(&hello_bytes)?;
-    let secret = match look(&hello, presented, gate) {
+    let secret = match check_hello(&hello, presented, admission) {
         Ok(secret) => secret,
         Err(why) => return refuse(link, &Welcome::Refused(why.clone()), why).await,
     };
-    let (_, node, start) = gate.me();
+    let (_, node, start) = admission.me();
     let nonce = random()?;
-    write_plain(link, &Welcome::Accepted { version, node, start, nonce, fork: gate.fork() }).await?;
+    write_plain(link, &Welcome::Accepted { version, node, start, nonce, fork: admission.fork() }).await?;
     let Some(secret) = secret else { return Ok(hello) };
     let Proof(proof) = read_plain(link).await?;
-    let proved = mac(&secret, &hello_bytes, &nonce).verify_slice(&proof).map_err(|_| Refused::Secret);
-    match proved.and_then(|()| gate.grant(&hello)) {
-        Ok(grant) => write_plain(link, &Verdict::Granted(Box::new(grant))).await?,
-        Err(why) => return refuse(link, &Verdict::Refused(why.clone()), why).await,
+    let verified = mac(&secret, &hello_bytes, &nonce).verify_slice(&proof).map_err(|_| Refused::Secret);
+    match verified.and_then(|()| admission.grant(&hello)) {
+        Ok(grant) => write_plain(link, &JoinResponse::Granted(Box::new(grant))).await?,
+        Err(why) => return refuse(link, &JoinResponse::Refused(why.clone()), why).await,
     }
     Ok(hello)
 }
 
 /// The highest protocol version that both sides support.
-fn overlap(opening: Opening) -> io::Result<Result<u16, Refused>> {
+fn negotiate_version(opening: Opening) -> io::Result<Result<u16, Refused>> {
     if opening.magic != MAGIC {
         return Err(io::Error::new(io::ErrorKind::InvalidData, "invalid cluster handshake"));
     }
@@ -440,20 +444,24 @@ fn overlap(opening: Opening) -> io::Result<Result<u16, Refused>> {
     Ok(if overlaps { Ok(VERSION.min(opening.newest)) } else { Err(Refused::Version { calling, called }) })
 }
 
-fn look(hello: &Hello, presented: &Presented, gate: &dyn Gate) -> Result<Option<Key>, Refused> {
-    let (cluster, me, _) = gate.me();
+fn check_hello(
+    hello: &Hello,
+    presented: &PeerCertificate,
+    admission: &dyn Admission,
+) -> Result<Option<Key>, Refused> {
+    let (cluster, me, _) = admission.me();
     if hello.cluster != cluster {
         return Err(Refused::Cluster { calling: hello.cluster, called: cluster });
     }
     if let Purpose::Lane { target, .. } = hello.purpose {
-        if !presented.names(cluster, hello.node) {
+        if !presented.identifies(cluster, hello.node) {
             return Err(Refused::Certificate(hello.node));
         }
         if target != me {
             return Err(Refused::Node { wanted: target, called: me });
         }
     }
-    gate.admit(hello)
+    admission.admit(hello)
 }
 
 async fn refuse<T>(link: &mut dyn Link, say: &impl Record, why: Refused) -> Result<T, HandshakeError> {

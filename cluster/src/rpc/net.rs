@@ -18,13 +18,13 @@ pub(crate) async fn connect(address: &str) -> io::Result<Box<dyn Link>> {
         return Ok(Box::new(host.connect(address).await?));
     }
     let stream = TcpStream::connect(address).await?;
-    prepare(&stream)?;
+    set_socket_options(&stream)?;
     Ok(Box::new(stream))
 }
 
 /// Sets `TCP_NODELAY` and keepalive. A peer that loses power sends no FIN, so keepalive closes its connections,
 /// slightly later than it could have rebooted.
-fn prepare(stream: &TcpStream) -> io::Result<()> {
+fn set_socket_options(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     set_socket_keepalive(stream, true)?;
     set_tcp_keepidle(stream, Duration::from_secs(10))?;
@@ -34,8 +34,8 @@ fn prepare(stream: &TcpStream) -> io::Result<()> {
 
 /// Binds a port, and retries while it is in use. A previous process that is exiting may have released the data
 /// directory but not yet its ports.
-pub async fn bound<T, F: Future<Output = io::Result<T>>>(open: impl Fn() -> F) -> io::Result<T> {
-    let deadline = Instant::now() + FORMER_WAIT;
+pub async fn bind_with_retry<T, F: Future<Output = io::Result<T>>>(open: impl Fn() -> F) -> io::Result<T> {
+    let deadline = Instant::now() + PREVIOUS_PROCESS_WAIT;
     loop {
         match open().await {
             Err(error) if error.kind() == io::ErrorKind::AddrInUse && Instant::now() < deadline => {
@@ -47,7 +47,7 @@ pub async fn bound<T, F: Future<Output = io::Result<T>>>(open: impl Fn() -> F) -
 }
 
 /// How long to wait for a previous process to exit.
-pub(crate) const FORMER_WAIT: Duration = Duration::from_secs(5);
+pub(crate) const PREVIOUS_PROCESS_WAIT: Duration = Duration::from_secs(5);
 
 /// The listener of the cluster port.
 pub(crate) enum Listener {
@@ -79,7 +79,7 @@ impl Listener {
             Listener::Tcp(listener) => {
                 let (stream, remote) = listener.accept().await?;
                 // This fails if the peer has disconnected already, which the first read detects.
-                let _ = prepare(&stream);
+                let _ = set_socket_options(&stream);
                 Ok((Box::new(stream), remote))
             }
             #[cfg(feature = "faults")]

@@ -15,7 +15,7 @@ pub trait PeerHandler: Send + Sync {
     fn call(&self, from: NodeId, payload: Bytes) -> PeerFuture;
 
     /// A one-way message. Messages from one node arrive in the order sent. Must not block.
-    fn tell(&self, from: NodeId, payload: Bytes);
+    fn on_message(&self, from: NodeId, payload: Bytes);
 }
 
 /// Why a message did not reach its node, or why no response came.

@@ -13,36 +13,36 @@ use tokio::io::AsyncWriteExt;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::time::Instant;
 
-use super::handshake::{Gate, HandshakeError, Hello, Purpose, receive};
-use super::unauthenticated::{Place, Unproved};
+use super::handshake::{Admission, HandshakeError, Hello, Purpose, receive};
+use super::unauthenticated::{HandshakeSlot, HandshakeSlots};
 use super::wire::{Frame, Kind, read};
 use super::{Link, Method};
 use crate::rpc::net::Listener;
 use crate::security::secrets::Secrets;
 
 /// A pending response. An error is sent as text.
-pub(crate) type Answer = Pin<Box<dyn Future<Output = Result<Bytes, String>> + Send>>;
+pub(crate) type ResponseFuture = Pin<Box<dyn Future<Output = Result<Bytes, String>> + Send>>;
 
 /// The node's handlers for incoming RPCs.
-pub(crate) trait Service: Gate + 'static {
+pub(crate) trait Service: Admission + 'static {
     /// Whether this is the IP address of a known member.
-    fn is_of_member(&self, host: IpAddr) -> bool;
+    fn is_member_address(&self, host: IpAddr) -> bool;
     /// Handles a request.
-    fn request(self: Arc<Self>, from: NodeId, method: Method, payload: Bytes) -> Answer;
+    fn request(self: Arc<Self>, from: NodeId, method: Method, payload: Bytes) -> ResponseFuture;
     /// Resolves when `node` is removed from the cluster.
-    fn expelled(self: Arc<Self>, node: NodeId) -> Pin<Box<dyn Future<Output = ()> + Send>>;
+    fn until_removed(self: Arc<Self>, node: NodeId) -> Pin<Box<dyn Future<Output = ()> + Send>>;
     /// Handles a one-way message. Messages arrive in order.
     fn one_way(&self, from: NodeId, method: Method, payload: Bytes);
 }
 
 /// The limit on concurrent requests per connection. Further ones wait in the socket buffer.
-const IN_WORK_MAX: usize = 1024;
+const IN_FLIGHT_MAX: usize = 1024;
 /// The limit on authenticated connections. Unauthenticated ones have their own limits ([`HandshakeSlots`]).
 const CONNECTIONS_MAX: usize = 512;
 /// Allows for several round trips on the slowest links, and for a busy machine.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 /// While requests are outstanding, the server sends a keepalive frame at least this often.
-const PULSE: Duration = Duration::from_millis(700);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_millis(700);
 
 /// Accepts connections until stopped.
 pub(crate) async fn serve<S: Service>(
@@ -51,10 +51,10 @@ pub(crate) async fn serve<S: Service>(
     secrets: Arc<Secrets>,
     mut stop: watch::Receiver<bool>,
 ) {
-    let doors = Arc::new(Doors {
+    let acceptor = Arc::new(Acceptor {
         service,
         secrets,
-        unproved: Unproved::new(),
+        handshakes: HandshakeSlots::new(),
         connections: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
         refusals: Refusals::default(),
     });
@@ -71,11 +71,11 @@ pub(crate) async fn serve<S: Service>(
                 continue;
             }
         };
-        let place = doors.unproved.enter(remote.ip(), doors.service.is_of_member(remote.ip()));
-        let (doors, mut stop) = (Arc::clone(&doors), stop.clone());
+        let slot = acceptor.handshakes.enter(remote.ip(), acceptor.service.is_member_address(remote.ip()));
+        let (acceptor, mut stop) = (Arc::clone(&acceptor), stop.clone());
         tokio::spawn(async move {
             tokio::select! {
-                () = doors.receive(stream, remote, place) => {}
+                () = acceptor.receive(stream, remote, slot) => {}
                 _ = stop.wait_for(|stop| *stop) => {}
             }
         });
@@ -83,33 +83,33 @@ pub(crate) async fn serve<S: Service>(
 }
 
 /// The state shared by all incoming connections.
-struct Doors<S> {
+struct Acceptor<S> {
     service: Arc<S>,
     secrets: Arc<Secrets>,
-    unproved: Arc<Unproved>,
+    handshakes: Arc<HandshakeSlots>,
     connections: Arc<Semaphore>,
     refusals: Refusals,
 }
 
-impl<S: Service> Doors<S> {
+impl<S: Service> Acceptor<S> {
     /// Serves one connection until it closes.
-    async fn receive(&self, stream: Box<dyn Link>, remote: SocketAddr, mut place: Place) {
-        let met = tokio::select! {
-            met = met(stream, &*self.service, &self.secrets) => met,
-            () = place.given_up() => Err(late("evicted by a newer connection before it authenticated")),
+    async fn receive(&self, stream: Box<dyn Link>, remote: SocketAddr, mut slot: HandshakeSlot) {
+        let handshake = tokio::select! {
+            handshake = handshake(stream, &*self.service, &self.secrets) => handshake,
+            () = slot.evicted() => Err(timed_out("evicted by a newer connection before it authenticated")),
         };
-        drop(place);
-        let (link, hello) = match met {
-            Ok(met) => met,
-            Err(error) => return self.refusals.tell(remote, &error),
+        drop(slot);
+        let (link, hello) = match handshake {
+            Ok(handshake) => handshake,
+            Err(error) => return self.refusals.log(remote, &error),
         };
         if matches!(hello.purpose, Purpose::Join { .. }) {
             return tracing::info!(node = %hello.node, %remote, "issued a certificate to a joining node");
         }
-        self.unproved.proved(hello.node, remote.ip());
+        self.handshakes.authenticated(hello.node, remote.ip());
         match Arc::clone(&self.connections).try_acquire_owned() {
-            Ok(_permit) => converse(link, hello.node, Arc::clone(&self.service), remote).await,
-            Err(_) => self.refusals.tell(remote, &late("too many member connections")),
+            Ok(_permit) => serve_member(link, hello.node, Arc::clone(&self.service), remote).await,
+            Err(_) => self.refusals.log(remote, &timed_out("too many member connections")),
         }
     }
 }
@@ -119,7 +119,7 @@ impl<S: Service> Doors<S> {
 struct Refusals(Mutex<Option<Instant>>);
 
 impl Refusals {
-    fn tell(&self, remote: SocketAddr, error: &HandshakeError) {
+    fn log(&self, remote: SocketAddr, error: &HandshakeError) {
         const PAUSE: Duration = Duration::from_secs(1);
         metrics::counter!("tandem_rpc_refused_total").increment(1);
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -132,37 +132,37 @@ impl Refusals {
 }
 
 /// Performs the TLS handshake, then the cluster handshake.
-async fn met<S: Service>(
+async fn handshake<S: Service>(
     stream: Box<dyn Link>,
     service: &S,
     secrets: &Secrets,
 ) -> Result<(Box<dyn Link>, Hello), HandshakeError> {
-    let meet = async {
+    let attempt = async {
         #[cfg(any(test, feature = "faults"))]
-        let whose = super::faults::Whose::default();
+        let peer = super::faults::LinkPeer::default();
         #[cfg(any(test, feature = "faults"))]
-        let stream = super::faults::over(stream, whose.clone());
-        let (mut link, presented) = secrets.ends().accept(stream).await?;
+        let stream = super::faults::wrap(stream, peer.clone());
+        let (mut link, presented) = secrets.tls().accept(stream).await?;
         #[cfg(any(test, feature = "faults"))]
-        whose.is_one_of(|node| presented.names(service.me().0, node));
+        peer.set_if_faulty(|node| presented.identifies(service.me().0, node));
         let hello = receive(&mut link, &presented, service).await?;
         #[cfg(any(test, feature = "faults"))]
-        whose.is(hello.node);
+        peer.set(hello.node);
         Ok((link, hello))
     };
-    let met = tokio::time::timeout(HANDSHAKE_TIMEOUT, meet).await;
-    met.unwrap_or_else(|_| Err(late("the handshake timed out")))
+    let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, attempt).await;
+    handshake.unwrap_or_else(|_| Err(timed_out("the handshake timed out")))
 }
 
-fn late(why: &str) -> HandshakeError {
+fn timed_out(why: &str) -> HandshakeError {
     io::Error::new(io::ErrorKind::TimedOut, why).into()
 }
 
-async fn converse<S: Service>(link: Box<dyn Link>, from: NodeId, service: Arc<S>, remote: SocketAddr) {
-    let expelled = Arc::clone(&service).expelled(from);
+async fn serve_member<S: Service>(link: Box<dyn Link>, from: NodeId, service: Arc<S>, remote: SocketAddr) {
+    let until_removed = Arc::clone(&service).until_removed(from);
     let ended = tokio::select! {
         ended = serve_link(link, from, service) => ended.err().map(|error| error.to_string()),
-        () = expelled => Some("it was removed from the cluster".to_owned()),
+        () = until_removed => Some("it was removed from the cluster".to_owned()),
     };
     if let Some(why) = ended {
         tracing::debug!(node = %from, %remote, why, "a peer connection closed");
@@ -171,18 +171,18 @@ async fn converse<S: Service>(link: Box<dyn Link>, from: NodeId, service: Arc<S>
 
 async fn serve_link<S: Service>(link: Box<dyn Link>, from: NodeId, service: Arc<S>) -> io::Result<()> {
     let (mut reading, mut writing) = tokio::io::split(link);
-    let (responses, mut to_write) = mpsc::channel::<Frame>(IN_WORK_MAX);
-    let in_work = Arc::new(Semaphore::new(IN_WORK_MAX));
-    let owed = Arc::clone(&in_work);
+    let (responses, mut to_write) = mpsc::channel::<Frame>(IN_FLIGHT_MAX);
+    let in_flight = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
+    let permits = Arc::clone(&in_flight);
     let write = async move {
         let mut buffer = BytesMut::new();
         loop {
-            match tokio::time::timeout(PULSE, to_write.recv()).await {
+            match tokio::time::timeout(KEEPALIVE_INTERVAL, to_write.recv()).await {
                 Ok(Some(frame)) => frame.put(&mut buffer),
                 Ok(None) => return Ok(()),
-                Err(_) if owed.available_permits() == IN_WORK_MAX => continue,
+                Err(_) if permits.available_permits() == IN_FLIGHT_MAX => continue,
                 Err(_) => {
-                    Frame { kind: Kind::Pulse, id: 0, method: 0, payload: Bytes::new() }.put(&mut buffer)
+                    Frame { kind: Kind::Keepalive, id: 0, method: 0, payload: Bytes::new() }.put(&mut buffer)
                 }
             }
             while let Ok(frame) = to_write.try_recv() {
@@ -200,7 +200,7 @@ async fn serve_link<S: Service>(link: Box<dyn Link>, from: NodeId, service: Arc<
             match frame.kind {
                 Kind::OneWay => service.one_way(from, method, frame.payload),
                 Kind::Request => {
-                    let Ok(place) = Arc::clone(&in_work).acquire_owned().await else { break };
+                    let Ok(slot) = Arc::clone(&in_flight).acquire_owned().await else { break };
                     let answer = Arc::clone(&service).request(from, method, frame.payload);
                     let responses = responses.clone();
                     tokio::spawn(async move {
@@ -210,10 +210,10 @@ async fn serve_link<S: Service>(link: Box<dyn Link>, from: NodeId, service: Arc<
                         };
                         let _ =
                             responses.send(Frame { kind, id: frame.id, method: frame.method, payload }).await;
-                        drop(place);
+                        drop(slot);
                     });
                 }
-                Kind::Done | Kind::Failed | Kind::Pulse => {}
+                Kind::Done | Kind::Failed | Kind::Keepalive => {}
             }
         }
         Ok(())

@@ -15,16 +15,16 @@ use tandem_state::{ClusterId, NodeId, NodeRecord, Proposal, Role};
 use crate::leadership::clock::wall_ms;
 use crate::leadership::leader::NotLeader;
 use crate::membership::identity::Fork;
-use crate::membership::member::MemberAsk;
+use crate::membership::member::MemberRequest;
 use crate::node::Node;
-use crate::raft::messages::{Append, Appended, AskVote, Transfer, Transferred, Voted};
-use crate::raft::network::{PartAnswer, SnapshotPart};
-use crate::raft::snapshot::{Incoming, SnapshotFile};
+use crate::raft::messages::{Append, Appended, RequestVote, Transfer, Transferred, Voted};
+use crate::raft::network::{PartResponse, SnapshotPart};
+use crate::raft::snapshot::{IncomingSnapshot, SnapshotFile};
 use crate::raft::{Snapshot, SnapshotMeta};
 use crate::reports::status::{JoinStep, Joining, RaftRole, StorageState};
 use crate::rpc::Method;
-use crate::rpc::handshake::{Gate, Grant, Hello, Key, Purpose, Refused, Start};
-use crate::rpc::server::{Answer, Service};
+use crate::rpc::handshake::{Admission, Grant, Hello, Key, ProcessStart, Purpose, Refused};
+use crate::rpc::server::{ResponseFuture, Service};
 use crate::version::read_message;
 
 /// A node's self-reported status.
@@ -84,8 +84,8 @@ const SNAPSHOT_MAX: u64 = 8 * 1024 * 1024 * 1024;
 /// How long a hash request waits for its position to be applied.
 const HASH_WAIT: Duration = Duration::from_secs(5);
 
-impl Gate for Node {
-    fn me(&self) -> (ClusterId, NodeId, Start) {
+impl Admission for Node {
+    fn me(&self) -> (ClusterId, NodeId, ProcessStart) {
         (self.identity.cluster, self.id(), self.start)
     }
 
@@ -101,27 +101,27 @@ impl Gate for Node {
             }
             Purpose::Lane { .. } if hello.generation != self.identity.generation => {
                 // Ignore a removed node's generation. Only a voter can have been forced into a quorum of its own.
-                let counts =
+                let is_trusted =
                     self.newest_seen.may_join(hello.node).is_ok() && self.voters().any(|id| id == hello.node);
-                if counts && hello.generation > self.identity.generation {
-                    self.peers.heard_of(hello.generation);
+                if is_trusted && hello.generation > self.identity.generation {
+                    self.peers.observe_generation(hello.generation);
                 }
                 // A node that this one declared lost, and that was forced separately and more often.
                 let is_lost = self.identity.lost.iter().any(|lost| lost.node == hello.node);
                 if is_lost && hello.generation > self.identity.generation {
-                    self.forks.met(hello.node, hello.fork);
+                    self.forks.record(hello.node, hello.fork);
                 }
                 let (calling, called) = (hello.generation, self.identity.generation);
                 Err(Refused::Generation { calling, called })
             }
             // Check the fork before the caller's membership, because each of two survivors has removed the other.
             Purpose::Lane { .. } if hello.fork != self.identity.fork => {
-                self.forks.met(hello.node, hello.fork);
+                self.forks.record(hello.node, hello.fork);
                 let (generation, calling, called) = (hello.generation, hello.fork, self.identity.fork);
                 Err(Refused::Fork { generation, calling, called })
             }
             Purpose::Lane { .. } => {
-                self.newest_seen.meet(hello.node, hello.start)?;
+                self.newest_seen.check_peer(hello.node, hello.start)?;
                 self.peers.set_address(hello.node, &hello.address);
                 Ok(None)
             }
@@ -137,7 +137,7 @@ impl Gate for Node {
         if view.nodes.records.values().any(is_taken) {
             return Err(Refused::Name { name: hello.name.clone() });
         }
-        let held = self.secrets.held();
+        let held = self.secrets.current();
         let (certificate, until_s) = self.certify(hello.node, request).map_err(Refused::NoCertificate)?;
         let role = self.invitations.take(*invitation)?;
         let authority = if role == Role::Full { held.authority } else { held.authority.without_key() };
@@ -148,27 +148,27 @@ impl Gate for Node {
             keys: held.keys,
             generation: self.identity.generation,
             role,
-            members: self.members_now(),
+            members: self.member_addresses(),
             fork: self.identity.fork,
         })
     }
 }
 
 impl Service for Node {
-    fn is_of_member(&self, host: IpAddr) -> bool {
-        self.peers.are_at(host)
+    fn is_member_address(&self, host: IpAddr) -> bool {
+        self.peers.has_address(host)
     }
 
-    fn request(self: Arc<Self>, from: NodeId, method: Method, payload: Bytes) -> Answer {
+    fn request(self: Arc<Self>, from: NodeId, method: Method, payload: Bytes) -> ResponseFuture {
         Box::pin(async move {
             match method {
                 Method::Append => self.append(&payload).await,
                 Method::Vote => {
-                    let voted = self.raft().vote(decode::<AskVote>(&payload)?.into()).await;
+                    let voted = self.raft().vote(decode::<RequestVote>(&payload)?.into()).await;
                     encode(&Voted::from(voted.map_err(text)?))
                 }
                 Method::PreVote => {
-                    let voted = self.raft().pre_vote(decode::<AskVote>(&payload)?.into()).await;
+                    let voted = self.raft().pre_vote(decode::<RequestVote>(&payload)?.into()).await;
                     encode(&Voted::from(voted.map_err(text)?))
                 }
                 Method::Transfer => {
@@ -180,33 +180,35 @@ impl Service for Node {
                 Method::Propose => self.proposals(decode(&payload)?).await,
                 Method::Lease => self.lease_proposal(from, decode(&payload)?).await,
                 Method::ReadIndex => encode(&self.leader_read_index().await),
-                Method::Gone => {
-                    self.take_finding(from, decode(&payload)?);
+                Method::LeaderLost => {
+                    self.on_loss_report(from, decode(&payload)?);
                     encode(&())
                 }
-                Method::Dead => encode(&self.take_death(from, decode(&payload)?).await?),
+                Method::ProcessExited => encode(&self.on_exit_notice(from, decode(&payload)?).await?),
                 Method::Ping => encode(&self.pong()),
                 Method::Hash => encode(&self.hash_at(decode(&payload)?).await),
                 Method::Records => self.records(decode(&payload)?).await,
-                Method::Held => encode(&self.archive_heads_here(decode(&payload)?).await),
-                Method::Member => encode(&self.member_here(decode::<MemberAsk>(&payload)?).await),
+                Method::ArchiveHeads => encode(&self.local_archive_heads(decode(&payload)?).await),
+                Method::Member => {
+                    encode(&self.handle_member_request(decode::<MemberRequest>(&payload)?).await)
+                }
                 Method::Certify => encode(&self.certify(from, &payload)),
-                Method::KeepKey => {
-                    self.keep_key(decode(&payload)?).await?;
+                Method::StoreKey => {
+                    self.store_key(decode(&payload)?).await?;
                     Ok(Bytes::new())
                 }
-                Method::Keys => encode(&self.secrets.held().keys),
+                Method::Keys => encode(&self.secrets.current().keys),
                 Method::Call => match self.handler() {
                     Some(handler) => Ok(handler.call(from, payload).await),
                     None => Err("no handler".to_owned()),
                 },
-                Method::File => self.file_asked(from, decode(&payload)?).await,
-                Method::Tell => Err("a one-way message was sent as a request".to_owned()),
+                Method::File => self.on_file_request(from, decode(&payload)?).await,
+                Method::Message => Err("a one-way message was sent as a request".to_owned()),
             }
         })
     }
 
-    fn expelled(self: Arc<Self>, node: NodeId) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+    fn until_removed(self: Arc<Self>, node: NodeId) -> Pin<Box<dyn Future<Output = ()> + Send>> {
         let mut removed = self.removed.subscribe();
         Box::pin(async move {
             if removed.wait_for(|removed| removed.contains(&node)).await.is_err() {
@@ -217,7 +219,7 @@ impl Service for Node {
 
     fn one_way(&self, from: NodeId, method: Method, payload: Bytes) {
         match self.handler() {
-            Some(handler) if method == Method::Tell => handler.tell(from, payload),
+            Some(handler) if method == Method::Message => handler.on_message(from, payload),
             _ => metrics::counter!("tandem_rpc_dropped_total").increment(1),
         }
     }
@@ -237,7 +239,7 @@ fn text(error: impl std::fmt::Display) -> String {
 
 impl Node {
     /// Members and their addresses.
-    fn members_now(&self) -> Vec<(NodeId, String)> {
+    fn member_addresses(&self) -> Vec<(NodeId, String)> {
         let view = self.shared.view.load();
         let mut members: Vec<(NodeId, String)> =
             view.nodes.records.values().map(|record| (record.id, record.cluster_address.clone())).collect();
@@ -248,7 +250,7 @@ impl Node {
 
     async fn append(&self, payload: &[u8]) -> Result<Bytes, String> {
         let response = self.raft().append_entries(decode::<Append>(payload)?.into()).await.map_err(text)?;
-        self.heard.answered(&response);
+        self.last_contact.on_append(&response);
         encode(&Appended::from(response))
     }
 
@@ -258,7 +260,7 @@ impl Node {
     }
 
     async fn lease_proposal(&self, from: NodeId, proposal: Proposal) -> Result<Bytes, String> {
-        if !proposal.command.is_of_leases() || proposal.origin.node != from {
+        if !proposal.command.is_lease_command() || proposal.origin.node != from {
             return Err("this lane accepts only the sender's own lease commands".to_owned());
         }
         encode(&self.submit_lease(proposal).await)
@@ -306,7 +308,7 @@ impl Node {
         if !self.wait_applied(position, HASH_WAIT).await {
             return Err(format!("has not applied position {position} in time"));
         }
-        let state = self.shared.kept(position).ok_or("has not retained the state at this position")?;
+        let state = self.shared.retained(position).ok_or("has not retained the state at this position")?;
         tokio::task::spawn_blocking(move || state.hash()).await.map_err(text)
     }
 
@@ -320,51 +322,51 @@ impl Node {
     async fn snapshot_part(self: Arc<Self>, part: SnapshotPart) -> Result<Bytes, String> {
         let (vote, meta) = (part.vote.into(), SnapshotMeta::from(part.meta.clone()));
         let node = Arc::clone(&self);
-        let taken = tokio::task::spawn_blocking(move || node.take_part(&part)).await.map_err(text)?;
-        let snapshot = match taken? {
-            Taken::UpTo(received) => return encode(&PartAnswer::From(received)),
-            Taken::Whole(snapshot) => snapshot,
+        let result = tokio::task::spawn_blocking(move || node.receive_part(&part)).await.map_err(text)?;
+        let snapshot = match result? {
+            PartResult::UpTo(received) => return encode(&PartResponse::From(received)),
+            PartResult::Complete(snapshot) => snapshot,
         };
         let whole = Snapshot { meta, snapshot };
         let response = self.raft().install_full_snapshot(vote, whole).await.map_err(text);
-        self.shared.fetches(None);
+        self.shared.set_join_progress(None);
         let response = response?;
         self.incoming.lock().unwrap_or_else(PoisonError::into_inner).take();
-        encode(&PartAnswer::Installed(response.into()))
+        encode(&PartResponse::Installed(response.into()))
     }
 
     /// Adds a chunk to the snapshot being received, or starts over if it belongs to a different snapshot.
-    fn take_part(&self, part: &SnapshotPart) -> Result<Taken, String> {
+    fn receive_part(&self, part: &SnapshotPart) -> Result<PartResult, String> {
         if part.total > SNAPSHOT_MAX {
             return Err("the snapshot is too large".into());
         }
         let mut slot = self.incoming.lock().unwrap_or_else(PoisonError::into_inner);
         let meta = SnapshotMeta::from(part.meta.clone());
-        let known = slot.take().filter(|incoming| incoming.is(&meta, part.total));
+        let known = slot.take().filter(|incoming| incoming.matches(&meta, part.total));
         let incoming = match known {
             Some(incoming) => incoming,
-            None => Incoming::begin(&self.snapshots, meta, part.total).map_err(text)?,
+            None => IncomingSnapshot::begin(&self.snapshots, meta, part.total).map_err(text)?,
         };
         let incoming = slot.insert(incoming);
         incoming.add(part.offset, &part.bytes).map_err(text)?;
-        self.shared.fetches(Some(Joining::at(JoinStep::State, incoming.received, part.total)));
-        let asks = part.bytes.is_empty() && part.offset == 0 && part.total > 0;
-        match incoming.whole() {
-            Some(file) if !asks => {
+        self.shared.set_join_progress(Some(Joining::at(JoinStep::State, incoming.received, part.total)));
+        let is_offset_query = part.bytes.is_empty() && part.offset == 0 && part.total > 0;
+        match incoming.completed() {
+            Some(file) if !is_offset_query => {
                 let file = file.map_err(text)?;
-                if !file.is_sound().map_err(text)? {
+                if !file.has_valid_checksum().map_err(text)? {
                     slot.take();
                     return Err("the snapshot was corrupted in transit: send it again".into());
                 }
-                Ok(Taken::Whole(file))
+                Ok(PartResult::Complete(file))
             }
-            _ => Ok(Taken::UpTo(incoming.received)),
+            _ => Ok(PartResult::UpTo(incoming.received)),
         }
     }
 }
 
 /// The result of receiving a snapshot chunk.
-enum Taken {
+enum PartResult {
     UpTo(u64),
-    Whole(SnapshotFile),
+    Complete(SnapshotFile),
 }

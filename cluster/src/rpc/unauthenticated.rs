@@ -8,90 +8,91 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use tandem_fair_slots::{Places, network};
+use tandem_fair_slots::{FairSlots, network};
 use tandem_state::NodeId;
 use tokio::sync::oneshot;
 
 /// Slots for addresses of no known member: nodes that join or have moved, and any other host.
-pub(super) const STRANGERS_MAX: usize = 128;
+pub(super) const UNKNOWN_MAX: usize = 128;
 /// Slots for members' addresses.
-pub(super) const NEIGHBOURS_MAX: usize = 128;
+pub(super) const MEMBERS_MAX: usize = 128;
 
 /// The two pools of handshake slots.
-pub(super) struct Unproved(Mutex<Inside>);
+pub(super) struct HandshakeSlots(Mutex<Pools>);
 
-struct Inside {
-    strangers: Places<IpAddr, oneshot::Sender<()>>,
-    neighbours: Places<IpAddr, oneshot::Sender<()>>,
+struct Pools {
+    unknown: FairSlots<IpAddr, oneshot::Sender<()>>,
+    members: FairSlots<IpAddr, oneshot::Sender<()>>,
     /// The address from which each member last authenticated. The table stays small, because only members enter it.
-    proved: BTreeMap<NodeId, IpAddr>,
+    authenticated: BTreeMap<NodeId, IpAddr>,
 }
 
 /// The pool that a slot belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Side {
-    Strangers,
-    Neighbours,
+enum Pool {
+    Unknown,
+    Members,
 }
 
 /// A slot, released on drop.
-pub(super) struct Place {
-    unproved: Arc<Unproved>,
-    side: Side,
+pub(super) struct HandshakeSlot {
+    slots: Arc<HandshakeSlots>,
+    pool: Pool,
     number: u64,
-    given_up: oneshot::Receiver<()>,
+    evicted: oneshot::Receiver<()>,
 }
 
-impl Unproved {
-    pub(super) fn new() -> Arc<Unproved> {
-        Arc::new(Unproved(Mutex::new(Inside {
-            strangers: Places::of(STRANGERS_MAX),
-            neighbours: Places::of(NEIGHBOURS_MAX),
-            proved: BTreeMap::new(),
+impl HandshakeSlots {
+    pub(super) fn new() -> Arc<HandshakeSlots> {
+        Arc::new(HandshakeSlots(Mutex::new(Pools {
+            unknown: FairSlots::new(UNKNOWN_MAX),
+            members: FairSlots::new(MEMBERS_MAX),
+            authenticated: BTreeMap::new(),
         })))
     }
 
     /// Takes a slot for a connection, and evicts another connection if the pool is full.
-    pub(super) fn enter(self: &Arc<Self>, from: IpAddr, is_of_member: bool) -> Place {
-        let (with, given_up) = oneshot::channel();
-        let mut inside = self.lock();
+    pub(super) fn enter(self: &Arc<Self>, from: IpAddr, is_member_address: bool) -> HandshakeSlot {
+        let (evict, evicted) = oneshot::channel();
+        let mut pools = self.lock();
         let from = from.to_canonical();
-        let is_near = is_of_member || inside.proved.values().any(|proved| *proved == from);
-        let side = if is_near { Side::Neighbours } else { Side::Strangers };
+        let is_known =
+            is_member_address || pools.authenticated.values().any(|authenticated| *authenticated == from);
+        let pool = if is_known { Pool::Members } else { Pool::Unknown };
         // Dropping the evicted connection's sender notifies it.
-        let (number, _) = inside.side(side).enter(network(from), with);
-        Place { unproved: Arc::clone(self), side, number, given_up }
+        let (number, _) = pools.pool(pool).admit(network(from), evict);
+        HandshakeSlot { slots: Arc::clone(self), pool, number, evicted }
     }
 
     /// Records that a member authenticated from this address.
-    pub(super) fn proved(&self, node: NodeId, from: IpAddr) {
-        self.lock().proved.insert(node, from.to_canonical());
+    pub(super) fn authenticated(&self, node: NodeId, from: IpAddr) {
+        self.lock().authenticated.insert(node, from.to_canonical());
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inside> {
+    fn lock(&self) -> MutexGuard<'_, Pools> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Inside {
-    fn side(&mut self, side: Side) -> &mut Places<IpAddr, oneshot::Sender<()>> {
-        match side {
-            Side::Strangers => &mut self.strangers,
-            Side::Neighbours => &mut self.neighbours,
+impl Pools {
+    fn pool(&mut self, pool: Pool) -> &mut FairSlots<IpAddr, oneshot::Sender<()>> {
+        match pool {
+            Pool::Unknown => &mut self.unknown,
+            Pool::Members => &mut self.members,
         }
     }
 }
 
-impl Place {
+impl HandshakeSlot {
     /// Resolves when another connection has evicted this one.
-    pub(super) async fn given_up(&mut self) {
-        let _ = (&mut self.given_up).await;
+    pub(super) async fn evicted(&mut self) {
+        let _ = (&mut self.evicted).await;
     }
 }
 
-impl Drop for Place {
+impl Drop for HandshakeSlot {
     fn drop(&mut self) {
-        let _ = self.unproved.lock().side(self.side).leave(self.number);
+        let _ = self.slots.lock().pool(self.pool).release(self.number);
     }
 }
 
@@ -104,19 +105,19 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn strangers_take_no_place_of_a_member_wherever_it_proved_itself() {
-        let unproved = Unproved::new();
-        unproved.proved(NodeId(2), "::ffff:10.0.0.2".parse().unwrap());
-        let (mut known, mut proved) = (unproved.enter(host(1), true), unproved.enter(host(2), false));
-        let mut first = unproved.enter(host(3), false);
-        let others: Vec<Place> = (0..STRANGERS_MAX).map(|_| unproved.enter(host(3), false)).collect();
-        first.given_up().await;
-        assert_eq!((known.side, proved.side, first.side), {
-            (Side::Neighbours, Side::Neighbours, Side::Strangers)
+    async fn unknown_hosts_never_evict_a_connection_from_a_member_address() {
+        let slots = HandshakeSlots::new();
+        slots.authenticated(NodeId(2), "::ffff:10.0.0.2".parse().unwrap());
+        let (mut known, mut authenticated) = (slots.enter(host(1), true), slots.enter(host(2), false));
+        let mut first = slots.enter(host(3), false);
+        let others: Vec<HandshakeSlot> = (0..UNKNOWN_MAX).map(|_| slots.enter(host(3), false)).collect();
+        first.evicted().await;
+        assert_eq!((known.pool, authenticated.pool, first.pool), {
+            (Pool::Members, Pool::Members, Pool::Unknown)
         });
-        assert!(known.given_up.try_recv() == Err(oneshot::error::TryRecvError::Empty));
-        assert!(proved.given_up.try_recv() == Err(oneshot::error::TryRecvError::Empty));
+        assert!(known.evicted.try_recv() == Err(oneshot::error::TryRecvError::Empty));
+        assert!(authenticated.evicted.try_recv() == Err(oneshot::error::TryRecvError::Empty));
         drop((first, others));
-        assert!(unproved.lock().strangers.is_empty());
+        assert!(slots.lock().unknown.is_empty());
     }
 }

@@ -24,7 +24,7 @@ pub(crate) enum Kind {
     /// An error response, as text.
     Failed,
     /// A keepalive: the server is still processing requests.
-    Pulse,
+    Keepalive,
 }
 
 impl Kind {
@@ -34,12 +34,12 @@ impl Kind {
             Kind::OneWay => 2,
             Kind::Done => 3,
             Kind::Failed => 4,
-            Kind::Pulse => 5,
+            Kind::Keepalive => 5,
         }
     }
 
     fn of(byte: u8) -> Option<Kind> {
-        [Kind::Request, Kind::OneWay, Kind::Done, Kind::Failed, Kind::Pulse]
+        [Kind::Request, Kind::OneWay, Kind::Done, Kind::Failed, Kind::Keepalive]
             .into_iter()
             .find(|k| k.byte() == byte)
     }
@@ -90,8 +90,8 @@ fn invalid(what: &str) -> io::Error {
 }
 
 /// The read buffer grows by this much once less than [`READ_SPACE_MIN`] is free. Most frames are far shorter.
-const ROOM: usize = 16 * 1024;
-const ROOM_MIN: usize = 2 * 1024;
+const READ_SPACE: usize = 16 * 1024;
+const READ_SPACE_MIN: usize = 2 * 1024;
 
 /// Reads the next frame; `None` at the end of the stream between frames.
 pub(crate) async fn read(
@@ -102,8 +102,8 @@ pub(crate) async fn read(
         if let Some(frame) = Frame::take(buffer)? {
             return Ok(Some(frame));
         }
-        if buffer.capacity() - buffer.len() < ROOM_MIN {
-            buffer.reserve(ROOM);
+        if buffer.capacity() - buffer.len() < READ_SPACE_MIN {
+            buffer.reserve(READ_SPACE);
         }
         if from.read_buf(buffer).await? == 0 {
             return if buffer.is_empty() { Ok(None) } else { Err(io::ErrorKind::UnexpectedEof.into()) };

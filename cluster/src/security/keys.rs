@@ -18,7 +18,7 @@ use crate::version::read_message;
 
 /// The limit on stored keys, including the active one.
 pub(crate) const KEYS_MAX: usize = 8;
-const KEEP_TIMEOUT: Duration = Duration::from_secs(5);
+const RPC_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An id that reveals nothing about the key.
 pub(crate) fn id_of(key: &Key) -> KeyId {
@@ -31,8 +31,8 @@ impl Node {
     pub(crate) async fn rotate_key(&self, principal: Principal) -> Result<KeyId, RotateError> {
         let view = self.shared.view.load_full();
         let key = random().map_err(|_| RotateError::NoRandomness)?;
-        self.keep_key(key).await.map_err(RotateError::NotKept)?;
-        self.hand_out(key).await?;
+        self.store_key(key).await.map_err(RotateError::NotStored)?;
+        self.distribute_key(key).await?;
         let command = Command::UseClusterKey { from: view.nodes.cluster_key, to: id_of(&key) };
         let committed = self.propose(principal, None, command).await?;
         committed.outcome?;
@@ -40,12 +40,12 @@ impl Node {
     }
 
     /// Sends a key to every other member. Fails unless all of them store it.
-    async fn hand_out(&self, key: Key) -> Result<(), RotateError> {
-        let gives = self.others().into_iter().map(|node| async move {
-            let given = self.peers.call(node, Method::KeepKey, encode(&key).into(), KEEP_TIMEOUT);
-            given.await.err().map(|why| (node, why.to_string()))
+    async fn distribute_key(&self, key: Key) -> Result<(), RotateError> {
+        let requests = self.others().into_iter().map(|node| async move {
+            let response = self.peers.call(node, Method::StoreKey, encode(&key).into(), RPC_TIMEOUT);
+            response.await.err().map(|why| (node, why.to_string()))
         });
-        let failed = futures_util::future::join_all(gives).await;
+        let failed = futures_util::future::join_all(requests).await;
         match failed.into_iter().flatten().next() {
             Some((node, why)) => {
                 Err(RotateError::Unreached { node: self.name_of(&self.shared.view.load(), node), why })
@@ -55,23 +55,23 @@ impl Node {
     }
 
     /// Stores a key durably, whether it was received or generated here.
-    pub(crate) async fn keep_key(&self, key: Key) -> Result<(), String> {
+    pub(crate) async fn store_key(&self, key: Key) -> Result<(), String> {
         let (secrets, in_use) = (Arc::clone(&self.secrets), self.shared.view.load().nodes.cluster_key);
-        let kept = tokio::task::spawn_blocking(move || secrets.keep(key, in_use)).await;
-        kept.map_err(|e| e.to_string())?.map_err(|e| e.to_string())
+        let stored = tokio::task::spawn_blocking(move || secrets.store_key(key, in_use)).await;
+        stored.map_err(|e| e.to_string())?.map_err(|e| e.to_string())
     }
 }
 
 /// Fetches the active key from peers if this node lacks it, as it does after joining during a rotation.
-pub(crate) async fn tend(node: Arc<Node>) {
-    const LOOK: Duration = Duration::from_secs(1);
+pub(crate) async fn fetch_missing_keys(node: Arc<Node>) {
+    const POLL_INTERVAL: Duration = Duration::from_secs(1);
     let mut applied = node.shared.applied.subscribe();
     loop {
         let in_use = node.shared.view.load().nodes.cluster_key;
         if let Some(id) = in_use.filter(|id| !node.secrets.has(*id)) {
             fetch(&node, id).await;
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         if applied.changed().await.is_err() {
             return;
         }
@@ -80,12 +80,12 @@ pub(crate) async fn tend(node: Arc<Node>) {
 
 async fn fetch(node: &Node, id: KeyId) {
     for other in node.others() {
-        let Ok(answer) = node.peers.call(other, Method::Keys, Bytes::new(), KEEP_TIMEOUT).await else {
+        let Ok(answer) = node.peers.call(other, Method::Keys, Bytes::new(), RPC_TIMEOUT).await else {
             continue;
         };
         let keys = read_message::<Vec<Key>>(&answer).unwrap_or_default();
         if let Some(key) = keys.into_iter().find(|key| id_of(key) == id) {
-            match node.keep_key(key).await {
+            match node.store_key(key).await {
                 Ok(()) => {
                     return tracing::info!(%id, "fetched the active cluster key from another member");
                 }
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_s_id_is_its_own_and_no_part_of_it() {
+    fn a_key_id_is_unique_and_contains_no_bytes_of_the_key() {
         let [one, other] = [[1; 32], [2; 32]];
         assert_eq!(id_of(&one), id_of(&one));
         assert_ne!(id_of(&one), id_of(&other));

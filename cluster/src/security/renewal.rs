@@ -13,45 +13,45 @@ use crate::leadership::clock::wall_s;
 use crate::node::Node;
 use crate::rpc::Method;
 use crate::security::secrets::{Secrets, SecretsError};
-use crate::security::tls::{CertificateError, Request};
+use crate::security::tls::{CertificateError, CertificateRequest};
 use crate::version::read_message;
 
 /// The longest interval between expiry checks.
-const LOOK_MAX: Duration = Duration::from_secs(3600);
+const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(3600);
 /// The delay after a failed renewal.
 const RETRY: Duration = Duration::from_secs(5);
-const ASK_TIMEOUT: Duration = Duration::from_secs(5);
+const RPC_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The response to a certificate request: the certificate and its expiry in Unix seconds.
 type Issued = Result<(Vec<u8>, u64), String>;
 
 /// Whether less than a third of the certificate's lifetime is left.
-fn is_due(now_s: u64, until_s: u64, life: Duration) -> bool {
-    until_s.saturating_sub(now_s) < life.as_secs() / 3
+fn is_due(now_s: u64, until_s: u64, lifetime: Duration) -> bool {
+    until_s.saturating_sub(now_s) < lifetime.as_secs() / 3
 }
 
 /// Renews before the node connects to any peer, because the certificate may have expired during a long outage. A node
 /// without the CA's key relies on [`renew_periodically`], which works only while its certificate is valid.
-pub(crate) fn at_start(secrets: &Secrets, life: Duration) -> Result<(), SecretsError> {
-    let held = secrets.held();
-    if held.authority.key.is_none() || !is_due(wall_s(), held.certificate.until_s, life) {
+pub(crate) fn renew_at_start(secrets: &Secrets, lifetime: Duration) -> Result<(), SecretsError> {
+    let current = secrets.current();
+    if current.authority.key.is_none() || !is_due(wall_s(), current.certificate.until_s, lifetime) {
         return Ok(());
     }
     let request = secrets.request()?;
-    let until_s = wall_s().saturating_add(life.as_secs());
+    let until_s = wall_s().saturating_add(lifetime.as_secs());
     let issued = secrets.issue(secrets.node(), &request.der, until_s)?;
-    secrets.renew(request.with(issued, until_s)?)
+    secrets.renew(request.with_certificate(issued, until_s)?)
 }
 
 /// Renews the certificate whenever it is due, until the node stops.
-pub(crate) async fn tend(node: Arc<Node>) {
-    let life = node.timing.certificate;
+pub(crate) async fn renew_periodically(node: Arc<Node>) {
+    let lifetime = node.timing.certificate;
     loop {
-        let until_s = node.secrets.held().certificate.until_s;
+        let until_s = node.secrets.current().certificate.until_s;
         #[expect(clippy::cast_precision_loss, reason = "a gauge is a float; 90 days are far below 2^52 s")]
         metrics::gauge!("tandem_certificate_remaining_seconds").set(until_s.saturating_sub(wall_s()) as f64);
-        let mut wait = (life / 30).clamp(Duration::from_secs(1), LOOK_MAX);
-        if is_due(wall_s(), until_s, life) {
+        let mut wait = (lifetime / 30).clamp(Duration::from_secs(1), CHECK_INTERVAL_MAX);
+        if is_due(wall_s(), until_s, lifetime) {
             match node.renew_certificate().await {
                 Ok(()) => tracing::info!("renewed this node's certificate"),
                 Err(why) => {
@@ -68,13 +68,15 @@ impl Node {
     async fn renew_certificate(&self) -> Result<(), String> {
         let request = self.secrets.request().map_err(|e| e.to_string())?;
         let (issued, until_s) = match self.certify(self.id(), &request.der) {
-            Err(_) if self.secrets.held().authority.key.is_none() => self.ask_for(&request).await?,
+            Err(_) if self.secrets.current().authority.key.is_none() => {
+                self.request_certificate(&request).await?
+            }
             issued => issued?,
         };
-        let certificate = request.with(issued, until_s).map_err(|e| e.to_string())?;
+        let certificate = request.with_certificate(issued, until_s).map_err(|e| e.to_string())?;
         let secrets = Arc::clone(&self.secrets);
-        let kept = tokio::task::spawn_blocking(move || secrets.renew(certificate)).await;
-        kept.map_err(|e| e.to_string())?.map_err(|e| e.to_string())
+        let stored = tokio::task::spawn_blocking(move || secrets.renew(certificate)).await;
+        stored.map_err(|e| e.to_string())?.map_err(|e| e.to_string())
     }
 
     /// Issues a certificate for an authenticated member.
@@ -85,20 +87,20 @@ impl Node {
         Ok((issued, until_s))
     }
 
-    async fn ask_for(&self, request: &Request) -> Issued {
-        let mut last = "this node has no peers".to_owned();
+    async fn request_certificate(&self, request: &CertificateRequest) -> Issued {
+        let mut last_error = "this node has no peers".to_owned();
         for other in self.others() {
-            let question = Bytes::from(request.der.clone());
-            let answer = self.peers.call(other, Method::Certify, question, ASK_TIMEOUT).await;
+            let payload = Bytes::from(request.der.clone());
+            let answer = self.peers.call(other, Method::Certify, payload, RPC_TIMEOUT).await;
             let issued = answer.map_err(|e| e.to_string());
             let issued = issued
                 .and_then(|bytes| read_message::<Issued>(&bytes).unwrap_or_else(|e| Err(e.to_string())));
             match issued {
                 Ok(issued) => return Ok(issued),
-                Err(why) => last = why,
+                Err(why) => last_error = why,
             }
         }
-        Err(last)
+        Err(last_error)
     }
 }
 
@@ -108,8 +110,8 @@ mod tests {
 
     #[test]
     fn a_certificate_is_due_when_less_than_a_third_of_its_life_is_left() {
-        let life = Duration::from_secs(90);
-        assert!(!is_due(1_000, 1_090, life) && !is_due(1_060, 1_090, life));
-        assert!(is_due(1_061, 1_090, life) && is_due(5_000, 1_090, life));
+        let lifetime = Duration::from_secs(90);
+        assert!(!is_due(1_000, 1_090, lifetime) && !is_due(1_060, 1_090, lifetime));
+        assert!(is_due(1_061, 1_090, lifetime) && is_due(5_000, 1_090, lifetime));
     }
 }

@@ -13,7 +13,9 @@ use tandem_state::{ClusterId, KeyId, NodeId};
 use crate::membership::identity::{from_hex, to_hex};
 use crate::rpc::handshake::{Key, derived_key};
 use crate::security::keys::{KEYS_MAX, id_of};
-use crate::security::tls::{Authority, CertificateError, Ends, NodeCertificate, Presented, Request};
+use crate::security::tls::{
+    Authority, CertificateError, CertificateRequest, NodeCertificate, PeerCertificate, TlsContext,
+};
 use crate::storage::segment::{SegmentError, replace_file};
 
 /// Does not implement `Debug`, so that the secrets cannot be logged.
@@ -28,7 +30,7 @@ pub(crate) struct NodeSecrets {
 /// The JSON form. Bytes are hexadecimal, as in the identity file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct SecretsFile {
     layout: u32,
     cluster_keys: Vec<String>,
     ca_certificate: String,
@@ -51,7 +53,7 @@ const LAYOUT: u32 = 1;
 impl NodeSecrets {
     /// Writes the secrets durably, with mode 0600.
     pub(crate) fn store(&self, data: &Path) -> Result<(), SegmentError> {
-        let written = Written {
+        let written = SecretsFile {
             layout: LAYOUT,
             cluster_keys: self.keys.iter().map(|key| to_hex(key)).collect(),
             ca_certificate: to_hex(&self.authority.certificate),
@@ -67,12 +69,12 @@ impl NodeSecrets {
     fn load(data: &Path) -> Result<NodeSecrets, SegmentError> {
         let path = data.join(FILE);
         let text = std::fs::read(&path).map_err(|e| SegmentError::io(&path, e))?;
-        let written: Written =
-            serde_json::from_slice(&text).map_err(|e| SegmentError::rot(&path, 0, e.to_string()))?;
-        NodeSecrets::of(&written).ok_or_else(|| SegmentError::rot(&path, 0, "a field is invalid"))
+        let written: SecretsFile =
+            serde_json::from_slice(&text).map_err(|e| SegmentError::corrupt(&path, 0, e.to_string()))?;
+        NodeSecrets::from_file(&written).ok_or_else(|| SegmentError::corrupt(&path, 0, "a field is invalid"))
     }
 
-    fn of(written: &Written) -> Option<NodeSecrets> {
+    fn from_file(written: &SecretsFile) -> Option<NodeSecrets> {
         (written.layout == LAYOUT && !written.cluster_keys.is_empty()).then_some(())?;
         let key = |text: &String| from_hex(text)?.try_into().ok();
         let ca_key = match &written.ca_key {
@@ -96,12 +98,12 @@ pub(crate) struct Secrets {
     data: PathBuf,
     cluster: ClusterId,
     node: NodeId,
-    held: Mutex<NodeSecrets>,
-    ends: ArcSwap<Ends>,
+    current: Mutex<NodeSecrets>,
+    tls: ArcSwap<TlsContext>,
 }
 
 /// The active key. Until the first rotation, this is the key that `init` generated.
-fn used(keys: &[Key], in_use: Option<KeyId>) -> Option<&Key> {
+fn active_key(keys: &[Key], in_use: Option<KeyId>) -> Option<&Key> {
     match in_use {
         Some(id) => keys.iter().find(|key| id_of(key) == id),
         None => keys.first(),
@@ -116,22 +118,22 @@ pub(crate) enum SecretsError {
     #[error(transparent)]
     Certificate(#[from] CertificateError),
     #[error("{}: cannot restrict mode {mode:04o} to the owner: {source}", path.display())]
-    Open { path: PathBuf, mode: u32, source: std::io::Error },
+    Exposed { path: PathBuf, mode: u32, source: std::io::Error },
     #[error("{}: the certificate does not belong to node {node} of cluster {cluster}", path.display())]
     NotOwn { path: PathBuf, cluster: ClusterId, node: NodeId },
 }
 
 /// Removes group and other permissions. Refusing to start instead would leave the file exposed and the node down. After
 /// an upgrade or a restore of the files, that could hit every node of a cluster.
-fn shut(path: &Path) -> Result<(), SecretsError> {
+fn restrict_to_owner(path: &Path) -> Result<(), SecretsError> {
     let found = std::fs::metadata(path).map_err(|e| SegmentError::io(path, e))?;
     let mode = found.permissions().mode() & 0o7777;
     if mode & 0o077 == 0 {
         return Ok(());
     }
-    let shut = std::fs::Permissions::from_mode(mode & 0o700);
-    let open = |source| SecretsError::Open { path: path.to_owned(), mode, source };
-    std::fs::set_permissions(path, shut).map_err(open)?;
+    let restrict_to_owner = std::fs::Permissions::from_mode(mode & 0o700);
+    let open = |source| SecretsError::Exposed { path: path.to_owned(), mode, source };
+    std::fs::set_permissions(path, restrict_to_owner).map_err(open)?;
     tracing::warn!(
         path = %path.display(), mode = format!("{mode:04o}"),
         "restricted this file to its owner; if untrusted users could have read it, rotate the \
@@ -144,22 +146,22 @@ impl Secrets {
     /// Loads the secrets from a node's data directory.
     pub(crate) fn open(data: &Path, cluster: ClusterId, node: NodeId) -> Result<Secrets, SecretsError> {
         let path = data.join(FILE);
-        shut(&path)?;
+        restrict_to_owner(&path)?;
         let held = NodeSecrets::load(data)?;
         let certificate = CertificateDer::from(held.certificate.certificate.clone());
-        if !Presented::of(certificate).names(cluster, node) {
+        if !PeerCertificate::new(certificate).identifies(cluster, node) {
             return Err(SecretsError::NotOwn { path, cluster, node });
         }
-        let ends = ArcSwap::from_pointee(Ends::new(&held.authority, &held.certificate)?);
-        Ok(Secrets { data: data.to_owned(), cluster, node, held: Mutex::new(held), ends })
+        let tls = ArcSwap::from_pointee(TlsContext::new(&held.authority, &held.certificate)?);
+        Ok(Secrets { data: data.to_owned(), cluster, node, current: Mutex::new(held), tls })
     }
 
-    pub(crate) fn ends(&self) -> Arc<Ends> {
-        self.ends.load_full()
+    pub(crate) fn tls(&self) -> Arc<TlsContext> {
+        self.tls.load_full()
     }
 
     /// A copy of the current secrets.
-    pub(crate) fn held(&self) -> NodeSecrets {
+    pub(crate) fn current(&self) -> NodeSecrets {
         self.lock().clone()
     }
 
@@ -169,8 +171,8 @@ impl Secrets {
     }
 
     /// Generates a new key and a certificate signing request for this node.
-    pub(crate) fn request(&self) -> Result<Request, CertificateError> {
-        Request::make(self.cluster, self.node)
+    pub(crate) fn request(&self) -> Result<CertificateRequest, CertificateError> {
+        CertificateRequest::generate(self.cluster, self.node)
     }
 
     /// Issues a certificate for a node's request. Fails if this node does not hold the CA's key.
@@ -188,23 +190,23 @@ impl Secrets {
     pub(crate) fn renew(&self, certificate: NodeCertificate) -> Result<(), SecretsError> {
         let mut held = self.lock();
         let renewed = NodeSecrets { certificate, ..held.clone() };
-        let ends = Ends::new(&renewed.authority, &renewed.certificate)?;
+        let tls = TlsContext::new(&renewed.authority, &renewed.certificate)?;
         renewed.store(&self.data)?;
         *held = renewed;
-        self.ends.store(Arc::new(ends));
+        self.tls.store(Arc::new(tls));
         Ok(())
     }
 
     /// Stores a cluster key. At the limit, evicts the oldest key that is not active.
-    pub(crate) fn keep(&self, key: Key, in_use: Option<KeyId>) -> Result<(), SecretsError> {
+    pub(crate) fn store_key(&self, key: Key, in_use: Option<KeyId>) -> Result<(), SecretsError> {
         let mut held = self.lock();
         if held.keys.contains(&key) {
             return Ok(());
         }
-        let used = used(&held.keys, in_use).copied();
+        let active_key = active_key(&held.keys, in_use).copied();
         let mut kept = held.clone();
         if kept.keys.len() >= KEYS_MAX
-            && let Some(oldest) = kept.keys.iter().position(|key| Some(*key) != used)
+            && let Some(oldest) = kept.keys.iter().position(|key| Some(*key) != active_key)
         {
             kept.keys.remove(oldest);
         }
@@ -223,16 +225,16 @@ impl Secrets {
     pub(crate) fn derived_key(&self, purpose: &str, in_use: Option<KeyId>) -> Key {
         let held = self.lock();
         let newest = held.keys.last().expect("the secrets always contain a cluster key");
-        derived_key(used(&held.keys, in_use).unwrap_or(newest), purpose)
+        derived_key(active_key(&held.keys, in_use).unwrap_or(newest), purpose)
     }
 
     /// Records in the data directory that this node was permanently removed from the cluster.
-    pub(crate) fn keep_removed(&self) -> Result<(), SegmentError> {
+    pub(crate) fn mark_removed(&self) -> Result<(), SegmentError> {
         replace_file(&self.data.join(REMOVED), b"removed from its cluster for good\n")
     }
 
     fn lock(&self) -> MutexGuard<'_, NodeSecrets> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -250,31 +252,31 @@ mod tests {
     }
 
     fn held() -> NodeSecrets {
-        let authority = Authority::make(ClusterId(7)).unwrap();
-        let request = Request::make(ClusterId(7), NodeId(2)).unwrap();
+        let authority = Authority::generate(ClusterId(7)).unwrap();
+        let request = CertificateRequest::generate(ClusterId(7), NodeId(2)).unwrap();
         let issued = authority.issue(ClusterId(7), NodeId(2), &request.der, 4_000_000_000).unwrap();
         NodeSecrets {
             keys: vec![[1; 32]],
             authority,
-            certificate: request.with(issued, 4_000_000_000).unwrap(),
+            certificate: request.with_certificate(issued, 4_000_000_000).unwrap(),
         }
     }
 
     #[test]
-    fn secrets_read_back_as_written_and_are_their_owner_s_alone() {
+    fn secrets_round_trip_and_have_mode_0600() {
         let dir = tempfile::tempdir().unwrap();
         let held = held();
         held.store(dir.path()).unwrap();
-        assert!(open(dir.path()).held() == held);
+        assert!(open(dir.path()).current() == held);
         let mode = std::fs::metadata(dir.path().join(FILE)).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
         let keyless = NodeSecrets { authority: held.authority.without_key(), ..held };
         keyless.store(dir.path()).unwrap();
-        assert!(open(dir.path()).held() == keyless);
+        assert!(open(dir.path()).current() == keyless);
     }
 
     #[test]
-    fn secrets_that_others_could_read_are_their_owner_s_alone_after_a_start() {
+    fn opening_the_secrets_removes_group_and_other_permissions() {
         let dir = tempfile::tempdir().unwrap();
         held().store(dir.path()).unwrap();
         let path = dir.path().join(FILE);
@@ -302,48 +304,47 @@ mod tests {
     /// A connection from a node to itself exercises both the client and the server side.
     async fn connection(secrets: &Secrets) -> [Box<dyn Link>; 2] {
         let (here, there) = duplex(64 * 1024);
-        let ends = secrets.ends();
-        let (called, answered) =
-            tokio::join!(ends.connect(here, ClusterId(7), NodeId(2)), ends.accept(there));
-        [called.unwrap(), answered.unwrap().0]
+        let tls = secrets.tls();
+        let (client, server) = tokio::join!(tls.connect(here, ClusterId(7), NodeId(2)), tls.accept(there));
+        [client.unwrap(), server.unwrap().0]
     }
 
-    async fn talk([one, other]: &mut [Box<dyn Link>; 2]) -> u8 {
+    async fn send_byte([one, other]: &mut [Box<dyn Link>; 2]) -> u8 {
         one.write_all(&[42]).await.unwrap();
         one.flush().await.unwrap();
         other.read_u8().await.unwrap()
     }
 
     #[tokio::test]
-    async fn a_renewed_certificate_is_for_new_connections_and_leaves_the_others_alone() {
+    async fn a_renewal_does_not_affect_established_connections() {
         let dir = tempfile::tempdir().unwrap();
         held().store(dir.path()).unwrap();
         let secrets = open(dir.path());
         let mut before = connection(&secrets).await;
-        assert_eq!(talk(&mut before).await, 42);
+        assert_eq!(send_byte(&mut before).await, 42);
 
         let request = secrets.request().unwrap();
         let issued = secrets.issue(NodeId(2), &request.der, 4_100_000_000).unwrap();
-        secrets.renew(request.with(issued.clone(), 4_100_000_000).unwrap()).unwrap();
-        assert_eq!(talk(&mut before).await, 42);
-        assert_eq!(talk(&mut connection(&secrets).await).await, 42);
-        let kept = open(dir.path()).held().certificate;
+        secrets.renew(request.with_certificate(issued.clone(), 4_100_000_000).unwrap()).unwrap();
+        assert_eq!(send_byte(&mut before).await, 42);
+        assert_eq!(send_byte(&mut connection(&secrets).await).await, 42);
+        let kept = open(dir.path()).current().certificate;
         assert!(kept.certificate == issued && kept.until_s == 4_100_000_000);
     }
 
     #[test]
-    fn keys_are_kept_but_not_without_end_and_the_one_in_use_never_goes() {
+    fn stored_keys_are_bounded_and_the_active_key_is_never_evicted() {
         let dir = tempfile::tempdir().unwrap();
         held().store(dir.path()).unwrap();
         let secrets = open(dir.path());
         let first = secrets.derived_key("p", None);
         assert_ne!(secrets.derived_key("q", None), first);
         for number in 2..=20 {
-            secrets.keep([number; 32], None).unwrap();
-            secrets.keep([number; 32], None).unwrap();
+            secrets.store_key([number; 32], None).unwrap();
+            secrets.store_key([number; 32], None).unwrap();
         }
         let kept = open(dir.path());
-        assert!(kept.held() == secrets.held() && kept.held().keys.len() == KEYS_MAX);
+        assert!(kept.current() == secrets.current() && kept.current().keys.len() == KEYS_MAX);
         assert_eq!(kept.derived_key("p", None), first);
         let newest = id_of(&[20; 32]);
         assert!(kept.has(newest) && !kept.has(id_of(&[2; 32])));
@@ -351,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_file_is_named() {
+    fn the_error_for_a_corrupt_file_names_the_file() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join(FILE), "{}").unwrap();
         let error = Secrets::open(dir.path(), ClusterId(7), NodeId(2)).err().unwrap().to_string();

@@ -8,8 +8,8 @@ mod authority;
 mod ends;
 mod pinned;
 
-pub(crate) use authority::{Authority, CertificateError, NodeCertificate, Request};
-pub(crate) use ends::{Ends, Presented, explain};
+pub(crate) use authority::{Authority, CertificateError, CertificateRequest, NodeCertificate};
+pub(crate) use ends::{PeerCertificate, TlsContext, explain};
 pub(crate) use pinned::connect_pinned;
 
 use rustls::pki_types::{DnsName, ServerName};

@@ -39,14 +39,14 @@ struct Hub {
     /// The wall clock at simulated time 0. Certificates are validated against the real clock, which must not be behind
     /// it.
     began_ms: u64,
-    choices: u64,
+    rng_state: u64,
     delay_us: (u64, u64),
     listeners: BTreeMap<SocketAddr, (MachineId, mpsc::UnboundedSender<Accepted>)>,
     connecting: Vec<Connecting>,
     pipes: BTreeMap<u64, Pipe>,
     pipes_made: u64,
     cut: BTreeSet<Direction>,
-    dark: BTreeSet<MachineId>,
+    powered_off: BTreeSet<MachineId>,
 }
 
 #[derive(Debug)]
@@ -54,21 +54,21 @@ struct Connecting {
     from: MachineId,
     to: SocketAddr,
     due_us: u64,
-    tell: oneshot::Sender<io::Result<Ends>>,
+    reply: oneshot::Sender<io::Result<Ends>>,
 }
 
 /// One direction of a connection.
 #[derive(Debug)]
 pub(super) struct Pipe {
-    way: Direction,
+    direction: Direction,
     /// Chunks in flight, with their arrival times. An empty chunk is EOF.
     sent: VecDeque<(u64, Bytes)>,
     arrived: BytesMut,
-    under_way: usize,
+    in_flight: usize,
     ended: bool,
     reset: bool,
     /// The reading end is closed.
-    deserted: bool,
+    reader_closed: bool,
     reader: Option<Waker>,
     writer: Option<Waker>,
 }
@@ -84,14 +84,14 @@ impl Network {
         Network(Arc::new(Mutex::new(Hub {
             now_us: 0,
             began_ms: u64::try_from(began.as_millis()).unwrap_or(u64::MAX),
-            choices: seed,
+            rng_state: seed,
             delay_us: (500, 2_000),
             listeners: BTreeMap::new(),
             connecting: Vec::new(),
             pipes: BTreeMap::new(),
             pipes_made: 0,
             cut: BTreeSet::new(),
-            dark: BTreeSet::new(),
+            powered_off: BTreeSet::new(),
         })))
     }
 
@@ -139,18 +139,18 @@ impl Network {
 
     /// Powers a host off, without closing its connections.
     pub(super) fn power_off(&self, machine: MachineId) {
-        self.hub().dark.insert(machine);
+        self.hub().powered_off.insert(machine);
     }
 
     /// Powers a host on and resets its connections.
     pub(super) fn power_on(&self, machine: MachineId) {
-        self.hub().dark.remove(&machine);
+        self.hub().powered_off.remove(&machine);
         self.reset_where(|(from, to)| from == machine || to == machine);
     }
 
-    fn reset_where(&self, is_meant: impl Fn(Direction) -> bool) {
+    fn reset_where(&self, matches: impl Fn(Direction) -> bool) {
         let mut woken = Vec::new();
-        for pipe in self.hub().pipes.values_mut().filter(|pipe| is_meant(pipe.way)) {
+        for pipe in self.hub().pipes.values_mut().filter(|pipe| matches(pipe.direction)) {
             pipe.reset = true;
             woken.extend(pipe.reader.take().into_iter().chain(pipe.writer.take()));
         }
@@ -158,13 +158,13 @@ impl Network {
     }
 
     pub(super) async fn connect(&self, from: MachineId, to: SocketAddr) -> io::Result<Stream> {
-        let (tell, told) = oneshot::channel();
+        let (reply, result) = oneshot::channel();
         {
             let mut hub = self.hub();
             let due_us = hub.now_us + hub.delay() + hub.delay();
-            hub.connecting.push(Connecting { from, to, due_us, tell });
+            hub.connecting.push(Connecting { from, to, due_us, reply });
         }
-        let ends = told.await.map_err(|_| io::ErrorKind::ConnectionAborted)??;
+        let ends = result.await.map_err(|_| io::ErrorKind::ConnectionAborted)??;
         Ok(Stream::new(self.clone(), ends))
     }
 
@@ -200,7 +200,7 @@ impl Network {
             pipe.send(due_us, Bytes::new());
         }
         if let Some(pipe) = hub.pipes.get_mut(&ends.reads) {
-            pipe.deserted = true;
+            pipe.reader_closed = true;
         }
     }
 
@@ -211,21 +211,23 @@ impl Network {
 
 impl Hub {
     fn delay(&mut self) -> u64 {
-        self.choices =
-            self.choices.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.rng_state =
+            self.rng_state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         let (low, high) = self.delay_us;
-        low + (self.choices >> 33) % (high - low + 1)
+        low + (self.rng_state >> 33) % (high - low + 1)
     }
 
     fn passes(&self, (from, to): Direction) -> bool {
-        !self.cut.contains(&(from, to)) && !self.dark.contains(&from) && !self.dark.contains(&to)
+        !self.cut.contains(&(from, to))
+            && !self.powered_off.contains(&from)
+            && !self.powered_off.contains(&to)
     }
 
     fn deliver(&mut self, woken: &mut Vec<Waker>) {
         let now_us = self.now_us;
         let mut pipes = std::mem::take(&mut self.pipes);
         pipes.retain(|_, pipe| {
-            if self.passes(pipe.way) {
+            if self.passes(pipe.direction) {
                 pipe.deliver(now_us, woken);
             }
             !pipe.is_over()
@@ -235,44 +237,44 @@ impl Hub {
 
     /// A connect across a partition waits until it heals. A connect to an address without a listener is refused.
     fn connect_due(&mut self) {
-        for Connecting { from, to, due_us, tell } in std::mem::take(&mut self.connecting) {
+        for Connecting { from, to, due_us, reply } in std::mem::take(&mut self.connecting) {
             let listener = self.listeners.get(&to).filter(|(_, sender)| !sender.is_closed());
             let machine = self.listeners.get(&to).map_or(from, |(machine, _)| *machine);
-            if tell.is_closed() {
+            if reply.is_closed() {
                 continue;
             }
             if due_us > self.now_us || !self.passes((from, machine)) || !self.passes((machine, from)) {
-                self.connecting.push(Connecting { from, to, due_us, tell });
+                self.connecting.push(Connecting { from, to, due_us, reply });
                 continue;
             }
             let Some((_, sender)) = listener.cloned() else {
-                let _ = tell.send(Err(io::ErrorKind::ConnectionRefused.into()));
+                let _ = reply.send(Err(io::ErrorKind::ConnectionRefused.into()));
                 continue;
             };
             let (there, back) = (self.make_pipe((from, machine)), self.make_pipe((machine, from)));
             let remote = SocketAddr::from(([10, 0, 0, from.0], 1));
             let _ = sender.send((Ends { reads: there, writes: back }, remote));
-            let _ = tell.send(Ok(Ends { reads: back, writes: there }));
+            let _ = reply.send(Ok(Ends { reads: back, writes: there }));
         }
     }
 
-    fn make_pipe(&mut self, way: Direction) -> u64 {
+    fn make_pipe(&mut self, direction: Direction) -> u64 {
         self.pipes_made += 1;
-        self.pipes.insert(self.pipes_made, Pipe::new(way));
+        self.pipes.insert(self.pipes_made, Pipe::new(direction));
         self.pipes_made
     }
 }
 
 impl Pipe {
-    fn new(way: Direction) -> Pipe {
+    fn new(direction: Direction) -> Pipe {
         Pipe {
-            way,
+            direction,
             sent: VecDeque::new(),
             arrived: BytesMut::new(),
-            under_way: 0,
+            in_flight: 0,
             ended: false,
             reset: false,
-            deserted: false,
+            reader_closed: false,
             reader: None,
             writer: None,
         }
@@ -280,7 +282,7 @@ impl Pipe {
 
     fn send(&mut self, due_us: u64, bytes: Bytes) {
         let after = self.sent.back().map_or(0, |(due_us, _)| *due_us);
-        self.under_way += bytes.len();
+        self.in_flight += bytes.len();
         self.sent.push_back((due_us.max(after), bytes));
     }
 
@@ -292,7 +294,7 @@ impl Pipe {
             woken.extend(self.reader.take());
         }
         // Writing to a closed peer causes a reset.
-        if self.deserted && !self.reset {
+        if self.reader_closed && !self.reset {
             self.reset = true;
             woken.extend(self.writer.take());
         }
@@ -300,11 +302,11 @@ impl Pipe {
 
     /// The reader is gone, and the pipe has seen EOF or a reset.
     fn is_over(&self) -> bool {
-        self.deserted && (self.ended || self.reset)
+        self.reader_closed && (self.ended || self.reset)
     }
 
     /// Reads the bytes that have arrived. An empty result is EOF.
-    pub(super) fn poll_read(&mut self, context: &Context<'_>, room: usize) -> Poll<io::Result<Bytes>> {
+    pub(super) fn poll_read(&mut self, context: &Context<'_>, capacity: usize) -> Poll<io::Result<Bytes>> {
         if self.reset {
             return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
         }
@@ -312,22 +314,22 @@ impl Pipe {
             self.reader = Some(context.waker().clone());
             return Poll::Pending;
         }
-        let bytes = self.arrived.split_to(room.min(self.arrived.len())).freeze();
-        self.under_way -= bytes.len();
+        let bytes = self.arrived.split_to(capacity.min(self.arrived.len())).freeze();
+        self.in_flight -= bytes.len();
         self.writer.take().into_iter().for_each(Waker::wake);
         Poll::Ready(Ok(bytes))
     }
 
     /// The number of bytes that may be sent now.
-    pub(super) fn poll_room(&mut self, context: &Context<'_>) -> Poll<io::Result<usize>> {
+    pub(super) fn poll_capacity(&mut self, context: &Context<'_>) -> Poll<io::Result<usize>> {
         if self.reset {
             return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
         }
-        if self.under_way >= WINDOW {
+        if self.in_flight >= WINDOW {
             self.writer = Some(context.waker().clone());
             return Poll::Pending;
         }
-        Poll::Ready(Ok(WINDOW - self.under_way))
+        Poll::Ready(Ok(WINDOW - self.in_flight))
     }
 }
 

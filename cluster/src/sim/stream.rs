@@ -28,7 +28,7 @@ impl Drop for Stream {
     }
 }
 
-fn gone<T>() -> Poll<io::Result<T>> {
+fn connection_reset<T>() -> Poll<io::Result<T>> {
     Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()))
 }
 
@@ -38,18 +38,18 @@ impl AsyncRead for Stream {
         context: &mut Context<'_>,
         into: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let room = into.remaining();
-        let read = self.network.pipe(self.ends.reads, |pipe| pipe.poll_read(context, room));
-        into.put_slice(&ready!(read.unwrap_or_else(gone))?);
+        let capacity = into.remaining();
+        let read = self.network.pipe(self.ends.reads, |pipe| pipe.poll_read(context, capacity));
+        into.put_slice(&ready!(read.unwrap_or_else(connection_reset))?);
         Poll::Ready(Ok(()))
     }
 }
 
 impl AsyncWrite for Stream {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        let room = self.network.pipe(self.ends.writes, |pipe| pipe.poll_room(context));
-        let room = ready!(room.unwrap_or_else(gone))?;
-        let taken = bytes.get(..room).unwrap_or(bytes);
+        let capacity = self.network.pipe(self.ends.writes, |pipe| pipe.poll_capacity(context));
+        let capacity = ready!(capacity.unwrap_or_else(connection_reset))?;
+        let taken = bytes.get(..capacity).unwrap_or(bytes);
         if !taken.is_empty() {
             self.network.send(self.ends.writes, Bytes::copy_from_slice(taken));
         }

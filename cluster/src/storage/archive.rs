@@ -16,11 +16,11 @@ mod writer;
 
 use std::sync::Arc;
 
-use tandem_state::archive::{ArchiveRecord, AuditRecord, Fact, Stream};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord, AuditRecord, Stream};
 use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, TenantId};
 
 use crate::storage::segment::SegmentError;
-pub(crate) use verify::READING;
+pub(crate) use verify::STILL_VERIFYING;
 
 /// A read handle. Its methods block briefly on file reads. They see every record that was applied before the call.
 #[derive(Clone)]
@@ -95,13 +95,13 @@ impl From<SegmentError> for ArchiveError {
 }
 
 /// The limit on events that one call scans, including those of other tenants, before it returns `more`.
-const EVENTS_LOOKED_AT: usize = 5_000;
+const EVENTS_SCANNED_MAX: usize = 5_000;
 
 impl Archive {
     /// CDRs, newest start first.
     pub fn cdrs(&self, query: &CdrQuery) -> Result<Page<Cdr>, ArchiveError> {
         let cursor = query.cursor.as_deref().map(parse_cursor).transpose()?;
-        let index = self.shared.index_now()?;
+        let index = self.shared.current_index()?;
         let range =
             index::CdrRange { tenant: query.tenant, since: query.since, until: query.until, before: cursor };
         let mut found = index.cdrs(&range, query.limit.saturating_add(1))?;
@@ -117,12 +117,12 @@ impl Archive {
 
     /// The CDRs of a call, in the order of their attempts.
     pub fn cdrs_of_call(&self, call: CallId) -> Result<Vec<Cdr>, ArchiveError> {
-        self.shared.index_now()?.cdrs_of_call(call)?.into_iter().map(|seq| self.cdr(seq)).collect()
+        self.shared.current_index()?.cdrs_of_call(call)?.into_iter().map(|seq| self.cdr(seq)).collect()
     }
 
     /// CDRs in creation order, from sequence number `first`.
     pub fn cdrs_from(&self, first: u64, limit: usize) -> Result<Vec<Cdr>, ArchiveError> {
-        let (_, next) = self.shared.index_now()?.range(Stream::Cdrs)?;
+        let (_, next) = self.shared.current_index()?.range(Stream::Cdrs)?;
         (first..next).take(limit).map(|seq| self.cdr(seq)).collect()
     }
 
@@ -133,22 +133,22 @@ impl Archive {
         tenant: Option<TenantId>,
         limit: usize,
     ) -> Result<EventsRead, ArchiveError> {
-        let index = self.shared.index_now()?;
+        let index = self.shared.current_index()?;
         if let (Some(after), Some((oldest, seq))) = (after, index.oldest_event()?)
             && seq > 0
             && after < oldest
         {
             return Ok(EventsRead::Reset { oldest });
         }
-        let found = index.events_after(after, EVENTS_LOOKED_AT + 1)?;
+        let found = index.events_after(after, EVENTS_SCANNED_MAX + 1)?;
         let mut events = Vec::new();
         let mut last = None;
-        for (looked_at, (id, seq)) in found.into_iter().enumerate() {
-            if looked_at >= EVENTS_LOOKED_AT || events.len() >= limit {
+        for (scanned, (id, seq)) in found.into_iter().enumerate() {
+            if scanned >= EVENTS_SCANNED_MAX || events.len() >= limit {
                 return Ok(EventsRead::Events { events, last, more: true });
             }
             last = Some(id);
-            if let Fact::Event(event) = self.record(Stream::Events, seq)?.fact
+            if let ArchivePayload::Event(event) = self.record(Stream::Events, seq)?.payload
                 && (tenant.is_none() || event.tenant == tenant)
             {
                 events.push(*event);
@@ -161,12 +161,12 @@ impl Archive {
     pub fn audit(&self, cursor: Option<&str>, limit: usize) -> Result<Page<AuditRecord>, ArchiveError> {
         let before =
             cursor.map(|text| text.parse::<u64>().map_err(|_| ArchiveError::BadCursor)).transpose()?;
-        let (oldest, next) = self.shared.index_now()?.range(Stream::Audit)?;
+        let (oldest, next) = self.shared.current_index()?.range(Stream::Audit)?;
         let end = before.unwrap_or(next).min(next);
         let count = end.saturating_sub(oldest).min(limit as u64);
         let mut items = Vec::new();
         for seq in (end - count..end).rev() {
-            if let Fact::Audit(audit) = self.record(Stream::Audit, seq)?.fact {
+            if let ArchivePayload::Audit(audit) = self.record(Stream::Audit, seq)?.payload {
                 items.push(audit);
             }
         }
@@ -184,13 +184,13 @@ impl Archive {
         let before =
             cursor.map(|text| text.parse::<u64>().map_err(|_| ArchiveError::BadCursor)).transpose()?;
         let before = before.unwrap_or(u64::MAX);
-        let mut found = self.shared.index_now()?.ledger(tenant, before, limit.saturating_add(1))?;
+        let mut found = self.shared.current_index()?.ledger(tenant, before, limit.saturating_add(1))?;
         let more = found.len() > limit;
         found.truncate(limit);
         let mut items = Vec::with_capacity(found.len());
         for seq in found {
-            match self.record(Stream::Ledger, seq)?.fact {
-                Fact::Entry(entry) => items.push(*entry),
+            match self.record(Stream::Ledger, seq)?.payload {
+                ArchivePayload::Entry(entry) => items.push(*entry),
                 _ => return Err(ArchiveError::Storage(format!("record {seq} is not a ledger entry"))),
             }
         }
@@ -199,8 +199,8 @@ impl Archive {
     }
 
     fn cdr(&self, seq: u64) -> Result<Cdr, ArchiveError> {
-        match self.record(Stream::Cdrs, seq)?.fact {
-            Fact::Cdr(cdr) => Ok(*cdr),
+        match self.record(Stream::Cdrs, seq)?.payload {
+            ArchivePayload::Cdr(cdr) => Ok(*cdr),
             _ => Err(ArchiveError::Storage(format!("record {seq} is not a CDR"))),
         }
     }

@@ -47,16 +47,16 @@ pub(crate) trait DiskFile: Debug + Send {
 
 /// Replaces a file atomically: writes and syncs a temporary file, renames it, and syncs the directory.
 pub(crate) fn replace_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let beside = path.with_extension("new");
-    let mut file = disk.create(&beside)?;
+    let temporary = path.with_extension("new");
+    let mut file = disk.create(&temporary)?;
     file.write_at(0, bytes)?;
     file.sync()?;
-    put_in_place(disk, &beside, path)
+    rename_durably(disk, &temporary, path)
 }
 
 /// The last steps of [`replace_file`], for a temporary file that the caller has written and synced.
-pub(crate) fn put_in_place(disk: &dyn Disk, beside: &Path, path: &Path) -> io::Result<()> {
-    disk.rename(beside, path)?;
+pub(crate) fn rename_durably(disk: &dyn Disk, temporary: &Path, path: &Path) -> io::Result<()> {
+    disk.rename(temporary, path)?;
     path.parent().map_or(Ok(()), |parent| disk.sync_directory(parent))
 }
 

@@ -8,11 +8,11 @@ use std::time::Duration;
 use tandem_state::archive::{Stream, StreamHead};
 
 use crate::storage::archive::ArchiveError;
-use crate::storage::archive::record::Stored;
+use crate::storage::archive::record::StoredRecord;
 use crate::storage::archive::store::ArchiveStore;
 
 /// The pending responses, one for each reachable peer.
-pub(crate) type Fetched<'a> = Pin<Box<dyn Future<Output = Vec<Vec<Stored>>> + Send + 'a>>;
+pub(crate) type Fetched<'a> = Pin<Box<dyn Future<Output = Vec<Vec<StoredRecord>>> + Send + 'a>>;
 
 /// A source of missing records.
 pub(crate) trait Fetch: Send + Sync {
@@ -43,10 +43,10 @@ pub(crate) async fn complete(
             return Ok(());
         }
         if head.count == wanted.count {
-            return if head.chain == wanted.chain { Ok(()) } else { Err(differs(stream)) };
+            return if head.chain == wanted.chain { Ok(()) } else { Err(diverged(stream)) };
         }
         let answers = fetch.records(stream, head.count).await;
-        match answers.into_iter().find_map(|records| fitting(head, records, wanted)) {
+        match answers.into_iter().find_map(|records| verified_records(head, records, wanted)) {
             Some(records) => {
                 archive.append_fetched(stream, records)?;
                 pause = Duration::from_millis(50);
@@ -68,61 +68,65 @@ pub(crate) async fn complete(
     }
 }
 
-fn differs(stream: Stream) -> ArchiveError {
+fn diverged(stream: Stream) -> ArchiveError {
     ArchiveError::Storage(format!(
         "this node's {stream:?} have diverged: remove it and join as a new node (deploy/runbooks/disk-rot.md)"
     ))
 }
 
 /// The records up to `wanted`, if their hash chain is valid.
-fn fitting(mut head: StreamHead, mut records: Vec<Stored>, wanted: StreamHead) -> Option<Vec<Stored>> {
-    let room = usize::try_from(wanted.count.saturating_sub(head.count)).unwrap_or(usize::MAX);
-    records.truncate(room);
+fn verified_records(
+    mut head: StreamHead,
+    mut records: Vec<StoredRecord>,
+    wanted: StreamHead,
+) -> Option<Vec<StoredRecord>> {
+    let missing = usize::try_from(wanted.count.saturating_sub(head.count)).unwrap_or(usize::MAX);
+    records.truncate(missing);
     for stored in &records {
         head = head.after(stored.record());
         if stored.chain() != Some(head.chain) {
             return None;
         }
     }
-    let whole = head.count < wanted.count || head.chain == wanted.chain;
-    (whole && !records.is_empty()).then_some(records)
+    let matches_head = head.count < wanted.count || head.chain == wanted.chain;
+    (matches_head && !records.is_empty()).then_some(records)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn chained(records: &[&[u8]]) -> (Vec<Stored>, StreamHead) {
+    fn chained(records: &[&[u8]]) -> (Vec<StoredRecord>, StreamHead) {
         let mut head = StreamHead::default();
         let mut stored = Vec::new();
         for record in records {
             head = head.after(record);
-            stored.push(Stored::new(head.chain, record));
+            stored.push(StoredRecord::new(head.chain, record));
         }
         (stored, head)
     }
 
     #[test]
-    fn records_whose_chain_reaches_the_wanted_head_fit() {
+    fn records_whose_chain_reaches_the_wanted_head_are_accepted() {
         let (records, head) = chained(&[b"a", b"b"]);
-        assert_eq!(fitting(StreamHead::default(), records, head).map(|r| r.len()), Some(2));
+        assert_eq!(verified_records(StreamHead::default(), records, head).map(|r| r.len()), Some(2));
     }
 
     #[test]
     fn records_beyond_the_wanted_head_are_left_out() {
         let (records, _) = chained(&[b"a", b"b", b"c"]);
         let (_, head) = chained(&[b"a", b"b"]);
-        assert_eq!(fitting(StreamHead::default(), records, head).map(|r| r.len()), Some(2));
+        assert_eq!(verified_records(StreamHead::default(), records, head).map(|r| r.len()), Some(2));
     }
 
     #[test]
-    fn a_changed_record_or_another_history_does_not_fit() {
+    fn a_modified_record_or_a_different_history_is_rejected() {
         let (mut records, head) = chained(&[b"a", b"b"]);
         if let Some(last) = records.last_mut() {
             last.0.push(0);
         }
-        assert!(fitting(StreamHead::default(), records, head).is_none());
+        assert!(verified_records(StreamHead::default(), records, head).is_none());
         let (other, _) = chained(&[b"a", b"x"]);
-        assert!(fitting(StreamHead::default(), other, head).is_none());
+        assert!(verified_records(StreamHead::default(), other, head).is_none());
     }
 }

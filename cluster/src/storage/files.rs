@@ -18,7 +18,7 @@ use crate::storage::disk::{Disk, replace_file};
 pub(crate) struct Files {
     disk: Arc<dyn Disk>,
     directory: PathBuf,
-    there: Mutex<BTreeSet<FileHash>>,
+    present: Mutex<BTreeSet<FileHash>>,
     /// Serializes writes, because two writers of the same content would share a temporary file.
     writing: Mutex<()>,
 }
@@ -27,25 +27,30 @@ impl Files {
     /// Opens the store, and removes temporary files left by a crash.
     pub(crate) fn open(disk: &Arc<dyn Disk>, directory: PathBuf) -> io::Result<Files> {
         disk.make_directory(&directory)?;
-        let mut there = BTreeSet::new();
+        let mut present = BTreeSet::new();
         for name in disk.names(&directory)? {
             match name.parse() {
-                Ok(hash) => drop(there.insert(hash)),
+                Ok(hash) => drop(present.insert(hash)),
                 Err(_) if name.ends_with(".new") => disk.remove(&directory.join(name))?,
                 Err(_) => {}
             }
         }
-        Ok(Files { disk: Arc::clone(disk), directory, there: Mutex::new(there), writing: Mutex::default() })
+        Ok(Files {
+            disk: Arc::clone(disk),
+            directory,
+            present: Mutex::new(present),
+            writing: Mutex::default(),
+        })
     }
 
     /// Whether this node has the file.
     pub(crate) fn has(&self, hash: FileHash) -> bool {
-        self.there().contains(&hash)
+        self.present().contains(&hash)
     }
 
     /// The hashes of all files on this node.
     pub(crate) fn all(&self) -> Vec<FileHash> {
-        self.there().iter().copied().collect()
+        self.present().iter().copied().collect()
     }
 
     /// Writes a file durably.
@@ -53,14 +58,14 @@ impl Files {
         let hash = hash_of(bytes);
         let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         if !self.has(hash) {
-            if !has_room(&self.directory) {
+            if !has_free_space(&self.directory) {
                 return Err(io::Error::new(
                     io::ErrorKind::StorageFull,
                     "the remaining disk space is reserved for the Raft log",
                 ));
             }
             replace_file(&*self.disk, &self.path(hash), bytes)?;
-            self.there().insert(hash);
+            self.present().insert(hash);
         }
         Ok(hash)
     }
@@ -84,7 +89,7 @@ impl Files {
         &self,
         hash: FileHash,
         offset: u64,
-        longest: usize,
+        max_bytes: usize,
     ) -> io::Result<Option<(u64, Vec<u8>)>> {
         if !self.has(hash) {
             return Ok(None);
@@ -92,7 +97,7 @@ impl Files {
         let file = File::open(self.path(hash))?;
         let length = file.metadata()?.len();
         let left = usize::try_from(length.saturating_sub(offset)).unwrap_or(usize::MAX);
-        let mut bytes = vec![0; left.min(longest)];
+        let mut bytes = vec![0; left.min(max_bytes)];
         file.read_exact_at(&mut bytes, offset)?;
         Ok(Some((length, bytes)))
     }
@@ -100,7 +105,7 @@ impl Files {
     /// Removes a file.
     pub(crate) fn remove(&self, hash: FileHash) -> io::Result<()> {
         let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
-        self.there().remove(&hash);
+        self.present().remove(&hash);
         self.disk.remove(&self.path(hash))
     }
 
@@ -108,8 +113,8 @@ impl Files {
         self.directory.join(hash.to_string())
     }
 
-    fn there(&self) -> MutexGuard<'_, BTreeSet<FileHash>> {
-        self.there.lock().unwrap_or_else(PoisonError::into_inner)
+    fn present(&self) -> MutexGuard<'_, BTreeSet<FileHash>> {
+        self.present.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -117,9 +122,9 @@ impl Files {
 const RESERVE: u64 = 2_000_000_000;
 
 /// Whether the disk has free space beyond [`RESERVE`].
-pub(crate) fn has_room(directory: &Path) -> bool {
-    let room = rustix::fs::statvfs(directory).map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
-    room.is_ok_and(|room| room > RESERVE)
+pub(crate) fn has_free_space(directory: &Path) -> bool {
+    let free = rustix::fs::statvfs(directory).map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
+    free.is_ok_and(|free| free > RESERVE)
 }
 
 /// The hash that names a file.
@@ -133,7 +138,7 @@ mod tests {
     use crate::storage::disk::system;
 
     #[test]
-    fn files_outlive_the_process_and_damaged_ones_are_none() {
+    fn files_survive_a_restart_and_corrupt_files_are_dropped() {
         let directory = tempfile::tempdir().unwrap();
         let open = || Files::open(&system(), directory.path().to_owned()).unwrap();
         let hash = open().write(b"hello").unwrap();

@@ -12,11 +12,11 @@ use std::time::{Duration, Instant};
 
 use crate::reports::status::StorageState;
 use crate::storage::segment::SegmentError;
-use pace::Pace;
+use pace::FlushLatency;
 
 /// The stores that write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Part {
+pub(crate) enum StoreKind {
     Log,
     Archive,
     Snapshots,
@@ -32,14 +32,14 @@ pub(crate) struct Health {
 #[derive(Debug, Default)]
 struct Inner {
     /// The unresolved error of each store.
-    troubles: [Option<Trouble>; 3],
-    pace: Pace,
+    errors: [Option<DiskError>; 3],
+    latency: FlushLatency,
     /// When the current flush of the Raft log started.
     flushing: Option<Instant>,
 }
 
 #[derive(Debug, Clone)]
-struct Trouble {
+struct DiskError {
     state: StorageState,
     why: String,
     since: Instant,
@@ -48,7 +48,7 @@ struct Trouble {
 /// How long a failing disk is retried.
 const FAILING_MAX: Duration = Duration::from_secs(10);
 /// The delay between retries.
-const PAUSE: Duration = Duration::from_millis(200);
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// A flush that is still running after this long counts as slow.
 const STALLED: Duration = Duration::from_secs(1);
 
@@ -56,58 +56,58 @@ impl Health {
     /// Retries `step` until it succeeds, the error is permanent, or the node stops.
     pub(crate) fn persist<T>(
         &self,
-        part: Part,
+        part: StoreKind,
         mut step: impl FnMut() -> Result<T, SegmentError>,
     ) -> Result<T, SegmentError> {
         loop {
             match step() {
                 Ok(done) => {
-                    self.got_over(part);
+                    self.clear_error(part);
                     return Ok(done);
                 }
-                Err(error) => self.met(part, error)?,
+                Err(error) => self.record_error(part, error)?,
             }
             self.pause();
         }
     }
 
     /// Records an error. Returns it if the caller should not retry.
-    fn met(&self, part: Part, error: SegmentError) -> Result<(), SegmentError> {
+    fn record_error(&self, part: StoreKind, error: SegmentError) -> Result<(), SegmentError> {
         let SegmentError::Io { source, .. } = &error else { return Err(error) };
         let state = if is_full(source) { StorageState::Full } else { StorageState::Failing };
         let mut inner = self.inner();
-        let Some(slot) = inner.troubles.get_mut(part as usize) else { return Err(error) };
+        let Some(slot) = inner.errors.get_mut(part as usize) else { return Err(error) };
         let since = slot.as_ref().filter(|known| known.state == state).map(|known| known.since);
         if since.is_none() {
-            tracing::error!(?part, %error, state = state.word(), "the disk takes no writes: nothing is acknowledged");
+            tracing::error!(?part, %error, state = state.as_str(), "the disk takes no writes: nothing is acknowledged");
         }
         let since = since.unwrap_or_else(Instant::now);
-        *slot = Some(Trouble { state, why: error.to_string(), since });
+        *slot = Some(DiskError { state, why: error.to_string(), since });
         drop(inner);
-        metrics::counter!("tandem_storage_errors_total", "kind" => state.word()).increment(1);
-        self.gauge();
-        let hopeless = state == StorageState::Failing && since.elapsed() > FAILING_MAX;
-        if hopeless || self.stopping.load(Ordering::Relaxed) { Err(error) } else { Ok(()) }
+        metrics::counter!("tandem_storage_errors_total", "kind" => state.as_str()).increment(1);
+        self.update_gauges();
+        let timed_out = state == StorageState::Failing && since.elapsed() > FAILING_MAX;
+        if timed_out || self.stopping.load(Ordering::Relaxed) { Err(error) } else { Ok(()) }
     }
 
-    fn got_over(&self, part: Part) {
-        let over = self.inner().troubles.get_mut(part as usize).and_then(Option::take);
-        if let Some(Trouble { state, since, .. }) = over {
+    fn clear_error(&self, part: StoreKind) {
+        let cleared = self.inner().errors.get_mut(part as usize).and_then(Option::take);
+        if let Some(DiskError { state, since, .. }) = cleared {
             let seconds = since.elapsed().as_secs();
-            tracing::warn!(?part, was = state.word(), seconds, "the disk accepts writes again");
-            self.gauge();
+            tracing::warn!(?part, was = state.as_str(), seconds, "the disk accepts writes again");
+            self.update_gauges();
         }
     }
 
     fn pause(&self) {
         // In simulation, sleeping would not advance virtual time.
         if !crate::storage::thread::is_simulated() {
-            std::thread::sleep(PAUSE);
+            std::thread::sleep(RETRY_DELAY);
         }
     }
 
     /// Records the start of a Raft log flush.
-    pub(crate) fn flush_begins(&self) {
+    pub(crate) fn flush_started(&self) {
         self.inner().flushing = Some(Instant::now());
     }
 
@@ -115,33 +115,33 @@ impl Health {
     pub(crate) fn flush_ended(&self) {
         let mut inner = self.inner();
         let Some(took) = inner.flushing.take().map(|began| began.elapsed()) else { return };
-        let was = inner.pace.is_slow();
-        let is = inner.pace.measured(took);
+        let was_slow = inner.latency.is_slow();
+        let is_slow = inner.latency.record(took);
         drop(inner);
-        if was != is {
+        if was_slow != is_slow {
             let ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
-            match is {
+            match is_slow {
                 true => tracing::error!(ms, "the disk is slow: its flushes delay commits"),
                 false => tracing::warn!(ms, "the disk's flush latency is normal again"),
             }
-            self.gauge();
+            self.update_gauges();
         }
     }
 
     /// The worst current state, and its error message.
     pub(crate) fn state(&self) -> (StorageState, Option<String>) {
         let inner = self.inner();
-        let trouble = inner.troubles.iter().flatten().max_by_key(|trouble| trouble.state);
-        if let Some(trouble) = trouble {
-            return (trouble.state, Some(trouble.why.clone()));
+        let disk_error = inner.errors.iter().flatten().max_by_key(|disk_error| disk_error.state);
+        if let Some(disk_error) = disk_error {
+            return (disk_error.state, Some(disk_error.why.clone()));
         }
         let stalled = inner.flushing.is_some_and(|began| began.elapsed() > STALLED);
-        if stalled || inner.pace.is_slow() { (StorageState::Slow, None) } else { (StorageState::Ok, None) }
+        if stalled || inner.latency.is_slow() { (StorageState::Slow, None) } else { (StorageState::Ok, None) }
     }
 
     /// Whether the disk is slow, or its last flush was.
     pub(crate) fn is_slowing(&self) -> bool {
-        self.inner().pace.is_slowing()
+        self.inner().latency.is_slowing()
     }
 
     /// Makes retrying stores give up, because the node is shutting down.
@@ -150,11 +150,11 @@ impl Health {
     }
 
     /// Updates the `tandem_storage_trouble` gauges.
-    pub(crate) fn gauge(&self) {
+    pub(crate) fn update_gauges(&self) {
         let (now, _) = self.state();
         for state in [StorageState::Slow, StorageState::Full, StorageState::Failing] {
             let on = f64::from(u8::from(now == state));
-            metrics::gauge!("tandem_storage_trouble", "kind" => state.word()).set(on);
+            metrics::gauge!("tandem_storage_trouble", "kind" => state.as_str()).set(on);
         }
     }
 
@@ -174,15 +174,15 @@ mod tests {
 
     use super::*;
 
-    fn refused(code: i32) -> SegmentError {
+    fn os_error(code: i32) -> SegmentError {
         SegmentError::io(Path::new("a.seg"), std::io::Error::from_raw_os_error(code))
     }
 
     #[test]
-    fn a_full_disk_is_waited_for_and_told_of_meanwhile() {
+    fn a_full_disk_is_retried_and_reported_meanwhile() {
         let health = Health::default();
         let mut tries = 0;
-        let done = health.persist(Part::Log, || {
+        let done = health.persist(StoreKind::Log, || {
             tries += 1;
             if tries > 2 {
                 let (state, why) = health.state();
@@ -190,26 +190,26 @@ mod tests {
                 assert!(why.is_some_and(|why| why.contains("a.seg")));
                 return Ok(tries);
             }
-            Err(refused(28))
+            Err(os_error(28))
         });
         assert_eq!(done.unwrap(), 3);
         assert_eq!(health.state(), (StorageState::Ok, None));
     }
 
     #[test]
-    fn a_node_that_stops_waits_no_longer() {
+    fn a_stopping_node_does_not_retry() {
         let health = Health::default();
         health.stop();
-        let done: Result<(), _> = health.persist(Part::Archive, || Err(refused(28)));
+        let done: Result<(), _> = health.persist(StoreKind::Archive, || Err(os_error(28)));
         assert!(matches!(done, Err(SegmentError::Io { .. })));
     }
 
     #[test]
-    fn rot_is_never_tried_again() {
+    fn corruption_is_never_retried() {
         let health = Health::default();
-        let rot = || Err(SegmentError::rot(Path::new("a.seg"), 0, "it is damaged"));
-        let done: Result<(), _> = health.persist(Part::Log, rot);
-        assert!(matches!(done, Err(SegmentError::Rot { .. })));
+        let corrupt = || Err(SegmentError::corrupt(Path::new("a.seg"), 0, "it is damaged"));
+        let done: Result<(), _> = health.persist(StoreKind::Log, corrupt);
+        assert!(matches!(done, Err(SegmentError::Corrupt { .. })));
         assert_eq!(health.state().0, StorageState::Ok);
     }
 }

@@ -19,7 +19,7 @@ mod scan;
 mod store;
 
 pub(crate) use reader::Reader;
-pub(crate) use reader::{Cursor, Passed};
+pub(crate) use reader::{Cursor, ScannedRecord};
 pub(crate) use scan::first_record;
 pub(crate) use store::{Location, Segments};
 
@@ -43,7 +43,7 @@ pub enum SegmentError {
     },
     /// Acknowledged records are corrupt. The node cannot repair them.
     #[error("{path} is damaged at byte {offset}: {what}; {}", REBUILD)]
-    Rot {
+    Corrupt {
         /// The file.
         path: PathBuf,
         /// The byte offset of the corruption.
@@ -82,15 +82,15 @@ impl SegmentError {
     }
 
     /// The error for a record whose checksum matches, but that cannot be decoded.
-    pub(crate) fn unreadable(path: &Path, offset: u64, error: &tandem_encoding::Unreadable) -> SegmentError {
+    pub(crate) fn unreadable(path: &Path, offset: u64, error: &tandem_encoding::DecodeError) -> SegmentError {
         match crate::version::is_newer(error) {
             true => SegmentError::newer(path, error),
-            false => SegmentError::rot(path, offset, error.to_string()),
+            false => SegmentError::corrupt(path, offset, error.to_string()),
         }
     }
 
-    pub(crate) fn rot(path: &Path, offset: u64, what: impl Into<String>) -> SegmentError {
-        SegmentError::Rot { path: path.to_owned(), offset, what: what.into() }
+    pub(crate) fn corrupt(path: &Path, offset: u64, what: impl Into<String>) -> SegmentError {
+        SegmentError::Corrupt { path: path.to_owned(), offset, what: what.into() }
     }
 }
 

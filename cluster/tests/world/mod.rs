@@ -13,7 +13,7 @@ use tandem_state::config::{ConfigChange, Digests, Extension, Limits, Tenant};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::*;
 use tempfile::TempDir;
-pub(crate) use wire::Wire;
+pub(crate) use wire::BreakingProxy;
 
 pub(crate) struct World {
     dirs: Vec<TempDir>,
@@ -26,7 +26,7 @@ fn timing() -> Timing {
     Timing { propose_deadline: Duration::from_secs(8), ..Timing::test() }
 }
 
-const FREE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
+const ANY_PORT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
 const WAIT: Duration = Duration::from_secs(20);
 
 fn config(at: usize, data: &Path, listen: SocketAddr, timing: Timing) -> NodeConfig {
@@ -57,7 +57,7 @@ impl World {
                 let token = world.node(0).invite(Role::Full, Duration::from_secs(60)).await.unwrap();
                 tandem_cluster::join(&data, &token, "").await.unwrap();
             }
-            let node = Cluster::start(config(at, &data, FREE, timing())).await.unwrap();
+            let node = Cluster::start(config(at, &data, ANY_PORT, timing())).await.unwrap();
             world.addresses.push(node.address());
             world.nodes.push(Some(node));
             world.dirs.push(dir);
@@ -135,7 +135,7 @@ impl World {
     }
 
     /// Crashes a node: it stops without releasing its lease.
-    pub(crate) fn cut(&mut self, at: usize) {
+    pub(crate) fn crash(&mut self, at: usize) {
         self.nodes[at].take().expect("the node runs");
     }
 
@@ -162,11 +162,11 @@ impl World {
     }
 
     /// Starts a node that peers reach only through the proxy.
-    pub(crate) async fn restart_behind(&mut self, at: usize, wire: &Wire) {
+    pub(crate) async fn restart_behind(&mut self, at: usize, wire: &BreakingProxy) {
         let advertise = wire.address().to_string();
-        let config = NodeConfig { advertise, ..config(at, &self.data(at), FREE, self.timing[at]) };
+        let config = NodeConfig { advertise, ..config(at, &self.data(at), ANY_PORT, self.timing[at]) };
         let node = Cluster::start(config).await.unwrap();
-        wire.leads_to(node.address());
+        wire.set_target(node.address());
         self.nodes[at] = Some(node);
     }
 
@@ -198,7 +198,7 @@ impl World {
 
     /// Starts a data directory as node `at`, on a new port. The world does not track that node.
     pub(crate) async fn start_at(&self, at: usize, data: &Path) -> Result<Cluster, StartError> {
-        self.start_as(at, data, FREE).await
+        self.start_as(at, data, ANY_PORT).await
     }
 
     pub(crate) fn data(&self, at: usize) -> PathBuf {
@@ -206,7 +206,7 @@ impl World {
     }
 
     /// Waits until the newest state machine version is active on all nodes.
-    pub(crate) async fn until_rules_are_newest(&self) {
+    pub(crate) async fn until_apply_version_is_newest(&self) {
         self.until("the newest apply version is active on all nodes", |world| {
             world.nodes.iter().flatten().all(|node| node.view().apply_version == NEWEST_APPLY_VERSION)
         })
@@ -230,14 +230,14 @@ impl World {
     }
 
     /// Truncates the newest log file by `bytes`.
-    pub(crate) fn cut_log(&self, at: usize, bytes: u64) {
+    pub(crate) fn truncate_log(&self, at: usize, bytes: u64) {
         let file = std::fs::File::options().write(true).open(self.log_file(at)).unwrap();
         let length = file.metadata().unwrap().len();
         file.set_len(length - bytes).unwrap();
     }
 
     /// Flips a bit of the first record.
-    pub(crate) fn rot_log(&self, at: usize) -> String {
+    pub(crate) fn corrupt_log(&self, at: usize) -> String {
         let path = self.log_file(at);
         let mut bytes = std::fs::read(&path).unwrap();
         bytes[16 + 28] ^= 1;
@@ -275,10 +275,10 @@ impl World {
         }
     }
 
-    pub(crate) fn listen(&self, at: usize) -> Heard {
-        let heard = Heard::default();
-        self.node(at).serve_peers(Arc::new(heard.clone()));
-        heard
+    pub(crate) fn listen(&self, at: usize) -> Inbox {
+        let inbox = Inbox::default();
+        self.node(at).serve_peers(Arc::new(inbox.clone()));
+        inbox
     }
 
     pub(crate) async fn stop(self) {
@@ -291,9 +291,9 @@ impl World {
 type Messages = Vec<(NodeId, Vec<u8>)>;
 
 #[derive(Clone, Default)]
-pub(crate) struct Heard(Arc<Mutex<Messages>>);
+pub(crate) struct Inbox(Arc<Mutex<Messages>>);
 
-impl Heard {
+impl Inbox {
     pub(crate) async fn wait(&self, count: usize) -> Messages {
         let deadline = Instant::now() + WAIT;
         while self.0.lock().unwrap().len() < count && Instant::now() < deadline {
@@ -303,12 +303,12 @@ impl Heard {
     }
 }
 
-impl PeerHandler for Heard {
+impl PeerHandler for Inbox {
     fn call(&self, _: NodeId, payload: Bytes) -> PeerFuture {
         Box::pin(async move { payload.iter().rev().copied().collect::<Vec<u8>>().into() })
     }
 
-    fn tell(&self, from: NodeId, payload: Bytes) {
+    fn on_message(&self, from: NodeId, payload: Bytes) {
         self.0.lock().unwrap().push((from, payload.to_vec()));
     }
 }
@@ -362,7 +362,7 @@ pub(crate) fn create_call(node: &Cluster, id: u128) -> Command {
             from: party(&id.to_string()),
             to: party("102"),
             start: now,
-            program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
+            program: Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None },
             change: CallChange {
                 attempts: vec![Attempt {
                     number: 1,

@@ -8,52 +8,52 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-pub(crate) struct Wire {
+pub(crate) struct BreakingProxy {
     address: SocketAddr,
     target: watch::Sender<Option<SocketAddr>>,
-    passed: Arc<Passed>,
+    counters: Arc<Counters>,
 }
 
 #[derive(Default)]
-struct Passed {
+struct Counters {
     bytes: AtomicU64,
     breaks: AtomicU64,
 }
 
-impl Wire {
+impl BreakingProxy {
     /// A proxy whose target is set later. It breaks each connection after forwarding `bytes` to the target.
-    pub(crate) async fn that_breaks_after(bytes: u64) -> Wire {
+    pub(crate) async fn that_breaks_after(bytes: u64) -> BreakingProxy {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let (target, passed) = (watch::Sender::new(None), Arc::<Passed>::default());
-        let (to, counts) = (target.subscribe(), Arc::clone(&passed));
+        let (target, counters) = (watch::Sender::new(None), Arc::<Counters>::default());
+        let (to, counts) = (target.subscribe(), Arc::clone(&counters));
         tokio::spawn(async move {
             while let Ok((from, _)) = listener.accept().await {
-                tokio::spawn(carry(from, to.clone(), bytes, Arc::clone(&counts)));
+                tokio::spawn(relay(from, to.clone(), bytes, Arc::clone(&counts)));
             }
         });
-        Wire { address, target, passed }
+        BreakingProxy { address, target, counters }
     }
 
     pub(crate) fn address(&self) -> SocketAddr {
         self.address
     }
 
-    pub(crate) fn leads_to(&self, target: SocketAddr) {
+    pub(crate) fn set_target(&self, target: SocketAddr) {
         self.target.send_replace(Some(target));
     }
 
     /// The bytes forwarded to the target, and the number of broken connections.
-    pub(crate) fn carried(&self) -> (u64, u64) {
-        (self.passed.bytes.load(Ordering::Relaxed), self.passed.breaks.load(Ordering::Relaxed))
+    pub(crate) fn stats(&self) -> (u64, u64) {
+        (self.counters.bytes.load(Ordering::Relaxed), self.counters.breaks.load(Ordering::Relaxed))
     }
 }
 
-async fn carry(
+async fn relay(
     from: TcpStream,
     mut to: watch::Receiver<Option<SocketAddr>>,
     bytes: u64,
-    passed: Arc<Passed>,
+    counters: Arc<Counters>,
 ) {
     let target = match to.wait_for(Option::is_some).await {
         Ok(target) => target.expect("waited for"),
@@ -68,10 +68,10 @@ async fn carry(
             if there.write_all(&buffer[..count]).await.is_err() {
                 return;
             }
-            passed.bytes.fetch_add(count as u64, Ordering::Relaxed);
+            counters.bytes.fetch_add(count as u64, Ordering::Relaxed);
             left = left.saturating_sub(count as u64);
             if left == 0 {
-                passed.breaks.fetch_add(1, Ordering::Relaxed);
+                counters.breaks.fetch_add(1, Ordering::Relaxed);
                 return;
             }
         }

@@ -22,7 +22,7 @@ pub(crate) fn transparent(name: &Ident, fields: &Punctuated<SynField, Token![,]>
                 #inner::put(&self.0, to);
             }
 
-            fn take(from: &mut ::tandem_encoding::Reader<'_>) -> Result<Self, ::tandem_encoding::Unreadable> {
+            fn take(from: &mut ::tandem_encoding::Reader<'_>) -> Result<Self, ::tandem_encoding::DecodeError> {
                 #inner::take(from).map(Self)
             }
 
@@ -34,15 +34,15 @@ pub(crate) fn transparent(name: &Ident, fields: &Punctuated<SynField, Token![,]>
                 #inner::is_absent(&self.0)
             }
 
-            fn follow(&mut self, in_force: ::tandem_encoding::Rules) -> Result<(), ::tandem_encoding::Rules> {
-                #inner::follow(&mut self.0, in_force)
+            fn downgrade(&mut self, version: ::tandem_encoding::ApplyVersion) -> Result<(), ::tandem_encoding::ApplyVersion> {
+                #inner::downgrade(&mut self.0, version)
             }
 
             fn put_field(&self, number: u32, to: &mut ::tandem_encoding::Writer) {
                 #inner::put_field(&self.0, number, to);
             }
 
-            fn take_field(from: &mut ::tandem_encoding::Reader<'_>) -> Result<Self, ::tandem_encoding::Unreadable> {
+            fn take_field(from: &mut ::tandem_encoding::Reader<'_>) -> Result<Self, ::tandem_encoding::DecodeError> {
                 #inner::take_field(from).map(Self)
             }
         }
@@ -51,7 +51,8 @@ pub(crate) fn transparent(name: &Ident, fields: &Punctuated<SynField, Token![,]>
 
 /// The impl for a struct with numbered fields.
 pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream {
-    let (put, take, follow) = (put(fields), take(&name.to_string(), &quote!(Self), fields), follow(fields));
+    let (put, take, downgrades) =
+        (put(fields), take(&name.to_string(), &quote!(Self), fields), downgrade(fields));
     let (members, variables) = (members(fields), variables(fields));
     let absent: Vec<TokenStream> = fields.iter().map(absent).collect();
     quote! {
@@ -66,7 +67,7 @@ pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream
                 to.end(begun);
             }
 
-            fn take(from: &mut ::tandem_encoding::Reader<'_>) -> Result<Self, ::tandem_encoding::Unreadable> {
+            fn take(from: &mut ::tandem_encoding::Reader<'_>) -> Result<Self, ::tandem_encoding::DecodeError> {
                 let mut from = from.inner()?;
                 #take
             }
@@ -80,9 +81,9 @@ pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream
                 true #(&& ::tandem_encoding::Record::is_absent(#variables))*
             }
 
-            fn follow(&mut self, in_force: ::tandem_encoding::Rules) -> Result<(), ::tandem_encoding::Rules> {
+            fn downgrade(&mut self, version: ::tandem_encoding::ApplyVersion) -> Result<(), ::tandem_encoding::ApplyVersion> {
                 let Self { #(#members: #variables),* } = self;
-                #follow
+                #downgrades
                 Ok(())
             }
         }
@@ -92,28 +93,28 @@ pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream
 /// The impl for an enum with numbered variants.
 pub(crate) fn of_enum(name: &Ident, variants: &[Numbered<Variant>]) -> TokenStream {
     let of = name.to_string();
-    let put = variants.iter().map(|Numbered { number, what, .. }| {
-        let (variant, members, variables) = (&what.name, members(&what.fields), variables(&what.fields));
-        let put = put(&what.fields);
+    let put = variants.iter().map(|Numbered { number, item, .. }| {
+        let (variant, members, variables) = (&item.name, members(&item.fields), variables(&item.fields));
+        let put = put(&item.fields);
         quote!(Self::#variant { #(#members: #variables),* } => {
             let begun = to.begin_variant(#number);
             #put
             to.end_variant(begun);
         })
     });
-    let take = variants.iter().map(|Numbered { number, since, what }| {
-        let variant = &what.name;
-        let take = take(&format!("{of}::{variant}"), &quote!(Self::#variant), &what.fields);
+    let take = variants.iter().map(|Numbered { number, since, item }| {
+        let variant = &item.name;
+        let take = take(&format!("{of}::{variant}"), &quote!(Self::#variant), &item.fields);
         quote!(#number if from.knows(#since) => { #take })
     });
-    let follow = variants.iter().map(|Numbered { since, what, .. }| {
-        let (variant, members, variables) = (&what.name, members(&what.fields), variables(&what.fields));
-        let follow = follow(&what.fields);
+    let downgrades = variants.iter().map(|Numbered { since, item, .. }| {
+        let (variant, members, variables) = (&item.name, members(&item.fields), variables(&item.fields));
+        let downgrades = downgrade(&item.fields);
         quote!(Self::#variant { #(#members: #variables),* } => {
-            if in_force < ::tandem_encoding::Rules(#since) {
-                return Err(::tandem_encoding::Rules(#since));
+            if version < ::tandem_encoding::ApplyVersion(#since) {
+                return Err(::tandem_encoding::ApplyVersion(#since));
             }
-            #follow
+            #downgrades
         })
     });
     quote! {
@@ -125,16 +126,16 @@ pub(crate) fn of_enum(name: &Ident, variants: &[Numbered<Variant>]) -> TokenStre
                 match self { #(#put)* }
             }
 
-            fn take(from: &mut ::tandem_encoding::Reader<'_>) -> Result<Self, ::tandem_encoding::Unreadable> {
+            fn take(from: &mut ::tandem_encoding::Reader<'_>) -> Result<Self, ::tandem_encoding::DecodeError> {
                 let (number, mut from) = from.variant()?;
                 match number {
                     #(#take)*
-                    number => Err(::tandem_encoding::Unreadable::UnknownVariant { of: #of, number }),
+                    number => Err(::tandem_encoding::DecodeError::UnknownVariant { of: #of, number }),
                 }
             }
 
-            fn follow(&mut self, in_force: ::tandem_encoding::Rules) -> Result<(), ::tandem_encoding::Rules> {
-                match self { #(#follow)* }
+            fn downgrade(&mut self, version: ::tandem_encoding::ApplyVersion) -> Result<(), ::tandem_encoding::ApplyVersion> {
+                match self { #(#downgrades)* }
                 Ok(())
             }
         }
@@ -142,21 +143,21 @@ pub(crate) fn of_enum(name: &Ident, variants: &[Numbered<Variant>]) -> TokenStre
 }
 
 fn members(fields: &[Numbered<Field>]) -> Vec<&TokenStream> {
-    fields.iter().map(|field| &field.what.member).collect()
+    fields.iter().map(|field| &field.item.member).collect()
 }
 
 fn variables(fields: &[Numbered<Field>]) -> Vec<&Ident> {
-    fields.iter().map(|field| &field.what.variable).collect()
+    fields.iter().map(|field| &field.item.variable).collect()
 }
 
 fn absent(field: &Numbered<Field>) -> TokenStream {
-    let member = &field.what.member;
+    let member = &field.item.member;
     quote!(#member: ::tandem_encoding::Record::absent()?)
 }
 
 fn put(fields: &[Numbered<Field>]) -> TokenStream {
-    let each = fields.iter().map(|Numbered { number, what, .. }| {
-        let variable = &what.variable;
+    let each = fields.iter().map(|Numbered { number, item, .. }| {
+        let variable = &item.variable;
         quote!(::tandem_encoding::Record::put_field(#variable, #number, to);)
     });
     quote!(#(#each)*)
@@ -166,8 +167,8 @@ fn put(fields: &[Numbered<Field>]) -> TokenStream {
 fn take(of: &str, constructor: &TokenStream, fields: &[Numbered<Field>]) -> TokenStream {
     let (members, variables) = (members(fields), variables(fields));
     let numbers: Vec<u32> = fields.iter().map(|field| field.number).collect();
-    let each = fields.iter().map(|Numbered { number, since, what }| {
-        let variable = &what.variable;
+    let each = fields.iter().map(|Numbered { number, since, item }| {
+        let variable = &item.variable;
         quote!(#number if from.knows(#since) => #variable = Some(from.value(field)?),)
     });
     quote! {
@@ -182,18 +183,18 @@ fn take(of: &str, constructor: &TokenStream, fields: &[Numbered<Field>]) -> Toke
     }
 }
 
-fn follow(fields: &[Numbered<Field>]) -> TokenStream {
-    let each = fields.iter().map(|Numbered { since, what, .. }| {
-        let variable = &what.variable;
-        let follow = quote!(::tandem_encoding::Record::follow(#variable, in_force)?;);
+fn downgrade(fields: &[Numbered<Field>]) -> TokenStream {
+    let each = fields.iter().map(|Numbered { since, item, .. }| {
+        let variable = &item.variable;
+        let downgrades = quote!(::tandem_encoding::Record::downgrade(#variable, version)?;);
         if *since <= 1 {
-            return follow;
+            return downgrades;
         }
         quote! {
-            if in_force < ::tandem_encoding::Rules(#since) {
-                *#variable = ::tandem_encoding::Record::absent().ok_or(::tandem_encoding::Rules(#since))?;
+            if version < ::tandem_encoding::ApplyVersion(#since) {
+                *#variable = ::tandem_encoding::Record::absent().ok_or(::tandem_encoding::ApplyVersion(#since))?;
             }
-            #follow
+            #downgrades
         }
     });
     quote!(#(#each)*)

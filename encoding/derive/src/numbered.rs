@@ -9,7 +9,7 @@ pub(crate) struct Numbered<T> {
     pub(crate) number: u32,
     /// The state machine version that introduced it.
     pub(crate) since: u16,
-    pub(crate) what: T,
+    pub(crate) item: T,
 }
 
 /// A field: its name or index in struct expressions and patterns, and the variable that it is bound to.
@@ -34,7 +34,7 @@ pub(crate) fn fields(fields: &Fields) -> syn::Result<Vec<Numbered<Field>>> {
         let field_of = Field { member, variable: format_ident!("field_{at}") };
         numbered(&field.attrs, field, field_of)
     };
-    in_order(fields.iter().enumerate().map(of).collect::<syn::Result<_>>()?, fields)
+    sorted_by_number(fields.iter().enumerate().map(of).collect::<syn::Result<_>>()?, fields)
 }
 
 pub(crate) fn variants(data: &DataEnum) -> syn::Result<Vec<Numbered<Variant>>> {
@@ -42,10 +42,10 @@ pub(crate) fn variants(data: &DataEnum) -> syn::Result<Vec<Numbered<Variant>>> {
         let what = Variant { name: variant.ident.clone(), fields: fields(&variant.fields)? };
         numbered(&variant.attrs, &variant.ident, what)
     };
-    in_order(data.variants.iter().map(of).collect::<syn::Result<_>>()?, &data.variants)
+    sorted_by_number(data.variants.iter().map(of).collect::<syn::Result<_>>()?, &data.variants)
 }
 
-fn numbered<T>(attributes: &[Attribute], at: impl ToTokens, what: T) -> syn::Result<Numbered<T>> {
+fn numbered<T>(attributes: &[Attribute], at: impl ToTokens, item: T) -> syn::Result<Numbered<T>> {
     let attribute = attributes.iter().find(|attribute| attribute.path().is_ident("n"));
     let attribute = attribute.ok_or_else(|| Error::new_spanned(at, "missing number: add #[n(…)]"))?;
     let (number, since) = attribute.parse_args_with(|input: syn::parse::ParseStream<'_>| {
@@ -64,11 +64,11 @@ fn numbered<T>(attributes: &[Attribute], at: impl ToTokens, what: T) -> syn::Res
     if number == 0 {
         return Err(Error::new_spanned(attribute, "numbers start at 1"));
     }
-    Ok(Numbered { number, since, what })
+    Ok(Numbered { number, since, item })
 }
 
 /// Sorts by number, and rejects duplicate numbers.
-fn in_order<T>(mut all: Vec<Numbered<T>>, at: impl ToTokens) -> syn::Result<Vec<Numbered<T>>> {
+fn sorted_by_number<T>(mut all: Vec<Numbered<T>>, at: impl ToTokens) -> syn::Result<Vec<Numbered<T>>> {
     all.sort_by_key(|one| one.number);
     match all.iter().zip(all.iter().skip(1)).find(|(one, next)| one.number == next.number) {
         Some((twice, _)) => Err(Error::new_spanned(at, format!("the number {} is used twice", twice.number))),

@@ -11,24 +11,24 @@ use tandem_state::config::{ConfigChange, Extension};
 use tandem_state::{ClusterTime, Command, State, TenantId};
 
 use self::series::Series;
-use self::zone::OwnZones;
+use self::zone::CustomZones;
 
 /// The start and end of a busy interval.
-pub(super) type Busy = (ClusterTime, ClusterTime);
+pub(super) type BusyInterval = (ClusterTime, ClusterTime);
 
 /// The most occurrences that are expanded for one calendar. A series is expanded from its first occurrence, however old
 /// that is.
 const OCCURRENCES_MAX: usize = 2_000_000;
 
 /// The sorted busy intervals that overlap `from..until`. Floating times are interpreted in `zone`.
-pub(super) fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
+pub(super) fn busy(text: &str, zone: &str, (from, until): BusyInterval) -> Vec<BusyInterval> {
     let zone: Tz = zone.parse().unwrap_or_default();
     let mut parser = Parser::new(text);
     let (mut busy, mut left) = (Vec::new(), OCCURRENCES_MAX);
     loop {
         match parser.entry() {
             Entry::ICalendar(calendar) => {
-                let zones = OwnZones::of(&calendar, until);
+                let zones = CustomZones::of(&calendar, until);
                 for series in Series::all(&calendar) {
                     let all = series.busy((zone, &zones), until, &mut left).into_iter();
                     busy.extend(all.filter(|(begins, ends)| *begins < until && *ends > from));
@@ -43,22 +43,22 @@ pub(super) fn busy(text: &str, zone: &str, (from, until): Busy) -> Vec<Busy> {
 }
 
 /// The command that updates the extension's `busy_until`, or `None` if it is up to date.
-pub(super) fn told(
+pub(super) fn update_command(
     view: &State,
     (tenant, number): (TenantId, &str),
-    busy: &[Busy],
+    busy: &[BusyInterval],
     now: ClusterTime,
 ) -> Option<Command> {
     let (own, name) = (view.extension(tenant, number)?, view.tenant(tenant)?.name.clone());
     let until = until(busy, now);
-    let is_news = until.map_or(own.busy_until > now, |until| own.busy_until != until);
+    let has_changed = until.map_or(own.busy_until > now, |until| own.busy_until != until);
     let busy_until = until.unwrap_or_default();
-    let change = is_news.then(|| ConfigChange::put(name, Extension { busy_until, ..own.clone() }))?;
+    let change = has_changed.then(|| ConfigChange::put(name, Extension { busy_until, ..own.clone() }))?;
     Some(Command::Configure { changes: vec![change] })
 }
 
 /// The end of the current busy time, merging adjacent and overlapping events. `None` if there is no event at `now`.
-fn until(busy: &[Busy], now: ClusterTime) -> Option<ClusterTime> {
+fn until(busy: &[BusyInterval], now: ClusterTime) -> Option<ClusterTime> {
     let mut until = None;
     for (begins, ends) in busy {
         if *begins <= until.unwrap_or(now) && *ends > until.unwrap_or(now) {
@@ -69,7 +69,7 @@ fn until(busy: &[Busy], now: ClusterTime) -> Option<ClusterTime> {
 }
 
 /// The body of a CalDAV `calendar-query` for the events in this interval.
-pub(super) fn query((from, until): Busy) -> String {
+pub(super) fn query((from, until): BusyInterval) -> String {
     let written = |at: ClusterTime| {
         let text = at.rfc3339().replace(['-', ':'], "");
         format!("{}Z", text.split('.').next().unwrap_or_default())
@@ -85,13 +85,13 @@ pub(super) fn query((from, until): Busy) -> String {
 }
 
 /// Concatenates the calendars in a CalDAV response. `None` if the XML is not a `multistatus` response.
-pub(super) fn in_answer(xml: &str) -> Option<String> {
-    let (mut reader, mut found, mut is_data, mut is_answer) =
+pub(super) fn calendars_in_response(xml: &str) -> Option<String> {
+    let (mut reader, mut found, mut is_data, mut is_multistatus) =
         (Reader::from_str(xml), String::new(), false, false);
     loop {
         match reader.read_event().ok()? {
             Event::Start(tag) => {
-                is_answer |= tag.local_name().as_ref() == "multistatus";
+                is_multistatus |= tag.local_name().as_ref() == "multistatus";
                 is_data = tag.local_name().as_ref() == "calendar-data";
             }
             Event::End(_) if is_data => {
@@ -104,7 +104,7 @@ pub(super) fn in_answer(xml: &str) -> Option<String> {
                 Some(character) => found.push(character),
                 None => found.push_str(quick_xml::escape::resolve_predefined_entity(&name)?),
             },
-            Event::Eof => return is_answer.then_some(found),
+            Event::Eof => return is_multistatus.then_some(found),
             _ => {}
         }
     }
@@ -129,12 +129,12 @@ mod tests {
         format!("BEGIN:VCALENDAR\r\nVERSION:2.0\r\n{}\r\nEND:VCALENDAR\r\n", events.join("\r\n"))
     }
 
-    fn day() -> Busy {
+    fn day() -> BusyInterval {
         (at("2026-12-24T00:00:00Z"), at("2026-12-25T00:00:00Z"))
     }
 
     #[test]
-    fn he_is_busy_by_each_occurrence_in_his_own_time_zone() {
+    fn each_occurrence_is_busy_in_the_tenants_time_zone() {
         let text = calendar(&[
             "DTSTART;TZID=Europe/Berlin:20150105T090000 DTEND;TZID=Europe/Berlin:20150105T093000 RRULE:FREQ=DAILY",
             "DTSTART:20261224T120000 DURATION:PT1H",
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cancelled_or_takes_no_time_leaves_him_free() {
+    fn cancelled_and_transparent_events_are_not_busy() {
         let when = "DTSTART:20261224T120000Z DTEND:20261224T130000Z";
         let text = calendar(&[&format!("{when} STATUS:CANCELLED"), &format!("{when} TRANSP:TRANSPARENT")]);
         assert_eq!(busy(&text, "UTC", day()), []);
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn meetings_that_follow_each_other_are_one() {
+    fn adjacent_events_are_merged() {
         let busy = [
             (ClusterTime(10), ClusterTime(20)),
             (ClusterTime(20), ClusterTime(30)),
@@ -166,16 +166,16 @@ mod tests {
     }
 
     #[test]
-    fn a_servers_answer_has_calendars_in_it() {
+    fn calendars_are_extracted_from_a_caldav_response() {
         assert!(query(day()).contains("start=\"20261224T000000Z\" end=\"20261225T000000Z\""));
         let xml = "<?xml version=\"1.0\"?><D:multistatus xmlns:D=\"DAV:\"><D:response><C:calendar-data xmlns:C=\"x\">A&amp;B&#13;\n\
                    </C:calendar-data></D:response></D:multistatus>";
-        assert_eq!(in_answer(xml).as_deref(), Some("A&B\r\n\r\n"));
-        assert_eq!(in_answer("<html></html>"), None);
+        assert_eq!(calendars_in_response(xml).as_deref(), Some("A&B\r\n\r\n"));
+        assert_eq!(calendars_in_response("<html></html>"), None);
     }
 
     #[test]
-    fn an_endless_meeting_hides_no_other_and_one_that_has_ended_stays_so() {
+    fn an_endless_series_hides_no_other_and_an_ended_series_is_not_extended() {
         let daily =
             |hour: u8, rest| format!("DTSTART:20260105T{hour}0000Z DURATION:PT1H RRULE:FREQ=DAILY{rest}");
         let ends = ["", "", "", ";UNTIL=20260601", ";UNTIL=20260601T000000Z", ";COUNT=3"];
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_zone_that_the_calendar_defines_is_heeded_in_summer_and_winter() {
+    fn a_custom_vtimezone_applies_in_summer_and_winter() {
         let zone = "BEGIN:VTIMEZONE TZID:Customized \
             BEGIN:STANDARD DTSTART:16010101T020000 TZOFFSETFROM:-0230 TZOFFSETTO:-0330 RRULE:FREQ=YEARLY;BYDAY=1SU;BYMONTH=11 END:STANDARD \
             BEGIN:DAYLIGHT DTSTART:16010101T020000 TZOFFSETFROM:-0330 TZOFFSETTO:-0230 RRULE:FREQ=YEARLY;BYDAY=2SU;BYMONTH=3 END:DAYLIGHT \
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn utc_is_utc_in_the_start_and_in_the_end_of_a_series() {
+    fn utc_applies_to_both_dtstart_and_until() {
         let begins = |event| busy(&calendar(&[event]), "America/New_York", day()).first().map(|busy| busy.0);
         assert_eq!(
             begins("DTSTART:20260105T090000Z DURATION:PT1H RRULE:FREQ=DAILY"),

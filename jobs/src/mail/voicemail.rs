@@ -2,12 +2,12 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use tandem_state::config::Message;
+use tandem_state::config::VoicemailMessage;
 use tandem_state::{State, TenantId};
 
 /// The content of a voicemail or fax notification.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Words {
+pub(super) struct Notification {
     /// The `Message-ID`, which stays the same across retries.
     pub(super) id: String,
     /// The display name in `From`.
@@ -20,7 +20,7 @@ pub(super) struct Words {
 }
 
 /// Composes the notification. Returns `None` if the tenant has been deleted.
-pub(super) fn words(state: &State, tenant: TenantId, message: &Message) -> Option<Words> {
+pub(super) fn compose(state: &State, tenant: TenantId, message: &VoicemailMessage) -> Option<Notification> {
     let tenant = state.tenant(tenant)?;
     let zone = TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC);
     let at = i64::try_from(message.time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
@@ -34,7 +34,7 @@ pub(super) fn words(state: &State, tenant: TenantId, message: &Message) -> Optio
         let (pages, when) = (message.pages, at.strftime("%A, %-d %B %Y, %H:%M"));
         let all = if pages == 1 { "1 page".to_owned() } else { format!("{pages} pages") };
         let all = if message.gaps > 0 { format!("{all}, then it broke off") } else { all };
-        return Some(Words {
+        return Some(Notification {
             id: format!("<{}@{}>", message.id, tenant.domain),
             sender: "Fax".to_owned(),
             subject: format!("Fax from {caller} ({all})"),
@@ -47,7 +47,7 @@ pub(super) fn words(state: &State, tenant: TenantId, message: &Message) -> Optio
     }
     let (minutes, seconds) = (message.seconds / 60, message.seconds % 60);
     let gap = if message.gaps > 0 { "\nA second of it may be missing.\n" } else { "" };
-    Some(Words {
+    Some(Notification {
         id: format!("<{}@{}>", message.id, tenant.domain),
         sender: "Voicemail".to_owned(),
         subject: format!("Message from {caller} ({minutes}:{seconds:02})"),

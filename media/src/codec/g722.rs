@@ -30,11 +30,11 @@ const NO_UPPER_BAND: u8 = 0xc0;
 #[derive(Debug, Clone)]
 pub(crate) struct Band {
     /// The predictor output, and the contribution of its zero section.
-    foretold: i32,
-    by_zeros: i32,
+    predicted: i32,
+    zero_section: i32,
     /// The last two reconstructed and partially reconstructed signal values.
-    made: [i32; 2],
-    sums: [i32; 2],
+    reconstructed: [i32; 2],
+    partials: [i32; 2],
     poles: [i32; 2],
     zeros: [i32; 6],
     differences: [i32; 6],
@@ -46,10 +46,10 @@ pub(crate) struct Band {
 impl Default for Band {
     fn default() -> Self {
         Band {
-            foretold: 0,
-            by_zeros: 0,
-            made: [0; 2],
-            sums: [0; 2],
+            predicted: 0,
+            zero_section: 0,
+            reconstructed: [0; 2],
+            partials: [0; 2],
             poles: [0; 2],
             zeros: [0; 6],
             differences: [0; 6],
@@ -78,9 +78,9 @@ fn sample(value: i32) -> i16 {
 
 impl Band {
     pub(super) fn encode(&mut self, heard: i16) -> u8 {
-        let error = clamped((i32::from(heard) >> 1) - self.foretold);
+        let error = clamped((i32::from(heard) >> 1) - self.predicted);
         let size = if error < 0 { -(error + 1) } else { error };
-        let fits = |border: &i32| size < (border * self.scale) >> 12;
+        let fits = |threshold: &i32| size < (threshold * self.scale) >> 12;
         let level = Q6.iter().skip(1).position(fits).unwrap_or(Q6.len() - 1) + 1;
         let level = u8::try_from(level).unwrap_or(0);
         // Codes count down: 63, 62 and then from 31 for negative errors; from 61 for positive ones.
@@ -95,9 +95,9 @@ impl Band {
 
     pub(super) fn decode(&mut self, octet: u8) -> i16 {
         let code = octet & 0x3f;
-        let made = self.foretold + ((self.scale * at(&QM6, code.into())) >> 15);
+        let reconstructed = self.predicted + ((self.scale * at(&QM6, code.into())) >> 15);
         self.adapt(code);
-        sample(made.clamp(-16_384, 16_383) << 1)
+        sample(reconstructed.clamp(-16_384, 16_383) << 1)
     }
 
     /// Updates the scale factor and the predictor. Encoder and decoder do this identically.
@@ -109,13 +109,13 @@ impl Band {
         let mantissa = at(&ILB, usize::try_from((self.log >> 6) & 31).unwrap_or(0));
         let shift = 8 - (self.log >> 11);
         self.scale = (if shift < 0 { mantissa << -shift } else { mantissa >> shift }) << 2;
-        self.foretell(difference);
+        self.predict(difference);
     }
 
-    fn foretell(&mut self, difference: i32) {
-        let made = clamped(self.foretold + difference);
-        let sum = clamped(self.by_zeros + difference);
-        let [last, before] = self.sums;
+    fn predict(&mut self, difference: i32) {
+        let reconstructed = clamped(self.predicted + difference);
+        let sum = clamped(self.zero_section + difference);
+        let [last, before] = self.partials;
         let [first, second] = self.poles;
 
         let turned = -step(sum, last, clamped(first << 2));
@@ -132,13 +132,15 @@ impl Band {
         if let Some(newest) = self.differences.first_mut() {
             *newest = difference;
         }
-        (self.made, self.sums, self.poles) = ([made, self.made[0]], [sum, last], [first, second]);
+        (self.reconstructed, self.partials, self.poles) =
+            ([reconstructed, self.reconstructed[0]], [sum, last], [first, second]);
 
         let weigh = |factor: i32, value: i32| (factor * clamped(value << 1)) >> 15;
-        let by_poles = clamped(weigh(first, self.made[0]) + weigh(second, self.made[1]));
+        let pole_section =
+            clamped(weigh(first, self.reconstructed[0]) + weigh(second, self.reconstructed[1]));
         let parts = self.zeros.iter().zip(&self.differences).rev();
-        self.by_zeros = parts.fold(0, |sum, (zero, past)| clamped(sum + weigh(*zero, *past)));
-        self.foretold = clamped(by_poles + self.by_zeros);
+        self.zero_section = parts.fold(0, |sum, (zero, past)| clamped(sum + weigh(*zero, *past)));
+        self.predicted = clamped(pole_section + self.zero_section);
     }
 }
 
@@ -147,13 +149,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn silence_stays_silence_and_both_sides_agree() {
-        let (mut says, mut hears) = (Band::default(), Band::default());
+    fn silence_stays_silent_and_encoder_and_decoder_stay_in_sync() {
+        let (mut encoder, mut decoder) = (Band::default(), Band::default());
         for at in 0..8_000_i32 {
-            let said = if at < 4_000 { 0 } else { sample((at * 97) % 9_000 - 4_500) };
-            let heard = hears.decode(says.encode(said));
+            let input = if at < 4_000 { 0 } else { sample((at * 97) % 9_000 - 4_500) };
+            let heard = decoder.decode(encoder.encode(input));
             assert!(at >= 4_000 || heard.unsigned_abs() < 32, "{at}: {heard}");
-            assert_eq!((says.foretold, says.scale), (hears.foretold, hears.scale), "{at}");
+            assert_eq!((encoder.predicted, encoder.scale), (decoder.predicted, decoder.scale), "{at}");
         }
     }
 }

@@ -2,57 +2,57 @@
 
 use std::collections::VecDeque;
 
-use super::inband_dtmf::Tones;
-use super::{Event, Heard, HeardKind, Node};
-use crate::plan::{EndId, NodePlan};
+use super::inband_dtmf::ToneDetector;
+use super::{DecodedPacket, Event, PayloadKind, Processor};
+use crate::plan::{EndId, ProcessorPlan};
 
 /// Event codes 0 to 15 (RFC 4733 section 3.2).
 const DIGITS: [char; 16] = ['0', '1', '2', '3', '4', '5', '6', '7', '8', '9', '*', '#', 'A', 'B', 'C', 'D'];
 
 /// The digit in a `telephone-event` payload.
-pub(crate) fn named(payload: &[u8]) -> Option<char> {
+pub(crate) fn event_digit(payload: &[u8]) -> Option<char> {
     let code = payload.first().copied().map(usize::from);
     code.and_then(|code| DIGITS.get(code)).copied().filter(|_| payload.len() >= 4)
 }
 
 /// Detects the DTMF digits of one end.
 #[derive(Debug)]
-pub(super) struct Digits {
+pub(super) struct DtmfDetector {
     of: EndId,
     /// The timestamp of the last event. All packets of one event share a timestamp.
     last: Option<u32>,
     /// In-band detection stops once the party sends events, because some phones send both.
     sends_events: bool,
-    tones: Tones,
+    tones: ToneDetector,
 }
 
-impl Digits {
+impl DtmfDetector {
     pub(super) fn new(of: EndId) -> Self {
-        Digits { of, last: None, sends_events: false, tones: Tones::default() }
+        DtmfDetector { of, last: None, sends_events: false, tones: ToneDetector::default() }
     }
 }
 
-impl Node for Digits {
-    fn follow(&mut self, plan: &NodePlan) -> bool {
-        *plan == NodePlan::Digits { of: self.of }
+impl Processor for DtmfDetector {
+    fn update(&mut self, plan: &ProcessorPlan) -> bool {
+        *plan == ProcessorPlan::DtmfDetector { of: self.of }
     }
 
-    fn hear(&mut self, heard: Heard<'_>, events: &mut VecDeque<Event>) {
-        if heard.end != self.of {
+    fn on_packet(&mut self, packet: DecodedPacket<'_>, events: &mut VecDeque<Event>) {
+        if packet.end != self.of {
             return;
         }
-        match heard.kind {
-            HeardKind::TelephoneEvent => {
-                if let Some(digit) = named(heard.payload).filter(|_| self.last != Some(heard.time)) {
-                    (self.last, self.sends_events) = (Some(heard.time), true);
+        match packet.kind {
+            PayloadKind::TelephoneEvent => {
+                if let Some(digit) = event_digit(packet.payload).filter(|_| self.last != Some(packet.time)) {
+                    (self.last, self.sends_events) = (Some(packet.time), true);
                     events.push_back(Event::Digit(self.of, digit));
                 }
             }
-            HeardKind::Sound if !self.sends_events => {
-                let pressed = heard.samples.iter().filter_map(|sample| self.tones.hear(*sample));
-                events.extend(pressed.map(|digit| Event::Digit(self.of, digit)));
+            PayloadKind::Audio if !self.sends_events => {
+                let detected = packet.samples.iter().filter_map(|sample| self.tones.push(*sample));
+                events.extend(detected.map(|digit| Event::Digit(self.of, digit)));
             }
-            HeardKind::Sound | HeardKind::Other => {}
+            PayloadKind::Audio | PayloadKind::Other => {}
         }
     }
 }
@@ -62,11 +62,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_counts_once_however_often_it_is_sent() {
-        let (mut digits, mut events) = (Digits::new(EndId(0)), VecDeque::new());
+    fn a_retransmitted_dtmf_event_is_reported_once() {
+        let (mut detector, mut events) = (DtmfDetector::new(EndId(0)), VecDeque::new());
         let mut send = |time, payload: &[u8]| {
-            let kind = HeardKind::TelephoneEvent;
-            digits.hear(Heard { end: EndId(0), time, payload, samples: &[], kind }, &mut events);
+            let kind = PayloadKind::TelephoneEvent;
+            detector
+                .on_packet(DecodedPacket { end: EndId(0), time, payload, samples: &[], kind }, &mut events);
         };
         send(160, &[1, 10, 0, 160]);
         send(160, &[1, 10, 1, 64]);

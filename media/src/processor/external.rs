@@ -2,32 +2,40 @@
 
 use std::collections::VecDeque;
 
-use super::jitter_buffer::Waiting;
-use super::{Event, FRAME, FRAME_US, Frame, Heard, HeardKind, Node};
-use crate::external::{T38, Wire};
-use crate::plan::{EndId, NodePlan};
+use super::jitter_buffer::JitterBuffer;
+use super::{DecodedPacket, Event, FRAME, FRAME_US, Frame, PayloadKind, Processor};
+use crate::external::{ExternalLink, T38};
+use crate::plan::{EndId, ProcessorPlan};
 
 /// Jitter buffer capacity in frames. It is large because a fax modem tolerates delay but not gaps.
-const WAITING_MAX: usize = 25;
+const BUFFER_FRAMES: usize = 25;
 /// Frames to buffer before playout starts.
-const FIRST: usize = 3;
+const PREFILL_FRAMES: usize = 3;
 
 /// The processor for [`ProcessorPlan::External`].
 #[derive(Debug)]
-pub(super) struct Wired {
+pub(super) struct ExternalProcessor {
     end: EndId,
-    wire: Option<Wire>,
+    link: Option<ExternalLink>,
     t38: Option<T38>,
-    waiting: Waiting,
+    buffer: JitterBuffer,
     /// Nonzero while the jitter buffer is refilling.
     missing: usize,
     next_us: Option<u64>,
     frames: u32,
 }
 
-impl Wired {
-    pub(super) fn new(end: EndId, wire: Option<Wire>, t38: Option<T38>) -> Wired {
-        Wired { end, wire, t38, waiting: Waiting::of(WAITING_MAX), missing: FIRST, next_us: None, frames: 0 }
+impl ExternalProcessor {
+    pub(super) fn new(end: EndId, link: Option<ExternalLink>, t38: Option<T38>) -> ExternalProcessor {
+        ExternalProcessor {
+            end,
+            link,
+            t38,
+            buffer: JitterBuffer::with_capacity(BUFFER_FRAMES),
+            missing: PREFILL_FRAMES,
+            next_us: None,
+            frames: 0,
+        }
     }
 
     /// Advances the clock by one frame, if one is due.
@@ -38,40 +46,41 @@ impl Wired {
 
     fn take(&mut self) -> Option<[i16; FRAME]> {
         if self.missing > 0 {
-            self.missing = if self.waiting.frames() >= FIRST { 0 } else { self.missing };
+            self.missing = if self.buffer.frames() >= PREFILL_FRAMES { 0 } else { self.missing };
             return None;
         }
-        let next = self.waiting.take();
-        self.missing = if next.is_none() { FIRST } else { 0 };
+        let next = self.buffer.pop_frame();
+        self.missing = if next.is_none() { PREFILL_FRAMES } else { 0 };
         next
     }
 }
 
-impl Node for Wired {
-    fn follow(&mut self, plan: &NodePlan) -> bool {
-        *plan == NodePlan::Wired { end: self.end, wire: self.wire.clone(), t38: self.t38 }
+impl Processor for ExternalProcessor {
+    fn update(&mut self, plan: &ProcessorPlan) -> bool {
+        *plan == ProcessorPlan::External { end: self.end, link: self.link.clone(), t38: self.t38 }
     }
 
-    fn datagram_wire(&self) -> Option<(EndId, &Wire)> {
-        self.t38.and(self.wire.as_ref()).map(|wire| (self.end, wire))
+    fn datagram_link(&self) -> Option<(EndId, &ExternalLink)> {
+        self.t38.and(self.link.as_ref()).map(|link| (self.end, link))
     }
 
-    fn hear(&mut self, heard: Heard<'_>, _: &mut VecDeque<Event>) {
-        if heard.end == self.end && heard.kind == HeardKind::Sound {
-            self.waiting.put(heard.samples);
+    fn on_packet(&mut self, received: DecodedPacket<'_>, _: &mut VecDeque<Event>) {
+        if received.end == self.end && received.kind == PayloadKind::Audio {
+            self.buffer.push(received.samples);
         }
     }
 
-    fn speak(&mut self, now_us: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
-        if let Some(agreed) = self.t38 {
+    fn poll_frame(&mut self, now_us: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
+        if let Some(params) = self.t38 {
             while self.next_frame(now_us).is_some() {
-                self.wire.iter().for_each(|wire| wire.0.tick(agreed));
+                self.link.iter().for_each(|link| link.0.tick(params));
             }
             return None;
         }
         self.next_frame(now_us)?;
-        let heard = self.take().unwrap_or([0; FRAME]);
-        let samples = self.wire.as_ref().and_then(|wire| wire.0.pass(heard)).unwrap_or([0; FRAME]);
+        let received = self.take().unwrap_or([0; FRAME]);
+        let samples =
+            self.link.as_ref().and_then(|link| link.0.exchange_audio(received)).unwrap_or([0; FRAME]);
         self.frames = self.frames.wrapping_add(1);
         Some(Frame { to: self.end, number: self.frames, samples })
     }
@@ -82,20 +91,20 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::external::Speaks;
+    use crate::external::ExternalMedia;
 
     /// Echoes its input at twice the amplitude.
     #[derive(Debug)]
-    struct Louder;
+    struct Amplifier;
 
-    impl Speaks for Louder {
-        fn pass(&self, heard: [i16; FRAME]) -> Option<[i16; FRAME]> {
-            Some(heard.map(|sample| sample * 2))
+    impl ExternalMedia for Amplifier {
+        fn exchange_audio(&self, received: [i16; FRAME]) -> Option<[i16; FRAME]> {
+            Some(received.map(|sample| sample * 2))
         }
 
         fn tick(&self, _: T38) {}
 
-        fn hear_datagram(&self, _: &[u8]) {}
+        fn receive_datagram(&self, _: &[u8]) {}
 
         fn next_datagram(&self, _: &mut [u8]) -> Option<usize> {
             None
@@ -103,17 +112,22 @@ mod tests {
     }
 
     #[test]
-    fn a_program_hears_the_far_party_and_speaks_to_it() {
+    fn an_external_program_exchanges_audio_with_the_remote_party() {
         let mut events = VecDeque::new();
-        let mut node = Wired::new(EndId(0), Some(Wire(Arc::new(Louder))), None);
-        let mut said = Vec::new();
+        let mut processor = ExternalProcessor::new(EndId(0), Some(ExternalLink(Arc::new(Amplifier))), None);
+        let mut sent = Vec::new();
         for frame in 0..6_u64 {
             let samples = [i16::try_from(frame).unwrap() + 1; FRAME];
-            let heard =
-                Heard { end: EndId(0), time: 0, payload: &[], samples: &samples, kind: HeardKind::Sound };
-            node.hear(heard, &mut events);
-            said.push(node.speak(frame * FRAME_US, &mut events).unwrap().samples[0]);
+            let received = DecodedPacket {
+                end: EndId(0),
+                time: 0,
+                payload: &[],
+                samples: &samples,
+                kind: PayloadKind::Audio,
+            };
+            processor.on_packet(received, &mut events);
+            sent.push(processor.poll_frame(frame * FRAME_US, &mut events).unwrap().samples[0]);
         }
-        assert_eq!(said, [0, 0, 0, 2, 4, 6], "the first three frames fill the jitter buffer");
+        assert_eq!(sent, [0, 0, 0, 2, 4, 6], "the first three frames fill the jitter buffer");
     }
 }

@@ -19,14 +19,14 @@ const SHARE_MIN: f32 = 0.8;
 
 /// Detects DTMF tones, one sample at a time.
 #[derive(Debug, Default)]
-pub(super) struct Tones {
+pub(super) struct ToneDetector {
     filters: [[Filter; 4]; 2],
     energy: f32,
     count: u32,
     /// The digit in the previous block.
     before: Option<char>,
     /// The digit that has been reported and is still present.
-    told: Option<char>,
+    reported: Option<char>,
 }
 
 #[derive(Debug, Default, Clone, Copy)]
@@ -36,7 +36,7 @@ struct Filter {
 }
 
 impl Filter {
-    fn hear(&mut self, sample: f32, coefficient: f32) {
+    fn push(&mut self, sample: f32, coefficient: f32) {
         let next = sample + coefficient * self.last - self.before;
         (self.before, self.last) = (self.last, next);
     }
@@ -53,38 +53,38 @@ fn coefficient(hz: f32) -> f32 {
     2.0 * (std::f32::consts::TAU * hz / 8_000.0).cos()
 }
 
-impl Tones {
+impl ToneDetector {
     /// Processes one sample. Returns a digit if the sample completes the block that confirms it.
-    pub(super) fn hear(&mut self, sample: i16) -> Option<char> {
+    pub(super) fn push(&mut self, sample: i16) -> Option<char> {
         let sample = f32::from(sample);
         self.energy += sample * sample;
         for (filters, tones) in self.filters.iter_mut().zip([LOW, HIGH]) {
-            filters.iter_mut().zip(tones).for_each(|(filter, hz)| filter.hear(sample, coefficient(hz)));
+            filters.iter_mut().zip(tones).for_each(|(filter, hz)| filter.push(sample, coefficient(hz)));
         }
         self.count += 1;
         if self.count < BLOCK {
             return None;
         }
-        let now = self.judge();
+        let now = self.classify_block();
         let before = std::mem::replace(&mut self.before, now);
         (self.filters, self.energy, self.count) = Default::default();
-        let is_sure = now == before;
-        if is_sure && now.is_none() {
-            self.told = None;
+        let is_stable = now == before;
+        if is_stable && now.is_none() {
+            self.reported = None;
         }
-        let new = now.filter(|_| is_sure && self.told != now);
-        self.told = new.or(self.told);
+        let new = now.filter(|_| is_stable && self.reported != now);
+        self.reported = new.or(self.reported);
         new
     }
 
-    fn judge(&self) -> Option<char> {
+    fn classify_block(&self) -> Option<char> {
         let [low, high] = &self.filters;
         let ((row, low), (column, high)) = (strongest(low, LOW)?, strongest(high, HIGH)?);
         let is_loud = low.min(high) > LEVEL_MIN * LEVEL_MIN;
-        let is_even = low < high * TWIST_MAX && high < low * TWIST_MAX;
+        let is_twist_ok = low < high * TWIST_MAX && high < low * TWIST_MAX;
         // A sine of amplitude a has the energy a^2 / 2.
         let share = (low + high) / 2.0 * BLOCK as f32 / self.energy.max(1.0);
-        (is_loud && is_even && share > SHARE_MIN).then(|| KEYS.get(row)?.get(column).copied())?
+        (is_loud && is_twist_ok && share > SHARE_MIN).then(|| KEYS.get(row)?.get(column).copied())?
     }
 }
 
@@ -103,31 +103,31 @@ mod tests {
         let (row, column) =
             (0..16).map(|at| (at / 4, at % 4)).find(|(row, column)| KEYS[*row][*column] == key).unwrap();
         let tone = |hz: f32, at: u32| level * (std::f32::consts::TAU * hz * at as f32 / 8_000.0).sin();
-        let sound = (0..ms * 8).map(|at| (tone(LOW[row], at) + tone(HIGH[column], at)) as i16);
-        sound.chain(std::iter::repeat_n(0, usize::try_from(ms * 8).unwrap())).collect()
+        let audio = (0..ms * 8).map(|at| (tone(LOW[row], at) + tone(HIGH[column], at)) as i16);
+        audio.chain(std::iter::repeat_n(0, usize::try_from(ms * 8).unwrap())).collect()
     }
 
-    fn heard(sound: impl IntoIterator<Item = i16>) -> String {
-        let mut tones = Tones::default();
-        sound.into_iter().filter_map(|sample| tones.hear(sample)).collect()
+    fn detect(audio: impl IntoIterator<Item = i16>) -> String {
+        let mut tones = ToneDetector::default();
+        audio.into_iter().filter_map(|sample| tones.push(sample)).collect()
     }
 
     #[test]
-    fn every_key_is_heard_once_loud_or_faint_and_twice_when_pressed_twice() {
+    fn each_key_press_is_detected_once_at_any_level() {
         let keys: String = KEYS.iter().flatten().chain(&['5', '5']).collect();
         for (ms, level) in [(80, 8_000.0), (100, 800.0), (700, 15_000.0)] {
-            assert_eq!(heard(keys.chars().flat_map(|one| key(one, ms, level))), keys, "{ms} {level}");
+            assert_eq!(detect(keys.chars().flat_map(|one| key(one, ms, level))), keys, "{ms} {level}");
         }
     }
 
     #[test]
-    fn speech_has_no_digits() {
+    fn speech_does_not_trigger_the_detector() {
         for name in
             ["welcome", "invalid-choice", "leave-a-message", "message-saved", "goodbye", "ringing", "beep"]
         {
             let path = format!("{}/../prompts/en/{name}.wav", env!("CARGO_MANIFEST_DIR"));
-            let sound = crate::audio::of_wav(&std::fs::read(path).unwrap()).unwrap();
-            assert_eq!(heard(sound), "", "{name}");
+            let audio = crate::audio::decode_wav(&std::fs::read(path).unwrap()).unwrap();
+            assert_eq!(detect(audio), "", "{name}");
         }
     }
 }

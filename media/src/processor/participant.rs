@@ -3,31 +3,31 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::jitter_buffer::Waiting;
-use super::{Event, FRAME, Heard, HeardKind, Node};
-use crate::conference::Room;
-use crate::plan::{EndId, Hears, NodePlan, RoomId, Says, Sound};
+use super::jitter_buffer::JitterBuffer;
+use super::{DecodedPacket, Event, FRAME, PayloadKind, Processor};
+use crate::conference::ConferenceMixer;
+use crate::plan::{AudioSegment, ConferenceId, EndId, ListenMode, ProcessorPlan, SpeakMode};
 
 /// Jitter buffer capacity in frames.
-const WAITING_MAX: usize = 4;
+const BUFFER_FRAMES: usize = 4;
 /// Noise gate: audio that peaks at or below this amplitude is left out of the mix.
-const QUIET: u16 = 200;
+const NOISE_GATE: u16 = 200;
 /// Frames for which the noise gate stays open after the last speech.
-const LINGERS: u32 = 25;
+const HANGOVER_FRAMES: u32 = 25;
 
 /// One conference participant.
 #[derive(Debug)]
-pub(crate) struct Seat {
+pub(crate) struct Participant {
     pub(crate) end: EndId,
-    pub(crate) room: RoomId,
-    says: Says,
-    hears: Hears,
+    pub(crate) conference: ConferenceId,
+    says: SpeakMode,
+    hears: ListenMode,
     chimes: bool,
-    waiting: Waiting,
+    buffer: JitterBuffer,
     /// The participant's contribution to the current frame.
-    said: Option<[i16; FRAME]>,
+    contribution: Option<[i16; FRAME]>,
     /// Frames until the noise gate closes.
-    lingers: u32,
+    hangover: u32,
     /// The number of frames sent to the participant.
     frames: u32,
     is_due: bool,
@@ -35,22 +35,23 @@ pub(crate) struct Seat {
     name: Option<Arc<[i16]>>,
 }
 
-impl Seat {
+impl Participant {
     pub(super) fn new(
         end: EndId,
-        (room, says, hears, chimes): (RoomId, Says, Hears, bool),
-        name: Option<&Sound>,
-    ) -> Seat {
-        let (waiting, name) = (Waiting::of(WAITING_MAX), name.and_then(|name| name.samples.clone()));
-        Seat {
+        (conference, says, hears, chimes): (ConferenceId, SpeakMode, ListenMode, bool),
+        name: Option<&AudioSegment>,
+    ) -> Participant {
+        let (buffer, name) =
+            (JitterBuffer::with_capacity(BUFFER_FRAMES), name.and_then(|name| name.samples.clone()));
+        Participant {
             end,
-            room,
+            conference,
             says,
             hears,
             chimes,
-            waiting,
-            said: None,
-            lingers: 0,
+            buffer,
+            contribution: None,
+            hangover: 0,
             frames: 0,
             is_due: false,
             name,
@@ -58,18 +59,18 @@ impl Seat {
     }
 
     /// Adds the participant's next 20 ms to the mix.
-    pub(crate) fn say(&mut self, room: &mut Room) {
-        self.said = self.waiting.take();
-        let is_loud = self.said.iter().flatten().any(|sample| sample.unsigned_abs() > QUIET);
-        self.lingers = if is_loud { LINGERS } else { self.lingers.saturating_sub(1) };
-        self.said.take_if(|_| self.lingers == 0 || self.says == Says::Nothing);
-        room.take(self.said.as_ref(), self.says == Says::Aside, self.chimes);
-        self.name.take().into_iter().for_each(|name| room.announce(name));
-        self.is_due = self.hears != Hears::Nothing;
+    pub(crate) fn contribute(&mut self, conference: &mut ConferenceMixer) {
+        self.contribution = self.buffer.pop_frame();
+        let is_loud = self.contribution.iter().flatten().any(|sample| sample.unsigned_abs() > NOISE_GATE);
+        self.hangover = if is_loud { HANGOVER_FRAMES } else { self.hangover.saturating_sub(1) };
+        self.contribution.take_if(|_| self.hangover == 0 || self.says == SpeakMode::Nothing);
+        conference.add_participant(self.contribution.as_ref(), self.says == SpeakMode::Whisper, self.chimes);
+        self.name.take().into_iter().for_each(|name| conference.announce(name));
+        self.is_due = self.hears != ListenMode::Nothing;
     }
 
     /// Returns the next frame number if the current mix has not been sent to the participant yet, and marks it as sent.
-    pub(crate) fn turn(&mut self) -> Option<u32> {
+    pub(crate) fn take_due_frame(&mut self) -> Option<u32> {
         std::mem::take(&mut self.is_due).then(|| {
             self.frames = self.frames.wrapping_add(1);
             self.frames
@@ -77,34 +78,38 @@ impl Seat {
     }
 
     /// The participant's individual mix, or `None` if it gets the mix that silent participants share.
-    pub(crate) fn heard(&self, room: &Room) -> Option<[i16; FRAME]> {
-        let hears_asides = self.hears == Hears::Asides;
-        match &self.said {
+    pub(crate) fn individual_mix(&self, conference: &ConferenceMixer) -> Option<[i16; FRAME]> {
+        let hears_whispers = self.hears == ListenMode::AllAndWhispers;
+        match &self.contribution {
             // Subtract the participant's own audio.
-            Some(own) if hears_asides || self.says == Says::All => Some(room.without(own, hears_asides)),
-            _ => hears_asides.then(|| room.all(true)),
+            Some(own) if hears_whispers || self.says == SpeakMode::All => {
+                Some(conference.mix_minus(own, hears_whispers))
+            }
+            _ => hears_whispers.then(|| conference.full_mix(true)),
         }
     }
 }
 
-impl Node for Seat {
+impl Processor for Participant {
     /// A participant that stays in the same conference continues without a gap.
-    fn follow(&mut self, plan: &NodePlan) -> bool {
-        let NodePlan::Seat { end, room, says, hears, chimes, .. } = plan else { return false };
-        if (*end, room) != (self.end, &self.room) {
+    fn update(&mut self, plan: &ProcessorPlan) -> bool {
+        let ProcessorPlan::Participant { end, conference, says, hears, chimes, .. } = plan else {
+            return false;
+        };
+        if (*end, conference) != (self.end, &self.conference) {
             return false;
         }
         (self.says, self.hears, self.chimes) = (*says, *hears, *chimes);
         true
     }
 
-    fn hear(&mut self, heard: Heard<'_>, _: &mut VecDeque<Event>) {
-        if heard.end == self.end && heard.kind == HeardKind::Sound {
-            self.waiting.put(heard.samples);
+    fn on_packet(&mut self, packet: DecodedPacket<'_>, _: &mut VecDeque<Event>) {
+        if packet.end == self.end && packet.kind == PayloadKind::Audio {
+            self.buffer.push(packet.samples);
         }
     }
 
-    fn seat(&mut self) -> Option<&mut Seat> {
+    fn as_participant(&mut self) -> Option<&mut Participant> {
         Some(self)
     }
 }

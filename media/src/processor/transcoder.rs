@@ -2,18 +2,18 @@
 
 use std::collections::VecDeque;
 
-use super::{Event, FRAME, Frame, Heard, HeardKind, Node};
-use crate::plan::{EndId, NodePlan};
+use super::{DecodedPacket, Event, FRAME, Frame, PayloadKind, Processor};
+use crate::plan::{EndId, ProcessorPlan};
 
 /// Maximum number of buffered samples. The oldest are dropped on overflow.
-const WAITING_MAX: usize = 10 * FRAME;
+const BUFFER_SAMPLES: usize = 10 * FRAME;
 
 /// Transcodes one direction.
 #[derive(Debug)]
 pub(super) struct Transcoder {
     from: EndId,
     to: EndId,
-    waiting: VecDeque<i16>,
+    buffer: VecDeque<i16>,
     /// The next expected timestamp, in samples.
     next: Option<u32>,
     frames: u32,
@@ -21,40 +21,40 @@ pub(super) struct Transcoder {
 
 impl Transcoder {
     pub(super) fn new(from: EndId, to: EndId) -> Self {
-        Transcoder { from, to, waiting: VecDeque::with_capacity(WAITING_MAX), next: None, frames: 0 }
+        Transcoder { from, to, buffer: VecDeque::with_capacity(BUFFER_SAMPLES), next: None, frames: 0 }
     }
 }
 
-impl Node for Transcoder {
-    fn follow(&mut self, plan: &NodePlan) -> bool {
-        *plan == NodePlan::Transcoder { from: self.from, to: self.to }
+impl Processor for Transcoder {
+    fn update(&mut self, plan: &ProcessorPlan) -> bool {
+        *plan == ProcessorPlan::Transcoder { from: self.from, to: self.to }
     }
 
-    fn hear(&mut self, heard: Heard<'_>, _: &mut VecDeque<Event>) {
-        if heard.end != self.from || heard.kind != HeardKind::Sound {
+    fn on_packet(&mut self, packet: DecodedPacket<'_>, _: &mut VecDeque<Event>) {
+        if packet.end != self.from || packet.kind != PayloadKind::Audio {
             return;
         }
-        let pause = heard.time.wrapping_sub(self.next.unwrap_or(heard.time));
+        let pause = packet.time.wrapping_sub(self.next.unwrap_or(packet.time));
         if pause.cast_signed() < 0 {
             // The packet is late: the audio after it has already been sent.
             return;
         }
-        let length = u32::try_from(heard.samples.len()).unwrap_or(0);
-        self.next = Some(heard.time.wrapping_add(length));
+        let length = u32::try_from(packet.samples.len()).unwrap_or(0);
+        self.next = Some(packet.time.wrapping_add(length));
         // Preserve gaps from loss or silence suppression in the output.
         let frame = u32::try_from(FRAME).unwrap_or(1);
         self.frames = self.frames.wrapping_add(pause / frame);
-        self.waiting.extend(heard.samples);
-        let too_many = self.waiting.len().saturating_sub(WAITING_MAX);
-        self.waiting.drain(..too_many);
+        self.buffer.extend(packet.samples);
+        let too_many = self.buffer.len().saturating_sub(BUFFER_SAMPLES);
+        self.buffer.drain(..too_many);
     }
 
-    fn speak(&mut self, _: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
-        if self.waiting.len() < FRAME {
+    fn poll_frame(&mut self, _: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
+        if self.buffer.len() < FRAME {
             return None;
         }
         let mut samples = [0; FRAME];
-        samples.iter_mut().zip(self.waiting.drain(..FRAME)).for_each(|(to, from)| *to = from);
+        samples.iter_mut().zip(self.buffer.drain(..FRAME)).for_each(|(to, from)| *to = from);
         self.frames = self.frames.wrapping_add(1);
         Some(Frame { to: self.to, number: self.frames, samples })
     }
@@ -65,14 +65,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frames_leave_as_they_come_and_a_gap_stays_one() {
+    fn frames_are_sent_as_they_arrive_and_gaps_are_preserved() {
         let (mut transcoder, mut events) = (Transcoder::new(EndId(0), EndId(1)), VecDeque::new());
         let mut hear = |time: u32, length: usize| {
             let samples = vec![7; length];
-            let kind = HeardKind::Sound;
-            transcoder
-                .hear(Heard { end: EndId(0), time, payload: &[], samples: &samples, kind }, &mut events);
-            std::iter::from_fn(|| transcoder.speak(0, &mut VecDeque::new()))
+            let kind = PayloadKind::Audio;
+            transcoder.on_packet(
+                DecodedPacket { end: EndId(0), time, payload: &[], samples: &samples, kind },
+                &mut events,
+            );
+            std::iter::from_fn(|| transcoder.poll_frame(0, &mut VecDeque::new()))
                 .map(|frame| frame.number)
                 .collect::<Vec<_>>()
         };

@@ -3,14 +3,14 @@
 use std::net::SocketAddr;
 
 use super::keepalive::Keepalive;
-use super::payloads::{Payloads, Translation};
-use super::report::Reports;
-use super::{EndCounters, Fan};
+use super::payloads::{PayloadMap, Payloads};
+use super::report::RtcpState;
+use super::{EndCounters, FanOut};
 use crate::codec::{Decoder, Encoder};
 use crate::ice::Credentials;
-use crate::latch::{Latch, Told};
+use crate::latch::{Latch, SignalledPeer};
 use crate::packet::{self, Header};
-use crate::plan::{Carries, EndId, EndPlan};
+use crate::plan::{EndId, EndPlan, MediaKind};
 use crate::processor;
 use crate::srtp::Srtp;
 use crate::stream::{IncomingStream, OutgoingStream, StreamSeed};
@@ -19,29 +19,29 @@ use crate::udptl;
 /// The state of one end.
 #[derive(Debug)]
 pub(super) struct End {
-    pub(super) carries: Carries,
+    pub(super) carries: MediaKind,
     pub(super) incoming: IncomingStream,
     pub(super) outgoing: OutgoingStream,
     /// The ends that this end's media is forwarded to.
-    pub(super) sinks: Vec<(EndId, Translation)>,
+    pub(super) sinks: Vec<(EndId, PayloadMap)>,
     pub(super) payloads: Payloads,
     /// The decoder and encoder for processors, each with its payload type.
-    pub(super) hears: Option<(u8, Decoder)>,
-    pub(super) says: Option<(u8, Encoder)>,
+    pub(super) decoder: Option<(u8, Decoder)>,
+    pub(super) encoder: Option<(u8, Encoder)>,
     pub(super) latch: Latch,
-    pub(super) reports: Reports,
-    pub(super) refused: Refused,
+    pub(super) reports: RtcpState,
+    pub(super) dropped: DropCounters,
     /// Clock rate of the last packet sent.
     pub(super) sent_clock_rate: u32,
     pub(super) rtcp_mux: bool,
     /// When the party last sent RTP or RTCP.
-    pub(super) heard_us: Option<u64>,
+    pub(super) last_received_us: Option<u64>,
     /// When the party last sent RTP.
-    pub(super) rtp_us: Option<u64>,
+    pub(super) last_rtp_us: Option<u64>,
     pub(super) keepalive: Option<Keepalive>,
     /// The payload type of DTMF events to report, and the timestamp of the last event.
-    keys: Option<u8>,
-    last_key: Option<u32>,
+    dtmf_payload_type: Option<u8>,
+    last_dtmf_timestamp: Option<u32>,
     /// Set if this end uses SRTP.
     pub(super) srtp: Option<Box<Srtp>>,
     /// Set if this end uses ICE.
@@ -54,7 +54,7 @@ pub(super) struct End {
 
 /// Counters of dropped datagrams, by reason.
 #[derive(Debug, Default, Clone, Copy)]
-pub(super) struct Refused {
+pub(super) struct DropCounters {
     pub(super) invalid: u64,
     pub(super) strays: u64,
     pub(super) unmapped: u64,
@@ -64,23 +64,23 @@ pub(super) struct Refused {
 impl End {
     pub(super) fn new(seed: StreamSeed) -> Self {
         Self {
-            carries: Carries::Sound,
+            carries: MediaKind::Audio,
             incoming: IncomingStream::default(),
             outgoing: OutgoingStream::new(seed),
             sinks: Vec::new(),
             payloads: Payloads::default(),
-            hears: None,
-            says: None,
+            decoder: None,
+            encoder: None,
             latch: Latch::default(),
-            reports: Reports::default(),
-            refused: Refused::default(),
+            reports: RtcpState::default(),
+            dropped: DropCounters::default(),
             sent_clock_rate: 8000,
             rtcp_mux: false,
-            heard_us: None,
-            rtp_us: None,
+            last_received_us: None,
+            last_rtp_us: None,
             keepalive: None,
-            keys: None,
-            last_key: None,
+            dtmf_payload_type: None,
+            last_dtmf_timestamp: None,
             srtp: None,
             ice: None,
             may_send: false,
@@ -102,23 +102,23 @@ impl End {
         let keepalive = plan.and_then(|plan| plan.keepalive.as_ref());
         self.keepalive = Keepalive::planned(self.keepalive.take(), now_us, keepalive);
         let Some(plan) = plan else { return };
-        let EndPlan { carries, remote: described, signals_from, symmetric, .. } = *plan;
+        let EndPlan { carries, remote: sdp_address, sip_source, symmetric, .. } = *plan;
         self.carries = carries;
-        let checks = plan.ice.is_some();
-        self.latch.describe(now_us, Told { described, signals_from, symmetric, checks });
-        if self.latch.seen().is_none() {
+        let uses_ice = plan.ice.is_some();
+        self.latch.set_signalled(now_us, SignalledPeer { sdp_address, sip_source, symmetric, uses_ice });
+        if self.latch.latched().is_none() {
             self.incoming.redirect();
         }
         self.ice = plan.ice.clone().map(Box::new);
         let payloads = Payloads::new(&plan.payloads);
         if payloads != self.payloads {
-            (self.payloads, self.hears, self.says) = (payloads, None, None);
+            (self.payloads, self.decoder, self.encoder) = (payloads, None, None);
         }
-        (self.rtcp_mux, self.keys) = (plan.rtcp_mux, plan.keys);
-        self.reports.describe(now_us, plan.remote_rtcp, self.outgoing.ssrc());
+        (self.rtcp_mux, self.dtmf_payload_type) = (plan.rtcp_mux, plan.dtmf_payload_type);
+        self.reports.set_sdp_address(now_us, plan.remote_rtcp, self.outgoing.ssrc());
         match plan.srtp {
             // Unchanged keys keep their rollover counters and replay lists.
-            Some(keys) if self.srtp.as_ref().is_some_and(|srtp| srtp.has(keys)) => {}
+            Some(keys) if self.srtp.as_ref().is_some_and(|srtp| srtp.has_keys(keys)) => {}
             keys => self.srtp = keys.map(|keys| Box::new(Srtp::new(keys))),
         }
     }
@@ -126,16 +126,16 @@ impl End {
     /// Returns a packet's clock rate if it comes from the remote party and may be relayed.
     pub(super) fn admit(&mut self, now_us: u64, from: SocketAddr, header: Header) -> Option<u32> {
         let Some(clock_rate) = self.payloads.clock_rate(header.payload_type) else {
-            self.refused.unmapped += 1;
+            self.dropped.unmapped += 1;
             return None;
         };
         let incoming = &self.incoming;
         if !self.latch.accept(now_us, from, header, || incoming.continues(header)) {
-            self.refused.strays += 1;
+            self.dropped.strays += 1;
             return None;
         }
         if !self.may_send {
-            self.refused.held += 1;
+            self.dropped.held += 1;
             return None;
         }
         Some(clock_rate)
@@ -146,23 +146,24 @@ impl End {
         let [high, low, ..] = datagram else { return false };
         // RTP still in flight after the switch to T.38 must not latch the fax port.
         if packet::read(datagram).is_some() && !udptl::is_valid(datagram) {
-            self.refused.invalid += 1;
+            self.dropped.invalid += 1;
             return false;
         }
         let sequence = u16::from_be_bytes([*high, *low]);
         let header = Header { marker: false, payload_type: 0, sequence, timestamp: 0, ssrc: 0 };
-        let is_his = self.latch.accept(now_us, from, header, || false);
-        if !is_his {
-            self.refused.strays += 1;
+        let is_accepted = self.latch.accept(now_us, from, header, || false);
+        if !is_accepted {
+            self.dropped.strays += 1;
         }
-        is_his && self.may_send
+        is_accepted && self.may_send
     }
 
     /// The DTMF digit of a packet that starts a new event. All packets of one event share a timestamp.
-    pub(super) fn pressed(&mut self, header: Header, packet: &[u8]) -> Option<char> {
-        let is_new = self.keys == Some(header.payload_type) && self.last_key != Some(header.timestamp);
+    pub(super) fn new_dtmf_digit(&mut self, header: Header, packet: &[u8]) -> Option<char> {
+        let is_new = self.dtmf_payload_type == Some(header.payload_type)
+            && self.last_dtmf_timestamp != Some(header.timestamp);
         let key = if is_new { processor::digit_named(packet::payload(packet)) } else { None };
-        self.last_key = key.map_or(self.last_key, |_| Some(header.timestamp));
+        self.last_dtmf_timestamp = key.map_or(self.last_dtmf_timestamp, |_| Some(header.timestamp));
         key
     }
 
@@ -171,15 +172,21 @@ impl End {
         if self.may_receive { self.latch.target() } else { None }
     }
 
-    pub(super) fn rewrite(&mut self, fan: &Fan, payload_type: u8, octets: usize) -> Header {
-        if fan.restarted || std::mem::take(&mut self.resumed) {
+    pub(super) fn rewrite(&mut self, fan_out: &FanOut, payload_type: u8, octets: usize) -> Header {
+        if fan_out.restarted || std::mem::take(&mut self.resumed) {
             self.outgoing.source_restarted();
         }
-        self.sent_clock_rate = fan.clock_rate;
-        let sent =
-            self.outgoing.rewrite(fan.now_us, fan.source, fan.header, payload_type, fan.clock_rate, octets);
+        self.sent_clock_rate = fan_out.clock_rate;
+        let sent = self.outgoing.rewrite(
+            fan_out.now_us,
+            fan_out.source,
+            fan_out.header,
+            payload_type,
+            fan_out.clock_rate,
+            octets,
+        );
         // In video the marker bit ends a frame and does not signal a new talk spurt (RFC 6184 section 5.1).
-        let marker = if self.carries == Carries::Beside { fan.header.marker } else { sent.marker };
+        let marker = if self.carries == MediaKind::VideoOrText { fan_out.header.marker } else { sent.marker };
         Header { marker, ..sent }
     }
 
@@ -188,24 +195,24 @@ impl End {
     }
 
     /// Whether this end uses RTCP.
-    pub(super) fn has_reports(&self) -> bool {
-        self.carries != Carries::Datagrams && (self.may_send || self.may_receive)
+    pub(super) fn uses_rtcp(&self) -> bool {
+        self.carries != MediaKind::Datagrams && (self.may_send || self.may_receive)
     }
 
     /// Video and text ends report no counters, so that call quality reflects audio only.
     pub(super) fn counters(&self, now_us: u64) -> EndCounters {
-        if self.carries == Carries::Beside {
-            return EndCounters { remote: self.latch.seen(), ..EndCounters::default() };
+        if self.carries == MediaKind::VideoOrText {
+            return EndCounters { remote: self.latch.latched(), ..EndCounters::default() };
         }
         EndCounters {
             received: self.incoming.counters(now_us),
             sent: self.outgoing.counters(),
             rtt_us: self.reports.rtt_us(),
-            remote: self.latch.seen(),
-            invalid: self.refused.invalid,
-            strays: self.refused.strays,
-            unmapped: self.refused.unmapped,
-            held: self.refused.held,
+            remote: self.latch.latched(),
+            invalid: self.dropped.invalid,
+            strays: self.dropped.strays,
+            unmapped: self.dropped.unmapped,
+            held: self.dropped.held,
         }
     }
 }

@@ -7,7 +7,7 @@ use super::end::End;
 use super::{Forward, Relay};
 use crate::codec::Coding;
 use crate::packet::Header;
-use crate::plan::{Carries, EndId, PayloadType};
+use crate::plan::{EndId, MediaKind, PayloadType};
 use crate::processor::{Event, FRAME};
 
 /// Idle time in both directions before a burst, and the time until the next one.
@@ -64,8 +64,8 @@ impl Relay {
 impl End {
     /// Time since the party's last RTP packet, and whether the call is still settling.
     fn silence(&self, now_us: u64, keepalive: &Keepalive) -> (u64, bool) {
-        let silent_us = now_us.saturating_sub(self.rtp_us.unwrap_or(0).max(keepalive.since_us));
-        let is_awaited = self.rtp_us.is_none() && self.may_send();
+        let silent_us = now_us.saturating_sub(self.last_rtp_us.unwrap_or(0).max(keepalive.since_us));
+        let is_awaited = self.last_rtp_us.is_none() && self.may_send();
         (silent_us, is_awaited || now_us.saturating_sub(keepalive.since_us) < SETTLING_US)
     }
 
@@ -92,7 +92,7 @@ impl End {
     }
 
     fn keep_alive(&mut self, now_us: u64, out: &mut [u8]) -> Option<(std::net::SocketAddr, usize)> {
-        let keepalive = self.keepalive.as_ref().filter(|_| self.carries == Carries::Sound)?;
+        let keepalive = self.keepalive.as_ref().filter(|_| self.carries == MediaKind::Audio)?;
         let (began_us, sent) = match keepalive.burst {
             Some((began_us, sent)) if sent < BURST => (began_us, sent),
             _ if self.is_burst_due(now_us, keepalive) => (now_us, 0),
@@ -108,7 +108,7 @@ impl End {
         let header = Header { marker: false, payload_type: number, sequence: sent, timestamp: 0, ssrc: 0 };
         // For a codec that the switch cannot encode, the last payload is empty too.
         let coding = coding.filter(|_| sent + 1 == BURST);
-        self.put_packet(now_us, SOURCE, (header, clock_rate), out, |end, payload| {
+        self.write_packet(now_us, SOURCE, (header, clock_rate), out, |end, payload| {
             Some(coding.map_or(0, |coding| end.encode((number, coding), &[0; FRAME], payload)))
         })
     }
@@ -152,10 +152,10 @@ mod tests {
             let header = Header { marker: false, payload_type: 8, sequence, timestamp: now_ms * 8, ssrc: 5 };
             for end in talking {
                 let mut bytes = packet::tests::packet(header);
-                let mut fan = relay.handle_rtp(now_us, *end, phone(*end), &bytes);
-                while fan.as_mut().and_then(|fan| relay.forward(fan, &mut bytes)).is_some() {}
+                let mut fan_out = relay.handle_rtp(now_us, *end, phone(*end), &bytes);
+                while fan_out.as_mut().and_then(|fan_out| relay.forward(fan_out, &mut bytes)).is_some() {}
             }
-            while let Some((forward, len)) = relay.speak(now_us, &mut out) {
+            while let Some((forward, len)) = relay.poll_packet(now_us, &mut out) {
                 assert_eq!(forward.to, phone(forward.end));
                 sent.push((forward.end, out[..len].to_vec()));
             }
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn both_parties_are_sent_silence_until_one_is_heard() {
+    fn both_parties_are_sent_silence_until_one_sends_rtp() {
         let mut relay = relay(pcma());
         let sent = run(&mut relay, 0..300, &[]);
         assert_eq!(bursts(&sent), ENDS.repeat(2));

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use super::end::End;
 use super::{Relay, Rtcp};
 use crate::plan::EndId;
-use crate::rtcp::{self, Feedback, Packet, Report, ReportBlock, Request, SenderPart};
+use crate::rtcp::{self, Feedback, Packet, Report, ReportBlock, Request, SenderInfo};
 
 /// The mean interval between reports (RFC 3550 section 6.2: 5 s for a session with few members).
 const INTERVAL_US: u64 = 5_000_000;
@@ -14,9 +14,9 @@ const HEADER_OCTETS: u64 = 12;
 
 /// The RTCP state of one end.
 #[derive(Debug, Default)]
-pub(super) struct Reports {
-    described: Option<SocketAddr>,
-    seen: Option<SocketAddr>,
+pub(super) struct RtcpState {
+    sdp_address: Option<SocketAddr>,
+    latched: Option<SocketAddr>,
     next_us: Option<u64>,
     /// The number of reports sent, used to randomize the interval.
     sent: u32,
@@ -25,7 +25,7 @@ pub(super) struct Reports {
     /// Packets expected and received at the time of the last report sent (RFC 3550 appendix A.3).
     prior: (u64, u64),
     rtt_us: u64,
-    intra_requests: u8,
+    fir_sequence: u8,
 }
 
 impl Relay {
@@ -42,33 +42,33 @@ impl Relay {
     ) -> Option<Rtcp> {
         let state = self.end_mut(end)?;
         let Ok(compound) = rtcp::read(datagram) else {
-            state.refused.invalid += 1;
+            state.dropped.invalid += 1;
             return None;
         };
-        if !state.takes_rtcp_of(from) {
-            state.refused.strays += 1;
+        if !state.accepts_rtcp_from(from) {
+            state.dropped.strays += 1;
             return None;
         }
-        state.reports.seen = Some(from);
+        state.reports.latched = Some(from);
         if state.latch.is_known(from.ip()) {
-            state.latch.is_there(now_us);
+            state.latch.note_known_host(now_us);
         }
         let mut request = None;
         for packet in compound {
-            state.note(now_us, ntp, packet);
-            request = request.or_else(|| state.request_in(packet));
+            state.on_rtcp_packet(now_us, ntp, packet);
+            request = request.or_else(|| state.feedback_request(packet));
         }
         // A party that sends RTCP but no RTP is muted, not gone (RFC 3550 section 6.3.5).
-        state.heard_us = Some(now_us);
-        self.last_heard_us = Some(now_us);
-        self.pass_on(end, request?, out)
+        state.last_received_us = Some(now_us);
+        self.last_received_us = Some(now_us);
+        self.forward_feedback(end, request?, out)
     }
 
     /// Writes the report that is due at `end` into `out`. Call about once per second.
     pub fn poll_rtcp(&mut self, now_us: u64, ntp: u64, end: EndId, out: &mut [u8]) -> Option<Rtcp> {
         let cname = self.cname;
         let state = self.end_mut(end)?;
-        if !state.has_reports() || state.reports.next_us.is_none_or(|next| now_us < next) {
+        if !state.uses_rtcp() || state.reports.next_us.is_none_or(|next| now_us < next) {
             return None;
         }
         state.reports.schedule(now_us, state.outgoing.ssrc());
@@ -78,19 +78,21 @@ impl Relay {
         Some(Rtcp { end, to, muxed: state.rtcp_mux, len })
     }
 
-    fn pass_on(&mut self, sink: EndId, request: Request, out: &mut [u8]) -> Option<Rtcp> {
+    fn forward_feedback(&mut self, sink: EndId, request: Request, out: &mut [u8]) -> Option<Rtcp> {
         let state = self.end_mut(sink)?;
         let source = state.outgoing.source()?;
         let request = match request {
-            Request::Packets { sequence, following } => {
-                Request::Packets { sequence: state.outgoing.source_sequence(sequence), following }
+            Request::Nack { sequence, following } => {
+                Request::Nack { sequence: state.outgoing.source_sequence(sequence), following }
             }
             Request::PictureLoss | Request::FullIntra { .. } => request,
         };
         let source_end = self.end_mut(source.end)?;
         let request = match request {
-            Request::FullIntra { .. } => Request::FullIntra { number: source_end.reports.next_intra() },
-            Request::PictureLoss | Request::Packets { .. } => request,
+            Request::FullIntra { .. } => {
+                Request::FullIntra { number: source_end.reports.next_fir_sequence() }
+            }
+            Request::PictureLoss | Request::Nack { .. } => request,
         };
         let to = source_end.rtcp_target()?;
         let feedback = Feedback { sender: source_end.outgoing.ssrc(), media: source.ssrc, request };
@@ -99,11 +101,11 @@ impl Relay {
     }
 }
 
-impl Reports {
-    pub(super) fn describe(&mut self, now_us: u64, remote: Option<SocketAddr>, ssrc: u32) {
-        if self.described != remote {
-            self.described = remote;
-            self.seen = None;
+impl RtcpState {
+    pub(super) fn set_sdp_address(&mut self, now_us: u64, remote: Option<SocketAddr>, ssrc: u32) {
+        if self.sdp_address != remote {
+            self.sdp_address = remote;
+            self.latched = None;
         }
         if self.next_us.is_none() {
             self.schedule(now_us, ssrc);
@@ -121,16 +123,16 @@ impl Reports {
         self.next_us = Some(now_us + INTERVAL_US / 2 + INTERVAL_US * spread / 0xffff);
     }
 
-    fn next_intra(&mut self) -> u8 {
-        self.intra_requests = self.intra_requests.wrapping_add(1);
-        self.intra_requests
+    fn next_fir_sequence(&mut self) -> u8 {
+        self.fir_sequence = self.fir_sequence.wrapping_add(1);
+        self.fir_sequence
     }
 }
 
 impl End {
     /// RTCP is accepted from the RTP source host, the SDP hosts and the SIP source host.
-    fn takes_rtcp_of(&self, from: SocketAddr) -> bool {
-        let known = [self.latch.seen(), self.reports.described];
+    fn accepts_rtcp_from(&self, from: SocketAddr) -> bool {
+        let known = [self.latch.latched(), self.reports.sdp_address];
         self.latch.is_known(from.ip()) || known.into_iter().flatten().any(|address| address.ip() == from.ip())
     }
 
@@ -139,13 +141,13 @@ impl End {
         if self.rtcp_mux {
             return Some(rtp);
         }
-        self.reports.seen.or(self.reports.described).or_else(|| {
+        self.reports.latched.or(self.reports.sdp_address).or_else(|| {
             let port = rtp.port().checked_add(1)?;
             Some(SocketAddr::new(rtp.ip(), port))
         })
     }
 
-    fn note(&mut self, now_us: u64, ntp: u64, packet: Packet<'_>) {
+    fn on_rtcp_packet(&mut self, now_us: u64, ntp: u64, packet: Packet<'_>) {
         if let Packet::SenderReport { ssrc, ntp: theirs, .. } = packet
             && self.incoming.ssrc() == Some(ssrc)
         {
@@ -162,11 +164,11 @@ impl End {
     }
 
     /// Extracts a NACK, PLI or FIR that concerns this end's outgoing stream.
-    fn request_in(&self, packet: Packet<'_>) -> Option<Request> {
+    fn feedback_request(&self, packet: Packet<'_>) -> Option<Request> {
         let Packet::Feedback { payload_specific, format, media, control, .. } = packet else { return None };
         let ours = self.outgoing.ssrc();
         match (payload_specific, format, control) {
-            (false, 1, [s0, s1, f0, f1, ..]) if media == ours => Some(Request::Packets {
+            (false, 1, [s0, s1, f0, f1, ..]) if media == ours => Some(Request::Nack {
                 sequence: u16::from_be_bytes([*s0, *s1]),
                 following: u16::from_be_bytes([*f0, *f1]),
             }),
@@ -181,7 +183,7 @@ impl End {
     /// Builds a report, or returns `None` if nothing has been sent or received yet.
     fn report(&mut self, now_us: u64, ntp: u64, cname: u64) -> Option<Report> {
         let sent = self.outgoing.counters();
-        let sender = self.outgoing.timestamp_at(now_us, self.sent_clock_rate).map(|timestamp| SenderPart {
+        let sender = self.outgoing.timestamp_at(now_us, self.sent_clock_rate).map(|timestamp| SenderInfo {
             ntp,
             timestamp,
             packets: low(sent.packets),

@@ -56,16 +56,16 @@ fn relayed(
     header: Header,
 ) -> Vec<(Forward, Header)> {
     let mut bytes = packet(header);
-    let Some(mut fan) = relay.handle_rtp(ms * 1000, end, from, &bytes) else { return Vec::new() };
+    let Some(mut fan_out) = relay.handle_rtp(ms * 1000, end, from, &bytes) else { return Vec::new() };
     let mut out = Vec::new();
-    while let Some(forward) = relay.forward(&mut fan, &mut bytes) {
+    while let Some(forward) = relay.forward(&mut fan_out, &mut bytes) {
         out.push((forward, packet::read(&bytes).expect("still a packet")));
     }
     out
 }
 
 #[test]
-fn a_packet_goes_to_the_other_party_under_our_name() {
+fn a_packet_is_forwarded_with_the_relays_ssrc() {
     let mut relay = session(2);
     let sent = Header { marker: true, sequence: 1000, timestamp: 50_000, ssrc: 0xa001, ..header(5) };
     assert_eq!(relayed(&mut relay, 0, A, alice(), header(5)), [(Forward { end: B, to: bob() }, sent)]);
@@ -74,12 +74,12 @@ fn a_packet_goes_to_the_other_party_under_our_name() {
 }
 
 #[test]
-fn the_answer_goes_to_where_the_caller_really_is() {
+fn media_is_sent_to_the_source_address_of_a_caller_behind_nat() {
     let mut relay = session(2);
     let behind_nat = address("198.51.100.9:61234");
     let mut plan =
         MediaPlan::bridge(EndPlan::symmetric(A, Some(alice())), EndPlan::symmetric(B, Some(bob())));
-    plan.ends[0].signals_from = Some(behind_nat.ip());
+    plan.ends[0].sip_source = Some(behind_nat.ip());
     relay.apply(0, &plan);
     relayed(&mut relay, 0, A, behind_nat, header(1));
     let out = relayed(&mut relay, 0, B, bob(), header(1));
@@ -88,7 +88,7 @@ fn the_answer_goes_to_where_the_caller_really_is() {
 }
 
 #[test]
-fn strays_and_junk_and_doubles_are_counted_and_go_nowhere() {
+fn stray_invalid_and_duplicate_packets_are_counted_and_dropped() {
     let mut relay = session(2);
     relayed(&mut relay, 0, A, alice(), header(1));
     assert_eq!(relayed(&mut relay, 1, A, address("203.0.113.5:1"), header(2)), []);
@@ -100,13 +100,13 @@ fn strays_and_junk_and_doubles_are_counted_and_go_nowhere() {
 }
 
 #[test]
-fn a_held_party_hears_nothing_and_is_not_heard_and_its_stream_resumes_without_a_hole() {
+fn hold_stops_both_directions_and_the_stream_resumes_without_a_sequence_gap() {
     let mut relay = session(2);
     relayed(&mut relay, 0, A, alice(), header(1));
     let mut held = plan();
     held.ends[1].may_receive = false;
     held.ends[1].may_send = false;
-    held.watch_silence = false;
+    held.detect_media_timeout = false;
     relay.apply(10_000, &held);
     assert_eq!(relayed(&mut relay, 20, A, alice(), header(2)), []);
     assert_eq!(relayed(&mut relay, 20, B, bob(), header(2)), []);
@@ -133,7 +133,7 @@ fn a_transfer_to_a_third_party_does_not_break_the_stream() {
 }
 
 #[test]
-fn one_source_serves_several_sinks_each_under_its_own_name() {
+fn one_source_feeds_several_sinks_each_with_its_own_ssrc() {
     let mut relay = session(3);
     let mut wide = plan();
     wide.ends.push(EndPlan::symmetric(EndId(2), Some(address("192.0.2.3:6000"))));
@@ -145,7 +145,7 @@ fn one_source_serves_several_sinks_each_under_its_own_name() {
 }
 
 #[test]
-fn payload_numbers_are_translated_and_what_the_sink_lacks_is_dropped() {
+fn payload_types_are_mapped_and_those_that_the_sink_lacks_are_dropped() {
     let mut relay = session(2);
     let mut mapped = plan();
     mapped.ends[0].payloads = vec![
@@ -166,7 +166,7 @@ fn payload_numbers_are_translated_and_what_the_sink_lacks_is_dropped() {
 }
 
 #[test]
-fn silence_counts_from_the_plan_or_the_last_packet_of_anyone() {
+fn the_media_timeout_counts_from_the_plan_or_the_last_packet_of_any_end() {
     let mut relay = session(2);
     assert_eq!(relay.silent_since_us(), Some(0));
     relayed(&mut relay, 20, A, alice(), header(1));
@@ -179,7 +179,7 @@ fn silence_counts_from_the_plan_or_the_last_packet_of_anyone() {
 }
 
 #[test]
-fn reports_are_about_the_leg_they_are_sent_on_and_measure_its_round_trip() {
+fn rtcp_reports_describe_their_own_leg_and_measure_its_round_trip_time() {
     let mut relay = session(2);
     relayed(&mut relay, 0, A, alice(), header(1));
     relayed(&mut relay, 40, A, alice(), header(3));
@@ -223,11 +223,11 @@ fn reports_are_about_the_leg_they_are_sent_on_and_measure_its_round_trip() {
 }
 
 #[test]
-fn a_request_for_a_picture_reaches_the_source_in_its_own_numbers() {
+fn a_nack_reaches_the_source_with_its_own_ssrc_and_sequence_numbers() {
     let mut relay = session(2);
     relayed(&mut relay, 0, A, alice(), header(5));
     let mut bytes = [0; 64];
-    let request = rtcp::Request::Packets { sequence: 1000, following: 1 };
+    let request = rtcp::Request::Nack { sequence: 1000, following: 1 };
     let len = rtcp::write_feedback(&rtcp::Feedback { sender: 3, media: 0xa001, request }, &mut bytes);
     let mut out = [0; 64];
     let sent =
@@ -245,31 +245,31 @@ fn a_request_for_a_picture_reaches_the_source_in_its_own_numbers() {
 }
 
 #[test]
-fn a_fax_passes_as_it_is_and_nobody_is_missed_who_only_receives_it() {
+fn t38_is_relayed_unchanged_and_a_silent_receiver_does_not_time_out() {
     let mut relay = session(2);
     let mut fax = plan();
-    fax.ends.iter_mut().for_each(|end| end.carries = Carries::Datagrams);
+    fax.ends.iter_mut().for_each(|end| end.carries = MediaKind::Datagrams);
     relay.apply(0, &fax);
-    let to_bob = Some(Passed::On(Forward { end: B, to: bob() }));
+    let to_bob = Some(DatagramRoute::Forward(Forward { end: B, to: bob() }));
     assert!(relay.carries_datagrams(A));
-    let late_sound = [&[0x80, 8][..], &[0xd5; 170]].concat();
-    assert_eq!(relay.pass(0, A, alice(), &late_sound), None);
-    assert_eq!(relay.pass(1_000_000, A, alice(), &[0, 1, 6, 0]), to_bob);
-    assert_eq!(relay.pass(1_000_000, A, address("203.0.113.5:1"), &[0, 2, 6, 0]), None);
-    assert_eq!(relay.pass(1_000_000, A, alice(), &[0]), None);
+    let late_audio = [&[0x80, 8][..], &[0xd5; 170]].concat();
+    assert_eq!(relay.handle_datagram(0, A, alice(), &late_audio), None);
+    assert_eq!(relay.handle_datagram(1_000_000, A, alice(), &[0, 1, 6, 0]), to_bob);
+    assert_eq!(relay.handle_datagram(1_000_000, A, address("203.0.113.5:1"), &[0, 2, 6, 0]), None);
+    assert_eq!(relay.handle_datagram(1_000_000, A, alice(), &[0]), None);
     assert_eq!((relay.silent_since_us(), relay.end_silent_since_us(B)), (Some(1_000_000), None));
     relay.apply(2_000_000, &plan());
     assert_eq!(relayed(&mut relay, 2000, A, alice(), header(1)).len(), 1);
 }
 
 #[test]
-fn pictures_beside_the_sound_say_nothing_of_how_good_it_is() {
+fn video_does_not_count_for_call_quality_or_media_timeout() {
     let mut relay = session(2);
-    let mut beside = plan();
-    beside.ends.iter_mut().for_each(|end| end.carries = Carries::Beside);
-    relay.apply(0, &beside);
-    let shown = relayed(&mut relay, 0, A, alice(), header(1));
-    assert!(matches!(shown[..], [(_, Header { marker: false, .. })]), "the packet ends no video frame");
+    let mut video = plan();
+    video.ends.iter_mut().for_each(|end| end.carries = MediaKind::VideoOrText);
+    relay.apply(0, &video);
+    let forwarded = relayed(&mut relay, 0, A, alice(), header(1));
+    assert!(matches!(forwarded[..], [(_, Header { marker: false, .. })]), "the packet ends no video frame");
     assert_eq!(relay.counters(0, A).expect("an end").received.packets, 0);
     assert_eq!(relay.end_silent_since_us(B), None);
 }
@@ -289,9 +289,9 @@ proptest! {
                 *first = 0x80;
             }
             let from = SocketAddr::from(([192, 0, 2, 1], 4000 + port));
-            if let Some(mut fan) = relay.handle_rtp(now_us, EndId(end), from, &bytes) {
+            if let Some(mut fan_out) = relay.handle_rtp(now_us, EndId(end), from, &bytes) {
                 taken += 1;
-                while relay.forward(&mut fan, &mut bytes).is_some() {}
+                while relay.forward(&mut fan_out, &mut bytes).is_some() {}
             }
             relay.handle_rtcp(now_us, now_us, EndId(end), from, &bytes, &mut out);
             relay.poll_rtcp(now_us, now_us, EndId(end), &mut out);
@@ -322,27 +322,28 @@ proptest! {
 }
 
 #[test]
-fn a_player_speaks_in_the_codec_of_its_end_and_the_next_speaker_goes_on_in_the_same_stream() {
-    use crate::plan::{Clip, NodePlan, Sound};
+fn a_player_uses_the_codec_of_its_end_and_a_bridge_continues_its_stream() {
+    use crate::plan::{AudioSegment, Clip, ProcessorPlan};
     let mut relay = session(2);
     let mut caller = EndPlan::symmetric(A, Some(alice()));
     caller.payloads = vec![PayloadType::new(101, "telephone-event", 8000), PayloadType::new(8, "PCMA", 8000)];
     let clip = Clip {
         id: 1,
-        sounds: vec![Sound { name: "x".into(), samples: Some(vec![0; 100].into()) }],
+        segments: vec![AudioSegment { name: "x".into(), samples: Some(vec![0; 100].into()) }],
         repeats: false,
     };
-    let nodes = vec![NodePlan::Player { to: A, clip: Some(clip) }, NodePlan::Digits { of: A }];
-    relay.apply(0, &MediaPlan { ends: vec![caller], nodes, ..MediaPlan::default() });
+    let processors =
+        vec![ProcessorPlan::Player { to: A, clip: Some(clip) }, ProcessorPlan::DtmfDetector { of: A }];
+    relay.apply(0, &MediaPlan { ends: vec![caller], processors, ..MediaPlan::default() });
     let mut out = [0; 512];
-    let (forward, len) = relay.speak(0, &mut out).expect("a frame is due");
+    let (forward, len) = relay.poll_packet(0, &mut out).expect("a frame is due");
     let first = Header { marker: true, payload_type: 8, sequence: 1000, timestamp: 50_000, ssrc: 0xa000 };
     assert_eq!(
         (forward, len, packet::read(&out[..len])),
         (Forward { end: A, to: alice() }, 172, Some(first))
     );
-    assert_eq!((out[12], relay.speak(0, &mut out)), (0xd5, None));
-    relay.speak(20_000, &mut out).expect("the next one");
+    assert_eq!((out[12], relay.poll_packet(0, &mut out)), (0xd5, None));
+    relay.poll_packet(20_000, &mut out).expect("the next one");
     assert_eq!(
         packet::read(&out[..172]).map(|header| (header.sequence, header.timestamp)),
         Some((1001, 50_160))
@@ -353,22 +354,22 @@ fn a_player_speaks_in_the_codec_of_its_end_and_the_next_speaker_goes_on_in_the_s
     relay.apply(40_000, &plan());
     let bridged = relayed(&mut relay, 40, B, bob(), header(7));
     assert_eq!((bridged[0].1.sequence, bridged[0].1.timestamp, bridged[0].1.marker), (1002, 50_320, true));
-    assert!(!relay.has_nodes());
+    assert!(!relay.has_processors());
 }
 
 #[test]
-fn keys_of_two_who_talk_are_told_once_and_pass_as_they_are() {
+fn dtmf_in_a_bridged_call_is_reported_once_and_relayed() {
     let mut relay = session(2);
     let mut plan = plan();
-    plan.ends[0].keys = Some(101);
+    plan.ends[0].dtmf_payload_type = Some(101);
     relay.apply(0, &plan);
     for (nth, timestamp) in [(1, 800), (2, 800), (3, 1_600)] {
         let mut packet = [0; HEADER_LEN + 4];
         packet[0] = 0x80;
         packet::write(Header { payload_type: 101, timestamp, ..header(nth) }, &mut packet);
         packet[HEADER_LEN..].copy_from_slice(&[10, 10, 0, 160]);
-        let mut fan = relay.handle_rtp(20_000, A, alice(), &packet).expect("the packet is accepted");
-        assert_eq!(relay.forward(&mut fan, &mut packet).map(|forward| forward.end), Some(B));
+        let mut fan_out = relay.handle_rtp(20_000, A, alice(), &packet).expect("the packet is accepted");
+        assert_eq!(relay.forward(&mut fan_out, &mut packet).map(|forward| forward.end), Some(B));
     }
     let events: Vec<processor::Event> = std::iter::from_fn(|| relay.poll_event()).collect();
     assert_eq!(events, [1, 2].map(|_| processor::Event::Digit(A, '*')));

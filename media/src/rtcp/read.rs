@@ -1,8 +1,6 @@
 //! Parses compound RTCP without copying. Every length is checked against the datagram before it is used.
 
-use super::{
-    APPLICATION, BYE, DESCRIPTION, PAYLOAD_FEEDBACK, RECEIVER_REPORT, SENDER_REPORT, TRANSPORT_FEEDBACK,
-};
+use super::{APPLICATION, BYE, PAYLOAD_FEEDBACK, RECEIVER_REPORT, SDES, SENDER_REPORT, TRANSPORT_FEEDBACK};
 
 /// Why a datagram is not RTCP (RFC 3550 appendix A.2).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -44,7 +42,7 @@ pub enum Packet<'a> {
         blocks: &'a [u8],
     },
     /// RFC 3550 section 6.5. The items are not parsed.
-    Description,
+    SourceDescription,
     /// RFC 3550 section 6.6.
     Bye {
         /// The first SSRC that leaves, or `None` if the list is empty.
@@ -117,7 +115,7 @@ impl<'a> Packet<'a> {
     pub fn blocks(&self) -> impl Iterator<Item = ReportBlock> + 'a {
         let blocks = match *self {
             Self::SenderReport { blocks, .. } | Self::ReceiverReport { blocks, .. } => blocks,
-            Self::Description | Self::Bye { .. } | Self::Application => &[],
+            Self::SourceDescription | Self::Bye { .. } | Self::Application => &[],
             Self::Feedback { .. } | Self::Unknown(_) => &[],
         };
         report_blocks(blocks)
@@ -182,7 +180,7 @@ fn decode(count: u8, kind: u8, body: &[u8]) -> Option<Packet<'_>> {
         RECEIVER_REPORT => {
             Packet::ReceiverReport { ssrc: word(body, 0)?, blocks: body.get(4..4 + blocks_len)? }
         }
-        DESCRIPTION => Packet::Description,
+        SDES => Packet::SourceDescription,
         BYE => {
             body.get(..usize::from(count) * 4)?;
             Packet::Bye { ssrc: if count == 0 { None } else { word(body, 0) } }
@@ -210,7 +208,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn a_receiver_report_with_a_block_and_a_goodbye_are_read() {
+    fn a_receiver_report_with_a_block_and_a_bye_are_parsed() {
         let mut bytes = vec![0x81, 201, 0, 7, 0, 0, 0, 5];
         bytes.extend([0, 0, 0, 9, 0x40, 0xff, 0xff, 0xfe, 0, 1, 0, 7, 0, 0, 0, 80, 0, 0, 0, 3, 0, 1, 0, 0]);
         bytes.extend([0x81, 203, 0, 1, 0, 0, 0, 5]);
@@ -230,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn lengths_that_lie_are_refused() {
+    fn wrong_lengths_and_versions_are_rejected() {
         assert_eq!(read(&[]).err(), Some(Malformed::Truncated));
         assert_eq!(read(&[0x80, 200, 0]).err(), Some(Malformed::Truncated));
         assert_eq!(read(&[0x80, 201, 0, 9, 0, 0, 0, 5]).err(), Some(Malformed::Truncated));

@@ -1,7 +1,7 @@
 //! Writes RTCP reports and feedback into a caller's buffer. Functions return `None` if the buffer is too small.
 
 use super::read::ReportBlock;
-use super::{DESCRIPTION, PAYLOAD_FEEDBACK, RECEIVER_REPORT, SENDER_REPORT, TRANSPORT_FEEDBACK};
+use super::{PAYLOAD_FEEDBACK, RECEIVER_REPORT, SDES, SENDER_REPORT, TRANSPORT_FEEDBACK};
 
 /// An SR or RR followed by an SDES CNAME: the minimal compound packet of RFC 3550 section 6.1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -9,7 +9,7 @@ pub struct Report {
     /// The local SSRC of this end.
     pub ssrc: u32,
     /// Sender information, if this end has sent RTP.
-    pub sender: Option<SenderPart>,
+    pub sender: Option<SenderInfo>,
     /// The report block, if this end has received RTP.
     pub block: Option<ReportBlock>,
     /// The CNAME (RFC 7022: random, per session), written as 16 hexadecimal digits.
@@ -18,7 +18,7 @@ pub struct Report {
 
 /// The sender information of an SR (RFC 3550 section 6.4.1).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct SenderPart {
+pub struct SenderInfo {
     /// Wall clock, NTP format.
     pub ntp: u64,
     /// The same instant as an RTP timestamp.
@@ -44,7 +44,7 @@ pub struct Feedback {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Request {
     /// Generic NACK (RFC 4585 section 6.2.1): a sequence number and a bitmask of the next 16.
-    Packets {
+    Nack {
         /// The first lost packet, in the source's numbering.
         sequence: u16,
         /// Bit n: `sequence + n + 1` is lost too.
@@ -79,7 +79,7 @@ pub fn write_report(report: &Report, out: &mut [u8]) -> Option<usize> {
     if let Some(block) = report.block {
         writer.block(&block)?;
     }
-    writer.description(report.ssrc, report.cname)?;
+    writer.sdes(report.ssrc, report.cname)?;
     Some(writer.at)
 }
 
@@ -89,7 +89,7 @@ pub fn write_feedback(feedback: &Feedback, out: &mut [u8]) -> Option<usize> {
     writer.header(0, RECEIVER_REPORT, 1)?;
     writer.word(feedback.sender)?;
     match feedback.request {
-        Request::Packets { sequence, following } => {
+        Request::Nack { sequence, following } => {
             writer.header(1, TRANSPORT_FEEDBACK, 3)?;
             let control = (u32::from(sequence) << 16) | u32::from(following);
             writer.words(&[feedback.sender, feedback.media, control])?;
@@ -145,8 +145,8 @@ impl Writer<'_> {
     }
 
     /// An SDES chunk with a 16-digit CNAME: 4 + 2 + 16 octets, then 2 zeros as terminator and padding.
-    fn description(&mut self, ssrc: u32, cname: u64) -> Option<()> {
-        self.header(1, DESCRIPTION, 6)?;
+    fn sdes(&mut self, ssrc: u32, cname: u64) -> Option<()> {
+        self.header(1, SDES, 6)?;
         self.word(ssrc)?;
         self.put(&[1, 16])?;
         for shift in (0..16).rev() {
@@ -175,7 +175,7 @@ mod tests {
 
     #[test]
     fn a_report_is_read_back_as_it_was_written() {
-        let sender = SenderPart { ntp: 0x0102_0304_0506_0708, timestamp: 160, packets: 10, octets: 1600 };
+        let sender = SenderInfo { ntp: 0x0102_0304_0506_0708, timestamp: 160, packets: 10, octets: 1600 };
         let report = Report { ssrc: 3, sender: Some(sender), block: Some(BLOCK), cname: 0xabc };
         let mut out = [0; 128];
         let len = write_report(&report, &mut out).expect("room enough");
@@ -186,12 +186,12 @@ mod tests {
             Packet::SenderReport { ssrc: 3, ntp: 0x0102_0304_0506_0708, octets: 1600, .. }
         ));
         assert_eq!(packets[0].blocks().collect::<Vec<_>>(), [BLOCK]);
-        assert_eq!(packets[1], Packet::Description);
+        assert_eq!(packets[1], Packet::SourceDescription);
         assert_eq!(&out[len - 18..len], b"0000000000000abc\0\0");
     }
 
     #[test]
-    fn a_receiver_only_writes_a_receivers_report_and_a_small_buffer_is_refused() {
+    fn a_receive_only_end_writes_an_rr_and_a_small_buffer_is_rejected() {
         let report = Report { ssrc: 3, sender: None, block: None, cname: 1 };
         let mut out = [0; 36];
         assert_eq!(write_report(&report, &mut out), Some(36));
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn feedback_names_the_source_and_asks_one_thing() {
+    fn pli_nack_and_fir_are_encoded_with_the_source_ssrc() {
         let ask = |request| {
             let mut out = [0; 64];
             let len =
@@ -209,7 +209,7 @@ mod tests {
         };
         assert_eq!(ask(Request::PictureLoss), [0x81, 206, 0, 2, 0, 0, 0, 1, 0, 0, 0, 2]);
         assert_eq!(
-            ask(Request::Packets { sequence: 258, following: 3 }),
+            ask(Request::Nack { sequence: 258, following: 3 }),
             [0x81, 205, 0, 3, 0, 0, 0, 1, 0, 0, 0, 2, 1, 2, 0, 3]
         );
         assert_eq!(

@@ -10,7 +10,7 @@ pub(super) struct Sources(Vec<Source>);
 #[derive(Debug)]
 struct Source {
     ssrc: u32,
-    greatest: u64,
+    highest: u64,
     /// Bit n is set if the packet with index `highest - n` has been seen.
     seen: u128,
 }
@@ -22,32 +22,32 @@ impl Sources {
 
     /// Estimates a packet's index: the candidate closest to the highest index so far.
     pub(super) fn index(&self, ssrc: u32, sequence: u16) -> u64 {
-        let Some(Source { greatest, .. }) = self.0.iter().find(|source| source.ssrc == ssrc) else {
+        let Some(Source { highest, .. }) = self.0.iter().find(|source| source.ssrc == ssrc) else {
             return sequence.into();
         };
-        let here = (greatest & !0xffff) | u64::from(sequence);
+        let here = (highest & !0xffff) | u64::from(sequence);
         let near = [Some(here), here.checked_add(1 << 16), here.checked_sub(1 << 16)];
-        near.into_iter().flatten().min_by_key(|index| index.abs_diff(*greatest)).unwrap_or(here)
+        near.into_iter().flatten().min_by_key(|index| index.abs_diff(*highest)).unwrap_or(here)
     }
 
     /// Records a packet. Returns false if it is a replay or older than the replay window.
-    pub(super) fn note(&mut self, ssrc: u32, index: u64) -> bool {
+    pub(super) fn record(&mut self, ssrc: u32, index: u64) -> bool {
         if let Some(source) = self.0.iter_mut().find(|source| source.ssrc == ssrc) {
-            return source.note(index);
+            return source.record(index);
         }
         if self.0.len() >= SOURCES_MAX {
             self.0.remove(0);
         }
-        self.0.push(Source { ssrc, greatest: index, seen: 1 });
+        self.0.push(Source { ssrc, highest: index, seen: 1 });
         true
     }
 }
 
 impl Source {
-    fn note(&mut self, index: u64) -> bool {
-        let distance = u32::try_from(index.abs_diff(self.greatest)).unwrap_or(u32::MAX);
-        if index > self.greatest {
-            (self.greatest, self.seen) = (index, self.seen.unbounded_shl(distance) | 1);
+    fn record(&mut self, index: u64) -> bool {
+        let distance = u32::try_from(index.abs_diff(self.highest)).unwrap_or(u32::MAX);
+        if index > self.highest {
+            (self.highest, self.seen) = (index, self.seen.unbounded_shl(distance) | 1);
             return true;
         }
         let fresh = 1_u128.unbounded_shl(distance) & !self.seen;

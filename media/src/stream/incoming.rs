@@ -1,6 +1,6 @@
 //! An incoming RTP stream: the current SSRC and the reception statistics of RFC 3550.
 
-use super::sequence::{Sequence, Verdict};
+use super::sequence::{Sequence, SequenceStatus};
 use crate::packet::Header;
 
 /// A new SSRC takes over at once when the current one has been quiet for this long.
@@ -81,25 +81,25 @@ pub(crate) struct Reception {
 
 impl IncomingStream {
     /// Records a packet of `octets` octets that arrived at `now_us`. `clock_rate` is that of its payload type.
-    pub fn receive(&mut self, now_us: u64, header: Header, octets: usize, clock_rate: u32) -> Verdict {
-        let verdict = self.judge(now_us, header);
-        match verdict {
-            Verdict::OutOfBounds => self.counters.out_of_bounds += 1,
-            Verdict::Duplicate => self.counters.duplicates += 1,
-            Verdict::Late => {
+    pub fn receive(&mut self, now_us: u64, header: Header, octets: usize, clock_rate: u32) -> SequenceStatus {
+        let status = self.classify(now_us, header);
+        match status {
+            SequenceStatus::OutOfBounds => self.counters.out_of_bounds += 1,
+            SequenceStatus::Duplicate => self.counters.duplicates += 1,
+            SequenceStatus::Late => {
                 self.counters.reordered += 1;
                 self.count(now_us, octets, false);
             }
-            Verdict::Next => {
+            SequenceStatus::Next => {
                 self.count(now_us, octets, header.marker);
                 self.update_jitter(now_us, header, clock_rate);
             }
-            Verdict::First | Verdict::Restarted => {
+            SequenceStatus::First | SequenceStatus::Restarted => {
                 self.begin(now_us, header, clock_rate);
                 self.count(now_us, octets, header.marker);
             }
         }
-        verdict
+        status
     }
 
     /// Notes that the party's address has changed. A different sender may reuse the SSRC, and its packets are not
@@ -135,7 +135,7 @@ impl IncomingStream {
     pub fn continues(&self, header: Header) -> bool {
         self.current.as_ref().is_some_and(|current| {
             let mut sequence = current.sequence.clone();
-            current.ssrc == header.ssrc && sequence.update(header.sequence) == Verdict::Next
+            current.ssrc == header.ssrc && sequence.update(header.sequence) == SequenceStatus::Next
         })
     }
 
@@ -149,9 +149,11 @@ impl IncomingStream {
         })
     }
 
-    fn judge(&mut self, now_us: u64, header: Header) -> Verdict {
+    fn classify(&mut self, now_us: u64, header: Header) -> SequenceStatus {
         let is_another = std::mem::take(&mut self.is_redirected) && !self.continues(header);
-        let Some(current) = self.current.as_mut().filter(|_| !is_another) else { return Verdict::First };
+        let Some(current) = self.current.as_mut().filter(|_| !is_another) else {
+            return SequenceStatus::First;
+        };
         if current.ssrc == header.ssrc {
             self.candidate = None;
             return current.sequence.update(header.sequence);
@@ -160,10 +162,10 @@ impl IncomingStream {
         let quiet = self.last_arrival_us.is_none_or(|last| now_us.saturating_sub(last) > QUIET_US);
         if quiet || self.candidate == Some(offered) {
             self.counters.ssrc_changes += 1;
-            return Verdict::First;
+            return SequenceStatus::First;
         }
         self.candidate = Some(Candidate { next: header.sequence.wrapping_add(1), ..offered });
-        Verdict::OutOfBounds
+        SequenceStatus::OutOfBounds
     }
 
     fn begin(&mut self, now_us: u64, header: Header, clock_rate: u32) {
@@ -237,7 +239,7 @@ mod tests {
         Header { marker: false, payload_type: 8, sequence, timestamp: u32::from(sequence) * 160, ssrc }
     }
 
-    fn feed(stream: &mut IncomingStream, packets: &[(u64, u32, u16)]) -> Vec<Verdict> {
+    fn feed(stream: &mut IncomingStream, packets: &[(u64, u32, u16)]) -> Vec<SequenceStatus> {
         packets.iter().map(|(ms, ssrc, n)| stream.receive(ms * 1000, header(*ssrc, *n), 172, 8000)).collect()
     }
 
@@ -256,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn loss_lateness_and_doubles_are_counted_apart() {
+    fn lost_reordered_and_duplicate_packets_are_counted_separately() {
         let mut stream = IncomingStream::default();
         feed(&mut stream, &[(0, 1, 1), (20, 1, 2), (60, 1, 4), (61, 1, 3), (61, 1, 3), (120, 1, 7)]);
         let counters = stream.counters(120_000);
@@ -273,11 +275,11 @@ mod tests {
     }
 
     #[test]
-    fn one_stray_of_another_ssrc_does_not_take_over_and_two_in_sequence_do() {
+    fn a_new_ssrc_takes_over_only_after_two_packets_in_sequence() {
         let mut stream = IncomingStream::default();
-        let verdicts = feed(&mut stream, &[(0, 1, 1), (5, 2, 70), (20, 1, 2), (25, 2, 71), (30, 2, 72)]);
-        use Verdict::*;
-        assert_eq!(verdicts, [First, OutOfBounds, Next, OutOfBounds, First]);
+        let statuses = feed(&mut stream, &[(0, 1, 1), (5, 2, 70), (20, 1, 2), (25, 2, 71), (30, 2, 72)]);
+        use SequenceStatus::*;
+        assert_eq!(statuses, [First, OutOfBounds, Next, OutOfBounds, First]);
         let counters = stream.counters(30_000);
         assert_eq!((counters.ssrc_changes, counters.out_of_bounds, counters.packets), (1, 2, 3));
         assert_eq!(stream.ssrc(), Some(2));
@@ -286,11 +288,14 @@ mod tests {
     #[test]
     fn a_new_ssrc_after_a_pause_takes_over_at_once() {
         let mut stream = IncomingStream::default();
-        assert_eq!(feed(&mut stream, &[(0, 1, 1), (101, 2, 70)]), [Verdict::First, Verdict::First]);
+        assert_eq!(
+            feed(&mut stream, &[(0, 1, 1), (101, 2, 70)]),
+            [SequenceStatus::First, SequenceStatus::First]
+        );
     }
 
     #[test]
-    fn loss_is_kept_over_a_restart_of_the_count() {
+    fn the_loss_count_survives_a_sequence_restart() {
         let mut stream = IncomingStream::default();
         feed(&mut stream, &[(0, 1, 1), (40, 1, 3), (60, 1, 9000), (80, 1, 9001), (120, 1, 9003)]);
         let counters = stream.counters(120_000);
@@ -298,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn marked_silence_and_hold_are_no_gaps_but_an_open_gap_is() {
+    fn marked_silence_and_hold_are_not_gaps_but_an_ongoing_gap_counts() {
         let mut stream = IncomingStream::default();
         feed(&mut stream, &[(0, 1, 1)]);
         stream.receive(900_000, Header { marker: true, ..header(1, 2) }, 172, 8000);
@@ -310,13 +315,13 @@ mod tests {
     }
 
     #[test]
-    fn a_second_sender_with_the_ssrc_and_numbers_of_the_first_is_heard_at_once() {
+    fn a_new_sender_that_reuses_ssrc_and_sequence_numbers_is_accepted_at_once() {
         let header = |sequence| Header { marker: false, payload_type: 0, sequence, timestamp: 0, ssrc: 7 };
         let mut stream = IncomingStream::default();
         for _sender in 0..2 {
             stream.redirect();
-            let verdicts = [0, 1, 1].map(|sequence| stream.receive(0, header(sequence), 172, 8_000));
-            assert_eq!(verdicts, [Verdict::First, Verdict::Next, Verdict::Duplicate]);
+            let statuses = [0, 1, 1].map(|sequence| stream.receive(0, header(sequence), 172, 8_000));
+            assert_eq!(statuses, [SequenceStatus::First, SequenceStatus::Next, SequenceStatus::Duplicate]);
         }
     }
 }

@@ -145,7 +145,7 @@ impl OutgoingStream {
         }
         let sequence = header.sequence.wrapping_add(self.sequence_offset);
         let timestamp = header.timestamp.wrapping_add(self.timestamp_offset);
-        self.note(now_us, sequence, timestamp, switched);
+        self.record_highest(now_us, sequence, timestamp, switched);
         self.counters.packets += 1;
         self.counters.octets += octets as u64;
         let marker = header.marker || switched;
@@ -164,7 +164,7 @@ impl OutgoingStream {
     }
 
     /// Records the highest packet sent, from which the next source continues.
-    fn note(&mut self, now_us: u64, sequence: u16, timestamp: u32, switched: bool) {
+    fn record_highest(&mut self, now_us: u64, sequence: u16, timestamp: u32, switched: bool) {
         let ahead = sequence.wrapping_sub(self.sequence).cast_signed();
         if ahead <= 0 && !switched {
             return;
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_packet_of_the_present_source_does_not_move_the_point_of_continuation() {
+    fn a_late_packet_does_not_change_where_the_next_source_continues() {
         let mut out = OutgoingStream::new(SEED);
         let a = source(0, 1);
         send(&mut out, 0, a, 7, 0);
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn feedback_about_our_numbers_is_turned_into_the_sources() {
+    fn an_outgoing_sequence_number_maps_back_to_the_source_numbering() {
         let mut out = OutgoingStream::new(SEED);
         send(&mut out, 0, source(0, 1), 65535, 0);
         assert_eq!(out.source_sequence(101), 0);

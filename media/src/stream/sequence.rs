@@ -8,7 +8,7 @@ const MISORDER_MAX: u64 = 64;
 
 /// The position of a packet relative to its stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Verdict {
+pub enum SequenceStatus {
     /// The first packet of the stream or of a new SSRC.
     First,
     /// In order, perhaps after a gap.
@@ -55,11 +55,11 @@ impl Sequence {
     }
 
     /// Records one packet. After `Restarted` the caller must replace this `Sequence` with a new one.
-    pub(crate) fn update(&mut self, sequence: u16) -> Verdict {
+    pub(crate) fn update(&mut self, sequence: u16) -> SequenceStatus {
         let [.., high, low] = self.highest.to_be_bytes();
         let ahead = sequence.wrapping_sub(u16::from_be_bytes([high, low]));
         if ahead == 0 {
-            Verdict::Duplicate
+            SequenceStatus::Duplicate
         } else if ahead < DROPOUT_MAX {
             self.advance(u64::from(ahead))
         } else {
@@ -67,48 +67,48 @@ impl Sequence {
         }
     }
 
-    fn advance(&mut self, ahead: u64) -> Verdict {
+    fn advance(&mut self, ahead: u64) -> SequenceStatus {
         self.highest += ahead;
         self.window = if ahead < MISORDER_MAX { (self.window << ahead) | 1 } else { 1 };
         self.restart_at = None;
-        Verdict::Next
+        SequenceStatus::Next
     }
 
-    fn behind_or_jump(&mut self, sequence: u16, behind: u64) -> Verdict {
+    fn behind_or_jump(&mut self, sequence: u16, behind: u64) -> SequenceStatus {
         if behind < MISORDER_MAX {
             let bit = 1 << behind;
             if self.window & bit != 0 {
-                return Verdict::Duplicate;
+                return SequenceStatus::Duplicate;
             }
             self.window |= bit;
             self.base = self.base.min(self.highest - behind);
-            return Verdict::Late;
+            return SequenceStatus::Late;
         }
         if self.restart_at == Some(sequence) {
-            return Verdict::Restarted;
+            return SequenceStatus::Restarted;
         }
         self.restart_at = Some(sequence.wrapping_add(1));
-        Verdict::OutOfBounds
+        SequenceStatus::OutOfBounds
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Verdict::*;
+    use super::SequenceStatus::*;
     use super::*;
 
-    fn verdicts(numbers: &[u16]) -> Vec<Verdict> {
+    fn statuses(numbers: &[u16]) -> Vec<SequenceStatus> {
         let mut sequence = Sequence::new(numbers[0]);
         numbers[1..].iter().map(|n| sequence.update(*n)).collect()
     }
 
     #[test]
-    fn order_loss_lateness_and_doubles_are_told_apart() {
-        assert_eq!(verdicts(&[10, 11, 13, 12, 12, 13, 14]), [Next, Next, Late, Duplicate, Duplicate, Next]);
+    fn in_order_late_and_duplicate_packets_are_distinguished() {
+        assert_eq!(statuses(&[10, 11, 13, 12, 12, 13, 14]), [Next, Next, Late, Duplicate, Duplicate, Next]);
     }
 
     #[test]
-    fn the_count_goes_over_the_wrap() {
+    fn the_extended_sequence_number_survives_a_wrap() {
         let mut sequence = Sequence::new(65534);
         assert_eq!([65535, 0, 1, 65535].map(|n| sequence.update(n)), [Next, Next, Next, Duplicate]);
         assert_eq!(sequence.expected(), 4);
@@ -124,7 +124,7 @@ mod tests {
 
     #[test]
     fn two_in_sequence_after_a_jump_are_a_restart_and_one_is_not() {
-        assert_eq!(verdicts(&[10, 40000, 11]), [OutOfBounds, Next]);
-        assert_eq!(verdicts(&[10, 40000, 40001]), [OutOfBounds, Restarted]);
+        assert_eq!(statuses(&[10, 40000, 11]), [OutOfBounds, Next]);
+        assert_eq!(statuses(&[10, 40000, 40001]), [OutOfBounds, Restarted]);
     }
 }

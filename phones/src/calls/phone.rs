@@ -1,24 +1,24 @@
 //! The user agent of a call run: it places, answers, acknowledges and ends calls, and responds to other requests.
 
-use super::{Due, Ends, Run};
+use super::{CallTimer, HangupSide, Run};
 use crate::digest::{Algorithm, Challenge};
 use crate::endpoint::Event;
 use crate::leg::{Leg, Phase, ack_of_failure};
-use crate::media::browser::{self, Way};
+use crate::media::browser::{self, IceRemote};
 use crate::message::{Message, audio_address, audio_sdp, tag_of, user_of};
 use crate::monitor;
 use std::net::SocketAddrV4;
 use std::time::{Duration, Instant};
 
 impl Run<'_> {
-    pub(super) fn handle(&mut self, event: Event<Due>) {
+    pub(super) fn handle(&mut self, event: Event<CallTimer>) {
         match event {
-            Event::Response { owner, message, sent } => self.response(owner, &message, sent),
-            Event::Request { message, from } => self.request(&message, from),
-            Event::Timeout { owner, method } => self.timed_out(owner, &method),
-            Event::Due(Due::Answer(leg)) => self.answer(leg),
-            Event::Due(Due::Repeat(leg)) => self.repeat(leg),
-            Event::Due(Due::Hangup(pair)) => self.hang_up(pair),
+            Event::Response { owner, message, sent } => self.on_response(owner, &message, sent),
+            Event::Request { message, from } => self.on_request(&message, from),
+            Event::Timeout { owner, method } => self.on_timeout(owner, &method),
+            Event::Due(CallTimer::Answer(leg)) => self.answer(leg),
+            Event::Due(CallTimer::RetransmitOk(leg)) => self.retransmit_ok(leg),
+            Event::Due(CallTimer::Hangup(pair)) => self.hang_up(pair),
         }
     }
 
@@ -27,22 +27,22 @@ impl Run<'_> {
         let from = format!("sip:{}@{}", self.options.callers.number(pair), self.options.callers.domain);
         let (callees, prefix) = (&self.options.callees, &self.options.prefix);
         let uri = format!("sip:{prefix}{}@{}", callees.number(pair), callees.domain);
-        let tag = self.endpoint.word();
+        let tag = self.endpoint.unique_id();
         let leg = Leg::calling(pair, &from, &tag, &uri, self.target(pair));
-        let index = self.keep(leg);
+        let index = self.add_leg(leg);
         if let Some(state) = self.pairs.get_mut(pair) {
             state.caller = Some(index);
             state.callee = None;
             state.ending = false;
             state.begun = Some(Instant::now());
         }
-        self.show_begin(index, pair);
+        self.report_call_start(index, pair);
         self.invite(index);
     }
 
-    fn show_begin(&self, index: usize, pair: usize) {
-        if let (Some(watch), Some(leg)) = (&self.options.watch, self.legs.get(index)) {
-            watch.begun(monitor::Call {
+    fn report_call_start(&self, index: usize, pair: usize) {
+        if let (Some(monitor), Some(leg)) = (&self.options.monitor, self.legs.get(index)) {
+            monitor.record_call(monitor::Call {
                 pair,
                 from: self.options.callers.number(pair),
                 to: self.options.callees.number(pair),
@@ -53,13 +53,13 @@ impl Run<'_> {
         }
     }
 
-    fn note(&self, pair: usize, note: impl FnOnce(&mut monitor::Call, u64)) {
-        if let Some(watch) = &self.options.watch {
-            watch.note(pair, note);
+    fn update_monitor(&self, pair: usize, note: impl FnOnce(&mut monitor::Call, u64)) {
+        if let Some(monitor) = &self.options.monitor {
+            monitor.update_call(pair, note);
         }
     }
 
-    fn keep(&mut self, leg: Leg) -> usize {
+    fn add_leg(&mut self, leg: Leg) -> usize {
         let index = self.legs.len();
         self.by_tag.insert(leg.tag().to_owned(), index);
         self.legs.push(leg);
@@ -94,53 +94,55 @@ impl Run<'_> {
         );
         let address = self.media.as_ref().and_then(|media| media.address(side)).unwrap_or(silent);
         if self.options.browsers && caller {
-            return browser::description(address, 1, is_answer);
+            return browser::webrtc_sdp(address, 1, is_answer);
         }
         audio_sdp(address, 1, "sendrecv")
     }
 
     /// Starts to send RTP to the address in the SDP. Returns `false` if the SDP has no audio.
-    fn talk_to(&self, index: usize, sdp: &str) -> bool {
+    fn apply_remote_sdp(&self, index: usize, sdp: &str) -> bool {
         let Some(to) = audio_address(sdp) else { return false };
-        if let (Some(leg), Some(media), Some(way)) = (self.legs.get(index), &self.media, Way::of(sdp)) {
-            media.meet(leg.pair * 2 + usize::from(!leg.caller), way);
+        if let (Some(leg), Some(media), Some(remote)) =
+            (self.legs.get(index), &self.media, IceRemote::of(sdp))
+        {
+            media.start_ice(leg.pair * 2 + usize::from(!leg.caller), remote);
         }
-        self.talk(index, Some(to));
+        self.send_rtp_to(index, Some(to));
         true
     }
 
-    fn talk(&self, index: usize, to: Option<SocketAddrV4>) {
+    fn send_rtp_to(&self, index: usize, to: Option<SocketAddrV4>) {
         if let (Some(leg), Some(media)) = (self.legs.get(index), &self.media) {
-            media.talk(leg.pair * 2 + usize::from(!leg.caller), to);
+            media.set_destination(leg.pair * 2 + usize::from(!leg.caller), to);
         }
     }
 
-    fn response(&mut self, owner: usize, message: &Message, sent: Instant) {
+    fn on_response(&mut self, owner: usize, message: &Message, sent: Instant) {
         if owner == usize::MAX {
-            return self.acknowledge_again(message);
+            return self.retransmit_ack(message);
         }
         let status = message.status().unwrap_or(0);
         let method = message.cseq().map(|(_, method)| method.to_owned()).unwrap_or_default();
         match (method.as_str(), status) {
             (_, 0..200) => {}
-            ("INVITE", 200..300) => self.answered(owner, message, sent),
-            ("INVITE", 401 | 407) => self.challenged(owner, message),
-            ("INVITE", _) => self.refused(owner, message),
+            ("INVITE", 200..300) => self.on_answer(owner, message, sent),
+            ("INVITE", 401 | 407) => self.on_challenge(owner, message),
+            ("INVITE", _) => self.on_rejection(owner, message),
             ("BYE", 401 | 407) => {
                 self.take_challenge(owner, message);
                 self.send(owner, "BYE", |request| request);
             }
             ("BYE", _) => {
                 if status >= 300 {
-                    self.endpoint.surprise(format!("BYE answered {status}"));
+                    self.endpoint.count_anomaly(format!("BYE answered {status}"));
                 }
-                self.over(owner);
+                self.end_leg(owner);
             }
             _ => {}
         }
     }
 
-    fn acknowledge_again(&mut self, message: &Message) {
+    fn retransmit_ack(&mut self, message: &Message) {
         let leg = message.get("From").and_then(tag_of).and_then(|tag| self.by_tag.get(tag));
         if let Some((bytes, to)) = leg.and_then(|leg| self.legs.get(*leg)).and_then(|leg| leg.ack.clone()) {
             self.endpoint.send_raw(&bytes, to);
@@ -155,7 +157,7 @@ impl Run<'_> {
         first && leg.challenge.is_some()
     }
 
-    fn challenged(&mut self, owner: usize, message: &Message) {
+    fn on_challenge(&mut self, owner: usize, message: &Message) {
         self.acknowledge_failure(owner, message);
         if self.take_challenge(owner, message) {
             self.invite(owner);
@@ -170,17 +172,17 @@ impl Run<'_> {
         self.endpoint.send_raw(&ack, to);
     }
 
-    fn refused(&mut self, owner: usize, message: &Message) {
+    fn on_rejection(&mut self, owner: usize, message: &Message) {
         self.acknowledge_failure(owner, message);
         let reason = message.start.trim_start_matches("SIP/2.0 ").to_owned();
         self.fail_leg(owner, &format!("INVITE: {reason}"));
     }
 
-    fn answered(&mut self, owner: usize, message: &Message, sent: Instant) {
+    fn on_answer(&mut self, owner: usize, message: &Message, sent: Instant) {
         let (via, _) = self.endpoint.via();
         let Some(leg) = self.legs.get_mut(owner) else { return };
         if leg.phase != Phase::Early {
-            return self.endpoint.surprise("a second answer");
+            return self.endpoint.count_anomaly("a second answer");
         }
         leg.phase = Phase::Up;
         leg.establish(message);
@@ -190,34 +192,34 @@ impl Run<'_> {
         leg.ack = Some((bytes.clone(), to));
         self.endpoint.send_raw(&bytes, to);
         self.answered += 1;
-        self.note(pair, |call, now| call.answered_ms = Some(now));
+        self.update_monitor(pair, |call, now| call.answered_ms = Some(now));
         self.setup.add(u64::try_from(sent.elapsed().as_nanos()).unwrap_or(u64::MAX));
-        if !self.talk_to(owner, &message.body) {
-            self.endpoint.surprise("an answer without audio");
+        if !self.apply_remote_sdp(owner, &message.body) {
+            self.endpoint.count_anomaly("an answer without audio");
         }
         if !self.options.plateau {
-            self.endpoint.after(self.options.hold, Due::Hangup(pair));
+            self.endpoint.after(self.options.hold, CallTimer::Hangup(pair));
         }
     }
 
-    fn request(&mut self, message: &Message, from: SocketAddrV4) {
+    fn on_request(&mut self, message: &Message, from: SocketAddrV4) {
         let leg = message.get("To").and_then(tag_of).and_then(|tag| self.by_tag.get(tag)).copied();
         let method = message.method().unwrap_or_default().to_owned();
         match (method.as_str(), leg) {
             ("INVITE", None) if message.get("To").is_some_and(|to| tag_of(to).is_none()) => {
-                self.ring(message, from)
+                self.on_invite(message, from)
             }
             ("INVITE" | "UPDATE", Some(leg)) if self.is_over(leg) => {
                 self.reply(message, 481, "Call/Transaction Does Not Exist", from)
             }
             ("INVITE" | "UPDATE", Some(leg)) => self.renegotiate(leg, message, from),
-            ("ACK", Some(leg)) => self.acknowledged(leg),
+            ("ACK", Some(leg)) => self.on_ack(leg),
             ("ACK", None) => {}
-            ("BYE", Some(leg)) => self.ended(leg, message, from),
-            ("CANCEL", _) => self.cancelled(message, from),
+            ("BYE", Some(leg)) => self.on_bye(leg, message, from),
+            ("CANCEL", _) => self.on_cancel(message, from),
             ("OPTIONS" | "INFO" | "NOTIFY", _) => self.reply(message, 200, "OK", from),
             (method, _) => {
-                self.endpoint.surprise(format!("{method} outside any dialog"));
+                self.endpoint.count_anomaly(format!("{method} outside any dialog"));
                 self.reply(message, 481, "Call/Transaction Does Not Exist", from);
             }
         }
@@ -229,38 +231,38 @@ impl Run<'_> {
     }
 
     fn reply(&mut self, request: &Message, status: u16, reason: &str, to: SocketAddrV4) {
-        let tag = self.endpoint.word();
+        let tag = self.endpoint.unique_id();
         let response = Message::response(request, status, reason, &tag);
         self.endpoint.respond(request, &response, to);
     }
 
-    fn ring(&mut self, invite: &Message, from: SocketAddrV4) {
+    fn on_invite(&mut self, invite: &Message, from: SocketAddrV4) {
         let user = invite.uri().map(user_of).unwrap_or_default();
         let number = user.split('-').next().and_then(|number| number.parse::<u64>().ok());
         let pair = number.and_then(|n| usize::try_from(n.checked_sub(self.options.callees.first)?).ok());
-        let tag = self.endpoint.word();
+        let tag = self.endpoint.unique_id();
         let leg = pair
             .filter(|pair| *pair < self.pairs.len())
             .and_then(|pair| Leg::called(pair, invite, &tag, from));
         let Some(leg) = leg else {
-            self.endpoint.surprise(format!("INVITE for nobody here: {user}"));
+            self.endpoint.count_anomaly(format!("INVITE for nobody here: {user}"));
             return self.reply(invite, 404, "Not Found", from);
         };
         let pair = leg.pair;
-        let index = self.keep(leg);
+        let index = self.add_leg(leg);
         if let Some(state) = self.pairs.get_mut(pair)
             && state.callee.replace(index).is_some()
         {
-            self.endpoint.surprise("a second INVITE for one call");
+            self.endpoint.count_anomaly("a second INVITE for one call");
         }
         let call_id = invite.get("Call-ID").map(str::to_owned);
-        self.note(pair, |call, _| call.callee_id = call_id);
+        self.update_monitor(pair, |call, _| call.callee_id = call_id);
         let ringing = Message::response(invite, 180, "Ringing", &tag);
         self.endpoint.respond(invite, &ringing, from);
         if self.options.ring.is_zero() {
             self.answer(index)
         } else {
-            self.endpoint.after(self.options.ring, Due::Answer(index))
+            self.endpoint.after(self.options.ring, CallTimer::Answer(index))
         }
     }
 
@@ -277,28 +279,28 @@ impl Run<'_> {
             leg.unacknowledged = Some((ok.to_bytes(), to, 0));
             leg.phase = Phase::Up;
         }
-        self.endpoint.after(Duration::from_millis(500), Due::Repeat(index));
-        if !self.talk_to(index, &invite.body) {
-            self.endpoint.surprise("an offer without audio");
+        self.endpoint.after(Duration::from_millis(500), CallTimer::RetransmitOk(index));
+        if !self.apply_remote_sdp(index, &invite.body) {
+            self.endpoint.count_anomaly("an offer without audio");
         }
     }
 
     /// Retransmits the 200 OK until the ACK arrives (RFC 3261 section 13.3.1.4).
-    fn repeat(&mut self, index: usize) {
+    fn retransmit_ok(&mut self, index: usize) {
         let Some(leg) = self.legs.get_mut(index) else { return };
         let Some((bytes, to, times)) = &mut leg.unacknowledged else { return };
         *times += 1;
         let (bytes, to, times) = (bytes.clone(), *to, *times);
         if times > 10 || leg.phase == Phase::Over {
             leg.unacknowledged = None;
-            return self.endpoint.surprise("200 never acknowledged");
+            return self.endpoint.count_anomaly("200 never acknowledged");
         }
         self.endpoint.send_raw(&bytes, to);
         self.endpoint.retransmissions += 1;
-        self.endpoint.after(Duration::from_millis(500 << times.min(3)), Due::Repeat(index));
+        self.endpoint.after(Duration::from_millis(500 << times.min(3)), CallTimer::RetransmitOk(index));
     }
 
-    fn acknowledged(&mut self, index: usize) {
+    fn on_ack(&mut self, index: usize) {
         if let Some(leg) = self.legs.get_mut(index) {
             leg.unacknowledged = None;
         }
@@ -315,17 +317,17 @@ impl Run<'_> {
             ok = ok.with_sdp(&self.sdp(pair, caller, true));
         }
         self.endpoint.respond(message, &ok, from);
-        self.talk_to(index, &message.body);
+        self.apply_remote_sdp(index, &message.body);
     }
 
-    fn ended(&mut self, index: usize, message: &Message, from: SocketAddrV4) {
+    fn on_bye(&mut self, index: usize, message: &Message, from: SocketAddrV4) {
         self.reply(message, 200, "OK", from);
         let Some(leg) = self.legs.get(index) else { return };
         let (pair, unexpected) = (leg.pair, !self.pairs.get(leg.pair).is_some_and(|pair| pair.ending));
         if unexpected {
             let reason = message.get("Reason").unwrap_or("no reason").to_owned();
             let cause = format!("ended by the switch: {reason}");
-            self.note(pair, |call, now| {
+            self.update_monitor(pair, |call, now| {
                 call.hung_up_ms = Some(now);
                 call.failure.get_or_insert(cause.clone());
             });
@@ -334,10 +336,10 @@ impl Run<'_> {
                 pair.ending = true;
             }
         }
-        self.over(index);
+        self.end_leg(index);
     }
 
-    fn cancelled(&mut self, message: &Message, from: SocketAddrV4) {
+    fn on_cancel(&mut self, message: &Message, from: SocketAddrV4) {
         self.reply(message, 200, "OK", from);
         let branch = message.branch().map(str::to_owned);
         let invited = |leg: &Leg| leg.invite.as_ref().and_then(Message::branch).map(str::to_owned) == branch;
@@ -345,15 +347,15 @@ impl Run<'_> {
             return;
         };
         let Some(invite) = self.legs.get(index).and_then(|leg| leg.invite.clone()) else { return };
-        self.endpoint.surprise("CANCEL");
+        self.endpoint.count_anomaly("CANCEL");
         self.reply(&invite, 487, "Request Terminated", from);
-        self.over(index);
+        self.end_leg(index);
     }
 
-    fn timed_out(&mut self, owner: usize, method: &str) {
+    fn on_timeout(&mut self, owner: usize, method: &str) {
         if method == "BYE" {
-            self.endpoint.surprise("BYE timed out");
-            return self.over(owner);
+            self.endpoint.count_anomaly("BYE timed out");
+            return self.end_leg(owner);
         }
         self.fail_leg(owner, &format!("{method}: timeout"));
     }
@@ -363,17 +365,17 @@ impl Run<'_> {
         let Some(state) = self.pairs.get_mut(pair) else { return };
         let (Some(caller), false) = (state.caller, state.ending) else { return };
         state.ending = true;
-        self.ends += 1;
-        let (callee, is_even) = (state.callee.unwrap_or(caller), self.ends.is_multiple_of(2));
-        let leaving = match self.options.ends {
-            Ends::Caller => vec![caller],
-            Ends::Callee => vec![callee],
-            Ends::Both => vec![if is_even { caller } else { callee }],
-            Ends::Each => vec![caller, callee],
+        self.hangups += 1;
+        let (callee, is_even) = (state.callee.unwrap_or(caller), self.hangups.is_multiple_of(2));
+        let leaving = match self.options.hangup_side {
+            HangupSide::Caller => vec![caller],
+            HangupSide::Callee => vec![callee],
+            HangupSide::Both => vec![if is_even { caller } else { callee }],
+            HangupSide::Each => vec![caller, callee],
         };
         let others = [state.caller, state.callee];
-        self.note(pair, |call, now| call.hung_up_ms = Some(now));
-        others.into_iter().flatten().for_each(|leg| self.talk(leg, None));
+        self.update_monitor(pair, |call, now| call.hung_up_ms = Some(now));
+        others.into_iter().flatten().for_each(|leg| self.send_rtp_to(leg, None));
         for leg in leaving {
             let Some(state) = self.legs.get_mut(leg).filter(|leg| leg.phase == Phase::Up) else { continue };
             state.phase = Phase::Ending;
@@ -389,8 +391,8 @@ impl Run<'_> {
     }
 
     /// Ends one leg. The call is finished when both legs have ended.
-    fn over(&mut self, index: usize) {
-        self.talk(index, None);
+    fn end_leg(&mut self, index: usize) {
+        self.send_rtp_to(index, None);
         let Some(leg) = self.legs.get_mut(index) else { return };
         leg.phase = Phase::Over;
         leg.unacknowledged = None;
@@ -411,7 +413,7 @@ impl Run<'_> {
         let (Some(caller), callee) = (state.caller.take(), state.callee.take()) else { return };
         let failure = cause.map(str::to_owned);
         let begun = state.begun;
-        self.note(pair, |call, now| {
+        self.update_monitor(pair, |call, now| {
             call.ended_ms = Some(now);
             call.failure = call.failure.take().or(failure);
         });
@@ -422,7 +424,7 @@ impl Run<'_> {
             None => self.ok += 1,
         }
         for leg in [Some(caller), callee].into_iter().flatten() {
-            self.talk(leg, None);
+            self.send_rtp_to(leg, None);
             if let Some(leg) = self.legs.get_mut(leg) {
                 leg.phase = Phase::Over;
                 leg.invite = None;

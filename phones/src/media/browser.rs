@@ -19,26 +19,26 @@ use super::Side;
 
 /// The server's media address and ICE credentials.
 #[derive(Debug, Clone)]
-pub struct Way {
+pub struct IceRemote {
     to: SocketAddrV4,
-    theirs: Credentials,
+    credentials: Credentials,
 }
 
 /// Input for the WebRTC thread.
-pub(super) enum News {
+pub(super) enum BrowserEvent {
     /// The server's SDP has arrived.
-    Found(usize, Way),
+    RemoteSdp(usize, IceRemote),
     /// A STUN or DTLS datagram has arrived.
-    Came(usize, Vec<u8>),
+    Datagram(usize, Vec<u8>),
 }
 
 /// All phones use the same ICE credentials.
 const UFRAG: &str = "phone";
 const PASSWORD: &str = "a password of 22 octets";
 /// The interval of ICE checks until the first response. After that, the phones use Chromium's interval.
-const EAGER: Duration = Duration::from_millis(50);
-const STEADY: Duration = Duration::from_millis(2_500);
-const LOOK: Duration = Duration::from_millis(10);
+const FIRST_CHECK_INTERVAL: Duration = Duration::from_millis(50);
+const CHECK_INTERVAL: Duration = Duration::from_millis(2_500);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 struct Identity {
     certificate: Vec<u8>,
@@ -57,8 +57,8 @@ fn identity() -> &'static Identity {
 }
 
 /// Builds a browser-style SDP for G.711.
-pub fn description(here: SocketAddrV4, version: u32, is_answer: bool) -> String {
-    let (ip, port, setup) = (here.ip(), here.port(), if is_answer { "active" } else { "actpass" });
+pub fn webrtc_sdp(local: SocketAddrV4, version: u32, is_answer: bool) -> String {
+    let (ip, port, setup) = (local.ip(), local.port(), if is_answer { "active" } else { "actpass" });
     let digest: Vec<String> =
         Sha256::digest(&identity().certificate).iter().map(|octet| format!("{octet:02X}")).collect();
     format!(
@@ -69,20 +69,21 @@ pub fn description(here: SocketAddrV4, version: u32, is_answer: bool) -> String 
     )
 }
 
-impl Way {
+impl IceRemote {
     /// Reads the server's SDP.
-    pub fn of(sdp: &str) -> Option<Way> {
-        let said = |name: &str| {
+    pub fn of(sdp: &str) -> Option<IceRemote> {
+        let attribute = |name: &str| {
             sdp.lines().find_map(|line| line.strip_prefix(name)).map(|value| value.trim().to_owned())
         };
-        let theirs = Credentials { ufrag: said("a=ice-ufrag:")?, password: said("a=ice-pwd:")? };
-        Some(Way { to: crate::message::audio_address(sdp)?, theirs })
+        let credentials =
+            Credentials { ufrag: attribute("a=ice-ufrag:")?, password: attribute("a=ice-pwd:")? };
+        Some(IceRemote { to: crate::message::audio_address(sdp)?, credentials })
     }
 }
 
 /// One phone's ICE and DTLS session.
-struct Open {
-    way: Way,
+struct WebRtcSession {
+    remote: IceRemote,
     dtls: Option<Dtls>,
     check_at: Instant,
     due: Instant,
@@ -90,36 +91,42 @@ struct Open {
 
 pub(super) struct Browsers {
     sides: Arc<Vec<Side>>,
-    news: Receiver<News>,
+    events: Receiver<BrowserEvent>,
     config: Arc<Config>,
-    open: HashMap<usize, Open>,
+    sessions: HashMap<usize, WebRtcSession>,
 }
 
 impl Browsers {
-    pub(super) fn new(sides: Arc<Vec<Side>>) -> io::Result<(Browsers, Sender<News>)> {
-        let (sender, news) = channel();
+    pub(super) fn new(sides: Arc<Vec<Side>>) -> io::Result<(Browsers, Sender<BrowserEvent>)> {
+        let (sender, events) = channel();
         let config = Config::builder().with_crypto_provider(rust_crypto::default_provider()).build();
         let config = Arc::new(config.map_err(io::Error::other)?);
-        Ok((Browsers { sides, news, config, open: HashMap::new() }, sender))
+        Ok((Browsers { sides, events, config, sessions: HashMap::new() }, sender))
     }
 
     pub(super) fn run(mut self, stop: &AtomicBool) {
         while !stop.load(Ordering::Relaxed) {
-            match self.news.recv_timeout(LOOK) {
-                Ok(News::Found(index, way)) => {
+            match self.events.recv_timeout(POLL_INTERVAL) {
+                Ok(BrowserEvent::RemoteSdp(index, remote)) => {
                     let now = Instant::now();
                     // A new SDP with the same ICE credentials keeps the keys.
-                    let known = self.open.remove(&index).filter(|open| open.way.theirs == way.theirs);
+                    let known = self
+                        .sessions
+                        .remove(&index)
+                        .filter(|session| session.remote.credentials == remote.credentials);
                     if known.is_none() {
                         self.set_keys(index, None);
                     }
-                    let dtls = known.and_then(|open| open.dtls);
-                    self.open.insert(index, Open { way, dtls, check_at: now, due: now + STEADY });
+                    let dtls = known.and_then(|session| session.dtls);
+                    self.sessions.insert(
+                        index,
+                        WebRtcSession { remote, dtls, check_at: now, due: now + CHECK_INTERVAL },
+                    );
                 }
-                Ok(News::Came(index, datagram)) => self.came(index, &datagram),
+                Ok(BrowserEvent::Datagram(index, datagram)) => self.on_datagram(index, &datagram),
                 Err(_) => {}
             }
-            self.see_to_timers();
+            self.run_timers();
         }
     }
 
@@ -129,63 +136,66 @@ impl Browsers {
         }
     }
 
-    fn came(&mut self, index: usize, datagram: &[u8]) {
+    fn on_datagram(&mut self, index: usize, datagram: &[u8]) {
         let now = Instant::now();
-        let Some(open) = self.open.get_mut(&index) else { return };
-        if ice::is_check(datagram) {
+        let Some(session) = self.sessions.get_mut(&index) else { return };
+        if ice::is_stun(datagram) {
             // A response to a connectivity check: the path works, so DTLS can start.
-            if open.dtls.is_none() {
+            if session.dtls.is_none() {
                 let Identity { certificate, key } = identity();
                 let own = DtlsCertificate { certificate: certificate.clone(), private_key: key.clone() };
                 let mut dtls = Dtls::new_auto(Arc::clone(&self.config), own, now);
                 dtls.set_active(true);
                 let _ = dtls.handle_timeout(now);
-                open.dtls = Some(dtls);
+                session.dtls = Some(dtls);
             }
-        } else if let Some(dtls) = &mut open.dtls {
+        } else if let Some(dtls) = &mut session.dtls {
             let _ = dtls.handle_packet(datagram);
         }
-        self.go_on(index);
+        self.poll_dtls(index);
     }
 
-    fn see_to_timers(&mut self) {
+    fn run_timers(&mut self) {
         let now = Instant::now();
         let mut due = Vec::new();
-        for (index, open) in &mut self.open {
-            if open.check_at <= now {
-                open.check_at = now + if open.dtls.is_none() { EAGER } else { STEADY };
-                self.sides
-                    .get(*index)
-                    .map(|side| side.socket.send_to(&ice::check(&open.way.theirs, UFRAG), open.way.to));
+        for (index, session) in &mut self.sessions {
+            if session.check_at <= now {
+                session.check_at =
+                    now + if session.dtls.is_none() { FIRST_CHECK_INTERVAL } else { CHECK_INTERVAL };
+                self.sides.get(*index).map(|side| {
+                    side.socket.send_to(&ice::check(&session.remote.credentials, UFRAG), session.remote.to)
+                });
             }
-            if open.due <= now
-                && let Some(dtls) = &mut open.dtls
+            if session.due <= now
+                && let Some(dtls) = &mut session.dtls
             {
                 let _ = dtls.handle_timeout(now);
                 due.push(*index);
             }
         }
-        due.into_iter().for_each(|index| self.go_on(index));
+        due.into_iter().for_each(|index| self.poll_dtls(index));
     }
 
     /// Sends pending DTLS packets, and installs the SRTP keys when the handshake is complete.
-    fn go_on(&mut self, index: usize) {
-        let (Some(open), Some(side)) = (self.open.get_mut(&index), self.sides.get(index)) else { return };
-        let Some(dtls) = &mut open.dtls else { return };
+    fn poll_dtls(&mut self, index: usize) {
+        let (Some(session), Some(side)) = (self.sessions.get_mut(&index), self.sides.get(index)) else {
+            return;
+        };
+        let Some(dtls) = &mut session.dtls else { return };
         let mut out = vec![0; 2_048];
         loop {
             match dtls.poll_output(&mut out) {
-                Output::Packet(packet) => drop(side.socket.send_to(packet, open.way.to)),
+                Output::Packet(packet) => drop(side.socket.send_to(packet, session.remote.to)),
                 Output::BufferTooSmall { needed } => out.resize(needed, 0),
-                Output::Timeout(due) => return open.due = due,
+                Output::Timeout(due) => return session.due = due,
                 Output::KeyingMaterial(material, profile) => {
                     let suite = match profile {
-                        SrtpProfile::AEAD_AES_128_GCM => Suite::Gcm,
+                        SrtpProfile::AEAD_AES_128_GCM => Suite::Gcm128,
                         SrtpProfile::AEAD_AES_256_GCM => Suite::Gcm256,
-                        _ => Suite::Long,
+                        _ => Suite::AesCm80,
                     };
                     if let Ok(mut keys) = side.keys.lock() {
-                        *keys = Keys::agreed(&material, suite, true).map(Srtp::new);
+                        *keys = Keys::from_dtls(&material, suite, true).map(Srtp::new);
                     }
                 }
                 _ => {}

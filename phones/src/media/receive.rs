@@ -1,8 +1,8 @@
 //! The phones' RTP receiver: one thread, level-triggered epoll, and one receive call for each ready socket.
 
-use super::browser::News;
+use super::browser::BrowserEvent;
 use super::{Command, HEADER, PACKET, Report, Side, nanos, sender};
-use crate::monitor::Watch;
+use crate::monitor::Monitor;
 use rustix::event::{Timespec, epoll};
 use std::io;
 use std::os::fd::OwnedFd;
@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 /// One phone's receive statistics since the last reset.
 #[derive(Default, Clone)]
-struct Heard {
+struct StreamStats {
     received: u64,
     lost: u64,
     late: u64,
@@ -24,40 +24,40 @@ struct Heard {
 pub(super) struct Receiver {
     sides: Arc<Vec<Side>>,
     inbox: mpsc::Receiver<Command>,
-    news: mpsc::Sender<News>,
+    browser_events: mpsc::Sender<BrowserEvent>,
     base: Instant,
     run: u32,
     epoll: OwnedFd,
-    heard: Vec<Heard>,
+    stats: Vec<StreamStats>,
     report: Report,
     since: u64,
-    watch: Option<Watch>,
+    monitor: Option<Monitor>,
 }
 
 impl Receiver {
     pub(super) fn new(
         sides: Arc<Vec<Side>>,
         inbox: mpsc::Receiver<Command>,
-        news: mpsc::Sender<News>,
+        browser_events: mpsc::Sender<BrowserEvent>,
         (base, run): (Instant, u32),
-        watch: Option<Watch>,
+        monitor: Option<Monitor>,
     ) -> io::Result<Self> {
         let epoll = epoll::create(epoll::CreateFlags::CLOEXEC)?;
         for (index, side) in sides.iter().enumerate() {
             epoll::add(&epoll, &side.socket, epoll::EventData::new_u64(index as u64), epoll::EventFlags::IN)?;
         }
-        let heard = vec![Heard::default(); sides.len()];
+        let stats = vec![StreamStats::default(); sides.len()];
         Ok(Receiver {
             sides,
             inbox,
-            news,
+            browser_events,
             base,
             run,
             epoll,
-            heard,
+            stats,
             report: Report::default(),
             since: 0,
-            watch,
+            monitor,
         })
     }
 
@@ -87,7 +87,7 @@ impl Receiver {
     }
 
     fn reset(&mut self) {
-        self.heard.fill(Heard::default());
+        self.stats.fill(StreamStats::default());
         self.report = Report::default();
         self.since = self.now();
     }
@@ -99,16 +99,18 @@ impl Receiver {
         if side.is_browser.load(Ordering::Relaxed) {
             // RFC 7983: the first byte of RTP and RTCP is 128 or more. STUN and DTLS go to the WebRTC thread.
             if bytes[0] < 128 {
-                let _ = self.news.send(News::Came(index, bytes.get(..length).unwrap_or_default().to_vec()));
+                let _ = self
+                    .browser_events
+                    .send(BrowserEvent::Datagram(index, bytes.get(..length).unwrap_or_default().to_vec()));
                 return;
             }
             let Ok(mut keys) = side.keys.lock() else { return };
             let Some(keys) = &mut *keys else { return };
             // RTCP is multiplexed on the same port and is ignored.
-            let is_report = (192..=223).contains(&bytes[1]);
-            match bytes.get_mut(..length).and_then(|sealed| keys.unprotect(sealed)) {
+            let is_rtcp = (192..=223).contains(&bytes[1]);
+            match bytes.get_mut(..length).and_then(|encrypted| keys.unprotect(encrypted)) {
                 Some(open) => length = open,
-                None if is_report => return,
+                None if is_rtcp => return,
                 None => {}
             }
         }
@@ -117,50 +119,50 @@ impl Receiver {
             return;
         }
         let now = self.now();
-        let (Some(heard), Some(stamp)) = (self.heard.get_mut(index), Stamp::read(&bytes, length)) else {
+        let (Some(stats), Some(stamp)) = (self.stats.get_mut(index), Stamp::read(&bytes, length)) else {
             self.report.foreign += 1;
             return;
         };
         if side.fresh.swap(false, Ordering::Relaxed) {
-            heard.last = None;
+            stats.last = None;
         }
-        let before = side.heard_at.swap(now, Ordering::Relaxed);
-        if let Some(watch) = self.watch.as_ref().filter(|_| side.to.load(Ordering::Relaxed) != 0) {
+        let before = side.last_received_at.swap(now, Ordering::Relaxed);
+        if let Some(monitor) = self.monitor.as_ref().filter(|_| side.to.load(Ordering::Relaxed) != 0) {
             let at = |nanos| self.base + Duration::from_nanos(nanos);
-            watch.silent(index, at(before), at(now));
+            monitor.record_silence(index, at(before), at(now));
             if stamp.sender != sender(self.run, index ^ 1) {
-                watch.crossed();
+                monitor.record_crossed_packet();
             }
         }
-        heard.received += 1;
-        match heard.last {
-            Some(last) if stamp.counter <= last => heard.late += 1,
+        stats.received += 1;
+        match stats.last {
+            Some(last) if stamp.counter <= last => stats.late += 1,
             Some(last) => {
-                heard.lost += u64::from(stamp.counter - last - 1);
-                heard.longest_gap = heard.longest_gap.max(now.saturating_sub(heard.last_at));
-                heard.last = Some(stamp.counter);
+                stats.lost += u64::from(stamp.counter - last - 1);
+                stats.longest_gap = stats.longest_gap.max(now.saturating_sub(stats.last_at));
+                stats.last = Some(stamp.counter);
             }
-            None => heard.last = Some(stamp.counter),
+            None => stats.last = Some(stamp.counter),
         }
-        heard.last_at = now;
+        stats.last_at = now;
         self.report.delay.add(now.saturating_sub(stamp.sent));
     }
 
     fn sum(&self) -> Report {
         let now = self.now();
         let mut report = self.report.clone();
-        for (side, heard) in self.sides.iter().zip(&self.heard) {
-            let talking = side.to.load(Ordering::Relaxed) != 0;
-            if !talking && heard.received == 0 {
+        for (side, stats) in self.sides.iter().zip(&self.stats) {
+            let in_call = side.to.load(Ordering::Relaxed) != 0;
+            if !in_call && stats.received == 0 {
                 continue;
             }
-            report.received += heard.received;
-            report.lost += heard.lost;
-            report.late += heard.late;
-            let mut gap = heard.longest_gap;
-            if talking {
-                report.silent += u64::from(heard.received == 0);
-                gap = gap.max(now.saturating_sub(heard.last_at.max(self.since)));
+            report.received += stats.received;
+            report.lost += stats.lost;
+            report.late += stats.late;
+            let mut gap = stats.longest_gap;
+            if in_call {
+                report.silent += u64::from(stats.received == 0);
+                gap = gap.max(now.saturating_sub(stats.last_at.max(self.since)));
             }
             report.gap.add(gap);
             report.gaps_100_ms += u64::from(gap > 100_000_000);

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::{BuildError, Draft};
+use super::{BuildError, MessageWriter};
 use crate::header::Header;
 use crate::message::Message;
 use crate::method::Method;
@@ -10,7 +10,7 @@ use crate::method::Method;
 /// Builds a request. Headers appear in the order in which they are added; CSeq gets the method automatically.
 #[derive(Clone, Debug)]
 pub struct RequestBuilder {
-    draft: Draft,
+    writer: MessageWriter,
     method: Method,
     max_forwards: bool,
     body: Bytes,
@@ -19,41 +19,41 @@ pub struct RequestBuilder {
 impl RequestBuilder {
     /// Starts with the request line.
     pub fn new(method: Method, uri: &str) -> Self {
-        let mut draft = Draft::new(&[method.as_str(), " ", uri, " SIP/2.0"]);
-        draft.injected |= uri.bytes().any(|b| b == b' ') || uri.is_empty();
-        Self { draft, method, max_forwards: false, body: Bytes::new() }
+        let mut writer = MessageWriter::new(&[method.as_str(), " ", uri, " SIP/2.0"]);
+        writer.injected |= uri.bytes().any(|b| b == b' ') || uri.is_empty();
+        Self { writer, method, max_forwards: false, body: Bytes::new() }
     }
 
     /// Adds `Via: SIP/2.0/TRANSPORT sent-by;branch=...;rport`.
     pub fn via(mut self, transport: &str, sent_by: &str, branch: &str) -> Self {
-        self.draft.header(Header::Via, &["SIP/2.0/", transport, " ", sent_by, ";branch=", branch, ";rport"]);
+        self.writer.header(Header::Via, &["SIP/2.0/", transport, " ", sent_by, ";branch=", branch, ";rport"]);
         self
     }
 
     /// Adds From, To, Call-ID and CSeq; `from` and `to` are whole header values with their tags.
     pub fn dialog_headers(mut self, from: &str, to: &str, call_id: &str, cseq: u32) -> Self {
-        self.draft.header(Header::From, &[from]);
-        self.draft.header(Header::To, &[to]);
-        self.draft.header(Header::CallId, &[call_id]);
-        self.draft.header(Header::CSeq, &[&cseq.to_string(), " ", self.method.as_str()]);
+        self.writer.header(Header::From, &[from]);
+        self.writer.header(Header::To, &[to]);
+        self.writer.header(Header::CallId, &[call_id]);
+        self.writer.header(Header::CSeq, &[&cseq.to_string(), " ", self.method.as_str()]);
         self
     }
 
     /// Adds Max-Forwards. The default is 70.
     pub fn max_forwards(mut self, hops: u8) -> Self {
-        self.draft.header(Header::MaxForwards, &[&hops.to_string()]);
+        self.writer.header(Header::MaxForwards, &[&hops.to_string()]);
         self.max_forwards = true;
         self
     }
 
     /// Adds any header.
     pub fn header<'n>(mut self, name: impl Into<Header<'n>>, value: &str) -> Self {
-        self.draft.header(name.into(), &[value]);
+        self.writer.header(name.into(), &[value]);
         self
     }
 
     /// Adds a header when there is a value.
-    pub fn maybe<'n>(self, name: impl Into<Header<'n>>, value: Option<&str>) -> Self {
+    pub fn optional_header<'n>(self, name: impl Into<Header<'n>>, value: Option<&str>) -> Self {
         match value {
             Some(value) => self.header(name, value),
             None => self,
@@ -62,7 +62,7 @@ impl RequestBuilder {
 
     /// Sets the body and adds its Content-Type.
     pub fn body(mut self, content_type: &str, body: impl Into<Bytes>) -> Self {
-        self.draft.header(Header::ContentType, &[content_type]);
+        self.writer.header(Header::ContentType, &[content_type]);
         self.body = body.into();
         self
     }
@@ -70,9 +70,9 @@ impl RequestBuilder {
     /// Adds Content-Length and returns the message.
     pub fn build(mut self) -> Result<Message, BuildError> {
         if !self.max_forwards {
-            self.draft.header(Header::MaxForwards, &["70"]);
+            self.writer.header(Header::MaxForwards, &["70"]);
         }
-        self.draft.finish(&self.body)
+        self.writer.finish(&self.body)
     }
 }
 
@@ -85,7 +85,7 @@ pub fn ack_for(invite: &Message, response: &Message) -> Result<Message, BuildErr
 /// The CANCEL of an INVITE (RFC 3261 section 9.1), with a Reason (RFC 3326) when given.
 pub fn cancel_for(invite: &Message, reason: Option<&str>) -> Result<Message, BuildError> {
     let to = invite.header(Header::To).unwrap_or("");
-    hop_by_hop(invite, Method::Cancel, to).maybe(Header::Reason, reason).build()
+    hop_by_hop(invite, Method::Cancel, to).optional_header(Header::Reason, reason).build()
 }
 
 fn hop_by_hop(invite: &Message, method: Method, to: &str) -> RequestBuilder {

@@ -17,7 +17,7 @@ fn text(message: &Message) -> &str {
 }
 
 #[test]
-fn a_request_reads_as_it_was_built() {
+fn a_built_request_has_the_expected_text() {
     assert_eq!(
         text(&invite()),
         "INVITE sip:102@acme.example SIP/2.0\r\n\
@@ -29,7 +29,7 @@ fn a_request_reads_as_it_was_built() {
 }
 
 #[test]
-fn a_response_copies_what_it_must() {
+fn a_response_copies_the_mandatory_headers() {
     let ringing = ResponseBuilder::to(&invite(), 180, "b").build().unwrap();
     assert_eq!(
         text(&ringing),
@@ -44,7 +44,7 @@ fn a_response_copies_what_it_must() {
 }
 
 #[test]
-fn ack_and_cancel_are_made_of_the_invite() {
+fn ack_and_cancel_are_derived_from_the_invite() {
     let busy = ResponseBuilder::to(&invite(), 486, "b").build().unwrap();
     let ack = ack_for(&invite(), &busy).unwrap();
     assert_eq!((ack.method(), ack.cseq().number, ack.to().tag()), (&Method::Ack, 7, Some("b")));
@@ -60,7 +60,7 @@ fn ack_and_cancel_are_made_of_the_invite() {
 }
 
 #[test]
-fn no_value_can_add_a_header() {
+fn header_injection_is_rejected() {
     let base = || RequestBuilder::new(Method::Bye, "sip:a@b");
     let evil = "x\r\nX-Evil: 1";
     for builder in [

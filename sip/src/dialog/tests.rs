@@ -67,15 +67,15 @@ fn a_target_refresh_moves_the_target_and_other_requests_do_not() {
 fn a_message_is_matched_by_call_id_and_both_tags() {
     let callee = Dialog::uas(&invite(), "b").unwrap();
     let caller = Dialog::uac(&invite(), &ok()).unwrap();
-    assert!(callee.holds(&request("BYE", 8, ";tag=b", "")));
-    assert!(!callee.holds(&request("BYE", 8, ";tag=x", "")));
-    assert!(!callee.holds(&invite()));
-    assert!(caller.holds(&ok()));
-    assert!(!callee.holds(&ok()));
+    assert!(callee.matches(&request("BYE", 8, ";tag=b", "")));
+    assert!(!callee.matches(&request("BYE", 8, ";tag=x", "")));
+    assert!(!callee.matches(&invite()));
+    assert!(caller.matches(&ok()));
+    assert!(!callee.matches(&ok()));
 }
 
 #[test]
-fn requests_go_by_loose_routes_with_the_next_cseq() {
+fn requests_use_loose_routing_and_the_next_cseq() {
     let mut dialog = Dialog::uac(&invite(), &ok()).unwrap();
     let bye = dialog.request(Method::Bye).via("UDP", "10.0.0.1", "z9hG4bK2").build().unwrap();
     assert_eq!((bye.request_uri(), bye.cseq().number, dialog.local_cseq), ("sip:102@10.0.0.2", 8, 8));
@@ -88,7 +88,7 @@ fn requests_go_by_loose_routes_with_the_next_cseq() {
 }
 
 #[test]
-fn a_strict_router_takes_the_place_of_the_target() {
+fn a_strict_router_becomes_the_request_uri() {
     let mut dialog = Dialog::uac(&invite(), &ok()).unwrap();
     dialog.route_set = vec!["<sip:old>".into(), "<sip:p1;lr>".into()];
     assert_eq!(

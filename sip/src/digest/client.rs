@@ -15,7 +15,7 @@ pub struct ServerChallenge<'a> {
     /// The credentials were rejected only because the nonce had expired.
     pub stale: bool,
     /// Whether the response uses `qop=auth` with a nonce count. RFC 2069 servers do not support that.
-    pub counts: bool,
+    pub uses_qop: bool,
 }
 
 /// The challenge is malformed or unsupported.
@@ -25,7 +25,7 @@ pub struct ChallengeError;
 
 /// The client's inputs to a digest response.
 #[derive(Clone, Copy, Debug)]
-pub struct ClientAnswer<'a> {
+pub struct ClientCredentials<'a> {
     pub username: &'a str,
     /// HA1 by the challenge's algorithm, lowercase hex.
     pub ha1: &'a str,
@@ -55,18 +55,18 @@ impl<'a> ServerChallenge<'a> {
             algorithm,
             opaque: optional("opaque")?,
             stale: optional("stale")?.is_some_and(|stale| stale.eq_ignore_ascii_case("true")),
-            counts: qop.is_some(),
+            uses_qop: qop.is_some(),
         })
     }
 
     /// The value of the Authorization (Proxy-Authorization) header for a request.
-    pub fn answer(&self, client: ClientAnswer<'_>, method: &str, uri: &str) -> String {
-        let ClientAnswer { username, ha1, cnonce, nc } = client;
+    pub fn authorization(&self, client: ClientCredentials<'_>, method: &str, uri: &str) -> String {
+        let ClientCredentials { username, ha1, cnonce, nc } = client;
         let nc = format!("{nc:08x}");
         let (realm, nonce, algorithm) = (self.realm, self.nonce, self.algorithm.as_str());
-        let (proof, count) = if self.counts {
-            let proof = response(self.algorithm, ha1, [nonce, &nc, cnonce], method, uri);
-            (proof, format!(", cnonce=\"{cnonce}\", qop=auth, nc={nc}"))
+        let (digest, count) = if self.uses_qop {
+            let digest = response(self.algorithm, ha1, [nonce, &nc, cnonce], method, uri);
+            (digest, format!(", cnonce=\"{cnonce}\", qop=auth, nc={nc}"))
         } else {
             let ha2 = self.algorithm.hash(&[method, uri]);
             (self.algorithm.hash(&[ha1, nonce, &ha2]), String::new())
@@ -74,7 +74,7 @@ impl<'a> ServerChallenge<'a> {
         let opaque = self.opaque.map(|opaque| format!(", opaque=\"{opaque}\"")).unwrap_or_default();
         format!(
             "Digest username=\"{username}\", realm=\"{realm}\", nonce=\"{nonce}\", uri=\"{uri}\", \
-             response=\"{proof}\", algorithm={algorithm}{count}{opaque}"
+             response=\"{digest}\", algorithm={algorithm}{count}{opaque}"
         )
     }
 }

@@ -52,11 +52,11 @@ pub struct StoredHa1<'a> {
 
 /// The result of verifying a digest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    Right,
-    Wrong,
+pub enum DigestResult {
+    Valid,
+    Invalid,
     /// No HA1 is stored for the algorithm that the client chose.
-    NoSecret,
+    NoHa1,
 }
 
 impl<'a> Credentials<'a> {
@@ -89,16 +89,16 @@ impl<'a> Credentials<'a> {
 
     /// Verifies the digest for a request's method in constant time. The caller must check the nonce, realm, user and
     /// URI.
-    pub fn verify(&self, method: &str, stored: StoredHa1<'_>) -> Verdict {
+    pub fn verify(&self, method: &str, stored: StoredHa1<'_>) -> DigestResult {
         let ha1 = match self.algorithm {
             Algorithm::Sha256 => stored.sha256,
             Algorithm::Md5 => stored.md5,
         };
-        let Some(ha1) = ha1 else { return Verdict::NoSecret };
-        let fresh = [self.nonce, self.nc, self.cnonce];
-        let own = response(self.algorithm, ha1, fresh, method, self.uri);
-        let same = own.as_bytes().ct_eq(self.response.to_ascii_lowercase().as_bytes());
-        if same.into() { Verdict::Right } else { Verdict::Wrong }
+        let Some(ha1) = ha1 else { return DigestResult::NoHa1 };
+        let nonce_parts = [self.nonce, self.nc, self.cnonce];
+        let expected = response(self.algorithm, ha1, nonce_parts, method, self.uri);
+        let same = expected.as_bytes().ct_eq(self.response.to_ascii_lowercase().as_bytes());
+        if same.into() { DigestResult::Valid } else { DigestResult::Invalid }
     }
 }
 

@@ -12,7 +12,7 @@ use super::hex;
 
 const TIME_DIGITS: usize = 16;
 const SALT_DIGITS: usize = 16;
-const PROOF_DIGITS: usize = 32;
+const MAC_DIGITS: usize = 32;
 
 /// The cluster's secret for nonces.
 #[derive(Clone)]
@@ -24,7 +24,7 @@ pub enum NonceState {
     /// Authentic and not expired.
     Fresh {
         /// When it was issued.
-        made_ms: u64,
+        issued_ms: u64,
     },
     /// Authentic, but expired or from a clock that is far ahead: challenge again with `stale=true`.
     Stale,
@@ -41,9 +41,9 @@ impl NonceKey {
     /// Issues a nonce for this realm and host. `now_ms` is from any clock that the verifying nodes share; `salt` must
     /// differ each time.
     pub fn issue(&self, to: (&str, IpAddr), now_ms: u64, salt: u64) -> String {
-        let made = format!("{now_ms:0TIME_DIGITS$x}{salt:0SALT_DIGITS$x}");
-        let proof = self.proof(to, &made);
-        made + proof.get(..PROOF_DIGITS).unwrap_or_default()
+        let payload = format!("{now_ms:0TIME_DIGITS$x}{salt:0SALT_DIGITS$x}");
+        let signature = self.sign(to, &payload);
+        payload + signature.get(..MAC_DIGITS).unwrap_or_default()
     }
 
     /// The salt in a nonce that Tandem issued.
@@ -54,28 +54,28 @@ impl NonceKey {
     /// Checks a nonce received from this host. A timestamp up to `lifetime_ms` in the future is fresh, to allow for
     /// clock skew between nodes.
     pub fn check(&self, to: (&str, IpAddr), nonce: &str, now_ms: u64, lifetime_ms: u64) -> NonceState {
-        let Some((made, proof)) = nonce.split_at_checked(TIME_DIGITS + SALT_DIGITS) else {
+        let Some((payload, signature)) = nonce.split_at_checked(TIME_DIGITS + SALT_DIGITS) else {
             return NonceState::Forged;
         };
-        if proof.len() != PROOF_DIGITS || !self.is_mine(to, made, proof) {
+        if signature.len() != MAC_DIGITS || !self.is_authentic(to, payload, signature) {
             return NonceState::Forged;
         }
-        match u64::from_str_radix(made.get(..TIME_DIGITS).unwrap_or_default(), 16) {
-            Ok(made_ms) if now_ms.abs_diff(made_ms) <= lifetime_ms => NonceState::Fresh { made_ms },
+        match u64::from_str_radix(payload.get(..TIME_DIGITS).unwrap_or_default(), 16) {
+            Ok(issued_ms) if now_ms.abs_diff(issued_ms) <= lifetime_ms => NonceState::Fresh { issued_ms },
             Ok(_) => NonceState::Stale,
             Err(_) => NonceState::Forged,
         }
     }
 
-    fn is_mine(&self, to: (&str, IpAddr), made: &str, proof: &str) -> bool {
-        let own = self.proof(to, made);
-        let own = own.get(..PROOF_DIGITS).unwrap_or_default();
-        subtle::ConstantTimeEq::ct_eq(own.as_bytes(), proof.as_bytes()).into()
+    fn is_authentic(&self, to: (&str, IpAddr), payload: &str, signature: &str) -> bool {
+        let expected = self.sign(to, payload);
+        let expected = expected.get(..MAC_DIGITS).unwrap_or_default();
+        subtle::ConstantTimeEq::ct_eq(expected.as_bytes(), signature.as_bytes()).into()
     }
 
-    fn proof(&self, (realm, host): (&str, IpAddr), made: &str) -> String {
+    fn sign(&self, (realm, host): (&str, IpAddr), payload: &str) -> String {
         let mut mac = Hmac::<Sha256>::new_from_slice(&self.0).expect("HMAC takes keys of any length");
-        mac.update(made.as_bytes());
+        mac.update(payload.as_bytes());
         let host = match host.to_canonical() {
             IpAddr::V4(host) => host.to_ipv6_mapped(),
             IpAddr::V6(host) => host,

@@ -30,15 +30,15 @@ fn the_example_of_rfc_7616_verifies() {
     for (algorithm, response) in cases {
         let text = header(algorithm, response);
         let credentials = Credentials::parse(&text).unwrap();
-        assert_eq!(credentials.verify("GET", stored), Verdict::Right);
-        assert_eq!(credentials.verify("PUT", stored), Verdict::Wrong);
-        assert_eq!(credentials.verify("GET", StoredHa1 { md5: None, sha256: None }), Verdict::NoSecret);
+        assert_eq!(credentials.verify("GET", stored), DigestResult::Valid);
+        assert_eq!(credentials.verify("PUT", stored), DigestResult::Invalid);
+        assert_eq!(credentials.verify("GET", StoredHa1 { md5: None, sha256: None }), DigestResult::NoHa1);
         assert_eq!(credentials.nonce_count(), Some(1));
     }
 }
 
 #[test]
-fn credentials_that_cannot_be_checked_say_why() {
+fn unverifiable_credentials_give_a_specific_error() {
     let good = header("MD5", "0");
     let error = |from: &str, to: &str| Credentials::parse(&good.replace(from, to)).unwrap_err();
     assert_eq!(error("Digest ", "Basic "), CredentialsError::Scheme);
@@ -59,10 +59,10 @@ fn a_client_answers_both_challenges_and_the_server_agrees() {
     for (challenge, ha1) in challenges("acme.example", &nonce, false).iter().zip([&sha256, &md5]) {
         let challenge = ServerChallenge::parse(challenge).unwrap();
         assert!(!challenge.stale);
-        let client = ClientAnswer { username: "101", ha1, cnonce: "c", nc: 10 };
-        let answer = challenge.answer(client, "REGISTER", "sip:acme.example");
+        let client = ClientCredentials { username: "101", ha1, cnonce: "c", nc: 10 };
+        let answer = challenge.authorization(client, "REGISTER", "sip:acme.example");
         let credentials = Credentials::parse(&answer).unwrap();
-        assert_eq!(credentials.verify("REGISTER", stored), Verdict::Right);
+        assert_eq!(credentials.verify("REGISTER", stored), DigestResult::Valid);
         assert_eq!((credentials.username, credentials.nonce_count()), ("101", Some(10)));
     }
     let stale = &challenges("acme.example", &nonce, true)[0];
@@ -81,19 +81,19 @@ fn sha_256_is_offered_first() {
 }
 
 #[test]
-fn a_nonce_is_for_the_host_that_was_asked() {
+fn a_nonce_is_bound_to_the_challenged_host() {
     let key = NonceKey::new([7; 32]);
     let nonce = key.issue(ACME, 100_000, 1);
     let check = |host: &str| key.check(("acme.example", host.parse().unwrap()), &nonce, 100_000, 60_000);
-    assert_eq!(check("::ffff:192.0.2.1"), NonceState::Fresh { made_ms: 100_000 });
+    assert_eq!(check("::ffff:192.0.2.1"), NonceState::Fresh { issued_ms: 100_000 });
     assert_eq!(check("192.0.2.2"), NonceState::Forged);
 }
 
 #[test]
-fn a_nonce_is_fresh_then_stale_and_nobody_else_can_make_it() {
+fn a_nonce_expires_and_cannot_be_forged() {
     let key = NonceKey::new([7; 32]);
     let nonce = key.issue(ACME, 100_000, 1);
-    let fresh = NonceState::Fresh { made_ms: 100_000 };
+    let fresh = NonceState::Fresh { issued_ms: 100_000 };
     assert_eq!(key.check(ACME, &nonce, 100_000, 60_000), fresh);
     assert_eq!(key.check(ACME, &nonce, 160_000, 60_000), fresh);
     assert_eq!(key.check(ACME, &nonce, 99_000, 60_000), fresh);
@@ -109,13 +109,13 @@ fn a_nonce_is_fresh_then_stale_and_nobody_else_can_make_it() {
 }
 
 #[test]
-fn a_server_that_counts_no_uses_is_answered_in_the_old_way() {
+fn a_challenge_without_qop_gets_an_rfc_2069_response() {
     let challenge = ServerChallenge::parse("Digest realm=\"r\", nonce=\"n\"").unwrap();
     let ha1 = ha1_md5("u", "r", "p");
-    let client = ClientAnswer { username: "u", ha1: &ha1, cnonce: "c", nc: 1 };
-    let answer = challenge.answer(client, "INVITE", "sip:a");
-    let proof = Algorithm::Md5.hash(&[&ha1, "n", &Algorithm::Md5.hash(&["INVITE", "sip:a"])]);
-    assert!(answer.contains(&format!("response=\"{proof}\"")), "{answer}");
+    let client = ClientCredentials { username: "u", ha1: &ha1, cnonce: "c", nc: 1 };
+    let answer = challenge.authorization(client, "INVITE", "sip:a");
+    let digest = Algorithm::Md5.hash(&[&ha1, "n", &Algorithm::Md5.hash(&["INVITE", "sip:a"])]);
+    assert!(answer.contains(&format!("response=\"{digest}\"")), "{answer}");
     assert!(!answer.contains("qop") && !answer.contains("nc="), "{answer}");
     assert_eq!(
         ServerChallenge::parse("Digest realm=\"r\", nonce=\"n\", qop=\"auth-int\""),

@@ -13,12 +13,12 @@ use sha2::{Digest, Sha256};
 const WINDOW: u32 = 64;
 
 /// Identifies a nonce and its user: the issue time, then a hash of both.
-type Used = (u64, [u8; 16]);
+type NonceId = (u64, [u8; 16]);
 
 /// The nonces that have been used at this node.
 #[derive(Debug)]
 pub struct UsedNonces {
-    windows: BTreeMap<Used, Window>,
+    windows: BTreeMap<NonceId, ReplayWindow>,
     windows_max: usize,
     /// Unknown nonces that were issued before this time are rejected.
     floor_ms: u64,
@@ -26,7 +26,7 @@ pub struct UsedNonces {
 
 /// The counts seen for one nonce: bit `n` stands for `latest - n`.
 #[derive(Debug, Clone, Copy, Default)]
-struct Window {
+struct ReplayWindow {
     latest: u32,
     seen: u64,
 }
@@ -40,13 +40,13 @@ impl UsedNonces {
 
     /// Accepts nonce count `nc` from an authenticated user. Returns false if it was used before, or if that is unknown.
     /// Nonces issued before `stale_before_ms` are rejected as stale anyway.
-    pub fn take(&mut self, stale_before_ms: u64, made_ms: u64, nonce: &str, user: &str, nc: u32) -> bool {
+    pub fn accept(&mut self, stale_before_ms: u64, issued_ms: u64, nonce: &str, user: &str, nc: u32) -> bool {
         self.forget_before(stale_before_ms);
-        let used = (made_ms, digest(nonce, user));
-        if !self.windows.contains_key(&used) && made_ms < self.floor_ms {
+        let used = (issued_ms, digest(nonce, user));
+        if !self.windows.contains_key(&used) && issued_ms < self.floor_ms {
             return false;
         }
-        let fresh = self.windows.entry(used).or_default().take(nc);
+        let fresh = self.windows.entry(used).or_default().accept(nc);
         if self.windows.len() > self.windows_max.max(1)
             && let Some(((oldest_ms, _), _)) = self.windows.pop_first()
         {
@@ -56,7 +56,7 @@ impl UsedNonces {
     }
 
     fn forget_before(&mut self, stale_before_ms: u64) {
-        while self.windows.first_key_value().is_some_and(|((made_ms, _), _)| *made_ms < stale_before_ms) {
+        while self.windows.first_key_value().is_some_and(|((issued_ms, _), _)| *issued_ms < stale_before_ms) {
             self.windows.pop_first();
         }
     }
@@ -71,8 +71,8 @@ impl UsedNonces {
     }
 }
 
-impl Window {
-    fn take(&mut self, nc: u32) -> bool {
+impl ReplayWindow {
+    fn accept(&mut self, nc: u32) -> bool {
         if nc > self.latest {
             let ahead = nc - self.latest;
             self.seen = self.seen.checked_shl(ahead).unwrap_or(0) | 1;
@@ -98,58 +98,61 @@ fn digest(nonce: &str, user: &str) -> [u8; 16] {
 mod tests {
     use super::*;
 
-    fn take(used: &mut UsedNonces, made_ms: u64, nonce: &str, nc: u32) -> bool {
-        used.take(0, made_ms, nonce, "101", nc)
+    fn accept(used: &mut UsedNonces, issued_ms: u64, nonce: &str, nc: u32) -> bool {
+        used.accept(0, issued_ms, nonce, "101", nc)
     }
 
     #[test]
-    fn each_use_of_a_nonce_is_taken_once_also_out_of_order() {
+    fn each_nonce_count_is_accepted_once_even_out_of_order() {
         let mut used = UsedNonces::since(0, 9);
-        let mut taken = |nc| take(&mut used, 5, "a", nc);
+        let mut accepts = |nc| accept(&mut used, 5, "a", nc);
         assert_eq!(
-            [taken(1), taken(1), taken(3), taken(2), taken(2), taken(3)],
+            [accepts(1), accepts(1), accepts(3), accepts(2), accepts(2), accepts(3)],
             [true, false, true, true, false, false]
         );
         assert_eq!(
-            [taken(70), taken(6), taken(7), taken(7)],
+            [accepts(70), accepts(6), accepts(7), accepts(7)],
             [true, false, true, false],
             "a count behind the window is rejected"
         );
-        assert_eq!([taken(0), taken(u32::MAX), taken(u32::MAX), taken(70)], [false, true, false, false]);
+        assert_eq!(
+            [accepts(0), accepts(u32::MAX), accepts(u32::MAX), accepts(70)],
+            [false, true, false, false]
+        );
     }
 
     #[test]
-    fn users_with_the_same_nonce_count_by_themselves() {
+    fn nonce_counts_are_tracked_per_user() {
         let mut used = UsedNonces::since(0, 9);
-        assert!(used.take(0, 5, "a", "101", 1));
-        assert!(used.take(0, 5, "a", "102", 1));
-        assert!(!used.take(0, 5, "a", "101", 1));
+        assert!(used.accept(0, 5, "a", "101", 1));
+        assert!(used.accept(0, 5, "a", "102", 1));
+        assert!(!used.accept(0, 5, "a", "101", 1));
     }
 
     #[test]
-    fn nonces_from_before_the_start_are_not_taken() {
+    fn nonces_issued_before_startup_are_rejected() {
         let mut used = UsedNonces::since(100, 9);
-        assert!(!take(&mut used, 99, "a", 1));
-        assert!(take(&mut used, 100, "b", 1));
+        assert!(!accept(&mut used, 99, "a", 1));
+        assert!(accept(&mut used, 100, "b", 1));
     }
 
     #[test]
     fn stale_nonces_are_forgotten() {
         let mut used = UsedNonces::since(0, 9);
-        assert!(take(&mut used, 5, "a", 1));
-        assert!(used.take(6, 7, "b", "101", 1));
+        assert!(accept(&mut used, 5, "a", 1));
+        assert!(used.accept(6, 7, "b", "101", 1));
         assert_eq!(used.len(), 1);
     }
 
     #[test]
-    fn what_is_forgotten_for_want_of_room_cannot_be_repeated() {
+    fn an_evicted_nonce_cannot_be_replayed() {
         let mut used = UsedNonces::since(0, 2);
-        assert!(take(&mut used, 5, "a", 1) && take(&mut used, 6, "b", 1) && take(&mut used, 7, "c", 1));
+        assert!(accept(&mut used, 5, "a", 1) && accept(&mut used, 6, "b", 1) && accept(&mut used, 7, "c", 1));
         assert_eq!(used.len(), 2);
-        assert!(!take(&mut used, 5, "a", 1), "forgotten");
-        assert!(!take(&mut used, 5, "d", 1), "as old as the evicted nonce");
+        assert!(!accept(&mut used, 5, "a", 1), "forgotten");
+        assert!(!accept(&mut used, 5, "d", 1), "as old as the evicted nonce");
         assert!(
-            take(&mut used, 6, "b", 2) && take(&mut used, 8, "e", 1),
+            accept(&mut used, 6, "b", 2) && accept(&mut used, 8, "e", 1),
             "a tracked nonce and a newer one are accepted"
         );
     }

@@ -11,17 +11,17 @@ use super::{Message, ParseError, Span, Start};
 use crate::params::Split;
 use crate::via::{Rport, Via};
 
-pub(super) fn stamp(message: &Message, source: SocketAddr) -> Message {
-    match stamped_value(message.via_top_text(), &message.via_top(), source) {
+pub(super) fn add_received(message: &Message, source: SocketAddr) -> Message {
+    match via_with_received(message.via_top_text(), &message.via_top(), source) {
         Some(value) => splice_top_via(message, &value),
         None => message.clone(),
     }
 }
 
 /// A Via value with `received` and `rport`, `None` when it needs neither.
-pub(super) fn stamped_value(text: &str, via: &Via<'_>, source: SocketAddr) -> Option<String> {
-    let asked = via.rport != Rport::Absent;
-    if !asked && via.received.is_none() && via.is_from(source.ip()) {
+pub(super) fn via_with_received(text: &str, via: &Via<'_>, source: SocketAddr) -> Option<String> {
+    let wants_rport = via.rport != Rport::Absent;
+    if !wants_rport && via.received.is_none() && via.is_from(source.ip()) {
         return None;
     }
     let mut value = String::with_capacity(text.len().saturating_add(64));
@@ -31,7 +31,7 @@ pub(super) fn stamped_value(text: &str, via: &Via<'_>, source: SocketAddr) -> Op
         value.push(';');
         value.push_str(item);
     }
-    let written = match asked {
+    let written = match wants_rport {
         true => write!(value, ";received={};rport={}", source.ip(), source.port()),
         false => write!(value, ";received={}", source.ip()),
     };
@@ -60,10 +60,10 @@ fn splice_top_via(message: &Message, value: &str) -> Message {
     spliced.extend_from_slice(bytes.get(..start).unwrap_or_default());
     spliced.extend_from_slice(value.as_bytes());
     spliced.extend_from_slice(bytes.get(end..).unwrap_or_default());
-    moved(message, spliced.freeze(), end, start.saturating_add(value.len()))
+    shift_spans(message, spliced.freeze(), end, start.saturating_add(value.len()))
 }
 
-fn moved(message: &Message, bytes: Bytes, from: usize, to: usize) -> Message {
+fn shift_spans(message: &Message, bytes: Bytes, from: usize, to: usize) -> Message {
     let shift = |at: usize| if at >= from { at.saturating_sub(from).saturating_add(to) } else { at };
     let shift_span = |span: Span| {
         let range = span.range();

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use bytes::Bytes;
 
 use super::ParseError;
-use super::edit::stamped_value;
+use super::edit::via_with_received;
 use super::scan::{Head, as_text, is_token};
 use crate::header::{Header, Id};
 use crate::name_addr::NameAddr;
@@ -28,7 +28,7 @@ pub fn refuse_malformed(
     let first = bytes.iter().position(|b| !matches!(b, b'\r' | b'\n'))?;
     let bytes = bytes.slice(first..);
     let head = Head::walk(&bytes).ok()?;
-    let request = Readable { bytes: as_text(bytes, &head), head };
+    let request = PartialRequest { bytes: as_text(bytes, &head), head };
     if !request.may_be_answered() {
         return None;
     }
@@ -50,12 +50,12 @@ pub fn refuse_malformed(
 }
 
 /// A header section that could be split into lines.
-struct Readable {
+struct PartialRequest {
     bytes: Bytes,
     head: Head,
 }
 
-impl Readable {
+impl PartialRequest {
     fn text(&self, range: std::ops::Range<usize>) -> &str {
         self.bytes.get(range).and_then(|bytes| std::str::from_utf8(bytes).ok()).unwrap_or("")
     }
@@ -80,9 +80,9 @@ impl Readable {
         let line = self.values(Id::Via).next()?;
         let top = Split::new(line, b',').next()?;
         let via = Via::parse(top).ok()?;
-        let behind = Split::new(line, b',').skip(1);
-        let stamped = stamped_value(top, &via, source).unwrap_or_else(|| top.to_owned());
-        Some(behind.fold(stamped, |line, value| line + ", " + value))
+        let remaining = Split::new(line, b',').skip(1);
+        let stamped = via_with_received(top, &via, source).unwrap_or_else(|| top.to_owned());
+        Some(remaining.fold(stamped, |line, value| line + ", " + value))
     }
 }
 
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn what_can_be_read_of_a_request_is_in_the_answer_and_so_is_what_was_wrong() {
+    fn the_response_copies_the_readable_headers_and_names_the_error() {
         let answer = answer(&request("INVITE sip:b@b SIP/2.0", "1 BYE", "")).unwrap();
         assert_eq!(
             answer,
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_datagram_that_was_cut_off_and_another_version_are_told_so() {
+    fn a_truncated_datagram_gets_400_and_another_version_gets_505() {
         let cut = answer(&request("INVITE sip:b@b SIP/2.0", "1 INVITE", "Content-Length: 9\r\n")).unwrap();
         assert!(cut.starts_with("SIP/2.0 400 Bad Request: message cut off\r\n"), "{cut}");
         let newer = answer(&request("INVITE sip:b@b SIP/7.0", "1 INVITE", "")).unwrap();
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ack_a_response_and_what_nobody_could_match_are_never_answered() {
+    fn acks_responses_and_unmatchable_requests_get_no_response() {
         assert_eq!(answer(&request("ACK sip:b@b SIP/2.0", "1 INVITE", "")), None);
         assert_eq!(answer(&request("INVITE sip:b@b SIP/2.0", "1 ACK", "")), None);
         assert_eq!(answer(&request("SIP/2.0 99 Odd", "1 INVITE", "")), None);

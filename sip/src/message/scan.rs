@@ -57,7 +57,7 @@ pub(super) fn scan(bytes: Bytes) -> Result<Inner, ParseError> {
     let first = bytes.iter().position(|b| !matches!(b, b'\r' | b'\n')).ok_or(ParseError::Empty)?;
     let bytes = bytes.slice(first..);
     let head = Head::walk(&bytes)?;
-    let bytes = cleaned(&bytes, &head)?;
+    let bytes = normalise(&bytes, &head)?;
     let start = start_line(&bytes, head.start_line.clone())?;
     let inner = Inner {
         bytes,
@@ -65,7 +65,7 @@ pub(super) fn scan(bytes: Bytes) -> Result<Inner, ParseError> {
         lines: head.lines,
         body: head.end,
         via: Span::new(0, 0),
-        cseq: no_cseq(),
+        cseq: placeholder_cseq(),
     };
     finish(inner, start.0)
 }
@@ -82,7 +82,7 @@ impl Head {
     pub(super) fn walk(bytes: &[u8]) -> Result<Self, ParseError> {
         let (start_line, mut at) = line(bytes, 0)?;
         let mut head =
-            Self { start_line, lines: Vec::with_capacity(lines_of(bytes)), folds: Vec::new(), end: 0 };
+            Self { start_line, lines: Vec::with_capacity(count_lines(bytes)), folds: Vec::new(), end: 0 };
         loop {
             let (range, next) = line(bytes, at)?;
             let text = bytes.get(range.clone()).unwrap_or_default();
@@ -129,7 +129,7 @@ impl Head {
 }
 
 /// Counts the header lines, so that the index, which lives as long as the message, has no spare capacity.
-fn lines_of(bytes: &[u8]) -> usize {
+fn count_lines(bytes: &[u8]) -> usize {
     let head = memchr::memmem::find(bytes, b"\r\n\r\n").and_then(|end| bytes.get(..end)).unwrap_or(bytes);
     memchr::memchr_iter(b'\n', head).take(HEADERS_MAX).count()
 }
@@ -156,7 +156,7 @@ fn trimmed(start: usize, text: &[u8]) -> Span {
 }
 
 /// Truncates the bytes at Content-Length, and normalises the headers with `as_text`.
-fn cleaned(bytes: &Bytes, head: &Head) -> Result<Bytes, ParseError> {
+fn normalise(bytes: &Bytes, head: &Head) -> Result<Bytes, ParseError> {
     Ok(as_text(bytes.slice(..message_end(bytes, head)?), head))
 }
 
@@ -195,9 +195,9 @@ fn message_end(bytes: &[u8], head: &Head) -> Result<usize, ParseError> {
             return Err(ParseError::Repeated("Content-Length"));
         }
     }
-    let there = bytes.len().saturating_sub(head.end);
+    let available = bytes.len().saturating_sub(head.end);
     match length {
-        Some(length) if length > there => Err(ParseError::Truncated),
+        Some(length) if length > available => Err(ParseError::Truncated),
         Some(length) => Ok(head.end.saturating_add(length)),
         None => Ok(bytes.len()),
     }
@@ -252,13 +252,13 @@ fn request_line(text: &str, at: usize) -> Result<(Method, Start), ParseError> {
 
 /// Checks the headers that every message has, so that reading them later can't fail.
 fn finish(mut inner: Inner, method: Option<Method>) -> Result<Inner, ParseError> {
-    NameAddr::parse(one(&inner, Id::From, "From")?).map_err(|_| ParseError::Invalid("From"))?;
-    NameAddr::parse(one(&inner, Id::To, "To")?).map_err(|_| ParseError::Invalid("To"))?;
-    if one(&inner, Id::CallId, "Call-ID")?.is_empty() {
+    NameAddr::parse(single_header(&inner, Id::From, "From")?).map_err(|_| ParseError::Invalid("From"))?;
+    NameAddr::parse(single_header(&inner, Id::To, "To")?).map_err(|_| ParseError::Invalid("To"))?;
+    if single_header(&inner, Id::CallId, "Call-ID")?.is_empty() {
         return Err(ParseError::Invalid("Call-ID"));
     }
     inner.via = top_via(&inner)?;
-    let cseq = parse_cseq(one(&inner, Id::CSeq, "CSeq")?).ok_or(ParseError::Invalid("CSeq"))?;
+    let cseq = parse_cseq(single_header(&inner, Id::CSeq, "CSeq")?).ok_or(ParseError::Invalid("CSeq"))?;
     if method.is_some_and(|method| method != cseq.method) {
         return Err(ParseError::Invalid("CSeq"));
     }
@@ -276,7 +276,7 @@ fn top_via(inner: &Inner) -> Result<Span, ParseError> {
     Ok(Span::new(start, start.saturating_add(value.len())))
 }
 
-fn one<'m>(inner: &'m Inner, id: Id, name: &'static str) -> Result<&'m str, ParseError> {
+fn single_header<'m>(inner: &'m Inner, id: Id, name: &'static str) -> Result<&'m str, ParseError> {
     let mut lines = inner.lines.iter().filter(|line| line.id == id);
     let line = lines.next().ok_or(ParseError::Missing(name))?;
     if lines.next().is_some() {
@@ -296,7 +296,7 @@ fn parse_cseq(value: &str) -> Option<CSeq> {
     Some(CSeq { number, method: Method::parse(method) })
 }
 
-fn no_cseq() -> CSeq {
+fn placeholder_cseq() -> CSeq {
     CSeq { number: 0, method: Method::Ack }
 }
 

@@ -24,7 +24,7 @@ fn invite() -> Message {
 }
 
 #[test]
-fn every_accessor_reads_what_stands_there() {
+fn every_accessor_returns_its_header() {
     let m = invite();
     assert!(m.is_request());
     assert_eq!((m.method(), m.request_uri()), (&Method::Invite, "sip:102@acme.example"));
@@ -83,7 +83,7 @@ fn bytes_that_are_not_utf8_become_question_marks() {
 }
 
 #[test]
-fn what_is_missing_twice_or_wrong_is_named() {
+fn missing_repeated_and_invalid_headers_are_reported() {
     let error = |from: &str, to: &str| parse(&INVITE.replace(from, to)).unwrap_err();
     assert_eq!(error("i: c1@10.0.0.1\r\n", ""), ParseError::Missing("Call-ID"));
     assert_eq!(error("CSeq: 7 INVITE", "CSeq: 7 BYE"), ParseError::Invalid("CSeq"));
@@ -117,9 +117,9 @@ fn every_size_has_a_limit() {
 }
 
 #[test]
-fn a_stamp_tells_the_source_and_moves_everything_behind_it() {
+fn adding_received_and_rport_shifts_the_later_headers() {
     let source = "192.0.2.7:1024".parse().unwrap();
-    let stamped = invite().stamped(source);
+    let stamped = invite().with_received(source);
     let via = stamped.via_top();
     assert_eq!((via.received, via.rport), (Some("192.0.2.7"), crate::via::Rport::Port(1024)));
     let again = Message::parse(stamped.bytes().clone()).unwrap();
@@ -127,10 +127,10 @@ fn a_stamp_tells_the_source_and_moves_everything_behind_it() {
     assert_eq!(all(&again), all(&stamped));
     assert_eq!((stamped.body(), stamped.request_uri()), (&b"v=0\r\n"[..], "sip:102@acme.example"));
     let plain = parse(&INVITE.replace(";rport", "")).unwrap();
-    assert_eq!(plain.stamped("10.0.0.1:9".parse().unwrap()).bytes(), plain.bytes());
-    assert_eq!(plain.stamped(source).via_top().received, Some("192.0.2.7"));
+    assert_eq!(plain.with_received("10.0.0.1:9".parse().unwrap()).bytes(), plain.bytes());
+    assert_eq!(plain.with_received(source).via_top().received, Some("192.0.2.7"));
     let lying = parse(&INVITE.replace(";rport", ";received=1.1.1.1")).unwrap();
-    assert_eq!(lying.stamped(source).via_top().received, Some("192.0.2.7"));
+    assert_eq!(lying.with_received(source).via_top().received, Some("192.0.2.7"));
 }
 
 #[test]

@@ -45,9 +45,9 @@ impl Crypto {
         if more.contains(':') || keys.contains(';') || parts.next().is_some() {
             return None;
         }
-        let said = STANDARD.decode(key).ok().filter(|said| said.len() == length)?;
+        let raw = STANDARD.decode(key).ok().filter(|raw| raw.len() == length)?;
         let mut key = [0; 44];
-        key.get_mut(..length)?.copy_from_slice(&said);
+        key.get_mut(..length)?.copy_from_slice(&raw);
         Some(Crypto { tag, suite, key })
     }
 }
@@ -87,12 +87,11 @@ impl Media {
 
 /// Converts received SDP to the internal form, in which an SRTP line is a plain RTP line with a key. A key on a plain
 /// RTP line (optional SRTP) is dropped.
-pub fn opened(text: &str) -> Cow<'_, str> {
-    let has_keys =
-        ["\na=crypto:", "\na=fingerprint:", "RTP/SAVP"].into_iter().any(|said| text.contains(said));
+pub fn to_internal(text: &str) -> Cow<'_, str> {
+    let has_keys = ["\na=crypto:", "\na=fingerprint:", "RTP/SAVP"].into_iter().any(|raw| text.contains(raw));
     let Some(mut sdp) = has_keys.then(|| Sdp::parse(text).ok()).flatten() else { return Cow::Borrowed(text) };
-    webrtc::open(&mut sdp);
-    for line in sdp.media.iter_mut().filter(|line| !line.is_browsers()) {
+    webrtc::to_internal(&mut sdp);
+    for line in sdp.media.iter_mut().filter(|line| !line.is_webrtc()) {
         let plain = PROTOCOLS.iter().find(|(_, secure)| *secure == line.protocol).map(|(plain, _)| *plain);
         let crypto = line.crypto().filter(|_| line.kind == "audio");
         match plain.zip(crypto) {
@@ -107,10 +106,10 @@ pub fn opened(text: &str) -> Cow<'_, str> {
 }
 
 /// Converts SDP from the internal form to the form that is sent.
-pub fn sealed(text: &str) -> Cow<'_, str> {
+pub fn to_wire(text: &str) -> Cow<'_, str> {
     let has_keys = text.contains("\na=crypto:") || text.contains("\na=fingerprint:");
     let Some(mut sdp) = has_keys.then(|| Sdp::parse(text).ok()).flatten() else { return Cow::Borrowed(text) };
-    webrtc::seal(&mut sdp);
+    webrtc::to_wire(&mut sdp);
     for line in sdp.media.iter_mut().filter(|line| line.crypto().is_some()) {
         let secure = PROTOCOLS.iter().find(|(plain, _)| *plain == line.protocol);
         secure.into_iter().for_each(|(_, secure)| (*secure).clone_into(&mut line.protocol));
@@ -125,34 +124,36 @@ mod tests {
     const LONG: &str = "AES_CM_128_HMAC_SHA1_80";
     const KEY: &str = "WVNfX19zZW1jdGwgKCkgewkyMjA7fQp9CnVubGVz";
 
-    fn description(protocol: &str, attributes: &str) -> String {
+    fn sdp_text(protocol: &str, attributes: &str) -> String {
         format!(
             "v=0\r\no=- 1 1 IN IP4 192.0.2.1\r\ns=-\r\nc=IN IP4 192.0.2.1\r\nt=0 0\r\nm=audio 4000 {protocol} 8\r\n{attributes}"
         )
     }
 
     #[test]
-    fn a_line_with_a_key_reads_as_one_of_rtp_and_goes_out_as_it_was() {
+    fn an_srtp_line_round_trips_through_the_internal_form() {
         let crypto = format!("a=crypto:2 {LONG} inline:{KEY}\r\n");
-        let said = description("RTP/SAVP", &format!("a=crypto:1 AEAD_AES_256_GCM inline:AAAA\r\n{crypto}"));
-        let inside = opened(&said);
-        let line = Sdp::parse(&inside).unwrap().media.remove(0);
-        assert!(line.is_plain_rtp() && line.crypto().is_some_and(|crypto| crypto.tag == 2), "{inside}");
-        assert_eq!(sealed(&inside), description("RTP/SAVP", &crypto));
+        let raw = sdp_text("RTP/SAVP", &format!("a=crypto:1 AEAD_AES_256_GCM inline:AAAA\r\n{crypto}"));
+        let internal = to_internal(&raw);
+        let line = Sdp::parse(&internal).unwrap().media.remove(0);
+        assert!(line.is_plain_rtp() && line.crypto().is_some_and(|crypto| crypto.tag == 2), "{internal}");
+        assert_eq!(to_wire(&internal), sdp_text("RTP/SAVP", &crypto));
     }
 
     #[test]
-    fn a_key_that_can_not_be_used_opens_nothing_and_plain_lines_stay() {
-        let unknown = description("RTP/SAVP", "a=crypto:1 F8_128_HMAC_SHA1_80 inline:AAAA\r\n");
-        assert!(opened(&unknown).contains("RTP/SAVP"));
-        let plain = description("RTP/AVP", "");
-        assert!(matches!(opened(&plain), Cow::Borrowed(_)) && matches!(sealed(&plain), Cow::Borrowed(_)));
-        let optional = description("RTP/AVP", &format!("a=crypto:1 {LONG} inline:{KEY}\r\n"));
-        assert_eq!(opened(&optional), plain);
+    fn lines_with_an_unusable_key_and_plain_lines_are_not_converted() {
+        let unknown = sdp_text("RTP/SAVP", "a=crypto:1 F8_128_HMAC_SHA1_80 inline:AAAA\r\n");
+        assert!(to_internal(&unknown).contains("RTP/SAVP"));
+        let plain = sdp_text("RTP/AVP", "");
+        assert!(
+            matches!(to_internal(&plain), Cow::Borrowed(_)) && matches!(to_wire(&plain), Cow::Borrowed(_))
+        );
+        let optional = sdp_text("RTP/AVP", &format!("a=crypto:1 {LONG} inline:{KEY}\r\n"));
+        assert_eq!(to_internal(&optional), plain);
     }
 
     #[test]
-    fn only_whole_keys_are_read() {
+    fn only_complete_keys_are_parsed() {
         let read = |rest: &str| Crypto::parse(&format!("1 {LONG} inline:{rest}")).is_some();
         assert!(read(KEY) && read(&format!("{KEY}|2^20")));
         assert!(

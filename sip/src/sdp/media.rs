@@ -153,7 +153,7 @@ impl Media {
             let named = a.value.as_deref().and_then(|value| value.split_whitespace().next());
             !of_format(a) || named.is_none_or(|named| named == "*" || formats.iter().any(|f| f == named))
         });
-        if kept.chosen().is_some() {
+        if kept.primary_codec().is_some() {
             *self = kept;
         }
     }
@@ -162,16 +162,16 @@ impl Media {
     /// changes nothing if the line has none of them.
     pub fn keep_codecs(&mut self, names: &[String]) -> bool {
         let codecs = self.codecs();
-        let place = |format: &str| {
+        let rank = |format: &str| {
             let codec = codecs.iter().find(|codec| codec.payload_type.to_string() == format)?;
             let named = || names.iter().position(|name| name.eq_ignore_ascii_case(&codec.name));
-            if codec.is_side_stream() { Some(names.len()) } else { named() }
+            if codec.is_auxiliary() { Some(names.len()) } else { named() }
         };
-        if !self.formats.iter().filter_map(|format| place(format)).any(|place| place < names.len()) {
+        if !self.formats.iter().filter_map(|format| rank(format)).any(|rank| rank < names.len()) {
             return false;
         }
-        self.retain_formats(|format| place(format).is_some());
-        self.formats.sort_by_key(|format| place(format));
+        self.retain_formats(|format| rank(format).is_some());
+        self.formats.sort_by_key(|format| rank(format));
         true
     }
 
@@ -207,15 +207,15 @@ impl Media {
 
     /// The meaning of one payload type in this line.
     pub fn codec(&self, payload_type: u8) -> Option<Codec> {
-        let map = self.per_payload("rtpmap", payload_type).and_then(rtpmap);
+        let map = self.payload_attribute("rtpmap", payload_type).and_then(rtpmap);
         let (name, clock_rate, channels) = map.or_else(|| static_codec(payload_type))?;
-        let fmtp = self.per_payload("fmtp", payload_type).map(str::to_owned);
+        let fmtp = self.payload_attribute("fmtp", payload_type).map(str::to_owned);
         Some(Codec { payload_type, name: name.to_owned(), clock_rate, channels, fmtp })
     }
 
     /// The first primary codec, which is the one in use if this is an answer.
-    pub fn chosen(&self) -> Option<Codec> {
-        self.codecs().into_iter().find(|codec| !codec.is_side_stream())
+    pub fn primary_codec(&self) -> Option<Codec> {
+        self.codecs().into_iter().find(|codec| !codec.is_auxiliary())
     }
 
     /// The payload type of telephone-event at 8 kHz (RFC 4733), or else at any rate.
@@ -225,7 +225,7 @@ impl Media {
         events.first().map(|codec| codec.payload_type)
     }
 
-    fn per_payload(&self, name: &str, payload_type: u8) -> Option<&str> {
+    fn payload_attribute(&self, name: &str, payload_type: u8) -> Option<&str> {
         let lines = self.attributes.iter().filter(|a| a.name == name).filter_map(|a| a.value.as_deref());
         let mut pairs = lines.filter_map(|value| value.trim().split_once(' '));
         pairs.find(|(pt, _)| pt.parse() == Ok(payload_type)).map(|(_, rest)| rest.trim())
@@ -244,9 +244,9 @@ impl Codec {
     }
 
     /// True for comfort noise, telephone-event and redundancy formats, which need a primary codec.
-    pub fn is_side_stream(&self) -> bool {
-        let side = ["telephone-event", "CN", "red", "ulpfec", "flexfec", "rtx"];
-        side.iter().any(|name| self.name.eq_ignore_ascii_case(name))
+    pub fn is_auxiliary(&self) -> bool {
+        let auxiliary = ["telephone-event", "CN", "red", "ulpfec", "flexfec", "rtx"];
+        auxiliary.iter().any(|name| self.name.eq_ignore_ascii_case(name))
     }
 }
 

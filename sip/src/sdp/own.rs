@@ -3,26 +3,26 @@
 
 use super::Sdp;
 use super::media::{Codec, Direction, Media};
-use super::relay::{self, Ours};
+use super::relay::{self, LocalMedia};
 
 /// The supported codecs in order of preference, with payload type, clock rate and channels (RFC 3551, RFC 7587).
-const SPOKEN: [(u8, &str, u32, u8); 4] =
+const SUPPORTED: [(u8, &str, u32, u8); 4] =
     [(8, "PCMA", 8000, 1), (0, "PCMU", 8000, 1), (9, "G722", 8000, 1), (107, "opus", 48_000, 2)];
 /// The number of leading entries that are cheap to encode (G.711).
-const CHEAP: usize = 2;
+const G711_ENTRIES: usize = 2;
 /// DTMF (RFC 4733), with the payload type that most phones use.
-const EVENTS: (u8, &str) = (101, "telephone-event");
+const TELEPHONE_EVENT: (u8, &str) = (101, "telephone-event");
 
 /// Answers an offer with its first supported codec, preferring G.711, plus DTMF. Returns `None` if no offered codec is
 /// supported.
-pub fn answer(offer: &Sdp, ours: &Ours<'_>) -> Option<Sdp> {
-    let mut sdp = relay::alone(relay::rewrite(offer, ours));
+pub fn answer(offer: &Sdp, ours: &LocalMedia<'_>) -> Option<Sdp> {
+    let mut sdp = relay::main_line_only(relay::rewrite(offer, ours));
     let line = sdp.media.iter_mut().find(|line| line.port != 0)?;
     let codecs = line.codecs();
     let voice = |spoken: &[(u8, &str, u32, u8)]| {
-        codecs.iter().find(|codec| spoken.iter().any(|one| is_it(codec, one)))
+        codecs.iter().find(|codec| spoken.iter().any(|one| is_same_codec(codec, one)))
     };
-    let voice = voice(SPOKEN.get(..CHEAP)?).or_else(|| voice(&SPOKEN))?;
+    let voice = voice(SUPPORTED.get(..G711_ENTRIES)?).or_else(|| voice(&SUPPORTED))?;
     // Prefer the telephone-event with the audio codec's clock rate (RFC 4733 section 2.1).
     let events = || codecs.iter().filter(|codec| codec.is_telephone_event());
     let events = events().find(|codec| codec.clock_rate == voice.clock_rate).or_else(|| events().next());
@@ -36,15 +36,15 @@ pub fn answer(offer: &Sdp, ours: &Ours<'_>) -> Option<Sdp> {
 }
 
 /// Whether Tandem supports the codec with this [label](Codec::label).
-pub fn speaks(label: &str) -> bool {
-    let is_it = |(payload_type, name, clock_rate, channels): (u8, &str, u32, u8)| {
+pub fn is_supported(label: &str) -> bool {
+    let is_same_codec = |(payload_type, name, clock_rate, channels): (u8, &str, u32, u8)| {
         let codec = Codec { payload_type, name: name.to_owned(), clock_rate, channels, fmtp: None };
         codec.label() == label
     };
-    SPOKEN.into_iter().any(is_it)
+    SUPPORTED.into_iter().any(is_same_codec)
 }
 
-fn is_it(codec: &Codec, (_, name, clock_rate, channels): &(u8, &str, u32, u8)) -> bool {
+fn is_same_codec(codec: &Codec, (_, name, clock_rate, channels): &(u8, &str, u32, u8)) -> bool {
     codec.name.eq_ignore_ascii_case(name) && codec.clock_rate == *clock_rate && codec.channels == *channels
 }
 
@@ -62,9 +62,9 @@ pub fn line(port: u16) -> Media {
         channels,
         fmtp: None,
     };
-    let (payload_type, name) = EVENTS;
+    let (payload_type, name) = TELEPHONE_EVENT;
     let events = Codec { fmtp: Some("0-15".to_owned()), ..codec((payload_type, name, 8000, 1)) };
-    let codecs: Vec<Codec> = SPOKEN.into_iter().map(codec).chain([events]).collect();
+    let codecs: Vec<Codec> = SUPPORTED.into_iter().map(codec).chain([events]).collect();
     let mut line = Media::audio(port, &codecs);
     line.set_direction(Direction::SendRecv);
     line
@@ -76,14 +76,14 @@ mod tests {
 
     fn answered(lines: &str) -> Option<String> {
         let offer = format!("v=0\r\no=- 1 1 IN IP4 10.0.0.1\r\ns=-\r\nc=IN IP4 10.0.0.1\r\nt=0 0\r\n{lines}");
-        let ours = Ours { session_id: 7, version: 3, address: "192.0.2.1", ports: &[Some(4000)] };
+        let ours = LocalMedia { session_id: 7, version: 3, address: "192.0.2.1", ports: &[Some(4000)] };
         let text = answer(&Sdp::parse(&offer).unwrap(), &ours)?.to_string();
         let (_, media) = text.split_once("m=")?;
         Some(media.replace("\r\n", "|"))
     }
 
     #[test]
-    fn the_first_codec_that_the_switch_speaks_is_taken_with_digits() {
+    fn the_answer_has_the_first_supported_codec_and_dtmf() {
         let phone = "m=audio 5004 RTP/AVP 96 0 8 97 101\r\na=rtpmap:96 opus/48000/2\r\na=rtpmap:97 telephone-event/48000\r\n\
             a=rtpmap:101 telephone-event/8000\r\na=fmtp:101 0-16\r\na=sendonly\r\n";
         let expected =
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn an_offer_names_all_that_it_speaks() {
+    fn an_offer_lists_all_supported_codecs() {
         let text = offer(7, 3, "192.0.2.1", 4000).to_string();
         assert!(text.contains("m=audio 4000 RTP/AVP 8 0 9 107 101\r\n"), "{text}");
         assert!(text.contains("a=rtpmap:107 opus/48000/2\r\n"), "{text}");

@@ -24,7 +24,7 @@ pub(super) fn parse(text: &str) -> Result<Sdp, SdpError> {
             "o" if origin.is_none() => origin = Some(parse_origin(value).ok_or(SdpError::Origin)?),
             "m" if sdp.media.len() >= MEDIA_MAX => return Err(SdpError::TooLong),
             "m" => sdp.media.push(parse_media(value).ok_or(SdpError::Media)?),
-            _ => take(&mut sdp, letter, value)?,
+            _ => add_line(&mut sdp, letter, value)?,
         }
     }
     if sdp.times.is_empty() {
@@ -35,7 +35,7 @@ pub(super) fn parse(text: &str) -> Result<Sdp, SdpError> {
 }
 
 /// Adds a line to the last m-line, or to the session before the first one. Unknown types (`i=`, `k=`, ...) are dropped.
-fn take(sdp: &mut Sdp, letter: &str, value: &str) -> Result<(), SdpError> {
+fn add_line(sdp: &mut Sdp, letter: &str, value: &str) -> Result<(), SdpError> {
     let (connection, bandwidths, attributes) = match sdp.media.last_mut() {
         Some(media) => (&mut media.connection, &mut media.bandwidths, &mut media.attributes),
         None => (&mut sdp.connection, &mut sdp.bandwidths, &mut sdp.attributes),

@@ -5,7 +5,7 @@ use super::{Connection, Direction, Origin, Sdp};
 
 /// Our origin, address and ports for a relayed SDP.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ours<'a> {
+pub struct LocalMedia<'a> {
     /// Our `o=` session ID, constant for the life of the leg.
     pub session_id: u64,
     /// Our `o=` version, incremented with each change (RFC 3264 section 8).
@@ -58,32 +58,33 @@ pub fn main_line(sdp: &Sdp) -> Option<usize> {
 
 /// The maximum number of extra streams, such as video, screen sharing and text. Each needs ports for every ringing
 /// phone.
-pub const BESIDE_MAX: usize = 3;
+pub const EXTRA_STREAMS_MAX: usize = 3;
 
 /// Identifies an extra stream regardless of its position in the SDP: its media type, and its index among lines of that
 /// type.
-pub type Which = (String, usize);
+pub type StreamId = (String, usize);
 
 /// All m-lines except the main one, in order.
-pub fn others(sdp: &Sdp) -> Vec<(Which, &Media)> {
+pub fn other_lines(sdp: &Sdp) -> Vec<(StreamId, &Media)> {
     let main = main_line(sdp);
-    let mut others: Vec<(Which, &Media)> = Vec::new();
+    let mut other_lines: Vec<(StreamId, &Media)> = Vec::new();
     for (_, line) in sdp.media.iter().enumerate().filter(|(at, _)| Some(*at) != main) {
-        let before = others.iter().filter(|((kind, _), _)| *kind == line.kind).count();
-        others.push(((line.kind.clone(), before), line));
+        let before = other_lines.iter().filter(|((kind, _), _)| *kind == line.kind).count();
+        other_lines.push(((line.kind.clone(), before), line));
     }
-    others
+    other_lines
 }
 
 /// The relayable extra streams, at most [`EXTRA_STREAMS_MAX`]. There are none without a main line.
-pub fn lines_beside(sdp: &Sdp) -> Vec<Which> {
-    let others = others(sdp).into_iter().filter(|(_, line)| main_line(sdp).is_some() && is_relayable(line));
-    others.map(|(which, _)| which).take(BESIDE_MAX).collect()
+pub fn extra_streams(sdp: &Sdp) -> Vec<StreamId> {
+    let other_lines =
+        other_lines(sdp).into_iter().filter(|(_, line)| main_line(sdp).is_some() && is_relayable(line));
+    other_lines.map(|(which, _)| which).take(EXTRA_STREAMS_MAX).collect()
 }
 
 /// Rejects all m-lines except the main one.
 #[must_use]
-pub fn alone(mut sdp: Sdp) -> Sdp {
+pub fn main_line_only(mut sdp: Sdp) -> Sdp {
     let main = main_line(&sdp);
     for (_, line) in sdp.media.iter_mut().enumerate().filter(|(at, _)| Some(*at) != main) {
         *line = rejected(line);
@@ -93,7 +94,7 @@ pub fn alone(mut sdp: Sdp) -> Sdp {
 
 /// Rewrites the other party's SDP with our origin, address and ports, and drops the attributes that are not relayed.
 /// Lines that cannot be relayed get port 0 and keep their position (RFC 3264 section 6).
-pub fn rewrite(theirs: &Sdp, ours: &Ours<'_>) -> Sdp {
+pub fn rewrite(theirs: &Sdp, ours: &LocalMedia<'_>) -> Sdp {
     let ports = ours.ports.iter().copied().chain(std::iter::repeat(None));
     let media = theirs.media.iter().zip(ports).map(|(line, port)| rewrite_media(theirs, line, port));
     Sdp {
@@ -102,15 +103,22 @@ pub fn rewrite(theirs: &Sdp, ours: &Ours<'_>) -> Sdp {
         connection: Some(Connection { address: ours.address.to_owned() }),
         bandwidths: theirs.bandwidths.clone(),
         times: vec![super::UNBOUNDED.to_owned()],
-        attributes: kept(&theirs.attributes).filter(|a| super::Direction::parse(&a.name).is_none()).collect(),
+        attributes: relayed_attributes(&theirs.attributes)
+            .filter(|a| super::Direction::parse(&a.name).is_none())
+            .collect(),
         media: media.collect(),
     }
 }
 
 /// Answers `offer` when the other party's SDP `theirs` is already known. The answer has the codecs common to both, with
 /// the offer's payload types, and `direction`. Returns `None` if there is no common codec.
-pub fn in_common(offer: &Sdp, theirs: &Sdp, direction: Direction, ours: &Ours<'_>) -> Option<Sdp> {
-    let mut answer = alone(rewrite(offer, ours));
+pub fn answer_with_common_codecs(
+    offer: &Sdp,
+    theirs: &Sdp,
+    direction: Direction,
+    ours: &LocalMedia<'_>,
+) -> Option<Sdp> {
+    let mut answer = main_line_only(rewrite(offer, ours));
     let known: Vec<String> = theirs.audio()?.codecs().iter().map(Codec::label).collect();
     for line in answer.media.iter_mut().filter(|line| line.port != 0) {
         let shared: Vec<String> = line
@@ -122,61 +130,61 @@ pub fn in_common(offer: &Sdp, theirs: &Sdp, direction: Direction, ours: &Ours<'_
         line.retain_formats(|format| shared.iter().any(|known| known == format));
         line.set_direction(direction);
     }
-    answer.audio()?.chosen()?;
+    answer.audio()?.primary_codec()?;
     Some(answer)
 }
 
 /// Matches an answer's m-lines to the offer's, for when the other party answered with fewer lines or in another order.
 /// Extra lines are dropped.
-pub fn aligned(answer: Sdp, offer: &Sdp) -> Sdp {
-    let (media, _) = fitted(answer.media, &offer.media);
+pub fn align_answer(answer: Sdp, offer: &Sdp) -> Sdp {
+    let (media, _) = match_lines(answer.media, &offer.media);
     Sdp { media, ..answer }
 }
 
 /// Matches a new offer's m-lines to our previous SDP `last`: no line may be removed or change its type (RFC 3264
 /// section 8).
-pub fn following(offer: Sdp, last: &Sdp) -> Sdp {
-    let (mut media, more) = fitted(offer.media, &last.media);
+pub fn align_offer(offer: Sdp, last: &Sdp) -> Sdp {
+    let (mut media, more) = match_lines(offer.media, &last.media);
     media.extend(more);
     Sdp { media, ..offer }
 }
 
 /// For each line of `shape`, picks the line of the same type at that position, else the next of that type, else a
 /// rejected line. Also returns the unused lines.
-fn fitted(lines: Vec<Media>, shape: &[Media]) -> (Vec<Media>, Vec<Media>) {
+fn match_lines(lines: Vec<Media>, shape: &[Media]) -> (Vec<Media>, Vec<Media>) {
     let mut lines: Vec<Option<Media>> = lines.into_iter().map(Some).collect();
-    let at_place = shape
-        .iter()
-        .enumerate()
-        .map(|(at, asked)| lines.get_mut(at).and_then(|line| line.take_if(|line| line.kind == asked.kind)));
-    let at_place: Vec<Option<Media>> = at_place.collect();
-    let fitted = at_place.into_iter().zip(shape).map(|(line, asked)| {
-        let mut others = lines.iter_mut();
-        let other = || others.find_map(|line| line.take_if(|line| line.kind == asked.kind && line.port != 0));
-        line.or_else(other).unwrap_or_else(|| rejected(asked))
+    let at_position = shape.iter().enumerate().map(|(at, expected)| {
+        lines.get_mut(at).and_then(|line| line.take_if(|line| line.kind == expected.kind))
     });
-    (fitted.collect(), lines.into_iter().flatten().collect())
+    let at_position: Vec<Option<Media>> = at_position.collect();
+    let match_lines = at_position.into_iter().zip(shape).map(|(line, expected)| {
+        let mut other_lines = lines.iter_mut();
+        let other =
+            || other_lines.find_map(|line| line.take_if(|line| line.kind == expected.kind && line.port != 0));
+        line.or_else(other).unwrap_or_else(|| rejected(expected))
+    });
+    (match_lines.collect(), lines.into_iter().flatten().collect())
 }
 
 /// Repeats our last SDP as a new offer from another address. Each relayed line keeps only the formats that the peer has
 /// too, so that the negotiation has the same result.
-pub fn renewed(last: &Sdp, theirs: Option<&Sdp>, ours: &Ours<'_>) -> Sdp {
+pub fn reoffer(last: &Sdp, theirs: Option<&Sdp>, ours: &LocalMedia<'_>) -> Sdp {
     let mut sdp = rewrite(last, ours);
     for (at, line) in sdp.media.iter_mut().enumerate() {
         // Some gateways answer a single T.38 line with two lines, the former audio first.
-        let far = theirs.and_then(|theirs| theirs.media.get(at)).filter(|far| far.kind == line.kind);
-        if far.is_some_and(|far| far.port == 0) {
+        let remote = theirs.and_then(|theirs| theirs.media.get(at)).filter(|remote| remote.kind == line.kind);
+        if remote.is_some_and(|remote| remote.port == 0) {
             *line = rejected(line);
         }
-        let agreed = far.filter(|far| far.chosen().is_some());
-        if let Some(far) = agreed.filter(|_| line.port != 0) {
-            line.retain_formats(|format| far.formats.iter().any(|theirs| theirs == format));
+        let agreed = remote.filter(|remote| remote.primary_codec().is_some());
+        if let Some(remote) = agreed.filter(|_| line.port != 0) {
+            line.retain_formats(|format| remote.formats.iter().any(|theirs| theirs == format));
         }
     }
     sdp
 }
 
-fn origin(ours: &Ours<'_>) -> Origin {
+fn origin(ours: &LocalMedia<'_>) -> Origin {
     Origin {
         username: "-".to_owned(),
         session_id: ours.session_id.to_string(),
@@ -194,11 +202,11 @@ fn rewrite_media(theirs: &Sdp, line: &Media, port: Option<u16>) -> Media {
         formats: line.formats.clone(),
         connection: None,
         bandwidths: line.bandwidths.clone(),
-        attributes: kept(&line.attributes).collect(),
+        attributes: relayed_attributes(&line.attributes).collect(),
     };
     // Put a session-level direction and the legacy `0.0.0.0` hold into the m-line, where every phone looks.
-    let held = theirs.destination(line).is_some_and(|(address, _)| matches!(address, "0.0.0.0" | "::"));
-    let direction = match (theirs.direction(line), held) {
+    let is_hold = theirs.destination(line).is_some_and(|(address, _)| matches!(address, "0.0.0.0" | "::"));
+    let direction = match (theirs.direction(line), is_hold) {
         (super::Direction::SendRecv, true) => super::Direction::SendOnly,
         (super::Direction::RecvOnly, true) => super::Direction::Inactive,
         (direction, _) => direction,
@@ -221,7 +229,7 @@ fn rejected(line: &Media) -> Media {
     }
 }
 
-fn kept(attributes: &[Attribute]) -> impl Iterator<Item = Attribute> {
+fn relayed_attributes(attributes: &[Attribute]) -> impl Iterator<Item = Attribute> {
     let dropped = |a: &&Attribute| !DROPPED.iter().any(|name| a.name.eq_ignore_ascii_case(name));
     attributes.iter().filter(dropped).cloned()
 }

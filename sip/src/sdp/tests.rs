@@ -1,4 +1,4 @@
-use super::relay::{Ours, aligned, rewrite};
+use super::relay::{LocalMedia, align_answer, rewrite};
 use super::*;
 
 const OFFER: &str = "v=0\r\n\
@@ -30,7 +30,7 @@ fn offer() -> Sdp {
 }
 
 #[test]
-fn every_part_is_read() {
+fn every_field_is_parsed() {
     let sdp = offer();
     assert_eq!((sdp.origin.username.as_str(), sdp.origin.version), ("ann", 4));
     let audio = sdp.audio().unwrap();
@@ -44,20 +44,24 @@ fn every_part_is_read() {
     let labels: Vec<_> = audio.codecs().iter().map(Codec::label).collect();
     assert_eq!(labels, ["PCMA/8000", "PCMU/8000", "OPUS/48000/2", "TELEPHONE-EVENT/8000", "CN/8000"]);
     assert_eq!(audio.codec(111).unwrap().fmtp.as_deref(), Some("useinbandfec=1"));
-    assert_eq!(audio.chosen().unwrap().label(), "PCMA/8000");
+    assert_eq!(audio.primary_codec().unwrap().label(), "PCMA/8000");
 }
 
 #[test]
-fn a_description_is_written_as_it_was_read_but_for_what_is_not_kept() {
+fn sdp_round_trips_except_for_dropped_lines() {
     let written = offer().to_string();
     assert_eq!(written, OFFER.replace("i=not kept\r\n", "").replace("/127", ""));
     assert_eq!(Sdp::parse(&written).unwrap(), offer());
 }
 
 #[test]
-fn a_relay_puts_itself_in_the_place_of_the_far_side() {
-    let ours =
-        Ours { session_id: 5, version: 9, address: "192.0.2.1", ports: &[Some(20000), None, Some(20004)] };
+fn the_relay_replaces_the_remote_address_and_ports() {
+    let ours = LocalMedia {
+        session_id: 5,
+        version: 9,
+        address: "192.0.2.1",
+        ports: &[Some(20000), None, Some(20004)],
+    };
     assert_eq!(
         rewrite(&offer(), &ours).to_string(),
         "v=0\r\no=- 5 9 IN IP4 192.0.2.1\r\ns=-\r\nc=IN IP4 192.0.2.1\r\nb=AS:80\r\nt=0 0\r\na=tool:phone\r\n\
@@ -66,15 +70,15 @@ fn a_relay_puts_itself_in_the_place_of_the_far_side() {
          m=video 0 RTP/AVP 96\r\nm=audio 0 RTP/SAVP 8\r\n"
     );
     assert_eq!(
-        (relay::main_line(&offer()), relay::lines_beside(&offer())),
+        (relay::main_line(&offer()), relay::extra_streams(&offer())),
         (Some(0), vec![("video".to_owned(), 0)])
     );
-    let video = rewrite(&offer(), &Ours { ports: &[Some(20000), Some(20002)], ..ours.clone() });
+    let video = rewrite(&offer(), &LocalMedia { ports: &[Some(20000), Some(20002)], ..ours.clone() });
     assert_eq!(
         (video.media[1].port, video.destination(&video.media[1])),
         (20002, Some(("192.0.2.1", 20002)))
     );
-    let refused = rewrite(&offer(), &Ours { ports: &[], ..ours });
+    let refused = rewrite(&offer(), &LocalMedia { ports: &[], ..ours });
     assert_eq!(refused.media[0].port, 0);
 }
 
@@ -83,7 +87,7 @@ fn hold_by_address_is_hold_and_is_relayed_as_sendonly() {
     let old = OFFER.replace("a=sendonly\r\n", "").replace("c=IN IP4 10.0.0.1/127", "c=IN IP4 0.0.0.0");
     let sdp = Sdp::parse(&old).unwrap();
     assert!(sdp.is_hold());
-    let ours = Ours { session_id: 1, version: 1, address: "::1", ports: &[Some(2)] };
+    let ours = LocalMedia { session_id: 1, version: 1, address: "::1", ports: &[Some(2)] };
     let relayed = rewrite(&sdp, &ours);
     assert_eq!(relayed.direction(&relayed.media[0]), Direction::SendOnly);
     assert!(relayed.to_string().contains("c=IN IP6 ::1\r\n"));
@@ -91,35 +95,35 @@ fn hold_by_address_is_hold_and_is_relayed_as_sendonly() {
 }
 
 #[test]
-fn a_fax_takes_the_place_of_the_sound() {
+fn t38_replaces_audio_as_the_main_line() {
     let fax = "m=audio 0 RTP/AVP 8\r\nm=image 4002 udptl t38\r\na=T38FaxVersion:0\r\na=T38FaxUdpEC:t38UDPRedundancy\r\n";
     let sdp =
         Sdp::parse(&format!("v=0\r\no=- 1 1 IN IP4 10.0.0.1\r\ns=-\r\nc=IN IP4 10.0.0.1\r\nt=0 0\r\n{fax}"))
             .unwrap();
-    assert_eq!((relay::main_line(&sdp), relay::lines_beside(&sdp).len()), (Some(1), 0));
-    let ours = Ours { session_id: 1, version: 1, address: "192.0.2.1", ports: &[None, Some(20000)] };
-    let told = rewrite(&sdp, &ours).to_string();
-    assert!(told.ends_with(&fax.replace("4002", "20000")), "{told}");
+    assert_eq!((relay::main_line(&sdp), relay::extra_streams(&sdp).len()), (Some(1), 0));
+    let ours = LocalMedia { session_id: 1, version: 1, address: "192.0.2.1", ports: &[None, Some(20000)] };
+    let rewritten = rewrite(&sdp, &ours).to_string();
+    assert!(rewritten.ends_with(&fax.replace("4002", "20000")), "{rewritten}");
 }
 
 #[test]
 fn an_answer_has_the_lines_of_its_offer() {
     let mut answer = offer();
     answer.media.truncate(1);
-    let answer = aligned(answer, &offer());
+    let answer = align_answer(answer, &offer());
     let lines: Vec<_> = answer.media.iter().map(|m| (m.kind.as_str(), m.port)).collect();
     assert_eq!(lines, [("audio", 40000), ("video", 0), ("audio", 0)]);
 }
 
 #[test]
-fn an_offer_keeps_the_lines_that_were_there_and_their_order() {
-    let said = |lines: &str| {
+fn a_new_offer_keeps_the_previous_lines_in_order() {
+    let with_lines = |lines: &str| {
         let text = format!("v=0\r\no=- 1 1 IN IP4 10.0.0.1\r\ns=-\r\nc=IN IP4 10.0.0.1\r\nt=0 0\r\n{lines}");
         Sdp::parse(&text).unwrap()
     };
-    let last = said("m=video 0 RTP/AVP 96\r\nm=audio 2 RTP/AVP 8\r\n");
+    let last = with_lines("m=video 0 RTP/AVP 96\r\nm=audio 2 RTP/AVP 8\r\n");
     let lines = |offer: &str| {
-        let offer = relay::following(said(offer), &last);
+        let offer = relay::align_offer(with_lines(offer), &last);
         offer.media.iter().map(|line| format!("{} {}", line.kind, line.port)).collect::<Vec<_>>()
     };
     assert_eq!(lines("m=audio 4 RTP/AVP 8\r\n"), ["video 0", "audio 4"]);
@@ -128,7 +132,7 @@ fn an_offer_keeps_the_lines_that_were_there_and_their_order() {
 }
 
 #[test]
-fn a_description_of_ours_is_whole() {
+fn generated_sdp_is_complete() {
     let mut sdp = Sdp::new(1, 2, "192.0.2.1");
     let pcma = Codec { payload_type: 8, name: "PCMA".into(), clock_rate: 8000, channels: 1, fmtp: None };
     sdp.media.push(Media::audio(20000, &[pcma]));
@@ -141,7 +145,7 @@ fn a_description_of_ours_is_whole() {
 }
 
 #[test]
-fn only_the_codecs_that_are_wanted_stay_in_the_order_that_is_wanted() {
+fn codecs_are_filtered_and_ordered_by_preference() {
     let mut sdp = Sdp::parse(
         "v=0\r\no=- 1 1 IN IP4 192.0.2.1\r\ns=-\r\nt=0 0\r\nm=audio 4000 RTP/AVP 9 0 8 101\r\na=rtpmap:101 telephone-event/8000\r\n",
     )
@@ -153,7 +157,7 @@ fn only_the_codecs_that_are_wanted_stay_in_the_order_that_is_wanted() {
 }
 
 #[test]
-fn broken_descriptions_say_why() {
+fn invalid_sdp_gives_a_specific_error() {
     let error = |from: &str, to: &str| Sdp::parse(&OFFER.replace(from, to)).unwrap_err();
     assert_eq!(error("v=0", "v=1"), SdpError::Version);
     assert_eq!(error("o=ann", "o=x y z ann"), SdpError::Origin);

@@ -15,22 +15,24 @@ const FINGERPRINT: &str = "fingerprint";
 const SETUP: &str = "setup";
 const MID: &str = "mid";
 const CANDIDATE: &str = "candidate";
-const NO_MORE: &str = "end-of-candidates";
+const END_OF_CANDIDATES: &str = "end-of-candidates";
 const MUX: &str = "rtcp-mux";
 /// The attributes that Tandem sets on an m-line.
-const SAID: [&str; 8] = [MID, UFRAG, PASSWORD, FINGERPRINT, SETUP, MUX, CANDIDATE, NO_MORE];
+const LOCAL_ATTRIBUTES: [&str; 8] =
+    [MID, UFRAG, PASSWORD, FINGERPRINT, SETUP, MUX, CANDIDATE, END_OF_CANDIDATES];
 /// The attributes that a browser may put at session level.
-const OF_SESSION: [&str; 4] = [UFRAG, PASSWORD, FINGERPRINT, SETUP];
+const SESSION_ATTRIBUTES: [&str; 4] = [UFRAG, PASSWORD, FINGERPRINT, SETUP];
 /// The browser's attributes that Tandem or the other party uses.
-const KEPT: [&str; 9] = [UFRAG, PASSWORD, FINGERPRINT, SETUP, MID, "rtpmap", "fmtp", "ptime", "maxptime"];
+const KEPT_ATTRIBUTES: [&str; 9] =
+    [UFRAG, PASSWORD, FINGERPRINT, SETUP, MID, "rtpmap", "fmtp", "ptime", "maxptime"];
 /// Replaces the browser's address, which ICE discovers. Browsers may send `0.0.0.0`, which would read as hold.
-const SOMEWHERE: &str = "127.0.0.1";
+const PLACEHOLDER_ADDRESS: &str = "127.0.0.1";
 /// The priority of a host candidate (RFC 8445 section 5.1.2.1).
 const PRIORITY: u32 = (126 << 24) | (65_535 << 8) | 255;
 
 /// Our ICE and DTLS parameters for a WebRTC m-line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ours<'a> {
+pub struct LocalWebRtc<'a> {
     /// The ICE username fragment.
     pub ufrag: &'a str,
     /// The ICE password.
@@ -38,7 +40,7 @@ pub struct Ours<'a> {
     /// The [fingerprint] of our certificate.
     pub fingerprint: &'a str,
     /// The address of our host candidate.
-    pub here: SocketAddr,
+    pub candidate: SocketAddr,
 }
 
 /// Formats a certificate's SHA-256 hash as an SDP fingerprint (RFC 8122).
@@ -55,23 +57,23 @@ impl Media {
 
     /// Whether a fingerprint on this line matches the certificate with this SHA-256 hash.
     pub fn has_certificate(&self, digest: &[u8; 32]) -> bool {
-        let mut said =
+        let mut actual =
             self.attributes.iter().filter(|a| a.name == FINGERPRINT).filter_map(|a| a.value.as_deref());
-        said.any(|said| said.trim().eq_ignore_ascii_case(&fingerprint(digest)))
+        actual.any(|actual| actual.trim().eq_ignore_ascii_case(&fingerprint(digest)))
     }
 
     /// Whether this is a WebRTC m-line, local or remote.
-    pub fn is_browsers(&self) -> bool {
+    pub fn is_webrtc(&self) -> bool {
         self.attribute(FINGERPRINT).is_some()
     }
 
     /// Sets our WebRTC attributes, as an answer to `theirs` or, without it, as an offer. The browser starts the DTLS
     /// handshake in both cases.
-    pub fn set_webrtc(&mut self, theirs: Option<&Media>, ours: &Ours<'_>) {
+    pub fn set_webrtc(&mut self, theirs: Option<&Media>, ours: &LocalWebRtc<'_>) {
         let mid = theirs.and_then(|theirs| theirs.attribute(MID)).unwrap_or("0").to_owned();
         let setup = if theirs.is_some() { "passive" } else { "actpass" };
-        let (ip, port) = (ours.here.ip(), ours.here.port());
-        self.attributes.retain(|a| !SAID.contains(&&*a.name));
+        let (ip, port) = (ours.candidate.ip(), ours.candidate.port());
+        self.attributes.retain(|a| !LOCAL_ATTRIBUTES.contains(&&*a.name));
         self.attributes.extend([
             Attribute::new(MID, mid),
             Attribute::new(UFRAG, ours.ufrag),
@@ -80,45 +82,46 @@ impl Media {
             Attribute::new(SETUP, setup),
             Attribute::flag(MUX),
             Attribute::new(CANDIDATE, format!("1 1 udp {PRIORITY} {ip} {port} typ host")),
-            Attribute::flag(NO_MORE),
+            Attribute::flag(END_OF_CANDIDATES),
         ]);
     }
 }
 
 /// Converts WebRTC m-lines to the internal form. Fingerprints on other lines are dropped.
-pub(super) fn open(sdp: &mut Sdp) {
+pub(super) fn to_internal(sdp: &mut Sdp) {
     let Sdp { attributes: of_session, media, .. } = sdp;
     for line in media.iter_mut() {
-        if !open_line(of_session, line) {
+        if !line_to_internal(of_session, line) {
             line.attributes.retain(|a| a.name != FINGERPRINT);
         }
     }
-    let is_any = media.iter().any(Media::is_browsers);
+    let is_any = media.iter().any(Media::is_webrtc);
     of_session.retain(|a| a.name != FINGERPRINT && (!is_any || Direction::parse(&a.name).is_some()));
 }
 
 /// Returns false if this is not a usable WebRTC m-line.
-fn open_line(session: &[Attribute], line: &mut Media) -> bool {
-    let is_said = |name: &str| session.iter().any(|a| a.name == name) || line.attribute(name).is_some();
-    let is_browsers = line.kind == "audio" && line.protocol.starts_with("UDP/TLS/RTP/SAVP");
-    if !is_browsers || !OF_SESSION.into_iter().all(is_said) {
+fn line_to_internal(session: &[Attribute], line: &mut Media) -> bool {
+    let is_present = |name: &str| session.iter().any(|a| a.name == name) || line.attribute(name).is_some();
+    let is_webrtc = line.kind == "audio" && line.protocol.starts_with("UDP/TLS/RTP/SAVP");
+    if !is_webrtc || !SESSION_ATTRIBUTES.into_iter().all(is_present) {
         return false;
     }
     "RTP/AVP".clone_into(&mut line.protocol);
-    let of_all =
-        session.iter().filter(|a| OF_SESSION.contains(&&*a.name) && line.attribute(&a.name).is_none());
-    let of_all: Vec<Attribute> = of_all.cloned().collect();
-    line.attributes.extend(of_all);
-    line.attributes.retain(|a| KEPT.contains(&&*a.name) || Direction::parse(&a.name).is_some());
-    line.connection = Some(Connection { address: SOMEWHERE.to_owned() });
+    let inherited = session
+        .iter()
+        .filter(|a| SESSION_ATTRIBUTES.contains(&&*a.name) && line.attribute(&a.name).is_none());
+    let inherited: Vec<Attribute> = inherited.cloned().collect();
+    line.attributes.extend(inherited);
+    line.attributes.retain(|a| KEPT_ATTRIBUTES.contains(&&*a.name) || Direction::parse(&a.name).is_some());
+    line.connection = Some(Connection { address: PLACEHOLDER_ADDRESS.to_owned() });
     true
 }
 
 /// Converts WebRTC m-lines to the form that is sent. The SRTP keys are removed, because the DTLS handshake provides
 /// them.
-pub(super) fn seal(sdp: &mut Sdp) {
+pub(super) fn to_wire(sdp: &mut Sdp) {
     let mut mids = Vec::new();
-    for line in sdp.media.iter_mut().filter(|line| line.port != 0 && line.is_browsers()) {
+    for line in sdp.media.iter_mut().filter(|line| line.port != 0 && line.is_webrtc()) {
         PROTOCOL.clone_into(&mut line.protocol);
         line.set_crypto(None);
         mids.extend(line.attribute(MID).map(str::to_owned));
@@ -131,7 +134,7 @@ pub(super) fn seal(sdp: &mut Sdp) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::crypto::{opened, sealed};
+    use super::super::crypto::{to_internal, to_wire};
     use super::*;
 
     /// A shortened offer from Chromium.
@@ -142,54 +145,55 @@ mod tests {
         a=rtpmap:110 telephone-event/48000\r\na=ssrc:1 cname:x\r\n";
 
     #[test]
-    fn a_browser_s_line_reads_as_one_of_plain_rtp_that_is_not_on_hold() {
-        let sdp = Sdp::parse(&opened(OFFER)).unwrap();
+    fn a_webrtc_line_converts_to_plain_rtp_that_is_not_on_hold() {
+        let sdp = Sdp::parse(&to_internal(OFFER)).unwrap();
         let line = sdp.audio().unwrap();
-        assert!(line.is_plain_rtp() && line.is_browsers() && !sdp.is_hold());
+        assert!(line.is_plain_rtp() && line.is_webrtc() && !sdp.is_hold());
         assert_eq!(line.ice_ufrag(), Some("theirs"));
-        let said: Vec<&str> = line.attributes.iter().map(|a| a.name.as_str()).collect();
+        let actual: Vec<&str> = line.attributes.iter().map(|a| a.name.as_str()).collect();
         let kept =
             ["ice-ufrag", "ice-pwd", "fingerprint", "setup", "mid", "sendrecv", "rtpmap", "rtpmap", "rtpmap"];
-        assert_eq!(said, kept);
+        assert_eq!(actual, kept);
     }
 
     #[test]
-    fn what_stands_for_all_lines_stands_for_each() {
+    fn session_attributes_apply_to_each_line() {
         let of_session = "a=ice-ufrag:theirs\r\na=ice-pwd:a password of 22 octets\r\na=fingerprint:sha-256 0A:0B\r\na=setup:actpass\r\n";
-        let said = OFFER.replace(of_session, "").replace("t=0 0\r\n", &format!("t=0 0\r\n{of_session}"));
-        let sdp = Sdp::parse(&opened(&said)).unwrap();
-        assert!(sdp.audio().unwrap().is_browsers());
+        let actual = OFFER.replace(of_session, "").replace("t=0 0\r\n", &format!("t=0 0\r\n{of_session}"));
+        let sdp = Sdp::parse(&to_internal(&actual)).unwrap();
+        assert!(sdp.audio().unwrap().is_webrtc());
         let bare = OFFER.replace("a=fingerprint:sha-256 0A:0B\r\n", "");
         assert!(
-            opened(&bare).contains("UDP/TLS/RTP/SAVPF"),
+            to_internal(&bare).contains("UDP/TLS/RTP/SAVPF"),
             "an offer without a fingerprint is not converted"
         );
     }
 
     #[test]
-    fn our_side_is_said_as_browsers_say_theirs_and_keys_are_not() {
-        let offer = Sdp::parse(&opened(OFFER)).unwrap();
+    fn local_webrtc_sdp_has_ice_and_dtls_attributes_but_no_keys() {
+        let offer = Sdp::parse(&to_internal(OFFER)).unwrap();
         let mut line = Media::audio(4000, &offer.audio().unwrap().codecs());
         line.set_crypto(super::super::crypto::Crypto::parse(
             "1 AES_CM_128_HMAC_SHA1_80 inline:WVNfX19zZW1jdGwgKCkgewkyMjA7fQp9CnVubGVz",
         ));
-        let here = "192.0.2.1:4000".parse().unwrap();
-        let ours = Ours { ufrag: "ours", password: "pw", fingerprint: &fingerprint(&[10; 32]), here };
+        let candidate = "192.0.2.1:4000".parse().unwrap();
+        let ours =
+            LocalWebRtc { ufrag: "ours", password: "pw", fingerprint: &fingerprint(&[10; 32]), candidate };
         line.set_webrtc(offer.audio(), &ours);
-        let inside = Sdp { media: vec![line], ..Sdp::new(1, 1, "192.0.2.1") }.to_string();
-        let said = sealed(&inside);
+        let internal = Sdp { media: vec![line], ..Sdp::new(1, 1, "192.0.2.1") }.to_string();
+        let actual = to_wire(&internal);
         for part in [
             "a=ice-lite\r\na=group:BUNDLE a1\r\nm=audio 4000 UDP/TLS/RTP/SAVPF 111 8 110\r\n",
             "a=mid:a1\r\na=ice-ufrag:ours\r\na=ice-pwd:pw\r\na=fingerprint:sha-256 0A:0A:",
             "a=setup:passive\r\na=rtcp-mux\r\na=candidate:1 1 udp 2130706431 192.0.2.1 4000 typ host\r\n",
         ] {
-            assert!(said.contains(part), "{part} in {said}");
+            assert!(actual.contains(part), "{part} in {actual}");
         }
-        assert!(inside.contains("a=crypto:") && !said.contains("crypto"));
+        assert!(internal.contains("a=crypto:") && !actual.contains("crypto"));
     }
 
     #[test]
-    fn a_certificate_is_known_by_its_fingerprint() {
+    fn a_certificate_is_matched_by_its_fingerprint() {
         let mut line = Media::audio(4000, &[]);
         line.attributes.push(Attribute::new(FINGERPRINT, fingerprint(&[10; 32]).to_lowercase()));
         assert!(line.has_certificate(&[10; 32]) && !line.has_certificate(&[11; 32]));

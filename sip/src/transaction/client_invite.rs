@@ -34,7 +34,7 @@ enum State {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Cancel {
     No,
-    Wanted(Message),
+    Pending(Message),
     Sent,
 }
 
@@ -52,7 +52,7 @@ impl ClientInvite {
             reliable,
             retransmit_at: (!reliable).then(|| now_ms.saturating_add(timers.t1())),
             interval: timers.t1(),
-            deadline: Some(now_ms.saturating_add(timers.limit())),
+            deadline: Some(now_ms.saturating_add(timers.timeout())),
             outbox,
         }
     }
@@ -60,13 +60,13 @@ impl ClientInvite {
     /// Handles one input. Poll the outputs afterwards.
     pub fn handle_input(&mut self, now_ms: u64, input: ClientInput) {
         match input {
-            ClientInput::Response(response) => self.response(now_ms, response),
-            ClientInput::Cancel(cancel) => self.want_cancel(now_ms, cancel),
-            ClientInput::Cancelled if self.state == State::Proceeding => self.cancelled(now_ms),
+            ClientInput::Response(response) => self.on_response(now_ms, response),
+            ClientInput::Cancel(cancel) => self.request_cancel(now_ms, cancel),
+            ClientInput::Cancelled if self.state == State::Proceeding => self.on_cancel_sent(now_ms),
             // The transaction is over, or ends by its own timers.
             ClientInput::Cancelled => {}
-            ClientInput::Time => self.time(now_ms),
-            ClientInput::TransportError => self.transport_error(),
+            ClientInput::Time => self.on_timeout(now_ms),
+            ClientInput::TransportError => self.on_transport_error(),
         }
     }
 
@@ -85,22 +85,22 @@ impl ClientInvite {
         &self.invite
     }
 
-    fn response(&mut self, now_ms: u64, response: Message) {
+    fn on_response(&mut self, now_ms: u64, response: Message) {
         let status = response.status().unwrap_or(0);
         match (self.state, status) {
-            (State::Calling | State::Proceeding, ..200) => self.provisional(now_ms, response),
+            (State::Calling | State::Proceeding, ..200) => self.on_provisional(now_ms, response),
             (State::Calling | State::Proceeding, 200..300) => {
-                self.enter(State::Accepted, now_ms.saturating_add(self.timers.limit()));
+                self.enter(State::Accepted, now_ms.saturating_add(self.timers.timeout()));
                 self.outbox.push(Output::Deliver(response));
             }
-            (State::Calling | State::Proceeding, 300..) => self.refused(now_ms, response),
-            (State::Completed, 300..) => self.outbox_ack(),
+            (State::Calling | State::Proceeding, 300..) => self.on_failure_response(now_ms, response),
+            (State::Completed, 300..) => self.send_ack(),
             (State::Accepted, 200..300) => self.outbox.push(Output::Deliver(response)),
             (State::Completed | State::Accepted | State::Terminated, _) => {}
         }
     }
 
-    fn provisional(&mut self, now_ms: u64, response: Message) {
+    fn on_provisional(&mut self, now_ms: u64, response: Message) {
         if self.state == State::Calling {
             self.state = State::Proceeding;
             self.retransmit_at = None;
@@ -108,49 +108,49 @@ impl ClientInvite {
         }
         self.outbox.push(Output::Deliver(response));
         match std::mem::replace(&mut self.cancel, Cancel::Sent) {
-            Cancel::Wanted(cancel) => self.send_cancel(now_ms, cancel),
+            Cancel::Pending(cancel) => self.send_cancel(now_ms, cancel),
             other => self.cancel = other,
         }
     }
 
-    fn refused(&mut self, now_ms: u64, response: Message) {
+    fn on_failure_response(&mut self, now_ms: u64, response: Message) {
         self.ack = ack_for(&self.invite, &response).ok();
-        self.outbox_ack();
+        self.send_ack();
         self.outbox.push(Output::Deliver(response));
         if self.reliable {
             self.terminate();
         } else {
-            self.enter(State::Completed, now_ms.saturating_add(self.timers.d()));
+            self.enter(State::Completed, now_ms.saturating_add(self.timers.timer_d()));
         }
     }
 
-    fn outbox_ack(&mut self) {
+    fn send_ack(&mut self) {
         if let Some(ack) = &self.ack {
             self.outbox.push(Output::Send(ack.clone()));
         }
     }
 
     /// A CANCEL waits for the first provisional response, because the peer may not have the INVITE yet.
-    fn want_cancel(&mut self, now_ms: u64, cancel: Message) {
+    fn request_cancel(&mut self, now_ms: u64, cancel: Message) {
         match (self.state, &self.cancel) {
-            (State::Calling, Cancel::No) => self.cancel = Cancel::Wanted(cancel),
+            (State::Calling, Cancel::No) => self.cancel = Cancel::Pending(cancel),
             (State::Proceeding, Cancel::No) => self.send_cancel(now_ms, cancel),
             _ => {}
         }
     }
 
     fn send_cancel(&mut self, now_ms: u64, cancel: Message) {
-        self.cancelled(now_ms);
+        self.on_cancel_sent(now_ms);
         self.outbox.push(Output::SendCancel(cancel));
     }
 
     /// Without a final response within 64 x T1 the INVITE counts as cancelled (RFC 3261 section 9.1).
-    fn cancelled(&mut self, now_ms: u64) {
+    fn on_cancel_sent(&mut self, now_ms: u64) {
         self.cancel = Cancel::Sent;
-        self.deadline = Some(now_ms.saturating_add(self.timers.limit()));
+        self.deadline = Some(now_ms.saturating_add(self.timers.timeout()));
     }
 
-    fn time(&mut self, now_ms: u64) {
+    fn on_timeout(&mut self, now_ms: u64) {
         if self.deadline.is_some_and(|at| at <= now_ms) {
             if matches!(self.state, State::Calling | State::Proceeding) {
                 self.outbox.push(Output::Timeout);
@@ -163,7 +163,7 @@ impl ClientInvite {
         }
     }
 
-    fn transport_error(&mut self) {
+    fn on_transport_error(&mut self) {
         if matches!(self.state, State::Calling | State::Proceeding | State::Completed) {
             self.outbox.push(Output::TransportError);
             self.terminate();

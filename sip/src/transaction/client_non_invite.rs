@@ -38,7 +38,7 @@ impl ClientNonInvite {
             reliable,
             retransmit_at: (!reliable).then(|| now_ms.saturating_add(timers.t1())),
             interval: timers.t1(),
-            deadline: Some(now_ms.saturating_add(timers.limit())),
+            deadline: Some(now_ms.saturating_add(timers.timeout())),
             outbox,
         }
     }
@@ -46,10 +46,10 @@ impl ClientNonInvite {
     /// Handles one input. Poll the outputs afterwards. CANCEL inputs are ignored.
     pub fn handle_input(&mut self, now_ms: u64, input: ClientInput) {
         match input {
-            ClientInput::Response(response) => self.response(now_ms, response),
+            ClientInput::Response(response) => self.on_response(now_ms, response),
             ClientInput::Cancel(_) | ClientInput::Cancelled => {}
-            ClientInput::Time => self.time(now_ms),
-            ClientInput::TransportError => self.transport_error(),
+            ClientInput::Time => self.on_timeout(now_ms),
+            ClientInput::TransportError => self.on_transport_error(),
         }
     }
 
@@ -68,7 +68,7 @@ impl ClientNonInvite {
         &self.request
     }
 
-    fn response(&mut self, now_ms: u64, response: Message) {
+    fn on_response(&mut self, now_ms: u64, response: Message) {
         if !matches!(self.state, State::Trying | State::Proceeding) {
             return;
         }
@@ -86,7 +86,7 @@ impl ClientNonInvite {
         }
     }
 
-    fn time(&mut self, now_ms: u64) {
+    fn on_timeout(&mut self, now_ms: u64) {
         if self.deadline.is_some_and(|at| at <= now_ms) {
             if self.state != State::Completed {
                 self.outbox.push(Output::Timeout);
@@ -102,7 +102,7 @@ impl ClientNonInvite {
         }
     }
 
-    fn transport_error(&mut self) {
+    fn on_transport_error(&mut self) {
         if matches!(self.state, State::Trying | State::Proceeding) {
             self.outbox.push(Output::TransportError);
             self.terminate();

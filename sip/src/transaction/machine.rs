@@ -34,13 +34,13 @@ impl Timers {
     }
 
     /// 64 x T1: timers B, F, H, J, L and M.
-    pub(super) fn limit(self) -> u64 {
+    pub(super) fn timeout(self) -> u64 {
         self.t1().saturating_mul(64)
     }
 
     /// Timer D: at least 32 seconds.
-    pub(super) fn d(self) -> u64 {
-        self.limit().max(32_000)
+    pub(super) fn timer_d(self) -> u64 {
+        self.timeout().max(32_000)
     }
 }
 

@@ -57,11 +57,11 @@ impl ServerInvite {
     /// Handles one input. Poll the outputs afterwards.
     pub fn handle_input(&mut self, now_ms: u64, input: ServerInput) {
         match input {
-            ServerInput::Request(request) if request.method() == &Method::Ack => self.ack(now_ms, request),
-            ServerInput::Request(_) => self.repeated(),
+            ServerInput::Request(request) if request.method() == &Method::Ack => self.on_ack(now_ms, request),
+            ServerInput::Request(_) => self.on_retransmission(),
             ServerInput::Respond(response) => self.respond(now_ms, response),
-            ServerInput::Time => self.time(now_ms),
-            ServerInput::TransportError => self.transport_error(),
+            ServerInput::Time => self.on_timeout(now_ms),
+            ServerInput::TransportError => self.on_transport_error(),
         }
     }
 
@@ -85,7 +85,7 @@ impl ServerInvite {
         self.response.as_ref()
     }
 
-    fn ack(&mut self, now_ms: u64, ack: Message) {
+    fn on_ack(&mut self, now_ms: u64, ack: Message) {
         match self.state {
             State::Completed => {
                 self.state = State::Confirmed;
@@ -101,7 +101,7 @@ impl ServerInvite {
     }
 
     /// The call, not the transaction, retransmits a 2xx (RFC 6026 section 7.1).
-    fn repeated(&mut self) {
+    fn on_retransmission(&mut self) {
         match self.state {
             State::Proceeding | State::Completed => self.resend(),
             State::Confirmed | State::Accepted | State::Terminated => {}
@@ -125,26 +125,26 @@ impl ServerInvite {
                 self.invite = None;
                 self.resend_at = None;
                 self.state = State::Accepted;
-                self.deadline = Some(now_ms.saturating_add(self.timers.limit()));
+                self.deadline = Some(now_ms.saturating_add(self.timers.timeout()));
                 self.response = Some(response);
                 self.resend();
             }
-            (State::Proceeding, 300..) => self.refuse(now_ms, response),
+            (State::Proceeding, 300..) => self.send_failure_response(now_ms, response),
             (State::Accepted, 200..300) => self.outbox.push(Output::Send(response)),
             (State::Completed | State::Confirmed | State::Accepted | State::Terminated, _) => {}
         }
     }
 
-    fn refuse(&mut self, now_ms: u64, response: Message) {
+    fn send_failure_response(&mut self, now_ms: u64, response: Message) {
         self.invite = None;
         self.state = State::Completed;
         self.resend_at = (!self.reliable).then(|| now_ms.saturating_add(self.interval));
-        self.deadline = Some(now_ms.saturating_add(self.timers.limit()));
+        self.deadline = Some(now_ms.saturating_add(self.timers.timeout()));
         self.response = Some(response);
         self.resend();
     }
 
-    fn time(&mut self, now_ms: u64) {
+    fn on_timeout(&mut self, now_ms: u64) {
         if self.deadline.is_some_and(|at| at <= now_ms) {
             if self.state == State::Completed {
                 self.outbox.push(Output::Timeout);
@@ -153,7 +153,7 @@ impl ServerInvite {
         } else if self.resend_at.is_some_and(|at| at <= now_ms) {
             match self.state {
                 State::Proceeding => self.send_trying(),
-                State::Completed => self.send_again(now_ms),
+                State::Completed => self.on_timer_g(now_ms),
                 State::Confirmed | State::Accepted | State::Terminated => self.resend_at = None,
             }
         }
@@ -167,13 +167,13 @@ impl ServerInvite {
         self.resend();
     }
 
-    fn send_again(&mut self, now_ms: u64) {
+    fn on_timer_g(&mut self, now_ms: u64) {
         self.interval = self.interval.saturating_mul(2).min(self.timers.t2());
         self.resend_at = Some(now_ms.saturating_add(self.interval));
         self.resend();
     }
 
-    fn transport_error(&mut self) {
+    fn on_transport_error(&mut self) {
         match self.state {
             State::Proceeding | State::Accepted => self.outbox.push(Output::TransportError),
             State::Completed => {

@@ -38,7 +38,7 @@ impl ServerNonInvite {
             ServerInput::Respond(response) => self.respond(now_ms, response),
             ServerInput::Time if self.deadline.is_some_and(|at| at <= now_ms) => self.terminate(),
             ServerInput::Time => {}
-            ServerInput::TransportError => self.transport_error(),
+            ServerInput::TransportError => self.on_transport_error(),
         }
     }
 
@@ -75,13 +75,13 @@ impl ServerNonInvite {
             return;
         }
         self.state = State::Completed;
-        self.deadline = Some(now_ms.saturating_add(self.timers.limit()));
+        self.deadline = Some(now_ms.saturating_add(self.timers.timeout()));
         if self.reliable {
             self.terminate();
         }
     }
 
-    fn transport_error(&mut self) {
+    fn on_transport_error(&mut self) {
         if self.state != State::Terminated {
             self.outbox.push(Output::TransportError);
             self.terminate();

@@ -33,25 +33,25 @@ pub(super) struct Slot<P> {
     pub(super) key: Arc<str>,
     pub(super) machine: Machine,
     pub(super) peer: P,
-    wake_at: Option<u64>,
+    deadline: Option<u64>,
 }
 
 #[derive(Debug)]
 pub(super) struct Slots<P> {
     slots: Vec<Option<Slot<P>>>,
     free: Vec<usize>,
-    by_key: HashMap<Arc<str>, usize, Seeded>,
-    wakes: BTreeSet<(u64, usize)>,
+    by_key: HashMap<Arc<str>, usize, SeededHasher>,
+    deadlines: BTreeSet<(u64, usize)>,
     /// Avoids a scan for each failed peer; tens of thousands can fail at once.
-    by_peer: HashMap<P, BTreeSet<usize>, Seeded>,
+    by_peer: HashMap<P, BTreeSet<usize>, SeededHasher>,
     pub(super) clients: usize,
 }
 
 /// A seeded SipHash.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Seeded(pub(super) u64);
+pub(super) struct SeededHasher(pub(super) u64);
 
-impl BuildHasher for Seeded {
+impl BuildHasher for SeededHasher {
     type Hasher = DefaultHasher;
 
     fn build_hasher(&self) -> DefaultHasher {
@@ -66,9 +66,9 @@ impl<P: Peer> Slots<P> {
         Self {
             slots: Vec::new(),
             free: Vec::new(),
-            by_key: HashMap::with_hasher(Seeded(seed)),
-            wakes: BTreeSet::new(),
-            by_peer: HashMap::with_hasher(Seeded(seed)),
+            by_key: HashMap::with_hasher(SeededHasher(seed)),
+            deadlines: BTreeSet::new(),
+            by_peer: HashMap::with_hasher(SeededHasher(seed)),
             clients: 0,
         }
     }
@@ -98,48 +98,48 @@ impl<P: Peer> Slots<P> {
         self.by_key.insert(key.clone(), at);
         self.by_peer.entry(peer.clone()).or_default().insert(at);
         if let Some(slot) = self.slots.get_mut(at) {
-            *slot = Some(Slot { key, machine, peer, wake_at: None });
+            *slot = Some(Slot { key, machine, peer, deadline: None });
         }
         at
     }
 
     pub(super) fn remove(&mut self, at: usize) {
         let Some(slot) = self.slots.get_mut(at).and_then(Option::take) else { return };
-        if let Some(wake) = slot.wake_at {
-            self.wakes.remove(&(wake, at));
+        if let Some(wake) = slot.deadline {
+            self.deadlines.remove(&(wake, at));
         }
         self.clients = self.clients.saturating_sub(usize::from(slot.machine.is_client()));
         self.by_key.remove(&slot.key);
-        self.part(at, &slot.peer);
+        self.remove_from_peer(at, &slot.peer);
         self.free.push(at);
     }
 
     /// Updates the deadline index from the slot's state machine.
-    pub(super) fn rewake(&mut self, at: usize) {
+    pub(super) fn reschedule(&mut self, at: usize) {
         let Some(slot) = self.slots.get_mut(at).and_then(Option::as_mut) else { return };
-        let wanted = slot.machine.poll_timeout();
-        let noted = std::mem::replace(&mut slot.wake_at, wanted);
-        if noted == wanted {
+        let next = slot.machine.poll_timeout();
+        let previous = std::mem::replace(&mut slot.deadline, next);
+        if previous == next {
             return;
         }
-        if let Some(noted) = noted {
-            self.wakes.remove(&(noted, at));
+        if let Some(previous) = previous {
+            self.deadlines.remove(&(previous, at));
         }
-        if let Some(wanted) = wanted {
-            self.wakes.insert((wanted, at));
+        if let Some(next) = next {
+            self.deadlines.insert((next, at));
         }
     }
 
-    pub(super) fn next_wake(&self) -> Option<u64> {
-        self.wakes.first().map(|(wake, _)| *wake)
+    pub(super) fn next_deadline(&self) -> Option<u64> {
+        self.deadlines.first().map(|(wake, _)| *wake)
     }
 
     /// The slot with the earliest deadline, if that has passed.
     pub(super) fn due(&self, now_ms: u64) -> Option<usize> {
-        self.wakes.first().filter(|(wake, _)| *wake <= now_ms).map(|(_, at)| *at)
+        self.deadlines.first().filter(|(wake, _)| *wake <= now_ms).map(|(_, at)| *at)
     }
 
-    fn part(&mut self, at: usize, peer: &P) {
+    fn remove_from_peer(&mut self, at: usize, peer: &P) {
         let Some(slots) = self.by_peer.get_mut(peer) else { return };
         slots.remove(&at);
         if slots.is_empty() {
@@ -153,23 +153,23 @@ impl<P: Peer> Slots<P> {
     }
 
     /// The client transactions whose branch matches, in slot order.
-    pub(super) fn clients_of(&self, is_one: impl Fn(&str) -> bool) -> Vec<usize> {
-        let taken = self.slots.iter().enumerate();
-        let ours = taken.filter(|(_, slot)| {
-            slot.as_ref().is_some_and(|slot| slot.machine.is_client() && is_one(branch_of(&slot.key)))
+    pub(super) fn clients_of(&self, is_match: impl Fn(&str) -> bool) -> Vec<usize> {
+        let occupied = self.slots.iter().enumerate();
+        let ours = occupied.filter(|(_, slot)| {
+            slot.as_ref().is_some_and(|slot| slot.machine.is_client() && is_match(branch_of(&slot.key)))
         });
         ours.map(|(at, _)| at).collect()
     }
 
     /// The INVITE server transactions whose last response has a matching To tag, in slot order.
-    pub(super) fn invites_of(&self, is_one: impl Fn(&str) -> bool) -> Vec<usize> {
-        let taken = self.slots.iter().enumerate();
-        let theirs = taken.filter(|(_, slot)| {
+    pub(super) fn invites_of(&self, is_match: impl Fn(&str) -> bool) -> Vec<usize> {
+        let occupied = self.slots.iter().enumerate();
+        let theirs = occupied.filter(|(_, slot)| {
             let answer = slot.as_ref().and_then(|slot| match &slot.machine {
                 Machine::ServerInvite(invite) => invite.last_response(),
                 Machine::ServerNonInvite(_) | Machine::ClientInvite(_) | Machine::ClientNonInvite(_) => None,
             });
-            answer.and_then(|answer| answer.to().tag()).is_some_and(&is_one)
+            answer.and_then(|answer| answer.to().tag()).is_some_and(&is_match)
         });
         theirs.map(|(at, _)| at).collect()
     }
@@ -213,14 +213,14 @@ impl Machine {
         }
     }
 
-    pub(super) fn time(&mut self, now_ms: u64) {
+    pub(super) fn on_timeout(&mut self, now_ms: u64) {
         match self {
             Self::ClientInvite(_) | Self::ClientNonInvite(_) => self.client_input(now_ms, ClientInput::Time),
             Self::ServerInvite(_) | Self::ServerNonInvite(_) => self.server_input(now_ms, ServerInput::Time),
         }
     }
 
-    pub(super) fn transport_error(&mut self, now_ms: u64) {
+    pub(super) fn on_transport_error(&mut self, now_ms: u64) {
         match self {
             Self::ClientInvite(_) | Self::ClientNonInvite(_) => {
                 self.client_input(now_ms, ClientInput::TransportError);

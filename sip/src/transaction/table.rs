@@ -12,7 +12,7 @@ use super::key::{ClientKey, Key, ServerKey, write_client, write_client_as, write
 use super::machine::{ClientInput, Output as MachineOutput, ServerInput, Timers};
 use super::server_invite::ServerInvite;
 use super::server_non_invite::ServerNonInvite;
-use super::slots::{Machine, Seeded, Slot, Slots};
+use super::slots::{Machine, SeededHasher, Slot, Slots};
 use crate::build::{ResponseBuilder, cancel_for};
 use crate::header::Header;
 use crate::message::Message;
@@ -70,7 +70,7 @@ impl Default for Limits {
 
 /// Why a request was not sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum SendError {
     /// [`Limits::client_max`] is reached.
     #[error("too many client transactions")]
     Full,
@@ -79,13 +79,13 @@ pub enum Refusal {
     BranchInUse,
     /// The message is a response, an ACK, or a request without an RFC 3261 branch.
     #[error("the message cannot start a client transaction")]
-    Unfit,
+    InvalidRequest,
 }
 
 /// The transaction has terminated or never existed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("no such transaction")]
-pub struct Gone;
+pub struct NoTransaction;
 
 /// Retry-After of a 503, in seconds.
 const RETRY_AFTER_S: &str = "2";
@@ -97,7 +97,7 @@ pub struct Table<P> {
     outputs: VecDeque<Output<P>>,
     timers: Timers,
     limits: Limits,
-    seed: Seeded,
+    seed: SeededHasher,
     /// A reused buffer for keys, so that matching does not allocate.
     scratch: String,
     refused: u64,
@@ -111,7 +111,7 @@ impl<P: Peer> Table<P> {
             outputs: VecDeque::new(),
             timers,
             limits,
-            seed: Seeded(seed),
+            seed: SeededHasher(seed),
             scratch: String::with_capacity(128),
             refused: 0,
         }
@@ -128,18 +128,18 @@ impl<P: Peer> Table<P> {
 
     /// Starts a client transaction for a request that has our Via on top. A CANCEL also makes its INVITE time out if no
     /// final response arrives within 64 x T1.
-    pub fn send_request(&mut self, now_ms: u64, request: Message, peer: P) -> Result<ClientKey, Refusal> {
-        let fit =
+    pub fn send_request(&mut self, now_ms: u64, request: Message, peer: P) -> Result<ClientKey, SendError> {
+        let is_valid =
             request.is_request() && request.method() != &Method::Ack && request.via_top().has_magic_cookie();
-        if !fit {
-            return Err(Refusal::Unfit);
+        if !is_valid {
+            return Err(SendError::InvalidRequest);
         }
         if self.slots.clients >= self.limits.client_max {
-            return Err(Refusal::Full);
+            return Err(SendError::Full);
         }
         write_client(&mut self.scratch, &request);
         if self.slots.find(&self.scratch).is_some() {
-            return Err(Refusal::BranchInUse);
+            return Err(SendError::BranchInUse);
         }
         let key = ClientKey(self.scratch.as_str().into());
         if request.method() == &Method::Cancel {
@@ -156,7 +156,7 @@ impl<P: Peer> Table<P> {
             _ => Machine::ClientNonInvite(ClientNonInvite::new(now_ms, request, reliable, timers)),
         };
         let at = self.slots.insert(key.0.clone(), machine, peer);
-        self.settle(now_ms, at);
+        self.drain_outputs(now_ms, at);
         Ok(key)
     }
 
@@ -166,8 +166,8 @@ impl<P: Peer> Table<P> {
     }
 
     /// Responds to a request. The call passes a 2xx to INVITE here again to retransmit it until the ACK arrives.
-    pub fn respond(&mut self, now_ms: u64, key: &ServerKey, response: Message) -> Result<(), Gone> {
-        let at = self.slots.find(&key.0).filter(|_| response.is_response()).ok_or(Gone)?;
+    pub fn respond(&mut self, now_ms: u64, key: &ServerKey, response: Message) -> Result<(), NoTransaction> {
+        let at = self.slots.find(&key.0).filter(|_| response.is_response()).ok_or(NoTransaction)?;
         self.server_input(now_ms, at, ServerInput::Respond(response));
         Ok(())
     }
@@ -175,7 +175,12 @@ impl<P: Peer> Table<P> {
     /// Sends a final response and drops the transaction, like a stateless server (RFC 3261 section 8.2.7). Use it for
     /// responses that are cheaper to rebuild than to store. A retransmission counts as a new request, and the ACK for a
     /// non-2xx matches nothing.
-    pub fn respond_once(&mut self, now_ms: u64, key: &ServerKey, response: Message) -> Result<(), Gone> {
+    pub fn respond_once(
+        &mut self,
+        now_ms: u64,
+        key: &ServerKey,
+        response: Message,
+    ) -> Result<(), NoTransaction> {
         self.respond(now_ms, key, response)?;
         self.forget(key);
         Ok(())
@@ -184,10 +189,16 @@ impl<P: Peer> Table<P> {
     /// Cancels one of our INVITEs: at once, or after its first provisional response; not at all after a final one.
     /// `reason` is the value of a Reason header (RFC 3326). The CANCEL's response arrives as an [`Output::Response`]
     /// with that method, and needs no action.
-    pub fn cancel(&mut self, now_ms: u64, key: &ClientKey, reason: Option<&str>) -> Result<(), Gone> {
-        let at = self.slots.find(&key.0).ok_or(Gone)?;
-        let invite = self.slots.get(at).and_then(|slot| slot.machine.invite()).ok_or(Gone)?;
-        let cancel = cancel_for(invite, reason).or_else(|_| cancel_for(invite, None)).map_err(|_| Gone)?;
+    pub fn cancel(
+        &mut self,
+        now_ms: u64,
+        key: &ClientKey,
+        reason: Option<&str>,
+    ) -> Result<(), NoTransaction> {
+        let at = self.slots.find(&key.0).ok_or(NoTransaction)?;
+        let invite = self.slots.get(at).and_then(|slot| slot.machine.invite()).ok_or(NoTransaction)?;
+        let cancel =
+            cancel_for(invite, reason).or_else(|_| cancel_for(invite, None)).map_err(|_| NoTransaction)?;
         self.client_input(now_ms, at, ClientInput::Cancel(cancel));
         Ok(())
     }
@@ -196,9 +207,9 @@ impl<P: Peer> Table<P> {
     pub fn transport_error(&mut self, now_ms: u64, peer: &P) {
         for at in self.slots.of_peer(peer) {
             if let Some(slot) = self.slots.get_mut(at) {
-                slot.machine.transport_error(now_ms);
+                slot.machine.on_transport_error(now_ms);
             }
-            self.settle(now_ms, at);
+            self.drain_outputs(now_ms, at);
         }
     }
 
@@ -228,15 +239,15 @@ impl<P: Peer> Table<P> {
     pub fn handle_timeout(&mut self, now_ms: u64) {
         while let Some(at) = self.slots.due(now_ms) {
             if let Some(slot) = self.slots.get_mut(at) {
-                slot.machine.time(now_ms);
+                slot.machine.on_timeout(now_ms);
             }
-            self.settle(now_ms, at);
+            self.drain_outputs(now_ms, at);
         }
     }
 
     /// When to call [`Table::handle_timeout`] next.
     pub fn poll_timeout(&self) -> Option<u64> {
-        self.slots.next_wake()
+        self.slots.next_deadline()
     }
 
     /// The next output.
@@ -245,7 +256,7 @@ impl<P: Peer> Table<P> {
     }
 
     /// Whether this server transaction exists.
-    pub fn knows(&self, key: &ServerKey) -> bool {
+    pub fn contains(&self, key: &ServerKey) -> bool {
         self.slots.find(&key.0).is_some()
     }
 
@@ -290,7 +301,7 @@ impl<P: Peer> Table<P> {
             _ => Machine::ServerNonInvite(ServerNonInvite::new(request, reliable, timers)),
         };
         let at = self.slots.insert(self.scratch.as_str().into(), machine, peer);
-        self.settle(now_ms, at);
+        self.drain_outputs(now_ms, at);
     }
 
     fn is_server_full(&self) -> bool {
@@ -343,7 +354,7 @@ impl<P: Peer> Table<P> {
         machine.handle_input(now_ms, ServerInput::Respond(response));
         let machine = Machine::ServerNonInvite(machine);
         let at = self.slots.insert(self.scratch.as_str().into(), machine, peer);
-        self.settle(now_ms, at);
+        self.drain_outputs(now_ms, at);
     }
 
     /// A To tag that is the same for every retransmission of a request (RFC 3261 section 8.2.7).
@@ -366,28 +377,28 @@ impl<P: Peer> Table<P> {
         if let Some(slot) = self.slots.get_mut(at) {
             slot.machine.client_input(now_ms, input);
         }
-        self.settle(now_ms, at);
+        self.drain_outputs(now_ms, at);
     }
 
     fn server_input(&mut self, now_ms: u64, at: usize, input: ServerInput) {
         if let Some(slot) = self.slots.get_mut(at) {
             slot.machine.server_input(now_ms, input);
         }
-        self.settle(now_ms, at);
+        self.drain_outputs(now_ms, at);
     }
 
     /// Drains a transaction's outputs and reschedules its timer.
-    fn settle(&mut self, now_ms: u64, at: usize) {
+    fn drain_outputs(&mut self, now_ms: u64, at: usize) {
         let mut cancel = None;
         while let Some(slot) = self.slots.get_mut(at) {
             match slot.machine.poll_output() {
                 None => break,
                 Some(MachineOutput::Terminated) => self.slots.remove(at),
                 Some(MachineOutput::SendCancel(message)) => cancel = Some((message, slot.peer.clone())),
-                Some(output) => self.outputs.extend(outward(slot, output)),
+                Some(output) => self.outputs.extend(to_table_output(slot, output)),
             }
         }
-        self.slots.rewake(at);
+        self.slots.reschedule(at);
         if let Some((cancel, peer)) = cancel {
             // If the table is full, the INVITE ends at its own deadline.
             let _refused = self.send_request(now_ms, cancel, peer);
@@ -396,7 +407,7 @@ impl<P: Peer> Table<P> {
 }
 
 /// Converts a state machine's output to a table output.
-fn outward<P: Peer>(slot: &Slot<P>, output: MachineOutput) -> Option<Output<P>> {
+fn to_table_output<P: Peer>(slot: &Slot<P>, output: MachineOutput) -> Option<Output<P>> {
     let peer = || slot.peer.clone();
     Some(match output {
         MachineOutput::Send(message) => Output::Send { peer: peer(), bytes: message.bytes().clone() },

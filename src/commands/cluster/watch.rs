@@ -17,49 +17,49 @@ const LINES_MAX: usize = 8;
 /// The capacity of the queue of events that wait for display.
 const QUEUE: usize = 1024;
 /// A stream that is silent for this long counts as broken. Nodes send a keep-alive every ten seconds.
-const QUIET: Duration = Duration::from_secs(25);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(25);
 /// The delay before reconnecting.
-const PAUSE: Duration = Duration::from_secs(1);
+const RECONNECT_DELAY: Duration = Duration::from_secs(1);
 /// The maximum length of a line of the stream, in bytes.
 const LINE_MAX: usize = 64 * 1024;
 
 /// The latest lines: one for each node event, and one per second and pair of nodes for moved calls.
 #[derive(Debug, Default)]
-pub(super) struct Happened(VecDeque<Line>);
+pub(super) struct RecentEvents(VecDeque<Line>);
 
 #[derive(Debug, PartialEq, Eq)]
 struct Line {
     /// The time of day in UTC, to the second.
     at: String,
-    what: What,
+    what: LineKind,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-enum What {
+enum LineKind {
     Moved { from: String, to: String, calls: usize },
     Node(String),
 }
 
-impl Happened {
-    pub(super) fn take(&mut self, event: &EventView) {
+impl RecentEvents {
+    pub(super) fn record(&mut self, event: &EventView) {
         let at = event.at.get(11..19).unwrap_or(&event.at).to_owned();
         match (&event.call, &event.from_node, &event.node) {
-            (Some(call), Some(from), _) => self.moved(at, from, &call.node),
-            (None, _, Some(node)) => self.of_node(at, node, event),
+            (Some(call), Some(from), _) => self.record_move(at, from, &call.node),
+            (None, _, Some(node)) => self.record_node_event(at, node, event),
             _ => {}
         }
     }
 
     /// Formats the lines below a heading. Returns an empty string if there are none.
-    pub(super) fn told(&self) -> String {
-        let lines = self.0.iter().map(|line| format!("{} {}\n", line.at, line.what.told()));
+    pub(super) fn render(&self) -> String {
+        let lines = self.0.iter().map(|line| format!("{} {}\n", line.at, line.what.render()));
         let lines: String = lines.collect();
         if lines.is_empty() { lines } else { format!("\nrecent events (UTC)\n{lines}") }
     }
 
-    fn moved(&mut self, at: String, left: &str, took: &str) {
+    fn record_move(&mut self, at: String, left: &str, took: &str) {
         for line in self.0.iter_mut().filter(|line| line.at == at) {
-            if let What::Moved { from, to, calls } = &mut line.what
+            if let LineKind::Moved { from, to, calls } = &mut line.what
                 && from == left
                 && to == took
             {
@@ -67,19 +67,19 @@ impl Happened {
                 return;
             }
         }
-        self.push(at, What::Moved { from: left.to_owned(), to: took.to_owned(), calls: 1 });
+        self.push(at, LineKind::Moved { from: left.to_owned(), to: took.to_owned(), calls: 1 });
     }
 
     /// `node.fenced` is skipped, because it adds nothing to `node.down`. `node.returned` replaces the `node.up` that
     /// precedes it.
-    fn of_node(&mut self, at: String, node: &str, event: &EventView) {
+    fn record_node_event(&mut self, at: String, node: &str, event: &EventView) {
         let what = match event.event.as_str() {
             "node.down" => match event.cause.as_deref() {
                 Some("expired") => "down (silent)".to_owned(),
                 why => format!("down ({})", why.unwrap_or("no cause")),
             },
             "node.returned" => {
-                let up = Line { at: at.clone(), what: What::Node(format!("{node} up")) };
+                let up = Line { at: at.clone(), what: LineKind::Node(format!("{node} up")) };
                 self.0.retain(|line| *line != up);
                 let restarted = if event.restarted == Some(true) { " (restarted)" } else { "" };
                 format!("returned, epoch {}{restarted}", event.epoch.unwrap_or_default())
@@ -89,10 +89,10 @@ impl Happened {
             }
             _ => return,
         };
-        self.push(at, What::Node(format!("{node} {what}")));
+        self.push(at, LineKind::Node(format!("{node} {what}")));
     }
 
-    fn push(&mut self, at: String, what: What) {
+    fn push(&mut self, at: String, what: LineKind) {
         if self.0.len() == LINES_MAX {
             self.0.pop_front();
         }
@@ -100,12 +100,12 @@ impl Happened {
     }
 }
 
-impl What {
-    fn told(&self) -> String {
+impl LineKind {
+    fn render(&self) -> String {
         match self {
-            What::Moved { from, to, calls: 1 } => format!("1 call {from} -> {to}"),
-            What::Moved { from, to, calls } => format!("{calls} calls {from} -> {to}"),
-            What::Node(what) => what.clone(),
+            LineKind::Moved { from, to, calls: 1 } => format!("1 call {from} -> {to}"),
+            LineKind::Moved { from, to, calls } => format!("{calls} calls {from} -> {to}"),
+            LineKind::Node(what) => what.clone(),
         }
     }
 }
@@ -118,7 +118,7 @@ pub(super) fn follow(client: Client) -> mpsc::Receiver<EventView> {
         while !to.is_closed() {
             // The status request goes to the same nodes, so it already reports the error.
             let _ = read(&client, &mut after, &to).await;
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RECONNECT_DELAY).await;
         }
     });
     events
@@ -132,14 +132,15 @@ async fn read(
 ) -> anyhow::Result<()> {
     let begin = match *after {
         Some(last) => last,
-        None => now(client).await?,
+        None => latest_event_id(client).await?,
     };
     *after = Some(begin);
     let begin = begin.to_string();
-    let mut stream = timeout(QUIET, client.stream("/v1/events", &[("last_event_id", &begin)])).await??;
+    let mut stream =
+        timeout(IDLE_TIMEOUT, client.stream("/v1/events", &[("last_event_id", &begin)])).await??;
     let mut lines = Lines::default();
-    while let Some(piece) = timeout(QUIET, stream.chunk()).await?? {
-        for line in lines.of(&piece)? {
+    while let Some(chunk) = timeout(IDLE_TIMEOUT, stream.chunk()).await?? {
+        for line in lines.feed(&chunk)? {
             let Some(data) = line.strip_prefix("data:") else { continue };
             if let Ok(event) = serde_json::from_str::<EventView>(data) {
                 *after = event.id.parse().ok();
@@ -153,7 +154,7 @@ async fn read(
 }
 
 /// An event ID that follows every Raft log entry applied so far.
-async fn now(client: &Client) -> anyhow::Result<EventId> {
+async fn latest_event_id(client: &Client) -> anyhow::Result<EventId> {
     let status: StatusView = client.get("/v1/cluster", &[]).await?;
     let position = status.nodes.iter().map(|node| node.applied).max().unwrap_or(0);
     Ok(EventId { position, index: u32::MAX })
@@ -165,9 +166,9 @@ struct Lines(Vec<u8>);
 
 impl Lines {
     /// Adds a chunk and returns the lines that it completes.
-    fn of(&mut self, piece: &[u8]) -> anyhow::Result<Vec<String>> {
+    fn feed(&mut self, chunk: &[u8]) -> anyhow::Result<Vec<String>> {
         let mut whole = Vec::new();
-        for part in piece.split_inclusive(|byte| *byte == b'\n') {
+        for part in chunk.split_inclusive(|byte| *byte == b'\n') {
             self.0.extend_from_slice(part);
             ensure!(self.0.len() <= LINE_MAX, "a line of the event stream is too long");
             if part.ends_with(b"\n") {
@@ -185,13 +186,13 @@ mod tests {
     use serde_json::{Value, json};
 
     fn happened(events: &[(&str, Value)]) -> String {
-        let mut happened = Happened::default();
+        let mut happened = RecentEvents::default();
         for (at, event) in events {
             let mut body = json!({"id": "7.0", "at": format!("2026-11-29T{at}.250Z"), "tenant": null});
             body.as_object_mut().unwrap().extend(event.as_object().unwrap().clone());
-            happened.take(&serde_json::from_value(body).unwrap());
+            happened.record(&serde_json::from_value(body).unwrap());
         }
-        happened.told()
+        happened.render()
     }
 
     fn moved(from: &str, to: &str) -> Value {
@@ -201,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn what_happened_is_told_by_second_and_pair_of_nodes() {
+    fn moved_calls_are_grouped_by_second_and_pair_of_nodes() {
         let (down, fenced) = (
             json!({"event": "node.down", "node": "n1", "cause": "expired"}),
             json!({"event": "node.fenced", "node": "n1", "epoch": 2, "cause": "expired"}),
@@ -210,7 +211,7 @@ mod tests {
             json!({"event": "node.up", "node": "n1"}),
             json!({"event": "node.returned", "node": "n1", "epoch": 3, "restarted": false}),
         );
-        let told = happened(&[
+        let output = happened(&[
             ("06:12:03", fenced),
             ("06:12:03", down),
             ("06:12:03", moved("n1", "n2")),
@@ -233,28 +234,28 @@ recent events (UTC)
 06:12:06 n4 up
 06:12:07 n3 down (died)
 ";
-        assert_eq!(told, golden);
+        assert_eq!(output, golden);
     }
 
     #[test]
-    fn the_last_lines_are_kept_and_nothing_is_told_of_nothing() {
+    fn only_the_latest_lines_are_kept_and_no_events_print_nothing() {
         assert_eq!(happened(&[]), "");
         let events: Vec<_> =
             (10..30).map(|s| (format!("06:12:{s}"), json!({"event": "node.up", "node": "n1"}))).collect();
         let events: Vec<_> = events.iter().map(|(at, event)| (at.as_str(), event.clone())).collect();
-        let told = happened(&events);
-        assert_eq!(told.matches(" up").count(), LINES_MAX);
-        assert!(told.ends_with("06:12:29 n1 up\n"), "{told}");
+        let output = happened(&events);
+        assert_eq!(output.matches(" up").count(), LINES_MAX);
+        assert!(output.ends_with("06:12:29 n1 up\n"), "{output}");
     }
 
     #[test]
-    fn lines_come_whole_out_of_any_pieces_and_none_is_endless() {
+    fn lines_are_reassembled_from_chunks_and_limited_in_length() {
         let mut lines = Lines::default();
-        let mut told = Vec::new();
-        for piece in ["da", "ta: a\nid: 7.0\n\nda", "ta: b", "\r\n"] {
-            told.extend(lines.of(piece.as_bytes()).unwrap());
+        let mut output = Vec::new();
+        for chunk in ["da", "ta: a\nid: 7.0\n\nda", "ta: b", "\r\n"] {
+            output.extend(lines.feed(chunk.as_bytes()).unwrap());
         }
-        assert_eq!(told, ["data: a", "id: 7.0", "", "data: b"]);
-        assert!(lines.of(&vec![b'x'; LINE_MAX + 1]).is_err());
+        assert_eq!(output, ["data: a", "id: 7.0", "", "data: b"]);
+        assert!(lines.feed(&vec![b'x'; LINE_MAX + 1]).is_err());
     }
 }

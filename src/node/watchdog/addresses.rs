@@ -24,7 +24,7 @@ use crate::config::{Mover, Service};
 
 /// The worker's periodic report.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Held {
+pub(super) struct AddressReport {
     /// The addresses to hold.
     pub(super) addresses: Vec<IpAddr>,
     /// The remaining time of the worker's lease.
@@ -37,16 +37,16 @@ pub(super) struct Held {
 /// The service addresses that this machine holds.
 #[derive(Default)]
 pub(super) struct Addresses {
-    mover: Option<Moves>,
-    here: BTreeMap<IpAddr, Since>,
+    mover: Option<AddressBackend>,
+    active: BTreeMap<IpAddr, AddressTimes>,
     /// The worker's last report and its arrival time.
-    held: Option<(Held, Instant)>,
+    report: Option<(AddressReport, Instant)>,
     /// Runs while the worker has no lease.
     probes: Option<Probes>,
 }
 
 /// The method for adding and removing addresses.
-enum Moves {
+enum AddressBackend {
     Interface(Interface),
     Command(Commands),
 }
@@ -58,30 +58,32 @@ struct Commands {
     last: Option<JoinHandle<()>>,
 }
 
-struct Since {
+struct AddressTimes {
     taken: Instant,
-    prolonged: Instant,
+    renewed: Instant,
     announced: Option<Instant>,
 }
 
 /// The interval for renewing an address, whose kernel lifetime is two seconds.
-const PROLONG: Duration = Duration::from_millis(500);
+const RENEW_INTERVAL: Duration = Duration::from_millis(500);
 /// The duration and interval of announcements. They are repeated because one can be lost.
 const ANNOUNCE_FOR: Duration = Duration::from_secs(2);
-const ANNOUNCE: Duration = Duration::from_millis(200);
+const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(200);
 /// The interval for checking what is due.
-const LOOK: Duration = Duration::from_millis(100);
+const TICK: Duration = Duration::from_millis(100);
 /// A worker that has not reported for this long is frozen, and holds nothing beyond its lease.
 const WORKER_SILENT: Duration = Duration::from_secs(1);
 /// The timeout for the operator's command.
-const COMMAND: Duration = Duration::from_secs(10);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Addresses {
     pub(super) fn new(config: Option<&Service>) -> Addresses {
         let mover = config.and_then(|config| match &config.mover {
-            Mover::Command(path) => Some(Moves::Command(Commands { path: path.clone(), last: None })),
+            Mover::Command(path) => {
+                Some(AddressBackend::Command(Commands { path: path.clone(), last: None }))
+            }
             Mover::Interface(name) => match Interface::open(name) {
-                Ok(interface) => Some(Moves::Interface(interface)),
+                Ok(interface) => Some(AddressBackend::Interface(interface)),
                 Err(error) => {
                     tracing::error!(%error, interface = name, "this node cannot hold service addresses");
                     None
@@ -93,40 +95,42 @@ impl Addresses {
 
     /// Waits for the next tick. Never completes while this machine holds no address.
     pub(super) async fn due(&self) {
-        match self.here.is_empty() {
+        match self.active.is_empty() {
             true => std::future::pending().await,
-            false => tokio::time::sleep(LOOK).await,
+            false => tokio::time::sleep(TICK).await,
         }
     }
 
     /// Applies a report from the worker.
-    pub(super) async fn follow(&mut self, held: Held) {
-        let movable = held.addresses.iter().copied().filter(|address| !held.immovable.contains(address));
-        let in_doubt: Vec<IpAddr> = movable.filter(|_| held.for_ms == 0).collect();
+    pub(super) async fn on_report(&mut self, report: AddressReport) {
+        let movable = report.addresses.iter().copied().filter(|address| !report.immovable.contains(address));
+        let in_doubt: Vec<IpAddr> = movable.filter(|_| report.for_ms == 0).collect();
         self.probes = match (self.probes.take(), &self.mover) {
             (Some(probes), _) if probes.are_for(&in_doubt) => Some(probes),
-            (_, Some(Moves::Interface(interface))) if !in_doubt.is_empty() => Some(interface.probe(in_doubt)),
+            (_, Some(AddressBackend::Interface(interface))) if !in_doubt.is_empty() => {
+                Some(interface.probe(in_doubt))
+            }
             _ => None,
         };
-        self.held = Some((held, Instant::now()));
-        self.settle().await;
+        self.report = Some((report, Instant::now()));
+        self.reconcile().await;
     }
 
     /// The addresses that this machine may have now.
     fn allowed(&self) -> Vec<IpAddr> {
-        let Some((held, reported)) = &self.held else { return Vec::new() };
-        let has_lease = reported.elapsed() < Duration::from_millis(held.for_ms);
+        let Some((report, reported)) = &self.report else { return Vec::new() };
+        let has_lease = reported.elapsed() < Duration::from_millis(report.for_ms);
         let is_unused =
             |address: &IpAddr| self.probes.as_ref().is_some_and(|probes| probes.is_unused(*address));
-        let is_safe = |address: &IpAddr| held.immovable.contains(address) || is_unused(address);
+        let is_safe = |address: &IpAddr| report.immovable.contains(address) || is_unused(address);
         let is_allowed =
             |address: &IpAddr| has_lease || (reported.elapsed() < WORKER_SILENT && is_safe(address));
-        held.addresses.iter().copied().filter(is_allowed).collect()
+        report.addresses.iter().copied().filter(is_allowed).collect()
     }
 
-    async fn settle(&mut self) {
+    async fn reconcile(&mut self) {
         let allowed = self.allowed();
-        let gone = self.here.keys().copied().filter(|address| !allowed.contains(address));
+        let gone = self.active.keys().copied().filter(|address| !allowed.contains(address));
         for address in gone.collect::<Vec<_>>() {
             self.leave(address).await;
         }
@@ -136,91 +140,95 @@ impl Addresses {
     }
 
     /// Drops the addresses that the worker may no longer hold, and renews and announces the others.
-    pub(super) async fn tend(&mut self) {
-        self.settle().await;
-        let Some(Moves::Interface(interface)) = &self.mover else { return };
-        for (address, since) in &mut self.here {
-            if since.prolonged.elapsed() >= PROLONG {
-                since.prolonged = Instant::now();
-                told("renewed", *address, interface.put(*address).await);
+    pub(super) async fn on_tick(&mut self) {
+        self.reconcile().await;
+        let Some(AddressBackend::Interface(interface)) = &self.mover else { return };
+        for (address, times) in &mut self.active {
+            if times.renewed.elapsed() >= RENEW_INTERVAL {
+                times.renewed = Instant::now();
+                log_failure("renewed", *address, interface.put(*address).await);
             }
-            let is_new = since.taken.elapsed() < ANNOUNCE_FOR;
-            if is_new && since.announced.is_none_or(|last| last.elapsed() >= ANNOUNCE) {
-                since.announced = Some(Instant::now());
-                told("announced", *address, interface.announce(*address));
+            let is_new = times.taken.elapsed() < ANNOUNCE_FOR;
+            if is_new && times.announced.is_none_or(|last| last.elapsed() >= ANNOUNCE_INTERVAL) {
+                times.announced = Some(Instant::now());
+                log_failure("announced", *address, interface.announce(*address));
             }
         }
     }
 
     /// Removes all addresses.
     pub(super) async fn leave_all(&mut self) {
-        for address in self.here.keys().copied().collect::<Vec<_>>() {
+        for address in self.active.keys().copied().collect::<Vec<_>>() {
             self.leave(address).await;
         }
     }
 
     /// Waits for the operator's pending commands.
     pub(super) async fn finish(self) {
-        if let Some(Moves::Command(Commands { last: Some(last), .. })) = self.mover {
+        if let Some(AddressBackend::Command(Commands { last: Some(last), .. })) = self.mover {
             let _ = last.await;
         }
     }
 
     async fn take(&mut self, address: IpAddr) {
-        if self.here.contains_key(&address) {
+        if self.active.contains_key(&address) {
             return;
         }
         let Some(mover) = &mut self.mover else { return };
         let now = Instant::now();
-        let mut since = Since { taken: now, prolonged: now, announced: None };
+        let mut times = AddressTimes { taken: now, renewed: now, announced: None };
         match mover {
-            Moves::Interface(interface) => {
-                told("taken", address, interface.put(address).await);
-                since.announced = Some(now);
-                told("announced", address, interface.announce(address));
+            AddressBackend::Interface(interface) => {
+                log_failure("taken", address, interface.put(address).await);
+                times.announced = Some(now);
+                log_failure("announced", address, interface.announce(address));
             }
-            Moves::Command(commands) => commands.begin("take", address),
+            AddressBackend::Command(commands) => commands.begin("take", address),
         }
         tracing::info!(%address, "this machine has a service address");
-        self.here.insert(address, since);
+        self.active.insert(address, times);
     }
 
     async fn leave(&mut self, address: IpAddr) {
         match &mut self.mover {
-            Some(Moves::Interface(interface)) => {
+            Some(AddressBackend::Interface(interface)) => {
                 if let Err(error) = interface.remove(address).await {
                     tracing::debug!(%address, %error, "cannot remove the address; it has probably expired");
                 }
             }
-            Some(Moves::Command(commands)) => commands.begin("leave", address),
+            Some(AddressBackend::Command(commands)) => commands.begin("leave", address),
             None => {}
         }
         tracing::info!(%address, "this machine has left a service address");
-        self.here.remove(&address);
+        self.active.remove(&address);
     }
 }
 
-fn told(what: &str, address: IpAddr, done: io::Result<()>) {
+fn log_failure(what: &str, address: IpAddr, done: io::Result<()>) {
     if let Err(error) = done {
         tracing::error!(%address, %error, "a service address cannot be {what}: see docs/guide/install.md");
     }
 }
 
 impl Commands {
-    fn begin(&mut self, order: &'static str, address: IpAddr) {
+    fn begin(&mut self, verb: &'static str, address: IpAddr) {
         let (path, before) = (self.path.clone(), self.last.take());
         self.last = Some(tokio::spawn(async move {
             if let Some(before) = before {
                 let _ = before.await;
             }
-            told(if order == "take" { "taken" } else { "left" }, address, run(&path, order, address).await);
+            log_failure(
+                if verb == "take" { "taken" } else { "left" },
+                address,
+                run(&path, verb, address).await,
+            );
         }));
     }
 }
 
-async fn run(command: &Path, order: &str, address: IpAddr) -> io::Result<()> {
+async fn run(command: &Path, verb: &str, address: IpAddr) -> io::Result<()> {
     let mut command = Command::new(command);
-    command.arg(order).arg(address.to_string()).stdin(Stdio::null()).kill_on_drop(true);
-    let status = timeout(COMMAND, command.status()).await.map_err(|_| io::ErrorKind::TimedOut)??;
+    command.arg(verb).arg(address.to_string()).stdin(Stdio::null()).kill_on_drop(true);
+    let status = timeout(COMMAND_TIMEOUT, command.status()).await.map_err(|_| io::ErrorKind::TimedOut)??;
     if status.success() { Ok(()) } else { Err(io::Error::other(status.to_string())) }
 }

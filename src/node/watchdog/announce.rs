@@ -8,7 +8,7 @@ use pnet_datalink::{Channel, Config, NetworkInterface, channel};
 
 pub(super) type Mac = [u8; 6];
 
-const EVERYBODY: Mac = [0xff; 6];
+const BROADCAST: Mac = [0xff; 6];
 /// The all-nodes multicast address and its Ethernet address.
 const ALL_NODES: Ipv6Addr = Ipv6Addr::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
 const ALL_NODES_MAC: Mac = [0x33, 0x33, 0, 0, 0, 1];
@@ -39,7 +39,7 @@ fn arp(mac: Mac, address: Ipv4Addr) -> Vec<u8> {
 }
 
 pub(super) fn arp_request(mac: Mac, sender: Ipv4Addr, target: Ipv4Addr) -> Vec<u8> {
-    let mut frame = ethernet(EVERYBODY, mac, 0x0806);
+    let mut frame = ethernet(BROADCAST, mac, 0x0806);
     // Hardware type Ethernet, protocol IPv4, their address lengths, and operation "request".
     frame.extend([0, 1, 8, 0, 6, 4, 0, 1]);
     frame.extend([&mac[..], &sender.octets(), &[0; 6], &target.octets()].concat());
@@ -78,7 +78,7 @@ mod tests {
     const MAC: Mac = [2, 0, 0, 0, 0, 7];
 
     #[test]
-    fn a_gratuitous_request_asks_for_its_own_sender() {
+    fn a_gratuitous_arp_has_the_same_sender_and_target() {
         let frame = arp(MAC, Ipv4Addr::new(192, 0, 2, 11));
         assert_eq!(frame.len(), 42);
         assert_eq!((&frame[..6], &frame[6..12], &frame[12..14]), (&[0xff; 6][..], &MAC[..], &[8, 6][..]));
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn an_advertisement_has_a_checksum_that_its_receiver_finds_right() {
+    fn a_neighbour_advertisement_has_a_valid_checksum() {
         let address: Ipv6Addr = "2001:db8::11".parse().unwrap();
         let frame = advertisement(MAC, address);
         let (ip, message) = (&frame[14..54], &frame[54..]);

@@ -16,15 +16,15 @@ const LIFE_S: u32 = 2;
 /// A network interface, managed through netlink.
 pub(super) struct Interface {
     name: String,
-    kernel: Handle,
+    netlink: Handle,
 }
 
 impl Interface {
     /// Must be called inside a Tokio runtime.
     pub(super) fn open(name: &str) -> io::Result<Interface> {
-        let (connection, kernel, _) = new_connection()?;
+        let (connection, netlink, _) = new_connection()?;
         tokio::spawn(connection);
-        let interface = Interface { name: name.to_owned(), kernel };
+        let interface = Interface { name: name.to_owned(), netlink };
         interface.find()?;
         Ok(interface)
     }
@@ -37,7 +37,8 @@ impl Interface {
 
     /// Adds an address or renews its lifetime.
     pub(super) async fn put(&self, address: IpAddr) -> io::Result<()> {
-        let mut request = self.kernel.address().add(self.find()?.index, address, whole(address)).replace();
+        let mut request =
+            self.netlink.address().add(self.find()?.index, address, host_prefix_len(address)).replace();
         // Deprecate an IPv6 address, so that the kernel does not pick it as the source of this machine's own traffic.
         let ifa_preferred = if address.is_ipv6() { 0 } else { LIFE_S };
         let mut life = CacheInfo::default();
@@ -54,10 +55,11 @@ impl Interface {
     /// Removes an address.
     pub(super) async fn remove(&self, address: IpAddr) -> io::Result<()> {
         let message = {
-            let mut request = self.kernel.address().add(self.find()?.index, address, whole(address));
+            let mut request =
+                self.netlink.address().add(self.find()?.index, address, host_prefix_len(address));
             request.message_mut().clone()
         };
-        self.kernel.address().del(message).execute().await.map_err(io::Error::other)
+        self.netlink.address().del(message).execute().await.map_err(io::Error::other)
     }
 
     /// Starts to probe for other users of these addresses.
@@ -72,6 +74,6 @@ impl Interface {
 }
 
 /// The prefix length of a single host.
-fn whole(address: IpAddr) -> u8 {
+fn host_prefix_len(address: IpAddr) -> u8 {
     if address.is_ipv4() { 32 } else { 128 }
 }

@@ -1,38 +1,43 @@
 //! Turns a command's effects into events with IDs, and into archive records with sequence numbers and a hash chain.
 
-use crate::apply::Effect;
-use crate::archive::{ArchiveRecord, Archived, AuditRecord, Fact, Stream};
+use crate::apply::Publication;
+use crate::archive::{ArchivePayload, ArchiveRecord, Archived, AuditRecord, Stream};
 use crate::command::Principal;
 use crate::event::{Event, EventId};
 use crate::outcome::Applied;
 use crate::tables::State;
 
 impl State {
-    pub(crate) fn publish(&mut self, principal: &Principal, effects: Vec<Effect>, applied: &mut Applied) {
+    pub(crate) fn publish(
+        &mut self,
+        principal: &Principal,
+        effects: Vec<Publication>,
+        applied: &mut Applied,
+    ) {
         for effect in effects {
-            let (stream, fact) = match effect {
-                Effect::Cdr(cdr) => (Stream::Cdrs, Fact::Cdr(cdr)),
-                Effect::Entry(entry) => (Stream::Ledger, Fact::Entry(entry)),
-                Effect::Audit(action) => {
+            let (stream, payload) = match effect {
+                Publication::Cdr(cdr) => (Stream::Cdrs, ArchivePayload::Cdr(cdr)),
+                Publication::LedgerEntry(entry) => (Stream::Ledger, ArchivePayload::Entry(entry)),
+                Publication::Audit(action) => {
                     let record = AuditRecord { at: self.time, principal: principal.clone(), action };
-                    (Stream::Audit, Fact::Audit(record))
+                    (Stream::Audit, ArchivePayload::Audit(record))
                 }
-                Effect::Event(tenant, kind) => {
+                Publication::Event(tenant, kind) => {
                     let index = u32::try_from(applied.events.len()).unwrap_or(u32::MAX);
                     let id = EventId { position: self.position, index };
                     let event = Event { id, at: self.time, tenant, kind };
                     applied.events.push(event.clone());
-                    (Stream::Events, Fact::Event(Box::new(event)))
+                    (Stream::Events, ArchivePayload::Event(Box::new(event)))
                 }
             };
-            applied.archive.push(self.append(stream, fact));
+            applied.archive.push(self.append(stream, payload));
         }
     }
 
     /// Gives a record the next sequence number of its stream, and advances the hash chain.
-    fn append(&mut self, stream: Stream, fact: Fact) -> Archived {
+    fn append(&mut self, stream: Stream, payload: ArchivePayload) -> Archived {
         let head = self.streams.get(&stream).copied().unwrap_or_default();
-        let record = ArchiveRecord { stream, seq: head.count, position: self.position, fact };
+        let record = ArchiveRecord { stream, seq: head.count, position: self.position, payload };
         let archived = Archived::from(record);
         self.streams.insert(stream, head.after(&archived.bytes));
         archived
@@ -78,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tick_that_ends_nothing_publishes_nothing() {
+    fn an_idle_tick_publishes_nothing() {
         let mut state = started();
         let applied = state.apply(9, &batch(50, vec![propose(1, 90, Command::Tick)]));
         assert_eq!(applied, Applied { outcomes: vec![Ok(crate::Reply::Done)], ..Applied::default() });

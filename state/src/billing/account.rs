@@ -28,7 +28,7 @@ pub struct Account {
     pub month: Period,
     /// Spend counters, fraud counters and blocks for the calls that extensions place themselves, by number.
     #[n(5)]
-    pub callers: OrdMap<String, Caller>,
+    pub callers: OrdMap<String, CallerCounters>,
     /// The countries that the tenant has called.
     #[n(6)]
     pub countries: OrdMap<String, ()>,
@@ -37,32 +37,37 @@ pub struct Account {
     pub free_s: u32,
     /// The start of this month; 0 until the first month is opened.
     #[n(8)]
-    pub month_begins: ClusterTime,
+    pub month_start: ClusterTime,
     /// The plans that the tenant has had during this month.
     #[n(9)]
-    pub subscriptions: Vec<Subscription>,
+    pub subscriptions: Vec<PlanSubscription>,
     /// Closed months that are not yet invoiced.
     #[n(10)]
-    pub closed: Vec<Month>,
+    pub closed_months: Vec<ClosedMonth>,
     /// The number of re-ratings so far. It detects a repeated or concurrent one.
     #[n(11)]
-    pub corrected: u64,
+    pub reratings: u64,
     /// Like `callers`, for calls that another party triggers, such as forwarded calls, by paying number. These entries
     /// are never blocked.
     #[n(12)]
-    pub led_on: OrdMap<String, Caller>,
+    pub forwarded: OrdMap<String, CallerCounters>,
 }
 
 impl Account {
     /// A number's counters as of `now`.
-    pub(crate) fn caller(&self, number: &str, initiator: Initiator, now: ClusterTime) -> Caller {
-        let all = if initiator == Initiator::Payer { &self.callers } else { &self.led_on };
+    pub(crate) fn caller(&self, number: &str, initiator: Initiator, now: ClusterTime) -> CallerCounters {
+        let all = if initiator == Initiator::Payer { &self.callers } else { &self.forwarded };
         all.get(number).copied().unwrap_or_default().at(now)
     }
 
     /// A number's counters as of `now`, for updating.
-    pub(crate) fn caller_mut(&mut self, number: &str, initiator: Initiator, now: ClusterTime) -> &mut Caller {
-        let all = if initiator == Initiator::Payer { &mut self.callers } else { &mut self.led_on };
+    pub(crate) fn caller_mut(
+        &mut self,
+        number: &str,
+        initiator: Initiator,
+        now: ClusterTime,
+    ) -> &mut CallerCounters {
+        let all = if initiator == Initiator::Payer { &mut self.callers } else { &mut self.forwarded };
         let caller = all.entry(number.to_owned()).or_default();
         *caller = caller.at(now);
         caller
@@ -91,7 +96,7 @@ impl Exposure {
 
 /// The total cost of calls for all tenants that pay the provider directly in one currency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct Outlay {
+pub struct Spend {
     /// The UTC day that the totals refer to, such as 20261224.
     #[n(1)]
     pub day: u32,
@@ -103,10 +108,10 @@ pub struct Outlay {
     pub this_month: Money,
 }
 
-impl Outlay {
+impl Spend {
     /// The totals as of `now`: those of a past day or month are reset.
     #[must_use]
-    pub fn at(self, now: ClusterTime) -> Outlay {
+    pub fn at(self, now: ClusterTime) -> Spend {
         let ms = i64::try_from(now.0).unwrap_or(i64::MAX);
         let date =
             TimeZone::UTC.to_datetime(Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX)).date();
@@ -116,7 +121,7 @@ impl Outlay {
             + number(date.day());
         let today = if day == self.day { self.today } else { Money(0) };
         let this_month = if day / 100 == self.day / 100 { self.this_month } else { Money(0) };
-        Outlay { day, today, this_month }
+        Spend { day, today, this_month }
     }
 }
 
@@ -136,7 +141,7 @@ pub struct Correction {
 
 /// A plan that a tenant has or had during a month.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Subscription {
+pub struct PlanSubscription {
     /// The plan's name.
     #[n(1)]
     pub plan: String,
@@ -153,29 +158,29 @@ pub struct Subscription {
 
 /// A closed billing month that awaits its invoice.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Month {
+pub struct ClosedMonth {
     #[n(1)]
     pub from: ClusterTime,
     #[n(2)]
     pub until: ClusterTime,
     /// The plans that the tenant had during the month.
     #[n(3)]
-    pub subscriptions: Vec<Subscription>,
+    pub subscriptions: Vec<PlanSubscription>,
 }
 
-impl Month {
+impl ClosedMonth {
     /// A plan's pro rata fee for this month, rounded to the nearest 0.000001.
-    pub fn cost_of(&self, had: &Subscription) -> Money {
+    pub fn cost_of(&self, subscription: &PlanSubscription) -> Money {
         let whole = i128::from(self.until.since_ms(self.from)).max(1);
-        let until = had.until.unwrap_or(self.until).min(self.until);
-        let part = i128::from(until.since_ms(had.since.max(self.from)));
-        let cost = (i128::from(had.monthly.0) * part * 2 + whole).div_euclid(2 * whole);
+        let until = subscription.until.unwrap_or(self.until).min(self.until);
+        let part = i128::from(until.since_ms(subscription.since.max(self.from)));
+        let cost = (i128::from(subscription.monthly.0) * part * 2 + whole).div_euclid(2 * whole);
         Money(i64::try_from(cost).unwrap_or(i64::MAX))
     }
 
     /// The sum of all plan fees.
     pub fn cost(&self) -> Money {
-        let costs = self.subscriptions.iter().map(|had| self.cost_of(had).0);
+        let costs = self.subscriptions.iter().map(|subscription| self.cost_of(subscription).0);
         Money(costs.fold(0, i64::saturating_add))
     }
 }
@@ -193,7 +198,7 @@ pub struct Period {
 
 /// The bounds of a tenant's current day and month. The proposer computes them, so `apply` needs no time zone data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub struct Periods {
+pub struct PeriodBounds {
     #[n(1)]
     pub tenant: TenantId,
     /// The next midnight.
@@ -209,7 +214,7 @@ pub struct Periods {
 
 /// The spend and fraud counters of a number that pays for outbound calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct Caller {
+pub struct CallerCounters {
     /// The cost of its calls today.
     #[n(1)]
     pub spent: Money,
@@ -227,15 +232,15 @@ pub struct Caller {
     pub countries: u32,
     /// While set, the extension cannot make outbound calls.
     #[n(6)]
-    pub blocked: Option<Block>,
+    pub blocked: Option<FraudBlock>,
     /// The cost of its calls in the hour that began with the first of them.
     #[n(7)]
     pub hour: Period,
 }
 
-impl Caller {
+impl CallerCounters {
     /// Starts a new minute or hour window where the current one has expired.
-    fn at(mut self, now: ClusterTime) -> Caller {
+    fn at(mut self, now: ClusterTime) -> CallerCounters {
         if now.since_ms(self.since) >= 60_000 {
             (self.since, self.calls, self.barred) = (now, 0, 0);
         }
@@ -248,17 +253,17 @@ impl Caller {
 
 /// A fraud block on an extension's outbound calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub struct Block {
+pub struct FraudBlock {
     #[n(1)]
     pub since: ClusterTime,
     #[n(2)]
-    pub why: Suspicion,
+    pub why: FraudReason,
 }
 
 /// A calling pattern that suggests toll fraud with stolen credentials.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Suspicion {
+pub enum FraudReason {
     /// Too many outbound calls in a minute.
     #[n(1)]
     ManyCalls,
@@ -276,15 +281,15 @@ pub enum Suspicion {
     HighCost,
 }
 
-impl Suspicion {
+impl FraudReason {
     /// A readable description. It is part of stored refusals, so the texts must not change.
-    pub fn words(self) -> &'static str {
+    pub fn as_text(self) -> &'static str {
         match self {
-            Suspicion::ManyCalls => "many calls in a minute",
-            Suspicion::NewCountries => "many countries that nobody called before",
-            Suspicion::BarredNumbers => "many calls to numbers that it may not call",
-            Suspicion::CallsAtOnce => "many calls at once",
-            Suspicion::HighCost => "high cost in an hour",
+            FraudReason::ManyCalls => "many calls in a minute",
+            FraudReason::NewCountries => "many countries that nobody called before",
+            FraudReason::BarredNumbers => "many calls to numbers that it may not call",
+            FraudReason::CallsAtOnce => "many calls at once",
+            FraudReason::HighCost => "high cost in an hour",
         }
     }
 }
@@ -368,10 +373,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_outlay_counts_in_its_day_and_month() {
-        let spent = Outlay { day: 20_261_231, today: Money(5), this_month: Money(9) };
+    fn spend_resets_with_each_day_and_month() {
+        let spent = Spend { day: 20_261_231, today: Money(5), this_month: Money(9) };
         let at = |ms| {
-            let Outlay { day, today, this_month } = spent.at(ClusterTime(ms));
+            let Spend { day, today, this_month } = spent.at(ClusterTime(ms));
             (day, today.0, this_month.0)
         };
         // The last millisecond of 2026, and the first of 2027.

@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{CDR_FEEDS_MAX, URI_MAX};
-use crate::config::{Edge, Resource, Unfit, check_name};
+use crate::config::{Resource, ResourceEnv, ValidationError, check_name};
 use crate::tenants::device::Secret;
 
 /// A destination for CDRs: a webhook, or files on each node. The feed delivers every CDR that is written after its
@@ -52,7 +52,7 @@ pub enum CdrFormat {
 
 impl CdrFeed {
     /// Whether the feed writes files on each node instead of posting to a webhook.
-    pub fn is_of_files(&self) -> bool {
+    pub fn writes_files(&self) -> bool {
         self.url.is_empty()
     }
 }
@@ -61,45 +61,51 @@ impl Resource for CdrFeed {
     const NOUN: &'static str = "CDR feed";
     const KEY: &'static str = "name";
     const SECRETS: &'static [&'static str] = &["secret"];
-    const IS_OF_PROVIDER: bool = true;
+    const PROVIDER_OWNED: bool = true;
     const MAX: usize = CDR_FEEDS_MAX;
 
     fn key(&self) -> &str {
         &self.name
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         let is_web = ["http://", "https://"].iter().any(|scheme| self.url.starts_with(scheme));
         let is_plain = self.url.bytes().all(|b| b.is_ascii_graphic());
-        if self.is_of_files() {
+        if self.writes_files() {
             // The name is used as a directory name.
             return match self.name.starts_with('.') {
-                true => Err(Unfit::new("name", "begins with a dot")),
+                true => Err(ValidationError::new("name", "begins with a dot")),
                 false => Ok(()),
             };
         }
         if !is_web || !is_plain || self.url.len() > URI_MAX {
-            return Err(Unfit::new("url", "is no http:// or https:// address"));
+            return Err(ValidationError::new("url", "is no http:// or https:// address"));
         }
         if !(16..=128).contains(&self.secret.0.len()) {
-            return Err(Unfit::new("secret", "has fewer than 16 or more than 128 bytes"));
+            return Err(ValidationError::new("secret", "has fewer than 16 or more than 128 bytes"));
         }
         Ok(())
     }
 
-    fn complete(&mut self, former: Option<&CdrFeed>, _domain: &str, edge: &dyn Edge) -> Result<(), Unfit> {
-        if self.secret.is_none() && !self.is_of_files() {
-            self.secret = former.map_or_else(|| Secret(edge.draw()), |former| former.secret.clone());
+    fn complete(
+        &mut self,
+        former: Option<&CdrFeed>,
+        _domain: &str,
+        edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        if self.secret.is_none() && !self.writes_files() {
+            self.secret =
+                former.map_or_else(|| Secret(edge.generate_secret()), |former| former.secret.clone());
         }
         Ok(())
     }
 
-    fn conceal(&mut self) {
+    fn redact(&mut self) {
         self.secret = Secret::default();
     }
 }

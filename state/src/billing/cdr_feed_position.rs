@@ -1,6 +1,6 @@
 //! Tracks how far each CDR feed has been delivered.
 
-use crate::apply::Step;
+use crate::apply::ApplyStep;
 use crate::archive::Stream;
 use crate::bounds::invalid;
 use crate::config::{CdrFeed, Resource};
@@ -10,7 +10,7 @@ use crate::tables::State;
 
 impl State {
     /// Matches the positions to the configured feeds. A new feed starts at the next CDR; a deleted feed is dropped.
-    pub(crate) fn follow_feeds(&mut self) {
+    pub(crate) fn sync_feed_positions(&mut self) {
         let next = self.streams.get(&Stream::Cdrs).map_or(0, |head| head.count);
         let named: Vec<String> =
             self.all_of::<CdrFeed>(TenantId::PROVIDER).map(|feed| feed.key().to_owned()).collect();
@@ -24,9 +24,9 @@ impl State {
     }
 
     /// Records that a feed has delivered all CDRs before `next`.
-    pub(crate) fn feed_read(&mut self, _step: &mut Step<'_>, feed: &str, next: u64) -> Outcome {
-        let made = self.streams.get(&Stream::Cdrs).map_or(0, |head| head.count);
-        if next > made {
+    pub(crate) fn advance_feed(&mut self, _step: &mut ApplyStep<'_>, feed: &str, next: u64) -> Outcome {
+        let cdr_count = self.streams.get(&Stream::Cdrs).map_or(0, |head| head.count);
+        if next > cdr_count {
             return Err(invalid("next", "is not made yet"));
         }
         let known = self
@@ -48,17 +48,17 @@ mod tests {
     use crate::fixture::*;
 
     #[test]
-    fn a_feed_begins_with_what_comes_and_never_goes_back() {
+    fn a_new_feed_starts_at_the_next_cdr_and_never_moves_back() {
         let mut state = started();
         state.apply_version = 2;
         run(&mut state, propose(1, 90, refuse_call(5, Cause::Busy)));
         let url = "https://billing.example/cdrs".into();
         let mut feed = CdrFeed { name: "billing".into(), url, ..CdrFeed::default() };
-        feed.complete(None, "", &Told).unwrap();
+        feed.complete(None, "", &FakeEnv).unwrap();
         run(&mut state, propose(1, 91, configure(vec![ConfigChange::put("", feed)])));
         assert_eq!(state.billing.feed_positions["billing"], 1);
         run(&mut state, propose(1, 92, refuse_call(6, Cause::Busy)));
-        let read = |next| Command::FeedRead { feed: "billing".into(), next };
+        let read = |next| Command::AdvanceFeed { feed: "billing".into(), next };
         let outcomes = [(93, 2), (94, 1), (95, 3)]
             .map(|(seq, next)| run(&mut state, propose(1, seq, read(next))).outcomes[0].is_ok());
         assert_eq!((outcomes, state.billing.feed_positions["billing"]), ([true, true, false], 2));

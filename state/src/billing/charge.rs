@@ -33,21 +33,21 @@ pub struct Charge {
     pub since: ClusterTime,
     /// Later changes of the per-minute price, in chronological order.
     #[n(7)]
-    pub turns: Vec<Turn>,
+    pub price_steps: Vec<PriceStep>,
     /// The seconds that free minutes cover. Set by `apply`.
     #[n(8)]
     pub free_s: u32,
     /// The reseller's charge for the same attempt.
     #[n(9)]
-    pub resold: Option<Box<Resold>>,
+    pub reseller_charge: Option<Box<ResellerCharge>>,
 }
 
 /// The charge for the same attempt one level up, to a reseller.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Resold {
+pub struct ResellerCharge {
     /// The reseller.
     #[n(1)]
-    pub by: TenantId,
+    pub reseller: TenantId,
     /// The reseller's tariff. The paid duration is the `paid_s` of the tenant's charge.
     #[n(2)]
     pub charge: Charge,
@@ -58,7 +58,7 @@ pub struct Resold {
 
 /// A change of the per-minute price, such as from peak to off-peak.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub struct Turn {
+pub struct PriceStep {
     #[n(1)]
     pub at: ClusterTime,
     /// The price from `at` on.
@@ -70,7 +70,7 @@ pub struct Turn {
 pub const WHOLE_TENANT: &str = "";
 
 /// An upper bound for the ring time. The reservation before the answer covers a call that is answered within it.
-const RINGS_MS: u64 = 600_000;
+const RING_MS_MAX: u64 = 600_000;
 
 impl Charge {
     /// The cost of `seconds` of talk time from `answer` on. Each second has the price of its own time. Free minutes are
@@ -80,16 +80,16 @@ impl Charge {
             let Some(rest) = seconds.checked_sub(self.free_s).filter(|rest| *rest > 0) else {
                 return Some(Money(0));
             };
-            return self.behind_free().price(answer.plus_ms(u64::from(self.free_s) * 1_000), rest);
+            return self.after_free_minutes().price(answer.plus_ms(u64::from(self.free_s) * 1_000), rest);
         }
-        let paid = self.tariff.increments.paid(seconds);
+        let paid = self.tariff.increments.round_up(seconds);
         let (mut sum, mut counted, mut per_minute) = (0, 0, self.tariff.per_minute);
-        for turn in &self.turns {
+        for turn in &self.price_steps {
             let until = turn.at.since_ms(answer).div_ceil(1_000).clamp(counted, paid);
             sum += i128::from(per_minute.0) * i128::from(until - counted);
             (counted, per_minute) = (until, turn.per_minute);
         }
-        self.tariff.sum(sum + i128::from(per_minute.0) * i128::from(paid - counted))
+        self.tariff.price_from_sum(sum + i128::from(per_minute.0) * i128::from(paid - counted))
     }
 
     /// Whether the called DID pays, as a toll-free number does.
@@ -98,24 +98,26 @@ impl Charge {
     }
 
     /// The resellers' charges, from the tenant's own reseller upwards.
-    pub fn levels(&self) -> impl Iterator<Item = &Resold> {
-        std::iter::successors(self.resold.as_deref(), |below| below.charge.resold.as_deref())
+    pub fn reseller_charges(&self) -> impl Iterator<Item = &ResellerCharge> {
+        std::iter::successors(self.reseller_charge.as_deref(), |below| {
+            below.charge.reseller_charge.as_deref()
+        })
     }
 
-    fn behind_free(&self) -> Charge {
+    fn after_free_minutes(&self) -> Charge {
         let tariff = Tariff { connect: Money(0), minimum: Money(0), ..self.tariff };
         Charge { tariff, free_s: 0, ..self.clone() }
     }
 
     /// The highest possible cost of an unanswered attempt that began at `start`, whenever it is answered.
-    fn most(&self, start: ClusterTime, seconds: u32) -> Option<Money> {
+    fn max_cost(&self, start: ClusterTime, seconds: u32) -> Option<Money> {
         if self.free_s > 0 {
             let rest = seconds.saturating_sub(self.free_s);
-            return if rest == 0 { Some(Money(0)) } else { self.behind_free().most(start, rest) };
+            return if rest == 0 { Some(Money(0)) } else { self.after_free_minutes().max_cost(start, rest) };
         }
-        let end = start.plus_ms(RINGS_MS + u64::from(seconds) * 1_000);
-        let (past, coming): (Vec<&Turn>, Vec<&Turn>) =
-            self.turns.iter().filter(|turn| turn.at <= end).partition(|turn| turn.at <= start);
+        let end = start.plus_ms(RING_MS_MAX + u64::from(seconds) * 1_000);
+        let (past, coming): (Vec<&PriceStep>, Vec<&PriceStep>) =
+            self.price_steps.iter().filter(|turn| turn.at <= end).partition(|turn| turn.at <= start);
         let now = past.last().map_or(self.tariff.per_minute, |turn| turn.per_minute);
         let per_minute = coming.iter().map(|turn| turn.per_minute).fold(now, Money::max);
         Tariff { per_minute, ..self.tariff }.price(seconds)
@@ -130,8 +132,8 @@ impl Attempt {
 
     /// Whether this attempt goes to the PSTN, in a call of the given direction.
     pub(crate) fn is_outbound(&self, of: CallDirection) -> bool {
-        let is_call_out = of == CallDirection::Outbound || self.by.is_some();
-        is_call_out && !self.trunk.is_empty() && self.to.number.starts_with('+')
+        let is_outbound_call = of == CallDirection::Outbound || self.by.is_some();
+        is_outbound_call && !self.trunk.is_empty() && self.to.number.starts_with('+')
     }
 
     /// The billed seconds if the attempt ends at `end`: rounded to the nearest second, and at least 1 once answered.
@@ -147,12 +149,12 @@ impl Attempt {
 
     /// The credit reserved for this attempt under `charge`, the tenant's or a reseller's, when it is paid up to
     /// `paid_s`.
-    fn set_aside(&self, charge: &Charge, paid_s: u32) -> Money {
+    fn reserved_credit(&self, charge: &Charge, paid_s: u32) -> Money {
         let amount = match (&self.end, self.answer) {
             (Some(_), None) => return Money(0),
             (Some(end), Some(answer)) => charge.price(answer, self.billed_s(end.at).min(paid_s)),
             (None, Some(answer)) => charge.price(answer, paid_s),
-            (None, None) => charge.most(self.start, paid_s),
+            (None, None) => charge.max_cost(self.start, paid_s),
         };
         amount.unwrap_or(Money(i64::MAX))
     }
@@ -181,20 +183,22 @@ impl Call {
     }
 
     /// Each charged attempt's reservation, with its paying number.
-    pub(crate) fn payments(&self) -> impl Iterator<Item = (&str, Exposure)> {
+    pub(crate) fn reservations(&self) -> impl Iterator<Item = (&str, Exposure)> {
         self.attempts.values().filter_map(|attempt| {
             let charge = attempt.charge.as_ref()?;
-            let reserved = attempt.set_aside(charge, charge.paid_s);
+            let reserved = attempt.reserved_credit(charge, charge.paid_s);
             Some((self.payer(attempt), Exposure { calls: attempt.end.is_none().into(), reserved }))
         })
     }
 
     /// The credit that resellers have reserved for this call.
-    pub(crate) fn resale(&self) -> impl Iterator<Item = (TenantId, Money)> {
+    pub(crate) fn reseller_reservations(&self) -> impl Iterator<Item = (TenantId, Money)> {
         self.attempts.values().flat_map(|attempt| {
-            let levels =
-                attempt.charge.iter().flat_map(|charge| charge.levels().map(move |one| (one, charge.paid_s)));
-            levels.map(|(level, paid_s)| (level.by, attempt.set_aside(&level.charge, paid_s)))
+            let levels = attempt
+                .charge
+                .iter()
+                .flat_map(|charge| charge.reseller_charges().map(move |one| (one, charge.paid_s)));
+            levels.map(|(level, paid_s)| (level.reseller, attempt.reserved_credit(&level.charge, paid_s)))
         })
     }
 
@@ -216,7 +220,8 @@ mod tests {
     fn charge(increments: &str) -> Charge {
         let increments = serde_json::from_str(&format!("{increments:?}")).unwrap();
         let tariff = Tariff { per_minute: Money(600_000), increments, ..Tariff::default() };
-        let turn = |at: u64, per_minute| Turn { at: ClusterTime(at * 1_000), per_minute: Money(per_minute) };
+        let turn =
+            |at: u64, per_minute| PriceStep { at: ClusterTime(at * 1_000), per_minute: Money(per_minute) };
         Charge {
             deck: "retail".into(),
             prefix: "+4".into(),
@@ -224,9 +229,9 @@ mod tests {
             paid_s: 60,
             class: NumberClass::Domestic,
             since: ClusterTime(0),
-            turns: vec![turn(100, 60_000), turn(200, 6_000_000)],
+            price_steps: vec![turn(100, 60_000), turn(200, 6_000_000)],
             free_s: 0,
-            resold: None,
+            reseller_charge: None,
         }
     }
 
@@ -251,12 +256,12 @@ mod tests {
     }
 
     #[test]
-    fn before_the_answer_enough_is_set_aside_for_whatever_comes() {
+    fn the_reservation_before_answer_covers_any_answer_time() {
         let charge = charge("1/1");
-        let most = |start: u64| charge.most(ClusterTime(start * 1_000), 60).unwrap().to_string();
+        let most = |start: u64| charge.max_cost(ClusterTime(start * 1_000), 60).unwrap().to_string();
         assert_eq!([most(0), most(150), most(900)], ["6.00", "6.00", "6.00"]);
-        let quiet = Charge { turns: charge.turns[..1].to_vec(), ..charge.clone() };
-        assert_eq!(quiet.most(ClusterTime(0), 60), Some(Money(600_000)));
-        assert_eq!(quiet.most(ClusterTime(100_000), 60), Some(Money(60_000)));
+        let quiet = Charge { price_steps: charge.price_steps[..1].to_vec(), ..charge.clone() };
+        assert_eq!(quiet.max_cost(ClusterTime(0), 60), Some(Money(600_000)));
+        assert_eq!(quiet.max_cost(ClusterTime(100_000), 60), Some(Money(60_000)));
     }
 }

@@ -7,10 +7,10 @@
 
 use std::collections::BTreeSet;
 
-use super::reservation::more_by_payer;
-use crate::apply::{Effect, Step};
+use super::reservation::exposure_change_by_payer;
+use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
-use crate::billing::{Block, Caller, Exposure, Period, Periods, Suspicion, WHOLE_TENANT};
+use crate::billing::{CallerCounters, Exposure, FraudBlock, FraudReason, Period, PeriodBounds, WHOLE_TENANT};
 use crate::bounds::*;
 use crate::calls::{Attempt, Call, Cause, Initiator};
 use crate::config::{Number, NumberTarget, Pbx};
@@ -26,78 +26,87 @@ const MONTH_MS_MAX: u64 = 31 * 24 * 3_600_000 + 2 * 3_600_000;
 
 /// One fraud counter of a paying number: its value, what a change adds, and its threshold.
 #[derive(Clone, Copy)]
-struct Gauge {
-    of: Suspicion,
+struct FraudCounter {
+    reason: FraudReason,
     before: i64,
-    more: i64,
+    added: i64,
     limit: i64,
 }
 
 /// The usage that a call change adds for one paying number.
-struct Growth {
+struct AddedUsage {
     payer: String,
     calls: u32,
     /// Countries that the tenant has never called before.
     countries: BTreeSet<String>,
-    gauges: Vec<Gauge>,
+    counters: Vec<FraudCounter>,
 }
 
-impl Gauge {
+impl FraudCounter {
     fn after(self) -> i64 {
-        self.before.saturating_add(self.more)
+        self.before.saturating_add(self.added)
     }
 }
 
 impl State {
     /// The fraud block on an extension's outbound calls, if any.
-    pub fn block_of(&self, tenant: TenantId, number: &str) -> Option<Block> {
+    pub fn fraud_block(&self, tenant: TenantId, number: &str) -> Option<FraudBlock> {
         self.billing.accounts.get(&tenant)?.callers.get(number)?.blocked
     }
 
     /// Refuses a change if calls that another party triggers would exceed a fraud threshold.
-    pub(crate) fn admits_others(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
-        let is_others = |payer: &str| call.initiator(payer) == Initiator::Other;
-        if !call.attempts.values().any(|one| one.charge.is_some() && is_others(call.payer(one))) {
+    pub(crate) fn check_forwarded_fraud_limits(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
+        let is_third_party = |payer: &str| call.initiator(payer) == Initiator::Other;
+        if !call.attempts.values().any(|one| one.charge.is_some() && is_third_party(call.payer(one))) {
             return Ok(());
         }
-        for Growth { payer, gauges, .. } in
-            self.growth(Some(former), call).iter().filter(|one| is_others(&one.payer))
+        for AddedUsage { payer, counters, .. } in
+            self.added_usage(Some(former), call).iter().filter(|one| is_third_party(&one.payer))
         {
-            if let Some(passed) = gauges.iter().find(|gauge| gauge.after() > gauge.limit) {
-                return Err(Refusal::SpendLimit(format!("guarded ({payer}: {})", passed.of.words())));
+            if let Some(passed) = counters.iter().find(|counter| counter.after() > counter.limit) {
+                return Err(Refusal::SpendLimit(format!("guarded ({payer}: {})", passed.reason.as_text())));
             }
         }
         Ok(())
     }
 
     /// Counts a change towards the fraud thresholds. Must run before the changed call is stored.
-    pub(crate) fn watch_calls(&mut self, step: &mut Step<'_>, call: &Call) {
-        for Growth { payer, calls, countries, gauges } in self.growth(self.calls.active.get(&call.id), call) {
+    pub(crate) fn count_calls_for_fraud(&mut self, step: &mut ApplyStep<'_>, call: &Call) {
+        for AddedUsage { payer, calls, countries, counters } in
+            self.added_usage(self.calls.active.get(&call.id), call)
+        {
             let Some(account) = self.billing.accounts.get_mut(&call.tenant) else { return };
             let known = account.caller_mut(&payer, call.initiator(&payer), step.now);
             known.calls = known.calls.saturating_add(calls);
             known.countries = known.countries.saturating_add(count(countries.len()));
             if call.initiator(&payer) == Initiator::Payer {
-                gauges.into_iter().for_each(|gauge| judge(step, (call.tenant, &payer), known, gauge));
+                counters
+                    .into_iter()
+                    .for_each(|counter| warn_or_block(step, (call.tenant, &payer), known, counter));
             }
             account.countries.extend(countries.into_iter().map(|country| (country, ())));
         }
     }
 
     /// Counts an extension's attempt to call a barred number.
-    pub(crate) fn watch_barred(&mut self, step: &mut Step<'_>, tenant: TenantId, caller: &str) {
+    pub(crate) fn count_barred_call(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, caller: &str) {
         let pays = self.tenant(tenant).is_some_and(|config| config.account.is_some());
         let is_watched = pays && self.extension(tenant, caller).is_some();
         let Some(account) = self.billing.accounts.get_mut(&tenant).filter(|_| is_watched) else { return };
         let known = account.caller_mut(caller, Initiator::Payer, step.now);
         let (before, limit) = (known.barred.into(), BARRED_PER_MINUTE.into());
         known.barred = known.barred.saturating_add(1);
-        judge(step, (tenant, caller), known, Gauge { of: Suspicion::BarredNumbers, before, more: 1, limit });
+        warn_or_block(
+            step,
+            (tenant, caller),
+            known,
+            FraudCounter { reason: FraudReason::BarredNumbers, before, added: 1, limit },
+        );
     }
 
     /// Counts barred attempts that come from a transfer or a scheduled call. The classes that are allowed by default do
     /// not count: a call flow may dial them for a phone that is barred from the PSTN.
-    pub(crate) fn watch_barred_attempts(&mut self, step: &mut Step<'_>, call: &Call) {
+    pub(crate) fn count_barred_attempts(&mut self, step: &mut ApplyStep<'_>, call: &Call) {
         let is_barred =
             |one: &&Attempt| one.end.as_ref().is_some_and(|end| end.cause == Cause::ClassNotAllowed);
         for attempt in call.attempts.values().filter(is_barred) {
@@ -106,10 +115,11 @@ impl State {
                 .active
                 .get(&call.id)
                 .is_some_and(|former| former.attempts.contains_key(&attempt.number));
-            let is_usual = NumberClass::USUAL.contains(&NumberClass::of(&attempt.to.number, None, ""));
+            let is_usual =
+                NumberClass::ALLOWED_BY_DEFAULT.contains(&NumberClass::of(&attempt.to.number, None, ""));
             let payer = call.payer(attempt);
             if !is_known && !is_usual && call.initiator(payer) == Initiator::Payer {
-                self.watch_barred(step, call.tenant, payer);
+                self.count_barred_call(step, call.tenant, payer);
             }
         }
     }
@@ -123,7 +133,7 @@ impl State {
         self.extension(tenant, extension)?.pbx.as_deref()
     }
 
-    fn growth(&self, former: Option<&Call>, call: &Call) -> Vec<Growth> {
+    fn added_usage(&self, former: Option<&Call>, call: &Call) -> Vec<AddedUsage> {
         let guard = self.tenant(call.tenant).and_then(|config| Some(config.account.as_ref()?.guard));
         let Some((guard, account)) = guard.zip(self.billing.accounts.get(&call.tenant)) else {
             return Vec::new();
@@ -134,7 +144,7 @@ impl State {
             is_new && attempt.charge.is_some() && attempt.end.is_none()
         };
         let of_payer = |(payer, more): (&str, Exposure)| {
-            let guard = self.pbx_at(call.tenant, payer).map_or(guard, |pbx| pbx.guard_within(guard));
+            let guard = self.pbx_at(call.tenant, payer).map_or(guard, |pbx| pbx.fraud_thresholds(guard));
             let begun = call.attempts.values().filter(is_begun).filter(|one| call.payer(one) == payer);
             let calls = count(begun.clone().count());
             let countries = begun.map(|attempt| country(&attempt.to.number).to_owned());
@@ -145,65 +155,69 @@ impl State {
             let cost = known.hour.spent.0.saturating_add(up.reserved.0);
             let calls_max = guard.calls_per_minute.unwrap_or(CALLS_PER_MINUTE).into();
             let countries_max = guard.new_countries.unwrap_or(NEW_COUNTRIES).into();
-            let figures = [
-                (Suspicion::ManyCalls, known.calls.into(), calls.into(), Some(calls_max)),
+            let measures = [
+                (FraudReason::ManyCalls, known.calls.into(), calls.into(), Some(calls_max)),
                 (
-                    Suspicion::NewCountries,
+                    FraudReason::NewCountries,
                     known.countries.into(),
                     count(countries.len()).into(),
                     Some(countries_max),
                 ),
-                (Suspicion::CallsAtOnce, up.calls, more.calls, guard.calls_at_once.map(i64::from)),
-                (Suspicion::HighCost, cost, more.reserved.0, guard.cost_per_hour.map(|limit| limit.0)),
+                (FraudReason::CallsAtOnce, up.calls, more.calls, guard.calls_at_once.map(i64::from)),
+                (FraudReason::HighCost, cost, more.reserved.0, guard.cost_per_hour.map(|limit| limit.0)),
             ];
-            let gauges = figures
-                .into_iter()
-                .filter_map(|(of, before, more, limit)| Some(Gauge { of, before, more, limit: limit? }));
-            let gauges: Vec<Gauge> = gauges.filter(|gauge| gauge.more > 0).collect();
-            (!gauges.is_empty()).then(|| Growth { payer: payer.to_owned(), calls, countries, gauges })
+            let counters = measures.into_iter().filter_map(|(reason, before, added, limit)| {
+                Some(FraudCounter { reason, before, added, limit: limit? })
+            });
+            let counters: Vec<FraudCounter> = counters.filter(|counter| counter.added > 0).collect();
+            (!counters.is_empty()).then(|| AddedUsage { payer: payer.to_owned(), calls, countries, counters })
         };
-        let payers = more_by_payer(former, call).into_iter().filter(|(payer, _)| *payer != WHOLE_TENANT);
+        let payers =
+            exposure_change_by_payer(former, call).into_iter().filter(|(payer, _)| *payer != WHOLE_TENANT);
         payers.filter_map(of_payer).collect()
     }
 
-    pub(crate) fn lift_block(&mut self, step: &mut Step<'_>, tenant: TenantId, number: &str) -> Outcome {
+    pub(crate) fn lift_block(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: &str) -> Outcome {
         let name = self.tenant(tenant).map(|config| config.name.clone());
         let name = name.ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
-        if self.block_of(tenant, number).is_none() {
-            return Err(Refusal::NoSuch(format!("block of extension {name}/{}", shown(number))));
+        if self.fraud_block(tenant, number).is_none() {
+            return Err(Refusal::NoSuch(format!("block of extension {name}/{}", excerpt(number))));
         }
         let known =
             self.billing.accounts.get_mut(&tenant).and_then(|account| account.callers.get_mut(number));
         // Keep today's spend.
-        known.into_iter().for_each(|known| *known = Caller { spent: known.spent, ..Caller::default() });
+        known
+            .into_iter()
+            .for_each(|known| *known = CallerCounters { spent: known.spent, ..CallerCounters::default() });
         step.event(Some(tenant), EventKind::ExtensionUnblocked(number.to_owned()));
-        step.effects.push(Effect::Audit(format!("lift block of extension {name}/{number}")));
+        step.effects.push(Publication::Audit(format!("lift block of extension {name}/{number}")));
         Ok(Reply::Done)
     }
 
     /// Opens the next day and month of each account. A period that has not ended stays as it is, because two nodes may
     /// propose the same change.
-    pub(crate) fn open_periods(&mut self, step: &mut Step<'_>, periods: &[Periods]) -> Outcome {
+    pub(crate) fn open_periods(&mut self, step: &mut ApplyStep<'_>, periods: &[PeriodBounds]) -> Outcome {
         let now = step.now;
         let fits = |ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
         if !periods.iter().all(|one| fits(one.day_ends, DAY_MS_MAX) && fits(one.month_ends, MONTH_MS_MAX)) {
             return Err(invalid("periods", "end before now, or last too long"));
         }
-        for Periods { tenant, day_ends, month_ends, month_begins } in periods {
+        for PeriodBounds { tenant, day_ends, month_ends, month_begins } in periods {
             let Some(account) = self.billing.accounts.get_mut(tenant) else { continue };
             if account.day.ends <= now && account.day.ends > ClusterTime(0) {
-                for callers in [&mut account.callers, &mut account.led_on] {
+                for callers in [&mut account.callers, &mut account.forwarded] {
                     let kept = callers.iter().filter(|(_, one)| one.blocked.is_some() || one.hour.ends > now);
-                    let anew = |one: &Caller| Caller { spent: Money(0), countries: 0, ..*one };
-                    *callers = kept.map(|(number, one)| (number.clone(), anew(one))).collect();
+                    let reset =
+                        |one: &CallerCounters| CallerCounters { spent: Money(0), countries: 0, ..*one };
+                    *callers = kept.map(|(number, one)| (number.clone(), reset(one))).collect();
                 }
             }
-            account.day.turn(now, *day_ends);
-            let (begun, ends) = (account.month_begins, account.month.ends);
+            account.day.roll_over(now, *day_ends);
+            let (begun, ends) = (account.month_start, account.month.ends);
             if ends <= now {
-                account.month_begins = *month_begins;
+                account.month_start = *month_begins;
             }
-            account.month.turn(now, *month_ends);
+            account.month.roll_over(now, *month_ends);
             if ends <= now && begun > ClusterTime(0) {
                 self.close_month(*tenant, begun, ends);
             }
@@ -213,13 +227,18 @@ impl State {
 }
 
 /// Warns when a counter reaches half of its threshold, and blocks the extension when it reaches the threshold.
-fn judge(step: &mut Step<'_>, (tenant, number): (TenantId, &str), known: &mut Caller, gauge: Gauge) {
-    let half = gauge.limit - gauge.limit / 2;
-    if gauge.after() >= gauge.limit && known.blocked.is_none() {
-        known.blocked = Some(Block { since: step.now, why: gauge.of });
-        step.event(Some(tenant), EventKind::ExtensionBlocked(number.to_owned(), gauge.of));
-    } else if gauge.before < half && gauge.after() >= half {
-        step.event(Some(tenant), EventKind::ExtensionSuspected(number.to_owned(), gauge.of));
+fn warn_or_block(
+    step: &mut ApplyStep<'_>,
+    (tenant, number): (TenantId, &str),
+    known: &mut CallerCounters,
+    counter: FraudCounter,
+) {
+    let half = counter.limit - counter.limit / 2;
+    if counter.after() >= counter.limit && known.blocked.is_none() {
+        known.blocked = Some(FraudBlock { since: step.now, why: counter.reason });
+        step.event(Some(tenant), EventKind::ExtensionBlocked(number.to_owned(), counter.reason));
+    } else if counter.before < half && counter.after() >= half {
+        step.event(Some(tenant), EventKind::ExtensionSuspected(number.to_owned(), counter.reason));
     }
 }
 
@@ -229,7 +248,7 @@ fn count(items: usize) -> u32 {
 
 impl Period {
     /// Starts the next period if this one has ended. Spend from before the first period counts towards that period.
-    fn turn(&mut self, now: ClusterTime, ends: ClusterTime) {
+    fn roll_over(&mut self, now: ClusterTime, ends: ClusterTime) {
         if self.ends <= now {
             let spent = if self.ends == ClusterTime(0) { self.spent } else { Money(0) };
             *self = Period { ends, spent };
@@ -250,26 +269,26 @@ mod tests {
 
     /// Extension 101 calls these numbers in turn. Returns the fraud events and the number of accepted calls.
     fn calls(state: &mut State, numbers: impl Iterator<Item = String>) -> (Vec<&'static str>, usize) {
-        let (mut told, mut made) = (Vec::new(), 0);
+        let (mut alerts_seen, mut accepted) = (Vec::new(), 0);
         for (number, id) in numbers.zip(1_000..) {
             let attempt = paid_attempt(state, &number, 1);
             let created = run_at(state, 10_000, propose(1, id, create_paid(id, attempt)));
-            made += usize::from(created.outcomes[0].is_ok());
+            accepted += usize::from(created.outcomes[0].is_ok());
             let ended =
                 run_at(state, 10_000, propose(1, 10_000 + id, end_call(id.into(), CallChange::default())));
             let events = created.events.iter().chain(&ended.events).map(|event| event.kind.name());
-            told.extend(events.filter(|name| name.starts_with("extension.")));
+            alerts_seen.extend(events.filter(|name| name.starts_with("extension.")));
         }
-        (told, made)
+        (alerts_seen, accepted)
     }
 
     #[test]
-    fn many_calls_in_a_minute_warn_and_then_block_until_that_is_lifted() {
-        let mut state = paying("100.00");
-        let (told, made) = calls(&mut state, (0..40).map(|n| format!("+4930{n:04}")));
-        assert_eq!((told, made), (vec!["extension.suspected", "extension.blocked"], 30));
-        let why = state.block_of(ACME, "101").map(|block| block.why);
-        assert_eq!((why, state.block_of(ACME, "102")), (Some(Suspicion::ManyCalls), None));
+    fn many_calls_in_a_minute_warn_and_then_block_until_the_block_is_lifted() {
+        let mut state = with_account("100.00");
+        let (alerts_seen, accepted) = calls(&mut state, (0..40).map(|n| format!("+4930{n:04}")));
+        assert_eq!((alerts_seen, accepted), (vec!["extension.suspected", "extension.blocked"], 30));
+        let why = state.fraud_block(ACME, "101").map(|block| block.why);
+        assert_eq!((why, state.fraud_block(ACME, "102")), (Some(FraudReason::ManyCalls), None));
         let again = paid_attempt(&state, "+4930", 1);
         let refused = run_at(&mut state, 10_000, propose(1, 89, create_paid(9, again))).outcomes;
         assert_eq!(refused, [Err(Refusal::ExtensionBlocked("101".into()))]);
@@ -277,37 +296,37 @@ mod tests {
         assert!(run(&mut state, propose(1, 90, create_call(1))).outcomes[0].is_ok());
         let lift = |seq| propose(1, seq, Command::LiftBlock { tenant: ACME, number: "101".into() });
         assert_eq!(run(&mut state, lift(91)).events[0].kind.name(), "extension.unblocked");
-        assert_eq!(state.block_of(ACME, "101"), None);
+        assert_eq!(state.fraud_block(ACME, "101"), None);
         assert!(matches!(run(&mut state, lift(92)).outcomes[0], Err(Refusal::NoSuch(_))));
     }
 
     #[test]
-    fn countries_that_nobody_called_before_block_too() {
-        let mut state = paying("100.00");
+    fn calls_to_many_new_countries_block_the_extension() {
+        let mut state = with_account("100.00");
         let codes = [40, 41, 43, 44, 45, 46, 47, 48, 49, 420, 421, 423];
-        let (told, made) = calls(&mut state, codes.iter().map(|code| format!("+{code}5550123")));
-        assert_eq!((told, made), (vec!["extension.suspected", "extension.blocked"], 10));
+        let (alerts_seen, accepted) = calls(&mut state, codes.iter().map(|code| format!("+{code}5550123")));
+        assert_eq!((alerts_seen, accepted), (vec!["extension.suspected", "extension.blocked"], 10));
     }
 
     #[test]
-    fn who_tries_numbers_that_he_may_not_call_is_blocked() {
-        let mut state = paying("100.00");
-        let mut told = Vec::new();
+    fn repeated_calls_to_barred_numbers_block_the_extension() {
+        let mut state = with_account("100.00");
+        let mut alerts_seen = Vec::new();
         for id in 1..=12 {
             let applied =
                 run(&mut state, propose(1, 100 + id, refuse_call(id.into(), Cause::ClassNotAllowed)));
-            told.extend(
+            alerts_seen.extend(
                 applied.events.iter().map(|event| event.kind.name()).filter(|name| name.starts_with("ext")),
             );
         }
-        assert_eq!(told, ["extension.suspected", "extension.blocked"]);
+        assert_eq!(alerts_seen, ["extension.suspected", "extension.blocked"]);
     }
 
     #[test]
-    fn a_day_is_over_when_the_log_says_so_and_blocks_outlive_it() {
-        let mut state = paying("100.00");
+    fn a_day_ends_by_a_committed_command_and_blocks_outlive_it() {
+        let mut state = with_account("100.00");
         let open = |day: u64, month: u64| Command::OpenPeriods {
-            periods: vec![Periods {
+            periods: vec![PeriodBounds {
                 tenant: ACME,
                 day_ends: ClusterTime(day),
                 month_ends: ClusterTime(month),
@@ -332,7 +351,7 @@ mod tests {
         });
         run_at(&mut state, 40_000, propose(1, 83, open(50_000, 90_000)));
         assert_eq!(spent(&state), [0, 1, 0]);
-        assert!(state.block_of(ACME, "101").is_some());
+        assert!(state.fraud_block(ACME, "101").is_some());
         assert_eq!(
             state.billing.accounts[&ACME].callers["101"].hour.spent,
             Money(100_000),
@@ -344,8 +363,8 @@ mod tests {
         assert!(run(&mut state, propose(1, 85, open(41_000, 90_000))).outcomes[0].is_err());
     }
 
-    fn guarded(guard: &str) -> State {
-        let mut state = paying("100.00");
+    fn with_thresholds(guard: &str) -> State {
+        let mut state = with_account("100.00");
         let mut config = state.tenant(ACME).unwrap().clone();
         config.account.as_mut().unwrap().guard = serde_json::from_str(guard).unwrap();
         run(&mut state, propose(1, 70, configure(vec![crate::config::ConfigChange::tenant(config)])));
@@ -360,26 +379,26 @@ mod tests {
     }
 
     #[test]
-    fn calls_at_once_and_their_cost_warn_and_then_block() {
+    fn concurrent_calls_and_their_cost_warn_and_then_block() {
         for (guard, why) in [
-            (r#"{"calls_at_once":4}"#, Suspicion::CallsAtOnce),
-            (r#"{"cost_per_hour":"0.40"}"#, Suspicion::HighCost),
+            (r#"{"calls_at_once":4}"#, FraudReason::CallsAtOnce),
+            (r#"{"cost_per_hour":"0.40"}"#, FraudReason::HighCost),
         ] {
-            let mut state = guarded(guard);
+            let mut state = with_thresholds(guard);
             let unanswered = calls(&mut state, (0..8).map(|n| format!("+4930{n}")));
             assert_eq!(unanswered, (vec![], 8), "calls that ended without cost do not count");
             let one = paid_attempt(&state, "+4930", 60);
-            let told: Vec<_> =
+            let alerts_seen: Vec<_> =
                 (1..=5).filter_map(|id| alerts(&mut state, 10_000, create_paid(id, one.clone()))).collect();
-            assert_eq!(told, ["", "suspected", "", "blocked"]);
-            assert_eq!(state.block_of(ACME, "101").map(|block| block.why), Some(why));
+            assert_eq!(alerts_seen, ["", "suspected", "", "blocked"]);
+            assert_eq!(state.fraud_block(ACME, "101").map(|block| block.why), Some(why));
         }
     }
 
     #[test]
-    fn cost_counts_for_an_hour_and_while_a_call_goes_on() {
+    fn hourly_cost_includes_active_calls_and_expires_after_an_hour() {
         for (later, expected) in [(20_000, ["suspected", "blocked"]), (3_700_000, ["", "suspected"])] {
-            let mut state = guarded(r#"{"cost_per_hour":"0.40"}"#);
+            let mut state = with_thresholds(r#"{"cost_per_hour":"0.40"}"#);
             let one = Attempt { answer: Some(ClusterTime(10_000)), ..paid_attempt(&state, "+4930", 60) };
             alerts(&mut state, 10_000, create_paid(1, one.clone()));
             alerts(&mut state, 15_000, end_call(1, CallChange::default()));
@@ -393,14 +412,14 @@ mod tests {
     }
 
     #[test]
-    fn calls_that_strangers_set_off_are_refused_at_the_limit_and_block_nobody() {
+    fn forwarded_inbound_calls_are_refused_at_the_threshold_without_a_block() {
         for (guard, passes_later) in [
             (r#"{"calls_per_minute":3}"#, true),
             (r#"{"new_countries":3}"#, false),
             (r#"{"calls_at_once":3}"#, false),
             (r#"{"cost_per_hour":"0.30"}"#, false),
         ] {
-            let mut state = guarded(guard);
+            let mut state = with_thresholds(guard);
             let mut forwarded = |at, id: u64| {
                 let one =
                     Attempt { by: Some(party("101")), ..paid_attempt(&state, &format!("+4{id}555"), 60) };
@@ -423,22 +442,22 @@ mod tests {
     }
 
     #[test]
-    fn a_colleague_has_nobody_blocked_by_calling_his_forward() {
-        let mut state = guarded(r#"{"calls_per_minute":3}"#);
+    fn calling_a_forwarded_extension_cannot_get_it_blocked() {
+        let mut state = with_thresholds(r#"{"calls_per_minute":3}"#);
         let one = Attempt { by: Some(party("102")), ..paid_attempt(&state, "+4930", 60) };
-        let told: Vec<_> =
+        let alerts_seen: Vec<_> =
             (3..=7).filter_map(|id| alerts(&mut state, 10_000, create_paid(id, one.clone()))).collect();
-        assert_eq!(told, [""; 3]);
+        assert_eq!(alerts_seen, [""; 3]);
     }
 
     #[test]
-    fn a_pbx_begins_more_calls_by_its_channels_or_its_own_guard() {
+    fn a_pbx_call_rate_threshold_follows_its_channels_or_its_own_setting() {
         for (pbx, most) in [
             (r#"{"channels":2}"#, 30),
             (r#"{"channels":20}"#, 60),
             (r#"{"guard":{"calls_per_minute":45}}"#, 45),
         ] {
-            let mut state = paying("100.00");
+            let mut state = with_account("100.00");
             let pbx = serde_json::from_str(pbx).unwrap();
             state.put_resource(ACME, crate::config::Extension { pbx, ..extension("101") });
             assert_eq!(calls(&mut state, (0..70).map(|n| format!("+4930{n:04}"))).1, most);
@@ -446,11 +465,11 @@ mod tests {
     }
 
     #[test]
-    fn dear_numbers_that_are_tried_by_transfers_count_once_each() {
+    fn transfers_to_barred_premium_numbers_count_once_each() {
         for (to, tries, is_blocked) in
             [("+881631000000", 9, false), ("+881631000000", 10, true), ("+4930123", 10, false)]
         {
-            let mut state = paying("100.00");
+            let mut state = with_account("100.00");
             let end = Some(AttemptEnd { at: ClusterTime(10_000), cause: Cause::ClassNotAllowed });
             let barred = |number: u32| Attempt { to: party(to), end: end.clone(), ..attempt(number + 2) };
             let change =
@@ -458,7 +477,7 @@ mod tests {
             for command in [create_call(1), checkpoint(1, change(5)), end_call(1, change(tries))] {
                 alerts(&mut state, 10_000, command).unwrap();
             }
-            assert_eq!(state.block_of(ACME, "101").is_some(), is_blocked, "{to}, {tries} times");
+            assert_eq!(state.fraud_block(ACME, "101").is_some(), is_blocked, "{to}, {tries} times");
         }
     }
 }

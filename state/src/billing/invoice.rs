@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use crate::billing::money::Money;
 use crate::bounds::INVOICES_MAX;
-use crate::config::{Resource, Unfit};
+use crate::config::{Resource, ValidationError};
 use crate::ids::{ClusterTime, FileHash, TenantId};
 
 /// A tenant's invoice for one month. Its document is a file that is replicated to all nodes.
@@ -56,9 +56,9 @@ impl Invoice {
 impl Resource for Invoice {
     const NOUN: &'static str = "invoice";
     const KEY: &'static str = "number";
-    const IS_OF_PROVIDER: bool = true;
+    const PROVIDER_OWNED: bool = true;
     const SERVES_TENANTS: bool = true;
-    const IS_FINAL: bool = true;
+    const IS_IMMUTABLE: bool = true;
     const MAX: usize = INVOICES_MAX;
 
     fn key(&self) -> &str {
@@ -66,7 +66,7 @@ impl Resource for Invoice {
     }
 
     /// Only `apply` creates invoices, so any attempt to configure one is refused.
-    fn check(&self) -> Result<(), Unfit> {
-        Err(Unfit::new("number", "is given by the switch"))
+    fn check(&self) -> Result<(), ValidationError> {
+        Err(ValidationError::new("number", "is given by the switch"))
     }
 }

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::bounds::{ISSUERS_MAX, SHOWN_NAME_MAX};
-use crate::config::{Resource, Unfit, check_name};
+use crate::bounds::{DISPLAY_NAME_MAX, ISSUERS_MAX};
+use crate::config::{Resource, ValidationError, check_name};
 
 /// The company that issues invoices, as it appears in their header and footer.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -28,9 +28,12 @@ pub struct Issuer {
 const LINES_MAX: usize = 6;
 
 /// Checks that an address fits into an envelope's window.
-pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(), Unfit> {
-    if lines.len() > LINES_MAX || lines.iter().any(|line| line.len() > SHOWN_NAME_MAX) {
-        return Err(Unfit::new(field, format!("is more than {LINES_MAX} lines of {SHOWN_NAME_MAX} bytes")));
+pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(), ValidationError> {
+    if lines.len() > LINES_MAX || lines.iter().any(|line| line.len() > DISPLAY_NAME_MAX) {
+        return Err(ValidationError::new(
+            field,
+            format!("is more than {LINES_MAX} lines of {DISPLAY_NAME_MAX} bytes"),
+        ));
     }
     Ok(())
 }
@@ -38,7 +41,7 @@ pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(),
 impl Resource for Issuer {
     const NOUN: &'static str = "issuer";
     const KEY: &'static str = "name";
-    const IS_OF_PROVIDER: bool = true;
+    const PROVIDER_OWNED: bool = true;
     const SERVES_TENANTS: bool = true;
     const MAX: usize = ISSUERS_MAX;
 
@@ -46,18 +49,21 @@ impl Resource for Issuer {
         &self.name
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         check_address("address", &self.address)?;
         if self.address.is_empty() {
-            return Err(Unfit::new("address", "is missing"));
+            return Err(ValidationError::new("address", "is missing"));
         }
-        if self.foot.len() > 2 * SHOWN_NAME_MAX {
-            return Err(Unfit::new("foot", format!("is longer than {} bytes", 2 * SHOWN_NAME_MAX)));
+        if self.foot.len() > 2 * DISPLAY_NAME_MAX {
+            return Err(ValidationError::new(
+                "foot",
+                format!("is longer than {} bytes", 2 * DISPLAY_NAME_MAX),
+            ));
         }
         Ok(())
     }

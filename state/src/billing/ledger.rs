@@ -1,9 +1,9 @@
 //! The ledger: top-ups, refunds, adjustments and re-rating. A balance changes only through a ledger entry.
 
-use crate::apply::{Effect, Step};
+use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{Account, Correction, EntryKind, LedgerEntry, NewEntry};
-use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, at_most, invalid, some_at_most};
+use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, check_len, check_non_blank_len, invalid};
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -11,30 +11,30 @@ use crate::tables::State;
 
 impl State {
     /// Creates the tenant's account if it has none yet. The opening balance is posted only then.
-    pub(crate) fn open_account(&mut self, step: &mut Step<'_>, tenant: TenantId) {
+    pub(crate) fn open_account(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
         let Some(terms) = self.tenant(tenant).and_then(|config| config.account.as_deref()) else { return };
         let amount = terms.balance;
         if !self.billing.accounts.contains_key(&tenant) {
             self.billing.accounts.insert(tenant, Account::default());
             let (cdr, reason) = Default::default();
-            self.enter(step, tenant, NewEntry { kind: EntryKind::Opening, amount, cdr, reason });
+            self.post_entry(step, tenant, NewEntry { kind: EntryKind::Opening, amount, cdr, reason });
         }
     }
 
     /// Posts a top-up, refund or adjustment. It cannot take credit that active calls have reserved.
-    pub(crate) fn enter_by_hand(
+    pub(crate) fn post_manual_entry(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         tenant: TenantId,
-        asked: &NewEntry,
+        requested: &NewEntry,
     ) -> Outcome {
         let name = self.tenant(tenant).map(|config| config.name.clone());
         let name = name.ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
         let account =
             self.billing.accounts.get(&tenant).ok_or_else(|| Refusal::NoSuch(format!("account {name}")))?;
-        let fits = match asked.kind {
-            EntryKind::TopUp | EntryKind::Refund => asked.amount > Money(0),
-            EntryKind::Adjustment => asked.amount != Money(0),
+        let fits = match requested.kind {
+            EntryKind::TopUp | EntryKind::Refund => requested.amount > Money(0),
+            EntryKind::Adjustment => requested.amount != Money(0),
             EntryKind::Opening | EntryKind::Call | EntryKind::Invoice => {
                 return Err(invalid(
                     "kind",
@@ -43,18 +43,20 @@ impl State {
             }
         };
         if !fits {
-            return Err(invalid("amount", format!("can't be {}", asked.amount)));
+            return Err(invalid("amount", format!("can't be {}", requested.amount)));
         }
-        some_at_most("reason", &asked.reason, ACTION_MAX)?;
-        at_most("cdr", &asked.cdr, ACTION_MAX)?;
-        if account.balance.0.checked_add(asked.amount.0).is_none() {
+        check_non_blank_len("reason", &requested.reason, ACTION_MAX)?;
+        check_len("cdr", &requested.cdr, ACTION_MAX)?;
+        if account.balance.0.checked_add(requested.amount.0).is_none() {
             return Err(invalid("amount", "is more than an account can have"));
         }
-        if asked.amount < Money(0) && self.funds(tenant).0 < asked.amount.0.saturating_neg() {
+        if requested.amount < Money(0)
+            && self.available_credit(tenant).0 < requested.amount.0.saturating_neg()
+        {
             return Err(Refusal::NoCredit);
         }
-        let (number, balance) = self.enter(step, tenant, asked.clone());
-        step.effects.push(Effect::Audit(format!("enter {} into account {name}", asked.amount)));
+        let (number, balance) = self.post_entry(step, tenant, requested.clone());
+        step.effects.push(Publication::Audit(format!("enter {} into account {name}", requested.amount)));
         Ok(Reply::Entered(number, balance))
     }
 
@@ -62,7 +64,7 @@ impl State {
     /// repeated or concurrent request is refused.
     pub(crate) fn rerate(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         tenant: TenantId,
         after: u64,
         corrections: &[Correction],
@@ -72,16 +74,16 @@ impl State {
         let name = name.ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
         let account =
             self.billing.accounts.get(&tenant).ok_or_else(|| Refusal::NoSuch(format!("account {name}")))?;
-        if account.corrected != after {
+        if account.reratings != after {
             return Err(Refusal::Exists(format!("a later correction of the calls of {name}")));
         }
         if corrections.is_empty() || corrections.len() > CORRECTIONS_MAX {
             return Err(invalid("corrections", format!("are not 1 to {CORRECTIONS_MAX}")));
         }
-        some_at_most("reason", reason, ACTION_MAX)?;
+        check_non_blank_len("reason", reason, ACTION_MAX)?;
         let reseller = self.reseller(tenant);
         for Correction { payer, cdr, amount } in corrections {
-            some_at_most("cdr", cdr, ACTION_MAX)?;
+            check_non_blank_len("cdr", cdr, ACTION_MAX)?;
             let balance = self.billing.accounts.get(payer).map(|account| account.balance);
             let balance = balance.filter(|_| *payer == tenant || Some(*payer) == reseller);
             let balance = balance.ok_or_else(|| invalid("payer", "does not pay for these calls"))?;
@@ -91,17 +93,22 @@ impl State {
         }
         for Correction { payer, cdr, amount } in corrections {
             let (cdr, reason) = (cdr.clone(), reason.to_owned());
-            self.enter(step, *payer, NewEntry { kind: EntryKind::Call, amount: *amount, cdr, reason });
+            self.post_entry(step, *payer, NewEntry { kind: EntryKind::Call, amount: *amount, cdr, reason });
         }
-        self.billing.accounts.entry(tenant).or_default().corrected = after.saturating_add(1);
+        self.billing.accounts.entry(tenant).or_default().reratings = after.saturating_add(1);
         // A resold call has one correction for the tenant and one for the reseller.
         let calls = corrections.chunk_by(|one, next| one.cdr == next.cdr).count();
-        step.effects.push(Effect::Audit(format!("rate {calls} calls of tenant {name} anew")));
+        step.effects.push(Publication::Audit(format!("rate {calls} calls of tenant {name} anew")));
         Ok(Reply::Done)
     }
 
     /// Posts an entry. Returns its number and the new balance.
-    pub(crate) fn enter(&mut self, step: &mut Step<'_>, tenant: TenantId, entry: NewEntry) -> (u64, Money) {
+    pub(crate) fn post_entry(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        entry: NewEntry,
+    ) -> (u64, Money) {
         let warn_below = self.tenant(tenant).and_then(|config| config.account.as_ref()?.warn_below);
         let account = self.billing.accounts.entry(tenant).or_default();
         let former = account.balance;
@@ -113,7 +120,7 @@ impl State {
         }
         let author = step.principal.clone();
         let entry = LedgerEntry { tenant, number, at: step.now, entry, balance, author };
-        step.effects.push(Effect::Entry(Box::new(entry)));
+        step.effects.push(Publication::LedgerEntry(Box::new(entry)));
         (number, balance)
     }
 }
@@ -121,35 +128,40 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::archive::Fact;
+    use crate::archive::ArchivePayload;
     use crate::command::Command;
     use crate::fixture::*;
 
     const ACME: TenantId = TenantId(1);
 
-    fn by_hand(kind: EntryKind, amount: &str) -> Command {
+    fn manual_entry(kind: EntryKind, amount: &str) -> Command {
         let (amount, reason) = (amount.parse().unwrap(), "paid by bank".to_owned());
-        Command::Enter { tenant: ACME, entry: NewEntry { kind, amount, cdr: String::new(), reason } }
+        Command::PostEntry { tenant: ACME, entry: NewEntry { kind, amount, cdr: String::new(), reason } }
     }
 
     #[test]
     fn each_change_of_a_balance_is_an_entry_with_its_author() {
-        let mut state = paying("1.00");
-        let applied = run(&mut state, propose(1, 90, by_hand(EntryKind::TopUp, "25.50")));
+        let mut state = with_account("1.00");
+        let applied = run(&mut state, propose(1, 90, manual_entry(EntryKind::TopUp, "25.50")));
         assert_eq!(applied.outcomes, [Ok(Reply::Entered(2, Money(26_500_000)))]);
         let entries = ledger(&applied);
         assert_eq!(
             (entries.len(), entries[0].number, &entries[0].author),
             (1, 2, &propose(1, 1, Command::Tick).principal)
         );
-        let applied = run(&mut state, propose(1, 91, by_hand(EntryKind::Adjustment, "-0.000001")));
+        let applied = run(&mut state, propose(1, 91, manual_entry(EntryKind::Adjustment, "-0.000001")));
         assert_eq!(applied.outcomes, [Ok(Reply::Entered(3, Money(26_499_999)))]);
-        assert!(applied.archive.iter().any(|archived| matches!(archived.record.fact, Fact::Audit(_))));
+        assert!(
+            applied
+                .archive
+                .iter()
+                .any(|archived| matches!(archived.record.payload, ArchivePayload::Audit(_)))
+        );
     }
 
     #[test]
-    fn odd_entries_are_refused_and_nobody_takes_what_is_not_there() {
-        let mut state = paying("1.00");
+    fn invalid_entries_and_overdrafts_are_refused() {
+        let mut state = with_account("1.00");
         for (seq, (kind, amount)) in [
             (EntryKind::TopUp, "0"),
             (EntryKind::TopUp, "-1"),
@@ -162,49 +174,50 @@ mod tests {
         .into_iter()
         .enumerate()
         {
-            let outcome = &run(&mut state, propose(1, 90 + seq as u64, by_hand(kind, amount))).outcomes[0];
+            let outcome =
+                &run(&mut state, propose(1, 90 + seq as u64, manual_entry(kind, amount))).outcomes[0];
             assert!(matches!(outcome, Err(Refusal::Invalid { .. })), "{kind:?} {amount}: {outcome:?}");
         }
-        let applied = run(&mut state, propose(1, 99, by_hand(EntryKind::Adjustment, "-1.000001")));
+        let applied = run(&mut state, propose(1, 99, manual_entry(EntryKind::Adjustment, "-1.000001")));
         assert_eq!(applied.outcomes, [Err(Refusal::NoCredit)]);
         assert_eq!(state.billing.accounts[&ACME].balance, Money(1_000_000));
     }
 
     #[test]
-    fn a_call_that_is_rated_anew_changes_the_balance_by_the_difference_once() {
-        let mut state = paying("0.10");
+    fn rerating_a_call_posts_the_difference_once() {
+        let mut state = with_account("0.10");
         let correction = Correction { payer: ACME, cdr: "1-1".into(), amount: Money(-250_000) };
-        let anew = |after| Command::Rerate {
+        let rerate = |after| Command::Rerate {
             tenant: ACME,
             after,
             corrections: vec![correction.clone()],
             reason: "a new list".into(),
         };
-        let done = run(&mut state, propose(1, 90, anew(0)));
+        let done = run(&mut state, propose(1, 90, rerate(0)));
         assert_eq!((&done.outcomes[..], ledger(&done).len()), (&[Ok(Reply::Done)][..], 1));
         // The difference is owed even if it takes the balance below the credit limit.
         assert_eq!(state.billing.accounts[&ACME].balance, Money(-150_000));
-        let again = run(&mut state, propose(1, 91, anew(0)));
+        let again = run(&mut state, propose(1, 91, rerate(0)));
         assert!(matches!(again.outcomes[0], Err(Refusal::Exists(_))), "{again:?}");
-        let stranger = Correction { payer: TenantId(2), ..correction.clone() };
+        let other_payer = Correction { payer: TenantId(2), ..correction.clone() };
         let (tenant, reason) = (ACME, "a new list".to_owned());
         let wrong =
-            Command::Rerate { tenant, after: 1, corrections: vec![correction.clone(), stranger], reason };
+            Command::Rerate { tenant, after: 1, corrections: vec![correction.clone(), other_payer], reason };
         assert!(run(&mut state, propose(1, 92, wrong)).outcomes[0].is_err());
         assert_eq!(state.billing.accounts[&ACME].balance, Money(-150_000), "corrections are atomic");
     }
 
     #[test]
-    fn who_wants_to_be_warned_is_once_when_the_balance_passes_the_line() {
-        let mut state = paying("1.00");
+    fn the_low_balance_warning_fires_once_when_the_threshold_is_crossed() {
+        let mut state = with_account("1.00");
         let mut config = state.tenant(ACME).unwrap().clone();
         config.account.as_mut().unwrap().warn_below = Some(Money(500_000));
         run(&mut state, propose(1, 80, configure(vec![crate::config::ConfigChange::tenant(config)])));
-        let told: Vec<usize> = [(90, "-0.40"), (91, "-0.20"), (92, "-0.10"), (93, "1"), (94, "-1")]
+        let warnings: Vec<usize> = [(90, "-0.40"), (91, "-0.20"), (92, "-0.10"), (93, "1"), (94, "-1")]
             .map(|(seq, amount)| {
-                run(&mut state, propose(1, seq, by_hand(EntryKind::Adjustment, amount))).events.len()
+                run(&mut state, propose(1, seq, manual_entry(EntryKind::Adjustment, amount))).events.len()
             })
             .to_vec();
-        assert_eq!(told, [0, 1, 0, 0, 1]);
+        assert_eq!(warnings, [0, 1, 0, 0, 1]);
     }
 }

@@ -20,32 +20,32 @@ impl fmt::Display for Money {
     /// Writes at least two decimal places: `-0.000005`, `1.50`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (sign, micros) = (if self.0 < 0 { "-" } else { "" }, self.0.unsigned_abs());
-        let places = format!("{:06}", micros % MICROS);
-        let kept = places.trim_end_matches('0').len().max(2);
-        write!(f, "{sign}{}.{}", micros / MICROS, places.get(..kept).unwrap_or("00"))
+        let decimals = format!("{:06}", micros % MICROS);
+        let kept = decimals.trim_end_matches('0').len().max(2);
+        write!(f, "{sign}{}.{}", micros / MICROS, decimals.get(..kept).unwrap_or("00"))
     }
 }
 
 /// The text is not a valid amount.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not an amount such as \"12.50\", with at most {PLACES} decimal places")]
-pub struct NoMoney(String);
+pub struct ParseMoneyError(String);
 
 impl FromStr for Money {
-    type Err = NoMoney;
+    type Err = ParseMoneyError;
 
-    fn from_str(text: &str) -> Result<Money, NoMoney> {
+    fn from_str(text: &str) -> Result<Money, ParseMoneyError> {
         let read = || {
             let (sign, amount) = text.strip_prefix('-').map_or((1, text), |amount| (-1, amount));
-            let (units, places) = amount.split_once('.').unwrap_or((amount, "0"));
+            let (units, decimals) = amount.split_once('.').unwrap_or((amount, "0"));
             let is_plain = |digits: &str| !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit());
-            if !is_plain(units) || !is_plain(places) || places.len() > PLACES {
+            if !is_plain(units) || !is_plain(decimals) || decimals.len() > PLACES {
                 return None;
             }
-            let micros: i64 = format!("{units}{places:0<PLACES$}").parse().ok()?;
+            let micros: i64 = format!("{units}{decimals:0<PLACES$}").parse().ok()?;
             Some(Money(sign * micros))
         };
-        read().ok_or_else(|| NoMoney(crate::bounds::shown(text)))
+        read().ok_or_else(|| ParseMoneyError(crate::bounds::excerpt(text)))
     }
 }
 
@@ -57,13 +57,13 @@ impl Serialize for Money {
 
 impl<'de> Deserialize<'de> for Money {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Money, D::Error> {
-        deserializer.deserialize_any(Amount)
+        deserializer.deserialize_any(MoneyVisitor)
     }
 }
 
-struct Amount;
+struct MoneyVisitor;
 
-impl Visitor<'_> for Amount {
+impl Visitor<'_> for MoneyVisitor {
     type Value = Money;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -83,7 +83,7 @@ pub struct Increments {
     pub first_s: u32,
     /// Each subsequent increment.
     #[n(2)]
-    pub then_s: u32,
+    pub subsequent_s: u32,
 }
 
 /// The longest increment, in seconds.
@@ -92,21 +92,21 @@ const INCREMENT_MAX: u32 = 3_600;
 impl Default for Increments {
     /// Per-second billing.
     fn default() -> Increments {
-        Increments { first_s: 1, then_s: 1 }
+        Increments { first_s: 1, subsequent_s: 1 }
     }
 }
 
 impl Increments {
     /// Rounds a duration up to the increments.
-    pub fn paid(self, seconds: u32) -> u64 {
-        let (first, then) = (u64::from(self.first_s), u64::from(self.then_s.max(1)));
+    pub fn round_up(self, seconds: u32) -> u64 {
+        let (first, then) = (u64::from(self.first_s), u64::from(self.subsequent_s.max(1)));
         first + u64::from(seconds).saturating_sub(first).div_ceil(then) * then
     }
 }
 
 impl fmt::Display for Increments {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.first_s, self.then_s)
+        write!(f, "{}/{}", self.first_s, self.subsequent_s)
     }
 }
 
@@ -121,12 +121,12 @@ impl<'de> Deserialize<'de> for Increments {
         let text = String::deserialize(deserializer)?;
         let seconds = |text: &str| text.parse().ok().filter(|seconds| (1..=INCREMENT_MAX).contains(seconds));
         let read = text.split_once('/').and_then(|(first, then)| Some((seconds(first)?, seconds(then)?)));
-        let (first_s, then_s) = read.ok_or_else(|| {
+        let (first_s, subsequent_s) = read.ok_or_else(|| {
             D::Error::custom(format!(
                 "{text:?} is not a pair of increments such as \"60/1\", each 1 to {INCREMENT_MAX} seconds"
             ))
         })?;
-        Ok(Increments { first_s, then_s })
+        Ok(Increments { first_s, subsequent_s })
     }
 }
 
@@ -148,18 +148,18 @@ pub struct Tariff {
 impl Tariff {
     /// The cost of an answered call of this duration, rounded half up to 0.000001. `None` on overflow.
     pub fn price(&self, seconds: u32) -> Option<Money> {
-        self.sum(i128::from(self.per_minute.0) * i128::from(self.increments.paid(seconds)))
+        self.price_from_sum(i128::from(self.per_minute.0) * i128::from(self.increments.round_up(seconds)))
     }
 
     /// Like [`Tariff::price`], given the sum of each billed second's per-minute price.
-    pub(crate) fn sum(&self, by_60: i128) -> Option<Money> {
+    pub(crate) fn price_from_sum(&self, by_60: i128) -> Option<Money> {
         let talk = i64::try_from((by_60 + 30).div_euclid(60)).ok()?;
         Some(Money(self.connect.0.checked_add(talk)?).max(self.minimum))
     }
 
     /// The seconds that `funds` pay for, up to `wanted` or the first increment, whichever is longer. `None` if they do
     /// not cover the first increment.
-    pub fn lasts(&self, funds: Money, wanted: u32) -> Option<u32> {
+    pub fn affordable_seconds(&self, funds: Money, wanted: u32) -> Option<u32> {
         let first = self.increments.first_s;
         let pays = |seconds: &u32| self.price(*seconds).is_some_and(|price| price <= funds);
         (first..=wanted.max(first)).rev().find(pays)
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn an_amount_is_read_and_written_as_people_do() {
+    fn an_amount_is_parsed_and_formatted_as_a_decimal() {
         for (text, micros) in [
             ("0.00", 0),
             ("1234.567891", 1_234_567_891),
@@ -197,8 +197,8 @@ mod tests {
 
     #[test]
     fn a_number_without_quotes_may_have_lost_digits_and_is_refused() {
-        let said = serde_json::from_str::<Money>("12.5").unwrap_err().to_string();
-        assert!(said.contains("in quotes, such as \"12.50\""), "{said}");
+        let message = serde_json::from_str::<Money>("12.5").unwrap_err().to_string();
+        assert!(message.contains("in quotes, such as \"12.50\""), "{message}");
     }
 
     #[test]
@@ -229,9 +229,9 @@ mod tests {
     }
 
     #[test]
-    fn funds_last_as_long_as_they_pay() {
+    fn affordable_seconds_never_exceed_the_funds() {
         let (minute, second) = (tariff("0.10", "0", "60/60", "0"), tariff("0.60", "0.05", "1/1", "0"));
-        let lasts = |tariff: Tariff, funds: &str| tariff.lasts(funds.parse().unwrap(), 60);
+        let lasts = |tariff: Tariff, funds: &str| tariff.affordable_seconds(funds.parse().unwrap(), 60);
         assert_eq!([lasts(minute, "0.10"), lasts(minute, "0.099999")], [Some(60), None]);
         assert_eq!(
             [lasts(second, "9"), lasts(second, "0.12"), lasts(second, "0.05")],
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn odd_increments_are_refused() {
+    fn invalid_increments_are_refused() {
         for odd in ["", "60", "0/1", "60/0", "60/1/1", "-1/1", "3601/1", "a/b"] {
             assert!(serde_json::from_str::<Increments>(&format!("{odd:?}")).is_err(), "{odd}");
         }

@@ -1,8 +1,8 @@
 //! Monthly billing: plan subscriptions with pro rata fees, free minutes, and issuing each invoice exactly once.
 
-use crate::apply::{Effect, Step};
+use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
-use crate::billing::{EntryKind, Month, NewEntry, Subscription};
+use crate::billing::{ClosedMonth, EntryKind, NewEntry, PlanSubscription};
 use crate::config::{Invoice, Mail, Plan};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -13,10 +13,10 @@ const CLOSED_MAX: usize = 24;
 
 impl State {
     /// Starts and ends the tenant's subscriptions, as of now, to match its configured plans.
-    pub(crate) fn subscribe(&mut self, step: &Step<'_>, tenant: TenantId) {
+    pub(crate) fn sync_plan_subscriptions(&mut self, step: &ApplyStep<'_>, tenant: TenantId) {
         let plans = self.tenant(tenant).and_then(|config| config.account.as_ref()).map(|terms| &terms.plans);
         let wanted: Vec<(String, Money)> =
-            plans.into_iter().flatten().map(|name| self.priced(name)).collect();
+            plans.into_iter().flatten().map(|name| self.plan_fee(name)).collect();
         let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
         for had in account.subscriptions.iter_mut().filter(|had| had.until.is_none()) {
             if !wanted.iter().any(|(plan, _)| *plan == had.plan) {
@@ -24,14 +24,14 @@ impl State {
             }
         }
         for (plan, monthly) in wanted {
-            let has = |had: &Subscription| had.plan == plan && had.until.is_none();
+            let has = |had: &PlanSubscription| had.plan == plan && had.until.is_none();
             if !account.subscriptions.iter().any(has) {
-                account.subscriptions.push(Subscription { plan, monthly, since: step.now, until: None });
+                account.subscriptions.push(PlanSubscription { plan, monthly, since: step.now, until: None });
             }
         }
     }
 
-    fn priced(&self, name: &str) -> (String, Money) {
+    fn plan_fee(&self, name: &str) -> (String, Money) {
         let plan = self.find::<Plan>(TenantId::PROVIDER, name);
         (name.to_owned(), plan.map_or(Money(0), |plan| plan.monthly))
     }
@@ -44,7 +44,7 @@ impl State {
     }
 
     /// The free seconds left this month for calls to numbers of this class.
-    pub fn free_left(&self, tenant: TenantId, class: crate::NumberClass) -> u32 {
+    pub fn free_seconds_left(&self, tenant: TenantId, class: crate::NumberClass) -> u32 {
         let Some(plan) = self.free_plan(tenant).filter(|plan| plan.free_classes.contains(&class)) else {
             return 0;
         };
@@ -55,7 +55,7 @@ impl State {
 
     /// The reason why a tenant's account cannot yet be deleted, alone or with the tenant, or change its currency: money
     /// or an invoice would be lost.
-    pub(crate) fn unsettled(&self, tenant: TenantId) -> Option<String> {
+    pub(crate) fn unsettled_reason(&self, tenant: TenantId) -> Option<String> {
         let account = self.billing.accounts.get(&tenant)?;
         if account.balance != Money(0) {
             return Some(format!("has {} in its account: put that to zero first", account.balance));
@@ -68,7 +68,7 @@ impl State {
         let is_used =
             account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
         let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take `invoices` away";
-        (gets_invoices && (is_used || !account.closed.is_empty())).then(|| why.to_owned())
+        (gets_invoices && (is_used || !account.closed_months.is_empty())).then(|| why.to_owned())
     }
 
     /// Closes a month, which then awaits its invoice. The next month starts with the active plans at their current
@@ -80,22 +80,22 @@ impl State {
             .get(&tenant)
             .map(|account| account.subscriptions.clone())
             .unwrap_or_default();
-        let go_on = had.iter().filter(|one| one.until.is_none());
-        let go_on: Vec<Subscription> = go_on
-            .map(|one| Subscription { since: until, monthly: self.priced(&one.plan).1, ..one.clone() })
+        let continuing = had.iter().filter(|one| one.until.is_none());
+        let continuing: Vec<PlanSubscription> = continuing
+            .map(|one| PlanSubscription { since: until, monthly: self.plan_fee(&one.plan).1, ..one.clone() })
             .collect();
         let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
-        (account.subscriptions, account.free_s) = (go_on, 0);
-        if account.closed.len() < CLOSED_MAX {
-            account.closed.push(Month { from, until, subscriptions: had });
+        (account.subscriptions, account.free_s) = (continuing, 0);
+        if account.closed_months.len() < CLOSED_MAX {
+            account.closed_months.push(ClosedMonth { from, until, subscriptions: had });
         }
     }
 
     /// Issues the invoice of a closed month with the next number, and debits the plan fees. A month without usage has
     /// no `document` and gets no invoice. A repeated request is refused.
-    pub(crate) fn invoice(
+    pub(crate) fn issue_invoice(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         tenant: TenantId,
         until: ClusterTime,
         document: Option<FileHash>,
@@ -103,8 +103,8 @@ impl State {
     ) -> Outcome {
         let none = || Refusal::NoSuch(format!("month of tenant {tenant} that waits for its invoice"));
         let account = self.billing.accounts.get_mut(&tenant).ok_or_else(none)?;
-        let at = account.closed.iter().position(|month| month.until == until).ok_or_else(none)?;
-        let month = account.closed.remove(at);
+        let at = account.closed_months.iter().position(|month| month.until == until).ok_or_else(none)?;
+        let month = account.closed_months.remove(at);
         let plans = month.cost();
         let mut reason = "plans".to_owned();
         if let Some(document) = document {
@@ -125,11 +125,11 @@ impl State {
             self.put_resource(TenantId::PROVIDER, invoice);
             self.mail_invoice(tenant, &number);
             reason = format!("invoice {number}");
-            step.effects.push(Effect::Audit(format!("write {reason}")));
+            step.effects.push(Publication::Audit(format!("write {reason}")));
         }
         if plans > Money(0) {
             let (kind, amount) = (EntryKind::Invoice, Money(plans.0.saturating_neg()));
-            self.enter(step, tenant, NewEntry { kind, amount, cdr: String::new(), reason });
+            self.post_entry(step, tenant, NewEntry { kind, amount, cdr: String::new(), reason });
         }
         Ok(Reply::Done)
     }
@@ -146,11 +146,11 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::billing::Periods;
+    use crate::billing::PeriodBounds;
     use crate::calls::Attempt;
     use crate::calls::CallChange;
     use crate::command::{Command, Proposal};
-    use crate::config::{Billing, ConfigChange, Issuer};
+    use crate::config::{ConfigChange, InvoiceSettings, Issuer};
     use crate::fixture::*;
 
     const ACME: TenantId = TenantId(1);
@@ -167,14 +167,14 @@ mod tests {
         let terms = config.account.as_mut().unwrap();
         terms.plans = plans.iter().map(|plan| (*plan).to_owned()).collect();
         let (issuer, email) = ("us".into(), "books@acme.example".into());
-        terms.invoices = Some(Billing { issuer, email, ..Billing::default() });
+        terms.invoices = Some(InvoiceSettings { issuer, email, ..InvoiceSettings::default() });
         let seq = state.position + 500;
         let changed = run_at(state, stamp, propose(1, seq, configure(vec![ConfigChange::tenant(config)])));
         changed.outcomes[0].clone().unwrap();
     }
 
     fn open(state: &mut State, begins: u64, ends: u64) {
-        let periods = vec![Periods {
+        let periods = vec![PeriodBounds {
             tenant: ACME,
             day_ends: ClusterTime(state.time.0.max(begins) + DAY),
             month_ends: ClusterTime(ends),
@@ -187,7 +187,7 @@ mod tests {
 
     /// An account on the plan `basic`, at the start of a month of ten days. The plan `fax` exists too.
     fn state() -> State {
-        let mut state = paying("100.00");
+        let mut state = with_account("100.00");
         let issuer = Issuer { name: "us".into(), address: vec!["We".into()], foot: String::new() };
         let changes = vec![plan("basic", "10.00", 1), plan("fax", "3.00", 0), ConfigChange::put("", issuer)];
         run(&mut state, propose(1, 61, configure(changes))).outcomes[0].clone().unwrap();
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn each_plan_is_paid_once_for_as_long_as_it_was_had_and_invoices_have_no_gaps() {
+    fn each_plan_is_billed_once_pro_rata_and_invoice_numbers_have_no_gaps() {
         let mut state = state();
         let day = |day: u64| 1_000 + day * DAY;
         with_plans(&mut state, day(5), &["basic", "fax"]);
@@ -254,29 +254,30 @@ mod tests {
         config.currency = "JPY".into();
         let terms = config.account.as_mut().unwrap();
         (terms.rate_deck, terms.plans) = ("yen".into(), Vec::new());
-        let told = refusal(&mut state, ConfigChange::tenant(config)).unwrap();
-        assert!(told.contains("currency") && told.contains("on no invoice yet"), "{told}");
+        let message = refusal(&mut state, ConfigChange::tenant(config)).unwrap();
+        assert!(message.contains("currency") && message.contains("on no invoice yet"), "{message}");
     }
 
     #[test]
-    fn neither_a_tenant_nor_its_account_goes_before_its_money_and_its_last_invoice() {
+    fn a_tenant_or_account_cannot_be_deleted_before_it_is_settled_and_invoiced() {
         let mut state = state();
         let without = crate::config::Tenant { account: None, ..state.tenant(ACME).unwrap().clone() };
-        let goes = [ConfigChange::tenant(without), ConfigChange::remove::<crate::config::Tenant>("", "acme")];
-        for (balance, told) in [(1, "put that to zero first"), (0, "on no invoice yet")] {
+        let removals =
+            [ConfigChange::tenant(without), ConfigChange::remove::<crate::config::Tenant>("", "acme")];
+        for (balance, message) in [(1, "put that to zero first"), (0, "on no invoice yet")] {
             state.billing.accounts.get_mut(&ACME).unwrap().balance = Money(balance);
-            for change in goes.clone() {
-                assert!(refusal(&mut state, change).unwrap().contains(told), "{told}");
+            for change in removals.clone() {
+                assert!(refusal(&mut state, change).unwrap().contains(message), "{message}");
             }
         }
         with_plans(&mut state, 1_000, &[]);
         open(&mut state, 1_000 + 10 * DAY, 1_000 + 20 * DAY);
         run(&mut state, invoice(900, 1_000 + 10 * DAY, 0));
-        assert_eq!(state.unsettled(ACME), None);
+        assert_eq!(state.unsettled_reason(ACME), None);
     }
 
     #[test]
-    fn free_minutes_count_first_and_without_money_a_call_ends_with_them() {
+    fn free_minutes_are_used_first_and_a_call_without_credit_ends_with_them() {
         let mut state = state();
         let adjust = NewEntry {
             kind: EntryKind::Adjustment,
@@ -284,9 +285,9 @@ mod tests {
             cdr: String::new(),
             reason: "none".into(),
         };
-        run(&mut state, propose(1, 70, Command::Enter { tenant: ACME, entry: adjust }));
+        run(&mut state, propose(1, 70, Command::PostEntry { tenant: ACME, entry: adjust }));
         assert_eq!(
-            (state.funds(ACME), state.free_left(ACME, crate::NumberClass::International)),
+            (state.available_credit(ACME), state.free_seconds_left(ACME, crate::NumberClass::International)),
             (Money(0), 60)
         );
         let talk = |state: &mut State, id: u64, paid_s, seconds: Option<u64>| {
@@ -306,7 +307,7 @@ mod tests {
         assert_eq!(talk(&mut state, 10, 61, Some(1)), Err(Refusal::NoCredit));
         assert_eq!(talk(&mut state, 11, 60, None), Ok(None), "an unanswered call has no cost");
         assert_eq!(talk(&mut state, 12, 60, Some(45)), Ok(Some(Money(0))));
-        assert_eq!(state.free_left(ACME, crate::NumberClass::International), 15);
+        assert_eq!(state.free_seconds_left(ACME, crate::NumberClass::International), 15);
         assert_eq!(talk(&mut state, 13, 16, Some(1)), Err(Refusal::NoCredit));
         assert_eq!(talk(&mut state, 14, 15, Some(15)), Ok(Some(Money(0))));
         assert_eq!(state.billing.accounts[&ACME].balance, Money(0));

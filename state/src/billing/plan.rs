@@ -7,8 +7,8 @@ use utoipa::ToSchema;
 
 use super::rate_deck::{check_currency, check_currency_of_payers};
 use crate::billing::money::Money;
-use crate::bounds::{PLANS_MAX, shown};
-use crate::config::{Kind, Reference, Resource, Unfit, check_name};
+use crate::bounds::{PLANS_MAX, excerpt};
+use crate::config::{Kind, Reference, Resource, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
@@ -61,7 +61,7 @@ const FREE_MINUTES_MAX: u32 = 50_000_000;
 impl Resource for Plan {
     const NOUN: &'static str = "plan";
     const KEY: &'static str = "name";
-    const IS_OF_PROVIDER: bool = true;
+    const PROVIDER_OWNED: bool = true;
     const SERVES_TENANTS: bool = true;
     const MAX: usize = PLANS_MAX;
 
@@ -69,28 +69,29 @@ impl Resource for Plan {
         &self.name
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         check_currency(&self.currency)?;
         if self.monthly < Money(0) {
-            return Err(Unfit::new("monthly", "is below zero"));
+            return Err(ValidationError::new("monthly", "is below zero"));
         }
         if self.free_minutes > FREE_MINUTES_MAX {
-            return Err(Unfit::new("free_minutes", format!("are more than {FREE_MINUTES_MAX}")));
+            return Err(ValidationError::new("free_minutes", format!("are more than {FREE_MINUTES_MAX}")));
         }
         match self.features.iter().find(|feature| !Step::KINDS.contains(&feature.as_str())) {
-            Some(odd) => {
-                Err(Unfit::new("features", format!("has {:?}, which is no step of callflows", shown(odd))))
-            }
+            Some(odd) => Err(ValidationError::new(
+                "features",
+                format!("has {:?}, which is no step of callflows", excerpt(odd)),
+            )),
             None => Ok(()),
         }
     }
 
-    fn goes_with(&self, state: &State, _: TenantId) -> Result<(), Unfit> {
+    fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         let own = Reference { kind: Kind::Plan, key: self.name.clone() };
         check_currency_of_payers(state, &own, &self.currency)
     }

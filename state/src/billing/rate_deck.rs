@@ -7,8 +7,8 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::{Increments, Money, Tariff};
-use crate::bounds::{RATE_DECKS_MAX, RATES_MAX, shown};
-use crate::config::{Edge, Kind, Reference, Resource, Unfit, check_name, e164};
+use crate::bounds::{RATE_DECKS_MAX, RATES_MAX, excerpt};
+use crate::config::{Kind, Reference, Resource, ResourceEnv, ValidationError, check_e164, check_name};
 use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
@@ -128,7 +128,7 @@ impl Rate {
     }
 
     /// Whether any price is negative, which is invalid.
-    pub fn is_below_zero(&self) -> bool {
+    pub fn has_negative_price(&self) -> bool {
         let Rate { per_minute, connect, minimum, off_peak, .. } = self;
         let amounts = [per_minute, connect, minimum].into_iter().chain(off_peak);
         amounts.into_iter().any(|amount| *amount < Money(0))
@@ -138,7 +138,7 @@ impl Rate {
 impl Resource for RateDeck {
     const NOUN: &'static str = "rate deck";
     const KEY: &'static str = "name";
-    const IS_OF_PROVIDER: bool = true;
+    const PROVIDER_OWNED: bool = true;
     const SERVES_TENANTS: bool = true;
     const MAX: usize = RATE_DECKS_MAX;
 
@@ -146,43 +146,49 @@ impl Resource for RateDeck {
         &self.name
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         check_currency(&self.currency)?;
         if self.rates.len() > RATES_MAX {
-            return Err(Unfit::new("rates", format!("are more than {RATES_MAX}")));
+            return Err(ValidationError::new("rates", format!("are more than {RATES_MAX}")));
         }
         for rate in &self.rates {
-            e164("rates", &rate.prefix).map_err(|unfit| {
-                Unfit::new("rates", format!("have {:?}, which {}", shown(&rate.prefix), unfit.why))
+            check_e164("rates", &rate.prefix).map_err(|unfit| {
+                ValidationError::new(
+                    "rates",
+                    format!("have {:?}, which {}", excerpt(&rate.prefix), unfit.why),
+                )
             })?;
-            if rate.is_below_zero() {
-                return Err(Unfit::new("rates", format!("have a price below zero for {}", rate.prefix)));
+            if rate.has_negative_price() {
+                return Err(ValidationError::new(
+                    "rates",
+                    format!("have a price below zero for {}", rate.prefix),
+                ));
             }
         }
         if self.peak.as_ref().is_some_and(|peak| peak.open.is_empty()) {
-            return Err(Unfit::new("peak", "has no hours, such as \"Mon-Fri 08:00-18:00\""));
+            return Err(ValidationError::new("peak", "has no hours, such as \"Mon-Fri 08:00-18:00\""));
         }
-        let least = Money(0)..=Money(1_000_000_000);
-        if self.markup.as_ref().is_some_and(|markup| !least.contains(&markup.percent)) {
-            return Err(Unfit::new("markup", "has no percentage of 0 to 1000"));
+        let allowed_range = Money(0)..=Money(1_000_000_000);
+        if self.markup.as_ref().is_some_and(|markup| !allowed_range.contains(&markup.percent)) {
+            return Err(ValidationError::new("markup", "has no percentage of 0 to 1000"));
         }
         let twice = self.rates.windows(2).find_map(|two| match two {
             [one, other] if one.prefix >= other.prefix => Some(&other.prefix),
             _ => None,
         });
-        twice.map_or(Ok(()), |prefix| Err(Unfit::new("rates", format!("have {prefix} twice"))))
+        twice.map_or(Ok(()), |prefix| Err(ValidationError::new("rates", format!("have {prefix} twice"))))
     }
 
-    fn goes_with(&self, state: &State, _: TenantId) -> Result<(), Unfit> {
+    fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         let former = state.find::<RateDeck>(TenantId::PROVIDER, &self.name);
         let is_other = former.is_some_and(|former| former.currency != self.currency);
         if is_other && state.rate_tables(&self.name).next().is_some() {
-            return Err(Unfit::new(
+            return Err(ValidationError::new(
                 "currency",
                 "can't change: the deck has imported price lists; make another one",
             ));
@@ -193,10 +199,10 @@ impl Resource for RateDeck {
             let on = state.find::<RateDeck>(TenantId::PROVIDER, &markup.on);
             let is_on_markup = on.is_none_or(|on| on.markup.is_some() || on.name == self.name);
             if is_on_markup || users().any(|by| by.kind == Kind::RateDeck) {
-                return Err(Unfit::new("markup", "is on a deck that has one too"));
+                return Err(ValidationError::new("markup", "is on a deck that has one too"));
             }
             if on.is_some_and(|on| on.currency != self.currency) {
-                return Err(Unfit::new("markup", "is on a deck in another currency"));
+                return Err(ValidationError::new("markup", "is on a deck in another currency"));
             }
         }
         check_currency_of_payers(state, &own, &self.currency)
@@ -207,7 +213,12 @@ impl Resource for RateDeck {
         on.map(|key| Reference { kind: Kind::RateDeck, key }).collect()
     }
 
-    fn complete(&mut self, _former: Option<&RateDeck>, _domain: &str, _edge: &dyn Edge) -> Result<(), Unfit> {
+    fn complete(
+        &mut self,
+        _former: Option<&RateDeck>,
+        _domain: &str,
+        _edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         self.rates.sort_by(|one, other| one.prefix.cmp(&other.prefix));
         Ok(())
     }
@@ -225,19 +236,23 @@ impl RateDeck {
     }
 }
 
-pub(crate) fn check_currency(currency: &str) -> Result<(), Unfit> {
+pub(crate) fn check_currency(currency: &str) -> Result<(), ValidationError> {
     if currency.len() == 3 && currency.bytes().all(|b| b.is_ascii_uppercase()) {
         return Ok(());
     }
-    Err(Unfit::new("currency", "is no ISO 4217 code, such as GBP"))
+    Err(ValidationError::new("currency", "is no ISO 4217 code, such as GBP"))
 }
 
 /// Checks that a rate deck or plan has the currency of every tenant that uses it.
-pub(crate) fn check_currency_of_payers(state: &State, of: &Reference, currency: &str) -> Result<(), Unfit> {
+pub(crate) fn check_currency_of_payers(
+    state: &State,
+    of: &Reference,
+    currency: &str,
+) -> Result<(), ValidationError> {
     let tenants = state.referring_to(TenantId::PROVIDER, of).filter(|by| by.kind == Kind::Tenant);
     let mut payers = tenants.filter_map(|by| state.tenant_by_name(&by.key));
     match payers.find(|(_, tenant)| tenant.currency != currency) {
-        Some((_, tenant)) => Err(Unfit::new(
+        Some((_, tenant)) => Err(ValidationError::new(
             "currency",
             format!("is another than that of tenant {}, who pays by it", tenant.name),
         )),
@@ -248,15 +263,18 @@ pub(crate) fn check_currency_of_payers(state: &State, of: &Reference, currency: 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::Told;
+    use crate::fixture::FakeEnv;
 
     #[test]
     fn a_markup_is_rounded_up() {
         let markup = Markup { on: "carrier-a".into(), percent: "12.5".parse().unwrap() };
         let rate: Rate =
             serde_json::from_str(r#"{"prefix":"+49","per_minute":"0.000001","connect":"0.08"}"#).unwrap();
-        let sold = markup.applied(rate);
-        assert_eq!((sold.per_minute, sold.connect, sold.minimum), (Money(2), Money(90_000), Money(0)));
+        let marked_up = markup.applied(rate);
+        assert_eq!(
+            (marked_up.per_minute, marked_up.connect, marked_up.minimum),
+            (Money(2), Money(90_000), Money(0))
+        );
     }
 
     fn deck(prefixes: &[&str]) -> RateDeck {
@@ -264,12 +282,12 @@ mod tests {
         let rates = prefixes.iter().map(|prefix| serde_json::from_str(&row(prefix)).unwrap()).collect();
         let mut deck =
             RateDeck { name: "retail".into(), currency: "GBP".into(), rates, ..RateDeck::default() };
-        deck.complete(None, "", &Told).unwrap();
+        deck.complete(None, "", &FakeEnv).unwrap();
         deck
     }
 
     #[test]
-    fn the_longest_prefix_has_the_price() {
+    fn the_longest_prefix_selects_the_rate() {
         let deck = deck(&["+44", "+1", "+1234", "+447"]);
         assert_eq!(deck.check(), Ok(()));
         let of = |number| deck.rate(number).map(|rate| rate.prefix.as_str());
@@ -280,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn odd_rows_are_refused() {
+    fn invalid_rates_are_refused() {
         for odd in [&["44"][..], &["+44", "+44"], &["+"], &["+4a"]] {
             assert_eq!(deck(odd).check().map_err(|unfit| unfit.field), Err("rates"), "{odd:?}");
         }
@@ -290,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_is_written_as_one() {
+    fn a_rate_round_trips_through_json() {
         let row =
             r#"{"prefix":"+44","per_minute":"0.012","connect":"0.00","increments":"60/1","minimum":"0.00"}"#;
         let rate: Rate = serde_json::from_str(row).unwrap();

@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::RATE_TABLES_MAX;
-use crate::config::{Kind, Reference, Resource, Unfit};
+use crate::config::{Kind, Reference, Resource, ValidationError};
 use crate::ids::{ClusterTime, FileHash};
 
 /// An imported version of a rate deck. Its rates are in a file that is replicated to all nodes.
@@ -43,17 +43,17 @@ impl RateTable {
 impl Resource for RateTable {
     const NOUN: &'static str = "rate table";
     const KEY: &'static str = "id";
-    const IS_OF_PROVIDER: bool = true;
-    const GOES_ALONG: bool = true;
+    const PROVIDER_OWNED: bool = true;
+    const CASCADES: bool = true;
     const MAX: usize = RATE_TABLES_MAX;
 
     fn key(&self) -> &str {
         &self.id
     }
 
-    fn check(&self) -> Result<(), Unfit> {
-        let is_its = self.id == RateTable::id_of(&self.deck, self.since);
-        if is_its { Ok(()) } else { Err(Unfit::new("id", "is not that of its deck and time")) }
+    fn check(&self) -> Result<(), ValidationError> {
+        let id_matches = self.id == RateTable::id_of(&self.deck, self.since);
+        if id_matches { Ok(()) } else { Err(ValidationError::new("id", "is not that of its deck and time")) }
     }
 
     fn refers_to(&self) -> Vec<Reference> {

@@ -83,10 +83,10 @@ impl Rates {
 
     /// The rate with the longest prefix that matches the number.
     pub fn rate(&self, number: &str) -> Option<Rate> {
-        self.rate_by(key_of(number)?)
+        self.rate_by_key(key_of(number)?)
     }
 
-    fn rate_by(&self, mut key: u64) -> Option<Rate> {
+    fn rate_by_key(&self, mut key: u64) -> Option<Rate> {
         while key > 1 {
             if let Ok(at) = self.rows.binary_search_by_key(&key, |row| row.key) {
                 let price = self.prices.get(usize::try_from(self.rows.get(at)?.price).ok()?)?;
@@ -107,7 +107,7 @@ impl Rates {
         keys.sort_unstable();
         keys.dedup();
         keys.into_iter().filter_map(|key| {
-            let (before, after) = (former.rate_by(key), self.rate_by(key));
+            let (before, after) = (former.rate_by_key(key), self.rate_by_key(key));
             let price = |rate: &Option<Rate>| rate.as_ref().map(|rate| (rate.tariff(), rate.off_peak));
             let prefix = prefix_of(key);
             (price(&before) != price(&after)).then_some(PriceChange { prefix, before, after })
@@ -126,20 +126,20 @@ pub struct PriceChange {
 }
 
 /// The call duration at which prices are compared.
-pub const USUAL_TALK_S: u32 = 180;
+pub const TYPICAL_CALL_S: u32 = 180;
 
 impl Rate {
     /// The cost of a three-minute call, by which rates are compared.
-    pub fn usual_price(&self) -> Money {
-        self.tariff().price(USUAL_TALK_S).unwrap_or(Money(i64::MAX))
+    pub fn typical_cost(&self) -> Money {
+        self.tariff().price(TYPICAL_CALL_S).unwrap_or(Money(i64::MAX))
     }
 
     /// Compares the cost of a three-minute call, then that of shorter calls, where increments matter, and then the
     /// off-peak price.
-    pub fn is_dearer_than(&self, other: &Rate) -> bool {
+    pub fn costs_more_than(&self, other: &Rate) -> bool {
         let prices = |rate: &Rate| {
-            let talks =
-                [USUAL_TALK_S, 1, 61].map(|seconds| rate.tariff().price(seconds).unwrap_or(Money(i64::MAX)));
+            let talks = [TYPICAL_CALL_S, 1, 61]
+                .map(|seconds| rate.tariff().price(seconds).unwrap_or(Money(i64::MAX)));
             (talks, rate.off_peak.unwrap_or(rate.per_minute))
         };
         prices(self) > prices(other)
@@ -148,7 +148,7 @@ impl Rate {
 
 #[cfg(test)]
 mod tests {
-    use tandem_encoding::{Rules, decode, encode};
+    use tandem_encoding::{ApplyVersion, decode, encode};
 
     use super::*;
 
@@ -161,9 +161,9 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_prefix_has_the_price_also_after_the_way_through_a_file() {
+    fn the_longest_prefix_selects_the_rate_after_encoding_and_decoding() {
         let list = rates(&[("+1", "0.01"), ("+1234", "0.20"), ("+44", "0.02"), ("+007", "9")]);
-        let list: Rates = decode(&encode(&list), Rules(2)).unwrap();
+        let list: Rates = decode(&encode(&list), ApplyVersion(2)).unwrap();
         let of = |number: &str| list.rate(number).map(|rate| (rate.prefix, rate.per_minute.to_string()));
         let some = |prefix: &str, price: &str| Some((prefix.to_owned(), price.to_owned()));
         assert_eq!([of("+12345678901"), of("+1999")], [some("+1234", "0.20"), some("+1", "0.01")]);
@@ -173,27 +173,27 @@ mod tests {
     }
 
     #[test]
-    fn a_new_list_is_compared_by_what_numbers_cost() {
+    fn versions_are_compared_by_the_effective_price_of_each_prefix() {
         let former = rates(&[("+1", "0.01"), ("+44", "0.02"), ("+49", "0.03")]);
         let now =
             rates(&[("+1", "0.01"), ("+1234", "0.01"), ("+4420", "0.01"), ("+44", "0.02"), ("+33", "1")]);
-        let told: Vec<(String, bool, bool)> = now
+        let summary: Vec<(String, bool, bool)> = now
             .changes(&former)
             .map(|change| (change.prefix, change.before.is_some(), change.after.is_some()))
             .collect();
         let expected = [("+33", false, true), ("+49", true, false), ("+4420", true, true)];
-        assert_eq!(told, expected.map(|(prefix, before, after)| (prefix.to_owned(), before, after)));
+        assert_eq!(summary, expected.map(|(prefix, before, after)| (prefix.to_owned(), before, after)));
     }
 
     #[test]
-    fn longer_increments_at_the_same_price_are_dearer() {
+    fn longer_increments_at_the_same_price_cost_more() {
         let rate = |increments: &str| {
             let row = format!(r#"{{"prefix":"+49","per_minute":"0.03","increments":"{increments}"}}"#);
             serde_json::from_str::<Rate>(&row).unwrap()
         };
         for (dearer, cheaper) in [("60/60", "1/1"), ("30/6", "1/1"), ("60/60", "60/1")] {
             assert!(
-                rate(dearer).is_dearer_than(&rate(cheaper)) && !rate(cheaper).is_dearer_than(&rate(dearer))
+                rate(dearer).costs_more_than(&rate(cheaper)) && !rate(cheaper).costs_more_than(&rate(dearer))
             );
         }
     }

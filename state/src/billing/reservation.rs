@@ -3,32 +3,35 @@
 
 use std::collections::BTreeMap;
 
-use crate::apply::Step;
+use crate::apply::ApplyStep;
 use crate::billing::money::Money;
-use crate::billing::{Account, Charge, EntryKind, Exposure, NewEntry, Outlay, Period, Resold, WHOLE_TENANT};
+use crate::billing::{
+    Account, Charge, EntryKind, Exposure, NewEntry, Period, ResellerCharge, Spend, WHOLE_TENANT,
+};
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, Cdr, Initiator};
-use crate::config::{SpendCap, SpendLimits, Terms};
+use crate::config::{AccountSettings, SpendCap, SpendLimits};
 use crate::ids::*;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
 /// The suffix that marks a refusal as caused by the provider's spend cap.
-pub(crate) const OF_ALL: &str = "of all tenants";
+pub(crate) const SPEND_CAP_SUFFIX: &str = "of all tenants";
 /// The reservation interval: a call is paid this far ahead if the funds allow it.
-pub const STRETCH_S: u32 = 60;
+pub const RESERVATION_S: u32 = 60;
 
 impl State {
     /// The amount that one number of a tenant can still spend, under all limits.
-    pub fn left(&self, tenant: TenantId, caller: &str) -> Money {
+    pub fn spendable(&self, tenant: TenantId, caller: &str) -> Money {
         let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
         let Some(terms) = terms else { return Money(i64::MAX) };
-        let all = self.purses(tenant, terms).into_iter().chain([self.purse_of(tenant, terms, caller)]);
+        let all =
+            self.tenant_budgets(tenant, terms).into_iter().chain([self.caller_budget(tenant, terms, caller)]);
         all.map(|(left, _)| left).min().unwrap_or_default().max(Money(0))
     }
 
     /// The refusal that `apply` would give now for a call with this charge, if any.
-    pub fn refuses(
+    pub fn credit_refusal(
         &self,
         tenant: TenantId,
         caller: &str,
@@ -37,13 +40,15 @@ impl State {
     ) -> Option<Refusal> {
         let cost = |charge: &Charge, paid_s| charge.price(now, paid_s).unwrap_or(Money(i64::MAX));
         let own = self.tenant(tenant)?.account.as_deref()?;
-        let (caller, all) = (self.purse_of(tenant, own, caller), self.purses(tenant, own));
+        let (caller, all) = (self.caller_budget(tenant, own, caller), self.tenant_budgets(tenant, own));
         let own = std::iter::once(caller).chain(all).map(|purse| (cost(charge, charge.paid_s), purse));
-        let above = charge.levels().flat_map(|level| {
-            let terms = self.tenant(level.by).and_then(|config| config.account.clone()).unwrap_or_default();
-            self.purses(level.by, &terms).map(|purse| (cost(&level.charge, charge.paid_s), purse))
+        let above = charge.reseller_charges().flat_map(|level| {
+            let terms =
+                self.tenant(level.reseller).and_then(|config| config.account.clone()).unwrap_or_default();
+            self.tenant_budgets(level.reseller, &terms)
+                .map(|purse| (cost(&level.charge, charge.paid_s), purse))
         });
-        own.chain(above).find_map(|(cost, purse)| within(cost, purse).err())
+        own.chain(above).find_map(|(cost, purse)| check_budget(cost, purse).err())
     }
 
     /// The tenant's reseller, if it has one.
@@ -52,7 +57,7 @@ impl State {
     }
 
     /// A tenant's available credit: its balance plus its credit limit, less reservations.
-    pub fn funds(&self, tenant: TenantId) -> Money {
+    pub fn available_credit(&self, tenant: TenantId) -> Money {
         let credit = self.tenant(tenant).and_then(|config| config.account.as_ref());
         let credit = credit.map_or(0, |account| account.credit_limit.0);
         let balance = self.billing.accounts.get(&tenant).map_or(0, |account| account.balance.0);
@@ -61,25 +66,25 @@ impl State {
     }
 
     /// The amount left under each tenant-wide limit, with the refusal for exceeding it.
-    fn purses(&self, tenant: TenantId, terms: &Terms) -> [(Money, Refusal); 5] {
+    fn tenant_budgets(&self, tenant: TenantId, terms: &AccountSettings) -> [(Money, Refusal); 5] {
         let reserved = self.tenants.usage.get(&tenant).map_or(Money(0), |usage| usage.reserved);
         let spent =
             |of: fn(&Account) -> Period| self.billing.accounts.get(&tenant).map(|account| of(account).spent);
         let (day, month) = (spent(|account| account.day), spent(|account| account.month));
         let SpendLimits { daily, monthly, .. } = terms.spend_limits;
-        let [today, this_month] = self.left_to_all(tenant);
+        let [today, this_month] = self.spend_cap_budgets(tenant);
         [
-            (self.funds(tenant), Refusal::NoCredit),
+            (self.available_credit(tenant), Refusal::NoCredit),
             (left(daily, day, reserved), Refusal::SpendLimit("daily".to_owned())),
             (left(monthly, month, reserved), Refusal::SpendLimit("monthly".to_owned())),
-            (today, Refusal::SpendLimit(format!("daily, {OF_ALL}"))),
-            (this_month, Refusal::SpendLimit(format!("monthly, {OF_ALL}"))),
+            (today, Refusal::SpendLimit(format!("daily, {SPEND_CAP_SUFFIX}"))),
+            (this_month, Refusal::SpendLimit(format!("monthly, {SPEND_CAP_SUFFIX}"))),
         ]
     }
 
     /// The amounts left under the provider's spend cap, today and this month. The cap applies only to tenants without a
     /// reseller.
-    fn left_to_all(&self, tenant: TenantId) -> [Money; 2] {
+    fn spend_cap_budgets(&self, tenant: TenantId) -> [Money; 2] {
         let everything = [Money(i64::MAX); 2];
         let Some(config) = self.tenant(tenant).filter(|config| config.reseller.is_empty()) else {
             return everything;
@@ -100,22 +105,22 @@ impl State {
     }
 
     /// The amount left under the provider's spend cap; `None` if no cap applies to the tenant.
-    pub fn capped(&self, tenant: TenantId) -> Option<Money> {
-        self.left_to_all(tenant).into_iter().min().filter(|left| *left < Money(i64::MAX))
+    pub fn spend_cap_left(&self, tenant: TenantId) -> Option<Money> {
+        self.spend_cap_budgets(tenant).into_iter().min().filter(|left| *left < Money(i64::MAX))
     }
 
     /// Counts a call's cost towards the provider's spend cap, unless the tenant pays a reseller.
-    fn note_outlay(&mut self, tenant: TenantId, cost: Money) {
+    fn add_provider_spend(&mut self, tenant: TenantId, cost: Money) {
         let Some(config) = self.tenant(tenant).filter(|config| config.reseller.is_empty()) else { return };
         let currency = config.currency.clone();
         let spent = self.billing.provider_spend.get(&currency).copied().unwrap_or_default().at(self.time);
         let more = |sum: Money| Money(sum.0.saturating_add(cost.0));
-        let spent = Outlay { today: more(spent.today), this_month: more(spent.this_month), ..spent };
+        let spent = Spend { today: more(spent.today), this_month: more(spent.this_month), ..spent };
         self.billing.provider_spend.insert(currency, spent);
     }
 
     /// The amount left under one number's daily limit, with the refusal for exceeding it.
-    fn purse_of(&self, tenant: TenantId, terms: &Terms, caller: &str) -> (Money, Refusal) {
+    fn caller_budget(&self, tenant: TenantId, terms: &AccountSettings, caller: &str) -> (Money, Refusal) {
         let Some(limit) = terms.spend_limits.extension_daily.filter(|_| caller != WHOLE_TENANT) else {
             return (Money(i64::MAX), Refusal::NoCredit);
         };
@@ -136,7 +141,7 @@ impl State {
 
     /// Checks that the tenant may make the call's new attempts, and can pay for the additional reservation. Also
     /// allocates free minutes. A tenant without an account is not charged.
-    pub(crate) fn affords(&self, former: &Call, call: &mut Call) -> Result<(), Refusal> {
+    pub(crate) fn check_credit(&self, former: &Call, call: &mut Call) -> Result<(), Refusal> {
         let terms = self.tenant(call.tenant).and_then(|config| config.account.as_deref());
         let (tenant, direction) = (call.tenant, call.direction);
         let is_new = |attempt: &Attempt| !former.attempts.contains_key(&attempt.number);
@@ -151,7 +156,8 @@ impl State {
                     return Err(Refusal::ClassNotAllowed(attempt.to.number.clone()));
                 }
                 (Some(_), Some(charge))
-                    if charge.levels().next().map(|level| level.by) != self.reseller(tenant) =>
+                    if charge.reseller_charges().next().map(|level| level.reseller)
+                        != self.reseller(tenant) =>
                 {
                     return Err(invalid("change.attempts", "are not charged to the tenant's reseller"));
                 }
@@ -163,41 +169,43 @@ impl State {
             }
         }
         // A tenant whose account was removed must still pay for the attempts that it began.
-        let none = Terms::default();
+        let none = AccountSettings::default();
         let terms = terms.unwrap_or(&none);
-        self.give_free(former, call);
-        self.admits_others(former, call)?;
-        let more = more_by_payer(Some(former), call);
+        self.allocate_free_minutes(former, call);
+        self.check_forwarded_fraud_limits(former, call)?;
+        let more = exposure_change_by_payer(Some(former), call);
         for (payer, more) in more.iter().filter(|(_, more)| more.reserved > Money(0) || more.calls > 0) {
-            if self.block_of(tenant, payer).is_some() {
+            if self.fraud_block(tenant, payer).is_some() {
                 return Err(Refusal::ExtensionBlocked((*payer).to_owned()));
             }
-            within(more.reserved, self.purse_of(tenant, terms, payer))?;
+            check_budget(more.reserved, self.caller_budget(tenant, terms, payer))?;
         }
         let more = more.values().fold(Money(0), |sum, more| Money(sum.0.saturating_add(more.reserved.0)));
         if more > Money(0) {
-            self.purses(tenant, terms).into_iter().try_for_each(|purse| within(more, purse))?;
+            self.tenant_budgets(tenant, terms).into_iter().try_for_each(|purse| check_budget(more, purse))?;
         }
-        self.resellers_afford(former, call)
+        self.check_reseller_credit(former, call)
     }
 
-    fn resellers_afford(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
+    fn check_reseller_credit(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
         let mut more: BTreeMap<TenantId, i64> = BTreeMap::new();
         let mut add = |by: TenantId, amount: i64| {
             let sum = more.entry(by).or_default();
             *sum = sum.saturating_add(amount);
         };
-        call.resale().for_each(|(by, amount)| add(by, amount.0));
-        former.resale().for_each(|(by, amount)| add(by, amount.0.saturating_neg()));
+        call.reseller_reservations().for_each(|(by, amount)| add(by, amount.0));
+        former.reseller_reservations().for_each(|(by, amount)| add(by, amount.0.saturating_neg()));
         for (by, more) in more.into_iter().filter(|(_, more)| *more > 0) {
             let terms = self.tenant(by).and_then(|config| config.account.clone()).unwrap_or_default();
-            self.purses(by, &terms).into_iter().try_for_each(|purse| within(Money(more), purse))?;
+            self.tenant_budgets(by, &terms)
+                .into_iter()
+                .try_for_each(|purse| check_budget(Money(more), purse))?;
         }
         Ok(())
     }
 
     /// Allocates the remaining free minutes to open attempts, up to each one's paid duration.
-    fn give_free(&self, former: &Call, call: &mut Call) {
+    fn allocate_free_minutes(&self, former: &Call, call: &mut Call) {
         let Some(plan) = self.free_plan(call.tenant) else { return };
         let used = self.billing.accounts.get(&call.tenant).map_or(0, |account| account.free_s);
         let reserved = self.tenants.usage.get(&call.tenant).map_or(0, |usage| usage.free_s);
@@ -213,7 +221,7 @@ impl State {
     }
 
     /// Debits an attempt's cost. Clears the CDR's cost if the tenant has no account.
-    pub(crate) fn settle(&mut self, step: &mut Step<'_>, cdr: &mut Cdr, initiator: Initiator) {
+    pub(crate) fn settle(&mut self, step: &mut ApplyStep<'_>, cdr: &mut Cdr, initiator: Initiator) {
         self.settle_resale(step, cdr);
         let Some((cost, account)) = cdr.cost.zip(self.billing.accounts.get_mut(&cdr.tenant)) else {
             cdr.cost = None;
@@ -232,32 +240,32 @@ impl State {
             add(&mut payer.spent);
             add(&mut payer.hour.spent);
         }
-        self.note_outlay(cdr.tenant, cost);
-        self.enter(step, cdr.tenant, of_call(cost, &cdr.id));
+        self.add_provider_spend(cdr.tenant, cost);
+        self.post_entry(step, cdr.tenant, call_entry(cost, &cdr.id));
     }
 
     /// Debits each reseller at its own rate.
-    fn settle_resale(&mut self, step: &mut Step<'_>, cdr: &mut Cdr) {
+    fn settle_resale(&mut self, step: &mut ApplyStep<'_>, cdr: &mut Cdr) {
         let Some((charge, answer)) = cdr.charge.as_mut().zip(cdr.answer) else { return };
         let seconds = cdr.billed_s.min(charge.paid_s);
-        let mut level = charge.resold.as_deref_mut();
-        while let Some(Resold { by, charge, cost }) = level {
-            let paid = charge.price(answer, seconds).zip(self.billing.accounts.get_mut(by));
+        let mut level = charge.reseller_charge.as_deref_mut();
+        while let Some(ResellerCharge { reseller, charge, cost }) = level {
+            let paid = charge.price(answer, seconds).zip(self.billing.accounts.get_mut(reseller));
             *cost = paid.map(|(paid, account)| {
                 account.day.spent = Money(account.day.spent.0.saturating_add(paid.0));
                 account.month.spent = Money(account.month.spent.0.saturating_add(paid.0));
                 paid
             });
             if let Some(paid) = cost.filter(|paid| *paid > Money(0)) {
-                self.note_outlay(*by, paid);
-                self.enter(step, *by, of_call(paid, &cdr.id));
+                self.add_provider_spend(*reseller, paid);
+                self.post_entry(step, *reseller, call_entry(paid, &cdr.id));
             }
-            level = charge.resold.as_deref_mut();
+            level = charge.reseller_charge.as_deref_mut();
         }
     }
 }
 
-fn of_call(cost: Money, cdr: &str) -> NewEntry {
+fn call_entry(cost: Money, cdr: &str) -> NewEntry {
     let amount = Money(cost.0.saturating_neg());
     NewEntry { kind: EntryKind::Call, amount, cdr: cdr.to_owned(), reason: String::new() }
 }
@@ -268,15 +276,18 @@ fn left(limit: Option<Money>, spent: Option<Money>, reserved: Money) -> Money {
     limit.map_or(Money(i64::MAX), |limit| Money(limit.0.saturating_sub(spent)))
 }
 
-fn within(more: Money, (left, refusal): (Money, Refusal)) -> Result<(), Refusal> {
+fn check_budget(more: Money, (left, refusal): (Money, Refusal)) -> Result<(), Refusal> {
     if more > left.max(Money(0)) { Err(refusal) } else { Ok(()) }
 }
 
 /// The change in a call's reservations, positive or negative, by paying number.
-pub(crate) fn more_by_payer<'a>(former: Option<&'a Call>, call: &'a Call) -> BTreeMap<&'a str, Exposure> {
+pub(crate) fn exposure_change_by_payer<'a>(
+    former: Option<&'a Call>,
+    call: &'a Call,
+) -> BTreeMap<&'a str, Exposure> {
     let mut more: BTreeMap<&str, Exposure> = BTreeMap::new();
     for (call, sign) in [(Some(call), 1), (former, -1)] {
-        for (payer, one) in call.into_iter().flat_map(Call::payments) {
+        for (payer, one) in call.into_iter().flat_map(Call::reservations) {
             let sum = more.entry(payer).or_default();
             *sum = sum.with(one, sign);
         }
@@ -307,12 +318,12 @@ mod tests {
     }
 
     #[test]
-    fn no_more_is_set_aside_than_there_is_and_what_was_not_used_comes_back() {
-        let mut state = paying("0.25");
+    fn reservations_never_exceed_the_credit_and_unused_credit_is_released() {
+        let mut state = with_account("0.25");
         let one = paid_attempt(&state, "+49301234", 60);
         assert!(call(&mut state, 1, one.clone()).is_ok() && call(&mut state, 4, one.clone()).is_ok());
         assert_eq!(
-            (call(&mut state, 3, one.clone()), state.funds(ACME)),
+            (call(&mut state, 3, one.clone()), state.available_credit(ACME)),
             (Err(Refusal::NoCredit), Money(50_000))
         );
 
@@ -325,7 +336,7 @@ mod tests {
         assert_eq!(run(&mut state, propose(1, 200, longer())).outcomes, [Err(Refusal::NoCredit)]);
         run(&mut state, propose(1, 201, end_call(4, CallChange::default())));
         assert_eq!(run(&mut state, propose(1, 202, longer())).outcomes, [Ok(Reply::Done)]);
-        assert_eq!(state.funds(ACME), Money(50_000));
+        assert_eq!(state.available_credit(ACME), Money(50_000));
     }
 
     fn attempt_of(one: &Attempt, paid_s: u32) -> Attempt {
@@ -334,8 +345,8 @@ mod tests {
     }
 
     #[test]
-    fn an_answered_call_costs_its_time_but_never_more_than_was_set_aside() {
-        let mut state = paying("1.00");
+    fn an_answered_call_never_costs_more_than_was_reserved() {
+        let mut state = with_account("1.00");
         let one = paid_attempt(&state, "+49301234", 60);
         for (id, end) in [(1, 40_000), (3, 500_000)] {
             call(&mut state, id, one.clone()).unwrap();
@@ -345,14 +356,14 @@ mod tests {
             assert_eq!(cdrs(&applied)[0].cost, Some(Money(100_000)));
         }
         assert_eq!(
-            (state.billing.accounts[&ACME].balance, state.funds(ACME)),
+            (state.billing.accounts[&ACME].balance, state.available_credit(ACME)),
             (Money(800_000), Money(800_000))
         );
     }
 
     #[test]
-    fn nobody_calls_outside_for_nothing_but_who_needs_help() {
-        let mut state = paying("1.00");
+    fn only_emergency_calls_go_out_without_a_charge() {
+        let mut state = with_account("1.00");
         let free = Attempt { charge: None, ..paid_attempt(&state, "+49301234", 60) };
         assert!(matches!(call(&mut state, 1, free.clone()), Err(Refusal::Invalid { .. })));
         assert!(call(&mut state, 3, Attempt { trunk: String::new(), ..free }).is_ok());
@@ -360,7 +371,7 @@ mod tests {
 
     #[test]
     fn the_opening_balance_counts_once() {
-        let mut state = paying("1.00");
+        let mut state = with_account("1.00");
         let mut config = state.tenant(ACME).unwrap().clone();
         config.account.as_mut().unwrap().balance = Money(5);
         let changes = vec![ConfigChange::tenant(config)];
@@ -378,14 +389,14 @@ mod tests {
     }
 
     #[test]
-    fn a_cap_is_not_passed_by_calls_at_once_nor_by_calls_one_after_the_other() {
+    fn a_spend_limit_holds_for_concurrent_and_consecutive_calls() {
         let money = |text: &str| Some(text.parse().unwrap());
         for limits in [
             SpendLimits { daily: money("0.25"), ..SpendLimits::default() },
             SpendLimits { monthly: money("0.25"), ..SpendLimits::default() },
             SpendLimits { extension_daily: money("0.25"), ..SpendLimits::default() },
         ] {
-            let mut state = paying("9.00");
+            let mut state = with_account("9.00");
             limit(&mut state, limits);
             let one = paid_attempt(&state, "+49301234", 60);
             assert!(call(&mut state, 1, one.clone()).is_ok() && call(&mut state, 4, one.clone()).is_ok());
@@ -399,8 +410,8 @@ mod tests {
     }
 
     #[test]
-    fn what_all_tenants_spend_together_has_a_cap_of_the_providers() {
-        let mut state = paying("9.00");
+    fn the_spend_cap_limits_all_tenants_together() {
+        let mut state = with_account("9.00");
         let currency = state.tenant(ACME).unwrap().currency.clone();
         let cap =
             |daily: &str| SpendCap { currency: currency.clone(), daily: daily.parse().ok(), monthly: None };
@@ -424,8 +435,8 @@ mod tests {
     }
 
     #[test]
-    fn numbers_of_a_kind_that_is_not_allowed_are_not_called() {
-        let mut state = paying("9.00");
+    fn calls_to_a_barred_number_class_are_refused() {
+        let mut state = with_account("9.00");
         let mut premium = paid_attempt(&state, "+49301234", 60);
         premium.charge.as_mut().unwrap().class = NumberClass::Premium;
         assert!(matches!(call(&mut state, 1, premium), Err(Refusal::ClassNotAllowed(_))));
@@ -433,7 +444,7 @@ mod tests {
 
     /// `acme` pays 0.10 per minute, and its reseller `globex` pays 0.04.
     fn resold(balance: &str) -> State {
-        let mut state = paying("9.00");
+        let mut state = with_account("9.00");
         let mut terms = state.tenant(ACME).unwrap().account.clone().unwrap();
         terms.balance = balance.parse().unwrap();
         let seller = crate::config::Tenant { account: Some(terms), ..tenant("globex") };
@@ -449,12 +460,13 @@ mod tests {
         let charge = attempt.charge.as_mut().unwrap();
         let mut wholesale = charge.clone();
         wholesale.tariff.per_minute = Money(40_000);
-        charge.resold = Some(Box::new(Resold { by: TenantId(2), charge: wholesale, cost: None }));
+        charge.reseller_charge =
+            Some(Box::new(ResellerCharge { reseller: TenantId(2), charge: wholesale, cost: None }));
         attempt
     }
 
     #[test]
-    fn no_account_goes_or_changes_its_currency_while_it_pays_for_a_call() {
+    fn an_account_with_an_active_call_cannot_be_deleted_or_change_currency() {
         let mut state = resold("9.00");
         let attempt = resold_attempt(&state);
         call(&mut state, 1, attempt).unwrap();
@@ -472,13 +484,13 @@ mod tests {
         }
         for (change, seq) in changes.into_iter().zip(300..) {
             let outcome = run(&mut state, propose(1, seq, configure(vec![change]))).outcomes.remove(0);
-            let told = outcome.unwrap_err().to_string();
-            assert!(told.contains("pays for calls that are up"), "{told}");
+            let message = outcome.unwrap_err().to_string();
+            assert!(message.contains("pays for calls that are up"), "{message}");
         }
     }
 
     #[test]
-    fn each_level_of_a_call_is_an_entry_at_its_own_price_and_each_has_to_have_the_money() {
+    fn each_reseller_level_needs_credit_and_is_debited_at_its_own_rate() {
         let mut state = resold("0.09");
         let one = resold_attempt(&state);
         let unsold = paid_attempt(&state, "+49301234", 60);
@@ -498,6 +510,6 @@ mod tests {
         let entries: Vec<(u32, String)> =
             ledger(&ended).iter().map(|entry| (entry.tenant.0, entry.entry.amount.to_string())).collect();
         assert_eq!(entries, [(2, "-0.04".to_owned()), (1, "-0.10".to_owned())]);
-        assert_eq!(state.funds(TenantId(2)), Money(10_000));
+        assert_eq!(state.available_credit(TenantId(2)), Money(10_000));
     }
 }

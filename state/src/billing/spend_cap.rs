@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use super::rate_deck::check_currency;
 use crate::billing::money::Money;
 use crate::bounds::SPEND_CAPS_MAX;
-use crate::config::{Resource, Unfit};
+use crate::config::{Resource, ValidationError};
 
 /// A limit on the total cost of calls for all tenants that pay in one currency, regardless of their own limits. It uses
 /// UTC days and months.
@@ -34,22 +34,22 @@ pub struct SpendCap {
 impl Resource for SpendCap {
     const NOUN: &'static str = "spend cap";
     const KEY: &'static str = "currency";
-    const IS_OF_PROVIDER: bool = true;
+    const PROVIDER_OWNED: bool = true;
     const MAX: usize = SPEND_CAPS_MAX;
 
     fn key(&self) -> &str {
         &self.currency
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_currency(&self.currency)?;
         for (field, limit) in [("daily", self.daily), ("monthly", self.monthly)] {
             if limit.is_some_and(|limit| limit < Money(0)) {
-                return Err(Unfit::new(field, "is below zero"));
+                return Err(ValidationError::new(field, "is below zero"));
             }
         }
         Ok(())

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::issuer::check_address;
 use crate::billing::money::Money;
-use crate::config::{Kind, Plan, RateDeck, Reference, Unfit, check_email};
+use crate::config::{Kind, Plan, RateDeck, Reference, ValidationError, check_email};
 use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
@@ -14,7 +14,8 @@ use crate::tables::State;
 /// A tenant's prepaid account: how its calls are rated, limited and invoiced.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Terms {
+#[schema(as = Terms)]
+pub struct AccountSettings {
     /// Opening balance. Used only when the account is created; later changes have no effect. If omitted, it is zero.
     /// Example: `"25.00"`.
     #[n(1)]
@@ -42,7 +43,7 @@ pub struct Terms {
     /// Fraud detection. The thresholds at which an extension is blocked for suspected toll fraud.
     #[n(6)]
     #[serde(default, skip_serializing_if = "is_default")]
-    pub guard: Guard,
+    pub guard: FraudThresholds,
     /// Low balance threshold. Tandem emits `account.low` when the balance falls below this amount. If omitted, there is
     /// no warning. Example: `"5.00"`.
     #[n(7)]
@@ -57,7 +58,7 @@ pub struct Terms {
     /// Invoicing. The issuer, recipient and tax rate of the monthly invoices. If omitted, the tenant gets no invoices.
     #[n(9)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub invoices: Option<Billing>,
+    pub invoices: Option<InvoiceSettings>,
     /// Inbound rate deck. The deck that rates inbound calls by the called DID, as for toll-free numbers. A DID without
     /// a rate is free. If omitted, all inbound calls are free. Example: `"toll-free"`.
     #[n(10)]
@@ -68,7 +69,8 @@ pub struct Terms {
 /// The issuer, recipient and tax rate of a tenant's invoices.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Billing {
+#[schema(as = Billing)]
+pub struct InvoiceSettings {
     /// Issuer. The name of the issuer that the invoices come from. Example: `"tandem-ltd"`.
     #[n(1)]
     pub issuer: String,
@@ -118,7 +120,8 @@ pub struct SpendLimits {
 /// threshold, and blocks the extension at the threshold. Each must be greater than zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Guard {
+#[schema(as = Guard)]
+pub struct FraudThresholds {
     /// Calls per minute. The threshold for outbound call attempts in one minute. If omitted, it is 30; for a PBX trunk,
     /// three per channel and at least 30. Example: `30`.
     #[n(1)]
@@ -142,13 +145,13 @@ pub struct Guard {
     pub cost_per_hour: Option<Money>,
 }
 
-impl Guard {
-    pub(crate) fn check(self, field: &'static str) -> Result<(), Unfit> {
-        let Guard { calls_per_minute, new_countries, calls_at_once, cost_per_hour } = self;
+impl FraudThresholds {
+    pub(crate) fn check(self, field: &'static str) -> Result<(), ValidationError> {
+        let FraudThresholds { calls_per_minute, new_countries, calls_at_once, cost_per_hour } = self;
         if [calls_per_minute, new_countries, calls_at_once].contains(&Some(0))
             || cost_per_hour.is_some_and(|cost| cost <= Money(0))
         {
-            return Err(Unfit::new(
+            return Err(ValidationError::new(
                 field,
                 "has a guard that blocks who does nothing: to forbid calls to outside, allow none",
             ));
@@ -158,22 +161,22 @@ impl Guard {
 }
 
 fn usual() -> Vec<NumberClass> {
-    NumberClass::USUAL.to_vec()
+    NumberClass::ALLOWED_BY_DEFAULT.to_vec()
 }
 
 pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-impl Default for Terms {
-    fn default() -> Terms {
-        Terms {
+impl Default for AccountSettings {
+    fn default() -> AccountSettings {
+        AccountSettings {
             balance: Money::default(),
             credit_limit: Money::default(),
             rate_deck: String::new(),
             allow: usual(),
             spend_limits: SpendLimits::default(),
-            guard: Guard::default(),
+            guard: FraudThresholds::default(),
             warn_below: None,
             plans: Vec::new(),
             invoices: None,
@@ -182,22 +185,22 @@ impl Default for Terms {
     }
 }
 
-impl Terms {
-    pub(crate) fn check(&self) -> Result<(), Unfit> {
-        let unfit = |why: &str| Err(Unfit::new("account", why));
+impl AccountSettings {
+    pub(crate) fn check(&self) -> Result<(), ValidationError> {
+        let error = |why: &str| Err(ValidationError::new("account", why));
         let SpendLimits { daily, monthly, extension_daily } = self.spend_limits;
         if self.credit_limit < Money(0) {
-            return unfit("has a credit limit below zero");
+            return error("has a credit limit below zero");
         }
         if self.balance.0.checked_add(self.credit_limit.0).is_none_or(|funds| funds < 0) {
-            return unfit("is opened below its credit limit");
+            return error("is opened below its credit limit");
         }
         if [daily, monthly, extension_daily].into_iter().flatten().any(|limit| limit < Money(0)) {
-            return unfit("has a spend limit below zero");
+            return error("has a spend limit below zero");
         }
         self.guard.check("account")?;
         if self.allow.contains(&NumberClass::Inbound) {
-            return unfit(
+            return error(
                 "allows `inbound`, which nobody dials: such calls have their prices in `inbound_rate_deck`",
             );
         }
@@ -207,12 +210,12 @@ impl Terms {
             .enumerate()
             .any(|(at, plan)| self.plans.iter().skip(at + 1).any(|other| other == plan))
         {
-            return unfit("has a plan twice");
+            return error("has a plan twice");
         }
-        let Some(Billing { address, email, tax_percent, .. }) = &self.invoices else { return Ok(()) };
+        let Some(InvoiceSettings { address, email, tax_percent, .. }) = &self.invoices else { return Ok(()) };
         check_address("account", address)?;
         if !(Money(0)..=Money(100_000_000)).contains(tax_percent) {
-            return unfit("has a tax that is not 0 to 100 percent");
+            return error("has a tax that is not 0 to 100 percent");
         }
         if email.is_empty() { Ok(()) } else { check_email("account", email) }
     }
@@ -231,19 +234,19 @@ impl Terms {
     }
 
     /// Checks that the decks and plans are in the tenant's currency, and that at most one plan has free minutes.
-    pub(crate) fn goes_with(&self, state: &State, currency: &str) -> Result<(), Unfit> {
+    pub(crate) fn check_against_state(&self, state: &State, currency: &str) -> Result<(), ValidationError> {
         let mut decks = self.decks().filter_map(|name| state.find::<RateDeck>(TenantId::PROVIDER, name));
         let plans = || self.plans.iter().filter_map(|name| state.find::<Plan>(TenantId::PROVIDER, name));
-        let unfit = |why: String| Err(Unfit::new("account", why));
+        let error = |why: String| Err(ValidationError::new("account", why));
         if let Some(deck) = decks.find(|deck| deck.currency != currency) {
-            return unfit(format!("has a rate deck in {}", deck.currency));
+            return error(format!("has a rate deck in {}", deck.currency));
         }
         if let Some(plan) = plans().find(|plan| plan.currency != currency) {
-            return unfit(format!("has plan {} in {}", plan.name, plan.currency));
+            return error(format!("has plan {} in {}", plan.name, plan.currency));
         }
         match plans().filter(|plan| plan.free_minutes > 0).count() {
             0 | 1 => Ok(()),
-            _ => unfit("has two plans with free minutes".to_owned()),
+            _ => error("has two plans with free minutes".to_owned()),
         }
     }
 }

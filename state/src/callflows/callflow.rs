@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::{Named, Prompt, Step, graph};
+use tandem_callflow::{Prompt, ResourceRef, Step, graph};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{Kind, Reference, Resource, Unfit, check_name};
+use crate::config::{Kind, Reference, Resource, ValidationError, check_name};
 
 /// A call flow (IVR, dialplan): a graph of named steps. Each step performs one action and ends with an outcome. The
 /// step's `then` maps outcomes to next steps, and an outcome without a next step ends the call.
@@ -28,7 +28,7 @@ pub struct Callflow {
 
 impl Callflow {
     /// Removes all steps of one kind, and the transitions to them.
-    pub(crate) fn leave_out(&mut self, kind: &str) {
+    pub(crate) fn remove_steps(&mut self, kind: &str) {
         let gone = self.steps.extract_if(.., |_, step| step.kind() == kind);
         let gone: Vec<String> = gone.map(|(name, _)| name).collect();
         for step in self.steps.values_mut() {
@@ -45,9 +45,9 @@ impl Resource for Callflow {
         &self.name
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
-        graph::check(&self.start, &self.steps).map_err(|(field, why)| Unfit::new(field, why))
+        graph::check(&self.start, &self.steps).map_err(|(field, why)| ValidationError::new(field, why))
     }
 
     fn features(&self) -> Vec<&'static str> {
@@ -55,12 +55,16 @@ impl Resource for Callflow {
     }
 
     fn refers_to(&self) -> Vec<Reference> {
-        let named = self.steps.values().flat_map(Step::names).filter_map(|named| match named {
-            Named::Extension(number) => Some(Reference { kind: Kind::Extension, key: number.to_owned() }),
-            Named::Queue(name) => Some(Reference { kind: Kind::Queue, key: name.to_owned() }),
-            Named::Room(name) => Some(Reference { kind: Kind::Room, key: name.to_owned() }),
-            Named::Prompt(Prompt::Own(name)) => Some(Reference { kind: Kind::Object, key: name.clone() }),
-            Named::Prompt(Prompt::Shipped(_)) => None,
+        let named = self.steps.values().flat_map(Step::references).filter_map(|named| match named {
+            ResourceRef::Extension(number) => {
+                Some(Reference { kind: Kind::Extension, key: number.to_owned() })
+            }
+            ResourceRef::Queue(name) => Some(Reference { kind: Kind::Queue, key: name.to_owned() }),
+            ResourceRef::Conference(name) => Some(Reference { kind: Kind::Conference, key: name.to_owned() }),
+            ResourceRef::Prompt(Prompt::Uploaded(name)) => {
+                Some(Reference { kind: Kind::Object, key: name.clone() })
+            }
+            ResourceRef::Prompt(Prompt::Shipped(_)) => None,
         });
         named.collect()
     }
@@ -71,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_refers_to_what_its_steps_name() {
+    fn a_call_flow_refers_to_the_resources_that_its_steps_name() {
         let text = r#"{"name": "desk", "start": "ring", "steps": {
             "ring": {"dial": {"to": ["101", "102"]}, "then": {"busy": "sorry"}},
             "sorry": {"play": {"prompt": "we-are-busy"}, "then": {"done": "bye"}},

@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::INNER_NETWORKS_MAX;
-use crate::config::{Resource, Unfit};
+use crate::config::{Resource, ValidationError};
 use crate::trunks::trunk::Network;
 
 /// A private network that webhooks (the `http` step) and calendar URLs may reach. Tandem refuses all other private
@@ -21,22 +21,22 @@ pub struct InnerNetwork {
 impl Resource for InnerNetwork {
     const NOUN: &'static str = "inner network";
     const KEY: &'static str = "network";
-    const IS_OF_PROVIDER: bool = true;
+    const PROVIDER_OWNED: bool = true;
     const MAX: usize = INNER_NETWORKS_MAX;
 
     fn key(&self) -> &str {
         &self.network
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         self.network
             .parse::<Network>()
             .map(drop)
-            .map_err(|why| Unfit::new("network", format!("is odd: {why}")))
+            .map_err(|why| ValidationError::new("network", format!("is odd: {why}")))
     }
 }
 

@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::OBJECTS_MAX;
-use crate::config::{Resource, Unfit, check_name};
+use crate::config::{Resource, ValidationError, check_name};
 use crate::ids::{ClusterTime, FileHash};
 
 /// A tenant's file, such as a prompt or a PDF to fax. The nodes store the content under its hash.
@@ -39,7 +39,7 @@ impl Resource for Object {
         &self.name
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)
     }
 }

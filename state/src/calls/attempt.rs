@@ -7,7 +7,7 @@ use super::{CallDirection, Party};
 use crate::billing::Charge;
 use crate::billing::money::Money;
 use crate::ids::*;
-use crate::trunks::Carried;
+use crate::trunks::CarrierResponse;
 
 /// One try of one destination within a call. It becomes one CDR.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -39,7 +39,7 @@ pub struct Attempt {
     pub charge: Option<Charge>,
     /// The result from each carrier, in the order in which they were tried.
     #[n(10, since = 2)]
-    pub carriers: Vec<Carried>,
+    pub carriers: Vec<CarrierResponse>,
 }
 
 /// When and why an attempt ended.

@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Attempt, Invite, LegRecord, Observer};
-use crate::conferences::Seat;
-use crate::config::Appointment;
+use super::{Attempt, Invite, LegRecord, MonitorSession};
+use crate::conferences::ParticipantRecord;
+use crate::config::ScheduledCall;
 use crate::ids::*;
 use crate::queues::Queued;
-use crate::recordings::Tape;
+use crate::recordings::RecordingStatus;
 
 /// A call as its owner proposes it.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -77,10 +77,10 @@ pub struct Program {
     pub flow: String,
     /// From the root to the current step.
     #[n(2)]
-    pub path: Vec<Step>,
+    pub path: Vec<ProgramStep>,
     /// The number of recordings of the caller that the flow has completed.
     #[n(3, since = 2)]
-    pub recorded: u32,
+    pub recordings_done: u32,
     /// The party that forwarded or transferred the caller into the flow, and pays for its outbound calls. `None` if the
     /// call began in the flow.
     #[n(4, since = 2)]
@@ -89,7 +89,7 @@ pub struct Program {
 
 /// One step on the program's path.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Step {
+pub struct ProgramStep {
     /// The step's ID in the call flow.
     #[n(1)]
     pub id: String,
@@ -112,7 +112,7 @@ pub enum StepKind {
     },
     /// A named step of one of the tenant's call flows, with its state.
     #[n(2, since = 2)]
-    Named(#[n(1)] tandem_callflow::Stand),
+    Named(#[n(1)] tandem_callflow::StepState),
 }
 
 /// A change to a call. Empty parts change nothing.
@@ -125,7 +125,7 @@ pub struct CallChange {
     pub legs: Vec<LegRecord>,
     /// Legs to remove.
     #[n(3)]
-    pub legs_gone: Vec<LegId>,
+    pub legs_removed: Vec<LegId>,
     /// Attempts that are new or changed.
     #[n(4)]
     pub attempts: Vec<Attempt>,
@@ -137,7 +137,7 @@ pub struct CallChange {
     pub bridge: Option<BTreeMap<LegId, BridgeRole>>,
     /// The event to publish with this change, if any.
     #[n(7)]
-    pub note: Option<CallNote>,
+    pub event: Option<CallEvent>,
     /// Reservations to extend: the new `paid_s` by attempt number.
     #[n(8, since = 2)]
     pub paid_s: BTreeMap<u32, u32>,
@@ -163,7 +163,7 @@ pub enum CallPhase {
 
 /// A call event that a change publishes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub enum CallNote {
+pub enum CallEvent {
     /// A target is ringing.
     #[n(1)]
     Ringing,
@@ -241,42 +241,42 @@ pub struct Call {
     pub queued: Option<Queued>,
     /// Set while the caller is in a conference.
     #[n(18, since = 2)]
-    pub seat: Option<Seat>,
+    pub participant: Option<ParticipantRecord>,
     /// Set while two parties are connected whose conversation can be recorded.
     #[n(19, since = 2)]
-    pub tape: Option<Tape>,
+    pub recording: Option<RecordingStatus>,
     /// Set if the caller is a supervisor who monitors another call.
     #[n(20, since = 2)]
-    pub observes: Option<Observer>,
+    pub monitor: Option<MonitorSession>,
     /// The ID of the scheduled call for which Tandem originated this call; otherwise empty.
     #[n(21, since = 2)]
-    pub appointment: String,
-    /// See [`ScheduledCall::is_led_on`].
+    pub scheduled_call: String,
+    /// See [`ScheduledCall::is_forwarded`].
     #[n(22, since = 2)]
-    pub is_led_on: bool,
+    pub is_forwarded: bool,
     /// When the previous owner was lost. This is the call's last sign of life until its phones respond to the new
     /// owner.
     #[n(23, since = 2)]
-    pub lost: Option<ClusterTime>,
+    pub owner_lost_at: Option<ClusterTime>,
 }
 
 /// The call flow name of a call that Tandem originates, until it is answered. Its step's ID is the scheduled call's ID.
-pub const APPOINTMENT: &str = "(appointment)";
+pub const ORIGINATE_FLOW: &str = "(appointment)";
 
 /// The ID prefix of a step that collects an extension's PIN. The extension's number follows it.
-pub const ASKS_PIN: &str = "pin/";
+pub const PIN_STEP_PREFIX: &str = "pin/";
 
 impl Program {
     /// The extension whose PIN the current step collects.
-    pub fn asks_pin_of(&self) -> Option<&str> {
+    pub fn pin_extension(&self) -> Option<&str> {
         // Only built-in call flows have names that start with a parenthesis.
         let step = self.path.last().filter(|_| self.flow.starts_with('('))?;
-        step.id.strip_prefix(ASKS_PIN)?.split('/').next()
+        step.id.strip_prefix(PIN_STEP_PREFIX)?.split('/').next()
     }
 
     /// The ID of the scheduled call for which Tandem originates this call.
-    pub fn appointment(&self) -> Option<&str> {
-        let step = self.path.first().filter(|_| self.flow == APPOINTMENT);
+    pub fn scheduled_call(&self) -> Option<&str> {
+        let step = self.path.first().filter(|_| self.flow == ORIGINATE_FLOW);
         step.map(|step| step.id.as_str())
     }
 }
@@ -294,13 +294,14 @@ pub enum Initiator {
 impl Call {
     /// Whether this is a queue callback, which no extension placed.
     pub(crate) fn is_callback(&self) -> bool {
-        self.appointment.starts_with(Appointment::IN_QUEUE)
+        self.scheduled_call.starts_with(ScheduledCall::CALLBACK_MARK)
     }
 
     /// Tells whether the paying number placed this call itself.
     pub(crate) fn initiator(&self, payer: &str) -> Initiator {
-        let is_others = self.direction == CallDirection::Inbound || self.is_callback() || self.is_led_on;
-        if is_others || payer != self.from.number { Initiator::Other } else { Initiator::Payer }
+        let is_third_party =
+            self.direction == CallDirection::Inbound || self.is_callback() || self.is_forwarded;
+        if is_third_party || payer != self.from.number { Initiator::Other } else { Initiator::Payer }
     }
 
     /// Whether the call is in a call flow, and not yet connected to a callee.
@@ -309,7 +310,7 @@ impl Call {
     }
 
     /// Whether the bridge has all legs of an answered call: two, or one in a call flow.
-    pub(crate) fn is_joined(&self) -> bool {
+    pub(crate) fn is_bridged(&self) -> bool {
         self.bridge.len() == if self.is_in_flow() { 1 } else { 2 }
     }
 }

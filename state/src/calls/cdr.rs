@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::lifecycle::{between, facts};
-use crate::apply::{Effect, Step};
+use super::lifecycle::{call_info, clamp_time};
+use crate::apply::{ApplyStep, Publication};
 use crate::billing::nearest_second;
-use crate::bounds::cut_party;
+use crate::bounds::truncate_party;
 use crate::calls::{Attempt, AttemptEnd, Call, CallDirection, Cause, Cdr, LegDirection, Party, RefusedCall};
-use crate::event::{CallFacts, EventKind};
+use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::{FIRST_APPLY_VERSION, State};
@@ -15,66 +15,75 @@ use crate::tables::{FIRST_APPLY_VERSION, State};
 impl State {
     /// Removes a call from the tables and writes its CDRs. Open attempts end now, with `cause` if it is given. Returns
     /// the number of CDRs.
-    pub(crate) fn finish_call(&mut self, step: &mut Step<'_>, id: CallId, cause: Option<Cause>) -> u32 {
+    pub(crate) fn finish_call(&mut self, step: &mut ApplyStep<'_>, id: CallId, cause: Option<Cause>) -> u32 {
         self.finish_call_at(step, id, cause, step.now)
     }
 
     /// Like [`State::finish_call`], but open attempts end at the earlier time `at`.
     pub(crate) fn finish_call_at(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         id: CallId,
         cause: Option<Cause>,
         at: ClusterTime,
     ) -> u32 {
-        let brought_by = self.calls.active.get(&id).map_or_else(String::new, |call| self.brought_by(call));
+        let inbound_trunk =
+            self.calls.active.get(&id).map_or_else(String::new, |call| self.inbound_trunk(call));
         let Some(mut call) = self.take_call(id) else { return 0 };
         self.leave_queue(step, &mut call);
-        let room = call.seat.as_ref().map(|seat| seat.room.clone());
-        self.leave_room(step, &mut call);
-        room.iter().for_each(|room| self.tape_room(step, call.tenant, room));
-        self.end_tape(step, &mut call);
-        self.end_observer(step, &mut call);
+        let room = call.participant.as_ref().map(|seat| seat.room.clone());
+        self.leave_conference(step, &mut call);
+        room.iter().for_each(|room| self.start_conference_recording(step, call.tenant, room));
+        self.end_recording(step, &mut call);
+        self.end_monitor(step, &mut call);
         // An inbound call that was forwarded to the PSTN gets a CDR of its own, besides the outbound ones.
-        let is_led_on = self.apply_version > FIRST_APPLY_VERSION
+        let is_forwarded = self.apply_version > FIRST_APPLY_VERSION
             && call.direction == CallDirection::Inbound
             && call.attempts.values().all(|attempt| attempt.by.is_some());
-        if let Some((last, attempt)) = call.attempts.last_key_value().filter(|_| is_led_on) {
+        if let Some((last, attempt)) = call.attempts.last_key_value().filter(|_| is_forwarded) {
             let (number, end) = (last.saturating_add(1), attempt.end.clone());
             let (to, answer) = (call.to.clone(), call.answer);
-            let own = Attempt { number, to, start: call.start, answer, end, trunk: brought_by, ..blank() };
+            let own = Attempt {
+                number,
+                to,
+                start: call.start,
+                answer,
+                end,
+                trunk: inbound_trunk,
+                ..empty_attempt()
+            };
             call.attempts.insert(number, own);
         }
         if call.attempts.is_empty() {
             // The call ended before any target was tried. Every call has at least one CDR.
             let (to, start) = (call.to.clone(), call.start);
-            call.attempts.insert(1, Attempt { to, start, ..blank() });
+            call.attempts.insert(1, Attempt { to, start, ..empty_attempt() });
         }
         end_attempts(&mut call.attempts, at, cause);
         let currency = self.tenant(call.tenant).map_or_else(String::new, |t| t.currency.clone());
         let mut last = Cause::Internal;
         for attempt in call.attempts.values() {
-            self.hear_of_the_end(step, attempt);
+            self.record_attempt_end(step, attempt);
             let mut cdr = cdr_of(&call, attempt, &currency, step.now);
             last = cdr.cause;
             self.settle(step, &mut cdr, call.initiator(call.payer(attempt)));
-            step.effects.push(Effect::Cdr(Box::new(cdr)));
+            step.effects.push(Publication::Cdr(Box::new(cdr)));
         }
-        step.event(Some(call.tenant), EventKind::CallEnded(facts(&call), last));
-        self.end_appointment(step, &call, last);
-        self.serve_queues(step, call.tenant);
+        step.event(Some(call.tenant), EventKind::CallEnded(call_info(&call), last));
+        self.end_scheduled_call(step, &call, last);
+        self.distribute_calls(step, call.tenant);
         u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
     }
 
     /// The trunk on which the call arrived.
-    fn brought_by(&self, call: &Call) -> String {
+    fn inbound_trunk(&self, call: &Call) -> String {
         let mut legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg));
         legs.find(|leg| leg.direction == LegDirection::In).map_or_else(String::new, |leg| leg.trunk.clone())
     }
 
     pub(crate) fn refuse_call(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         epoch: NodeEpoch,
         refused: &RefusedCall,
     ) -> Outcome {
@@ -86,9 +95,9 @@ impl State {
         }
         let cdr = refused_cdr(refused, step, tenant.currency.clone());
         if refused.cause == Cause::ClassNotAllowed {
-            self.watch_barred(step, refused.tenant, &refused.from.number);
+            self.count_barred_call(step, refused.tenant, &refused.from.number);
         }
-        let facts = CallFacts {
+        let facts = CallInfo {
             id: cdr.call,
             interaction: cdr.interaction,
             node: cdr.node,
@@ -96,7 +105,7 @@ impl State {
             to: cdr.to.clone(),
         };
         let limit_hit = refused.cause == Cause::LimitReached && !self.is_at_calls_limit(refused.tenant);
-        step.effects.push(Effect::Cdr(Box::new(cdr)));
+        step.effects.push(Publication::Cdr(Box::new(cdr)));
         let ended = if refused.answer.is_some() { EventKind::CallEnded } else { EventKind::CallRefused };
         step.event(Some(refused.tenant), ended(facts, refused.cause));
         if limit_hit {
@@ -115,7 +124,7 @@ impl State {
 }
 
 /// An attempt with empty fields.
-fn blank() -> Attempt {
+fn empty_attempt() -> Attempt {
     Attempt {
         number: 1,
         to: Party::default(),
@@ -144,7 +153,7 @@ fn end_attempts(attempts: &mut BTreeMap<u32, Attempt>, at: ClusterTime, cause: O
 
 fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> Cdr {
     let (at, cause) = attempt.end.as_ref().map_or((now, Cause::Internal), |end| (end.at, end.cause));
-    let end = between(attempt.answer.unwrap_or(attempt.start), at, now);
+    let end = clamp_time(attempt.answer.unwrap_or(attempt.start), at, now);
     let (direction, from) = match &attempt.by {
         Some(by) => (CallDirection::Outbound, by),
         None => (call.direction, &call.from),
@@ -175,7 +184,7 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
     }
 }
 
-fn refused_cdr(refused: &RefusedCall, step: &Step<'_>, currency: String) -> Cdr {
+fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) -> Cdr {
     let start = refused.start.min(step.now);
     let end = refused.end.map_or(start, |end| end.clamp(start, step.now));
     let answer = refused.answer.map(|answer| answer.clamp(start, end));
@@ -187,8 +196,8 @@ fn refused_cdr(refused: &RefusedCall, step: &Step<'_>, currency: String) -> Cdr 
         attempt: 1,
         tenant: refused.tenant,
         direction: refused.direction,
-        from: cut_party(&refused.from),
-        to: cut_party(&refused.to),
+        from: truncate_party(&refused.from),
+        to: truncate_party(&refused.to),
         start,
         answer,
         end,
@@ -239,38 +248,38 @@ mod tests {
         written
     }
 
-    fn figures(cdrs: &[Cdr]) -> Vec<(u32, u32, u32, Cause)> {
+    fn summary(cdrs: &[Cdr]) -> Vec<(u32, u32, u32, Cause)> {
         cdrs.iter().map(|c| (c.attempt, c.duration_s, c.billed_s, c.cause)).collect()
     }
 
     #[test]
     fn an_answered_attempt_is_billed_from_its_answer_to_the_nearest_second() {
         let one = |end| attempt(1, 10_000, Some(13_000), Some((end, Cause::NormalClearing)));
-        assert_eq!(figures(&ended(90_000, vec![one(20_499)])), [(1, 10, 7, Cause::NormalClearing)]);
-        assert_eq!(figures(&ended(90_000, vec![one(20_500)])), [(1, 11, 8, Cause::NormalClearing)]);
+        assert_eq!(summary(&ended(90_000, vec![one(20_499)])), [(1, 10, 7, Cause::NormalClearing)]);
+        assert_eq!(summary(&ended(90_000, vec![one(20_500)])), [(1, 11, 8, Cause::NormalClearing)]);
     }
 
     #[test]
-    fn a_started_answer_counts_one_second() {
+    fn an_answered_attempt_is_billed_at_least_one_second() {
         let short = attempt(1, 10_000, Some(10_100), Some((10_150, Cause::NormalClearing)));
-        assert_eq!(figures(&ended(90_000, vec![short])), [(1, 1, 1, Cause::NormalClearing)]);
+        assert_eq!(summary(&ended(90_000, vec![short])), [(1, 1, 1, Cause::NormalClearing)]);
     }
 
     #[test]
     fn an_attempt_that_was_not_answered_is_billed_nothing() {
         let busy = attempt(1, 10_000, None, Some((14_000, Cause::Busy)));
         let cdrs = ended(90_000, vec![busy]);
-        assert_eq!(figures(&cdrs), [(1, 4, 0, Cause::Busy)]);
+        assert_eq!(summary(&cdrs), [(1, 4, 0, Cause::Busy)]);
         assert_eq!((cdrs[0].id.as_str(), cdrs[0].answer), ("00000000000000000000000000000001-1", None));
     }
 
     #[test]
-    fn attempts_without_an_end_end_at_the_stamp_with_a_fitting_cause() {
+    fn open_attempts_end_at_the_entry_timestamp_with_a_matching_cause() {
         let open = vec![attempt(1, 10_000, None, None), attempt(2, 10_000, Some(12_000), None)];
         let expected = [(1, 10, 0, Cause::AnsweredElsewhere), (2, 10, 8, Cause::NormalClearing)];
-        assert_eq!(figures(&ended(20_000, open)), expected);
+        assert_eq!(summary(&ended(20_000, open)), expected);
         assert_eq!(
-            figures(&ended(20_000, vec![attempt(1, 11_000, None, None)])),
+            summary(&ended(20_000, vec![attempt(1, 11_000, None, None)])),
             [(1, 9, 0, Cause::Cancelled)]
         );
     }
@@ -278,12 +287,12 @@ mod tests {
     #[test]
     fn a_call_without_attempts_has_one_cdr() {
         let cdrs = ended(12_000, vec![]);
-        assert_eq!(figures(&cdrs), [(1, 2, 0, Cause::Cancelled)]);
+        assert_eq!(summary(&cdrs), [(1, 2, 0, Cause::Cancelled)]);
         assert_eq!(cdrs[0].to, party("102"));
     }
 
     #[test]
-    fn times_of_the_owner_are_kept_between_the_start_of_the_call_and_the_stamp() {
+    fn the_owners_times_are_clamped_between_call_start_and_entry_timestamp() {
         let wild = attempt(1, 5, Some(99_999_999), Some((7, Cause::NormalClearing)));
         let cdrs = ended(20_000, vec![wild]);
         let times = (cdrs[0].start, cdrs[0].answer, cdrs[0].end);
@@ -297,7 +306,7 @@ mod tests {
         assert_eq!(applied.outcomes, [Ok(Reply::Ended(1))]);
         let names: Vec<&str> = applied.events.iter().map(|e| e.kind.name()).collect();
         assert_eq!(names, ["call.refused"]);
-        assert_eq!(figures(&cdrs(&applied)), [(1, 0, 0, Cause::UnknownNumber)]);
+        assert_eq!(summary(&cdrs(&applied)), [(1, 0, 0, Cause::UnknownNumber)]);
         assert!(state.calls.active.is_empty());
     }
 

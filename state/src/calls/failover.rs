@@ -9,11 +9,11 @@
 
 use std::collections::BTreeMap;
 
-use super::lifecycle::facts;
-use crate::apply::Step;
-use crate::bounds::{SHOWN_NAME_MAX, at_most, invalid};
+use super::lifecycle::call_info;
+use crate::apply::ApplyStep;
+use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::{Attempt, Call, CallChange, CallPhase, Cause};
-use crate::event::{EventKind, Move};
+use crate::event::{CallMove, EventKind};
 use crate::ids::*;
 use crate::nodes::{LeaseRecord, NodeRecord, Role};
 use crate::outcome::{Outcome, Reply};
@@ -24,24 +24,30 @@ type Successors = BTreeMap<NodeId, usize>;
 
 /// How long after its owner was lost a call is still taken over. By then its phones have hung up, and the silence must
 /// not be billed.
-const WAIT_MS: u64 = 60_000;
+const TAKEOVER_WINDOW_MS: u64 = 60_000;
 
 impl State {
     /// Moves the movable calls off a node that was lost at `at`, and ends the others as of that time. If the loss is
     /// detected late, as after a long power cut, and the process is known to be dead, the calls past the takeover
     /// window end too.
-    pub(crate) fn lose_calls(&mut self, step: &mut Step<'_>, node: NodeId, at: ClusterTime, is_proven: bool) {
-        let mut heirs = self.heirs(node);
-        let can_wait = heirs.is_empty();
+    pub(crate) fn fail_over_calls(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        node: NodeId,
+        at: ClusterTime,
+        exit_confirmed: bool,
+    ) {
+        let mut candidates = self.failover_candidates(node);
+        let can_wait = candidates.is_empty();
         for id in self.calls_of(|owner| owner == node) {
-            let is_late = is_proven && self.is_late(id, at, step.now);
+            let is_late = exit_confirmed && self.is_takeover_too_late(id, at, step.now);
             let is_movable = !is_late && self.calls.active.get(&id).is_some_and(|call| self.is_movable(call));
             // Keep the participants of a conference on one node.
-            let others = self.meets_others_at(id, |other| heirs.contains_key(&other));
-            match others.or_else(|| self.least(&heirs, node)).filter(|_| is_movable) {
+            let others = self.node_of_other_participant(id, |other| candidates.contains_key(&other));
+            match others.or_else(|| self.least_loaded(&candidates, node)).filter(|_| is_movable) {
                 Some(to) => {
-                    *heirs.entry(to).or_default() += 1;
-                    self.move_call(step, id, to, Some(at), is_proven);
+                    *candidates.entry(to).or_default() += 1;
+                    self.move_call(step, id, to, Some(at), exit_confirmed);
                 }
                 None if is_movable && can_wait => {}
                 None => {
@@ -53,9 +59,9 @@ impl State {
 
     /// Gives the waiting calls, its own and other nodes', to a node that has a lease again. `former` is its previous
     /// lease.
-    pub(crate) fn take_waiting_calls(
+    pub(crate) fn take_over_waiting_calls(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         node: &NodeRecord,
         former: &LeaseRecord,
     ) {
@@ -67,7 +73,7 @@ impl State {
             let lease = if owner == node.id { Some(former) } else { self.nodes.leases.get(&owner) };
             let lease = lease.copied().unwrap_or_default();
             let lost = lease.end().min(step.now);
-            if self.is_late(id, lost, step.now) {
+            if self.is_takeover_too_late(id, lost, step.now) {
                 self.finish_call_at(step, id, Some(Cause::NodeLost), lost);
             } else {
                 // A lease that was reset by a restart shows that the previous process is dead.
@@ -77,32 +83,32 @@ impl State {
     }
 
     /// Ends the remaining calls of a node that is removed from the cluster.
-    pub(crate) fn end_calls(&mut self, step: &mut Step<'_>, node: NodeId, at: ClusterTime) {
+    pub(crate) fn end_calls(&mut self, step: &mut ApplyStep<'_>, node: NodeId, at: ClusterTime) {
         for id in self.calls_of(|owner| owner == node) {
             self.finish_call_at(step, id, Some(Cause::NodeLost), at);
         }
     }
 
-    fn calls_of(&self, is_meant: impl Fn(NodeId) -> bool) -> Vec<CallId> {
-        self.calls.active.values().filter(|call| is_meant(call.owner)).map(|call| call.id).collect()
+    fn calls_of(&self, filter: impl Fn(NodeId) -> bool) -> Vec<CallId> {
+        self.calls.active.values().filter(|call| filter(call.owner)).map(|call| call.id).collect()
     }
 
     /// The nodes that can take over a lost node's calls. Draining nodes qualify only if there are no others.
-    fn heirs(&self, lost: NodeId) -> Successors {
+    fn failover_candidates(&self, lost: NodeId) -> Successors {
         let successors = self.successors(lost);
         if !successors.is_empty() {
             return successors;
         }
-        self.with_loads(|node| node != lost && self.acts(node))
+        self.with_loads(|node| node != lost && self.is_live(node))
     }
 
     fn successors(&self, lost: NodeId) -> Successors {
         self.with_loads(|node| node != lost && self.takes_calls(node))
     }
 
-    fn with_loads(&self, is_meant: impl Fn(NodeId) -> bool) -> Successors {
-        let meant = self.nodes.records.keys().filter(|node| is_meant(**node));
-        let mut successors: Successors = meant.map(|node| (*node, 0)).collect();
+    fn with_loads(&self, filter: impl Fn(NodeId) -> bool) -> Successors {
+        let selected = self.nodes.records.keys().filter(|node| filter(**node));
+        let mut successors: Successors = selected.map(|node| (*node, 0)).collect();
         for call in self.calls.active.values() {
             if let Some(load) = successors.get_mut(&call.owner) {
                 *load += 1;
@@ -113,10 +119,10 @@ impl State {
 
     /// Whether the node is a full node, has a lease and is not draining.
     pub(crate) fn takes_calls(&self, node: NodeId) -> bool {
-        self.acts(node) && self.nodes.records.get(&node).is_some_and(|record| !record.draining)
+        self.is_live(node) && self.nodes.records.get(&node).is_some_and(|record| !record.draining)
     }
 
-    pub(crate) fn acts(&self, node: NodeId) -> bool {
+    pub(crate) fn is_live(&self, node: NodeId) -> bool {
         self.nodes.records.get(&node).is_some_and(|record| record.role == Role::Full) && !self.is_down(node)
     }
 
@@ -128,7 +134,7 @@ impl State {
             .map(|(id, _)| id)
     }
 
-    fn least(&self, successors: &Successors, lost: NodeId) -> Option<NodeId> {
+    fn least_loaded(&self, successors: &Successors, lost: NodeId) -> Option<NodeId> {
         let site = |id: NodeId| self.nodes.records.get(&id).map(|node| node.site.as_str());
         successors.iter().min_by_key(|(id, load)| (site(**id) != site(lost), **load, **id)).map(|(id, _)| *id)
     }
@@ -138,25 +144,25 @@ impl State {
     pub fn is_movable(&self, call: &Call) -> bool {
         let is_known = || call.bridge.keys().all(|leg| self.calls.legs.contains_key(leg));
         match call.phase {
-            CallPhase::Answered | CallPhase::Held => call.is_joined() && is_known(),
+            CallPhase::Answered | CallPhase::Held => call.is_bridged() && is_known(),
             CallPhase::Trying | CallPhase::Ringing => call.invite.is_some(),
         }
     }
 
     /// The node to move a draining node's calls to: preferably at the same site, and with the fewest calls.
     pub fn successor(&self, of: NodeId) -> Option<NodeId> {
-        self.least(&self.successors(of), of)
+        self.least_loaded(&self.successors(of), of)
     }
 
     /// Like [`State::successor`], for one call. It keeps the participants of a conference on one node.
     pub fn successor_for(&self, call: CallId, of: NodeId) -> Option<NodeId> {
-        let others = self.meets_others_at(call, |node| node != of && self.takes_calls(node));
+        let others = self.node_of_other_participant(call, |node| node != of && self.takes_calls(node));
         others.or_else(|| self.successor(of))
     }
 
     pub(crate) fn hand_over(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         id: CallId,
         epoch: CallEpoch,
         to: NodeId,
@@ -166,28 +172,34 @@ impl State {
         if to == call.owner || !self.takes_calls(to) {
             return Err(invalid("to", "is not a node that takes calls"));
         }
-        let mut changed = self.checked(call, change, step.now)?;
-        if changed.call.phase < CallPhase::Answered || !changed.call.is_joined() {
+        let mut changed = self.validate_change(call, change, step.now)?;
+        if changed.call.phase < CallPhase::Answered || !changed.call.is_bridged() {
             return Err(invalid("call", "does not talk"));
         }
         if self.apply_version > FIRST_APPLY_VERSION && !changed.call.is_in_flow() {
             // In a planned move the caller is known to have the answer, so the successor need not send it again.
             changed.call.invite = None;
         }
-        self.put_changed(step, changed, change.note);
+        self.store_changed(step, changed, change.event);
         self.move_call(step, id, to, None, true);
         Ok(Reply::Done)
     }
 
-    pub(crate) fn drain(&mut self, step: &mut Step<'_>, node: NodeId, on: bool, reason: &str) -> Outcome {
-        at_most("reason", reason, SHOWN_NAME_MAX)?;
+    pub(crate) fn drain(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        node: NodeId,
+        on: bool,
+        reason: &str,
+    ) -> Outcome {
+        check_len("reason", reason, DISPLAY_NAME_MAX)?;
         let record = self.nodes.records.get_mut(&node).ok_or_else(|| invalid("node", "no such node"))?;
         record.drain_reason = if on { reason.to_owned() } else { String::new() };
         if std::mem::replace(&mut record.draining, on) != on {
             step.event(None, EventKind::NodeDraining(node, on));
         }
         match on {
-            true => self.leave_addresses(step, node),
+            true => self.drain_addresses(step, node),
             false => self.return_addresses(step, node),
         }
         Ok(Reply::Done)
@@ -195,29 +207,29 @@ impl State {
 
     fn move_call(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         id: CallId,
         to: NodeId,
         lost: Option<ClusterTime>,
-        is_proven: bool,
+        exit_confirmed: bool,
     ) {
         let Some(mut call) = self.calls.active.get(&id).cloned() else { return };
         let from = std::mem::replace(&mut call.owner, to);
         call.epoch = CallEpoch(call.epoch.0.saturating_add(1));
-        call.lost = lost.filter(|_| self.apply_version > FIRST_APPLY_VERSION);
-        let moved = Move { from, epoch: call.epoch, is_proven };
+        call.owner_lost_at = lost.filter(|_| self.apply_version > FIRST_APPLY_VERSION);
+        let moved = CallMove { from, epoch: call.epoch, exit_confirmed };
         let tenant = call.tenant;
-        step.event(Some(tenant), EventKind::CallMoved(facts(&call), moved));
-        call.wait_again();
+        step.event(Some(tenant), EventKind::CallMoved(call_info(&call), moved));
+        call.withdraw_offer();
         self.put_call(call);
-        self.serve_queues(step, tenant);
+        self.distribute_calls(step, tenant);
     }
 
     /// Whether the takeover window has passed. It never does for a connected, charged call, whose successor must send
     /// the carrier a BYE.
-    fn is_late(&self, id: CallId, lost: ClusterTime, now: ClusterTime) -> bool {
+    fn is_takeover_too_late(&self, id: CallId, lost: ClusterTime, now: ClusterTime) -> bool {
         let is_paid = |one: &Attempt| one.charge.is_some() && one.answer.is_some() && one.end.is_none();
-        now.since_ms(lost) > WAIT_MS
+        now.since_ms(lost) > TAKEOVER_WINDOW_MS
             && !self.calls.active.get(&id).is_some_and(|call| call.attempts.values().any(is_paid))
     }
 }

@@ -1,13 +1,13 @@
 //! The replicated state of a supervisor's monitor, whisper or barge session.
 
-use tandem_callflow::Joins;
+use tandem_callflow::MonitorMode;
 use tandem_encoding::Record;
 
 use crate::ids::*;
 
 /// A supervisor's monitoring of another call. It is stored in the supervisor's own call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Observer {
+pub struct MonitorSession {
     /// The monitored call.
     #[n(1)]
     pub call: CallId,
@@ -15,7 +15,7 @@ pub struct Observer {
     #[n(2)]
     pub agent: String,
     #[n(3)]
-    pub joins: Joins,
+    pub mode: MonitorMode,
     /// Whether the supervisor has taken the call over from the agent.
     #[n(4)]
     pub took_over: bool,

@@ -1,7 +1,7 @@
 //! Salvages CDRs that a lost node wrote and this cluster never received.
 
-use crate::apply::{Effect, Step};
-use crate::bounds::{cut_party, invalid};
+use crate::apply::{ApplyStep, Publication};
+use crate::bounds::{invalid, truncate_party};
 use crate::calls::{Cdr, Initiator};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
@@ -9,7 +9,7 @@ use crate::tables::State;
 impl State {
     /// Archives and bills a salvaged CDR. Refuses it if the call is still active here, because that call writes its own
     /// CDRs.
-    pub(crate) fn salvage(&mut self, step: &mut Step<'_>, cdr: &Cdr) -> Outcome {
+    pub(crate) fn salvage(&mut self, step: &mut ApplyStep<'_>, cdr: &Cdr) -> Outcome {
         if cdr.id != format!("{}-{}", cdr.call, cdr.attempt) {
             return Err(invalid("id", "is not that of its call and attempt"));
         }
@@ -22,13 +22,13 @@ impl State {
         if self.calls.active.contains_key(&cdr.call) {
             return Err(Refusal::Exists(format!("call {}", cdr.call)));
         }
-        step.effects.push(Effect::Audit(format!("salvage CDR {}", cdr.id)));
-        let mut cdr = Cdr { from: cut_party(&cdr.from), to: cut_party(&cdr.to), ..cdr.clone() };
+        step.effects.push(Publication::Audit(format!("salvage CDR {}", cdr.id)));
+        let mut cdr = Cdr { from: truncate_party(&cdr.from), to: truncate_party(&cdr.to), ..cdr.clone() };
         // The call took place, but this cluster has not billed it.
         if self.billing.accounts.contains_key(&cdr.tenant) {
             self.settle(step, &mut cdr, Initiator::Payer);
         }
-        step.effects.push(Effect::Cdr(Box::new(cdr)));
+        step.effects.push(Publication::Cdr(Box::new(cdr)));
         Ok(Reply::Done)
     }
 }
@@ -38,7 +38,7 @@ const CURRENCY_MAX: usize = 3;
 
 #[cfg(test)]
 mod tests {
-    use crate::archive::Fact;
+    use crate::archive::ArchivePayload;
     use crate::command::Command;
     use crate::fixture::*;
     use crate::*;
@@ -54,27 +54,27 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_cdr_comes_into_the_archive_and_the_audit() {
+    fn a_salvaged_cdr_is_archived_and_audited() {
         let mut state = started();
         let applied = run(&mut state, propose(1, 90, salvage(lost())));
         assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
         assert_eq!(cdrs(&applied), [lost()]);
-        let audited = applied.archive.iter().any(|archived| match &archived.record.fact {
-            Fact::Audit(audit) => audit.action == format!("salvage CDR {}", lost().id),
-            Fact::Cdr(_) | Fact::Event(_) | Fact::Entry(_) => false,
+        let audited = applied.archive.iter().any(|archived| match &archived.record.payload {
+            ArchivePayload::Audit(audit) => audit.action == format!("salvage CDR {}", lost().id),
+            ArchivePayload::Cdr(_) | ArchivePayload::Event(_) | ArchivePayload::Entry(_) => false,
         });
         assert!(audited, "{applied:?}");
     }
 
     #[test]
-    fn a_cdr_of_a_call_that_is_up_of_no_tenant_or_with_a_wrong_id_is_refused() {
+    fn a_cdr_of_an_active_call_or_unknown_tenant_or_with_a_wrong_id_is_refused() {
         let mut state = started();
         run(&mut state, propose(1, 90, create_call(1)));
         let up = Cdr { id: format!("{}-1", CallId(1)), call: CallId(1), ..lost() };
-        let strange = Cdr { tenant: TenantId(7), ..lost() };
+        let no_tenant = Cdr { tenant: TenantId(7), ..lost() };
         let wrong = Cdr { id: "x".into(), ..lost() };
         let mut seq = 90;
-        let outcomes = [up, strange, wrong].map(|cdr| {
+        let outcomes = [up, no_tenant, wrong].map(|cdr| {
             seq += 1;
             run(&mut state, propose(1, seq, salvage(cdr)))
         });

@@ -6,9 +6,11 @@ use serde_json::{Value, json};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::bounds::{APPOINTMENTS_MAX, PARTY_NUMBER_MAX};
+use crate::bounds::{PARTY_NUMBER_MAX, SCHEDULED_CALLS_MAX};
 use crate::calls::Party;
-use crate::config::{Edge, Kind, Live, Reference, Resource, Unfit, check_name, is_number};
+use crate::config::{
+    Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name, is_number,
+};
 use crate::ids::{CallId, ClusterTime, InteractionId, TenantId};
 use crate::queues::Queued;
 use crate::tables::State;
@@ -17,7 +19,8 @@ use crate::tables::State;
 /// connects it to a destination. Use it for click-to-call, wake-up calls and sending faxes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct Appointment {
+#[schema(as = Appointment)]
+pub struct ScheduledCall {
     /// ID. Identifies the scheduled call: 1 to 63 letters, digits, `.`, `_` or `-`. Example: `"crm-4711"`.
     #[n(1)]
     pub id: String,
@@ -32,7 +35,7 @@ pub struct Appointment {
     pub at: ClusterTime,
     /// Destination. The target that the first party is connected to on answer.
     #[n(4)]
-    pub to: Purpose,
+    pub to: ScheduledTarget,
     /// Calling extension. The extension that places the call and pays for it. If empty, it is the first party. Example:
     /// `"102"`.
     #[n(5)]
@@ -45,7 +48,7 @@ pub struct Appointment {
     /// When a node was last instructed to place the call.
     #[n(7)]
     #[serde(skip)]
-    pub told: Option<ClusterTime>,
+    pub dispatched_at: Option<ClusterTime>,
     /// The active call, once it exists.
     #[n(8)]
     #[serde(skip)]
@@ -57,12 +60,12 @@ pub struct Appointment {
     /// Whether a conference dials out to this party.
     #[n(10)]
     #[serde(skip)]
-    pub is_of_room: bool,
+    pub is_conference_dial_out: bool,
     /// Whether another party triggered the call: the paying extension only forwarded or transferred that party into the
     /// conference.
     #[n(11)]
     #[serde(skip)]
-    pub is_led_on: bool,
+    pub is_forwarded: bool,
 }
 
 /// The destination of a scheduled call. `"wake_up"` plays a wake-up announcement. The other values are objects with one
@@ -70,7 +73,8 @@ pub struct Appointment {
 /// conference room; `fax` names a PDF among the tenant's objects, which is sent as a fax.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Purpose {
+#[schema(as = Purpose)]
+pub enum ScheduledTarget {
     /// Plays a wake-up announcement.
     #[default]
     #[n(1)]
@@ -113,46 +117,46 @@ pub struct Callback {
 }
 
 /// A call can be scheduled at most a year ahead.
-const AHEAD_MS: u64 = 366 * 24 * 3_600_000;
+const AHEAD_MS_MAX: u64 = 366 * 24 * 3_600_000;
 /// Limits that keep one extension or tenant from using up the cluster's scheduled calls.
-const OF_EXTENSION_MAX: usize = 500;
-const OF_TENANT_MAX: usize = 5_000;
+const PER_EXTENSION_MAX: usize = 500;
+const PER_TENANT_MAX: usize = 5_000;
 
-impl Appointment {
+impl ScheduledCall {
     /// Marks the ID of a queue callback. User-chosen IDs cannot contain it, and sort before it.
-    pub(crate) const IN_QUEUE: char = '~';
+    pub(crate) const CALLBACK_MARK: char = '~';
 
     /// The ID of a queue callback. Callbacks sort after the tenant's other scheduled calls, in queue order.
-    pub fn id_in_queue(queue: &str, place: u64) -> String {
-        let mark = Appointment::IN_QUEUE;
-        format!("{mark}{queue}{mark}{place:020}")
+    pub fn callback_id(queue: &str, position: u64) -> String {
+        let mark = ScheduledCall::CALLBACK_MARK;
+        format!("{mark}{queue}{mark}{position:020}")
     }
 
     /// The extension that places the call.
-    pub fn maker(&self) -> &str {
+    pub fn calling_extension(&self) -> &str {
         if self.by.is_empty() { &self.calls } else { &self.by }
     }
 }
 
-impl Resource for Appointment {
+impl Resource for ScheduledCall {
     const NOUN: &'static str = "appointment";
     const KEY: &'static str = "id";
-    const MAX: usize = APPOINTMENTS_MAX;
-    const GOES_ALONG: bool = true;
-    const LIVE: &'static [Live] = &[
-        Live {
+    const MAX: usize = SCHEDULED_CALLS_MAX;
+    const CASCADES: bool = true;
+    const LIVE_FIELDS: &'static [LiveField] = &[
+        LiveField {
             name: "tries",
-            what: "Failed tries. The number of unsuccessful calls so far. Example: `1`.",
+            description: "Failed tries. The number of unsuccessful calls so far. Example: `1`.",
             value: tries,
         },
-        Live {
+        LiveField {
             name: "call",
-            what: "Call ID. The active call, or null. Example: `\"3f2a9c0e5b7d41e8a6c4d2f0b1e39a57\"`.",
+            description: "Call ID. The active call, or null. Example: `\"3f2a9c0e5b7d41e8a6c4d2f0b1e39a57\"`.",
             value: call,
         },
-        Live {
+        LiveField {
             name: "waits_since",
-            what: "Queued at. When a callback joined its queue. Example: `\"2026-12-24T09:30:00.000Z\"`.",
+            description: "Queued at. When a callback joined its queue. Example: `\"2026-12-24T09:30:00.000Z\"`.",
             value: waits_since,
         },
     ];
@@ -161,31 +165,33 @@ impl Resource for Appointment {
         &self.id
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("id", &self.id)?;
         if !is_number(&self.calls) {
-            return Err(Unfit::new("calls", "is no number"));
+            return Err(ValidationError::new("calls", "is no number"));
         }
         let is_dialled = |number: &str| {
             let fits = |b: u8| b.is_ascii_digit() || b"+*#".contains(&b);
             (1..=PARTY_NUMBER_MAX).contains(&number.len()) && number.bytes().all(fits)
         };
         match &self.to {
-            Purpose::Number(number) if !is_dialled(number) => Err(Unfit::new("to", "names no number")),
+            ScheduledTarget::Number(number) if !is_dialled(number) => {
+                Err(ValidationError::new("to", "names no number"))
+            }
             _ => Ok(()),
         }
     }
 
     fn complete(
         &mut self,
-        _former: Option<&Appointment>,
+        _former: Option<&ScheduledCall>,
         _domain: &str,
-        edge: &dyn Edge,
-    ) -> Result<(), Unfit> {
+        edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         let now = edge.now();
         self.at = self.at.max(now);
-        if self.at.since_ms(now) > AHEAD_MS {
-            Err(Unfit::new("at", "is more than a year ahead"))
+        if self.at.since_ms(now) > AHEAD_MS_MAX {
+            Err(ValidationError::new("at", "is more than a year ahead"))
         } else {
             Ok(())
         }
@@ -193,33 +199,34 @@ impl Resource for Appointment {
 
     fn refers_to(&self) -> Vec<Reference> {
         let to = match &self.to {
-            Purpose::Flow(flow) => Some((Kind::Callflow, flow.clone())),
-            Purpose::Queue(queue) => Some((Kind::Queue, queue.clone())),
-            Purpose::Room(room) => Some((Kind::Room, room.clone())),
-            Purpose::Fax(document) => Some((Kind::Object, document.clone())),
-            Purpose::WakeUp | Purpose::Number(_) => None,
+            ScheduledTarget::Flow(flow) => Some((Kind::Callflow, flow.clone())),
+            ScheduledTarget::Queue(queue) => Some((Kind::Queue, queue.clone())),
+            ScheduledTarget::Room(room) => Some((Kind::Conference, room.clone())),
+            ScheduledTarget::Fax(document) => Some((Kind::Object, document.clone())),
+            ScheduledTarget::WakeUp | ScheduledTarget::Number(_) => None,
         };
-        let by = self.callback.is_none().then(|| (Kind::Extension, self.maker().to_owned()));
+        let by = self.callback.is_none().then(|| (Kind::Extension, self.calling_extension().to_owned()));
         by.into_iter().chain(to).map(|(kind, key)| Reference { kind, key }).collect()
     }
 
     /// Keeps the progress, so that a repeated request does not place a second call.
-    fn keeps(&mut self, former: &Appointment) {
-        (self.tries, self.told, self.call) = (former.tries, former.told, former.call);
+    fn keep_runtime_fields(&mut self, former: &ScheduledCall) {
+        (self.tries, self.dispatched_at, self.call) = (former.tries, former.dispatched_at, former.call);
     }
 
-    fn goes_with(&self, state: &State, tenant: TenantId) -> Result<(), Unfit> {
-        let others = state.all_of::<Appointment>(tenant).filter(|other| other.id != self.id);
-        let (all, own) =
-            others.fold((0, 0), |(all, own), other| (all + 1, own + usize::from(other.is_of(self.maker()))));
-        if own >= OF_EXTENSION_MAX || all >= OF_TENANT_MAX {
+    fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
+        let others = state.all_of::<ScheduledCall>(tenant).filter(|other| other.id != self.id);
+        let (all, own) = others.fold((0, 0), |(all, own), other| {
+            (all + 1, own + usize::from(other.concerns_extension(self.calling_extension())))
+        });
+        if own >= PER_EXTENSION_MAX || all >= PER_TENANT_MAX {
             let why = format!(
-                "is one too many: an extension has {OF_EXTENSION_MAX} at most, a tenant {OF_TENANT_MAX}"
+                "is one too many: an extension has {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}"
             );
-            return Err(Unfit::new("id", why));
+            return Err(ValidationError::new("id", why));
         }
         match state.is_emergency(tenant, &self.calls) {
-            true => Err(Unfit::new("calls", "is a number for help: only people call there")),
+            true => Err(ValidationError::new("calls", "is a number for help: only people call there")),
             false => Ok(()),
         }
     }
@@ -228,22 +235,22 @@ impl Resource for Appointment {
         self.callback.as_ref().map(|callback| callback.queued.queue.as_str())
     }
 
-    fn is_of(&self, extension: &str) -> bool {
-        self.maker() == extension && self.callback.is_none()
+    fn concerns_extension(&self, extension: &str) -> bool {
+        self.calling_extension() == extension && self.callback.is_none()
     }
 }
 
 fn tries(state: &State, tenant: TenantId, id: &str) -> Value {
-    state.find::<Appointment>(tenant, id).map_or(Value::Null, |one| one.tries.into())
+    state.find::<ScheduledCall>(tenant, id).map_or(Value::Null, |one| one.tries.into())
 }
 
 fn call(state: &State, tenant: TenantId, id: &str) -> Value {
-    let call = state.find::<Appointment>(tenant, id).and_then(|one| one.call);
+    let call = state.find::<ScheduledCall>(tenant, id).and_then(|one| one.call);
     json!(call.map(|call| call.to_string()))
 }
 
 fn waits_since(state: &State, tenant: TenantId, id: &str) -> Value {
-    let callback = state.find::<Appointment>(tenant, id).and_then(|one| one.callback.as_ref());
+    let callback = state.find::<ScheduledCall>(tenant, id).and_then(|one| one.callback.as_ref());
     json!(callback.map(|callback| callback.queued.since.rfc3339()))
 }
 
@@ -268,29 +275,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_written_as_people_write_it() {
+    fn a_scheduled_call_round_trips_through_json() {
         let text =
             r#"{"id": "early", "calls": "101", "at": "2026-12-25T07:00:00+01:00", "to": {"room": "board"}}"#;
-        let one: Appointment = serde_json::from_str(text).unwrap();
-        assert_eq!((one.at, one.to.clone()), (ClusterTime(1_798_178_400_000), Purpose::Room("board".into())));
-        assert_eq!((one.check(), one.maker()), (Ok(()), "101"));
+        let one: ScheduledCall = serde_json::from_str(text).unwrap();
+        assert_eq!(
+            (one.at, one.to.clone()),
+            (ClusterTime(1_798_178_400_000), ScheduledTarget::Room("board".into()))
+        );
+        assert_eq!((one.check(), one.calling_extension()), (Ok(()), "101"));
         assert_eq!(serde_json::to_value(&one).unwrap()["at"], "2026-12-25T06:00:00.000Z");
-        let wake_up: Appointment = serde_json::from_str(r#"{"id": "early", "calls": "101"}"#).unwrap();
-        assert_eq!(wake_up.to, Purpose::WakeUp);
-        assert!(serde_json::from_str::<Appointment>(r#"{"at": "tomorrow"}"#).is_err());
+        let wake_up: ScheduledCall = serde_json::from_str(r#"{"id": "early", "calls": "101"}"#).unwrap();
+        assert_eq!(wake_up.to, ScheduledTarget::WakeUp);
+        assert!(serde_json::from_str::<ScheduledCall>(r#"{"at": "tomorrow"}"#).is_err());
     }
 
     #[test]
-    fn odd_numbers_and_names_are_refused() {
-        let one = |id: &str, calls: &str| Appointment {
+    fn invalid_numbers_and_names_are_refused() {
+        let one = |id: &str, calls: &str| ScheduledCall {
             id: id.into(),
             calls: calls.into(),
-            ..Appointment::default()
+            ..ScheduledCall::default()
         };
         assert_eq!(one("early", "+44207946").check(), Ok(()));
         assert!(one("early", "").check().is_err() && one("early", "Bob").check().is_err());
         assert!(
-            one(&Appointment::id_in_queue("support", 7), "101").check().is_err(),
+            one(&ScheduledCall::callback_id("support", 7), "101").check().is_err(),
             "reserved for queue callbacks"
         );
     }

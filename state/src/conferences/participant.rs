@@ -6,24 +6,24 @@ use crate::ids::*;
 
 /// A call's membership in a conference. It is stored in the call.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Seat {
+pub struct ParticipantRecord {
     #[n(1)]
     pub room: String,
     /// When the participant joined.
     #[n(2)]
     pub since: ClusterTime,
     #[n(3)]
-    pub moderates: bool,
+    pub is_moderator: bool,
     #[n(4)]
     pub muted: bool,
     /// Set if the participant was present when the room was locked. The lock lasts while any such participant remains.
     #[n(5)]
-    pub locks: bool,
+    pub holds_lock: bool,
 }
 
 /// A change to a running conference.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub enum RoomChange {
+pub enum ConferenceChange {
     /// Mutes or unmutes one participant.
     #[n(1)]
     Mute {
@@ -49,6 +49,6 @@ pub enum RoomChange {
     WrongPin {
         /// The caller is not one of the tenant's extensions.
         #[n(1)]
-        is_outside: bool,
+        is_external: bool,
     },
 }

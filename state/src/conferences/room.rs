@@ -5,16 +5,17 @@ use serde_json::{Value, json};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{Kind, Live, Reference, Resource, Unfit, check_name, is_number};
+use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name, is_number};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
-use crate::tenants::Guesses;
+use crate::tenants::PinFailures;
 
 /// A conference room. Callers join by dialling a number that routes to the room, or through the `room` step of a call
 /// flow.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct Room {
+#[schema(as = Room)]
+pub struct Conference {
     /// Name. Identifies the room in the tenant; numbers and call flows refer to it by this name. 1 to 63 letters,
     /// digits, `.`, `_` and `-`. Example: `"board"`.
     #[n(1)]
@@ -61,21 +62,21 @@ pub struct Room {
     /// Wrong PINs from the tenant's extensions.
     #[n(11, since = 2)]
     #[serde(skip)]
-    pub guesses_inside: Guesses,
+    pub internal_pin_failures: PinFailures,
     /// Wrong PINs from external callers. They count separately, so that an outsider cannot lock out the extensions.
     #[n(12, since = 2)]
     #[serde(skip)]
-    pub guesses_outside: Guesses,
+    pub external_pin_failures: PinFailures,
 }
 
 /// Wrong PINs after which a room accepts no PIN, until the count expires.
-const GUESSES_MAX: u32 = 20;
+const PIN_FAILURES_MAX: u32 = 20;
 
-impl Room {
+impl Conference {
     /// Whether PIN entry is locked out for external (`is_outside`) or internal callers.
-    pub fn refuses_pins(&self, is_outside: bool, now: ClusterTime) -> bool {
-        let guesses = if is_outside { self.guesses_outside } else { self.guesses_inside };
-        guesses.at(now) >= GUESSES_MAX
+    pub fn is_pin_locked(&self, is_external: bool, now: ClusterTime) -> bool {
+        let failures = if is_external { self.external_pin_failures } else { self.internal_pin_failures };
+        failures.at(now) >= PIN_FAILURES_MAX
     }
 }
 
@@ -83,11 +84,11 @@ impl Room {
 const MEMBERS_MAX: u32 = 500;
 
 /// Maximum length of the dial-out list.
-const CALLED_MAX: usize = 100;
+const DIAL_OUT_MAX: usize = 100;
 
-impl Default for Room {
+impl Default for Conference {
     fn default() -> Self {
-        Room {
+        Conference {
             name: String::new(),
             pin: String::new(),
             moderator_pin: String::new(),
@@ -98,31 +99,31 @@ impl Default for Room {
             record: false,
             calls: Vec::new(),
             pages: false,
-            guesses_inside: Guesses::default(),
-            guesses_outside: Guesses::default(),
+            internal_pin_failures: PinFailures::default(),
+            external_pin_failures: PinFailures::default(),
         }
     }
 }
 
-impl Resource for Room {
+impl Resource for Conference {
     const NOUN: &'static str = "room";
     const KEY: &'static str = "name";
     const HAS_CALLS: bool = true;
-    const LIVE: &'static [Live] = &[
-        Live {
+    const LIVE_FIELDS: &'static [LiveField] = &[
+        LiveField {
             name: "present",
-            what: "Participants. In join order, each with `call`, `from`, `from_name`, `since`, `moderates` and `muted`. Example: `[]`.",
+            description: "Participants. In join order, each with `call`, `from`, `from_name`, `since`, `moderates` and `muted`. Example: `[]`.",
             value: present,
         },
-        Live {
+        LiveField {
             name: "locked",
-            what: "Locked. Whether a moderator has locked the conference against new participants. \
+            description: "Locked. Whether a moderator has locked the conference against new participants. \
                    Example: `false`.",
             value: locked,
         },
-        Live {
+        LiveField {
             name: "pins_refused",
-            what: "PIN lockout. Callers locked out by wrong PINs: `inside` (extensions), `outside` (PSTN). Example: `[\"outside\"]`.",
+            description: "PIN lockout. Callers locked out by wrong PINs: `inside` (extensions), `outside` (PSTN). Example: `[\"outside\"]`.",
             value: pins_refused,
         },
     ];
@@ -131,46 +132,47 @@ impl Resource for Room {
         &self.name
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         for (field, pin) in [("pin", &self.pin), ("moderator_pin", &self.moderator_pin)] {
             let fits = (4..=12).contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit());
             if !pin.is_empty() && !fits {
-                return Err(Unfit::new(field, "is not 4 to 12 digits"));
+                return Err(ValidationError::new(field, "is not 4 to 12 digits"));
             }
         }
         if !self.moderator_pin.is_empty() && self.pin.is_empty() {
-            return Err(Unfit::new("moderator_pin", "is never asked for where there is no `pin`"));
+            return Err(ValidationError::new("moderator_pin", "is never asked for where there is no `pin`"));
         }
         if !self.pin.is_empty()
             && (self.moderator_pin.starts_with(&self.pin)
                 || self.pin.starts_with(&self.moderator_pin) && !self.moderator_pin.is_empty())
         {
-            return Err(Unfit::new(
+            return Err(ValidationError::new(
                 "moderator_pin",
                 "begins like `pin`: nobody could tell which one is typed",
             ));
         }
-        if self.calls.len() > CALLED_MAX || !self.calls.iter().all(|number| is_number(number)) {
-            return Err(Unfit::new("calls", format!("are not up to {CALLED_MAX} numbers")));
+        if self.calls.len() > DIAL_OUT_MAX || !self.calls.iter().all(|number| is_number(number)) {
+            return Err(ValidationError::new("calls", format!("are not up to {DIAL_OUT_MAX} numbers")));
         }
         if !(2..=MEMBERS_MAX).contains(&self.members) {
-            return Err(Unfit::new("members", format!("are not 2 to {MEMBERS_MAX}")));
+            return Err(ValidationError::new("members", format!("are not 2 to {MEMBERS_MAX}")));
         }
         Ok(())
     }
 
-    fn goes_with(&self, state: &State, tenant: TenantId) -> Result<(), Unfit> {
+    fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
         match self.calls.iter().any(|number| state.is_emergency(tenant, number)) {
-            true => Err(Unfit::new("calls", "have a number for help: only people call there")),
+            true => Err(ValidationError::new("calls", "have a number for help: only people call there")),
             false => Ok(()),
         }
     }
 
     /// Keeps the PIN failure counts, unless a PIN changes: a new PIN clears the lockout.
-    fn keeps(&mut self, former: &Room) {
+    fn keep_runtime_fields(&mut self, former: &Conference) {
         if (&self.pin, &self.moderator_pin) == (&former.pin, &former.moderator_pin) {
-            (self.guesses_inside, self.guesses_outside) = (former.guesses_inside, former.guesses_outside);
+            (self.internal_pin_failures, self.external_pin_failures) =
+                (former.internal_pin_failures, former.external_pin_failures);
         }
     }
 
@@ -181,12 +183,12 @@ impl Resource for Room {
 }
 
 fn present(state: &State, tenant: TenantId, room: &str) -> Value {
-    let seated = state.seated_in(tenant, room).map(|(call, seat)| {
-        let who = state.who_is_served(call);
-        json!({"call": call.id.to_string(), "from": who.number, "from_name": who.name,
-            "since": seat.since.rfc3339(), "moderates": seat.moderates, "muted": seat.muted})
+    let participants = state.participants_of(tenant, room).map(|(call, participant)| {
+        let party = state.party_in_flow(call);
+        json!({"call": call.id.to_string(), "from": party.number, "from_name": party.name,
+            "since": participant.since.rfc3339(), "moderates": participant.is_moderator, "muted": participant.muted})
     });
-    seated.collect()
+    participants.collect()
 }
 
 fn locked(state: &State, tenant: TenantId, room: &str) -> Value {
@@ -194,11 +196,11 @@ fn locked(state: &State, tenant: TenantId, room: &str) -> Value {
 }
 
 fn pins_refused(state: &State, tenant: TenantId, room: &str) -> Value {
-    let room = state.find::<Room>(tenant, room);
-    let is_refused = |is_outside| room.is_some_and(|room| room.refuses_pins(is_outside, state.time));
+    let room = state.find::<Conference>(tenant, room);
+    let is_refused = |is_external| room.is_some_and(|room| room.is_pin_locked(is_external, state.time));
     [("inside", false), ("outside", true)]
         .into_iter()
-        .filter_map(|(side, is_outside)| is_refused(is_outside).then_some(side))
+        .filter_map(|(side, is_external)| is_refused(is_external).then_some(side))
         .collect()
 }
 
@@ -207,10 +209,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn odd_pins_are_refused() {
+    fn invalid_pins_are_refused() {
         let room = |pin: &str, moderator_pin: &str| {
             let (pin, moderator_pin) = (pin.to_owned(), moderator_pin.to_owned());
-            Room { name: "board".into(), pin, moderator_pin, ..Room::default() }.check().is_ok()
+            Conference { name: "board".into(), pin, moderator_pin, ..Conference::default() }.check().is_ok()
         };
         assert!(room("", "") && room("4711", "") && room("4711", "0815"));
         assert!(!room("471", "") && !room("47a1", "") && !room("", "4711"));

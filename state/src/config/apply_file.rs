@@ -8,27 +8,27 @@ use serde::de::{Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
-use super::submitted::Given;
+use super::submitted::Submitted;
 use super::*;
 use crate::ids::TenantId;
 use crate::tables::State;
 
 macro_rules! file {
     ($($number:tt $list:ident $type:ident,)*) => {
-        /// An apply file: the whole replicated configuration, or a part of it.
+        /// An apply file: the whole replicated configuration, or a part of it. Resources that a list omits stay, unless
+        /// pruned.
         #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
         #[serde(default, deny_unknown_fields)]
         #[schema(as = ConfigFile)]
-        pub struct WantedConfig {
+        pub struct ApplyFile {
             /// Tenants. The tenants to create or change, with their resources. Tenants that are not listed stay, unless
             /// pruned.
             #[serde(skip_serializing_if = "Option::is_none")]
-            pub tenants: Option<Vec<WantedTenant>>,
+            pub tenants: Option<Vec<TenantSpec>>,
             $(
-                #[doc = concat!("List of ", stringify!($list), ". Provider resources; unlisted ones stay, unless pruned.")]
                 #[serde(skip_serializing_if = "Option::is_none")]
                 #[schema(value_type = Option<Vec<$type>>)]
-                pub $list: Option<Vec<Given<$type>>>,
+                pub $list: Option<Vec<Submitted<$type>>>,
             )*
         }
 
@@ -37,11 +37,11 @@ macro_rules! file {
             ///
             /// Applying it to an empty cluster recreates the configuration. Secrets that are usable in plain text are
             /// included only `with_secrets`; otherwise that cluster generates new ones.
-            pub fn export_config(&self, with_secrets: bool) -> WantedConfig {
+            pub fn export_config(&self, with_secrets: bool) -> ApplyFile {
                 let tenants = self.tenants.by_name.values().filter_map(|id| Some((*id, self.tenant(*id)?)));
                 let tenants =
-                    tenants.map(|(id, tenant)| WantedTenant::export(self, id, tenant, with_secrets));
-                WantedConfig {
+                    tenants.map(|(id, tenant)| TenantSpec::export(self, id, tenant, with_secrets));
+                ApplyFile {
                     tenants: Some(tenants.collect()),
                     $($list: Some(exported::<$type>(self, TenantId::PROVIDER, with_secrets)),)*
                 }
@@ -50,31 +50,30 @@ macro_rules! file {
     };
 }
 
-crate::for_each_of_provider!(file);
+crate::for_each_provider_resource!(file);
 
-macro_rules! tenant_of_the_file {
+macro_rules! tenant_spec {
     ($($number:tt $list:ident $type:ident,)*) => {
         /// A tenant and its resources in an apply file. Resources that a list omits stay, unless pruned.
         #[derive(Debug, Clone, Default, PartialEq, Serialize, ToSchema)]
         #[schema(as = TenantFile)]
-        pub struct WantedTenant {
+        pub struct TenantSpec {
             /// Tenant settings. The tenant's own fields, written next to its resource lists.
             #[serde(flatten)]
             #[schema(value_type = Tenant)]
-            pub own: Given<Tenant>,
+            pub own: Submitted<Tenant>,
             $(
-                #[doc = concat!("List of ", stringify!($list), ". Tenant resources; unlisted ones stay, unless pruned.")]
                 #[serde(skip_serializing_if = "Option::is_none")]
                 #[schema(value_type = Option<Vec<$type>>)]
-                pub $list: Option<Vec<Given<$type>>>,
+                pub $list: Option<Vec<Submitted<$type>>>,
             )*
         }
 
-        impl WantedTenant {
+        impl TenantSpec {
             /// Exports a tenant with all its resources.
-            fn export(state: &State, id: TenantId, tenant: &Tenant, with_secrets: bool) -> WantedTenant {
-                WantedTenant {
-                    own: Given::all(&with_present_balance(state, id, tenant)),
+            fn export(state: &State, id: TenantId, tenant: &Tenant, with_secrets: bool) -> TenantSpec {
+                TenantSpec {
+                    own: Submitted::all(&with_current_balance(state, id, tenant)),
                     $($list: Some(exported::<$type>(state, id, with_secrets)),)*
                 }
             }
@@ -95,9 +94,9 @@ macro_rules! tenant_of_the_file {
     };
 }
 
-crate::for_each_belonging!(tenant_of_the_file);
+crate::for_each_tenant_resource!(tenant_spec);
 
-impl<'de> Deserialize<'de> for WantedTenant {
+impl<'de> Deserialize<'de> for TenantSpec {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_map(Fields)
     }
@@ -106,24 +105,24 @@ impl<'de> Deserialize<'de> for WantedTenant {
 struct Fields;
 
 impl<'de> Visitor<'de> for Fields {
-    type Value = WantedTenant;
+    type Value = TenantSpec;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a tenant's fields and resource lists")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<WantedTenant, A::Error> {
-        let mut tenant = WantedTenant::default();
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<TenantSpec, A::Error> {
+        let mut tenant = TenantSpec::default();
         while let Some(name) = map.next_key()? {
             tenant.read(name, &mut map)?;
         }
-        Ok(WantedTenant { own: tenant.own.check()?, ..tenant })
+        Ok(TenantSpec { own: tenant.own.check()?, ..tenant })
     }
 }
 
 /// Exports the current balance as the opening balance, so that a cluster built from the file does not refund what was
 /// spent.
-fn with_present_balance(state: &State, id: TenantId, tenant: &Tenant) -> Tenant {
+fn with_current_balance(state: &State, id: TenantId, tenant: &Tenant) -> Tenant {
     let mut tenant = tenant.clone();
     if let Some((terms, account)) = tenant.account.as_mut().zip(state.billing.accounts.get(&id)) {
         terms.balance = account.balance;
@@ -131,13 +130,13 @@ fn with_present_balance(state: &State, id: TenantId, tenant: &Tenant) -> Tenant 
     tenant
 }
 
-fn exported<T: Listed>(state: &State, owner: TenantId, with_secrets: bool) -> Vec<Given<T>> {
+fn exported<T: ResourceTable>(state: &State, owner: TenantId, with_secrets: bool) -> Vec<Submitted<T>> {
     let shown = |one: &T| {
         let mut one = one.clone();
         if !with_secrets {
-            one.conceal();
+            one.redact();
         }
-        Given::all(&one)
+        Submitted::all(&one)
     };
     state.all_of(owner).map(shown).collect()
 }
@@ -146,18 +145,18 @@ fn exported<T: Listed>(state: &State, owner: TenantId, with_secrets: bool) -> Ve
 mod tests {
     use super::*;
 
-    fn read(text: &str) -> Result<WantedConfig, String> {
+    fn read(text: &str) -> Result<ApplyFile, String> {
         serde_json::from_str(text).map_err(|e| e.to_string())
     }
 
     #[test]
-    fn a_file_is_read_with_what_is_left_out_told_from_what_is_empty() {
+    fn parsing_distinguishes_omitted_lists_from_empty_ones() {
         let text = r#"{"tenants":[{"name":"acme","limits":{"calls":2},"dial_rules":null,"extensions":[],"numbers":[{"number":"+44"}]},{"name":"globex"}]}"#;
         let file = read(text).unwrap();
         assert_eq!(serde_json::to_string(&file).unwrap(), text);
         let acme = &file.tenants.unwrap()[0];
         assert_eq!((acme.extensions.as_deref(), acme.devices.as_deref()), (Some(&[][..]), None));
-        assert_eq!(acme.own.over(None).unwrap().limits, Limits { calls: Some(2), ..Limits::default() });
+        assert_eq!(acme.own.merge_over(None).unwrap().limits, Limits { calls: Some(2), ..Limits::default() });
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Applies configuration changes. The changes of one command are atomic, and only effective changes are reported.
 
-use crate::apply::{Effect, Step};
-use crate::bounds::{CHANGES_MAX, invalid, shown};
+use crate::apply::{ApplyStep, Publication};
+use crate::bounds::{CHANGES_MAX, excerpt, invalid};
 use crate::command::{Origin, Principal};
 use crate::config::*;
 use crate::event::EventKind;
@@ -14,22 +14,22 @@ use crate::tables::State;
 type Change = Option<(TenantId, &'static str, String)>;
 
 /// The owner whose event subscribers are notified of a change. A tenant is not notified of changes to tokens.
-fn told<T: Resource>(owner: TenantId) -> TenantId {
-    if T::IS_OF_PROVIDER { TenantId::PROVIDER } else { owner }
+fn notified<T: Resource>(owner: TenantId) -> TenantId {
+    if T::PROVIDER_OWNED { TenantId::PROVIDER } else { owner }
 }
 
 /// How many referring resources a refused removal names.
-const REFERRING_SHOWN: usize = 5;
+const REFERRERS_SHOWN: usize = 5;
 /// The state machine version from which the refusal of a dangling reference names the referring resource. Outcomes are
 /// replicated state, so their text must be the same on all nodes.
-const NAMED_SINCE: u16 = 2;
+const NAMES_REFERRER_SINCE: u16 = 2;
 
 macro_rules! by_kind {
     ($($number:tt $list:ident $type:ident,)*) => {
         impl State {
             fn put_any(
                 &mut self,
-                step: &mut Step<'_>,
+                step: &mut ApplyStep<'_>,
                 tenant: &str,
                 asked: &AnyResource,
             ) -> Result<Change, Refusal> {
@@ -40,7 +40,7 @@ macro_rules! by_kind {
 
             fn remove_any(
                 &mut self,
-                step: &mut Step<'_>,
+                step: &mut ApplyStep<'_>,
                 tenant: &str,
                 kind: Kind,
                 key: &str,
@@ -64,7 +64,7 @@ macro_rules! by_kind {
 crate::for_each_resource!(by_kind);
 
 impl State {
-    pub(crate) fn configure(&mut self, step: &mut Step<'_>, changes: &[ConfigChange]) -> Outcome {
+    pub(crate) fn configure(&mut self, step: &mut ApplyStep<'_>, changes: &[ConfigChange]) -> Outcome {
         if changes.len() > CHANGES_MAX {
             return Err(invalid("changes", format!("are more than {CHANGES_MAX}")));
         }
@@ -81,27 +81,27 @@ impl State {
     pub fn check_changes<'a>(&self, changes: impl Iterator<Item = &'a ConfigChange>) -> Result<(), Refusal> {
         let origin = Origin { node: NodeId(0), incarnation: Incarnation(0), seq: 0, low_water: 0 };
         let (principal, position, now) = (&Principal::Node(origin.node), self.position, self.time);
-        let mut step = Step { origin: &origin, principal, position, now, effects: Vec::new() };
+        let mut step = ApplyStep { origin: &origin, principal, position, now, effects: Vec::new() };
         self.clone().change_all(&mut step, changes).map(drop)
     }
 
     fn change_all<'a>(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         changes: impl Iterator<Item = &'a ConfigChange>,
     ) -> Outcome {
         let (mut names, mut touched) = (Vec::new(), Vec::new());
         for change in changes {
             let Some((tenant, verb, name)) = self.change_one(step, change)? else { continue };
-            step.effects.push(Effect::Audit(format!("{verb} {name}")));
+            step.effects.push(Publication::Audit(format!("{verb} {name}")));
             names.push(name);
             touched.push(tenant);
         }
-        let mut told = std::collections::BTreeSet::new();
+        let mut notified = std::collections::BTreeSet::new();
         for id in touched {
-            self.serve_queues(step, id);
+            self.distribute_calls(step, id);
             if let Some(tenant) = self.tenant(id)
-                && told.insert(id)
+                && notified.insert(id)
             {
                 step.event(Some(id), EventKind::TenantChanged(tenant.name.clone()));
             }
@@ -109,7 +109,7 @@ impl State {
         Ok(Reply::Configured(names))
     }
 
-    fn change_one(&mut self, step: &mut Step<'_>, change: &ConfigChange) -> Result<Change, Refusal> {
+    fn change_one(&mut self, step: &mut ApplyStep<'_>, change: &ConfigChange) -> Result<Change, Refusal> {
         match change {
             ConfigChange::Put { tenant, resource } => self.put_any(step, tenant, resource),
             ConfigChange::Remove { tenant, kind, key } => self.remove_any(step, tenant, *kind, key),
@@ -120,7 +120,7 @@ impl State {
     fn owner(&self, tenant: &str) -> Result<TenantId, Refusal> {
         let known =
             if tenant.is_empty() { Some(&TenantId::PROVIDER) } else { self.tenants.by_name.get(tenant) };
-        known.copied().ok_or_else(|| Refusal::NoTenant(shown(tenant)))
+        known.copied().ok_or_else(|| Refusal::NoTenant(excerpt(tenant)))
     }
 
     fn new_tenant(&mut self) -> Result<TenantId, Refusal> {
@@ -129,18 +129,20 @@ impl State {
         Ok(self.tenants.last_id)
     }
 
-    fn put_one<T: Listed>(
+    fn put_one<T: ResourceTable>(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         tenant: &str,
-        asked: &T,
+        submitted: &T,
     ) -> Result<Change, Refusal> {
-        let name = named::<T>(tenant, asked.key());
-        asked.check().map_err(|Unfit { field, why }| invalid(format!("{name} {field}"), why))?;
-        let known = self.owner(if T::IS_TENANT { asked.key() } else { tenant });
-        if let Some(claim) = asked.claim()
+        let name = display_name::<T>(tenant, submitted.key());
+        submitted
+            .check()
+            .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
+        let known = self.owner(if T::IS_TENANT { submitted.key() } else { tenant });
+        if let Some(claim) = submitted.claim()
             && let Some((owner, key)) = self.index.claims.get(&(T::KIND, claim.to_owned()))
-            && (known.as_ref() != Ok(owner) || key != asked.key())
+            && (known.as_ref() != Ok(owner) || key != submitted.key())
         {
             return Err(Refusal::Taken {
                 what: format!("{} {claim}", T::CLAIM),
@@ -148,122 +150,127 @@ impl State {
             });
         }
         let id = if T::IS_TENANT && known.is_err() { self.new_tenant()? } else { known? };
-        if id == TenantId::PROVIDER && !T::IS_OF_PROVIDER {
+        if id == TenantId::PROVIDER && !T::PROVIDER_OWNED {
             return Err(Refusal::NoTenant(String::new()));
         }
-        let fits = asked.check_owner(id == TenantId::PROVIDER);
-        fits.map_err(|Unfit { field, why }| invalid(format!("{name} {field}"), why))?;
-        if let Some(Reference { kind, key }) = asked.refers_to().into_iter().find(|to| !self.has(id, to)) {
+        let fits = submitted.check_owner(id == TenantId::PROVIDER);
+        fits.map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
+        if let Some(Reference { kind, key }) = submitted.refers_to().into_iter().find(|to| !self.has(id, to))
+        {
             let is_own = kind.owner(id) == id && !tenant.is_empty();
             let of = if is_own { format!("{tenant}/") } else { String::new() };
-            let missing = format!("{} {of}{}", kind.noun(), shown(&key));
-            let by = if self.apply_version < NAMED_SINCE {
+            let missing = format!("{} {of}{}", kind.noun(), excerpt(&key));
+            let by = if self.apply_version < NAMES_REFERRER_SINCE {
                 String::new()
             } else {
                 format!(", which {name} names")
             };
             return Err(Refusal::NoSuch(missing + &by));
         }
-        if let Some(Reference { kind, key }) = asked.excludes().filter(|other| self.has(id, other)) {
-            return Err(Refusal::Exists(format!("{} {tenant}/{}", kind.noun(), shown(&key))));
+        if let Some(Reference { kind, key }) = submitted.conflicts_with().filter(|other| self.has(id, other))
+        {
+            return Err(Refusal::Exists(format!("{} {tenant}/{}", kind.noun(), excerpt(&key))));
         }
-        asked.goes_with(self, id).map_err(|Unfit { field, why }| invalid(format!("{name} {field}"), why))?;
-        let former = self.find::<T>(id, asked.key());
+        submitted
+            .check_against_state(self, id)
+            .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
+        let former = self.find::<T>(id, submitted.key());
         let kept = former.map(|former| {
-            let mut kept = asked.clone();
-            kept.keeps(former);
+            let mut kept = submitted.clone();
+            kept.keep_runtime_fields(former);
             kept
         });
-        let asked = kept.as_ref().unwrap_or(asked);
+        let submitted = kept.as_ref().unwrap_or(submitted);
         match former {
-            Some(former) if former == asked => return Ok(None),
-            Some(_) if T::IS_FINAL => return Err(Refusal::Exists(name)),
-            None if asked.is_remark() => return Err(Refusal::NoSuch(name)),
+            Some(former) if former == submitted => return Ok(None),
+            Some(_) if T::IS_IMMUTABLE => return Err(Refusal::Exists(name)),
+            None if submitted.is_update_only() => return Err(Refusal::NoSuch(name)),
             None if T::rows(&self.config).len() >= T::MAX => {
                 let limit = u32::try_from(T::MAX).unwrap_or(u32::MAX);
                 return Err(Refusal::LimitReached { name: format!("{}s", T::NOUN), limit });
             }
             Some(_) | None => {}
         }
-        let former = self.put_resource(id, asked.clone());
+        let former = self.put_resource(id, submitted.clone());
         if T::IS_TENANT {
             self.open_account(step, id);
-            self.subscribe(step, id);
+            self.sync_plan_subscriptions(step, id);
         }
         if T::KIND == Kind::CdrFeed {
-            self.follow_feeds();
+            self.sync_feed_positions();
         }
-        if former.as_ref().is_some_and(|former| former.ends_registrations(Some(asked))) {
-            self.drop_bindings(step, id, (!T::IS_TENANT).then_some(asked.key()));
+        if former.as_ref().is_some_and(|former| former.ends_registrations(Some(submitted))) {
+            self.drop_bindings(step, id, (!T::IS_TENANT).then_some(submitted.key()));
         }
-        if former.is_some_and(|former| former.ends_sessions(asked)) {
-            let own = Reference { kind: T::KIND, key: asked.key().to_owned() };
-            self.remove_along(step, id, tenant, &own, |kind| kind == Kind::Token)?;
+        if former.is_some_and(|former| former.ends_sessions(submitted)) {
+            let own = Reference { kind: T::KIND, key: submitted.key().to_owned() };
+            self.remove_dependents(step, id, tenant, &own, |kind| kind == Kind::Token)?;
         }
-        Ok(Some((told::<T>(id), "put", name)))
+        Ok(Some((notified::<T>(id), "put", name)))
     }
 
-    fn remove_one<T: Listed>(
+    fn remove_one<T: ResourceTable>(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         tenant: &str,
         key: &str,
     ) -> Result<Change, Refusal> {
         if T::IS_TENANT {
             return self.remove_tenant(step, key);
         }
-        let (id, name) = (self.owner(tenant)?, named::<T>(tenant, key));
+        let (id, name) = (self.owner(tenant)?, display_name::<T>(tenant, key));
         if self.find::<T>(id, key).is_none() {
             return Err(Refusal::NoSuch(name));
         }
         let own = Reference { kind: T::KIND, key: key.to_owned() };
-        let by = self.referring_to(id, &own).filter(|by| !by.kind.goes_along()).take(REFERRING_SHOWN);
+        let by = self.referring_to(id, &own).filter(|by| !by.kind.cascades()).take(REFERRERS_SHOWN);
         let by: Vec<String> = by.map(|by| format!("{} {}", by.kind.noun(), by.key)).collect();
         if !by.is_empty() {
             return Err(invalid(name, format!("is referred to by {}", by.join(", "))));
         }
-        self.remove_along(step, id, tenant, &own, |_| true)?;
+        self.remove_dependents(step, id, tenant, &own, |_| true)?;
         if self.take_resource::<T>(id, key).is_some_and(|former| former.ends_registrations(None)) {
             self.drop_bindings(step, id, Some(key));
         }
         match T::KIND {
-            Kind::CdrFeed => self.follow_feeds(),
-            Kind::Trunk => self.forget_carrier(key),
+            Kind::CdrFeed => self.sync_feed_positions(),
+            Kind::Trunk => self.remove_trunk_health(key),
             Kind::Extension => drop(self.queues.agents.remove(&(id, key.to_owned()))),
             _ => {}
         }
-        Ok(Some((told::<T>(id), "remove", name)))
+        Ok(Some((notified::<T>(id), "remove", name)))
     }
 
     /// Removes the resources that refer to `of` and whose kind passes the filter.
-    fn remove_along(
+    fn remove_dependents(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         id: TenantId,
         tenant: &str,
         of: &Reference,
-        goes: impl Fn(Kind) -> bool,
+        filter: impl Fn(Kind) -> bool,
     ) -> Result<(), Refusal> {
-        let along: Vec<Reference> = self.referring_to(id, of).filter(|by| goes(by.kind)).cloned().collect();
-        along
+        let dependents: Vec<Reference> =
+            self.referring_to(id, of).filter(|by| filter(by.kind)).cloned().collect();
+        dependents
             .into_iter()
             .try_for_each(|Reference { kind, key }| self.remove_any(step, tenant, kind, &key).map(drop))
     }
 
     /// Removes a tenant with all its resources.
-    fn remove_tenant(&mut self, step: &mut Step<'_>, name: &str) -> Result<Change, Refusal> {
-        let id = self.tenants.by_name.get(name).copied().ok_or_else(|| Refusal::NoTenant(shown(name)))?;
+    fn remove_tenant(&mut self, step: &mut ApplyStep<'_>, name: &str) -> Result<Change, Refusal> {
+        let id = self.tenants.by_name.get(name).copied().ok_or_else(|| Refusal::NoTenant(excerpt(name)))?;
         if self.tenants.usage.get(&id).is_some_and(|usage| usage.calls > 0) {
             return Err(Refusal::Busy(format!("tenant {name}")));
         }
-        if let Some(why) = self.unsettled(id) {
+        if let Some(why) = self.unsettled_reason(id) {
             return Err(invalid(format!("tenant {name}"), why));
         }
-        if let Some((_, sold)) = self.sold_by(name).next() {
+        if let Some((_, sold)) = self.resold_by(name).next() {
             return Err(invalid(format!("tenant {name}"), format!("is the reseller of {}", sold.name)));
         }
-        let is_his = |user: &&User| user.tenant.as_deref() == Some(name);
-        if let Some(user) = self.all_of::<User>(TenantId::PROVIDER).find(is_his) {
+        let belongs_to_tenant = |user: &&User| user.tenant.as_deref() == Some(name);
+        if let Some(user) = self.all_of::<User>(TenantId::PROVIDER).find(belongs_to_tenant) {
             return Err(invalid(format!("tenant {name}"), format!("is that of reseller {}", user.email)));
         }
         self.drop_bindings(step, id, None);
@@ -285,7 +292,7 @@ impl State {
     }
 
     /// Removes the registrations of a tenant, or of one of its extensions.
-    fn drop_bindings(&mut self, step: &mut Step<'_>, tenant: TenantId, number: Option<&str>) {
+    fn drop_bindings(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: Option<&str>) {
         let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
         let here = |row: &BindingRow| row.0 == tenant && number.is_none_or(|number| row.1 == number);
         let rows: Vec<BindingRow> =

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::Unfit;
+use super::ValidationError;
 use crate::tenants::device::Secret;
 
 /// Credentials with which Tandem authenticates to a remote server: a carrier, a mail relay or a calendar server.
@@ -28,14 +28,16 @@ pub struct Login {
 }
 
 impl Login {
-    pub(crate) fn check(&self) -> Result<(), Unfit> {
+    pub(crate) fn check(&self) -> Result<(), ValidationError> {
         let fits = |text: &str| (1..=128).contains(&text.len()) && !text.contains(['"', '\\', '\r', '\n']);
         match (fits(&self.username), fits(&self.password.0)) {
             (true, true) => Ok(()),
-            (false, _) => Err(Unfit::new("auth", "has no username of 1 to 128 bytes without quotes")),
+            (false, _) => {
+                Err(ValidationError::new("auth", "has no username of 1 to 128 bytes without quotes"))
+            }
             (true, false) => {
                 let why = "has no password of 1 to 128 bytes without quotes (an export has passwords with --with-secrets)";
-                Err(Unfit::new("auth", why))
+                Err(ValidationError::new("auth", why))
             }
         }
     }

@@ -10,16 +10,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::apply_file::*;
-use super::submitted::Given;
+use super::submitted::Submitted;
 use super::*;
 use crate::calls::Call;
-use crate::config::named;
+use crate::config::display_name;
 use crate::ids::TenantId;
 use crate::tables::State;
 
 /// The changes that applying a file would make.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Difference {
+pub struct ConfigDiff {
     /// In an order that `apply` accepts.
     pub changes: Vec<ConfigChange>,
     /// One line for each change, removals first: `- number acme/+44`, `+ tenant acme`, `~ extension acme/101 name`.
@@ -40,15 +40,15 @@ pub struct PlanError {
 
 /// Compares a file with the state. With `prune`, removes the resources that a list in the file omits.
 pub fn plan(
-    wanted: &WantedConfig,
+    wanted: &ApplyFile,
     state: &State,
     prune: bool,
-    edge: &dyn Edge,
-) -> Result<Difference, PlanError> {
-    let mut draft = Draft { state, prune, edge, steps: BTreeMap::new(), busy: Vec::new() };
-    draft.of_provider(wanted)?;
+    edge: &dyn ResourceEnv,
+) -> Result<ConfigDiff, PlanError> {
+    let mut draft = Planner { state, prune, edge, steps: BTreeMap::new(), busy: Vec::new() };
+    draft.provider_resources(wanted)?;
     let Some(tenants) = &wanted.tenants else { return Ok(draft.into_plan()) };
-    let names = once("tenants", tenants.iter().map(|tenant| tenant.own.key()))?;
+    let names = unique_names("tenants", tenants.iter().map(|tenant| tenant.own.key()))?;
     tenants.iter().try_for_each(|tenant| draft.tenant(tenant))?;
     draft.prune_tenants(&names);
     Ok(draft.into_plan())
@@ -62,13 +62,13 @@ enum Stage {
     PutForTenants(Kind),
     Put(Kind),
     Remove(Reverse<Kind>),
-    RemoveOfTenants(Reverse<Kind>),
+    RemoveForTenants(Reverse<Kind>),
 }
 
-struct Draft<'a> {
+struct Planner<'a> {
     state: &'a State,
     prune: bool,
-    edge: &'a dyn Edge,
+    edge: &'a dyn ResourceEnv,
     /// Each change with its line of output.
     steps: BTreeMap<Stage, Vec<(ConfigChange, String)>>,
     busy: Vec<String>,
@@ -76,8 +76,8 @@ struct Draft<'a> {
 
 macro_rules! each {
     ($($number:tt $list:ident $type:ident,)*) => {
-        impl Draft<'_> {
-            fn belongings(&mut self, of: &Of<'_>, tenant: &WantedTenant) -> Result<(), PlanError> {
+        impl Planner<'_> {
+            fn tenant_resources(&mut self, of: &PlanOwner<'_>, tenant: &TenantSpec) -> Result<(), PlanError> {
                 $(
                     if let Some(wanted) = &tenant.$list {
                         self.list::<$type>(of, stringify!($list), wanted)?;
@@ -88,13 +88,13 @@ macro_rules! each {
 
             /// Summarises the resources that are removed with a tenant: ` (2 extensions, 1 number)`.
             fn contents(&self, id: TenantId) -> String {
-                let said = |count: usize, one: &str, list: &str| match count {
+                let counted = |count: usize, one: &str, list: &str| match count {
                     0 => None,
                     1 => Some(format!("1 {one}")),
                     _ => Some(format!("{count} {list}")),
                 };
                 let lists =
-                    [$(said(self.state.all_of::<$type>(id).count(), $type::NOUN, stringify!($list))),*];
+                    [$(counted(self.state.all_of::<$type>(id).count(), $type::NOUN, stringify!($list))),*];
                 let lists: Vec<String> = lists.into_iter().flatten().collect();
                 if lists.is_empty() { String::new() } else { format!(" ({})", lists.join(", ")) }
             }
@@ -102,13 +102,13 @@ macro_rules! each {
     };
 }
 
-crate::for_each_belonging!(each);
+crate::for_each_tenant_resource!(each);
 
 macro_rules! each_of_provider {
     ($($number:tt $list:ident $type:ident,)*) => {
-        impl Draft<'_> {
-            fn of_provider(&mut self, file: &WantedConfig) -> Result<(), PlanError> {
-                let of = Of { id: Some(TenantId::PROVIDER), name: "", domain: "" };
+        impl Planner<'_> {
+            fn provider_resources(&mut self, file: &ApplyFile) -> Result<(), PlanError> {
+                let of = PlanOwner { id: Some(TenantId::PROVIDER), name: "", domain: "" };
                 $(
                     if let Some(wanted) = &file.$list {
                         self.list::<$type>(&of, stringify!($list), wanted)?;
@@ -120,54 +120,54 @@ macro_rules! each_of_provider {
     };
 }
 
-crate::for_each_of_provider!(each_of_provider);
+crate::for_each_provider_resource!(each_of_provider);
 
 /// The owner of the resources being planned: a tenant, or the provider, whose name is empty.
-struct Of<'a> {
+struct PlanOwner<'a> {
     /// `None` for a new tenant.
     id: Option<TenantId>,
     name: &'a str,
     domain: &'a str,
 }
 
-impl Draft<'_> {
-    fn into_plan(self) -> Difference {
+impl Planner<'_> {
+    fn into_plan(self) -> ConfigDiff {
         let (changes, mut lines): (_, Vec<String>) = self.steps.into_values().flatten().unzip();
         lines.sort_by_key(|line| !line.starts_with('-'));
-        Difference { changes, lines, busy: self.busy }
+        ConfigDiff { changes, lines, busy: self.busy }
     }
 
-    fn tenant(&mut self, wanted: &WantedTenant) -> Result<(), PlanError> {
+    fn tenant(&mut self, wanted: &TenantSpec) -> Result<(), PlanError> {
         let name = wanted.own.key();
         let known = self.state.tenant_by_name(&name);
-        let of = Of { id: known.map(|(id, _)| id), name: &name, domain: "" };
+        let of = PlanOwner { id: known.map(|(id, _)| id), name: &name, domain: "" };
         let tenant = self.put(&of, &wanted.own, || format!("tenants.{name}"))?;
         if let Some((id, former)) = known
             && former.domain != tenant.domain
         {
-            let void = self.void_passwords(id, wanted);
+            let void = self.invalidated_passwords(id, wanted);
             let line = self.steps.get_mut(&Stage::Put(Kind::Tenant)).and_then(|steps| steps.last_mut());
             if let Some((_, line)) = line.filter(|_| void > 0) {
                 line.push_str(&format!("; extensions that need a new password: {void}"));
             }
-            for device in self.state.devices_for(id, &tenant.domain, self.edge) {
+            for device in self.state.devices_for_domain(id, &tenant.domain, self.edge) {
                 let line = format!(
                     "~ {} (new SIP password for the new domain)",
-                    named::<Device>(&name, device.key())
+                    display_name::<Device>(&name, device.key())
                 );
                 let change = ConfigChange::put(name.as_str(), device);
                 self.steps.entry(Stage::Put(Kind::Device)).or_default().push((change, line));
             }
         }
-        self.belongings(&Of { domain: &tenant.domain, ..of }, wanted)
+        self.tenant_resources(&PlanOwner { domain: &tenant.domain, ..of }, wanted)
     }
 
     /// Counts the extensions that cannot register after a domain change: their digests are for the old realm, and the
     /// file gives no password.
-    fn void_passwords(&self, id: TenantId, wanted: &WantedTenant) -> usize {
+    fn invalidated_passwords(&self, id: TenantId, wanted: &TenantSpec) -> usize {
         let given =
             wanted.extensions.iter().flatten().filter(|extension| extension.text("password").is_some());
-        let given: BTreeSet<String> = given.map(Given::key).collect();
+        let given: BTreeSet<String> = given.map(Submitted::key).collect();
         self.state.all_of::<Extension>(id).filter(|extension| !given.contains(extension.key())).count()
     }
 
@@ -181,9 +181,14 @@ impl Draft<'_> {
     }
 
     /// Plans one resource list of a tenant or of the provider.
-    fn list<T: Listed>(&mut self, of: &Of<'_>, list: &str, wanted: &[Given<T>]) -> Result<(), PlanError> {
+    fn list<T: ResourceTable>(
+        &mut self,
+        of: &PlanOwner<'_>,
+        list: &str,
+        wanted: &[Submitted<T>],
+    ) -> Result<(), PlanError> {
         let path = if of.name.is_empty() { list.to_owned() } else { format!("tenants.{}.{list}", of.name) };
-        let kept = once(&path, wanted.iter().map(Given::key))?;
+        let kept = unique_names(&path, wanted.iter().map(Submitted::key))?;
         for one in wanted {
             self.put(of, one, || format!("{path}.{}", one.key()))?;
         }
@@ -196,19 +201,22 @@ impl Draft<'_> {
     }
 
     /// Plans to create or update a resource, unless it already matches. Returns the resource as it will be.
-    fn put<T: Listed>(
+    fn put<T: ResourceTable>(
         &mut self,
-        of: &Of<'_>,
-        wanted: &Given<T>,
+        of: &PlanOwner<'_>,
+        wanted: &Submitted<T>,
         path: impl Fn() -> String,
     ) -> Result<T, PlanError> {
         let former = of.id.and_then(|id| self.state.find::<T>(id, &wanted.key()));
         let mut now =
-            wanted.over(former).map_err(|error| PlanError { what: path(), why: error.to_string() })?;
+            wanted.merge_over(former).map_err(|error| PlanError { what: path(), why: error.to_string() })?;
         let completed = now.complete(former, of.domain, self.edge);
-        completed.map_err(|Unfit { field, why }| PlanError { what: format!("{}.{field}", path()), why })?;
-        former.into_iter().for_each(|former| now.keeps(former));
-        let name = named::<T>(of.name, now.key());
+        completed.map_err(|ValidationError { field, why }| PlanError {
+            what: format!("{}.{field}", path()),
+            why,
+        })?;
+        former.into_iter().for_each(|former| now.keep_runtime_fields(former));
+        let name = display_name::<T>(of.name, now.key());
         let line = match former {
             None => format!("+ {name}"),
             Some(former) if now != *former => format!("~ {name} {}", changed(former, &now)),
@@ -221,15 +229,15 @@ impl Draft<'_> {
     }
 
     /// Plans to remove a resource that the file omits, if pruning is on.
-    fn remove<T: Listed>(&mut self, tenant: &str, one: &T, busy: bool, contents: &str) {
+    fn remove<T: ResourceTable>(&mut self, tenant: &str, one: &T, busy: bool, contents: &str) {
         if !self.prune {
             return;
         }
-        let name = named::<T>(tenant, one.key());
+        let name = display_name::<T>(tenant, one.key());
         let order = Reverse(T::KIND);
         let stage = match one.claim() {
             Some(_) => Stage::Free(order),
-            None if T::SERVES_TENANTS => Stage::RemoveOfTenants(order),
+            None if T::SERVES_TENANTS => Stage::RemoveForTenants(order),
             None => Stage::Remove(order),
         };
         let change = ConfigChange::remove::<T>(tenant, one.key());
@@ -253,7 +261,7 @@ fn changed<T: Serialize>(former: &T, now: &T) -> String {
     let fields: BTreeSet<&str> =
         fields.filter(|field| former.get(field) != now.get(field)).map(String::as_str).collect();
     // A field is replaced whole, which could drop a limit unnoticed, so name the keys that disappear.
-    let told = |field: &str| {
+    let describe = |field: &str| {
         let parts =
             former.get(field).and_then(serde_json::Value::as_object).into_iter().flat_map(|one| one.keys());
         let is_gone =
@@ -261,11 +269,11 @@ fn changed<T: Serialize>(former: &T, now: &T) -> String {
         let gone: Vec<&str> = parts.map(String::as_str).filter(is_gone).collect();
         if gone.is_empty() { field.to_owned() } else { format!("{field} (removes {})", gone.join(", ")) }
     };
-    fields.into_iter().map(told).collect::<Vec<String>>().join(", ")
+    fields.into_iter().map(describe).collect::<Vec<String>>().join(", ")
 }
 
 /// Collects the names, and fails on a duplicate.
-fn once(list: &str, names: impl Iterator<Item = String>) -> Result<BTreeSet<String>, PlanError> {
+fn unique_names(list: &str, names: impl Iterator<Item = String>) -> Result<BTreeSet<String>, PlanError> {
     let mut seen = BTreeSet::new();
     for name in names {
         if seen.contains(&name) {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
-use crate::config::{Kind, Listed, Reference};
+use crate::config::{Kind, Reference, ResourceTable};
 use crate::ids::{FileHash, TenantId};
 use crate::tables::State;
 
@@ -19,12 +19,12 @@ pub struct ConfigIndex {
 
 impl State {
     /// Looks up a tenant's resource by its key.
-    pub fn find<T: Listed>(&self, tenant: TenantId, key: &str) -> Option<&T> {
+    pub fn find<T: ResourceTable>(&self, tenant: TenantId, key: &str) -> Option<&T> {
         T::rows(&self.config).get(&(tenant, key.to_owned())).map(|one| &**one)
     }
 
     /// A tenant's resources of one type, in key order.
-    pub fn all_of<T: Listed>(&self, tenant: TenantId) -> impl Iterator<Item = &T> {
+    pub fn all_of<T: ResourceTable>(&self, tenant: TenantId) -> impl Iterator<Item = &T> {
         let rows = T::rows(&self.config).range((tenant, String::new())..);
         rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| &**one)
     }
@@ -53,17 +53,17 @@ impl State {
     }
 
     /// Stores and indexes a resource. Returns the version that it replaces.
-    pub(crate) fn put_resource<T: Listed>(&mut self, tenant: TenantId, now: T) -> Option<Arc<T>> {
+    pub(crate) fn put_resource<T: ResourceTable>(&mut self, tenant: TenantId, now: T) -> Option<Arc<T>> {
         let former = self.take_resource::<T>(tenant, now.key());
         if T::IS_TENANT {
             self.tenants.by_name.insert(now.key().to_owned(), tenant);
         }
-        self.refer(tenant, &now);
+        self.index_references(tenant, &now);
         T::rows_mut(&mut self.config).insert((tenant, now.key().to_owned()), Arc::new(now));
         former
     }
 
-    pub(crate) fn take_resource<T: Listed>(&mut self, tenant: TenantId, key: &str) -> Option<Arc<T>> {
+    pub(crate) fn take_resource<T: ResourceTable>(&mut self, tenant: TenantId, key: &str) -> Option<Arc<T>> {
         let former = T::rows_mut(&mut self.config).remove(&(tenant, key.to_owned()))?;
         if T::IS_TENANT {
             self.tenants.by_name.remove(key);
@@ -81,7 +81,7 @@ impl State {
         Some(former)
     }
 
-    pub(crate) fn refer<T: Listed>(&mut self, tenant: TenantId, one: &T) {
+    pub(crate) fn index_references<T: ResourceTable>(&mut self, tenant: TenantId, one: &T) {
         if let Some(claim) = one.claim() {
             self.index.claims.insert((T::KIND, claim.to_owned()), (tenant, one.key().to_owned()));
         }

@@ -1,6 +1,6 @@
 //! The resource types of the configuration, and the [`Resource`] trait that defines their behaviour.
 //!
-//! To add a resource type, define the type and add a row to [`for_each_tenant_resource`] or [`for_each_of_provider`].
+//! To add a resource type, define the type and add a row to [`for_each_tenant_resource`] or [`for_each_provider_resource`].
 //! The same type is stored, read from the apply file, and accepted, returned and described by the API. Its table,
 //! snapshot section, change handling, diff, reference checks, access rights and API routes are generated from the row.
 
@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::bounds::{NAME_MAX, shown};
+use crate::bounds::{NAME_MAX, excerpt};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -24,45 +24,45 @@ pub use crate::billing::plan::Plan;
 pub use crate::billing::rate_deck::{Markup, Rate, RateDeck};
 pub use crate::billing::rate_table::RateTable;
 pub use crate::billing::spend_cap::SpendCap;
-pub use crate::billing::terms::{Billing, Guard, SpendLimits, Terms};
+pub use crate::billing::terms::{AccountSettings, FraudThresholds, InvoiceSettings, SpendLimits};
 pub use crate::callflows::callflow::Callflow;
 pub use crate::callflows::inner_network::InnerNetwork;
 pub use crate::callflows::object::Object;
-pub use crate::calls::scheduled_call::{Appointment, Callback, Purpose};
-pub use crate::conferences::room::Room;
+pub use crate::calls::scheduled_call::{Callback, ScheduledCall, ScheduledTarget};
+pub use crate::conferences::room::Conference;
 pub use crate::config::credentials::Login;
-pub use crate::messaging::instant_message::Text;
+pub use crate::messaging::instant_message::InstantMessage;
 pub use crate::messaging::mail::Mail;
 pub use crate::messaging::mail_relay::{MailRelay, MailTls};
-pub use crate::messaging::voicemail::Message;
+pub use crate::messaging::voicemail::VoicemailMessage;
 pub use crate::numbers::did::{Number, NumberTarget};
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
-pub use crate::recordings::recording::{Recorded, Recording, RecordingTerms, Taken};
-pub use crate::registrations::subscription::{Package, Watch};
+pub use crate::recordings::recording::{Recording, RecordingMode, RecordingQuota, StoredAudio};
+pub use crate::registrations::subscription::{EventPackage, Subscription};
 pub use crate::tenants::calendar::Calendar;
 pub use crate::tenants::device::{Device, Secret};
-pub use crate::tenants::extension::{ANONYMOUS, Auth, Clear, Digests, Extension};
+pub use crate::tenants::extension::{ANONYMOUS, DigestRestriction, Digests, Extension, PlainPassword};
 pub use crate::tenants::forwarding::{Forward, VOICEMAIL};
 pub use crate::tenants::pbx::Pbx;
 pub use crate::tenants::tenant::{DialRules, Limits, Tenant};
 pub use crate::tenants::token::Token;
 pub use crate::tenants::user::{User, UserRole, is_password_hash};
-pub use crate::trunks::trunk::{Expected, Network, Proxy, Shows, Trunk};
+pub use crate::trunks::trunk::{ForwardedCallerId, Network, Proxy, QualityThresholds, Trunk};
 
 /// Calls a macro with one row for each resource type of a tenant. A row has the type's number, which is never reused;
 /// the name of its list in the apply file and in API paths; and the Rust type. A type comes before the types that refer
 /// to it.
 #[macro_export]
-macro_rules! for_each_belonging {
+macro_rules! for_each_tenant_resource {
     ($then:ident) => {
-        $crate::for_each_belonging!($then;);
+        $crate::for_each_tenant_resource!($then;);
     };
     ($then:ident; $($before:tt)*) => {
         $then! {
             $($before)*
             3 extensions Extension,
             23 queues Queue,
-            24 rooms Room,
+            24 rooms Conference,
             7 flows Callflow,
             4 numbers Number,
             5 devices Device,
@@ -73,9 +73,9 @@ macro_rules! for_each_belonging {
 
 /// Like [`for_each_tenant_resource`], for the provider's top-level resource types. Users appear in both lists.
 #[macro_export]
-macro_rules! for_each_of_provider {
+macro_rules! for_each_provider_resource {
     ($then:ident) => {
-        $crate::for_each_of_provider!([$then] 22 users User,);
+        $crate::for_each_provider_resource!([$then] 22 users User,);
     };
     ([$($then:tt)*] $($before:tt)*) => {
         $($then)*! {
@@ -96,7 +96,19 @@ macro_rules! for_each_of_provider {
 #[macro_export]
 macro_rules! for_each_resource {
     ($then:ident) => {
-        $crate::for_each_of_provider!([$crate::for_each_belonging] $then; 1 tenants Tenant, 2 tokens Token, 8 objects Object, 9 messages Message, 25 recordings Recording, 10 mails Mail, 13 watches Watch, 14 texts Text, 16 rate_tables RateTable, 19 invoices Invoice, 26 appointments Appointment,);
+        $crate::for_each_provider_resource!([$crate::for_each_tenant_resource] $then;
+            1 tenants Tenant,
+            2 tokens Token,
+            8 objects Object,
+            9 messages VoicemailMessage,
+            25 recordings Recording,
+            10 mails Mail,
+            13 watches Subscription,
+            14 texts InstantMessage,
+            16 rate_tables RateTable,
+            19 invoices Invoice,
+            26 appointments ScheduledCall,
+        );
     };
 }
 
@@ -113,23 +125,23 @@ pub trait Resource:
     /// Fields that a user can see only on the user's own extension.
     const PRIVATE: &'static [&'static str] = &[];
     /// Read-only numeric fields that the API adds, such as current usage.
-    const FIGURES: &'static [Figure] = &[];
+    const STATS: &'static [StatField] = &[];
     /// Read-only status fields that the API adds when a single resource is requested.
-    const LIVE: &'static [Live] = &[];
+    const LIVE_FIELDS: &'static [LiveField] = &[];
     /// Whether calls can have the resource's key as their caller or callee.
     const HAS_CALLS: bool = false;
     /// Whether this is the tenant type, which owns other resources.
     const IS_TENANT: bool = false;
     /// Whether the provider can own a resource of this type.
-    const IS_OF_PROVIDER: bool = false;
+    const PROVIDER_OWNED: bool = false;
     /// Whether a tenant can own a resource of this type.
-    const IS_OF_TENANTS: bool = !Self::IS_TENANT && !Self::IS_OF_PROVIDER;
+    const TENANT_OWNED: bool = !Self::IS_TENANT && !Self::PROVIDER_OWNED;
     /// Whether the provider owns these resources and tenants refer to them.
     const SERVES_TENANTS: bool = false;
     /// Whether a resource can only be created and removed, never changed.
-    const IS_FINAL: bool = false;
+    const IS_IMMUTABLE: bool = false;
     /// Whether a resource is removed with the one it refers to (cascading delete), instead of blocking that removal.
-    const GOES_ALONG: bool = false;
+    const CASCADES: bool = false;
     /// The maximum number of these resources in the cluster.
     const MAX: usize = usize::MAX;
     /// The name, in messages, of the value that [`Resource::claim`] returns.
@@ -139,38 +151,43 @@ pub trait Resource:
     fn key(&self) -> &str;
 
     /// Converts a key from a client to its stored form.
-    fn plain_key(written: &str) -> String {
+    fn normalize_key(written: &str) -> String {
         written.to_owned()
     }
 
     /// Whether only an operator can create or remove the resource with this key. Its tenant can only change it.
-    fn is_granted(_key: &str) -> bool {
+    fn is_operator_managed(_key: &str) -> bool {
         false
     }
 
     /// Whether only an operator may make this change to the stored version.
-    fn is_for_operator(&self, _former: Option<&Self>) -> bool {
+    fn needs_operator(&self, _former: Option<&Self>) -> bool {
         false
     }
 
     /// Validates the resource's own fields.
-    fn check(&self) -> Result<(), Unfit>;
+    fn check(&self) -> Result<(), ValidationError>;
 
     /// Validates that the provider, or a tenant, can own this resource.
-    fn check_owner(&self, _is_provider: bool) -> Result<(), Unfit> {
+    fn check_owner(&self, _is_provider: bool) -> Result<(), ValidationError> {
         Ok(())
     }
 
     /// Converts submitted values to their stored form. Passwords are hashed, and omitted secrets are kept or generated.
-    fn complete(&mut self, _former: Option<&Self>, _domain: &str, _edge: &dyn Edge) -> Result<(), Unfit> {
+    fn complete(
+        &mut self,
+        _former: Option<&Self>,
+        _domain: &str,
+        _edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         Ok(())
     }
 
     /// Copies from the stored version the fields that only the state machine maintains, whatever was submitted.
-    fn keeps(&mut self, _former: &Self) {}
+    fn keep_runtime_fields(&mut self, _former: &Self) {}
 
     /// Removes secrets that are usable in plain text. Digests may stay.
-    fn conceal(&mut self) {}
+    fn redact(&mut self) {}
 
     /// A value that must be unique among the resources of this type across all tenants, such as a DID.
     fn claim(&self) -> Option<&str> {
@@ -193,17 +210,17 @@ pub trait Resource:
     }
 
     /// Validates the resource against the resources that it refers to, which exist, and those that refer to it.
-    fn goes_with(&self, _state: &State, _tenant: TenantId) -> Result<(), Unfit> {
+    fn check_against_state(&self, _state: &State, _tenant: TenantId) -> Result<(), ValidationError> {
         Ok(())
     }
 
     /// A resource that must not coexist with this one, because a dialled number would be ambiguous.
-    fn excludes(&self) -> Option<Reference> {
+    fn conflicts_with(&self) -> Option<Reference> {
         None
     }
 
     /// Whether this value may only update an existing resource, and never create one.
-    fn is_remark(&self) -> bool {
+    fn is_update_only(&self) -> bool {
         false
     }
 
@@ -213,7 +230,7 @@ pub trait Resource:
     }
 
     /// Whether the resource concerns this extension, so that the extension's user may see it.
-    fn is_of(&self, _extension: &str) -> bool {
+    fn concerns_extension(&self, _extension: &str) -> bool {
         true
     }
 
@@ -230,48 +247,48 @@ pub trait Resource:
 
 /// Services for preparing a resource before it is proposed. The state machine itself has no randomness, no MD5 and no
 /// time zone database.
-pub trait Edge {
+pub trait ResourceEnv {
     /// The HA1 digests of a password.
     fn digests(&self, user: &str, domain: &str, password: &str) -> Digests;
 
     /// Derives another secret from this one with a one-way function.
-    fn derived(&self, secret: &str) -> String;
+    fn derive_secret(&self, secret: &str) -> String;
 
     /// The current wall-clock time.
     fn now(&self) -> ClusterTime;
 
     /// Generates a random secret. It is empty if the system has no randomness, and no resource accepts an empty one.
-    fn draw(&self) -> String;
+    fn generate_secret(&self) -> String;
 
     /// Hashes a password. Returns `known` unchanged if that is already a hash of the same password.
-    fn hashed(&self, password: &str, known: &str) -> String;
+    fn hash_password(&self, password: &str, known: &str) -> String;
 
     /// Whether this is a known IANA time zone.
-    fn knows_zone(&self, name: &str) -> bool;
+    fn is_time_zone(&self, name: &str) -> bool;
 }
 
 /// A validation error for one field.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Unfit {
+pub struct ValidationError {
     pub field: &'static str,
     /// The problem, such as `is not 1 to 15 digits`.
     pub why: String,
 }
 
-impl Unfit {
-    pub(crate) fn new(field: &'static str, why: impl Into<String>) -> Unfit {
-        Unfit { field, why: why.into() }
+impl ValidationError {
+    pub(crate) fn new(field: &'static str, why: impl Into<String>) -> ValidationError {
+        ValidationError { field, why: why.into() }
     }
 }
 
 /// Validates a resource name.
-pub(crate) fn check_name(field: &'static str, name: &str) -> Result<(), Unfit> {
+pub(crate) fn check_name(field: &'static str, name: &str) -> Result<(), ValidationError> {
     let fits = |b: u8| b.is_ascii_alphanumeric() || b"._-".contains(&b);
     // `.` and `..` are special in URL paths.
     if (1..=NAME_MAX).contains(&name.len()) && name.bytes().all(fits) && name.bytes().any(|b| b != b'.') {
         return Ok(());
     }
-    Err(Unfit::new(field, format!("is not 1 to {NAME_MAX} letters, digits, '.', '_' and '-'")))
+    Err(ValidationError::new(field, format!("is not 1 to {NAME_MAX} letters, digits, '.', '_' and '-'")))
 }
 
 /// Whether `text` is a dialable number: 1 to 20 digits with an optional leading `+`.
@@ -281,7 +298,7 @@ pub(crate) fn is_number(text: &str) -> bool {
 }
 
 /// Checks the basic syntax of an e-mail address. The mail server has the last word.
-pub(crate) fn check_email(field: &'static str, address: &str) -> Result<(), Unfit> {
+pub(crate) fn check_email(field: &'static str, address: &str) -> Result<(), ValidationError> {
     let is_plain = |text: &str| {
         !text.is_empty() && text.bytes().all(|b| b.is_ascii_graphic() && !b"<>,;:\"()".contains(&b))
     };
@@ -289,25 +306,25 @@ pub(crate) fn check_email(field: &'static str, address: &str) -> Result<(), Unfi
     if address.len() <= 254 && address.split_once('@').is_some_and(fits) {
         return Ok(());
     }
-    Err(Unfit::new(field, format!("{:?} is no e-mail address", shown(address))))
+    Err(ValidationError::new(field, format!("{:?} is no e-mail address", excerpt(address))))
 }
 
 /// A read-only numeric field that the API adds to a resource.
 #[derive(Debug, Clone, Copy)]
-pub struct Figure {
+pub struct StatField {
     pub name: &'static str,
     /// The field's description in the API reference.
-    pub what: &'static str,
+    pub description: &'static str,
     /// Computes the value, given the tenant and the resource's key.
     pub count: fn(&State, TenantId, &str) -> u32,
 }
 
 /// A read-only status field that the API adds to a resource, or shows in place of a stored field.
 #[derive(Debug, Clone, Copy)]
-pub struct Live {
+pub struct LiveField {
     pub name: &'static str,
     /// The field's description in the API reference.
-    pub what: &'static str,
+    pub description: &'static str,
     /// Computes the value, given the tenant and the resource's key.
     pub value: fn(&State, TenantId, &str) -> serde_json::Value,
 }
@@ -323,7 +340,7 @@ pub struct Reference {
 pub type Rows<T> = OrdMap<(TenantId, String), Arc<T>>;
 
 /// The items that are generated for each resource type from its row in [`for_each_resource`].
-pub trait Listed: Resource + Into<AnyResource> {
+pub trait ResourceTable: Resource + Into<AnyResource> {
     const KIND: Kind;
 
     /// The table of this type.
@@ -336,19 +353,19 @@ macro_rules! list {
         /// A resource type.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
         pub enum Kind {
-            $(#[doc = concat!("A [`", stringify!($type), "`].")] #[n($number)] $type,)*
+            $(#[n($number)] $type,)*
         }
 
         /// A resource of any kind.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
         pub enum AnyResource {
-            $(#[doc = concat!("A [`", stringify!($type), "`].")] #[n($number)] $type(#[n(1)] $type),)*
+            $(#[n($number)] $type(#[n(1)] $type),)*
         }
 
         /// The tables of all resource types.
         #[derive(Debug, Clone, Default, PartialEq, Eq)]
         pub struct Resources {
-            $(#[doc = concat!("Each [`", stringify!($type), "`].")] pub $list: Rows<$type>,)*
+            $(pub $list: Rows<$type>,)*
         }
 
         /// For each resource list: its name, its key field, whether it appears at the top level, and whether it appears
@@ -356,8 +373,8 @@ macro_rules! list {
         pub const LISTS: &[(&str, &str, bool, bool)] = &[$((
             stringify!($list),
             $type::KEY,
-            $type::IS_TENANT || $type::IS_OF_PROVIDER,
-            $type::IS_OF_TENANTS,
+            $type::IS_TENANT || $type::PROVIDER_OWNED,
+            $type::TENANT_OWNED,
         )),*];
 
         impl Kind {
@@ -380,9 +397,9 @@ macro_rules! list {
             }
 
             /// Whether a resource of this type is removed with the one it refers to.
-            pub(crate) fn goes_along(self) -> bool {
+            pub(crate) fn cascades(self) -> bool {
                 match self {
-                    $(Kind::$type => $type::GOES_ALONG,)*
+                    $(Kind::$type => $type::CASCADES,)*
                 }
             }
         }
@@ -399,7 +416,7 @@ macro_rules! list {
         }
 
         $(
-            impl Listed for $type {
+            impl ResourceTable for $type {
                 const KIND: Kind = Kind::$type;
 
                 fn rows(of: &Resources) -> &Rows<Self> {
@@ -423,9 +440,9 @@ macro_rules! list {
 for_each_resource!(list);
 
 /// A resource's name in messages: `tenant acme`, `token ci`, `extension acme/101`.
-pub(crate) fn named<T: Resource>(tenant: &str, key: &str) -> String {
-    let (tenant, key) = (shown(tenant), shown(key));
-    if T::IS_TENANT || T::IS_OF_PROVIDER {
+pub(crate) fn display_name<T: Resource>(tenant: &str, key: &str) -> String {
+    let (tenant, key) = (excerpt(tenant), excerpt(key));
+    if T::IS_TENANT || T::PROVIDER_OWNED {
         format!("{} {key}", T::NOUN)
     } else {
         format!("{} {tenant}/{key}", T::NOUN)
@@ -433,10 +450,10 @@ pub(crate) fn named<T: Resource>(tenant: &str, key: &str) -> String {
 }
 
 /// Validates an E.164 number: `+` and 1 to 15 digits.
-pub(crate) fn e164(field: &'static str, number: &str) -> Result<(), Unfit> {
+pub(crate) fn check_e164(field: &'static str, number: &str) -> Result<(), ValidationError> {
     let digits = number.strip_prefix('+').unwrap_or_default();
     if (1..=15).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit()) {
         return Ok(());
     }
-    Err(Unfit::new(field, "is not E.164: '+' and 1 to 15 digits"))
+    Err(ValidationError::new(field, "is not E.164: '+' and 1 to 15 digits"))
 }

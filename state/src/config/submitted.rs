@@ -16,24 +16,24 @@ use super::Resource;
 
 /// Some or all fields of a resource.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Given<T> {
+pub struct Submitted<T> {
     fields: Map<String, Value>,
     /// Fields to reset to their default: those given as `null`, or with a value that the type does not serialise.
     cleared: BTreeSet<String>,
     of: PhantomData<T>,
 }
 
-impl<T: Resource> Given<T> {
+impl<T: Resource> Submitted<T> {
     /// Submits every field of `of`.
-    pub fn all(of: &T) -> Given<T> {
+    pub fn all(of: &T) -> Submitted<T> {
         let (cleared, fields): (Map<_, _>, Map<_, _>) =
             fields(of).into_iter().partition(|(_, value)| value.is_null());
-        Given { fields, cleared: cleared.into_iter().map(|(name, _)| name).collect(), of: PhantomData }
+        Submitted { fields, cleared: cleared.into_iter().map(|(name, _)| name).collect(), of: PhantomData }
     }
 
     /// The resource's normalised key.
     pub fn key(&self) -> String {
-        T::plain_key(self.text(T::KEY).unwrap_or_default())
+        T::normalize_key(self.text(T::KEY).unwrap_or_default())
     }
 
     /// Whether the field was submitted, with a value or as `null`.
@@ -47,7 +47,7 @@ impl<T: Resource> Given<T> {
     }
 
     /// Merges the submitted fields over the stored version. Omitted fields keep their values.
-    pub fn over(&self, former: Option<&T>) -> Result<T, serde_json::Error> {
+    pub fn merge_over(&self, former: Option<&T>) -> Result<T, serde_json::Error> {
         let mut all = former.map(fields).unwrap_or_default();
         all.retain(|field, _| !self.cleared.contains(field));
         all.extend(self.fields.clone());
@@ -79,9 +79,9 @@ impl<T: Resource> Given<T> {
     }
 }
 
-impl<T> Default for Given<T> {
+impl<T> Default for Submitted<T> {
     fn default() -> Self {
-        Given { fields: Map::new(), cleared: BTreeSet::new(), of: PhantomData }
+        Submitted { fields: Map::new(), cleared: BTreeSet::new(), of: PhantomData }
     }
 }
 
@@ -99,14 +99,14 @@ fn fields<T: Resource>(of: &T) -> Map<String, Value> {
     }
 }
 
-impl<T> Serialize for Given<T> {
+impl<T> Serialize for Submitted<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let cleared = self.cleared.iter().map(|name| (name, &Value::Null));
         serializer.collect_map(self.fields.iter().chain(cleared))
     }
 }
 
-impl<'de, T: Resource> Deserialize<'de> for Given<T> {
+impl<'de, T: Resource> Deserialize<'de> for Submitted<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_map(Fields(PhantomData))
     }
@@ -115,14 +115,14 @@ impl<'de, T: Resource> Deserialize<'de> for Given<T> {
 struct Fields<T>(PhantomData<T>);
 
 impl<'de, T: Resource> Visitor<'de> for Fields<T> {
-    type Value = Given<T>;
+    type Value = Submitted<T>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the fields of a {}", T::NOUN)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Given<T>, A::Error> {
-        let mut given = Given::default();
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Submitted<T>, A::Error> {
+        let mut given = Submitted::default();
         while let Some(name) = map.next_key()? {
             given.read(name, &mut map)?;
         }
@@ -160,18 +160,18 @@ impl<'de, T: Resource> Visitor<'de> for Field<'_, T> {
     }
 
     fn visit_some<D: Deserializer<'de>>(self, value: D) -> Result<Option<T>, D::Error> {
-        let alone = Alone { name: Some(self.name), value: Some(value) };
+        let alone = SingleEntry { name: Some(self.name), value: Some(value) };
         T::deserialize(MapAccessDeserializer::new(alone)).map(Some)
     }
 }
 
 /// A map with one entry.
-struct Alone<'a, D> {
+struct SingleEntry<'a, D> {
     name: Option<&'a str>,
     value: Option<D>,
 }
 
-impl<'de, D: Deserializer<'de>> MapAccess<'de> for Alone<'_, D> {
+impl<'de, D: Deserializer<'de>> MapAccess<'de> for SingleEntry<'_, D> {
     type Error = D::Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, D::Error> {
@@ -191,41 +191,42 @@ mod tests {
     use crate::fixture::extension;
 
     #[test]
-    fn what_is_not_given_stays_as_it_was() {
+    fn omitted_fields_keep_their_values() {
         let former = Extension { name: "Ann".into(), caller_id: "+44".into(), ..extension("101") };
-        let given: Given<Extension> = serde_json::from_str(r#"{"number": "101", "caller_id": ""}"#).unwrap();
-        let now = given.over(Some(&former)).unwrap();
+        let given: Submitted<Extension> =
+            serde_json::from_str(r#"{"number": "101", "caller_id": ""}"#).unwrap();
+        let now = given.merge_over(Some(&former)).unwrap();
         assert_eq!(now, Extension { caller_id: String::new(), ..former });
         assert_eq!(serde_json::to_string(&given).unwrap(), r#"{"number":"101","caller_id":""}"#);
     }
 
     #[test]
-    fn what_is_given_as_nothing_is_as_if_it_had_never_been() {
+    fn a_null_field_is_reset_to_its_default() {
         let text =
             r#"{"name": "a", "proxy": "sips:a.example", "srtp": true, "codecs": ["PCMA"], "channels": 3}"#;
         let former: Trunk = serde_json::from_str(text).unwrap();
         let text = r#"{"name":"a","channels":null,"codecs":null,"srtp":false}"#;
-        let given: Given<Trunk> = serde_json::from_str(text).unwrap();
-        let now = given.over(Some(&former)).unwrap();
+        let given: Submitted<Trunk> = serde_json::from_str(text).unwrap();
+        let now = given.merge_over(Some(&former)).unwrap();
         assert_eq!(
             (now.srtp, now.codecs.len(), now.channels, &*now.proxy),
             (false, 0, None, "sips:a.example")
         );
         // The CLI serialises it again to send it to the API.
         let again = serde_json::to_string(&given).unwrap();
-        assert_eq!(serde_json::from_str::<Given<Trunk>>(&again).unwrap(), given);
-        assert!(serde_json::from_str::<Given<Trunk>>(r#"{"name":"a","nmae":null}"#).is_err());
+        assert_eq!(serde_json::from_str::<Submitted<Trunk>>(&again).unwrap(), given);
+        assert!(serde_json::from_str::<Submitted<Trunk>>(r#"{"name":"a","nmae":null}"#).is_err());
     }
 
     #[test]
-    fn a_key_is_known_however_it_is_written() {
-        let given: Given<Device> = serde_json::from_str(r#"{"mac": "00:15:65:AA:BB:CC"}"#).unwrap();
+    fn a_key_is_normalized() {
+        let given: Submitted<Device> = serde_json::from_str(r#"{"mac": "00:15:65:AA:BB:CC"}"#).unwrap();
         assert_eq!(given.key(), "001565aabbcc");
     }
 
     #[test]
-    fn faults_are_named() {
-        let why = |text: &str| serde_json::from_str::<Given<Extension>>(text).unwrap_err().to_string();
+    fn errors_name_the_field() {
+        let why = |text: &str| serde_json::from_str::<Submitted<Extension>>(text).unwrap_err().to_string();
         assert!(why(r#"{"number": "1", "nmae": ""}"#).starts_with("unknown field `nmae`"));
         assert!(why(r#"{"name": "x"}"#).starts_with("missing field `number`"));
         assert!(why(r#"{"number": "1", "number": "2"}"#).starts_with("number is given twice"));

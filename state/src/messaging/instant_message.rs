@@ -4,14 +4,15 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::bounds::{TEXT_BYTES_MAX, TEXTS_MAX};
-use crate::config::{Kind, Reference, Resource, Unfit, check_name};
+use crate::bounds::{INSTANT_MESSAGE_BYTES_MAX, INSTANT_MESSAGES_MAX};
+use crate::config::{Kind, Reference, Resource, ValidationError, check_name};
 use crate::ids::ClusterTime;
 
 /// An instant message (SIP MESSAGE, RFC 3428) that no phone of its recipient has accepted yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct Text {
+#[schema(as = Text)]
+pub struct InstantMessage {
     /// ID. Identifies the message in the tenant. Later messages have higher IDs. Example: `"01a2a7c3e500"`.
     #[n(1)]
     pub id: String,
@@ -33,20 +34,24 @@ pub struct Text {
     pub body: String,
 }
 
-impl Resource for Text {
+impl Resource for InstantMessage {
     const NOUN: &'static str = "text";
     const KEY: &'static str = "id";
-    const MAX: usize = TEXTS_MAX;
-    const GOES_ALONG: bool = true;
+    const MAX: usize = INSTANT_MESSAGES_MAX;
+    const CASCADES: bool = true;
 
     fn key(&self) -> &str {
         &self.id
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("id", &self.id)?;
-        let fits = self.kind.len() <= 128 && self.body.len() <= TEXT_BYTES_MAX;
-        if fits { Ok(()) } else { Err(Unfit::new("body", format!("is longer than {TEXT_BYTES_MAX} bytes"))) }
+        let fits = self.kind.len() <= 128 && self.body.len() <= INSTANT_MESSAGE_BYTES_MAX;
+        if fits {
+            Ok(())
+        } else {
+            Err(ValidationError::new("body", format!("is longer than {INSTANT_MESSAGE_BYTES_MAX} bytes")))
+        }
     }
 
     fn refers_to(&self) -> Vec<Reference> {

@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::MESSAGES_MAX;
-use crate::config::{Kind, Reference, Resource, Unfit, check_email};
+use crate::config::{Kind, Reference, Resource, ValidationError, check_email};
 
 /// A queued e-mail that carries a voicemail message or an invoice. It is removed when a mail relay has accepted it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -39,19 +39,19 @@ impl Resource for Mail {
     const NOUN: &'static str = "mail";
     const KEY: &'static str = "message";
     const MAX: usize = MESSAGES_MAX;
-    const GOES_ALONG: bool = true;
+    const CASCADES: bool = true;
 
     fn key(&self) -> &str {
         &self.message
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_email("to", &self.to)
     }
 
     fn refers_to(&self) -> Vec<Reference> {
         let invoice = self.invoice().map(|number| (Kind::Invoice, number.to_owned()));
-        let (kind, key) = invoice.unwrap_or_else(|| (Kind::Message, self.message.clone()));
+        let (kind, key) = invoice.unwrap_or_else(|| (Kind::VoicemailMessage, self.message.clone()));
         vec![Reference { kind, key }]
     }
 }

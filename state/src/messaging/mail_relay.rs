@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use crate::bounds::MAIL_RELAYS_MAX;
 use crate::config::credentials::{self, Login};
-use crate::config::{Edge, Resource, Unfit, check_email, check_name};
+use crate::config::{Resource, ResourceEnv, ValidationError, check_email, check_name};
 
 /// An SMTP relay (RFC 5321) that sends voicemail, faxes and invoices for all tenants. Tandem tries the relays in name
 /// order.
@@ -37,25 +37,25 @@ pub enum MailTls {
     /// Unencrypted.
     None,
     /// STARTTLS (RFC 3207).
-    Later,
+    StartTls,
     /// Implicit TLS (RFC 8314).
-    AtOnce,
+    Implicit,
 }
 
 const SCHEMES: [(&str, MailTls, u16); 3] = [
-    ("smtps://", MailTls::AtOnce, 465),
-    ("smtp+tls://", MailTls::Later, 587),
+    ("smtps://", MailTls::Implicit, 465),
+    ("smtp+tls://", MailTls::StartTls, 587),
     ("smtp://", MailTls::None, 25),
 ];
 
 impl MailRelay {
     /// Parses `server` into TLS mode, host and port.
-    pub fn place(&self) -> Option<(MailTls, &str, u16)> {
+    pub fn endpoint(&self) -> Option<(MailTls, &str, u16)> {
         let read = |(scheme, tls, usual): (&str, MailTls, u16)| {
-            let place = self.server.strip_prefix(scheme)?;
-            let (host, port) = match place.rsplit_once(':') {
+            let authority = self.server.strip_prefix(scheme)?;
+            let (host, port) = match authority.rsplit_once(':') {
                 Some((host, port)) => (host, port.parse().ok().filter(|port| *port > 0)?),
-                None => (place, usual),
+                None => (authority, usual),
             };
             let is_plain = |b: u8| b.is_ascii_alphanumeric() || b"-.".contains(&b);
             (!host.is_empty() && host.bytes().all(is_plain)).then_some((tls, host, port))
@@ -67,34 +67,42 @@ impl MailRelay {
 impl Resource for MailRelay {
     const NOUN: &'static str = "mail relay";
     const KEY: &'static str = "name";
-    const IS_OF_PROVIDER: bool = true;
+    const PROVIDER_OWNED: bool = true;
     const MAX: usize = MAIL_RELAYS_MAX;
 
     fn key(&self) -> &str {
         &self.name
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         check_email("from", &self.from)?;
-        if self.place().is_none() {
-            return Err(Unfit::new("server", "is not smtps://HOST, smtp+tls://HOST or smtp://HOST"));
+        if self.endpoint().is_none() {
+            return Err(ValidationError::new(
+                "server",
+                "is not smtps://HOST, smtp+tls://HOST or smtp://HOST",
+            ));
         }
         self.auth.as_ref().map_or(Ok(()), Login::check)
     }
 
-    fn complete(&mut self, former: Option<&MailRelay>, _domain: &str, _edge: &dyn Edge) -> Result<(), Unfit> {
+    fn complete(
+        &mut self,
+        former: Option<&MailRelay>,
+        _domain: &str,
+        _edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         // Never send the stored password to a different server.
         let same = former.filter(|former| former.server == self.server);
         credentials::complete(&mut self.auth, same.and_then(|former| former.auth.as_ref()));
         Ok(())
     }
 
-    fn conceal(&mut self) {
+    fn redact(&mut self) {
         self.auth.iter_mut().for_each(|auth| auth.password = Default::default());
     }
 }
@@ -106,15 +114,15 @@ mod tests {
     #[test]
     fn a_server_is_read_with_its_scheme_and_port() {
         let relay = |server: &str| MailRelay { server: server.into(), ..MailRelay::default() };
-        for (server, place) in [
-            ("smtps://mail.example", (MailTls::AtOnce, "mail.example", 465)),
-            ("smtp+tls://mail.example:2525", (MailTls::Later, "mail.example", 2525)),
+        for (server, authority) in [
+            ("smtps://mail.example", (MailTls::Implicit, "mail.example", 465)),
+            ("smtp+tls://mail.example:2525", (MailTls::StartTls, "mail.example", 2525)),
             ("smtp://192.0.2.7", (MailTls::None, "192.0.2.7", 25)),
         ] {
-            assert_eq!(relay(server).place(), Some(place), "{server}");
+            assert_eq!(relay(server).endpoint(), Some(authority), "{server}");
         }
         for odd in ["", "mail.example", "smtp://", "smtp://a:0", "smtp://a:x", "smtp://me:pw@a", "http://a"] {
-            assert_eq!(relay(odd).place(), None, "{odd}");
+            assert_eq!(relay(odd).endpoint(), None, "{odd}");
         }
     }
 }

@@ -4,14 +4,15 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::bounds::{MESSAGES_MAX, NAME_MAX, PARTY_NUMBER_MAX, SHOWN_NAME_MAX};
-use crate::config::{Kind, Reference, Resource, Unfit};
+use crate::bounds::{DISPLAY_NAME_MAX, MESSAGES_MAX, NAME_MAX, PARTY_NUMBER_MAX};
+use crate::config::{Kind, Reference, Resource, ValidationError};
 use crate::ids::{CallId, ClusterTime, FileHash};
 
 /// A voicemail message or a received fax in an extension's mailbox.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct Message {
+#[schema(as = Message)]
+pub struct VoicemailMessage {
     /// ID. Identifies the message in the tenant. Messages from later calls have higher IDs.
     /// Example: `"01a2a7c3e50000000000000012670"`.
     #[n(1)]
@@ -53,7 +54,7 @@ pub struct Message {
     pub pages: u32,
 }
 
-impl Message {
+impl VoicemailMessage {
     /// The ID of the message with this sequence number within a call.
     pub fn id_of(began: ClusterTime, call: CallId, number: u32) -> String {
         let [_, _, _, _, _, _, _, _, low @ ..] = call.0.to_be_bytes();
@@ -66,32 +67,32 @@ impl Message {
     }
 }
 
-impl Resource for Message {
+impl Resource for VoicemailMessage {
     const NOUN: &'static str = "message";
     const KEY: &'static str = "id";
     const MAX: usize = MESSAGES_MAX;
-    const GOES_ALONG: bool = true;
+    const CASCADES: bool = true;
 
     fn key(&self) -> &str {
         &self.id
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         if !(1..=NAME_MAX).contains(&self.id.len()) || !self.id.bytes().all(|b| b.is_ascii_alphanumeric()) {
-            return Err(Unfit::new("id", format!("is not 1 to {NAME_MAX} letters and digits")));
+            return Err(ValidationError::new("id", format!("is not 1 to {NAME_MAX} letters and digits")));
         }
-        if self.from.len() > PARTY_NUMBER_MAX || self.name.len() > SHOWN_NAME_MAX {
-            return Err(Unfit::new("from", "is too long"));
+        if self.from.len() > PARTY_NUMBER_MAX || self.name.len() > DISPLAY_NAME_MAX {
+            return Err(ValidationError::new("from", "is too long"));
         }
         Ok(())
     }
 
-    fn is_of(&self, extension: &str) -> bool {
+    fn concerns_extension(&self, extension: &str) -> bool {
         self.extension == extension
     }
 
     /// Marking a message as heard must not recreate it if it was deleted in the meantime.
-    fn is_remark(&self) -> bool {
+    fn is_update_only(&self) -> bool {
         self.heard
     }
 
@@ -105,10 +106,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_of_later_calls_come_later() {
-        let id = |time, call| Message::id_of(ClusterTime(time), CallId(call), 0);
+    fn message_ids_sort_by_call_time() {
+        let id = |time, call| VoicemailMessage::id_of(ClusterTime(time), CallId(call), 0);
         assert!(id(5, u128::MAX) < id(6, 0));
         assert_ne!(id(5, 1), id(5, 2));
-        assert_ne!(id(5, 1), Message::id_of(ClusterTime(5), CallId(1), 1));
+        assert_ne!(id(5, 1), VoicemailMessage::id_of(ClusterTime(5), CallId(1), 1));
     }
 }

@@ -1,25 +1,30 @@
 //! Cluster key rotation. The state holds only the active key's ID: members distribute the key itself before they
 //! activate it.
 
-use crate::apply::{Effect, Step};
+use crate::apply::{ApplyStep, Publication};
 use crate::ids::KeyId;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
 impl State {
-    pub(crate) fn use_cluster_key(&mut self, step: &mut Step<'_>, from: Option<KeyId>, to: KeyId) -> Outcome {
+    pub(crate) fn use_cluster_key(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        from: Option<KeyId>,
+        to: KeyId,
+    ) -> Outcome {
         if self.nodes.cluster_key != from {
             return Err(Refusal::StaleClusterKey { current: self.nodes.cluster_key });
         }
         self.nodes.cluster_key = Some(to);
-        step.effects.push(Effect::Audit(format!("use cluster key {to}")));
+        step.effects.push(Publication::Audit(format!("use cluster key {to}")));
         Ok(Reply::Done)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::archive::Fact;
+    use crate::archive::ArchivePayload;
     use crate::fixture::*;
     use crate::*;
 
@@ -28,12 +33,14 @@ mod tests {
     }
 
     #[test]
-    fn the_key_is_changed_by_whoever_knows_the_present_one_and_stands_in_the_audit() {
+    fn changing_the_cluster_key_requires_the_current_one_and_is_audited() {
         let mut state = leased();
         assert_eq!(state.nodes.cluster_key, None);
         let applied = run(&mut state, change(900, None, 5));
         assert_eq!((applied.outcomes, state.nodes.cluster_key), (vec![Ok(Reply::Done)], Some(KeyId(5))));
-        let Fact::Audit(audit) = &applied.archive[0].record.fact else { panic!("{:?}", applied.archive) };
+        let ArchivePayload::Audit(audit) = &applied.archive[0].record.payload else {
+            panic!("{:?}", applied.archive)
+        };
         assert_eq!(audit.action, "use cluster key 0000000000000005");
         let current = Some(KeyId(5));
         for from in [None, Some(6)] {

@@ -3,14 +3,14 @@
 use crate::bounds::{OUTCOMES_MAX, WINDOWS_MAX};
 use crate::command::Origin;
 use crate::ids::*;
-use crate::nodes::Window;
+use crate::nodes::DedupWindow;
 use crate::outcome::{Outcome, Refusal};
 use crate::tables::State;
 
 impl State {
     /// Returns the cached outcome of a retry, or `None` for a new proposal. Refuses proposals of an old incarnation and
     /// those below the window.
-    pub(crate) fn admit(&mut self, origin: &Origin) -> Result<Option<Outcome>, Refusal> {
+    pub(crate) fn deduplicate(&mut self, origin: &Origin) -> Result<Option<Outcome>, Refusal> {
         if !self.nodes.windows.contains_key(&origin.node) && self.nodes.windows.len() >= WINDOWS_MAX {
             let limit = u32::try_from(WINDOWS_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "nodes".to_owned(), limit });
@@ -20,7 +20,7 @@ impl State {
             return Err(Refusal::StaleIncarnation);
         }
         if origin.incarnation > window.incarnation {
-            *window = Window { incarnation: origin.incarnation, ..Window::default() };
+            *window = DedupWindow { incarnation: origin.incarnation, ..DedupWindow::default() };
         }
         // The node cannot have this proposal's outcome yet, so the low-water mark is capped at its sequence number.
         window.trim(origin.low_water.min(origin.seq));
@@ -31,7 +31,7 @@ impl State {
     }
 
     /// Caches an outcome, unless this proposal removed the proposing node.
-    pub(crate) fn keep_outcome(&mut self, origin: &Origin, outcome: &Outcome) {
+    pub(crate) fn cache_outcome(&mut self, origin: &Origin, outcome: &Outcome) {
         let Some(window) = self.nodes.windows.get_mut(&origin.node) else { return };
         if window.incarnation != origin.incarnation {
             return;
@@ -46,11 +46,13 @@ impl State {
 
     /// Makes the window refuse all further proposals of the node, in any incarnation.
     pub(crate) fn close_window(&mut self, node: NodeId) {
-        self.nodes.windows.insert(node, Window { incarnation: Incarnation(u64::MAX), ..Window::default() });
+        self.nodes
+            .windows
+            .insert(node, DedupWindow { incarnation: Incarnation(u64::MAX), ..DedupWindow::default() });
     }
 }
 
-impl Window {
+impl DedupWindow {
     fn trim(&mut self, low_water: u64) {
         self.low_water = self.low_water.max(low_water);
         while let Some((seq, _)) = self.outcomes.get_min() {
@@ -82,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_is_kept_too() {
+    fn a_refusal_is_cached_too() {
         let mut state = started();
         let refused = run(&mut state, propose(1, 90, bind("999", 1)));
         assert_eq!(refused.outcomes, [Err(Refusal::NoExtension("999".into()))]);
@@ -119,9 +121,9 @@ mod tests {
     fn a_lower_incarnation_is_refused_and_a_higher_one_starts_a_window() {
         let mut state = started();
         run(&mut state, propose(1, 90, Command::Tick));
-        let mut risen = propose(1, 1, Command::Tick);
-        risen.origin.incarnation = Incarnation(2);
-        assert_eq!(run(&mut state, risen).outcomes, [Ok(Reply::Done)]);
+        let mut restarted = propose(1, 1, Command::Tick);
+        restarted.origin.incarnation = Incarnation(2);
+        assert_eq!(run(&mut state, restarted).outcomes, [Ok(Reply::Done)]);
         assert_eq!(run(&mut state, propose(1, 90, Command::Tick)).outcomes, [Err(Refusal::StaleIncarnation)]);
         let window = &state.nodes.windows[&NodeId(1)];
         assert_eq!((window.incarnation, window.outcomes.len()), (Incarnation(2), 1));

@@ -4,18 +4,18 @@
 //! clients, so the keys of nodes have their own limit. Beyond it, a command is applied but its key is not stored: a
 //! duplicate CDR is better than a lost one.
 
-use crate::apply::Step;
-use crate::bounds::{KEY_KEPT_MS, KEYS_MAX, NODE_KEY_KEPT_MS, NODE_KEYS_MAX, some_at_most};
+use crate::apply::ApplyStep;
+use crate::bounds::{KEY_KEPT_MS, KEYS_MAX, NODE_KEY_KEPT_MS, NODE_KEYS_MAX, check_non_blank_len};
 use crate::command::{Principal, Proposal};
-use crate::nodes::{KeptReply, is_of_node};
+use crate::nodes::{CachedOutcome, is_node};
 use crate::outcome::{Outcome, Refusal};
 use crate::tables::State;
 
 impl State {
     /// Dispatches a command, unless its idempotency key has a cached outcome.
-    pub(crate) fn once_per_key(&mut self, step: &mut Step<'_>, proposal: &Proposal) -> Outcome {
+    pub(crate) fn dispatch_idempotent(&mut self, step: &mut ApplyStep<'_>, proposal: &Proposal) -> Outcome {
         let Some(key) = &proposal.idempotency else { return self.dispatch(step, &proposal.command) };
-        some_at_most("idempotency_key", &key.key, 255)?;
+        check_non_blank_len("idempotency_key", &key.key, 255)?;
         let row = (proposal.principal.clone(), key.key.clone());
         if let Some(kept) = self.nodes.idempotency.get(&row) {
             return if kept.body_hash == key.body_hash {
@@ -24,18 +24,21 @@ impl State {
                 Err(Refusal::KeyReused)
             };
         }
-        let Some(kept_ms) = self.room_for_key(&proposal.principal)? else {
+        let Some(kept_ms) = self.new_key_lifetime(&proposal.principal)? else {
             return self.dispatch(step, &proposal.command);
         };
         let outcome = self.dispatch(step, &proposal.command);
         let expires = step.now.plus_ms(kept_ms);
-        self.put_key(row, KeptReply { body_hash: key.body_hash, outcome: outcome.clone(), expires });
+        self.put_idempotency_key(
+            row,
+            CachedOutcome { body_hash: key.body_hash, outcome: outcome.clone(), expires },
+        );
         outcome
     }
 
     /// The lifetime of a new key in milliseconds, or `None` if it is not stored.
-    fn room_for_key(&self, principal: &Principal) -> Result<Option<u64>, Refusal> {
-        if is_of_node(principal) {
+    fn new_key_lifetime(&self, principal: &Principal) -> Result<Option<u64>, Refusal> {
+        if is_node(principal) {
             return Ok((self.nodes.node_keys < NODE_KEYS_MAX).then_some(NODE_KEY_KEPT_MS));
         }
         if self.nodes.idempotency.len() - self.nodes.node_keys >= KEYS_MAX {
@@ -104,7 +107,7 @@ mod tests {
     }
 
     /// A node's proposal with an idempotency key.
-    fn of_node(seq: u64, key: &str) -> Proposal {
+    fn node_proposal(seq: u64, key: &str) -> Proposal {
         let mut proposal = propose(1, seq, refuse_call(u128::from(seq), Cause::Busy));
         proposal.idempotency = Some(IdempotencyKey { key: key.into(), body_hash: [0; 32] });
         proposal
@@ -114,15 +117,15 @@ mod tests {
     fn full_of_nodes_keys() -> State {
         let mut state = started();
         let kept =
-            KeptReply { body_hash: [0; 32], outcome: Ok(Reply::Done), expires: ClusterTime(9_000_000) };
+            CachedOutcome { body_hash: [0; 32], outcome: Ok(Reply::Done), expires: ClusterTime(9_000_000) };
         for number in 0..NODE_KEYS_MAX {
-            state.put_key((Principal::Node(NodeId(9)), number.to_string()), kept.clone());
+            state.put_idempotency_key((Principal::Node(NodeId(9)), number.to_string()), kept.clone());
         }
         state
     }
 
     #[test]
-    fn what_nodes_do_takes_no_room_from_the_keys_of_api_clients() {
+    fn node_keys_do_not_count_against_the_limit_for_api_clients() {
         let mut state = full_of_nodes_keys();
         let taken = state.apply_unchecked(9, &batch(0, vec![keyed(1, 90, 7)]));
         assert_eq!(taken.outcomes, [Ok(Reply::Configured(vec!["tenant globex".into()]))]);
@@ -130,10 +133,10 @@ mod tests {
     }
 
     #[test]
-    fn past_the_bound_of_nodes_keys_no_cdr_is_lost_and_the_key_is_not_kept() {
+    fn past_the_node_key_limit_the_cdr_is_written_and_the_key_is_not_cached() {
         let mut state = full_of_nodes_keys();
         for seq in [90, 91] {
-            let applied = state.apply_unchecked(seq, &batch(0, vec![of_node(seq, "refused 1")]));
+            let applied = state.apply_unchecked(seq, &batch(0, vec![node_proposal(seq, "refused 1")]));
             assert_eq!((applied.outcomes[0].is_ok(), cdrs(&applied).len()), (true, 1));
         }
         assert_eq!((state.nodes.node_keys, state.nodes.idempotency.len()), (NODE_KEYS_MAX, NODE_KEYS_MAX));
@@ -144,11 +147,11 @@ mod tests {
     fn a_nodes_key_is_free_again_after_ten_minutes() {
         let mut state = leased();
         let count = |applied: &Applied| (applied.outcomes[0].is_ok(), cdrs(applied).len());
-        assert_eq!(count(&run_at(&mut state, 3000, of_node(90, "refused 1"))), (true, 1));
+        assert_eq!(count(&run_at(&mut state, 3000, node_proposal(90, "refused 1"))), (true, 1));
         run_at(&mut state, 3000 + NODE_KEY_KEPT_MS - 1, propose(1, 91, Command::Tick));
-        assert_eq!(count(&run(&mut state, of_node(92, "refused 1"))), (true, 0));
+        assert_eq!(count(&run(&mut state, node_proposal(92, "refused 1"))), (true, 0));
         run_at(&mut state, 3000 + NODE_KEY_KEPT_MS, propose(1, 93, Command::Tick));
         assert_eq!((state.nodes.node_keys, state.nodes.idempotency.len()), (0, 0));
-        assert_eq!(count(&run(&mut state, of_node(94, "refused 1"))), (true, 1));
+        assert_eq!(count(&run(&mut state, node_proposal(94, "refused 1"))), (true, 1));
     }
 }

@@ -1,7 +1,7 @@
 //! Node leases, for fencing: how long a node may act, and when the others may declare it down.
 //!
-//! The two pure machines need no synchronised clocks. [`Holder`] counts its lease from the instant *before* it sent the
-//! renewal that committed. [`Watcher`] counts the same lease plus a margin from when it applied that renewal, which is
+//! The two pure machines need no synchronised clocks. [`LeaseHolder`] counts its lease from the instant *before* it sent the
+//! renewal that committed. [`LeaseWatcher`] counts the same lease plus a margin from when it applied that renewal, which is
 //! always later. So if clock drift stays within [`DRIFT_PER_MILLE`], the holder stops before any node may propose the
 //! expiry. `lease/LIFECYCLE.md` lists the inputs, outputs, timers and bounds.
 //!
@@ -13,9 +13,9 @@ mod holder;
 mod timing;
 mod watcher;
 
-pub use holder::{Belief, Holder, Standing};
-pub use timing::{BadTerms, DRIFT_PER_MILLE, Terms};
-pub use watcher::{Expire, Watcher};
+pub use holder::{AppliedLease, LeaseHolder, LeaseValidity};
+pub use timing::{DRIFT_PER_MILLE, LeaseTiming, LeaseTimingError};
+pub use watcher::{ExpiredLease, LeaseWatcher};
 
 /// A node stops acting this long before its lease ends, so that output allowed at the last moment has time to leave.
 pub const AUTHORITY_EARLY_MS: u64 = 200;

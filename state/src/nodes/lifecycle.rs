@@ -4,8 +4,8 @@
 //! removed, and its calls fail over ([`crate::calls::failover`]). Its UDP bindings stay, because the node's address is
 //! unchanged.
 
-use crate::apply::Step;
-use crate::bounds::{HOST_MAX, NAME_MAX, NODES_MAX, invalid, some_at_most};
+use crate::apply::ApplyStep;
+use crate::bounds::{HOST_MAX, NAME_MAX, NODES_MAX, check_non_blank_len, invalid};
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::nodes::NodeRecord;
@@ -14,7 +14,7 @@ use crate::registrations::{Binding, Flow, UnbindReason};
 use crate::tables::State;
 
 impl State {
-    pub(crate) fn node_started(&mut self, step: &mut Step<'_>, node: &NodeRecord) -> Outcome {
+    pub(crate) fn node_started(&mut self, step: &mut ApplyStep<'_>, node: &NodeRecord) -> Outcome {
         if node.id != step.origin.node || node.incarnation != step.origin.incarnation {
             return Err(invalid("node", "only a node itself says that it started"));
         }
@@ -35,26 +35,26 @@ impl State {
             let limit = u32::try_from(NODES_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "nodes".to_owned(), limit });
         }
-        let is_risen = known.as_ref().is_none_or(|known| known.incarnation < node.incarnation);
-        if is_risen {
-            self.begin_anew(step, node.id);
+        let is_new_incarnation = known.as_ref().is_none_or(|known| known.incarnation < node.incarnation);
+        if is_new_incarnation {
+            self.on_node_restarted(step, node.id);
         }
         let epoch = self.nodes.records.get(&node.id).map_or(NodeEpoch(1), |known| known.epoch);
-        let kept = known.filter(|_| !is_risen).map(|known| (known.draining, known.drain_reason));
+        let kept = known.filter(|_| !is_new_incarnation).map(|known| (known.draining, known.drain_reason));
         let (draining, drain_reason) = kept.unwrap_or_default();
         self.nodes.records.insert(node.id, NodeRecord { epoch, draining, drain_reason, ..node.clone() });
         Ok(Reply::Done)
     }
 
-    pub(crate) fn node_removed(&mut self, step: &mut Step<'_>, node: NodeId) -> Outcome {
+    pub(crate) fn node_removed(&mut self, step: &mut ApplyStep<'_>, node: NodeId) -> Outcome {
         if !self.nodes.records.contains_key(&node) {
             return Err(invalid("node", "no such node"));
         }
         let at = self.lost_at(step, node);
-        self.lose(step, node, at, false, |_| true);
+        self.on_node_lost(step, node, at, false, |_| true);
         // End the calls that still await a takeover: no node can take them.
         self.end_calls(step, node, at);
-        self.forget_addresses(node);
+        self.remove_addresses(node);
         self.nodes.records.remove(&node);
         self.nodes.leases.remove(&node);
         self.close_window(node);
@@ -64,16 +64,16 @@ impl State {
 
     /// Handles the loss of a node at time `at`: moves its service addresses, moves or ends its calls, and removes its
     /// bindings whose flow `is_lost`. `exit_confirmed` means that its process is known to have exited.
-    pub(crate) fn lose(
+    pub(crate) fn on_node_lost(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         node: NodeId,
         at: ClusterTime,
-        is_proven: bool,
+        exit_confirmed: bool,
         is_lost: impl Fn(&Flow) -> bool,
     ) {
-        self.lose_addresses(step, node);
-        self.lose_calls(step, node, at, is_proven);
+        self.fail_over_addresses(step, node);
+        self.fail_over_calls(step, node, at, exit_confirmed);
         let lost = |binding: &Binding| binding.spec.flow.node == node && is_lost(&binding.spec.flow);
         self.remove_bindings(step, UnbindReason::ConnectionLost, lost);
     }
@@ -81,7 +81,7 @@ impl State {
     /// Removes all bindings that match `is_lost`. Scans the whole table.
     fn remove_bindings(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         reason: UnbindReason,
         is_lost: impl Fn(&Binding) -> bool,
     ) {
@@ -96,15 +96,15 @@ impl State {
 fn check_node(node: &NodeRecord) -> Result<(), Refusal> {
     let plain = |b: u8| b.is_ascii_alphanumeric() || b"._-".contains(&b);
     for (field, text) in [("node.name", &node.name), ("node.site", &node.site)] {
-        some_at_most(field, text, NAME_MAX)?;
+        check_non_blank_len(field, text, NAME_MAX)?;
         if !text.bytes().all(plain) {
             return Err(invalid(field, "may have letters, digits, '.', '_' and '-' only"));
         }
     }
-    some_at_most("node.cluster_address", &node.cluster_address, HOST_MAX + 6)?;
-    some_at_most("node.sip_advertise", &node.sip_advertise, HOST_MAX)?;
-    some_at_most("node.api_url", &node.api_url, 2 * HOST_MAX)?;
-    some_at_most("node.version", &node.version, NAME_MAX)
+    check_non_blank_len("node.cluster_address", &node.cluster_address, HOST_MAX + 6)?;
+    check_non_blank_len("node.sip_advertise", &node.sip_advertise, HOST_MAX)?;
+    check_non_blank_len("node.api_url", &node.api_url, 2 * HOST_MAX)?;
+    check_non_blank_len("node.version", &node.version, NAME_MAX)
 }
 
 #[cfg(test)]
@@ -113,7 +113,7 @@ mod tests {
     use crate::fixture::*;
     use crate::*;
 
-    fn risen(id: u64, incarnation: u64) -> Proposal {
+    fn restarted(id: u64, incarnation: u64) -> Proposal {
         let mut node = node(id);
         node.incarnation = Incarnation(incarnation);
         let mut proposal = propose(id, 1, Command::NodeStarted { node });
@@ -124,9 +124,9 @@ mod tests {
     #[test]
     fn a_node_that_starts_has_epoch_one_and_is_announced_with_its_first_lease() {
         let mut state = State::default();
-        let mut asked = node(1);
-        asked.epoch = NodeEpoch(7);
-        let applied = run(&mut state, propose(1, 1, Command::NodeStarted { node: asked }));
+        let mut announced = node(1);
+        announced.epoch = NodeEpoch(7);
+        let applied = run(&mut state, propose(1, 1, Command::NodeStarted { node: announced }));
         assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
         assert_eq!((&state.nodes.records[&NodeId(1)], applied.events.len()), (&node(1), 0));
         let applied = run(&mut state, propose(1, 0, renew(1, 1)));
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_incarnation_said_again_replaces_the_record_quietly() {
+    fn a_repeated_announcement_replaces_the_record_without_an_event() {
         let mut state = started();
         run(&mut state, propose(1, 80, create_call(1)));
         let mut again = node(1);
@@ -155,7 +155,7 @@ mod tests {
         run(&mut state, propose(1, 81, bind_tcp("102", 1)));
         run(&mut state, propose(1, 82, create_call(1)));
         run(&mut state, propose(2, 80, create_call(2)));
-        let applied = run(&mut state, risen(1, 2));
+        let applied = run(&mut state, restarted(1, 2));
         let names: Vec<&str> = applied.events.iter().map(|e| e.kind.name()).collect();
         assert_eq!(names, ["node.down", "call.ended", "registration.removed"]);
         let cdrs = cdrs(&applied);
@@ -170,16 +170,16 @@ mod tests {
     #[test]
     fn a_lower_incarnation_can_not_start() {
         let mut state = started();
-        run(&mut state, risen(1, 2));
-        assert_eq!(run(&mut state, risen(1, 1)).outcomes, [Err(Refusal::StaleIncarnation)]);
+        run(&mut state, restarted(1, 2));
+        assert_eq!(run(&mut state, restarted(1, 1)).outcomes, [Err(Refusal::StaleIncarnation)]);
         assert_eq!(state.nodes.records[&NodeId(1)].incarnation, Incarnation(2));
     }
 
     #[test]
-    fn a_release_that_can_not_follow_the_rules_in_force_does_not_start() {
+    fn a_release_below_the_active_state_machine_version_cannot_start() {
         let mut state = leased();
         let versioned = |incarnation, apply_version| {
-            let mut proposal = risen(1, incarnation);
+            let mut proposal = restarted(1, incarnation);
             if let Command::NodeStarted { node } = &mut proposal.command {
                 node.apply_version = apply_version;
             }
@@ -213,14 +213,14 @@ mod tests {
     }
 
     #[test]
-    fn a_node_speaks_only_for_itself() {
+    fn a_node_can_announce_only_itself() {
         let mut state = started();
         let outcome = run(&mut state, propose(1, 90, Command::NodeStarted { node: node(2) })).outcomes;
         assert!(matches!(outcome[0], Err(Refusal::Invalid { .. })));
     }
 
     #[test]
-    fn a_removed_node_takes_its_calls_and_bindings_along_and_never_comes_back() {
+    fn a_removed_node_loses_its_calls_and_bindings_and_cannot_return() {
         let mut state = started();
         run(&mut state, propose(1, 80, bind("101", 1)));
         run(&mut state, propose(1, 81, create_call(1)));
@@ -228,7 +228,7 @@ mod tests {
         let names: Vec<&str> = applied.events.iter().map(|e| e.kind.name()).collect();
         assert_eq!(names, ["call.ended", "registration.removed", "node.removed"]);
         assert!(state.calls.active.is_empty() && state.registrations.bindings.is_empty());
-        assert_eq!(run(&mut state, risen(1, 9)).outcomes, [Err(Refusal::StaleIncarnation)]);
+        assert_eq!(run(&mut state, restarted(1, 9)).outcomes, [Err(Refusal::StaleIncarnation)]);
         let again = run(&mut state, propose(2, 91, Command::NodeRemoved { node: NodeId(1) })).outcomes;
         assert!(matches!(again[0], Err(Refusal::Invalid { .. })));
     }

@@ -79,7 +79,7 @@ pub struct ServiceAddress {
 pub struct LeaseRecord {
     /// The lease was renewed under the node's current epoch, and has not ended.
     #[n(1)]
-    pub stands: bool,
+    pub is_active: bool,
     /// The log position of the last renewal.
     #[n(2)]
     pub last_renewal: u64,
@@ -94,7 +94,7 @@ pub struct LeaseRecord {
     pub lease_ms: u64,
     /// The disk progress that the node reported with the last renewal. It outlives the lease.
     #[n(6)]
-    pub mark: Mark,
+    pub mark: DiskProgress,
 }
 
 impl LeaseRecord {
@@ -107,7 +107,7 @@ impl LeaseRecord {
 /// A node's disk progress at its last renewal. A process that starts with less has lost writes: its data directory is
 /// an older copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct Mark {
+pub struct DiskProgress {
     /// The incarnation that reported the mark.
     #[n(1)]
     pub incarnation: Incarnation,

@@ -6,7 +6,7 @@
 
 use std::net::IpAddr;
 
-use crate::apply::Step;
+use crate::apply::ApplyStep;
 use crate::bounds::{ADDRESSES_MAX, invalid};
 use crate::event::{AddressMove, EventKind};
 use crate::ids::*;
@@ -15,9 +15,9 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
 impl State {
-    pub(crate) fn serve_phones(
+    pub(crate) fn serve_sip(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         node_epoch: NodeEpoch,
         addresses: &[IpAddr],
     ) -> Outcome {
@@ -48,62 +48,64 @@ impl State {
             let is_left =
                 |_, known: &ServiceAddress| self.is_down(known.holder) && self.share_a_site(known.home, node);
             for address in self.addresses_where(is_left) {
-                self.give(step, address, node);
+                self.move_address(step, address, node);
             }
         }
-        self.recount_held();
+        self.recount_bindings();
         step.event(None, EventKind::NodeServing(node));
         Ok(Reply::Done)
     }
 
     /// Moves the addresses of a drained node to a node of the same site that accepts calls, if there is one.
-    pub(crate) fn leave_addresses(&mut self, step: &mut Step<'_>, node: NodeId) {
-        if !self.is_emptied(node) {
+    pub(crate) fn drain_addresses(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
+        if !self.is_node_draining(node) {
             return;
         }
         let held = self.addresses_where(|_, known| known.holder == node);
         for address in &held {
-            if let Some(heir) = self.heir_of(*address, node).filter(|heir| self.takes_calls(*heir)) {
-                self.give(step, *address, heir);
+            if let Some(successor) =
+                self.address_successor(*address, node).filter(|successor| self.takes_calls(*successor))
+            {
+                self.move_address(step, *address, successor);
             }
         }
         if !held.is_empty() {
-            self.recount_held();
+            self.recount_bindings();
         }
     }
 
     /// Returns a node's own addresses to it, unless it is drained and a live node holds them.
-    pub(crate) fn return_addresses(&mut self, step: &mut Step<'_>, node: NodeId) {
+    pub(crate) fn return_addresses(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
         for address in self.addresses_where(|_, known| known.home == node) {
             let holder = self.nodes.service_addresses.get(&address).map(|known| known.holder);
-            if !self.is_emptied(node) || holder.is_none_or(|holder| !self.acts(holder)) {
-                self.give(step, address, node);
+            if !self.is_node_draining(node) || holder.is_none_or(|holder| !self.is_live(holder)) {
+                self.move_address(step, address, node);
             }
         }
-        self.recount_held();
+        self.recount_bindings();
     }
 
-    fn is_emptied(&self, node: NodeId) -> bool {
+    fn is_node_draining(&self, node: NodeId) -> bool {
         let is_draining = self.nodes.records.get(&node).is_some_and(|record| record.draining);
         is_draining && !self.calls.active.values().any(|call| call.owner == node)
     }
 
     /// Fails over the addresses that a lost node held. If the site has no candidate, they wait for the next node that
     /// starts serving.
-    pub(crate) fn lose_addresses(&mut self, step: &mut Step<'_>, node: NodeId) {
+    pub(crate) fn fail_over_addresses(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
         let held = self.addresses_where(|_, known| known.holder == node);
         for address in &held {
-            if let Some(heir) = self.heir_of(*address, node) {
-                self.give(step, *address, heir);
+            if let Some(successor) = self.address_successor(*address, node) {
+                self.move_address(step, *address, successor);
             }
         }
         if !held.is_empty() {
-            self.recount_held();
+            self.recount_bindings();
         }
     }
 
     /// Deletes the addresses of a removed node, and returns those that it held for others to their homes.
-    pub(crate) fn forget_addresses(&mut self, node: NodeId) {
+    pub(crate) fn remove_addresses(&mut self, node: NodeId) {
         for address in self.addresses_where(|_, known| known.home == node) {
             self.nodes.service_addresses.remove(&address);
         }
@@ -112,20 +114,22 @@ impl State {
                 known.holder = known.home;
             }
         }
-        self.recount_held();
+        self.recount_bindings();
     }
 
     /// Selects the next holder among the live nodes of the address's site that have service addresses. Prefers a node
     /// that is not draining, then the home node, then the node that holds the fewest.
-    fn heir_of(&self, address: IpAddr, lost: NodeId) -> Option<NodeId> {
+    fn address_successor(&self, address: IpAddr, lost: NodeId) -> Option<NodeId> {
         let home = self.nodes.service_addresses.get(&address)?.home;
         let can_hold = |node: NodeId| self.nodes.service_addresses.values().any(|known| known.home == node);
-        let heirs = self.nodes.records.values().filter(|record| record.id != lost && self.acts(record.id));
-        let heirs = heirs.filter(|record| self.share_a_site(record.id, home) && can_hold(record.id));
+        let successors =
+            self.nodes.records.values().filter(|record| record.id != lost && self.is_live(record.id));
+        let successors =
+            successors.filter(|record| self.share_a_site(record.id, home) && can_hold(record.id));
         let load =
             |node: NodeId| self.nodes.service_addresses.values().filter(|known| known.holder == node).count();
         let order = |record: &&NodeRecord| (record.draining, record.id != home, load(record.id), record.id);
-        heirs.min_by_key(order).map(|record| record.id)
+        successors.min_by_key(order).map(|record| record.id)
     }
 
     /// Whether another node could take this address if `holder` were lost. If none could, `holder` may keep the address
@@ -145,16 +149,16 @@ impl State {
         site(one) == site(other)
     }
 
-    fn addresses_where(&self, is_meant: impl Fn(IpAddr, &ServiceAddress) -> bool) -> Vec<IpAddr> {
+    fn addresses_where(&self, filter: impl Fn(IpAddr, &ServiceAddress) -> bool) -> Vec<IpAddr> {
         self.nodes
             .service_addresses
             .iter()
-            .filter(|(address, known)| is_meant(**address, known))
+            .filter(|(address, known)| filter(**address, known))
             .map(|(address, _)| *address)
             .collect()
     }
 
-    fn give(&mut self, step: &mut Step<'_>, address: IpAddr, to: NodeId) {
+    fn move_address(&mut self, step: &mut ApplyStep<'_>, address: IpAddr, to: NodeId) {
         let Some(known) = self.nodes.service_addresses.get_mut(&address) else { return };
         let from = std::mem::replace(&mut known.holder, to);
         if from != to {
@@ -178,7 +182,7 @@ mod tests {
 
     fn serve(node: u64, epoch: u64, seq: u64, addresses: &[&str]) -> crate::Proposal {
         let addresses = addresses.iter().map(|text| ip(text)).collect();
-        propose(node, seq, Command::ServePhones { node_epoch: NodeEpoch(epoch), addresses })
+        propose(node, seq, Command::ServeSip { node_epoch: NodeEpoch(epoch), addresses })
     }
 
     /// Nodes 1 and 2 in one site, each with a service address.
@@ -206,8 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn the_entry_that_ends_a_lease_gives_the_nodes_address_to_its_neighbour_and_it_has_it_back_when_it_serves()
-     {
+    fn an_address_fails_over_when_the_lease_ends_and_returns_when_its_home_serves() {
         let mut state = serving();
         let ended = run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
         assert_eq!(moves(&ended), [(ip(OWN[0]), 1, 2)]);
@@ -219,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_was_emptied_gives_its_address_up_and_has_it_again_when_it_takes_calls() {
+    fn a_drained_node_gives_up_its_address_and_regains_it_when_undrained() {
         let mut state = serving();
         let mut seq = 90;
         let mut drain = |node: u64, on: bool| {
@@ -254,7 +257,11 @@ mod tests {
         let before = state.registrations.bindings.clone();
         run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
         assert_eq!(
-            (state.registrations.bindings.clone(), state.held_by(NodeId(1)), state.held_by(NodeId(2))),
+            (
+                state.registrations.bindings.clone(),
+                state.bindings_at(NodeId(1)),
+                state.bindings_at(NodeId(2))
+            ),
             (before, 0, 1)
         );
         let revision = state.registrations.bindings.values().next().unwrap().revision;
@@ -265,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn who_has_no_such_address_or_is_of_another_site_holds_none() {
+    fn a_node_without_a_service_address_or_at_another_site_takes_none() {
         let mut state = started();
         state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
         run(&mut state, serve(1, 1, 70, &OWN[..1]));
@@ -291,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_has_one_home_and_goes_with_it() {
+    fn an_address_has_one_home_and_is_removed_with_it() {
         let mut state = serving();
         let twice = run(&mut state, serve(2, 1, 72, &OWN)).outcomes;
         assert_eq!(

@@ -1,7 +1,7 @@
 //! Commands for cluster time and versions: `Tick` expires rows and runs timers, `StepTime` moves time forward, and
 //! `RaiseApplyVersion` raises the state machine version.
 
-use crate::apply::Step;
+use crate::apply::ApplyStep;
 use crate::bounds::EXPIRED_PER_TICK_MAX;
 use crate::event::EventKind;
 use crate::ids::*;
@@ -10,18 +10,18 @@ use crate::registrations::UnbindReason;
 use crate::tables::State;
 
 impl State {
-    pub(crate) fn tick(&mut self, step: &mut Step<'_>) -> Outcome {
+    pub(crate) fn tick(&mut self, step: &mut ApplyStep<'_>) -> Outcome {
         self.expire_bindings(step);
         self.expire_keys(step);
-        self.forget_refused(step);
-        self.tend_queues(step);
-        self.keep_appointments(step);
-        self.end_overlong_tapes(step);
-        self.forget_recordings(step);
+        self.expire_auth_failures(step);
+        self.tick_queues(step);
+        self.run_scheduler(step);
+        self.stop_recordings_over_quota(step);
+        self.expire_recordings(step);
         Ok(Reply::Done)
     }
 
-    fn expire_bindings(&mut self, step: &mut Step<'_>) {
+    fn expire_bindings(&mut self, step: &mut ApplyStep<'_>) {
         for _ in 0..EXPIRED_PER_TICK_MAX {
             let Some(((expires, tenant, number, key), ())) = self.registrations.expiries.get_min().cloned()
             else {
@@ -40,13 +40,13 @@ impl State {
         }
     }
 
-    fn expire_keys(&mut self, step: &Step<'_>) {
+    fn expire_keys(&mut self, step: &ApplyStep<'_>) {
         for _ in 0..EXPIRED_PER_TICK_MAX {
             let Some((key, ())) = self.nodes.key_expiries.get_min().cloned() else { return };
             if key.0 > step.now {
                 return;
             }
-            self.take_key(key);
+            self.remove_idempotency_key(key);
         }
     }
 
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn rules_are_raised_only_when_every_member_can_follow_them() {
+    fn the_state_machine_version_rises_only_when_every_member_supports_it() {
         let mut state = started();
         let raise = |to| Command::RaiseApplyVersion { to };
         assert_eq!(run(&mut state, propose(1, 90, raise(1))).outcomes, [Ok(Reply::Done)]);

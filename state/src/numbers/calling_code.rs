@@ -1,7 +1,7 @@
 //! Country calling codes (ITU-T E.164), and the normalisation of the digits that follow the code.
 
 /// The calling codes of one and two digits. All others have three.
-const SHORT: &str = "+1 +7 +20 +27 +30 +31 +32 +33 +34 +36 +39 +40 +41 +43 +44 +45 +46 +47 +48 +49 +51 +52 +53 +54 +55 +56 \
+const SHORT_CODES: &str = "+1 +7 +20 +27 +30 +31 +32 +33 +34 +36 +39 +40 +41 +43 +44 +45 +46 +47 +48 +49 +51 +52 +53 +54 +55 +56 \
     +57 +58 +60 +61 +62 +63 +64 +65 +66 +81 +82 +84 +86 +90 +91 +92 +93 +94 +95 +98";
 
 /// Codes after which a leading zero is kept: countries without a national prefix, whose numbers may start with zero,
@@ -20,7 +20,7 @@ const OTHER_PREFIXES: [(&str, &str, usize); 6] = [
 ];
 
 /// Codes of countries whose international prefix is `8 10`, with the length of their national numbers.
-const ABROAD_BY_10: [(&str, usize); 3] = [("+7", 10), ("+375", 9), ("+993", 8)];
+const INTERNATIONAL_PREFIX_8_10: [(&str, usize); 3] = [("+7", 10), ("+375", 9), ("+993", 8)];
 
 fn is_among(codes: &str, code: &str) -> bool {
     codes.split(' ').any(|known| known == code)
@@ -29,7 +29,7 @@ fn is_among(codes: &str, code: &str) -> bool {
 /// The calling code of a number: `+44` for `+442079460123`.
 pub(crate) fn calling_code(number: &str) -> &str {
     let short =
-        [2, 3].into_iter().filter_map(|length| number.get(..length)).find(|code| is_among(SHORT, code));
+        [2, 3].into_iter().filter_map(|length| number.get(..length)).find(|code| is_among(SHORT_CODES, code));
     short.or_else(|| number.get(..4)).unwrap_or(number)
 }
 
@@ -40,20 +40,21 @@ pub(crate) fn calling_code(number: &str) -> &str {
 pub fn without_national_prefix(number: &str) -> Option<String> {
     let code = calling_code(number);
     let national = number.strip_prefix(code)?;
-    if leads_abroad(code, national) {
+    if has_international_prefix(code, national) {
         return None;
     }
-    let Some(rest) = behind_prefix(code, national) else { return Some(number.to_owned()) };
-    behind_prefix(code, rest).is_none().then(|| format!("{code}{rest}"))
+    let Some(rest) = strip_national_prefix(code, national) else { return Some(number.to_owned()) };
+    strip_national_prefix(code, rest).is_none().then(|| format!("{code}{rest}"))
 }
 
 /// Whether an international prefix follows the code. A number of at most national length may itself start with `10`.
-fn leads_abroad(code: &str, national: &str) -> bool {
+fn has_international_prefix(code: &str, national: &str) -> bool {
     let rest = national.strip_prefix('8').unwrap_or(national);
-    rest.starts_with("10") && ABROAD_BY_10.iter().any(|(of, digits)| *of == code && rest.len() > *digits)
+    rest.starts_with("10")
+        && INTERNATIONAL_PREFIX_8_10.iter().any(|(of, digits)| *of == code && rest.len() > *digits)
 }
 
-fn behind_prefix<'a>(code: &str, national: &'a str) -> Option<&'a str> {
+fn strip_national_prefix<'a>(code: &str, national: &'a str) -> Option<&'a str> {
     let other = OTHER_PREFIXES.iter().find(|(of, ..)| *of == code);
     let other = other
         .and_then(|(_, prefix, least)| national.strip_prefix(prefix).filter(|rest| rest.len() >= *least));
@@ -65,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_national_prefix_behind_the_code_is_left_out() {
+    fn a_national_prefix_after_the_calling_code_is_stripped() {
         for (written, number) in [
             ("+4402079460123", "+442079460123"),
             ("+49015112345678", "+4915112345678"),
@@ -78,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_begins_so_by_itself_stays() {
+    fn digits_that_only_resemble_a_prefix_are_kept() {
         for number in
             ["+390612345678", "+2250701234567", "+78121234567", "+37080012345", "+442079460123", "+4"]
         {
@@ -87,14 +88,14 @@ mod tests {
     }
 
     #[test]
-    fn an_international_prefix_behind_the_code_makes_no_number() {
+    fn an_international_prefix_after_the_calling_code_is_invalid() {
         for written in ["+7810881612345678", "+710881612345678", "+375810881612345678", "+99381088161234"] {
             assert_eq!(without_national_prefix(written), None, "{written}");
         }
     }
 
     #[test]
-    fn two_prefixes_make_no_number() {
+    fn two_national_prefixes_are_invalid() {
         for written in ["+44007400123456", "+4400881612345", "+7888091234567"] {
             assert_eq!(without_national_prefix(written), None, "{written}");
         }

@@ -52,20 +52,22 @@ pub enum NumberClass {
 
 impl NumberClass {
     /// The classes that a tenant may call unless its account says otherwise.
-    pub const USUAL: [NumberClass; 3] =
+    pub const ALLOWED_BY_DEFAULT: [NumberClass; 3] =
         [NumberClass::Domestic, NumberClass::International, NumberClass::Mobile];
 
     /// Classifies an E.164 number, given the caller's rate for it and the calling code of the caller's country.
     pub fn of(number: &str, rate: Option<&Rate>, home: &str) -> NumberClass {
-        let said = rate.and_then(|rate| Some((rate.prefix.len(), rate.class?)));
+        let from_deck = rate.and_then(|rate| Some((rate.prefix.len(), rate.class?)));
         // Some callers dial the national zero after the calling code, and some carriers strip it.
         let without_zero = without_zero(number);
-        let dear =
-            without_zero.as_deref().and_then(listed).filter(|(_, class)| !NumberClass::USUAL.contains(class));
-        let listed = dear.or_else(|| listed(number)).map(|(prefix, class)| (prefix.len(), class));
-        let listed = directory(without_zero.as_deref().unwrap_or(number)).or(listed);
+        let premium_rate = without_zero
+            .as_deref()
+            .and_then(listed)
+            .filter(|(_, class)| !NumberClass::ALLOWED_BY_DEFAULT.contains(class));
+        let listed = premium_rate.or_else(|| listed(number)).map(|(prefix, class)| (prefix.len(), class));
+        let listed = directory_enquiries(without_zero.as_deref().unwrap_or(number)).or(listed);
         // Of two prefixes of equal length the last wins, which is the rate's.
-        let known = listed.into_iter().chain(said).max_by_key(|(length, _)| *length);
+        let known = listed.into_iter().chain(from_deck).max_by_key(|(length, _)| *length);
         let is_domestic = || !home.is_empty() && number.trim_start_matches('+').starts_with(home);
         match known {
             Some((_, class)) => class,
@@ -106,7 +108,7 @@ fn listed(number: &str) -> Option<(&'static str, NumberClass)> {
 
 /// Recognises European directory enquiries: 118 and up to three digits. Only the length distinguishes them from numbers
 /// in Reading (+44 118).
-fn directory(number: &str) -> Option<(usize, NumberClass)> {
+fn directory_enquiries(number: &str) -> Option<(usize, NumberClass)> {
     let rest = number.strip_prefix(country(number))?.strip_prefix("118")?;
     (rest.len() <= 3).then_some((number.len(), NumberClass::Premium))
 }
@@ -143,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_of_the_world_are_known_by_what_they_are() {
+    fn known_numbers_get_the_right_class() {
         use NumberClass::*;
         for (number, class) in [
             ("+442079460123", Domestic),
@@ -174,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_price_list_says_otherwise_by_a_prefix_that_is_as_long() {
+    fn a_rate_deck_overrides_the_class_with_a_prefix_at_least_as_long() {
         let rate = |prefix: &str, class: &str| {
             let row = format!(r#"{{"prefix":{prefix:?},"per_minute":"1","class":{class:?}}}"#);
             serde_json::from_str::<Rate>(&row).unwrap()

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{Kind, Reference, Resource, Unfit, e164};
+use crate::config::{Kind, Reference, Resource, ValidationError, check_e164};
 
 /// A DID or an internal number, and the destination of its calls.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -53,22 +53,29 @@ impl Resource for Number {
         &self.number
     }
 
-    fn check(&self) -> Result<(), Unfit> {
-        let is_inside =
+    fn check(&self) -> Result<(), ValidationError> {
+        let is_internal =
             (1..=15).contains(&self.number.len()) && self.number.bytes().all(|b| b.is_ascii_digit());
-        if !is_inside && e164("number", &self.number).is_err() {
-            return Err(Unfit::new("number", "is neither E.164 ('+' and 1 to 15 digits) nor 1 to 15 digits"));
+        if !is_internal && check_e164("number", &self.number).is_err() {
+            return Err(ValidationError::new(
+                "number",
+                "is neither E.164 ('+' and 1 to 15 digits) nor 1 to 15 digits",
+            ));
         }
-        if self.to == NumberTarget::default() { Err(Unfit::new("to", "is missing")) } else { Ok(()) }
+        if self.to == NumberTarget::default() {
+            Err(ValidationError::new("to", "is missing"))
+        } else {
+            Ok(())
+        }
     }
 
     /// The provider assigns DIDs.
-    fn is_granted(key: &str) -> bool {
-        is_from_outside(key)
+    fn is_operator_managed(key: &str) -> bool {
+        is_did(key)
     }
 
     fn claim(&self) -> Option<&str> {
-        is_from_outside(&self.number).then_some(&self.number)
+        is_did(&self.number).then_some(&self.number)
     }
 
     fn refers_to(&self) -> Vec<Reference> {
@@ -76,18 +83,18 @@ impl Resource for Number {
             NumberTarget::Extension(extension) => (Kind::Extension, extension),
             NumberTarget::Flow(flow) => (Kind::Callflow, flow),
             NumberTarget::Queue(queue) => (Kind::Queue, queue),
-            NumberTarget::Room(room) => (Kind::Room, room),
+            NumberTarget::Room(room) => (Kind::Conference, room),
         };
         vec![Reference { kind, key: key.clone() }]
     }
 
-    fn excludes(&self) -> Option<Reference> {
+    fn conflicts_with(&self) -> Option<Reference> {
         Some(Reference { kind: Kind::Extension, key: self.number.clone() })
     }
 }
 
 /// Whether the number is a DID rather than an internal number.
-fn is_from_outside(number: &str) -> bool {
+fn is_did(number: &str) -> bool {
     number.starts_with('+')
 }
 
@@ -96,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn odd_numbers_are_refused() {
+    fn invalid_numbers_are_refused() {
         for odd in ["", "+", "44x", "+44x", "+1234567890123456", "1234567890123456"] {
             let to = NumberTarget::Extension("101".into());
             assert!(Number { number: odd.into(), to }.check().is_err(), "{odd}");

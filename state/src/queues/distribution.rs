@@ -4,14 +4,14 @@
 //! none is lost or left behind. Offers are made in Raft log order, so all nodes agree on them and no agent is offered
 //! two callers. The call's owner then rings the agents that the offer names.
 
-use tandem_callflow::{QueueStand, Stand};
+use tandem_callflow::{QueueStepState, StepState};
 
-use crate::apply::Step;
-use crate::bounds::{SHOWN_NAME_MAX, at_most, invalid};
-use crate::calls::lifecycle::facts;
+use crate::apply::ApplyStep;
+use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
+use crate::calls::lifecycle::call_info;
 use crate::calls::{Attempt, Call, StepKind};
 use crate::config::{Kind, Queue, QueueAgent, QueueStrategy, Reference};
-use crate::event::{CallFacts, EventKind, QueueNews, QueueStep};
+use crate::event::{CallInfo, EventKind, QueueEvent, QueueEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
 use crate::queues::{Absence, Agent, AgentState, QueueStage, Queued};
@@ -22,31 +22,32 @@ const MISSED_MS: u64 = 10_000;
 /// The upper limit of that backoff.
 const MISSED_MS_MAX: u64 = 320_000;
 /// How many waiting callers are searched for one whose skill requirement an idle agent meets.
-const PASSED_MAX: usize = 100;
+const SKILL_SEARCH_MAX: usize = 100;
 
 impl Call {
     /// The state of the `queue` step, if the call flow is at one.
-    fn stands_in_queue(&self) -> Option<&QueueStand> {
+    fn queue_step(&self) -> Option<&QueueStepState> {
         match &self.program.path.last()?.kind {
-            StepKind::Named(Stand::Wait(stand)) => Some(stand),
+            StepKind::Named(StepState::QueueStep(step_state)) => Some(step_state),
             StepKind::Named(_) | StepKind::Dial { .. } => None,
         }
     }
 
     /// Withdraws the current offer, because the node that was ringing the agents has lost the call.
-    pub(crate) fn wait_again(&mut self) {
+    pub(crate) fn withdraw_offer(&mut self) {
         if let Some(Queued { stage: stage @ QueueStage::Offered(_), .. }) = &mut self.queued {
-            *stage = QueueStage::Waits;
+            *stage = QueueStage::Waiting;
         }
     }
 
     /// The party that answered the caller: one of the `offered` agents, or another that picked the call up first.
-    fn taken_by(&self, offered: &[String]) -> Option<&str> {
+    fn answered_by(&self, offered: &[String]) -> Option<&str> {
         if self.is_in_flow() {
             return None;
         }
-        let talks = |attempt: &&Attempt| attempt.answer.is_some() && attempt.end.is_none();
-        let talking = self.attempts.values().rev().filter(talks).map(|attempt| attempt.to.number.as_str());
+        let is_connected = |attempt: &&Attempt| attempt.answer.is_some() && attempt.end.is_none();
+        let talking =
+            self.attempts.values().rev().filter(is_connected).map(|attempt| attempt.to.number.as_str());
         let is_offered = |one: &&str| offered.iter().any(|other| other == one);
         talking.clone().find(is_offered).or_else(|| talking.clone().next())
     }
@@ -55,61 +56,69 @@ impl Call {
 impl State {
     /// Updates the caller's queue membership to match its current call flow step. The call's legs must already be in
     /// their table.
-    pub(crate) fn follow_queue(&mut self, step: &mut Step<'_>, call: &mut Call) {
-        let stand = call.stands_in_queue().cloned();
-        match (call.queued.take(), stand) {
+    pub(crate) fn sync_queue(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
+        let step_state = call.queue_step().cloned();
+        match (call.queued.take(), step_state) {
             (None, None) => {}
-            (Some(queued), Some(stand)) if stand.is_called_back => self.postpone(step, call, queued, &stand),
-            (None, Some(stand)) if stand.is_called_back => {}
-            (None, Some(stand)) => self.join_queue(step, call, stand.queue),
-            (Some(queued), Some(stand)) if queued.queue == stand.queue => {
-                call.queued = Some(self.still_queued(step, call, queued, stand.in_vain));
+            (Some(queued), Some(step_state)) if step_state.wants_callback => {
+                self.schedule_callback(step, call, queued, &step_state)
             }
-            (Some(queued), stand) => {
-                self.out_of_queue(step, call, queued);
-                if let Some(stand) = stand {
-                    self.join_queue(step, call, stand.queue);
+            (None, Some(step_state)) if step_state.wants_callback => {}
+            (None, Some(step_state)) => self.join_queue(step, call, step_state.queue),
+            (Some(queued), Some(step_state)) if queued.queue == step_state.queue => {
+                call.queued = Some(self.update_queued(step, call, queued, step_state.unanswered_offers));
+            }
+            (Some(queued), step_state) => {
+                self.after_queue_step(step, call, queued);
+                if let Some(step_state) = step_state {
+                    self.join_queue(step, call, step_state.queue);
                 }
             }
         }
     }
 
-    fn join_queue(&mut self, step: &mut Step<'_>, call: &mut Call, queue: String) {
-        if let Some(queued) = self.kept_place(step.now, call, &queue) {
-            self.tell_queue(step, call, &queued, QueueStep::Returned);
+    fn join_queue(&mut self, step: &mut ApplyStep<'_>, call: &mut Call, queue: String) {
+        if let Some(queued) = self.take_callback(step.now, call, &queue) {
+            self.emit_queue_event(step, call, &queued, QueueEventKind::CallbackAnswered);
             call.queued = Some(queued);
             return;
         }
         self.queues.last_position = self.queues.last_position.saturating_add(1);
         let queued = Queued {
             queue,
-            place: self.queues.last_position,
+            position: self.queues.last_position,
             since: step.now,
-            in_vain: 0,
-            stage: QueueStage::Waits,
+            unanswered_offers: 0,
+            stage: QueueStage::Waiting,
         };
-        self.tell_queue(step, call, &queued, QueueStep::Joined);
-        let places = self.find::<Queue>(call.tenant, &queued.queue).and_then(|queue| queue.places);
-        let is_full =
-            places.is_some_and(|places| self.waiting_before(call.tenant, &queued.queue, None) >= places);
+        self.emit_queue_event(step, call, &queued, QueueEventKind::Joined);
+        let capacity = self.find::<Queue>(call.tenant, &queued.queue).and_then(|queue| queue.places);
+        let is_full = capacity
+            .is_some_and(|capacity| self.waiting_before(call.tenant, &queued.queue, None) >= capacity);
         call.queued = Some(if is_full { self.turn_away(step, call, queued, "full") } else { queued });
     }
 
-    fn still_queued(&mut self, step: &mut Step<'_>, call: &Call, mut queued: Queued, in_vain: u32) -> Queued {
-        if in_vain <= queued.in_vain {
+    fn update_queued(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        call: &Call,
+        mut queued: Queued,
+        unanswered_offers: u32,
+    ) -> Queued {
+        if unanswered_offers <= queued.unanswered_offers {
             return queued;
         }
-        queued.in_vain = in_vain;
+        queued.unanswered_offers = unanswered_offers;
         let QueueStage::Offered(to) = &queued.stage else { return queued };
         let to = to.clone();
-        queued.stage = QueueStage::Waits;
-        to.iter().for_each(|agent| self.has_missed(step.now, call.tenant, agent));
-        self.tell_queue(step, call, &queued, QueueStep::Missed(to));
+        queued.stage = QueueStage::Waiting;
+        to.iter().for_each(|agent| self.record_missed_offer(step.now, call.tenant, agent));
+        self.emit_queue_event(step, call, &queued, QueueEventKind::Missed(to));
         queued
     }
 
     /// Handles a caller that is past the `queue` step: the call flow moved on, or the call was answered.
-    fn out_of_queue(&mut self, step: &mut Step<'_>, call: &mut Call, mut queued: Queued) {
+    fn after_queue_step(&mut self, step: &mut ApplyStep<'_>, call: &mut Call, mut queued: Queued) {
         let offered = match &queued.stage {
             QueueStage::Served(by, answered) => {
                 let (by, answered) = (by.clone(), *answered);
@@ -117,15 +126,15 @@ impl State {
                 if legs.any(|leg| leg.party.number == by) {
                     call.queued = Some(queued);
                 } else {
-                    self.has_served(step, call, &queued, by, answered);
+                    self.start_wrap_up(step, call, &queued, by, answered);
                 }
                 return;
             }
             QueueStage::Offered(to) => to.clone(),
-            QueueStage::Waits | QueueStage::Over(_) => Vec::new(),
+            QueueStage::Waiting | QueueStage::TurnedAway(_) => Vec::new(),
         };
-        let Some(by) = call.taken_by(&offered).map(str::to_owned) else {
-            return self.tell_queue(step, call, &queued, QueueStep::Left);
+        let Some(by) = call.answered_by(&offered).map(str::to_owned) else {
+            return self.emit_queue_event(step, call, &queued, QueueEventKind::Left);
         };
         if let Some(agent) = self.queues.agents.get_mut(&(call.tenant, by.clone())) {
             agent.missed = 0;
@@ -134,115 +143,121 @@ impl State {
         let within_ms =
             self.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.answer_within.0);
         let in_time = step.now.since_ms(queued.since) <= within_ms;
-        self.tell_queue(step, call, &queued, QueueStep::Answered { by, in_time });
+        self.emit_queue_event(step, call, &queued, QueueEventKind::Answered { by, in_time });
         call.queued = Some(queued);
     }
 
     /// Takes an ended call out of its queue. The call has already been removed from the tables.
-    pub(crate) fn leave_queue(&mut self, step: &mut Step<'_>, call: &mut Call) {
+    pub(crate) fn leave_queue(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
         let Some(queued) = call.queued.take() else { return };
         match &queued.stage {
             QueueStage::Served(by, answered) => {
                 let (by, answered) = (by.clone(), *answered);
-                self.has_served(step, call, &queued, by, answered);
+                self.start_wrap_up(step, call, &queued, by, answered);
             }
-            QueueStage::Waits | QueueStage::Offered(_) => {
-                self.tell_queue(step, call, &queued, QueueStep::Abandoned);
+            QueueStage::Waiting | QueueStage::Offered(_) => {
+                self.emit_queue_event(step, call, &queued, QueueEventKind::Abandoned);
             }
-            QueueStage::Over(_) => self.tell_queue(step, call, &queued, QueueStep::Left),
+            QueueStage::TurnedAway(_) => self.emit_queue_event(step, call, &queued, QueueEventKind::Left),
         }
     }
 
-    fn has_served(
+    fn start_wrap_up(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         call: &Call,
         queued: &Queued,
         by: String,
         answered: ClusterTime,
     ) {
-        let rests_ms = self.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.wrap_up.0);
+        let wrap_up_ms = self.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.wrap_up.0);
         // An extension that picked the call up but is not an agent gets no wrap-up.
         if self.is_agent(call.tenant, &by) {
             let agent = self.queues.agents.entry((call.tenant, by.clone())).or_default();
-            agent.served = step.now;
-            agent.rests_until = agent.rests_until.max(step.now.plus_ms(rests_ms));
+            agent.last_served = step.now;
+            agent.wrap_up_until = agent.wrap_up_until.max(step.now.plus_ms(wrap_up_ms));
         }
-        self.tell_queue(step, call, queued, QueueStep::Served { by, answered, rests_ms });
+        self.emit_queue_event(step, call, queued, QueueEventKind::Served { by, answered, wrap_up_ms });
     }
 
     /// Records a missed offer, and skips the agent for the backoff time.
-    fn has_missed(&mut self, now: ClusterTime, tenant: TenantId, number: &str) {
+    fn record_missed_offer(&mut self, now: ClusterTime, tenant: TenantId, number: &str) {
         let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
-        let rest_ms =
+        let wrap_up_ms =
             MISSED_MS.checked_shl(agent.missed).map_or(MISSED_MS_MAX, |rest| rest.min(MISSED_MS_MAX));
         agent.missed = agent.missed.saturating_add(1).min(10);
-        agent.rests_until = agent.rests_until.max(now.plus_ms(rest_ms));
+        agent.wrap_up_until = agent.wrap_up_until.max(now.plus_ms(wrap_up_ms));
     }
 
-    fn turn_away(&mut self, step: &mut Step<'_>, call: &Call, mut queued: Queued, why: &str) -> Queued {
-        queued.stage = QueueStage::Over(why.to_owned());
-        self.tell_queue(step, call, &queued, QueueStep::TurnedAway(why.to_owned()));
+    fn turn_away(&mut self, step: &mut ApplyStep<'_>, call: &Call, mut queued: Queued, why: &str) -> Queued {
+        queued.stage = QueueStage::TurnedAway(why.to_owned());
+        self.emit_queue_event(step, call, &queued, QueueEventKind::TurnedAway(why.to_owned()));
         queued
     }
 
-    pub(crate) fn tell_queue(&mut self, step: &mut Step<'_>, call: &Call, queued: &Queued, what: QueueStep) {
-        self.tell_queue_of(step, (call.tenant, facts(call)), queued, what);
+    pub(crate) fn emit_queue_event(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        call: &Call,
+        queued: &Queued,
+        kind: QueueEventKind,
+    ) {
+        self.emit_queue_event_for(step, (call.tenant, call_info(call)), queued, kind);
     }
 
     /// Counts and emits a queue event for a call that may have ended.
-    pub(crate) fn tell_queue_of(
+    pub(crate) fn emit_queue_event_for(
         &mut self,
-        step: &mut Step<'_>,
-        (tenant, call): (TenantId, CallFacts),
+        step: &mut ApplyStep<'_>,
+        (tenant, call): (TenantId, CallInfo),
         Queued { queue, since, .. }: &Queued,
-        what: QueueStep,
+        kind: QueueEventKind,
     ) {
-        self.count_news((tenant, queue), *since, step.now, &what);
-        let news = QueueNews { call, queue: queue.clone(), since: *since, what };
-        step.event(Some(tenant), EventKind::Queue(Box::new(news)));
+        self.count_queue_event((tenant, queue), *since, step.now, &kind);
+        let event = QueueEvent { call, queue: queue.clone(), since: *since, kind };
+        step.event(Some(tenant), EventKind::Queue(Box::new(event)));
     }
 
-    pub(crate) fn attend(
+    pub(crate) fn set_agent_status(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         tenant: TenantId,
         number: &str,
         absence: &Option<Absence>,
     ) -> Outcome {
-        self.known_extension(tenant, number)?;
+        self.check_extension_exists(tenant, number)?;
         if !self.is_agent(tenant, number) {
             return Err(invalid("number", "serves no queue"));
         }
         if let Some(Absence::Paused(why)) = absence {
-            at_most("absence", why, SHOWN_NAME_MAX)?;
+            check_len("absence", why, DISPLAY_NAME_MAX)?;
         }
-        self.count_presence(tenant, number, step.now);
+        self.count_available_time(tenant, number, step.now);
         let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
         agent.missed = 0;
         if agent.absence != *absence {
             (agent.absence, agent.since) = (absence.clone(), step.now);
             step.event(Some(tenant), EventKind::Agent(number.to_owned(), absence.clone()));
         }
-        self.serve_queues(step, tenant);
+        self.distribute_calls(step, tenant);
         Ok(Reply::Done)
     }
 
     /// Runs on each tick: times out callers, and offers calls to agents whose wrap-up has ended.
-    pub(crate) fn tend_queues(&mut self, step: &mut Step<'_>) {
+    pub(crate) fn tick_queues(&mut self, step: &mut ApplyStep<'_>) {
         let mut from = (TenantId::PROVIDER, String::new(), 0);
         while let Some((tenant, _, _)) = self.queues.waiting.range(from..).next().map(|(row, _)| row.clone())
         {
             for (_, queue) in self.queues_with_callers(tenant) {
-                self.turn_away_late(step, tenant, &queue);
+                self.time_out_callers(step, tenant, &queue);
             }
-            self.serve_queues(step, tenant);
+            self.distribute_calls(step, tenant);
             from = (TenantId(tenant.0.saturating_add(1)), String::new(), 0);
         }
     }
 
     /// Times out the callers that have reached `longest_wait`, or all callers if the queue was deleted.
-    fn turn_away_late(&mut self, step: &mut Step<'_>, tenant: TenantId, queue: &str) {
+    fn time_out_callers(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, queue: &str) {
         let longest_ms = self.find::<Queue>(tenant, queue).map_or(0, |queue| queue.longest_wait.0);
         // A caller who was called back is ahead of callers that have waited longer, so check them all.
         let is_late = |queued: &Queued| step.now.since_ms(queued.since) >= longest_ms;
@@ -257,19 +272,19 @@ impl State {
     }
 
     /// Offers waiting callers to idle agents, longest wait first.
-    pub(crate) fn serve_queues(&mut self, step: &mut Step<'_>, tenant: TenantId) {
-        self.call_back(step, tenant);
+    pub(crate) fn distribute_calls(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        self.place_callbacks(step, tenant);
         for (_, name) in self.queues_with_callers(tenant) {
             while let Some((mut call, to, ring_ms)) = self.next_offer(tenant, &name)
                 && let Some(queued) = &mut call.queued
             {
                 for agent in &to {
-                    self.count_presence(tenant, agent, step.now);
-                    self.queues.agents.entry((tenant, agent.clone())).or_default().offered = step.now;
+                    self.count_available_time(tenant, agent, step.now);
+                    self.queues.agents.entry((tenant, agent.clone())).or_default().last_offered = step.now;
                 }
                 queued.stage = QueueStage::Offered(to.clone());
-                let (queued, number) = (queued.clone(), queued.in_vain);
-                self.tell_queue(step, &call, &queued, QueueStep::Offered { number, to, ring_ms });
+                let (queued, number) = (queued.clone(), queued.unanswered_offers);
+                self.emit_queue_event(step, &call, &queued, QueueEventKind::Offered { number, to, ring_ms });
                 self.put_call(call);
             }
         }
@@ -283,11 +298,12 @@ impl State {
         if idle.is_empty() {
             return None;
         }
-        let callers = self.callers_of(tenant, name, None).take(PASSED_MAX);
+        let callers = self.callers_of(tenant, name, None).take(SKILL_SEARCH_MAX);
         callers.filter_map(|call| self.calls.active.get(call)).find_map(|call| {
-            let stand = call.stands_in_queue()?;
-            let skilled = idle.iter().copied().filter(|agent| agent.has(&stand.skill, stand.level));
-            let to = self.who_has_time(tenant, queue, skilled.collect());
+            let step_state = call.queue_step()?;
+            let skilled =
+                idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
+            let to = self.select_agents(tenant, queue, skilled.collect());
             (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
         })
     }
@@ -305,10 +321,10 @@ impl State {
     fn queues_with_callers(&self, tenant: TenantId) -> Vec<(u64, String)> {
         let mut queues = Vec::new();
         let mut from = (tenant, String::new(), 0);
-        while let Some(((of, queue, place), _)) = self.queues.waiting.range(from..).next()
+        while let Some(((of, queue, position), _)) = self.queues.waiting.range(from..).next()
             && *of == tenant
         {
-            queues.push((*place, queue.clone()));
+            queues.push((*position, queue.clone()));
             from = (tenant, queue.clone(), u64::MAX);
         }
         queues.sort_unstable();
@@ -316,20 +332,29 @@ impl State {
     }
 
     /// The callers without an offer, in queue order. With a position, only those ahead of it.
-    fn callers_of(&self, tenant: TenantId, queue: &str, place: Option<u64>) -> impl Iterator<Item = &CallId> {
-        let end = (tenant, queue.to_owned(), place.unwrap_or(u64::MAX));
+    fn callers_of(
+        &self,
+        tenant: TenantId,
+        queue: &str,
+        position: Option<u64>,
+    ) -> impl Iterator<Item = &CallId> {
+        let end = (tenant, queue.to_owned(), position.unwrap_or(u64::MAX));
         self.queues.waiting.range((tenant, queue.to_owned(), 0)..end).map(|(_, call)| call)
     }
 
     /// Selects the idle agents to ring, by tier and then by the queue's strategy.
-    fn who_has_time(&self, tenant: TenantId, queue: &Queue, idle: Vec<&QueueAgent>) -> Vec<String> {
+    fn select_agents(&self, tenant: TenantId, queue: &Queue, idle: Vec<&QueueAgent>) -> Vec<String> {
         let tier = idle.iter().map(|agent| agent.tier).min();
         let idle = idle.into_iter().filter(|agent| Some(agent.tier) == tier).map(|agent| &agent.extension);
         let known = |number: &String| self.queues.agents.get(&(tenant, number.clone()));
         let one = match queue.strategy {
             QueueStrategy::RingAll => return idle.cloned().collect(),
-            QueueStrategy::LongestIdle => idle.min_by_key(|number| known(number).map(|agent| agent.served)),
-            QueueStrategy::RoundRobin => idle.min_by_key(|number| known(number).map(|agent| agent.offered)),
+            QueueStrategy::LongestIdle => {
+                idle.min_by_key(|number| known(number).map(|agent| agent.last_served))
+            }
+            QueueStrategy::RoundRobin => {
+                idle.min_by_key(|number| known(number).map(|agent| agent.last_offered))
+            }
         };
         one.cloned().into_iter().collect()
     }
@@ -346,35 +371,35 @@ impl State {
         let agent = self.queues.agents.get(&row);
         let since = |of: fn(&Agent) -> ClusterTime| agent.map(of).unwrap_or_default();
         if self.queues.offers.contains_key(&row) {
-            return (AgentState::Offered, since(|agent| agent.offered));
+            return (AgentState::Offered, since(|agent| agent.last_offered));
         }
         if self.calls.legs_per_number.contains_key(&row) {
-            return (AgentState::Talking, since(|agent| agent.offered));
+            return (AgentState::Talking, since(|agent| agent.last_offered));
         }
-        if self.extension(tenant, number).is_some_and(|extension| extension.is_quiet(self.time, "")) {
+        if self.extension(tenant, number).is_some_and(|extension| extension.is_dnd(self.time, "")) {
             return (AgentState::Paused, since(|agent| agent.since));
         }
         match agent.and_then(|agent| agent.absence.as_ref()) {
-            Some(Absence::Away) => return (AgentState::Away, since(|agent| agent.since)),
+            Some(Absence::LoggedOut) => return (AgentState::Away, since(|agent| agent.since)),
             Some(Absence::Paused(_)) => return (AgentState::Paused, since(|agent| agent.since)),
             None => {}
         }
         let Some(registered) = self.bindings_of(tenant, number).map(|binding| binding.since).min() else {
-            return (AgentState::Away, since(|agent| agent.served));
+            return (AgentState::Away, since(|agent| agent.last_served));
         };
         match agent {
-            Some(agent) if agent.rests_until > self.time && agent.missed > 0 => {
-                (AgentState::Paused, agent.offered)
+            Some(agent) if agent.wrap_up_until > self.time && agent.missed > 0 => {
+                (AgentState::Paused, agent.last_offered)
             }
-            Some(agent) if agent.rests_until > self.time => (AgentState::WrapUp, agent.served),
-            Some(agent) => (AgentState::Idle, agent.rests_until.max(agent.since).max(registered)),
+            Some(agent) if agent.wrap_up_until > self.time => (AgentState::WrapUp, agent.last_served),
+            Some(agent) => (AgentState::Idle, agent.wrap_up_until.max(agent.since).max(registered)),
             None => (AgentState::Idle, registered),
         }
     }
 
     /// The number of callers waiting ahead of a position. With `None`, all waiting callers.
-    pub fn waiting_before(&self, tenant: TenantId, queue: &str, place: Option<u64>) -> u32 {
-        u32::try_from(self.callers_of(tenant, queue, place).count()).unwrap_or(u32::MAX)
+    pub fn waiting_before(&self, tenant: TenantId, queue: &str, position: Option<u64>) -> u32 {
+        u32::try_from(self.callers_of(tenant, queue, position).count()).unwrap_or(u32::MAX)
     }
 
     /// All waiting callers in queue order, including those for whom agents are ringing.
@@ -387,8 +412,8 @@ impl State {
             .filter_map(|call| Some((call, call.queued.as_ref()?)))
             .filter(|(_, queued)| queued.queue == queue)
             .collect();
-        waiting.sort_unstable_by_key(|(_, queued)| queued.place);
-        waiting.dedup_by_key(|(_, queued)| queued.place);
+        waiting.sort_unstable_by_key(|(_, queued)| queued.position);
+        waiting.dedup_by_key(|(_, queued)| queued.position);
         waiting
     }
 }

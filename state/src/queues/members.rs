@@ -12,13 +12,13 @@ pub struct Queued {
     pub queue: String,
     /// Lower positions are served first.
     #[n(2)]
-    pub place: u64,
+    pub position: u64,
     /// When the wait began.
     #[n(3)]
     pub since: ClusterTime,
     /// The number of offers that went unanswered.
     #[n(4)]
-    pub in_vain: u32,
+    pub unanswered_offers: u32,
     #[n(5)]
     pub stage: QueueStage,
 }
@@ -28,7 +28,7 @@ pub struct Queued {
 pub enum QueueStage {
     /// Waiting for an available agent.
     #[n(1)]
-    Waits,
+    Waiting,
     /// These agents' extensions are ringing.
     #[n(2)]
     Offered(#[n(1)] Vec<String>),
@@ -37,7 +37,7 @@ pub enum QueueStage {
     Served(#[n(1)] String, #[n(2)] ClusterTime),
     /// Turned away for this reason: `timeout` or `full`.
     #[n(4)]
-    Over(#[n(1)] String),
+    TurnedAway(#[n(1)] String),
 }
 
 /// An agent's queue status, apart from the agent's calls.
@@ -51,19 +51,19 @@ pub struct Agent {
     pub since: ClusterTime,
     /// The end of wrap-up or of the backoff after a missed offer. The agent gets no offers before this time.
     #[n(3)]
-    pub rests_until: ClusterTime,
+    pub wrap_up_until: ClusterTime,
     /// When the agent's last queue call ended.
     #[n(4)]
-    pub served: ClusterTime,
+    pub last_served: ClusterTime,
     /// When the agent was last offered a call.
     #[n(5)]
-    pub offered: ClusterTime,
+    pub last_offered: ClusterTime,
     /// The number of consecutive missed offers.
     #[n(6)]
     pub missed: u32,
     /// The time up to which the agent's available time has been added to the statistics.
     #[n(7)]
-    pub counted: ClusterTime,
+    pub counted_until: ClusterTime,
 }
 
 /// Why an agent gets no queue calls.
@@ -74,7 +74,7 @@ pub enum Absence {
     Paused(#[n(1)] String),
     /// Logged out.
     #[n(2)]
-    Away,
+    LoggedOut,
 }
 
 /// An agent's current state.
@@ -97,7 +97,7 @@ pub enum AgentState {
 
 /// The agent or queue that a row of statistics describes.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
-pub enum Subject {
+pub enum StatsSubject {
     /// An agent, by extension.
     #[n(1)]
     Agent(#[n(1)] String),
@@ -108,7 +108,7 @@ pub enum Subject {
 
 /// One hour of statistics for a queue or an agent. A caller's result counts in the hour of arrival.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct QueueFigures {
+pub struct QueueStats {
     /// Callers that joined the queue; for an agent, offers.
     #[n(1)]
     pub offered: u32,
@@ -135,16 +135,16 @@ pub struct QueueFigures {
     pub talked_ms: u64,
     /// Wrap-up time.
     #[n(9)]
-    pub rested_ms: u64,
+    pub wrap_up_ms: u64,
     /// Time for which an agent was logged in and not paused.
     #[n(10)]
-    pub present_ms: u64,
+    pub available_ms: u64,
 }
 
-impl QueueFigures {
+impl QueueStats {
     /// Merges two rows.
-    pub fn plus(self, other: QueueFigures) -> QueueFigures {
-        QueueFigures {
+    pub fn plus(self, other: QueueStats) -> QueueStats {
+        QueueStats {
             offered: self.offered.saturating_add(other.offered),
             answered: self.answered.saturating_add(other.answered),
             in_time: self.in_time.saturating_add(other.in_time),
@@ -153,8 +153,8 @@ impl QueueFigures {
             waited_ms: self.waited_ms.saturating_add(other.waited_ms),
             longest_ms: self.longest_ms.max(other.longest_ms),
             talked_ms: self.talked_ms.saturating_add(other.talked_ms),
-            rested_ms: self.rested_ms.saturating_add(other.rested_ms),
-            present_ms: self.present_ms.saturating_add(other.present_ms),
+            wrap_up_ms: self.wrap_up_ms.saturating_add(other.wrap_up_ms),
+            available_ms: self.available_ms.saturating_add(other.available_ms),
         }
     }
 }

@@ -9,7 +9,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::calls::Party;
-use crate::config::{Kind, Live, Reference, Resource, Unfit, check_name};
+use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -163,7 +163,7 @@ impl From<QueueAgent> for Written {
 
 impl QueueAgent {
     /// Whether the agent has the skill at this level or higher. An empty skill matches every agent.
-    pub(crate) fn has(&self, skill: &str, level: u32) -> bool {
+    pub(crate) fn has_skill(&self, skill: &str, level: u32) -> bool {
         skill.is_empty() || self.skills.get(skill).is_some_and(|known| *known >= level)
     }
 }
@@ -173,7 +173,7 @@ const AGENTS_MAX: usize = 1_000;
 
 impl Queue {
     /// Whether this extension is one of the queue's agents.
-    pub fn is_served_by(&self, extension: &str) -> bool {
+    pub fn has_agent(&self, extension: &str) -> bool {
         self.agents.iter().any(|agent| agent.extension == extension)
     }
 }
@@ -202,20 +202,20 @@ impl Resource for Queue {
     const NOUN: &'static str = "queue";
     const KEY: &'static str = "name";
     const HAS_CALLS: bool = true;
-    const LIVE: &'static [Live] = &[
-        Live {
+    const LIVE_FIELDS: &'static [LiveField] = &[
+        LiveField {
             name: "waiting",
-            what: "Waiting callers. In queue order, each with `call`, `from`, `from_name`, `since` and `position`. Example: `[]`.",
+            description: "Waiting callers. In queue order, each with `call`, `from`, `from_name`, `since` and `position`. Example: `[]`.",
             value: waiting,
         },
-        Live {
+        LiveField {
             name: "callbacks",
-            what: "Pending callbacks. In queue order, each with `id`, `from`, `from_name`, `since`, `tries` and `call`. Example: `[]`.",
+            description: "Pending callbacks. In queue order, each with `id`, `from`, `from_name`, `since`, `tries` and `call`. Example: `[]`.",
             value: callbacks,
         },
-        Live {
+        LiveField {
             name: "agents",
-            what: "Agents. Each with its current `state` and the time `since` which it applies. Example: `[]`.",
+            description: "Agents. Each with its current `state` and the time `since` which it applies. Example: `[]`.",
             value: agents,
         },
     ];
@@ -228,11 +228,15 @@ impl Resource for Queue {
         Some(&self.name)
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         let within = |field, span: Span, from: u64, to: u64| {
             let fits = (Span::seconds(from)..=Span::seconds(to)).contains(&span);
-            if fits { Ok(()) } else { Err(Unfit::new(field, format!("is {from}s to {}", Span::seconds(to)))) }
+            if fits {
+                Ok(())
+            } else {
+                Err(ValidationError::new(field, format!("is {from}s to {}", Span::seconds(to))))
+            }
         };
         within("wrap_up", self.wrap_up, 0, 3_600)?;
         within("longest_wait", self.longest_wait, 1, 36_000)?;
@@ -242,21 +246,21 @@ impl Resource for Queue {
             within("announce", announce, 10, 3_600)?;
         }
         if self.agents.len() > AGENTS_MAX {
-            return Err(Unfit::new("agents", format!("are more than {AGENTS_MAX}")));
+            return Err(ValidationError::new("agents", format!("are more than {AGENTS_MAX}")));
         }
         let is_twice = |(at, agent): (usize, &QueueAgent)| {
             self.agents.iter().take(at).any(|other| other.extension == agent.extension)
         };
         if let Some((_, agent)) = self.agents.iter().enumerate().find(|one| is_twice(*one)) {
-            return Err(Unfit::new("agents", format!("name {} twice", agent.extension)));
+            return Err(ValidationError::new("agents", format!("name {} twice", agent.extension)));
         }
-        if self.music.name().is_empty() { Err(Unfit::new("music", "is missing")) } else { Ok(()) }
+        if self.music.name().is_empty() { Err(ValidationError::new("music", "is missing")) } else { Ok(()) }
     }
 
     fn refers_to(&self) -> Vec<Reference> {
         let agents = self.agents.iter().map(|agent| (Kind::Extension, agent.extension.clone()));
         let music = match &self.music {
-            Prompt::Own(name) => Some((Kind::Object, name.clone())),
+            Prompt::Uploaded(name) => Some((Kind::Object, name.clone())),
             Prompt::Shipped(_) => None,
         };
         agents.chain(music).map(|(kind, key)| Reference { kind, key }).collect()
@@ -265,7 +269,7 @@ impl Resource for Queue {
 
 fn waiting(state: &State, tenant: TenantId, queue: &str) -> Value {
     let waiting = state.waiting_in(tenant, queue).into_iter().zip(1_u32..).map(|((call, queued), position)| {
-        let from = state.who_is_served(call);
+        let from = state.party_in_flow(call);
         json!({"call": call.id.to_string(), "from": from.number, "from_name": from.name, "since": queued.since.rfc3339(),
             "position": position})
     });
@@ -304,7 +308,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn agents_are_written_as_numbers_and_taken_as_they_are_shown() {
+    fn agents_serialize_as_numbers_and_accept_their_api_form() {
         let text = r#"{"name": "support", "agents": ["101", {"extension": "102", "tier": 2},
             {"extension": "103", "state": "idle", "since": "2026-12-24T10:00:00Z"}], "wrap_up": "30s"}"#;
         let queue: Queue = serde_json::from_str(text).unwrap();
@@ -316,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn odd_times_are_refused() {
+    fn invalid_durations_are_refused() {
         let queue = Queue { name: "support".into(), ..Queue::default() };
         assert_eq!(queue.check(), Ok(()));
         assert!(Queue { ring: Span(1), ..queue.clone() }.check().is_err());

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::bounds::{NAME_MAX, RECORDINGS_MAX};
 use crate::calls::Party;
-use crate::config::{Message, Resource, Unfit};
+use crate::config::{Resource, ValidationError, VoicemailMessage};
 use crate::ids::{CallEpoch, CallId, ClusterTime, FileHash, InteractionId};
 
 /// One file of a call recording. A conversation has several files if it is long, or if it is transferred, paused or
@@ -50,11 +50,11 @@ pub struct Recording {
 impl Recording {
     /// The ID of one file of a recording.
     pub fn id_of(start: ClusterTime, call: CallId, epoch: CallEpoch, part: u32) -> String {
-        format!("{}e{}p{part}", Message::id_of(start, call, 0), epoch.0)
+        format!("{}e{}p{part}", VoicemailMessage::id_of(start, call, 0), epoch.0)
     }
 
     /// Whether this extension is one of the recorded parties.
-    fn has(&self, extension: &str) -> bool {
+    fn has_party(&self, extension: &str) -> bool {
         self.parties.iter().any(|party| party.number == extension)
     }
 }
@@ -68,15 +68,15 @@ impl Resource for Recording {
         &self.id
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         if !(1..=NAME_MAX).contains(&self.id.len()) || !self.id.bytes().all(|b| b.is_ascii_alphanumeric()) {
-            return Err(Unfit::new("id", format!("is not 1 to {NAME_MAX} letters and digits")));
+            return Err(ValidationError::new("id", format!("is not 1 to {NAME_MAX} letters and digits")));
         }
         Ok(())
     }
 
-    fn is_of(&self, extension: &str) -> bool {
-        self.has(extension)
+    fn concerns_extension(&self, extension: &str) -> bool {
+        self.has_party(extension)
     }
 
     fn queue(&self) -> Option<&str> {
@@ -86,54 +86,56 @@ impl Resource for Recording {
 
 /// The resource that recorded audio is stored as.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub enum Taken {
+pub enum StoredAudio {
     /// A voicemail message.
     #[n(1)]
-    Message(#[n(1)] Message),
+    Message(#[n(1)] VoicemailMessage),
     /// One file of a call recording.
     #[n(2)]
     Call(#[n(1)] Recording),
 }
 
-impl Taken {
+impl StoredAudio {
     pub fn id(&self) -> &str {
         match self {
-            Taken::Message(message) => &message.id,
-            Taken::Call(recording) => &recording.id,
+            StoredAudio::Message(message) => &message.id,
+            StoredAudio::Call(recording) => &recording.id,
         }
     }
 
     /// The call in which the audio was recorded, and the start time.
-    pub fn said(&self) -> (CallId, ClusterTime) {
+    pub fn call_and_start(&self) -> (CallId, ClusterTime) {
         match self {
-            Taken::Message(message) => (message.call, message.time),
-            Taken::Call(recording) => (recording.call, recording.start),
+            StoredAudio::Message(message) => (message.call, message.time),
+            StoredAudio::Call(recording) => (recording.call, recording.start),
         }
     }
 
     /// The number of audio channels, one for each party.
     pub fn channels(&self) -> u8 {
         match self {
-            Taken::Message(_) => 1,
-            Taken::Call(_) => 2,
+            StoredAudio::Message(_) => 1,
+            StoredAudio::Call(_) => 2,
         }
     }
 
     /// Sets the duration and, for voicemail, the number of gaps.
     #[must_use]
-    pub fn lasting(self, seconds: u32, gaps: u32) -> Taken {
+    pub fn with_duration(self, seconds: u32, gaps: u32) -> StoredAudio {
         match self {
-            Taken::Message(message) => Taken::Message(Message { seconds, gaps, ..message }),
-            Taken::Call(recording) => Taken::Call(Recording { seconds, ..recording }),
+            StoredAudio::Message(message) => {
+                StoredAudio::Message(VoicemailMessage { seconds, gaps, ..message })
+            }
+            StoredAudio::Call(recording) => StoredAudio::Call(Recording { seconds, ..recording }),
         }
     }
 
     /// Sets the hash of the audio file.
     #[must_use]
-    pub fn heard_as(self, sound: FileHash) -> Taken {
+    pub fn with_audio(self, sound: FileHash) -> StoredAudio {
         match self {
-            Taken::Message(message) => Taken::Message(Message { sound, ..message }),
-            Taken::Call(recording) => Taken::Call(Recording { sound, ..recording }),
+            StoredAudio::Message(message) => StoredAudio::Message(VoicemailMessage { sound, ..message }),
+            StoredAudio::Call(recording) => StoredAudio::Call(Recording { sound, ..recording }),
         }
     }
 }
@@ -142,7 +144,8 @@ impl Taken {
 /// recording, and the call continues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct RecordingTerms {
+#[schema(as = RecordingTerms)]
+pub struct RecordingQuota {
     /// Concurrent recordings. How many calls can be recorded at once, cluster-wide. If omitted, there is no limit.
     /// Example: `10`.
     #[n(1)]
@@ -168,7 +171,8 @@ pub struct RecordingTerms {
 /// - `always`: all of the extension's calls are recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Recorded {
+#[schema(as = Recorded)]
+pub enum RecordingMode {
     /// The extension cannot start a recording.
     #[n(1)]
     Never,

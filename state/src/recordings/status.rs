@@ -9,7 +9,7 @@ use crate::ids::*;
 /// Whether a conversation is being recorded. This is decided when the parties are connected, and on each request to
 /// start or pause.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Tape {
+pub struct RecordingStatus {
     /// The connected legs. Empty while the call is between two conversations.
     #[n(1)]
     pub legs: BTreeSet<LegId>,
@@ -19,5 +19,5 @@ pub struct Tape {
     /// The last on-demand request: start (`true`) or pause (`false`). It persists when the call moves or is
     /// transferred.
     #[n(3)]
-    pub wanted: Option<bool>,
+    pub requested: Option<bool>,
 }

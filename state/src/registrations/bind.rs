@@ -1,6 +1,6 @@
 //! Applies `Bind` and `Unbind`: adds, refreshes and removes the bindings of SIP registrations.
 
-use crate::apply::Step;
+use crate::apply::ApplyStep;
 use crate::bounds::*;
 use crate::event::EventKind;
 use crate::ids::*;
@@ -11,40 +11,40 @@ use crate::tables::State;
 impl State {
     pub(crate) fn bind(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         node_epoch: NodeEpoch,
-        asked: &NewBinding,
+        requested: &NewBinding,
         replaces: Option<Revision>,
     ) -> Outcome {
         self.acting_node(step, node_epoch)?;
-        if self.holder_of(&asked.flow) != step.origin.node {
+        if self.holder_of(&requested.flow) != step.origin.node {
             return Err(invalid("binding.flow.node", "is not the proposing node"));
         }
-        check_binding(asked)?;
-        if asked.expires <= step.now {
+        check_binding(requested)?;
+        if requested.expires <= step.now {
             return Err(invalid("binding.expires", "is in the past"));
         }
-        self.known_extension(asked.tenant, &asked.number)?;
+        self.check_extension_exists(requested.tenant, &requested.number)?;
 
-        let row = (asked.tenant, asked.number.clone(), asked.key.clone());
+        let row = (requested.tenant, requested.number.clone(), requested.key.clone());
         let former = self.registrations.bindings.get(&row).cloned();
-        self.in_order(former.as_ref(), asked, replaces)?;
+        self.check_binding_order(former.as_ref(), requested, replaces)?;
         if former.is_none() {
-            self.room_for_binding(step, asked)?;
+            self.check_binding_limits(step, requested)?;
         }
         let spec = NewBinding {
-            user_agent: cut(&asked.user_agent, USER_AGENT_MAX).to_owned(),
-            expires: asked.expires.min(step.now.plus_ms(BINDING_KEPT_MS)),
-            ..asked.clone()
+            user_agent: truncate(&requested.user_agent, USER_AGENT_MAX).to_owned(),
+            expires: requested.expires.min(step.now.plus_ms(BINDING_KEPT_MS)),
+            ..requested.clone()
         };
         let since = former.as_ref().map_or(step.now, |former| former.since);
         let binding = Binding { spec, revision: Revision(step.position), since };
         self.put_binding(row, binding.clone());
-        self.serve_queues(step, asked.tenant);
+        self.distribute_calls(step, requested.tenant);
         match former {
-            None => step.event(Some(asked.tenant), EventKind::RegistrationAdded(Box::new(binding))),
+            None => step.event(Some(requested.tenant), EventKind::RegistrationAdded(Box::new(binding))),
             Some(former) if is_moved(&former.spec, &binding.spec) => {
-                step.event(Some(asked.tenant), EventKind::RegistrationChanged(Box::new(binding)));
+                step.event(Some(requested.tenant), EventKind::RegistrationChanged(Box::new(binding)));
             }
             Some(_) => {}
         }
@@ -53,7 +53,7 @@ impl State {
 
     pub(crate) fn unbind(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         node_epoch: NodeEpoch,
         row: &BindingRow,
         revision: Revision,
@@ -69,32 +69,32 @@ impl State {
     }
 
     /// Removes a binding, if it exists, and emits `registration.removed`.
-    pub(crate) fn drop_binding(&mut self, step: &mut Step<'_>, row: &BindingRow, reason: UnbindReason) {
+    pub(crate) fn drop_binding(&mut self, step: &mut ApplyStep<'_>, row: &BindingRow, reason: UnbindReason) {
         if let Some(binding) = self.take_binding(row) {
             step.event(Some(row.0), EventKind::RegistrationRemoved(Box::new(binding), reason));
         }
     }
 
-    pub(crate) fn known_extension(&self, tenant: TenantId, number: &str) -> Result<(), Refusal> {
+    pub(crate) fn check_extension_exists(&self, tenant: TenantId, number: &str) -> Result<(), Refusal> {
         if self.tenant(tenant).is_none() {
             return Err(Refusal::NoTenant(tenant.to_string()));
         }
-        self.extension(tenant, number).map(drop).ok_or_else(|| Refusal::NoExtension(shown(number)))
+        self.extension(tenant, number).map(drop).ok_or_else(|| Refusal::NoExtension(excerpt(number)))
     }
 
     /// Checks the CSeq order (RFC 3261 section 10.3) first, because a retry cannot fix it. Then checks that the
     /// proposer saw the latest revision.
-    fn in_order(
+    fn check_binding_order(
         &self,
         former: Option<&Binding>,
-        asked: &NewBinding,
+        requested: &NewBinding,
         replaces: Option<Revision>,
     ) -> Result<(), Refusal> {
         let Some(former) = former else {
             // The binding to replace has been removed since, so the proposer must re-evaluate the request.
             return if replaces.is_some() { Err(Refusal::NoBinding) } else { Ok(()) };
         };
-        if former.spec.call_id == asked.call_id && asked.cseq <= former.spec.cseq {
+        if former.spec.call_id == requested.call_id && requested.cseq <= former.spec.cseq {
             return Err(Refusal::OutOfOrder);
         }
         if replaces != Some(former.revision) {
@@ -103,15 +103,15 @@ impl State {
         Ok(())
     }
 
-    fn room_for_binding(&self, step: &mut Step<'_>, asked: &NewBinding) -> Result<(), Refusal> {
-        let used = self.tenants.usage.get(&asked.tenant).map_or(0, |usage| usage.registrations);
-        let limit = self.tenant(asked.tenant).and_then(|tenant| tenant.limits.registrations);
+    fn check_binding_limits(&self, step: &mut ApplyStep<'_>, requested: &NewBinding) -> Result<(), Refusal> {
+        let used = self.tenants.usage.get(&requested.tenant).map_or(0, |usage| usage.registrations);
+        let limit = self.tenant(requested.tenant).and_then(|tenant| tenant.limits.registrations);
         if let Some(limit) = limit
             && used >= limit
         {
-            return Err(step.limit_hit(asked.tenant, "registrations", limit));
+            return Err(step.limit_hit(requested.tenant, "registrations", limit));
         }
-        if self.bindings_of(asked.tenant, &asked.number).count() >= BINDINGS_PER_EXTENSION_MAX {
+        if self.bindings_of(requested.tenant, &requested.number).count() >= BINDINGS_PER_EXTENSION_MAX {
             let limit = u32::try_from(BINDINGS_PER_EXTENSION_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "bindings of one extension".to_owned(), limit });
         }
@@ -124,20 +124,20 @@ fn is_moved(former: &NewBinding, now: &NewBinding) -> bool {
     former.contact != now.contact || former.flow != now.flow || former.path != now.path
 }
 
-fn check_binding(asked: &NewBinding) -> Result<(), Refusal> {
-    match &asked.key {
-        BindingKey::Instance(instance, _) => some_at_most("binding.key", instance, CALL_ID_MAX)?,
-        BindingKey::Contact(uri) => some_at_most("binding.key", uri, URI_MAX)?,
+fn check_binding(requested: &NewBinding) -> Result<(), Refusal> {
+    match &requested.key {
+        BindingKey::Instance(instance, _) => check_non_blank_len("binding.key", instance, CALL_ID_MAX)?,
+        BindingKey::Contact(uri) => check_non_blank_len("binding.key", uri, URI_MAX)?,
     }
-    some_at_most("binding.contact", &asked.contact, URI_MAX)?;
-    some_at_most("binding.call_id", &asked.call_id, CALL_ID_MAX)?;
-    if asked.path.len() > PATH_MAX {
+    check_non_blank_len("binding.contact", &requested.contact, URI_MAX)?;
+    check_non_blank_len("binding.call_id", &requested.call_id, CALL_ID_MAX)?;
+    if requested.path.len() > PATH_MAX {
         return Err(invalid("binding.path", format!("has more than {PATH_MAX} entries")));
     }
-    for uri in &asked.path {
-        some_at_most("binding.path", uri, URI_MAX)?;
+    for uri in &requested.path {
+        check_non_blank_len("binding.path", uri, URI_MAX)?;
     }
-    if asked.q_milli > 1000 {
+    if requested.q_milli > 1000 {
         return Err(invalid("binding.q_milli", "is above 1000"));
     }
     Ok(())
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_binding_that_ended_is_not_replaced_back_to_life() {
+    fn a_replace_does_not_recreate_a_removed_binding() {
         let mut state = started();
         state.apply(50, &batch(2000, vec![propose(1, 90, bind("101", 1))]));
         assert_eq!(outcome(&mut state, 91, unbind("101", 50)), Ok(Reply::Done));

@@ -8,12 +8,12 @@ use tandem_encoding::Record;
 use crate::ids::{ClusterTime, NodeId, TenantId};
 
 /// The key of a failed authentication: the source address and the claimed user, such as `101@acme.example`.
-pub type RefusedRow = (IpAddr, String);
+pub type AuthFailureKey = (IpAddr, String);
 
 /// The reason why a phone failed authentication, and so can neither register nor call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum RefusedFor {
+pub enum AuthFailureReason {
     /// The domain belongs to no tenant.
     #[n(1)]
     UnknownDomain,
@@ -26,7 +26,7 @@ pub enum RefusedFor {
 
 /// A node's report of one phone's failed authentications.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct RefusedPhone {
+pub struct AuthFailureReport {
     /// The source address.
     #[n(1)]
     pub from: IpAddr,
@@ -37,7 +37,7 @@ pub struct RefusedPhone {
     #[n(3)]
     pub tenant: Option<TenantId>,
     #[n(4)]
-    pub why: RefusedFor,
+    pub why: AuthFailureReason,
     /// The `User-Agent`, truncated.
     #[n(5)]
     pub user_agent: String,
@@ -48,10 +48,10 @@ pub struct RefusedPhone {
 
 /// The replicated record of a phone's failed authentications.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Refused {
+pub struct AuthFailure {
     /// The latest report, with the total count.
     #[n(1)]
-    pub phone: RefusedPhone,
+    pub report: AuthFailureReport,
     /// The node that sent the latest report.
     #[n(2)]
     pub node: NodeId,
@@ -65,10 +65,10 @@ pub struct Refused {
 
 /// A host with recent failed logins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub struct Guesser {
+pub struct FailingHost {
     /// The failed logins in the minute that began at `since`.
     #[n(1)]
-    pub guesses: u32,
+    pub failed_logins: u32,
     #[n(2)]
     pub since: ClusterTime,
     /// The host is banned while this is in the future.

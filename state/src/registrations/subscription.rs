@@ -4,15 +4,16 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::bounds::{URI_MAX, WATCHES_MAX};
-use crate::config::{Kind, Reference, Resource, Unfit, check_name};
+use crate::bounds::{SUBSCRIPTIONS_MAX, URI_MAX};
+use crate::config::{Kind, Reference, Resource, ValidationError, check_name};
 use crate::ids::ClusterTime;
 
 /// A SIP subscription (RFC 6665) of a phone to an extension's state. NOTIFY requests follow the current registration of
 /// the subscriber's extension.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct Watch {
+#[schema(as = Watch)]
+pub struct Subscription {
     /// ID. Tandem's tag in the subscription dialog. Example: `"5f2a9c01"`.
     #[n(1)]
     pub id: String,
@@ -24,7 +25,7 @@ pub struct Watch {
     pub of: String,
     /// Event package. The kind of state that the phone subscribed to.
     #[n(4)]
-    pub package: Package,
+    pub package: EventPackage,
     /// Contact. The phone's `Contact` URI. Example: `"sip:101@192.0.2.10:5060"`.
     #[n(5)]
     pub contact: String,
@@ -59,7 +60,8 @@ pub struct Watch {
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema,
 )]
 #[serde(rename_all = "snake_case")]
-pub enum Package {
+#[schema(as = Package)]
+pub enum EventPackage {
     /// BLF: whether the extension is ringing or on a call (RFC 4235).
     #[default]
     #[n(1)]
@@ -72,24 +74,24 @@ pub enum Package {
     Presence,
 }
 
-impl Resource for Watch {
+impl Resource for Subscription {
     const NOUN: &'static str = "watch";
     const KEY: &'static str = "id";
-    const MAX: usize = WATCHES_MAX;
-    const GOES_ALONG: bool = true;
+    const MAX: usize = SUBSCRIPTIONS_MAX;
+    const CASCADES: bool = true;
 
     fn key(&self) -> &str {
         &self.id
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("id", &self.id)?;
         let texts = [&self.contact, &self.call_id, &self.remote, &self.local, &self.code];
         let fits = |text: &&String| text.len() <= URI_MAX && !text.contains(['\r', '\n']);
         if texts.iter().all(fits) {
             Ok(())
         } else {
-            Err(Unfit::new("contact", "or another header is too long"))
+            Err(ValidationError::new("contact", "or another header is too long"))
         }
     }
 

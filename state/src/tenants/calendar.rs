@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::URI_MAX;
-use crate::config::{Login, Unfit, credentials};
+use crate::config::{Login, ValidationError, credentials};
 
 /// An extension's calendar. While it shows a busy event, Tandem treats the extension as in do not disturb (DND). Tandem
 /// reads the calendar every five minutes.
@@ -29,14 +29,20 @@ pub struct Calendar {
 }
 
 impl Calendar {
-    pub(crate) fn check(&self) -> Result<(), Unfit> {
+    pub(crate) fn check(&self) -> Result<(), ValidationError> {
         let is_web = self.url.starts_with("http://") || self.url.starts_with("https://");
         if !is_web || self.url.len() > URI_MAX || self.url.contains(char::is_whitespace) {
-            return Err(Unfit::new("calendar", "has a `url` that is no http:// or https:// address"));
+            return Err(ValidationError::new(
+                "calendar",
+                "has a `url` that is no http:// or https:// address",
+            ));
         }
         if self.except.len() > 100 || self.except.iter().any(|number| number.is_empty() || number.len() > 20)
         {
-            return Err(Unfit::new("calendar", "has an `except` that is no list of up to 100 numbers"));
+            return Err(ValidationError::new(
+                "calendar",
+                "has an `except` that is no list of up to 100 numbers",
+            ));
         }
         self.auth.as_ref().map_or(Ok(()), Login::check)
     }

@@ -7,7 +7,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::NAME_MAX;
-use crate::config::{Digests, Edge, Kind, Reference, Resource, Unfit};
+use crate::config::{Digests, Kind, Reference, Resource, ResourceEnv, ValidationError};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -60,7 +60,7 @@ pub struct Device {
 }
 
 /// How long the previous SIP password stays valid for a phone that has not fetched the new one.
-const FORMER_MS: u64 = 24 * 3_600_000;
+const PREVIOUS_PASSWORD_MS: u64 = 24 * 3_600_000;
 const KEYS_MAX: usize = 100;
 
 /// A secret string. Tandem stores it, and never writes it to a log. Example: `"JBSWY3DPEHPK3PXPJBSWY3DP"`.
@@ -77,13 +77,16 @@ impl Resource for Device {
         &self.mac
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         if self.mac.len() != 12 || !self.mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
-            return Err(Unfit::new("mac", "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc"));
+            return Err(ValidationError::new(
+                "mac",
+                "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc",
+            ));
         }
         let is_name = |text: &str| {
             let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
@@ -91,38 +94,50 @@ impl Resource for Device {
         };
         for (field, text) in [("vendor", &self.vendor), ("model", &self.model)] {
             if !is_name(text) {
-                return Err(Unfit::new(field, format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
+                return Err(ValidationError::new(
+                    field,
+                    format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+                ));
             }
         }
         let is_number =
             |key: &String| (1..=15).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_digit());
         if self.keys.len() > KEYS_MAX || !self.keys.iter().all(is_number) {
-            return Err(Unfit::new("keys", format!("are more than {KEYS_MAX}, or none of 1 to 15 digits")));
+            return Err(ValidationError::new(
+                "keys",
+                format!("are more than {KEYS_MAX}, or none of 1 to 15 digits"),
+            ));
         }
         if !(16..=128).contains(&self.secret.0.len()) {
-            return Err(Unfit::new("secret", "has fewer than 16 or more than 128 bytes"));
+            return Err(ValidationError::new("secret", "has fewer than 16 or more than 128 bytes"));
         }
         Ok(())
     }
 
-    fn plain_key(written: &str) -> String {
-        plain_mac(written)
+    fn normalize_key(written: &str) -> String {
+        normalize_mac(written)
     }
 
-    fn complete(&mut self, former: Option<&Device>, domain: &str, edge: &dyn Edge) -> Result<(), Unfit> {
+    fn complete(
+        &mut self,
+        former: Option<&Device>,
+        domain: &str,
+        edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         if self.secret.is_none() {
-            self.secret = former.map_or_else(|| Secret(edge.draw()), |former| former.secret.clone());
+            self.secret =
+                former.map_or_else(|| Secret(edge.generate_secret()), |former| former.secret.clone());
         }
-        self.phone = edge.digests(&self.mac, domain, &edge.derived(&self.secret.0));
+        self.phone = edge.digests(&self.mac, domain, &edge.derive_secret(&self.secret.0));
         let Some(known) = former else { return Ok(()) };
         (self.former, self.former_until, self.fetched) = match known.phone == self.phone {
             true => (known.former.clone(), known.former_until, known.fetched),
-            false => (known.phone.clone(), Some(edge.now().plus_ms(FORMER_MS)), known.fetched),
+            false => (known.phone.clone(), Some(edge.now().plus_ms(PREVIOUS_PASSWORD_MS)), known.fetched),
         };
         Ok(())
     }
 
-    fn conceal(&mut self) {
+    fn redact(&mut self) {
         self.secret = Secret::default();
     }
 
@@ -136,18 +151,18 @@ impl Resource for Device {
 }
 
 fn mac<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
-    String::deserialize(deserializer).map(|given| plain_mac(&given))
+    String::deserialize(deserializer).map(|given| normalize_mac(&given))
 }
 
 /// Normalises a MAC address as provisioning file names have it: lower case, without separators.
-fn plain_mac(given: &str) -> String {
+fn normalize_mac(given: &str) -> String {
     given.chars().filter(|c| !matches!(c, ':' | '-')).map(|c| c.to_ascii_lowercase()).collect()
 }
 
 impl State {
     /// The tenant's devices whose SIP credentials change with `domain`, updated. Digests depend on the realm, so a new
     /// domain rotates them as a new secret does.
-    pub fn devices_for(&self, tenant: TenantId, domain: &str, edge: &dyn Edge) -> Vec<Device> {
+    pub fn devices_for_domain(&self, tenant: TenantId, domain: &str, edge: &dyn ResourceEnv) -> Vec<Device> {
         let renewed = self.all_of::<Device>(tenant).filter_map(|known| {
             let mut now = known.clone();
             now.complete(Some(known), domain, edge).ok()?;
@@ -180,41 +195,41 @@ impl fmt::Debug for Secret {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::Told;
+    use crate::fixture::FakeEnv;
 
     fn device() -> Device {
         let given = r#"{"mac": "00:15:65:AA:BB:CC", "vendor": "yealink", "model": "t54w"}"#;
         let mut device: Device = serde_json::from_str(given).unwrap();
-        device.complete(None, "acme.example", &Told).unwrap();
+        device.complete(None, "acme.example", &FakeEnv).unwrap();
         device
     }
 
     #[test]
-    fn a_new_one_draws_its_secret_and_a_known_one_keeps_it() {
+    fn a_new_device_gets_a_generated_secret_and_an_existing_one_keeps_its_own() {
         let first = device();
         assert_eq!((first.check(), first.key()), (Ok(()), "001565aabbcc"));
         let mut moved = Device { extension: Some("101".into()), secret: Secret::default(), ..first.clone() };
         let former = Device { secret: Secret("x".repeat(16)), ..first };
-        moved.complete(Some(&former), "acme.example", &Told).unwrap();
+        moved.complete(Some(&former), "acme.example", &FakeEnv).unwrap();
         assert_eq!(moved.secret.0, "x".repeat(16));
         assert!(!format!("{moved:?}").contains("xxx"));
     }
 
     #[test]
-    fn a_phone_with_a_new_secret_has_the_former_one_for_a_day() {
+    fn the_previous_sip_password_stays_valid_for_a_day() {
         let first = device();
         assert_eq!(first.digests(ClusterTime(0)).collect::<Vec<_>>(), [&first.phone]);
         let mut other = Device { secret: Secret("y".repeat(16)), ..first.clone() };
-        other.complete(Some(&first), "acme.example", &Told).unwrap();
-        assert_eq!(other.digests(Told.now()).collect::<Vec<_>>(), [&other.phone, &first.phone]);
-        assert_eq!(other.digests(Told.now().plus_ms(FORMER_MS)).count(), 1);
+        other.complete(Some(&first), "acme.example", &FakeEnv).unwrap();
+        assert_eq!(other.digests(FakeEnv.now()).collect::<Vec<_>>(), [&other.phone, &first.phone]);
+        assert_eq!(other.digests(FakeEnv.now().plus_ms(PREVIOUS_PASSWORD_MS)).count(), 1);
         let mut renamed = Device { model: "t57w".into(), ..other.clone() };
-        renamed.complete(Some(&other), "acme.example", &Told).unwrap();
+        renamed.complete(Some(&other), "acme.example", &FakeEnv).unwrap();
         assert_eq!((renamed.former, renamed.former_until), (other.former, other.former_until));
     }
 
     #[test]
-    fn odd_values_are_refused_by_the_name_of_their_field() {
+    fn validation_errors_name_the_field() {
         type Edit = (&'static str, fn(&mut Device));
         let edits: [Edit; 5] = [
             ("keys", |d| d.keys = vec!["+44".into()]),

@@ -6,13 +6,13 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tandem_encoding::{Reader, Record, Shape, Unreadable, Writer};
+use tandem_encoding::{DecodeError, Reader, Record, Shape, Writer};
 use utoipa::ToSchema;
 
-use crate::bounds::SHOWN_NAME_MAX;
+use crate::bounds::DISPLAY_NAME_MAX;
 use crate::config::{
-    Calendar, Edge, Figure, Forward, Kind, Live, NumberTarget, Pbx, Recorded, Reference, Resource, Secret,
-    Unfit, check_email, check_name, e164, is_number,
+    Calendar, Forward, Kind, LiveField, NumberTarget, Pbx, RecordingMode, Reference, Resource, ResourceEnv,
+    Secret, StatField, ValidationError, check_e164, check_email, check_name, is_number,
 };
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
@@ -44,13 +44,13 @@ pub struct Extension {
     /// digests. If omitted, an existing extension keeps its password. Changing it removes the extension's
     /// registrations.
     #[n(5)]
-    #[serde(skip_serializing_if = "Clear::is_none")]
+    #[serde(skip_serializing_if = "PlainPassword::is_none")]
     #[schema(write_only)]
-    pub password: Clear,
+    pub password: PlainPassword,
     /// Digest algorithm. Set `md5` for phones that fail when a challenge also offers SHA-256. If omitted, Tandem offers
     /// SHA-256 and MD5.
     #[n(6)]
-    pub auth: Option<Auth>,
+    pub auth: Option<DigestRestriction>,
     /// Concurrent call limit. How many calls the extension can place at once. If omitted, the limit is 10, or for a PBX
     /// its channel limit. Example: `4`.
     #[n(7, since = 2)]
@@ -86,7 +86,7 @@ pub struct Extension {
     /// If omitted, the mode is `on_demand`.
     #[n(14, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub record: Option<Recorded>,
+    pub record: Option<RecordingMode>,
     /// Blocked callers. Up to 200 caller numbers whose calls are rejected. The entry `anonymous` rejects all callers
     /// that present no number. Example: `["anonymous","+442079460999"]`.
     #[n(15, since = 2)]
@@ -135,26 +135,26 @@ pub struct Extension {
     /// Calls from the extension's own phones that failed to give its PIN.
     #[n(24, since = 2)]
     #[serde(skip)]
-    pub guesses: crate::tenants::Guesses,
+    pub pin_failures: crate::tenants::PinFailures,
     /// Calls from other phones that failed to give its PIN. They count separately, so that they cannot lock out the
     /// extension's own phones.
     #[n(25, since = 2)]
     #[serde(skip)]
-    pub guesses_elsewhere: crate::tenants::Guesses,
+    pub remote_pin_failures: crate::tenants::PinFailures,
 }
 
 /// The entry in [`Extension::refuses`] that matches callers without a number.
 pub const ANONYMOUS: &str = "anonymous";
 
 /// Maximum length of an extension's blocklist.
-const REFUSED_MAX: usize = 200;
+const BLOCKLIST_MAX: usize = 200;
 
 impl Extension {
     /// Whether DND applies to a call from `from`, by the setting or by the calendar. The calendar's `except` list
     /// overrides only the calendar.
-    pub fn is_quiet(&self, now: ClusterTime, from: &str) -> bool {
-        let is_let_through = |calendar: &Calendar| calendar.except.iter().any(|number| number == from);
-        let is_busy = || self.busy_until > now && !self.calendar.as_deref().is_none_or(is_let_through);
+    pub fn is_dnd(&self, now: ClusterTime, from: &str) -> bool {
+        let is_exempt = |calendar: &Calendar| calendar.except.iter().any(|number| number == from);
+        let is_busy = || self.busy_until > now && !self.calendar.as_deref().is_none_or(is_exempt);
         self.do_not_disturb || is_busy()
     }
 
@@ -175,7 +175,8 @@ impl Extension {
 /// 3261) without SHA-256.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum Auth {
+#[schema(as = Auth)]
+pub enum DigestRestriction {
     /// MD5 only (RFC 3261).
     #[n(1)]
     Md5,
@@ -201,23 +202,24 @@ pub struct Digests {
 /// A password in plain text. Tandem hashes it on receipt, and never stores or logs it. Example: `"plum-kettle-47"`.
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(transparent)]
-pub struct Clear(pub Option<String>);
+#[schema(as = Clear)]
+pub struct PlainPassword(pub Option<String>);
 
 impl Resource for Extension {
     const NOUN: &'static str = "extension";
     const KEY: &'static str = "number";
     const SECRETS: &'static [&'static str] = &["password", "password_digest", "pin"];
     const PRIVATE: &'static [&'static str] = &["forward", "refuses", "speed_dials", "calendar"];
-    const FIGURES: &'static [Figure] = &[Figure {
+    const STATS: &'static [StatField] = &[StatField {
         name: "registrations",
-        what: "Registrations. The number of contacts that are currently registered. Example: `2`.",
+        description: "Registrations. The number of contacts that are currently registered. Example: `2`.",
         count: |state, tenant, number| {
             u32::try_from(state.bindings_of(tenant, number).count()).unwrap_or(u32::MAX)
         },
     }];
-    const LIVE: &'static [Live] = &[Live {
+    const LIVE_FIELDS: &'static [LiveField] = &[LiveField {
         name: "busy_until",
-        what: "Busy until. The end of the calendar's busy period, or null. Example: `\"2026-12-24T10:00:00Z\"`.",
+        description: "Busy until. The end of the calendar's busy period, or null. Example: `\"2026-12-24T10:00:00Z\"`.",
         value: busy_until,
     }];
     const HAS_CALLS: bool = true;
@@ -227,29 +229,32 @@ impl Resource for Extension {
         &self.number
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         if !(1..=15).contains(&self.number.len()) || !self.number.bytes().all(|b| b.is_ascii_digit()) {
-            return Err(Unfit::new("number", "is not 1 to 15 digits"));
+            return Err(ValidationError::new("number", "is not 1 to 15 digits"));
         }
-        if self.name.len() > SHOWN_NAME_MAX {
-            return Err(Unfit::new("name", format!("is longer than {SHOWN_NAME_MAX} bytes")));
+        if self.name.len() > DISPLAY_NAME_MAX {
+            return Err(ValidationError::new("name", format!("is longer than {DISPLAY_NAME_MAX} bytes")));
         }
         if self.name.chars().any(char::is_control) {
-            return Err(Unfit::new("name", "has a control character"));
+            return Err(ValidationError::new("name", "has a control character"));
         }
         if !self.caller_id.is_empty() {
-            e164("caller_id", &self.caller_id)?;
+            check_e164("caller_id", &self.caller_id)?;
         }
         let is_caller = |text: &String| text == ANONYMOUS || is_number(text);
-        if self.refuses.len() > REFUSED_MAX || !self.refuses.iter().all(is_caller) {
-            return Err(Unfit::new(
+        if self.refuses.len() > BLOCKLIST_MAX || !self.refuses.iter().all(is_caller) {
+            return Err(ValidationError::new(
                 "refuses",
-                format!("is no list of up to {REFUSED_MAX} numbers, or `anonymous`"),
+                format!("is no list of up to {BLOCKLIST_MAX} numbers, or `anonymous`"),
             ));
         }
         let is_key = |key: &str| (1..=2).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_digit());
         if !self.speed_dials.iter().all(|(key, number)| is_key(key) && is_number(number)) {
-            return Err(Unfit::new("speed_dials", "has something else than numbers by one or two digits"));
+            return Err(ValidationError::new(
+                "speed_dials",
+                "has something else than numbers by one or two digits",
+            ));
         }
         if !self.email.is_empty() {
             check_email("email", &self.email)?;
@@ -260,30 +265,36 @@ impl Resource for Extension {
         let pin = self.pin();
         let is_pin = (4..=12).contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit());
         if !pin.is_empty() && !is_pin {
-            return Err(Unfit::new("pin", "is not 4 to 12 digits"));
+            return Err(ValidationError::new("pin", "is not 4 to 12 digits"));
         }
         if self.asks_pin && pin.is_empty() {
-            return Err(Unfit::new("asks_pin", "wants a `pin`"));
+            return Err(ValidationError::new("asks_pin", "wants a `pin`"));
         }
         self.calendar.as_deref().map_or(Ok(()), Calendar::check)?;
         self.pbx.as_deref().map_or(Ok(()), Pbx::check)?;
         self.forward.as_deref().map_or(Ok(()), |forward| forward.check(&self.number))?;
         if self.secret.is_none() {
-            return Err(Unfit::new("password", "is missing"));
+            return Err(ValidationError::new("password", "is missing"));
         }
         for (name, digest, digits) in [("md5", &self.secret.md5, 32), ("sha256", &self.secret.sha256, 64)] {
             let is_hex = digest.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
             if !(digest.is_empty() || is_hex && digest.len() == digits) {
                 let why = format!("{name} is not {digits} lower-case hex digits");
-                return Err(Unfit::new("password_digest", why));
+                return Err(ValidationError::new("password_digest", why));
             }
         }
         Ok(())
     }
 
-    fn complete(&mut self, former: Option<&Extension>, domain: &str, edge: &dyn Edge) -> Result<(), Unfit> {
+    fn complete(
+        &mut self,
+        former: Option<&Extension>,
+        domain: &str,
+        edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         if let Some(pbx) = &mut self.pbx {
-            pbx.address = pbx.listens_at().map_or_else(|| pbx.address.clone(), |address| address.to_string());
+            pbx.address =
+                pbx.static_address().map_or_else(|| pbx.address.clone(), |address| address.to_string());
         }
         if let Some(calendar) = &mut self.calendar {
             let former = former.and_then(|former| former.calendar.as_deref());
@@ -297,7 +308,7 @@ impl Resource for Extension {
         }
         if let Some(password) = self.password.0.take() {
             if let Some(why) = weakness(&password, &self.number) {
-                return Err(Unfit::new("password", why));
+                return Err(ValidationError::new("password", why));
             }
             self.secret = edge.digests(&self.number, domain, &password);
         } else if let Some(former) = former.filter(|_| self.secret.is_none()) {
@@ -306,17 +317,17 @@ impl Resource for Extension {
         Ok(())
     }
 
-    fn conceal(&mut self) {
+    fn redact(&mut self) {
         if let Some(auth) = self.calendar.as_mut().and_then(|calendar| calendar.auth.as_mut()) {
             auth.password = Default::default();
         }
         self.pin = None;
     }
 
-    fn keeps(&mut self, former: &Extension) {
+    fn keep_runtime_fields(&mut self, former: &Extension) {
         // A new PIN clears the lockout.
         if self.pin == former.pin {
-            (self.guesses, self.guesses_elsewhere) = (former.guesses, former.guesses_elsewhere);
+            (self.pin_failures, self.remote_pin_failures) = (former.pin_failures, former.remote_pin_failures);
         }
     }
 
@@ -330,21 +341,21 @@ impl Resource for Extension {
     }
 
     /// Only the provider decides which addresses can call without a password, and on how many channels.
-    fn is_for_operator(&self, former: Option<&Extension>) -> bool {
+    fn needs_operator(&self, former: Option<&Extension>) -> bool {
         self.pbx.as_ref() != former.and_then(|former| former.pbx.as_ref())
     }
 
-    fn goes_with(&self, state: &State, _: TenantId) -> Result<(), Unfit> {
-        let other = self.pbx.as_deref().and_then(|pbx| state.outside_number(&pbx.when_down));
+    fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
+        let other = self.pbx.as_deref().and_then(|pbx| state.find_did(&pbx.when_down));
         match other.map(|(_, number)| &number.to) {
             Some(NumberTarget::Extension(own)) if *own == self.number => {
-                Err(Unfit::new("pbx", "has a `when_down` that leads to it"))
+                Err(ValidationError::new("pbx", "has a `when_down` that leads to it"))
             }
             _ => Ok(()),
         }
     }
 
-    fn excludes(&self) -> Option<Reference> {
+    fn conflicts_with(&self) -> Option<Reference> {
         Some(Reference { kind: Kind::Number, key: self.number.clone() })
     }
 
@@ -365,7 +376,7 @@ impl Digests {
     }
 }
 
-impl Clear {
+impl PlainPassword {
     pub fn is_none(&self) -> bool {
         self.0.is_none()
     }
@@ -377,29 +388,29 @@ impl fmt::Debug for Digests {
     }
 }
 
-impl fmt::Debug for Clear {
+impl fmt::Debug for PlainPassword {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("***")
     }
 }
 
 /// Always encoded as absent, so that a plain-text password is never stored.
-impl Record for Clear {
+impl Record for PlainPassword {
     const SHAPE: Shape = Shape::Bytes;
 
     fn put(&self, to: &mut Writer) {
         String::new().put(to);
     }
 
-    fn take(from: &mut Reader<'_>) -> Result<Self, Unreadable> {
+    fn take(from: &mut Reader<'_>) -> Result<Self, DecodeError> {
         match String::take(from)?.is_empty() {
-            true => Ok(Clear::default()),
-            false => Err(Unreadable::Malformed("a secret is stored in plain text")),
+            true => Ok(PlainPassword::default()),
+            false => Err(DecodeError::Malformed("a secret is stored in plain text")),
         }
     }
 
     fn absent() -> Option<Self> {
-        Some(Clear::default())
+        Some(PlainPassword::default())
     }
 
     fn is_absent(&self) -> bool {
@@ -410,10 +421,10 @@ impl Record for Clear {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::{Told, extension};
+    use crate::fixture::{FakeEnv, extension};
 
     #[test]
-    fn odd_values_are_refused_by_the_name_of_their_field() {
+    fn validation_errors_name_the_field() {
         assert_eq!(extension("101").check(), Ok(()));
         type Edit = (&'static str, fn(&mut Extension));
         let edits: [Edit; 14] = [
@@ -450,13 +461,13 @@ mod tests {
             serde_json::to_string(&given).unwrap().contains("hush-"),
             "the client must send the password in the JSON"
         );
-        given.complete(None, "acme.example", &Told).unwrap();
+        given.complete(None, "acme.example", &FakeEnv).unwrap();
         assert_eq!(
             (given.secret.md5.as_str(), given.password.is_none()),
             ("101:acme.example:hush-hush-hush", true)
         );
-        let mut odd = Extension { password: Clear(Some("101".into())), ..extension("101") };
-        let refused = odd.complete(Some(&given), "acme.example", &Told);
+        let mut odd = Extension { password: PlainPassword(Some("101".into())), ..extension("101") };
+        let refused = odd.complete(Some(&given), "acme.example", &FakeEnv);
         assert_eq!(refused.map_err(|unfit| unfit.field), Err("password"));
     }
 }

@@ -5,7 +5,7 @@ use tandem_callflow::Span;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::Unfit;
+use crate::config::ValidationError;
 
 /// An extension's call forwarding. Each target is a number as the extension would dial it, or `voicemail` for its own
 /// mailbox. Forwarding goes one hop: the target rings even if it has a forward of its own. The forwarding extension
@@ -55,7 +55,7 @@ impl Forward {
         self.targets().next().is_none()
     }
 
-    pub(crate) fn check(&self, own: &str) -> Result<(), Unfit> {
+    pub(crate) fn check(&self, own: &str) -> Result<(), ValidationError> {
         let to = [&self.always, &self.busy, &self.no_answer, &self.unreachable];
         let is_number = |text: &str| {
             let digits = text.strip_prefix('+').unwrap_or(text);
@@ -63,17 +63,20 @@ impl Forward {
         };
         for to in to.into_iter().filter(|to| !to.is_empty() && *to != VOICEMAIL) {
             if !is_number(to) {
-                return Err(Unfit::new("forward", "leads to what is neither a number nor voicemail"));
+                return Err(ValidationError::new(
+                    "forward",
+                    "leads to what is neither a number nor voicemail",
+                ));
             }
             if to == own {
-                return Err(Unfit::new("forward", "leads to the extension itself"));
+                return Err(ValidationError::new("forward", "leads to the extension itself"));
             }
         }
         let fits = |after: Span| (Span::seconds(5)..=Span::seconds(120)).contains(&after);
         if self.after.is_none_or(fits) {
             Ok(())
         } else {
-            Err(Unfit::new("forward", "has an `after` that is not 5s to 2m"))
+            Err(ValidationError::new("forward", "has an `after` that is not 5s to 2m"))
         }
     }
 }

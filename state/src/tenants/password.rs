@@ -48,14 +48,14 @@ pub(crate) fn weakness(password: &str, number: &str) -> Option<&'static str> {
     }
     let plain = password.to_lowercase();
     let word = plain.trim_end_matches(|c: char| !c.is_alphabetic());
-    if is_row(password) || COMMON.contains(&word) || COMMON.contains(&plain.as_str()) {
+    if is_sequence(password) || COMMON.contains(&word) || COMMON.contains(&plain.as_str()) {
         return Some("is one that everybody tries first");
     }
     None
 }
 
 /// Whether the text is a repeated, ascending or descending sequence: `0000000000`, `1234567890`, `9876543210`.
-fn is_row(text: &str) -> bool {
+fn is_sequence(text: &str) -> bool {
     let steps = text.as_bytes().windows(2).map(|two| match two {
         [b'9', b'0'] => 1,
         [b'0', b'9'] => -1,
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_guessed_first_is_refused() {
+    fn common_and_predictable_passwords_are_refused() {
         for weak in [
             "",
             "4711",

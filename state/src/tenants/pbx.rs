@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::billing::terms::{Guard, is_default};
+use crate::billing::terms::{FraudThresholds, is_default};
 use crate::bounds::CALLS_PER_MINUTE;
-use crate::config::{Unfit, e164};
+use crate::config::{ValidationError, check_e164};
 
 /// A SIP trunk to a customer's PBX. The DIDs that route to its extension belong to the PBX: Tandem puts the called DID
 /// in the Request-URI, and the PBX can present any of them as its caller ID.
@@ -40,7 +40,7 @@ pub struct Pbx {
     /// the tenant's `guard`. If neither sets `calls_per_minute`, it is three for each channel, and at least 30.
     #[n(5)]
     #[serde(skip_serializing_if = "is_default")]
-    pub guard: Guard,
+    pub guard: FraudThresholds,
 }
 
 /// Calls per minute that a busy office starts on one channel.
@@ -48,31 +48,34 @@ const CALLS_PER_CHANNEL: u32 = 3;
 
 impl Pbx {
     /// The PBX's effective fraud thresholds, given the tenant's.
-    pub(crate) fn guard_within(&self, of_phones: Guard) -> Guard {
+    pub(crate) fn fraud_thresholds(&self, tenant_thresholds: FraudThresholds) -> FraudThresholds {
         let by_channels = self.channels.unwrap_or(0).saturating_mul(CALLS_PER_CHANNEL).max(CALLS_PER_MINUTE);
-        Guard {
+        FraudThresholds {
             calls_per_minute: self
                 .guard
                 .calls_per_minute
-                .or(of_phones.calls_per_minute)
+                .or(tenant_thresholds.calls_per_minute)
                 .or(Some(by_channels)),
-            new_countries: self.guard.new_countries.or(of_phones.new_countries),
-            calls_at_once: self.guard.calls_at_once.or(of_phones.calls_at_once),
-            cost_per_hour: self.guard.cost_per_hour.or(of_phones.cost_per_hour),
+            new_countries: self.guard.new_countries.or(tenant_thresholds.new_countries),
+            calls_at_once: self.guard.calls_at_once.or(tenant_thresholds.calls_at_once),
+            cost_per_hour: self.guard.cost_per_hour.or(tenant_thresholds.cost_per_hour),
         }
     }
 
-    pub(crate) fn check(&self) -> Result<(), Unfit> {
+    pub(crate) fn check(&self) -> Result<(), ValidationError> {
         self.guard.check("pbx")?;
-        if !self.address.is_empty() && self.listens_at().is_none() {
-            return Err(Unfit::new("pbx", "has an address that is not like 203.0.113.7:5060"));
+        if !self.address.is_empty() && self.static_address().is_none() {
+            return Err(ValidationError::new("pbx", "has an address that is not like 203.0.113.7:5060"));
         }
         if self.burst > 0 && self.channels.is_none() {
-            return Err(Unfit::new("pbx", "has a burst, and no `channels` that it goes beyond"));
+            return Err(ValidationError::new("pbx", "has a burst, and no `channels` that it goes beyond"));
         }
-        match self.when_down.is_empty() || e164("pbx", &self.when_down).is_ok() {
+        match self.when_down.is_empty() || check_e164("pbx", &self.when_down).is_ok() {
             true => Ok(()),
-            false => Err(Unfit::new("pbx", "has a `when_down` that is not E.164: '+' and 1 to 15 digits")),
+            false => Err(ValidationError::new(
+                "pbx",
+                "has a `when_down` that is not E.164: '+' and 1 to 15 digits",
+            )),
         }
     }
 
@@ -82,7 +85,7 @@ impl Pbx {
     }
 
     /// The PBX's static address, if it has one.
-    pub fn listens_at(&self) -> Option<SocketAddr> {
+    pub fn static_address(&self) -> Option<SocketAddr> {
         self.address.parse().ok()
     }
 }

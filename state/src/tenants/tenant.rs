@@ -6,8 +6,10 @@ use utoipa::ToSchema;
 
 use crate::billing::money::Money;
 use crate::billing::rate_deck::check_currency;
-use crate::bounds::{HOST_MAX, NAME_MAX, shown};
-use crate::config::{Edge, Figure, RecordingTerms, Reference, Resource, Terms, Unfit};
+use crate::bounds::{HOST_MAX, NAME_MAX, excerpt};
+use crate::config::{
+    AccountSettings, RecordingQuota, Reference, Resource, ResourceEnv, StatField, ValidationError,
+};
 use crate::tables::State;
 
 /// A tenant: one customer, with its own SIP domain and numbering plan. Only an operator can change these settings.
@@ -40,7 +42,7 @@ pub struct Tenant {
     /// Prepaid account. The rate deck, credit and fraud controls for the tenant's PSTN calls. If omitted, calls are not
     /// charged.
     #[n(7, since = 2)]
-    pub account: Option<Box<Terms>>,
+    pub account: Option<Box<AccountSettings>>,
     /// Reseller. The name of the tenant that resells service to this one. The reseller is also charged for this
     /// tenant's calls, by its own rate deck. Both need an `account`, and a reseller cannot have a reseller. If empty,
     /// the tenant is a direct customer. Example: `"partner"`.
@@ -50,7 +52,7 @@ pub struct Tenant {
     /// Recording quota. Enables call recording and sets its limits. If omitted, the tenant cannot record calls.
     #[n(9, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub recording: Option<RecordingTerms>,
+    pub recording: Option<RecordingQuota>,
 }
 
 /// A tenant's usage limits. A call or registration over a limit gets 503 with `Retry-After`.
@@ -122,15 +124,15 @@ impl Default for Tenant {
 impl Resource for Tenant {
     const NOUN: &'static str = "tenant";
     const KEY: &'static str = "name";
-    const FIGURES: &'static [Figure] = &[
-        Figure {
+    const STATS: &'static [StatField] = &[
+        StatField {
             name: "calls",
-            what: "Active calls. The number of calls that the tenant currently has. Example: `12`.",
+            description: "Active calls. The number of calls that the tenant currently has. Example: `12`.",
             count: |state, tenant, _| state.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls),
         },
-        Figure {
+        StatField {
             name: "registrations",
-            what: "Registrations. The number of contacts that are currently registered. Example: `85`.",
+            description: "Registrations. The number of contacts that are currently registered. Example: `85`.",
             count: |state, tenant, _| state.tenants.usage.get(&tenant).map_or(0, |usage| usage.registrations),
         },
     ];
@@ -141,40 +143,52 @@ impl Resource for Tenant {
         &self.name
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(is_label) {
-            return Err(Unfit::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
+            return Err(ValidationError::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
         }
         if self.domain.is_empty() {
-            return Err(Unfit::new("domain", "is missing: a new tenant needs one, such as acme.example"));
+            return Err(ValidationError::new(
+                "domain",
+                "is missing: a new tenant needs one, such as acme.example",
+            ));
         }
         if !is_host(&self.domain) {
-            return Err(Unfit::new("domain", "is no host name in lower case, such as acme.example"));
+            return Err(ValidationError::new(
+                "domain",
+                "is no host name in lower case, such as acme.example",
+            ));
         }
         let in_zone = |b: u8| b.is_ascii_alphanumeric() || b"_+-/".contains(&b);
         if !(1..=NAME_MAX).contains(&self.timezone.len()) || !self.timezone.bytes().all(in_zone) {
-            return Err(Unfit::new("timezone", "is no IANA name, such as Europe/London"));
+            return Err(ValidationError::new("timezone", "is no IANA name, such as Europe/London"));
         }
         check_currency(&self.currency)?;
-        self.account.as_deref().map_or(Ok(()), Terms::check)?;
+        self.account.as_deref().map_or(Ok(()), AccountSettings::check)?;
         self.dial_rules.as_ref().map_or(Ok(()), DialRules::check)
     }
 
-    fn complete(&mut self, former: Option<&Tenant>, _domain: &str, edge: &dyn Edge) -> Result<(), Unfit> {
+    fn complete(
+        &mut self,
+        former: Option<&Tenant>,
+        _domain: &str,
+        edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         self.domain.make_ascii_lowercase();
         let opened = former.and_then(|former| former.account.as_ref()).map(|terms| terms.balance);
         if let Some((terms, balance)) = self.account.as_mut().zip(opened) {
             terms.balance = balance;
         }
-        if edge.knows_zone(&self.timezone) {
+        if edge.is_time_zone(&self.timezone) {
             return Ok(());
         }
-        let why = format!("no time zone {}: give an IANA name such as Europe/London", shown(&self.timezone));
-        Err(Unfit::new("timezone", why))
+        let why =
+            format!("no time zone {}: give an IANA name such as Europe/London", excerpt(&self.timezone));
+        Err(ValidationError::new("timezone", why))
     }
 
     fn claim(&self) -> Option<&str> {
@@ -182,11 +196,11 @@ impl Resource for Tenant {
     }
 
     fn refers_to(&self) -> Vec<Reference> {
-        self.account.as_deref().into_iter().flat_map(Terms::refers_to).collect()
+        self.account.as_deref().into_iter().flat_map(AccountSettings::refers_to).collect()
     }
 
-    fn goes_with(&self, state: &State, _: crate::ids::TenantId) -> Result<(), Unfit> {
-        self.account.as_deref().map_or(Ok(()), |terms| terms.goes_with(state, &self.currency))?;
+    fn check_against_state(&self, state: &State, _: crate::ids::TenantId) -> Result<(), ValidationError> {
+        self.account.as_deref().map_or(Ok(()), |terms| terms.check_against_state(state, &self.currency))?;
         let former = state.tenant_by_name(&self.name);
         if let Some((id, former)) = former.filter(|(_, former)| former.currency != self.currency) {
             if state
@@ -196,25 +210,25 @@ impl Resource for Tenant {
                 .is_some_and(|account| account.entries > 1 || account.balance != Money(0))
             {
                 let why = format!("can't be changed: the account has entries in {}", former.currency);
-                return Err(Unfit::new("currency", why));
+                return Err(ValidationError::new("currency", why));
             }
-            if let Some(why) = state.unsettled(id) {
-                return Err(Unfit::new("currency", format!("can't be changed: the tenant {why}")));
+            if let Some(why) = state.unsettled_reason(id) {
+                return Err(ValidationError::new("currency", format!("can't be changed: the tenant {why}")));
             }
         }
         let loses_account = former.filter(|(_, former)| former.account.is_some() && self.account.is_none());
-        if let Some(why) = loses_account.and_then(|(id, _)| state.unsettled(id)) {
-            return Err(Unfit::new("account", format!("can't be taken away: the tenant {why}")));
+        if let Some(why) = loses_account.and_then(|(id, _)| state.unsettled_reason(id)) {
+            return Err(ValidationError::new("account", format!("can't be taken away: the tenant {why}")));
         }
-        let unfit = |why: &str| Err(Unfit::new("reseller", why));
+        let error = |why: &str| Err(ValidationError::new("reseller", why));
         match state.tenant_by_name(&self.reseller).map(|(_, seller)| seller) {
             _ if self.reseller.is_empty() => Ok(()),
-            None => unfit("is no tenant"),
-            Some(_) if self.account.is_none() => unfit("needs an `account`, by which the tenant pays"),
-            Some(seller) if seller.account.is_none() => unfit("has no `account`, by which he pays"),
-            Some(seller) if !seller.reseller.is_empty() => unfit("has a reseller himself"),
-            Some(seller) if seller.name == self.name => unfit("is the tenant itself"),
-            Some(_) if state.sold_by(&self.name).next().is_some() => unfit("can't be had by a reseller"),
+            None => error("is no tenant"),
+            Some(_) if self.account.is_none() => error("needs an `account`, by which the tenant pays"),
+            Some(seller) if seller.account.is_none() => error("has no `account`, by which he pays"),
+            Some(seller) if !seller.reseller.is_empty() => error("has a reseller himself"),
+            Some(seller) if seller.name == self.name => error("is the tenant itself"),
+            Some(_) if state.resold_by(&self.name).next().is_some() => error("can't be had by a reseller"),
             Some(_) => Ok(()),
         }
     }
@@ -225,23 +239,23 @@ impl Resource for Tenant {
 }
 
 impl DialRules {
-    fn check(&self) -> Result<(), Unfit> {
-        let unfit = |why: &str| Err(Unfit::new("dial_rules", why));
+    fn check(&self) -> Result<(), ValidationError> {
+        let error = |why: &str| Err(ValidationError::new("dial_rules", why));
         let digits = |text: &str, max: usize| text.len() <= max && text.bytes().all(|b| b.is_ascii_digit());
         let dialled =
             |text: &str| text.len() <= 8 && text.bytes().all(|b| b.is_ascii_digit() || b"*#".contains(&b));
         if self.country.is_empty() || !digits(&self.country, 3) {
-            return unfit("country is no country code of 1 to 3 digits, without '+'");
+            return error("country is no country code of 1 to 3 digits, without '+'");
         }
         if !dialled(&self.international) {
-            return unfit("international is no prefix of at most 8 digits");
+            return error("international is no prefix of at most 8 digits");
         }
         if !dialled(&self.national) {
-            return unfit("national is no prefix of at most 8 digits");
+            return error("national is no prefix of at most 8 digits");
         }
         let fits = |number: &String| !number.is_empty() && digits(number, 8);
         if self.emergency.len() > 16 || !self.emergency.iter().all(fits) {
-            return unfit("emergency is no list of at most 16 numbers of 1 to 8 digits");
+            return error("emergency is no list of at most 16 numbers of 1 to 8 digits");
         }
         Ok(())
     }
@@ -264,10 +278,10 @@ fn is_label(b: u8) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::{Told, tenant};
+    use crate::fixture::{FakeEnv, tenant};
 
     #[test]
-    fn plain_values_pass() {
+    fn valid_values_pass() {
         assert_eq!(tenant("acme").check(), Ok(()));
         let rules = DialRules {
             country: "44".into(),
@@ -280,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn odd_values_are_refused_by_the_name_of_their_field() {
+    fn validation_errors_name_the_field() {
         type Edit = (&'static str, fn(&mut Tenant));
         let edits: [Edit; 11] = [
             ("name", |t| t.name.clear()),
@@ -300,15 +314,15 @@ mod tests {
         for (field, edit) in edits {
             let mut odd = tenant("acme");
             edit(&mut odd);
-            assert_eq!(odd.check().map_err(|unfit| unfit.field), Err(field));
+            assert_eq!(odd.check().map_err(|error| error.field), Err(field));
         }
     }
 
     #[test]
-    fn a_zone_that_readers_do_not_know_is_refused_where_it_comes_in() {
+    fn an_unknown_time_zone_is_refused_before_it_is_proposed() {
         let mut odd =
             Tenant { timezone: "Europe/Nowhere".into(), domain: "Acme.Example".into(), ..tenant("acme") };
-        assert_eq!(odd.complete(None, "", &Told).map_err(|unfit| unfit.field), Err("timezone"));
+        assert_eq!(odd.complete(None, "", &FakeEnv).map_err(|error| error.field), Err("timezone"));
         assert_eq!(odd.domain, "acme.example");
     }
 }

@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::TOKENS_MAX;
-use crate::config::{Digests, Kind, Reference, Resource, Unfit, UserRole, check_name};
+use crate::config::{Digests, Kind, Reference, Resource, UserRole, ValidationError, check_name};
 use crate::ids::ClusterTime;
 
 /// A bearer token. Its secret grants the rights of its owner, a tenant or the provider, unless `role`, `user` or
@@ -58,7 +58,7 @@ pub struct Token {
 
 impl Token {
     /// Whether the token has not yet expired.
-    pub fn is_good(&self, now: ClusterTime) -> bool {
+    pub fn is_unexpired(&self, now: ClusterTime) -> bool {
         self.until.is_none_or(|until| now < until)
     }
 }
@@ -66,31 +66,31 @@ impl Token {
 impl Resource for Token {
     const NOUN: &'static str = "token";
     const KEY: &'static str = "id";
-    const IS_OF_PROVIDER: bool = true;
-    const IS_FINAL: bool = true;
-    const GOES_ALONG: bool = true;
+    const PROVIDER_OWNED: bool = true;
+    const IS_IMMUTABLE: bool = true;
+    const CASCADES: bool = true;
     const MAX: usize = TOKENS_MAX;
 
     fn key(&self) -> &str {
         &self.id
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_name("id", &self.id)
     }
 
     fn refers_to(&self) -> Vec<Reference> {
         // A user's token refers only to the user, because an operator's extension belongs to a tenant and not to the
         // token's owner.
-        let speaks_for = match self.user.is_empty() {
+        let subject = match self.user.is_empty() {
             true => (Kind::Extension, &self.extension),
             false => (Kind::User, &self.user),
         };
-        let named = [speaks_for, (Kind::Device, &self.device)];
+        let named = [subject, (Kind::Device, &self.device)];
         let named = named.into_iter().filter(|(_, key)| !key.is_empty());
         named.map(|(kind, key)| Reference { kind, key: key.clone() }).collect()
     }

@@ -6,8 +6,11 @@ use serde::{Deserialize, Deserializer, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::bounds::{NAME_MAX, SHOWN_NAME_MAX, USERS_MAX};
-use crate::config::{Clear, Edge, Figure, Kind, Reference, Resource, Secret, Token, Unfit, check_email};
+use crate::bounds::{DISPLAY_NAME_MAX, NAME_MAX, USERS_MAX};
+use crate::config::{
+    Kind, PlainPassword, Reference, Resource, ResourceEnv, Secret, StatField, Token, ValidationError,
+    check_email,
+};
 use crate::ids::TenantId;
 use crate::tables::State;
 use crate::tenants::password::weakness;
@@ -48,9 +51,9 @@ pub struct User {
     /// refused. If omitted, an existing user keeps the password; a user without one needs a login link. Changing it
     /// ends the user's sessions.
     #[n(7)]
-    #[serde(skip_serializing_if = "Clear::is_none")]
+    #[serde(skip_serializing_if = "PlainPassword::is_none")]
     #[schema(write_only)]
-    pub password: Clear,
+    pub password: PlainPassword,
     /// TOTP secret. The secret for two-factor authentication (RFC 6238), as 16 to 128 characters of base 32. If
     /// omitted, an existing user keeps the secret.
     #[n(8)]
@@ -100,7 +103,7 @@ pub enum UserRole {
 
 impl UserRole {
     /// Whether users with this role belong to the provider rather than to a tenant.
-    pub fn is_of_provider(self) -> bool {
+    pub fn is_provider_role(self) -> bool {
         self >= UserRole::Reseller
     }
 }
@@ -121,87 +124,94 @@ impl Resource for User {
     const NOUN: &'static str = "user";
     const KEY: &'static str = "email";
     const SECRETS: &'static [&'static str] = &["password", "password_hash", "totp"];
-    const FIGURES: &'static [Figure] = &[
-        Figure {
+    const STATS: &'static [StatField] = &[
+        StatField {
             name: "sessions",
-            what: "Sessions. The number of browsers in which the user is logged in. Example: `1`.",
+            description: "Sessions. The number of browsers in which the user is logged in. Example: `1`.",
             count: |state, owner, email| {
                 let own = state.all_of::<Token>(owner).filter(|token| token.user == email && !token.once);
-                u32::try_from(own.filter(|token| token.is_good(state.time)).count()).unwrap_or(u32::MAX)
+                u32::try_from(own.filter(|token| token.is_unexpired(state.time)).count()).unwrap_or(u32::MAX)
             },
         },
-        Figure {
+        StatField {
             name: "second_factors",
-            what: "Two-factor authentication. 1 if the login needs a TOTP code, else 0. Example: `1`.",
+            description: "Two-factor authentication. 1 if the login needs a TOTP code, else 0. Example: `1`.",
             count: |state, owner, email| {
                 state.find::<User>(owner, email).is_some_and(|user| !user.totp.is_none()).into()
             },
         },
     ];
-    const IS_OF_PROVIDER: bool = true;
-    const IS_OF_TENANTS: bool = true;
+    const PROVIDER_OWNED: bool = true;
+    const TENANT_OWNED: bool = true;
     const MAX: usize = USERS_MAX;
 
     fn key(&self) -> &str {
         &self.email
     }
 
-    fn plain_key(written: &str) -> String {
+    fn normalize_key(written: &str) -> String {
         written.to_lowercase()
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         check_email("email", &self.email)?;
         if self.email.len() > NAME_MAX {
-            return Err(Unfit::new("email", format!("is longer than {NAME_MAX} bytes")));
+            return Err(ValidationError::new("email", format!("is longer than {NAME_MAX} bytes")));
         }
-        if self.name.len() > SHOWN_NAME_MAX || self.name.chars().any(char::is_control) {
-            let why = format!("is longer than {SHOWN_NAME_MAX} bytes, or has a control character");
-            return Err(Unfit::new("name", why));
+        if self.name.len() > DISPLAY_NAME_MAX || self.name.chars().any(char::is_control) {
+            let why = format!("is longer than {DISPLAY_NAME_MAX} bytes, or has a control character");
+            return Err(ValidationError::new("name", why));
         }
         if !(self.password_hash.is_none() || is_password_hash(&self.password_hash.0)) {
             let why = "is no PHC string of Argon2id with 19 to 64 MiB, 1 to 4 passes and 1 to 4 lanes";
-            return Err(Unfit::new("password_hash", why));
+            return Err(ValidationError::new("password_hash", why));
         }
         let is_base32 = |text: &str| text.bytes().all(|b| matches!(b, b'A'..=b'Z' | b'2'..=b'7'));
         if !(self.totp.is_none() || (16..=128).contains(&self.totp.0.len()) && is_base32(&self.totp.0)) {
-            return Err(Unfit::new("totp", "is not 16 to 128 characters of base 32"));
+            return Err(ValidationError::new("totp", "is not 16 to 128 characters of base 32"));
         }
         if !self.queues.is_empty() && self.role != UserRole::Supervisor {
-            return Err(Unfit::new("queues", "are for supervisors"));
+            return Err(ValidationError::new("queues", "are for supervisors"));
         }
         match (self.role, &self.tenant) {
             (UserRole::Reseller, None) => {
-                Err(Unfit::new("tenant", "is missing: which one is this reseller?"))
+                Err(ValidationError::new("tenant", "is missing: which one is this reseller?"))
             }
             (UserRole::Operator, None) if self.extension.is_some() => {
-                Err(Unfit::new("tenant", "is missing: whose is this extension?"))
+                Err(ValidationError::new("tenant", "is missing: whose is this extension?"))
             }
-            (role, Some(_)) if !role.is_of_provider() => {
-                Err(Unfit::new("tenant", "is for resellers and operators: others stand in theirs"))
+            (role, Some(_)) if !role.is_provider_role() => {
+                Err(ValidationError::new("tenant", "is for resellers and operators: others stand in theirs"))
             }
             _ => Ok(()),
         }
     }
 
-    fn check_owner(&self, is_provider: bool) -> Result<(), Unfit> {
-        match (is_provider, self.role.is_of_provider()) {
-            (true, false) => Err(Unfit::new("role", format!("{} stands in a tenant", self.role))),
-            (false, true) => Err(Unfit::new("role", format!("{} stands beside the tenants", self.role))),
+    fn check_owner(&self, is_provider: bool) -> Result<(), ValidationError> {
+        match (is_provider, self.role.is_provider_role()) {
+            (true, false) => Err(ValidationError::new("role", format!("{} stands in a tenant", self.role))),
+            (false, true) => {
+                Err(ValidationError::new("role", format!("{} stands beside the tenants", self.role)))
+            }
             _ => Ok(()),
         }
     }
 
-    fn complete(&mut self, former: Option<&User>, _domain: &str, edge: &dyn Edge) -> Result<(), Unfit> {
+    fn complete(
+        &mut self,
+        former: Option<&User>,
+        _domain: &str,
+        edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         let known = former.map(|former| former.password_hash.clone()).unwrap_or_default();
         if let Some(password) = self.password.0.take() {
             if let Some(why) = weakness(&password, self.extension.as_deref().unwrap_or_default()) {
-                return Err(Unfit::new("password", why));
+                return Err(ValidationError::new("password", why));
             }
-            if is_of_address(&password, &self.email) {
-                return Err(Unfit::new("password", "is the address, or a part of it"));
+            if is_derived_from_email(&password, &self.email) {
+                return Err(ValidationError::new("password", "is the address, or a part of it"));
             }
-            self.password_hash = Secret(edge.hashed(&password, &known.0));
+            self.password_hash = Secret(edge.hash_password(&password, &known.0));
         } else if self.password_hash.is_none() {
             self.password_hash = known;
         }
@@ -211,7 +221,7 @@ impl Resource for User {
         Ok(())
     }
 
-    fn conceal(&mut self) {
+    fn redact(&mut self) {
         self.totp = Secret::default();
     }
 
@@ -225,13 +235,13 @@ impl Resource for User {
         own.chain(self.queues.iter().map(|key| Reference { kind: Kind::Queue, key: key.clone() })).collect()
     }
 
-    fn goes_with(&self, state: &State, _: TenantId) -> Result<(), Unfit> {
+    fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         let Some(name) = &self.tenant else { return Ok(()) };
         let Some((tenant, _)) = state.tenant_by_name(name) else {
-            return Err(Unfit::new("tenant", format!("{name:?} is not there")));
+            return Err(ValidationError::new("tenant", format!("{name:?} is not there")));
         };
         match self.extension.as_deref().filter(|number| state.extension(tenant, number).is_none()) {
-            Some(number) => Err(Unfit::new("extension", format!("{number} is not there"))),
+            Some(number) => Err(ValidationError::new("extension", format!("{number} is not there"))),
             None => Ok(()),
         }
     }
@@ -262,7 +272,7 @@ pub fn is_password_hash(text: &str) -> bool {
 }
 
 /// Whether the password is derived from the e-mail address, such as `ann@acme.example`, `acme.example` or `ann2026!`.
-fn is_of_address(password: &str, address: &str) -> bool {
+fn is_derived_from_email(password: &str, address: &str) -> bool {
     let plain = |text: &str| text.to_lowercase().chars().filter(|c| c.is_alphabetic()).collect::<String>();
     let (user, host) = address.split_once('@').unwrap_or_default();
     let password = plain(password);
@@ -271,7 +281,7 @@ fn is_of_address(password: &str, address: &str) -> bool {
 
 impl State {
     /// The tenant of a session's browser phone. For the provider's users, it is the user's `tenant`.
-    pub fn home_of(&self, owner: TenantId, session: &Token) -> Option<TenantId> {
+    pub fn browser_phone_tenant(&self, owner: TenantId, session: &Token) -> Option<TenantId> {
         if owner != TenantId::PROVIDER {
             return Some(owner);
         }
@@ -287,12 +297,12 @@ fn email<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error>
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::Told;
+    use crate::fixture::FakeEnv;
 
     fn ann() -> User {
         let given = r#"{"email": "Ann@acme.example", "role": "supervisor", "password": "a-long-one-please"}"#;
         let mut ann: User = serde_json::from_str(given).unwrap();
-        ann.complete(None, "acme.example", &Told).unwrap();
+        ann.complete(None, "acme.example", &FakeEnv).unwrap();
         ann
     }
 
@@ -305,15 +315,15 @@ mod tests {
             ("$argon2id$v=19$m=19456,t=2,p=1$a-long-one-please$of-the-tests", true)
         );
         let mut renamed = User { name: "Ann".into(), password_hash: Secret::default(), ..first.clone() };
-        renamed.complete(Some(&first), "acme.example", &Told).unwrap();
+        renamed.complete(Some(&first), "acme.example", &FakeEnv).unwrap();
         assert!(!first.ends_sessions(&renamed));
-        let mut changed = User { password: Clear(Some("another-long-one".into())), ..first.clone() };
-        changed.complete(Some(&first), "acme.example", &Told).unwrap();
+        let mut changed = User { password: PlainPassword(Some("another-long-one".into())), ..first.clone() };
+        changed.complete(Some(&first), "acme.example", &FakeEnv).unwrap();
         assert!(first.ends_sessions(&changed));
         for weak in ["password12", "ann@acme.example", "Acme.Example1!", "Summer2026!"] {
-            let mut weak = User { password: Clear(Some(weak.into())), ..first.clone() };
+            let mut weak = User { password: PlainPassword(Some(weak.into())), ..first.clone() };
             assert_eq!(
-                weak.complete(None, "", &Told).map_err(|unfit| unfit.field),
+                weak.complete(None, "", &FakeEnv).map_err(|unfit| unfit.field),
                 Err("password"),
                 "{weak:?}"
             );
@@ -321,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn odd_values_are_refused_by_the_name_of_their_field() {
+    fn validation_errors_name_the_field() {
         type Edit = (&'static str, fn(&mut User));
         let edits: [Edit; 7] = [
             ("email", |u| u.email = "ann".into()),
@@ -340,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hash_that_costs_too_much_or_too_little_is_none() {
+    fn a_password_hash_with_costs_out_of_range_is_refused() {
         let of =
             |costs: &str| is_password_hash(&format!("$argon2id$v=19${costs}$c2FsdHNhbHQ$aGFzaGhhc2hoYXNo"));
         assert!(of("m=19456,t=2,p=1") && of("m=65536,t=4,p=4"));
@@ -361,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn each_role_has_its_place() {
+    fn each_role_belongs_to_the_provider_or_to_a_tenant() {
         let of = |role, is_provider| User { role, ..User::default() }.check_owner(is_provider).is_ok();
         assert!(
             of(UserRole::User, false) && of(UserRole::TenantAdmin, false) && of(UserRole::Operator, true)

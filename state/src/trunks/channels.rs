@@ -15,19 +15,19 @@ const BURST_MS: u64 = 15 * 60_000;
 impl State {
     /// Whether all channels of a PBX are in use, not counting the call `but`. Burst channels are available for 15
     /// minutes from the start of the oldest excess call.
-    pub fn is_full(&self, tenant: TenantId, extension: &Extension, but: Option<CallId>) -> bool {
+    pub fn is_pbx_full(&self, tenant: TenantId, extension: &Extension, but: Option<CallId>) -> bool {
         let Some(pbx) = extension.pbx.as_deref() else { return false };
         let Some(channels) = pbx.channels.and_then(|channels| usize::try_from(channels).ok()) else {
             return false;
         };
-        let is_its = |call: &&Call| {
+        let uses_pbx = |call: &&Call| {
             let is_from = call.direction != CallDirection::Inbound && call.from.number == extension.number;
             let mut open = call.attempts.values().filter(|attempt| attempt.end.is_none());
             let is_other = call.tenant == tenant && Some(call.id) != but;
             is_other && (is_from || open.any(|attempt| attempt.to.number == extension.number))
         };
         let mut since: Vec<ClusterTime> =
-            self.calls.active.values().filter(is_its).map(|call| call.start).collect();
+            self.calls.active.values().filter(uses_pbx).map(|call| call.start).collect();
         if since.len() < channels {
             return false;
         }
@@ -38,7 +38,12 @@ impl State {
 
     /// Checks that each trunk has a free channel for a new outbound attempt or an inbound call. Emergency calls are
     /// exempt.
-    pub(crate) fn has_trunks(&self, former: &Call, call: &Call, legs: &[LegRecord]) -> Result<(), Refusal> {
+    pub(crate) fn check_trunk_channels(
+        &self,
+        former: &Call,
+        call: &Call,
+        legs: &[LegRecord],
+    ) -> Result<(), Refusal> {
         if self.apply_version == FIRST_APPLY_VERSION {
             return Ok(());
         }
@@ -46,12 +51,13 @@ impl State {
             let known = former.attempts.get(&attempt.number);
             attempt.answer.is_none() && known.is_none_or(|known| known.trunk != attempt.trunk)
         };
-        let out = call.ways_out().filter(is_new);
+        let out = call.open_outbound_attempts().filter(is_new);
         let out = out.filter(|attempt| !self.is_emergency(call.tenant, &attempt.to.number));
         // A leg that is added later comes from another call, which already had a channel for it.
-        let came = legs.iter().filter(|_| former.legs.is_empty()).filter_map(LegRecord::trunk_in);
+        let inbound_trunks =
+            legs.iter().filter(|_| former.legs.is_empty()).filter_map(LegRecord::inbound_trunk);
         let mut taken: BTreeMap<&str, u32> = BTreeMap::new();
-        for name in out.map(|attempt| attempt.trunk.as_str()).chain(came) {
+        for name in out.map(|attempt| attempt.trunk.as_str()).chain(inbound_trunks) {
             let trunk = self.find::<Trunk>(TenantId::PROVIDER, name);
             let taken = taken.entry(name).or_default();
             if trunk.and_then(|trunk| self.free_channels(trunk)).is_some_and(|free| free <= *taken) {
@@ -63,11 +69,11 @@ impl State {
     }
 
     /// Checks that each PBX that the call starts to ring has a free channel.
-    pub(crate) fn has_channels(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
+    pub(crate) fn check_pbx_channels(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
         let new = call.attempts.values().filter(|attempt| !former.attempts.contains_key(&attempt.number));
         for attempt in new.filter(|attempt| attempt.end.is_none()) {
             let Some(extension) = self.extension(call.tenant, &attempt.to.number) else { continue };
-            if self.is_full(call.tenant, extension, Some(call.id)) {
+            if self.is_pbx_full(call.tenant, extension, Some(call.id)) {
                 let limit = extension.pbx.as_deref().map_or(0, |pbx| pbx.calls_max());
                 return Err(Refusal::LimitReached {
                     name: format!("calls of PBX {}", extension.number),
@@ -89,7 +95,7 @@ mod tests {
     use crate::outcome::Outcome;
 
     #[test]
-    fn the_log_lets_no_more_calls_ring_a_pbx_than_it_has_channels() {
+    fn calls_to_a_pbx_never_exceed_its_channels() {
         let mut state = started();
         state.apply_version = 2;
         let known = state.extension(TenantId(1), "102").unwrap().clone();
@@ -124,12 +130,12 @@ mod tests {
             ConfigChange::tenant(tenant),
         ];
         run(&mut state, propose(1, 60, configure(changes))).outcomes[0].clone().unwrap();
-        let says = |state: &mut State, seq: u64, command: Command| {
+        let apply = |state: &mut State, seq: u64, command: Command| {
             let applied = run(state, propose(1, 100 + seq, command));
             state.check_invariants().unwrap();
             applied.outcomes[0].clone()
         };
-        (state, says)
+        (state, apply)
     }
 
     fn out(number: u32, trunk: &str, to: &str) -> Attempt {
@@ -137,41 +143,44 @@ mod tests {
     }
 
     #[test]
-    fn the_log_lets_no_more_calls_go_to_a_carrier_than_it_has_channels() {
+    fn calls_to_a_carrier_never_exceed_its_channels() {
         let full = Err(Refusal::TrunkFull("small".into()));
-        let (mut state, mut says) = with_two_channels();
+        let (mut state, mut apply) = with_two_channels();
         let small = |number: u32| out(number, "small", "+4930123");
-        assert!(says(&mut state, 1, create_paid(1, small(1))).is_ok());
+        assert!(apply(&mut state, 1, create_paid(1, small(1))).is_ok());
         let two = CallChange { attempts: vec![small(2), small(3)], ..CallChange::default() };
-        assert_eq!(says(&mut state, 2, checkpoint(1, two)), full, "one is free, not two");
-        assert!(says(&mut state, 3, create_paid(4, out(1, "large", "+4930123"))).is_ok());
+        assert_eq!(apply(&mut state, 2, checkpoint(1, two)), full, "one is free, not two");
+        assert!(apply(&mut state, 3, create_paid(4, out(1, "large", "+4930123"))).is_ok());
         // The first carrier failed.
-        let turns = |to: &str| CallChange { attempts: vec![out(1, to, "+4930123")], ..CallChange::default() };
-        assert!(says(&mut state, 4, checkpoint(4, turns("small"))).is_ok());
-        assert_eq!(says(&mut state, 5, create_paid(7, small(1))), full);
+        let reroute =
+            |to: &str| CallChange { attempts: vec![out(1, to, "+4930123")], ..CallChange::default() };
+        assert!(apply(&mut state, 4, checkpoint(4, reroute("small"))).is_ok());
+        assert_eq!(apply(&mut state, 5, create_paid(7, small(1))), full);
         assert!(
-            says(&mut state, 6, create_paid(10, out(1, "small", "999"))).is_ok(),
+            apply(&mut state, 6, create_paid(10, out(1, "small", "999"))).is_ok(),
             "an emergency call needs no free channel"
         );
-        assert!(says(&mut state, 7, end_call(10, CallChange::default())).is_ok());
-        assert_eq!(says(&mut state, 8, create_paid(7, small(1))), full);
-        assert!(says(&mut state, 9, checkpoint(4, turns("large"))).is_ok());
-        assert!(says(&mut state, 10, create_paid(7, small(1))).is_ok(), "a channel is free again");
+        assert!(apply(&mut state, 7, end_call(10, CallChange::default())).is_ok());
+        assert_eq!(apply(&mut state, 8, create_paid(7, small(1))), full);
+        assert!(apply(&mut state, 9, checkpoint(4, reroute("large"))).is_ok());
+        assert!(apply(&mut state, 10, create_paid(7, small(1))).is_ok(), "a channel is free again");
     }
 
     #[test]
-    fn calls_from_a_carrier_take_its_channels_too() {
+    fn inbound_calls_occupy_trunk_channels_too() {
         let full = Err(Refusal::TrunkFull("small".into()));
-        let (mut state, mut says) = with_two_channels();
-        let comes = |id: u64| {
+        let (mut state, mut apply) = with_two_channels();
+        let inbound_call = |id: u64| {
             let leg = LegRecord { trunk: "small".into(), ..leg(u128::from(id) + 1000, u128::from(id)) };
             let attempts = vec![Attempt { trunk: "small".into(), ..attempt(1) }];
             create_call_with(id, CallChange { legs: vec![leg], attempts, ..CallChange::default() })
         };
-        assert!(says(&mut state, 1, comes(1)).is_ok() && says(&mut state, 2, comes(4)).is_ok());
-        assert_eq!(says(&mut state, 3, comes(7)), full);
-        assert_eq!(says(&mut state, 4, create_paid(7, out(1, "small", "+4930123"))), full);
-        assert!(says(&mut state, 5, end_call(1, CallChange::default())).is_ok());
-        assert!(says(&mut state, 6, comes(7)).is_ok());
+        assert!(
+            apply(&mut state, 1, inbound_call(1)).is_ok() && apply(&mut state, 2, inbound_call(4)).is_ok()
+        );
+        assert_eq!(apply(&mut state, 3, inbound_call(7)), full);
+        assert_eq!(apply(&mut state, 4, create_paid(7, out(1, "small", "+4930123"))), full);
+        assert!(apply(&mut state, 5, end_call(1, CallChange::default())).is_ok());
+        assert!(apply(&mut state, 6, inbound_call(7)).is_ok());
     }
 }

@@ -1,16 +1,16 @@
 //! Trunk demotion, a circuit breaker for carriers. A trunk with poor quality (ASR, PDD, MOS, false answer supervision)
 //! ranks last for a while, and then single calls probe whether it has recovered.
 
-use crate::apply::Step;
+use crate::apply::ApplyStep;
 use crate::calls::{Attempt, Call};
-use crate::config::{Expected, Trunk};
+use crate::config::{QualityThresholds, Trunk};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
-use crate::trunks::{Carried, Demotion, Service, Share, Shortcoming};
+use crate::trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
 
 /// The minimum number of calls from which a measure is judged.
-const LEAST: u32 = 10;
+const MIN_SAMPLES: u32 = 10;
 /// Consecutive failures that demote a trunk at once, if the last was a timeout or 503. Nodes avoid such a carrier, so
 /// it would be slow to reach [`MIN_SAMPLES`].
 const DOWN_AFTER: u32 = 3;
@@ -19,12 +19,12 @@ const PROBES: u32 = 3;
 /// The interval between probes while one is still in progress.
 const PROBE_MS: u64 = 10_000;
 /// The length of the first demotion. It doubles with each repeat, at most [`DOUBLED_MAX`] times.
-const FIRST_MS: u64 = 60_000;
+const FIRST_DEMOTION_MS: u64 = 60_000;
 const DOUBLED_MAX: u32 = 5;
 /// After this long without a demotion, the backoff starts over.
-const FORGIVEN_MS: u64 = 3_600_000;
+const BACKOFF_RESET_MS: u64 = 3_600_000;
 /// The moving average gives a new sample the weight of one in this many.
-const SMOOTHED: u32 = 8;
+const SMOOTHING_FACTOR: u32 = 8;
 
 impl State {
     /// The trunks that are currently demoted. They rank last, except for probes.
@@ -32,22 +32,22 @@ impl State {
         self.trunks
             .health
             .iter()
-            .filter_map(move |(trunk, service)| Some((trunk.as_str(), service.open_demotion()?)))
+            .filter_map(move |(trunk, health)| Some((trunk.as_str(), health.active_demotion()?)))
     }
 
     /// A trunk's recent call quality.
-    pub fn service(&self, trunk: &str) -> Service {
+    pub fn trunk_health(&self, trunk: &str) -> TrunkHealth {
         self.trunks.health.get(trunk).copied().unwrap_or_default()
     }
 
     /// The demotion that makes a trunk rank last for the next call. `None` if the trunk is healthy, or if that call is
     /// a probe.
     pub fn demotion_of(&self, trunk: &str, now: ClusterTime) -> Option<Demotion> {
-        self.trunks.health.get(trunk)?.open_demotion().filter(|one| now < one.until.max(one.next_probe))
+        self.trunks.health.get(trunk)?.active_demotion().filter(|one| now < one.until.max(one.next_probe))
     }
 
     /// Updates trunk health with the carrier responses that are new in this version of the call.
-    pub(crate) fn hear_of_carriers(&mut self, step: &mut Step<'_>, call: &Call) {
+    pub(crate) fn record_carrier_responses(&mut self, step: &mut ApplyStep<'_>, call: &Call) {
         for attempt in call.attempts.values() {
             let former =
                 self.calls.active.get(&call.id).and_then(|former| former.attempts.get(&attempt.number));
@@ -57,126 +57,127 @@ impl State {
                 && attempt.is_outbound(call.direction)
             {
                 let next = step.now.plus_ms(PROBE_MS);
-                self.judge(step, &attempt.trunk, attempt, |service, _| service.probe_at(next));
+                self.update_trunk_health(step, &attempt.trunk, attempt, |health, _| health.probe_at(next));
             }
-            for Carried { trunk, rang_ms, .. } in
+            for CarrierResponse { trunk, pdd_ms, .. } in
                 attempt.carriers.iter().filter(|one| one.is_decided()).skip(known)
             {
-                self.judge(step, trunk, attempt, |service, _| {
-                    service.taken.add(rang_ms.is_some());
-                    service.rang_ms = smoothed(service.rang_ms, rang_ms.unwrap_or(service.rang_ms));
+                self.update_trunk_health(step, trunk, attempt, |health, _| {
+                    health.accepted.add(pdd_ms.is_some());
+                    health.pdd_ms = moving_average(health.pdd_ms, pdd_ms.unwrap_or(health.pdd_ms));
                 });
             }
         }
     }
 
     /// Updates the health of the trunk that accepted an attempt, when the attempt ends.
-    pub(crate) fn hear_of_the_end(&mut self, step: &mut Step<'_>, attempt: &Attempt) {
-        let Some(carried) = attempt.carriers.last().filter(|last| last.rang_ms.is_some()) else { return };
+    pub(crate) fn record_attempt_end(&mut self, step: &mut ApplyStep<'_>, attempt: &Attempt) {
+        let Some(carried) = attempt.carriers.last().filter(|last| last.pdd_ms.is_some()) else { return };
         let now = step.now;
-        self.judge(step, &carried.trunk, attempt, |service, expected| {
-            service.probe_at(now);
-            service.answered.add(attempt.answer.is_some());
-            if let Some((answer, least)) = attempt.answer.zip(expected.answers_after) {
-                service.plausible.add(answer.since_ms(attempt.start) >= least.0);
+        self.update_trunk_health(step, &carried.trunk, attempt, |health, expected| {
+            health.probe_at(now);
+            health.answered.add(attempt.answer.is_some());
+            if let Some((answer, min_samples)) = attempt.answer.zip(expected.answers_after) {
+                health.plausible.add(answer.since_ms(attempt.start) >= min_samples.0);
             }
             // A call without audio has no MOS.
             if let Some(quality) = attempt.quality.filter(|quality| quality.mos_x100 > 0) {
-                let mos = smoothed(service.mos_x100.into(), quality.mos_x100.into());
-                service.mos_x100 = u16::try_from(mos).unwrap_or(u16::MAX);
+                let mos = moving_average(health.mos_x100.into(), quality.mos_x100.into());
+                health.mos_x100 = u16::try_from(mos).unwrap_or(u16::MAX);
             }
         });
     }
 
-    fn judge(
+    fn update_trunk_health(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         trunk: &str,
         attempt: &Attempt,
-        count: impl FnOnce(&mut Service, &Expected),
+        count: impl FnOnce(&mut TrunkHealth, &QualityThresholds),
     ) {
         let expected = self.find::<Trunk>(TenantId::PROVIDER, trunk).map(|config| config.expected);
         let Some(expected) = expected else { return };
-        let mut service = self.service(trunk);
-        let demotion = service.open_demotion();
+        let mut health = self.trunk_health(trunk);
+        let demotion = health.active_demotion();
         // Calls that failed over to the trunk during its demotion are not probes.
         if demotion.is_some_and(|demotion| attempt.start < demotion.until) {
             return;
         }
-        count(&mut service, &expected);
-        let is_down = |one: &Carried| {
-            one.trunk == trunk && one.rang_ms.is_none() && matches!(one.refused, Some(408 | 503))
+        count(&mut health, &expected);
+        let is_down = |one: &CarrierResponse| {
+            one.trunk == trunk && one.pdd_ms.is_none() && matches!(one.refused, Some(408 | 503))
         };
-        let failures = service.taken.good.trailing_zeros().min(service.taken.count);
+        let failures = health.accepted.successes.trailing_zeros().min(health.accepted.count);
         let found = match demotion {
             None if failures >= DOWN_AFTER && attempt.carriers.iter().any(is_down) => {
-                Some(Shortcoming::FewTaken)
+                Some(DemotionReason::FewTaken)
             }
-            Some(_) if service.taken.percent() < 50 => Some(Shortcoming::FewTaken),
-            Some(_) if service.answered.count < PROBES => None,
-            Some(_) => service.shortcoming(&expected, 1),
-            None => service.shortcoming(&expected, LEAST),
+            Some(_) if health.accepted.percent() < 50 => Some(DemotionReason::FewTaken),
+            Some(_) if health.answered.count < PROBES => None,
+            Some(_) => health.missed_threshold(&expected, 1),
+            None => health.missed_threshold(&expected, MIN_SAMPLES),
         };
         if let Some(why) = found {
-            demote(step, trunk, &mut service, why);
-        } else if let Some(demotion) = demotion.filter(|_| service.answered.count >= PROBES) {
-            service.demotion = Some(Demotion { is_over: true, until: step.now, ..demotion });
+            demote(step, trunk, &mut health, why);
+        } else if let Some(demotion) = demotion.filter(|_| health.answered.count >= PROBES) {
+            health.demotion = Some(Demotion { is_restored: true, until: step.now, ..demotion });
             step.event(None, EventKind::TrunkRestored(trunk.to_owned()));
         }
-        if service != self.service(trunk) {
-            self.trunks.health.insert(trunk.to_owned(), service);
+        if health != self.trunk_health(trunk) {
+            self.trunks.health.insert(trunk.to_owned(), health);
         }
     }
 
     /// Drops the health record of a removed trunk.
-    pub(crate) fn forget_carrier(&mut self, trunk: &str) {
+    pub(crate) fn remove_trunk_health(&mut self, trunk: &str) {
         self.trunks.health.remove(trunk);
     }
 }
 
-fn demote(step: &mut Step<'_>, trunk: &str, service: &mut Service, why: Shortcoming) {
-    let recent = service.demotion.filter(|last| step.now.since_ms(last.until) < FORGIVEN_MS);
-    let former = recent.map_or(0, |last| last.former.saturating_add(1));
-    let until = step.now.plus_ms(FIRST_MS << former.min(DOUBLED_MAX));
-    let demotion = Demotion { why, since: step.now, until, former, is_over: false, next_probe: until };
-    *service = Service { demotion: Some(demotion), ..Service::default() };
+fn demote(step: &mut ApplyStep<'_>, trunk: &str, health: &mut TrunkHealth, why: DemotionReason) {
+    let recent = health.demotion.filter(|last| step.now.since_ms(last.until) < BACKOFF_RESET_MS);
+    let repeats = recent.map_or(0, |last| last.repeats.saturating_add(1));
+    let until = step.now.plus_ms(FIRST_DEMOTION_MS << repeats.min(DOUBLED_MAX));
+    let demotion = Demotion { why, since: step.now, until, repeats, is_restored: false, next_probe: until };
+    *health = TrunkHealth { demotion: Some(demotion), ..TrunkHealth::default() };
     step.event(None, EventKind::TrunkDemoted(trunk.to_owned(), why));
 }
 
-impl Service {
-    pub(crate) fn open_demotion(&self) -> Option<Demotion> {
-        self.demotion.filter(|demotion| !demotion.is_over)
+impl TrunkHealth {
+    pub(crate) fn active_demotion(&self) -> Option<Demotion> {
+        self.demotion.filter(|demotion| !demotion.is_restored)
     }
 
     fn probe_at(&mut self, next: ClusterTime) {
-        self.demotion.iter_mut().filter(|one| !one.is_over).for_each(|one| one.next_probe = next);
+        self.demotion.iter_mut().filter(|one| !one.is_restored).for_each(|one| one.next_probe = next);
     }
 
     /// The first threshold that the trunk misses. A measure counts only once it covers `min_samples` calls.
-    fn shortcoming(&self, expected: &Expected, least: u32) -> Option<Shortcoming> {
-        let is_below = |share: Share, percent: u32| share.count >= least && share.percent() < percent;
-        let knows_ringing = self.taken.count >= least;
+    fn missed_threshold(&self, expected: &QualityThresholds, min_samples: u32) -> Option<DemotionReason> {
+        let is_below =
+            |window: SuccessWindow, percent: u32| window.count >= min_samples && window.percent() < percent;
+        let has_pdd_samples = self.accepted.count >= min_samples;
         let rings_within = expected.rings_within.map_or(u64::MAX, |span| span.0);
         let found = [
-            (is_below(self.taken, 50), Shortcoming::FewTaken),
-            (is_below(self.plausible, 50), Shortcoming::FalseAnswers),
-            (is_below(self.answered, expected.answered_percent.unwrap_or(0)), Shortcoming::FewAnswered),
-            (knows_ringing && u64::from(self.rang_ms) > rings_within, Shortcoming::SlowToRing),
+            (is_below(self.accepted, 50), DemotionReason::FewTaken),
+            (is_below(self.plausible, 50), DemotionReason::FalseAnswers),
+            (is_below(self.answered, expected.answered_percent.unwrap_or(0)), DemotionReason::FewAnswered),
+            (has_pdd_samples && u64::from(self.pdd_ms) > rings_within, DemotionReason::SlowToRing),
             (
-                self.answered.count >= least
+                self.answered.count >= min_samples
                     && self.mos_x100 > 0
                     && self.mos_x100 < expected.mos_x100.unwrap_or(0),
-                Shortcoming::PoorSound,
+                DemotionReason::PoorSound,
             ),
         ];
         found.into_iter().find_map(|(is_it, why)| is_it.then_some(why))
     }
 }
 
-fn smoothed(known: u32, new: u32) -> u32 {
+fn moving_average(known: u32, new: u32) -> u32 {
     match known {
         0 => new,
-        known => (known / SMOOTHED * (SMOOTHED - 1)).saturating_add(new / SMOOTHED),
+        known => (known / SMOOTHING_FACTOR * (SMOOTHING_FACTOR - 1)).saturating_add(new / SMOOTHING_FACTOR),
     }
 }
 
@@ -198,7 +199,7 @@ mod tests {
         let answer = refused.is_none().then_some(ClusterTime(at));
         let mut one = Attempt { trunk: "first".into(), start: ClusterTime(start), answer, ..attempt(1) };
         let carried = one.carrier().unwrap();
-        (carried.rang_ms, carried.refused) = (refused.is_none().then_some(800), refused);
+        (carried.pdd_ms, carried.refused) = (refused.is_none().then_some(800), refused);
         run_at(state, start, propose(1, 1_000 + id * 2, create_call(id)));
         let change = CallChange { attempts: vec![one], ..CallChange::default() };
         let applied = run_at(state, at, propose(1, 1_001 + id * 2, end_call(id.into(), change)));
@@ -207,7 +208,7 @@ mod tests {
         names.filter(|name| name.starts_with("trunk.")).collect()
     }
 
-    fn expecting(expected: Expected) -> State {
+    fn expecting(expected: QualityThresholds) -> State {
         let mut state = started();
         state.apply_version = 2;
         let trunk =
@@ -217,8 +218,9 @@ mod tests {
     }
 
     #[test]
-    fn a_carrier_that_answers_falsely_is_probed_by_one_call_at_a_time_until_it_stops_that() {
-        let mut state = expecting(Expected { answers_after: "1s".parse().ok(), ..Expected::default() });
+    fn a_trunk_with_false_answers_is_probed_one_call_at_a_time_until_they_stop() {
+        let mut state =
+            expecting(QualityThresholds { answers_after: "1s".parse().ok(), ..QualityThresholds::default() });
         let calls = |state: &mut State, ids: std::ops::Range<u64>, (first, rings_ms): (u64, u64)| {
             let times = (0..).map(|nth| (first + nth * rings_ms, first + (nth + 1) * rings_ms));
             ids.zip(times).flat_map(|(id, times)| ended(state, times, id, None)).collect::<Vec<_>>()
@@ -229,7 +231,7 @@ mod tests {
         let probe =
             Attempt { trunk: "first".into(), to: party("+4930"), start: ClusterTime(80_000), ..attempt(1) };
         run_at(&mut state, 80_000, propose(1, 91, create_paid(5, probe)));
-        assert_eq!([why(&state, 89_999), why(&state, 90_000)], [Some(Shortcoming::FalseAnswers), None]);
+        assert_eq!([why(&state, 89_999), why(&state, 90_000)], [Some(DemotionReason::FalseAnswers), None]);
         assert_eq!(
             calls(&mut state, 20..23, (90_000, 100)),
             ["trunk.demoted"],
@@ -239,11 +241,11 @@ mod tests {
     }
 
     #[test]
-    fn a_carrier_that_takes_few_calls_comes_last_until_it_takes_its_probes() {
-        let mut state = expecting(Expected::default());
+    fn a_trunk_that_rejects_most_calls_ranks_last_until_it_passes_its_probes() {
+        let mut state = expecting(QualityThresholds::default());
         let refused = Some(403);
-        let told: Vec<_> = (0..10).flat_map(|id| call(&mut state, 20_000, 10 + id, refused)).collect();
-        assert_eq!(told, ["trunk.demoted"]);
+        let seen: Vec<_> = (0..10).flat_map(|id| call(&mut state, 20_000, 10 + id, refused)).collect();
+        assert_eq!(seen, ["trunk.demoted"]);
         let is_last = |state: &State, at| state.demotion_of("first", ClusterTime(at)).is_some();
         assert!(is_last(&state, 79_999) && !is_last(&state, 80_000));
         // A call that fails over to the trunk during its demotion changes nothing.
@@ -258,41 +260,44 @@ mod tests {
     }
 
     #[test]
-    fn what_is_expected_of_a_carrier_is_compared_with_its_last_calls() {
-        let ten = |good| Share { good, count: 10 };
-        let service = Service {
-            taken: ten(0x3ff),
+    fn quality_thresholds_are_compared_with_recent_calls() {
+        let ten = |successes| SuccessWindow { successes, count: 10 };
+        let health = TrunkHealth {
+            accepted: ten(0x3ff),
             answered: ten(0b11),
-            rang_ms: 900,
+            pdd_ms: 900,
             mos_x100: 350,
-            ..Service::default()
+            ..TrunkHealth::default()
         };
-        let found = |expected: Expected| service.shortcoming(&expected, LEAST);
-        assert_eq!(found(Expected::default()), None);
-        let expected = Expected { answered_percent: Some(21), ..Expected::default() };
-        assert_eq!(found(expected), Some(Shortcoming::FewAnswered));
-        let expected = Expected { mos_x100: Some(351), ..Expected::default() };
-        assert_eq!(found(expected), Some(Shortcoming::PoorSound));
-        let expected = Expected { rings_within: Some("800ms".parse().unwrap()), ..Expected::default() };
-        assert_eq!(found(expected), Some(Shortcoming::SlowToRing));
+        let found = |expected: QualityThresholds| health.missed_threshold(&expected, MIN_SAMPLES);
+        assert_eq!(found(QualityThresholds::default()), None);
+        let expected = QualityThresholds { answered_percent: Some(21), ..QualityThresholds::default() };
+        assert_eq!(found(expected), Some(DemotionReason::FewAnswered));
+        let expected = QualityThresholds { mos_x100: Some(351), ..QualityThresholds::default() };
+        assert_eq!(found(expected), Some(DemotionReason::PoorSound));
+        let expected = QualityThresholds {
+            rings_within: Some("800ms".parse().unwrap()),
+            ..QualityThresholds::default()
+        };
+        assert_eq!(found(expected), Some(DemotionReason::SlowToRing));
     }
 
     #[test]
-    fn a_call_without_sound_does_not_lower_a_carriers_score() {
-        let mut state = expecting(Expected::default());
+    fn a_call_without_audio_does_not_lower_a_trunks_mos() {
+        let mut state = expecting(QualityThresholds::default());
         for (id, mos_x100) in [(10, 400), (20, 0)] {
             let quality = Some(Quality { mos_x100, ..Quality::default() });
             let mut one = Attempt { trunk: "first".into(), quality, ..attempt(1) };
-            one.carrier().unwrap().rang_ms = Some(800);
+            one.carrier().unwrap().pdd_ms = Some(800);
             run(&mut state, propose(1, 100 + id, create_paid(id, one)));
             run(&mut state, propose(1, 101 + id, end_call(id.into(), CallChange::default())));
         }
-        assert_eq!(state.service("first").mos_x100, 400);
+        assert_eq!(state.trunk_health("first").mos_x100, 400);
     }
 
     #[test]
     fn a_carrier_that_is_down_is_demoted_by_its_third_failure_in_a_row() {
-        let mut state = expecting(Expected::default());
+        let mut state = expecting(QualityThresholds::default());
         let answers = [Some(503), Some(503), None, Some(408), Some(503), Some(503)].into_iter().zip(10..);
         let events: Vec<usize> =
             answers.map(|(refused, id)| call(&mut state, 20_000, id, refused).len()).collect();

@@ -8,32 +8,32 @@ use crate::ids::ClusterTime;
 
 /// One carrier's response to an attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Carried {
+pub struct CarrierResponse {
     #[n(1)]
     pub trunk: String,
     /// The post-dial delay (PDD): the time until the callee rang, answered or rejected the call.
     #[n(2)]
-    pub rang_ms: Option<u32>,
+    pub pdd_ms: Option<u32>,
     /// The SIP status with which the carrier refused the call; 408 if it did not respond.
     #[n(3)]
     pub refused: Option<u16>,
 }
 
-impl Carried {
+impl CarrierResponse {
     /// Whether the carrier has accepted or refused the call yet.
     pub(crate) fn is_decided(&self) -> bool {
-        self.rang_ms.is_some() || self.refused.is_some()
+        self.pdd_ms.is_some() || self.refused.is_some()
     }
 }
 
 impl Attempt {
     /// The response record of the trunk that is being tried, created if necessary.
-    pub fn carrier(&mut self) -> Option<&mut Carried> {
+    pub fn carrier(&mut self) -> Option<&mut CarrierResponse> {
         if self.trunk.is_empty() {
             return None;
         }
         if self.carriers.last().is_none_or(|last| last.trunk != self.trunk) {
-            self.carriers.push(Carried { trunk: self.trunk.clone(), rang_ms: None, refused: None });
+            self.carriers.push(CarrierResponse { trunk: self.trunk.clone(), pdd_ms: None, refused: None });
         }
         self.carriers.last_mut()
     }
@@ -41,36 +41,36 @@ impl Attempt {
 
 impl Call {
     /// The call's outbound PSTN attempts that have not ended.
-    pub(crate) fn ways_out(&self) -> impl Iterator<Item = &Attempt> {
+    pub(crate) fn open_outbound_attempts(&self) -> impl Iterator<Item = &Attempt> {
         let open = self.attempts.values().filter(|attempt| attempt.end.is_none());
         open.filter(|attempt| attempt.is_outbound(self.direction))
     }
 
     /// The trunk of each open outbound attempt.
-    pub(crate) fn trunks_out(&self) -> impl Iterator<Item = &str> {
-        self.ways_out().map(|attempt| attempt.trunk.as_str())
+    pub(crate) fn outbound_trunks(&self) -> impl Iterator<Item = &str> {
+        self.open_outbound_attempts().map(|attempt| attempt.trunk.as_str())
     }
 }
 
 impl LegRecord {
     /// The trunk on which this leg arrived, if it is an inbound PSTN leg.
-    pub(crate) fn trunk_in(&self) -> Option<&str> {
+    pub(crate) fn inbound_trunk(&self) -> Option<&str> {
         (self.direction == LegDirection::In && !self.trunk.is_empty()).then_some(&self.trunk)
     }
 }
 
 /// A trunk's call quality over its recent calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct Service {
+pub struct TrunkHealth {
     /// Calls that the carrier accepted, of those sent to it.
     #[n(1)]
-    pub taken: Share,
+    pub accepted: SuccessWindow,
     /// Calls that were answered, of those accepted (ASR).
     #[n(2)]
-    pub answered: Share,
+    pub answered: SuccessWindow,
     /// The moving average of the post-dial delay (PDD).
     #[n(3)]
-    pub rang_ms: u32,
+    pub pdd_ms: u32,
     /// The moving average of the MOS times 100, or 0 if unknown.
     #[n(4)]
     pub mos_x100: u16,
@@ -79,32 +79,32 @@ pub struct Service {
     pub demotion: Option<Demotion>,
     /// Answers that came late enough to be genuine, for detecting false answer supervision.
     #[n(6)]
-    pub plausible: Share,
+    pub plausible: SuccessWindow,
 }
 
 /// A sliding window of the latest successes and failures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub struct Share {
+pub struct SuccessWindow {
     /// One bit for each sample, set for a success. The newest sample is the lowest bit.
     #[n(1)]
-    pub good: u32,
+    pub successes: u32,
     /// The number of samples, up to [`SuccessWindow::SIZE`].
     #[n(2)]
     pub count: u32,
 }
 
-impl Share {
+impl SuccessWindow {
     /// Older samples are dropped.
-    pub const MOST: u32 = 20;
+    pub const SIZE: u32 = 20;
 
-    pub(crate) fn add(&mut self, is_good: bool) {
-        self.good = (self.good << 1 | u32::from(is_good)) & ((1 << Share::MOST) - 1);
-        self.count = (self.count + 1).min(Share::MOST);
+    pub(crate) fn add(&mut self, is_success: bool) {
+        self.successes = (self.successes << 1 | u32::from(is_success)) & ((1 << SuccessWindow::SIZE) - 1);
+        self.count = (self.count + 1).min(SuccessWindow::SIZE);
     }
 
     /// The percentage of successes, or 100 if there are no samples.
     pub fn percent(&self) -> u32 {
-        (self.good.count_ones() * 100).checked_div(self.count).unwrap_or(100)
+        (self.successes.count_ones() * 100).checked_div(self.count).unwrap_or(100)
     }
 }
 
@@ -112,7 +112,7 @@ impl Share {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Demotion {
     #[n(1)]
-    pub why: Shortcoming,
+    pub why: DemotionReason,
     #[n(2)]
     pub since: ClusterTime,
     /// When probing starts.
@@ -120,10 +120,10 @@ pub struct Demotion {
     pub until: ClusterTime,
     /// The number of consecutive demotions before this one.
     #[n(4)]
-    pub former: u32,
+    pub repeats: u32,
     /// Whether the trunk has passed its probes and is restored.
     #[n(5)]
-    pub is_over: bool,
+    pub is_restored: bool,
     /// The earliest time for the next probe, while one is in progress.
     #[n(6)]
     pub next_probe: ClusterTime,
@@ -132,7 +132,7 @@ pub struct Demotion {
 /// Why a trunk was demoted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Shortcoming {
+pub enum DemotionReason {
     /// It accepts fewer than half of its calls.
     #[n(1)]
     FewTaken,
@@ -150,15 +150,15 @@ pub enum Shortcoming {
     FalseAnswers,
 }
 
-impl Shortcoming {
+impl DemotionReason {
     /// A phrase for messages, to follow the trunk's name.
-    pub fn words(self) -> &'static str {
+    pub fn as_text(self) -> &'static str {
         match self {
-            Shortcoming::FewTaken => "accepts too few calls",
-            Shortcoming::FewAnswered => "has a low answer rate (ASR)",
-            Shortcoming::SlowToRing => "has a high post-dial delay (PDD)",
-            Shortcoming::PoorSound => "has poor audio quality (MOS)",
-            Shortcoming::FalseAnswers => "answers too early (false answer supervision)",
+            DemotionReason::FewTaken => "accepts too few calls",
+            DemotionReason::FewAnswered => "has a low answer rate (ASR)",
+            DemotionReason::SlowToRing => "has a high post-dial delay (PDD)",
+            DemotionReason::PoorSound => "has poor audio quality (MOS)",
+            DemotionReason::FalseAnswers => "answers too early (false answer supervision)",
         }
     }
 }

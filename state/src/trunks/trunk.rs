@@ -16,9 +16,9 @@ use tandem_callflow::step::Schedule;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::bounds::{NAME_MAX, TRUNKS_MAX, URI_MAX, shown};
+use crate::bounds::{NAME_MAX, TRUNKS_MAX, URI_MAX, excerpt};
 use crate::config::credentials::{self, Login};
-use crate::config::{Edge, Figure, Kind, Reference, Resource, Unfit};
+use crate::config::{Kind, Reference, Resource, ResourceEnv, StatField, ValidationError};
 use crate::registrations::Transport;
 use crate::tenants::device::Secret;
 
@@ -67,7 +67,7 @@ pub struct Trunk {
     /// Forwarded caller ID. The number that a call forwarded to the PSTN presents: that of the forwarding party, or
     /// that of the original caller.
     #[n(8)]
-    pub shows: Shows,
+    pub shows: ForwardedCallerId,
     /// Rate deck. The name of the rate deck with the carrier's prices, for least-cost routing (LCR). The cheapest trunk
     /// is tried first, and a trunk whose deck has no rate for the number is skipped. If empty, the trunk is ranked by
     /// `prefixes`. Example: `"carrier-a"`.
@@ -77,8 +77,8 @@ pub struct Trunk {
     /// Quality thresholds. A trunk whose recent calls miss a threshold, or that accepts fewer than half of them, is
     /// demoted: it ranks last for one minute, and for longer each time that this repeats.
     #[n(10, since = 2)]
-    #[serde(skip_serializing_if = "Expected::is_nothing")]
-    pub expected: Expected,
+    #[serde(skip_serializing_if = "QualityThresholds::is_nothing")]
+    pub expected: QualityThresholds,
     /// Codecs. Up to 16 codecs that are allowed on the trunk, in order of preference. Tandem transcodes for a phone
     /// that has none of them. If empty, all codecs are allowed. Example: `["PCMA","PCMU"]`.
     #[n(11, since = 2)]
@@ -164,7 +164,8 @@ const OWN_HEADERS: [&str; 27] = [
 /// The quality thresholds of a trunk. Tandem demotes a trunk whose recent calls miss one of them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct Expected {
+#[schema(as = Expected)]
+pub struct QualityThresholds {
     /// Minimum answer rate. The lowest acceptable answer-seizure ratio (ASR), in percent from 0 to 100. If omitted, it
     /// is not checked. Example: `30`.
     #[n(1)]
@@ -190,9 +191,9 @@ pub struct Expected {
     pub answers_after: Option<Span>,
 }
 
-impl Expected {
+impl QualityThresholds {
     fn is_nothing(&self) -> bool {
-        *self == Expected::default()
+        *self == QualityThresholds::default()
     }
 }
 
@@ -203,7 +204,8 @@ impl Expected {
 ///   must accept numbers that are not the customer's.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum Shows {
+#[schema(as = Shows)]
+pub enum ForwardedCallerId {
     /// The party that forwards the call and pays for it.
     #[default]
     #[n(1)]
@@ -227,80 +229,91 @@ pub struct Network {
 impl Resource for Trunk {
     const NOUN: &'static str = "trunk";
     const KEY: &'static str = "name";
-    const FIGURES: &'static [Figure] = &[
-        Figure {
+    const STATS: &'static [StatField] = &[
+        StatField {
             name: "calls",
-            what: "Active calls. The number of calls on the trunk, inbound and outbound. Example: `42`.",
+            description: "Active calls. The number of calls on the trunk, inbound and outbound. Example: `42`.",
             count: |state, _, name| state.trunks.channels_in_use.get(name).copied().unwrap_or(0),
         },
-        Figure {
+        StatField {
             name: "taken_percent",
-            what: "Acceptance rate. The percentage of the last 20 calls that the carrier accepted. Example: `95`.",
-            count: |state, _, name| state.service(name).taken.percent(),
+            description: "Acceptance rate. The percentage of the last 20 calls that the carrier accepted. Example: `95`.",
+            count: |state, _, name| state.trunk_health(name).accepted.percent(),
         },
-        Figure {
+        StatField {
             name: "answered_percent",
-            what: "Answer rate. The ASR of the last 20 accepted calls, in percent; 100 before any. Example: `60`.",
-            count: |state, _, name| state.service(name).answered.percent(),
+            description: "Answer rate. The ASR of the last 20 accepted calls, in percent; 100 before any. Example: `60`.",
+            count: |state, _, name| state.trunk_health(name).answered.percent(),
         },
-        Figure {
+        StatField {
             name: "rings_after_ms",
-            what: "Post-dial delay. The recent average time until the callee rings, in ms. Example: `1800`.",
-            count: |state, _, name| state.service(name).rang_ms,
+            description: "Post-dial delay. The recent average time until the callee rings, in ms. Example: `1800`.",
+            count: |state, _, name| state.trunk_health(name).pdd_ms,
         },
-        Figure {
+        StatField {
             name: "mos_x100",
-            what: "MOS. The recent average mean opinion score times 100, or 0 if unknown. Example: `410`.",
-            count: |state, _, name| state.service(name).mos_x100.into(),
+            description: "MOS. The recent average mean opinion score times 100, or 0 if unknown. Example: `410`.",
+            count: |state, _, name| state.trunk_health(name).mos_x100.into(),
         },
-        Figure {
+        StatField {
             name: "demoted",
-            what: "Demoted. 1 while the trunk ranks last because of poor quality, else 0. Example: `0`.",
-            count: |state, _, name| state.service(name).open_demotion().is_some().into(),
+            description: "Demoted. 1 while the trunk ranks last because of poor quality, else 0. Example: `0`.",
+            count: |state, _, name| state.trunk_health(name).active_demotion().is_some().into(),
         },
     ];
-    const IS_OF_PROVIDER: bool = true;
+    const PROVIDER_OWNED: bool = true;
     const MAX: usize = TRUNKS_MAX;
 
     fn key(&self) -> &str {
         &self.name
     }
 
-    fn is_granted(_: &str) -> bool {
+    fn is_operator_managed(_: &str) -> bool {
         true
     }
 
-    fn check(&self) -> Result<(), Unfit> {
+    fn check(&self) -> Result<(), ValidationError> {
         let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(plain) {
-            return Err(Unfit::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
+            return Err(ValidationError::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
         }
-        Proxy::read("proxy", &self.proxy)?;
+        Proxy::parse("proxy", &self.proxy)?;
         if self.backup_proxies.len() > BACKUP_PROXIES_MAX {
-            return Err(Unfit::new("backup_proxies", format!("are more than {BACKUP_PROXIES_MAX}")));
+            return Err(ValidationError::new(
+                "backup_proxies",
+                format!("are more than {BACKUP_PROXIES_MAX}"),
+            ));
         }
-        self.backup_proxies.iter().try_for_each(|one| Proxy::read("backup_proxies", one).map(drop))?;
+        self.backup_proxies.iter().try_for_each(|one| Proxy::parse("backup_proxies", one).map(drop))?;
         if let Some(wide) = self.from.iter().find(|network| network.is_wide()) {
-            return Err(Unfit::new("from", format!("has {wide}: nobody's own network is as wide as that")));
+            return Err(ValidationError::new(
+                "from",
+                format!("has {wide}: nobody's own network is as wide as that"),
+            ));
         }
         for (field, prefixes) in [("prefixes", &self.prefixes), ("brings", &self.brings)] {
             if prefixes.iter().any(|prefix| !is_prefix(prefix)) {
-                return Err(Unfit::new(field, "are not all '+' and up to 15 digits"));
+                return Err(ValidationError::new(field, "are not all '+' and up to 15 digits"));
             }
         }
         let is_odd = |ping: &Span| !(Span::seconds(5)..=Span::seconds(3_600)).contains(ping);
         if self.options_ping.as_ref().is_some_and(is_odd) {
-            return Err(Unfit::new("options_ping", "is not 5s to 1h"));
+            return Err(ValidationError::new("options_ping", "is not 5s to 1h"));
         }
-        self.check_rules()?;
-        let Expected { answered_percent, mos_x100, .. } = self.expected;
+        self.check_options()?;
+        let QualityThresholds { answered_percent, mos_x100, .. } = self.expected;
         if answered_percent.is_some_and(|percent| percent > 100) || mos_x100.is_some_and(|mos| mos > 450) {
-            return Err(Unfit::new("expected", "has more than 100 percent, or a MOS above 450"));
+            return Err(ValidationError::new("expected", "has more than 100 percent, or a MOS above 450"));
         }
         self.auth.as_ref().map_or(Ok(()), Login::check)
     }
 
-    fn complete(&mut self, former: Option<&Trunk>, _domain: &str, _edge: &dyn Edge) -> Result<(), Unfit> {
+    fn complete(
+        &mut self,
+        former: Option<&Trunk>,
+        _domain: &str,
+        _edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         credentials::complete(&mut self.auth, former.and_then(|former| former.auth.as_ref()));
         Ok(())
     }
@@ -310,7 +323,7 @@ impl Resource for Trunk {
         deck.map(|deck| Reference { kind: Kind::RateDeck, key: deck.clone() }).into_iter().collect()
     }
 
-    fn conceal(&mut self) {
+    fn redact(&mut self) {
         if let Some(auth) = &mut self.auth {
             auth.password = Secret::default();
         }
@@ -322,33 +335,42 @@ impl Trunk {
     pub fn proxies(&self) -> impl Iterator<Item = Proxy<'_>> {
         std::iter::once(&self.proxy)
             .chain(&self.backup_proxies)
-            .filter_map(|one| Proxy::read("proxy", one).ok())
+            .filter_map(|one| Proxy::parse("proxy", one).ok())
     }
 
     /// Validates the country, codecs, headers, number prefix, weight, hours and SRTP settings.
-    fn check_rules(&self) -> Result<(), Unfit> {
+    fn check_options(&self) -> Result<(), ValidationError> {
         let is_token = |text: &str| {
             (1..=NAME_MAX).contains(&text.len())
                 && text.bytes().all(|b| b.is_ascii_alphanumeric() || b"-.!%*_+`'~".contains(&b))
         };
         if self.country.len() > 3 || !self.country.bytes().all(|b| b.is_ascii_digit()) {
-            return Err(Unfit::new("country", "is no country code of 1 to 3 digits, without '+'"));
+            return Err(ValidationError::new("country", "is no country code of 1 to 3 digits, without '+'"));
         }
         if self.codecs.len() > CODECS_MAX || !self.codecs.iter().all(|codec| is_token(codec)) {
-            return Err(Unfit::new("codecs", format!("are not up to {CODECS_MAX} names such as PCMA")));
+            return Err(ValidationError::new(
+                "codecs",
+                format!("are not up to {CODECS_MAX} names such as PCMA"),
+            ));
         }
         let is_own = |name: &str| OWN_HEADERS.iter().any(|own| own.eq_ignore_ascii_case(name));
         let is_text = |text: &str| text.len() <= URI_MAX && !text.chars().any(char::is_control);
         for (name, value) in &self.headers {
             if !is_token(name) || !is_text(value) {
-                return Err(Unfit::new("headers", format!("have {:?}, which is no header", shown(name))));
+                return Err(ValidationError::new(
+                    "headers",
+                    format!("have {:?}, which is no header", excerpt(name)),
+                ));
             }
             if is_own(name) {
-                return Err(Unfit::new("headers", format!("have {name}, which the switch writes itself")));
+                return Err(ValidationError::new(
+                    "headers",
+                    format!("have {name}, which the switch writes itself"),
+                ));
             }
         }
         if self.headers.len() > HEADERS_MAX {
-            return Err(Unfit::new("headers", format!("are more than {HEADERS_MAX}")));
+            return Err(ValidationError::new("headers", format!("are more than {HEADERS_MAX}")));
         }
         let is_dialled = |b: u8| b.is_ascii_digit() || b"+#*".contains(&b);
         if self
@@ -356,18 +378,19 @@ impl Trunk {
             .as_ref()
             .is_some_and(|prefix| prefix.len() > 16 || !prefix.bytes().all(is_dialled))
         {
-            return Err(Unfit::new("number_prefix", "is not up to 16 of '+', '#', '*' and digits"));
+            return Err(ValidationError::new("number_prefix", "is not up to 16 of '+', '#', '*' and digits"));
         }
         if self.weight == Some(0) {
-            return Err(Unfit::new("weight", "is zero: a trunk without prefixes gets no calls"));
+            return Err(ValidationError::new("weight", "is zero: a trunk without prefixes gets no calls"));
         }
         if self.hours.as_ref().is_some_and(|hours| hours.open.is_empty()) {
-            return Err(Unfit::new("hours", "have no `open`"));
+            return Err(ValidationError::new("hours", "have no `open`"));
         }
         match self.srtp && self.proxies().any(|proxy| proxy.transport != Some(Transport::Tls)) {
-            true => {
-                Err(Unfit::new("srtp", "needs a proxy with transport=tls: the keys stand in the messages"))
-            }
+            true => Err(ValidationError::new(
+                "srtp",
+                "needs a proxy with transport=tls: the keys stand in the messages",
+            )),
             false => Ok(()),
         }
     }
@@ -378,7 +401,7 @@ impl Trunk {
     }
 
     /// The length of the longest outbound prefix that matches `number`, or `None` if the trunk does not take it.
-    pub fn fits(&self, number: &str) -> Option<usize> {
+    pub fn outbound_prefix_len(&self, number: &str) -> Option<usize> {
         self.prefixes.iter().filter(|prefix| number.starts_with(prefix.as_str())).map(String::len).max()
     }
 
@@ -388,8 +411,8 @@ impl Trunk {
     }
 
     /// Whether `address` is in the trunk's source ACL.
-    pub fn sends_from(&self, address: IpAddr) -> bool {
-        self.from.iter().any(|network| network.has(address))
+    pub fn allows_source(&self, address: IpAddr) -> bool {
+        self.from.iter().any(|network| network.contains(address))
     }
 }
 
@@ -400,7 +423,7 @@ fn is_prefix(text: &str) -> bool {
 
 impl Network {
     /// Whether the network contains this address.
-    pub fn has(&self, address: IpAddr) -> bool {
+    pub fn contains(&self, address: IpAddr) -> bool {
         match (self.address, address.to_canonical()) {
             (IpAddr::V4(own), IpAddr::V4(other)) => {
                 let mask = u32::MAX.checked_shl(32 - u32::from(self.bits)).unwrap_or(0);
@@ -421,7 +444,7 @@ impl Network {
     }
 
     /// Whether all host bits are zero.
-    fn has_first(&self) -> bool {
+    fn host_bits_are_zero(&self) -> bool {
         match self.address {
             IpAddr::V4(own) => own.to_bits().checked_shl(self.bits.into()).unwrap_or(0) == 0,
             IpAddr::V6(own) => own.to_bits().checked_shl(self.bits.into()).unwrap_or(0) == 0,
@@ -437,10 +460,10 @@ impl FromStr for Network {
         let (address, bits) =
             text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
         let address: IpAddr = address.parse().map_err(|_| odd())?;
-        let most = if address.is_ipv4() { 32 } else { 128 };
-        let bits = bits.map_or(Some(most), |bits| bits.parse().ok().filter(|bits| *bits <= most));
+        let max_bits = if address.is_ipv4() { 32 } else { 128 };
+        let bits = bits.map_or(Some(max_bits), |bits| bits.parse().ok().filter(|bits| *bits <= max_bits));
         let network = Network { address, bits: bits.ok_or_else(odd)? };
-        match network.has_first() {
+        match network.host_bits_are_zero() {
             true => Ok(network),
             false => Err(format!("{text:?} has bits set behind its /{}", network.bits)),
         }
@@ -468,14 +491,14 @@ impl<'de> Deserialize<'de> for Network {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::Told;
+    use crate::fixture::FakeEnv;
 
     fn trunk(proxy: &str) -> Trunk {
         Trunk { name: "carrier-a".into(), proxy: proxy.into(), ..Trunk::default() }
     }
 
     #[test]
-    fn a_proxy_is_read_in_each_spelling() {
+    fn a_proxy_is_parsed_in_each_form() {
         let (tcp, udp, tls) = (Some(Transport::Tcp), Some(Transport::Udp), Some(Transport::Tls));
         for (written, host, port, transport) in [
             ("sip:127.0.0.9:5070", "127.0.0.9", Some(5070), None),
@@ -486,7 +509,7 @@ mod tests {
             ("sips:carrier.example", "carrier.example", None, tls),
             ("carrier.example:5061;transport=tls", "carrier.example", Some(5061), tls),
         ] {
-            assert_eq!(Proxy::read("proxy", written), Ok(Proxy { host, port, transport }), "{written}");
+            assert_eq!(Proxy::parse("proxy", written), Ok(Proxy { host, port, transport }), "{written}");
         }
         for odd in [
             "",
@@ -506,7 +529,7 @@ mod tests {
     }
 
     #[test]
-    fn rules_that_can_not_be_followed_are_refused() {
+    fn invalid_trunk_options_are_refused() {
         for (rules, field) in [
             (r#""headers":{"X-Account":"4711"},"codecs":["PCMA"],"number_prefix":"","weight":3"#, None),
             (r#""hours":{"open":["Mon-Fri 08:00-18:00"]}"#, None),
@@ -528,9 +551,9 @@ mod tests {
     }
 
     #[test]
-    fn a_network_has_the_addresses_that_begin_as_it_does() {
+    fn a_network_contains_the_addresses_with_its_prefix() {
         let network = |text: &str| text.parse::<Network>().unwrap();
-        let has = |of: &str, address: &str| network(of).has(address.parse().unwrap());
+        let has = |of: &str, address: &str| network(of).contains(address.parse().unwrap());
         assert!(has("192.0.2.0/24", "192.0.2.255") && !has("192.0.2.0/24", "192.0.3.0"));
         assert!(
             has("192.0.2.7", "192.0.2.7")
@@ -545,7 +568,7 @@ mod tests {
     }
 
     #[test]
-    fn calls_are_not_taken_from_half_the_world() {
+    fn an_overly_wide_source_network_is_refused() {
         let from = |network: &str| Trunk { from: vec![network.parse().unwrap()], ..trunk("a.example") };
         assert_eq!(from("0.0.0.0/0").check().map_err(|unfit| unfit.field), Err("from"));
         assert_eq!(from("10.0.0.0/8").check(), Ok(()));
@@ -554,19 +577,26 @@ mod tests {
     #[test]
     fn the_longest_prefix_counts() {
         let one = Trunk { prefixes: vec!["+".into(), "+44".into()], ..trunk("a") };
-        assert_eq!((one.fits("+4420"), one.fits("+49"), one.fits("101")), (Some(3), Some(1), None));
+        assert_eq!(
+            (
+                one.outbound_prefix_len("+4420"),
+                one.outbound_prefix_len("+49"),
+                one.outbound_prefix_len("101")
+            ),
+            (Some(3), Some(1), None)
+        );
     }
 
     #[test]
-    fn a_password_stays_until_another_is_given_and_is_shown_to_nobody() {
+    fn a_trunk_password_is_kept_when_omitted_and_is_redacted() {
         let auth = |password: &str| {
             Some(Login { username: "u".into(), password: Secret(password.into()), register: false })
         };
         let former = Trunk { auth: auth("topsecret"), ..trunk("a") };
         let mut now = Trunk { auth: auth(""), ..trunk("b") };
-        now.complete(Some(&former), "", &Told).unwrap();
+        now.complete(Some(&former), "", &FakeEnv).unwrap();
         assert_eq!((now.check(), &now.auth), (Ok(()), &former.auth));
-        now.conceal();
+        now.redact();
         assert_eq!(now.check().map_err(|unfit| unfit.field), Err("auth"));
         assert!(!serde_json::to_string(&now).unwrap().contains("topsecret"));
     }

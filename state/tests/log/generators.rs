@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use proptest::collection::vec;
 use proptest::option::of;
 use proptest::prelude::*;
-use tandem_callflow::{QueueStand, RoomStand, Stand};
+use tandem_callflow::{ConferenceStepState, QueueStepState, StepState};
 use tandem_state::billing::money::{Increments, Money, Tariff};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::*;
@@ -79,10 +79,15 @@ pub(super) fn deck() -> ConfigChange {
 
 pub(super) const DAILY: Money = Money(200_000);
 
-pub(super) fn terms() -> Terms {
+pub(super) fn terms() -> AccountSettings {
     let spend_limits =
         SpendLimits { daily: Some(DAILY), extension_daily: Some(DAILY), ..SpendLimits::default() };
-    Terms { balance: OPENING, rate_deck: "retail".into(), spend_limits, ..Terms::default() }
+    AccountSettings {
+        balance: OPENING,
+        rate_deck: "retail".into(),
+        spend_limits,
+        ..AccountSettings::default()
+    }
 }
 
 pub(super) fn payer(name: &str) -> Tenant {
@@ -94,11 +99,21 @@ pub(super) fn payer(name: &str) -> Tenant {
 /// A charge of 0.10 per started minute, with a random time reserved.
 pub(super) fn charge() -> impl Strategy<Value = Charge> {
     (0u32..200).prop_map(|paid_s| {
-        let increments = Increments { first_s: 60, then_s: 60 };
+        let increments = Increments { first_s: 60, subsequent_s: 60 };
         let tariff = Tariff { per_minute: Money(100_000), increments, ..Tariff::default() };
         let (deck, prefix, class) = ("retail".into(), "+4".into(), NumberClass::International);
-        let turns = vec![Turn { at: ClusterTime(200_000), per_minute: Money(50_000) }];
-        Charge { deck, prefix, tariff, paid_s, class, since: ClusterTime(0), turns, free_s: 7, resold: None }
+        let price_steps = vec![PriceStep { at: ClusterTime(200_000), per_minute: Money(50_000) }];
+        Charge {
+            deck,
+            prefix,
+            tariff,
+            paid_s,
+            class,
+            since: ClusterTime(0),
+            price_steps,
+            free_s: 7,
+            reseller_charge: None,
+        }
     })
 }
 
@@ -118,7 +133,7 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
             dial_rules: None,
             account: pays.then(|| Box::new(terms)),
             reseller: String::new(),
-            recording: Some(RecordingTerms { at_once: Some(1), ..RecordingTerms::default() }),
+            recording: Some(RecordingQuota { at_once: Some(1), ..RecordingQuota::default() }),
         })
     });
     let extension = (tenant_name(), number(), text(), 0u8..3).prop_map(|(tenant, number, name, digit)| {
@@ -135,8 +150,9 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
             agents.into_iter().map(|extension| QueueAgent { extension, ..QueueAgent::default() }).collect();
         ConfigChange::put(tenant, Queue { name: "support".into(), agents, ..Queue::default() })
     });
-    let room = tenant_name()
-        .prop_map(|tenant| ConfigChange::put(tenant, Room { name: "board".into(), ..Room::default() }));
+    let room = tenant_name().prop_map(|tenant| {
+        ConfigChange::put(tenant, Conference { name: "board".into(), ..Conference::default() })
+    });
     let owner = || prop_oneof![2 => tenant_name(), 1 => Just(String::new())];
     let token = (owner(), text(), 0u8..3).prop_map(|(owner, id, hash)| {
         ConfigChange::put(owner, Token { id, hash: [hash; 32], created: ClusterTime(0), ..Token::default() })
@@ -175,8 +191,8 @@ pub(super) fn flow() -> impl Strategy<Value = Flow> {
 }
 
 pub(super) fn binding() -> impl Strategy<Value = NewBinding> {
-    let who = (tenant_id(), number(), key(), flow());
-    (who, text(), vec(text(), 0..3), text(), (any::<u32>(), any::<u16>()), time()).prop_map(
+    let identity = (tenant_id(), number(), key(), flow());
+    (identity, text(), vec(text(), 0..3), text(), (any::<u32>(), any::<u16>()), time()).prop_map(
         |((tenant, number, key, flow), contact, path, call_id, (cseq, q), expires)| NewBinding {
             tenant,
             number,
@@ -233,21 +249,21 @@ pub(super) fn attempt() -> impl Strategy<Value = Attempt> {
 
 pub(super) fn change() -> impl Strategy<Value = CallChange> {
     let phase = prop_oneof![Just(CallPhase::Ringing), Just(CallPhase::Answered), Just(CallPhase::Held)];
-    let note = prop_oneof![Just(CallNote::Ringing), Just(CallNote::Answered)];
+    let note = prop_oneof![Just(CallEvent::Ringing), Just(CallEvent::Answered)];
     let bridge = vec(1u128..8, 0..3);
     let legs = (vec(leg(), 0..3), vec(1u128..8, 0..2));
     let longer = proptest::collection::btree_map(1u32..4, 0u32..300, 0..2);
     (of(phase), legs, vec(attempt(), 0..3), of(bridge), of(note), (longer, of(program()))).prop_map(
-        |(phase, (legs, gone), attempts, bridge, note, (longer, program))| CallChange {
+        |(phase, (legs, gone), attempts, bridge, event, (longer, program))| CallChange {
             phase,
             legs,
-            legs_gone: gone.into_iter().map(LegId).collect(),
+            legs_removed: gone.into_iter().map(LegId).collect(),
             attempts,
             program,
             bridge: bridge.map(|legs| {
                 legs.into_iter().map(|leg| (LegId(leg), BridgeRole::Talk)).collect::<BTreeMap<_, _>>()
             }),
-            note,
+            event,
             paid_s: longer,
         },
     )
@@ -255,12 +271,15 @@ pub(super) fn change() -> impl Strategy<Value = CallChange> {
 
 /// The program of a plain call, a queued call or a conference participant.
 pub(super) fn program() -> impl Strategy<Value = Program> {
-    let waits = (0u32..3).prop_map(|in_vain| Stand::Wait(QueueStand::after("support", in_vain)));
-    let meets = any::<bool>().prop_map(|moderates| Stand::Meet(RoomStand::within("board", moderates)));
-    prop_oneof![Just(None), waits.prop_map(Some), meets.prop_map(Some)].prop_map(|stand| {
-        let step = stand.map(|stand| Step { id: "support".into(), kind: StepKind::Named(stand) });
+    let waits = (0u32..3).prop_map(|unanswered_offers| {
+        StepState::QueueStep(QueueStepState::after_offers("support", unanswered_offers))
+    });
+    let conference = any::<bool>()
+        .prop_map(|moderates| StepState::ConferenceStep(ConferenceStepState::joined("board", moderates)));
+    prop_oneof![Just(None), waits.prop_map(Some), conference.prop_map(Some)].prop_map(|stand| {
+        let step = stand.map(|stand| ProgramStep { id: "support".into(), kind: StepKind::Named(stand) });
         let flow = if step.is_some() { "(queue)".to_owned() } else { String::new() };
-        Program { flow, path: step.into_iter().collect(), recorded: 0, payer: None }
+        Program { flow, path: step.into_iter().collect(), recordings_done: 0, payer: None }
     })
 }
 
@@ -342,16 +361,16 @@ pub(super) fn command() -> impl Strategy<Value = Command> {
             .prop_map(|(node, on, reason)| Command::Drain { node, on, reason }),
         2 => (node_epoch(), vec(0u8..4, 0..3)).prop_map(|(node_epoch, hosts)| {
             let addresses = hosts.into_iter().map(|host| IpAddr::from([192, 0, 2, host])).collect();
-            Command::ServePhones { node_epoch, addresses }
+            Command::ServeSip { node_epoch, addresses }
         }),
         2 => (node_epoch(), 0u8..3, text(), 1u32..40).prop_map(|(node_epoch, host, user, count)| {
-            let (from, why) = (IpAddr::from([192, 0, 2, host]), RefusedFor::WrongPassword);
-            let phone = RefusedPhone { from, user, tenant: Some(TenantId(1)), why, user_agent: String::new(), count };
-            Command::Refused { node_epoch, phones: vec![phone] }
+            let (from, why) = (IpAddr::from([192, 0, 2, host]), AuthFailureReason::WrongPassword);
+            let phone = AuthFailureReport { from, user, tenant: Some(TenantId(1)), why, user_agent: String::new(), count };
+            Command::ReportAuthFailures { node_epoch, phones: vec![phone] }
         }),
         1 => (0u8..3).prop_map(|host| Command::LiftBan { address: IpAddr::from([192, 0, 2, host]) }),
         1 => text().prop_map(|action| Command::Audit { action }),
-        3 => (tenant_id(), entry()).prop_map(|(tenant, entry)| Command::Enter { tenant, entry }),
+        3 => (tenant_id(), entry()).prop_map(|(tenant, entry)| Command::PostEntry { tenant, entry }),
         1 => (tenant_id(), time(), 0i64..9).prop_map(|(tenant, until, usage)| {
             Command::Invoice { tenant, until, document: Some(FileHash([1; 32])), usage: Money(usage) }
         }),
@@ -361,27 +380,27 @@ pub(super) fn command() -> impl Strategy<Value = Command> {
         }),
         1 => (tenant_id(), call_id(), any::<bool>(), 0u8..3).prop_map(|(tenant, call, on, what)| {
             let change = match what {
-                0 => RoomChange::Mute { call, on },
-                1 => RoomChange::MuteOthers(call),
-                _ => RoomChange::Lock { by: None, on },
+                0 => ConferenceChange::Mute { call, on },
+                1 => ConferenceChange::MuteOthers(call),
+                _ => ConferenceChange::Lock { by: None, on },
             };
             Command::Moderate { tenant, room: "board".into(), change }
         }),
         1 => (call_id(), of(number()), of(any::<bool>()))
-            .prop_map(|(call, by, on)| Command::Tape { call, by, on }),
-        1 => (0u64..9).prop_map(|next| Command::FeedRead { feed: "a".into(), next }),
+            .prop_map(|(call, by, on)| Command::SetRecording { call, by, on }),
+        1 => (0u64..9).prop_map(|next| Command::AdvanceFeed { feed: "a".into(), next }),
         1 => (tenant_id(), number(), of(of(text()))).prop_map(|(tenant, number, absence)| {
-            let absence = absence.map(|why| why.map_or(Absence::Away, Absence::Paused));
-            Command::Attend { tenant, number, absence }
+            let absence = absence.map(|why| why.map_or(Absence::LoggedOut, Absence::Paused));
+            Command::SetAgentStatus { tenant, number, absence }
         }),
         1 => (tenant_id(), number()).prop_map(|(tenant, number)| Command::LiftBlock { tenant, number }),
         1 => (tenant_id(), time(), time()).prop_map(|(tenant, day_ends, month_ends)| {
             let month_begins = ClusterTime(1);
-            Command::OpenPeriods { periods: vec![Periods { tenant, day_ends, month_ends, month_begins }] }
+            Command::OpenPeriods { periods: vec![PeriodBounds { tenant, day_ends, month_ends, month_begins }] }
         }),
         6 => (node_epoch(), 0u64..20, prop_oneof![9 => Just(1_800u64), 1 => any::<u64>()], 0u64..5, 0u64..60).prop_map(
             |(node_epoch, attempt, lease_ms, term, position)| {
-                let mark = Mark { incarnation: Incarnation(1), process: position, term, position };
+                let mark = DiskProgress { incarnation: Incarnation(1), process: position, term, position };
                 Command::Renew { node_epoch, attempt, lease_ms, mark }
             }),
         1 => (of(0u64..3), 0u64..3)
@@ -400,7 +419,7 @@ pub(super) fn proposal() -> impl Strategy<Value = Proposal> {
     let key = of((0u8..4, 0u8..2));
     (origin, key, any::<bool>(), command()).prop_map(
         |((node, incarnation, seq, behind), key, token, command)| {
-            let command = aimed(command, node, Incarnation(incarnation));
+            let command = for_proposer(command, node, Incarnation(incarnation));
             Proposal {
                 origin: Origin {
                     node,
@@ -419,7 +438,7 @@ pub(super) fn proposal() -> impl Strategy<Value = Proposal> {
 }
 
 /// Makes a command refer to its proposer, where `apply` requires that.
-pub(super) fn aimed(mut command: Command, by: NodeId, incarnation: Incarnation) -> Command {
+pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarnation) -> Command {
     match &mut command {
         Command::NodeStarted { node } => {
             (node.id, node.incarnation, node.name) = (by, incarnation, format!("n{by}"));
@@ -442,18 +461,18 @@ pub(super) fn aimed(mut command: Command, by: NodeId, incarnation: Incarnation) 
         | Command::EndLease { .. }
         | Command::MoveCall { .. }
         | Command::Drain { .. }
-        | Command::ServePhones { .. }
-        | Command::Refused { .. }
+        | Command::ServeSip { .. }
+        | Command::ReportAuthFailures { .. }
         | Command::LiftBan { .. }
-        | Command::Enter { .. }
+        | Command::PostEntry { .. }
         | Command::LiftBlock { .. }
         | Command::Rerate { .. }
-        | Command::Attend { .. }
+        | Command::SetAgentStatus { .. }
         | Command::Moderate { .. }
-        | Command::Tape { .. }
+        | Command::SetRecording { .. }
         | Command::OpenPeriods { .. }
         | Command::Invoice { .. }
-        | Command::FeedRead { .. }
+        | Command::AdvanceFeed { .. }
         | Command::Salvage { .. } => {}
     }
     command

@@ -11,13 +11,13 @@ use std::path::PathBuf;
 
 use crate::sample_log;
 
-use tandem_encoding::{Record, Rules, Unreadable, decode, encode};
+use tandem_encoding::{ApplyVersion, DecodeError, Record, decode, encode};
 use tandem_state::config::ConfigChange;
 use tandem_state::tables::{FIRST_APPLY_VERSION, NEWEST_APPLY_VERSION};
 use tandem_state::{Batch, Command, EventKind, State};
 
-const FIRST: Rules = Rules(FIRST_APPLY_VERSION);
-const NEWEST: Rules = Rules(NEWEST_APPLY_VERSION);
+const FIRST: ApplyVersion = ApplyVersion(FIRST_APPLY_VERSION);
+const NEWEST: ApplyVersion = ApplyVersion(NEWEST_APPLY_VERSION);
 
 /// Compares `bytes` with a golden file, after rewriting the file if `TANDEM_REWRITE` is set.
 fn matches_golden(name: &str, bytes: &[u8]) {
@@ -34,45 +34,45 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// A sample log for each state machine version.
-fn stories() -> [(&'static str, Vec<Batch>); 2] {
-    [("v1", sample_log::entries()), ("v2", sample_log::second_rules())]
+fn sample_logs() -> [(&'static str, Vec<Batch>); 2] {
+    [("v1", sample_log::entries()), ("v2", sample_log::entries_v2())]
 }
 
 /// Applies the entries from position 1. Returns the state and a transcript.
 fn replayed(entries: &[Batch]) -> (State, String) {
-    let (mut state, mut told) = (State::default(), String::new());
+    let (mut state, mut text) = (State::default(), String::new());
     for (entry, position) in entries.iter().zip(1..) {
         let applied = state.apply(position, entry);
         for outcome in &applied.outcomes {
             match outcome {
-                Ok(reply) => writeln!(told, "{position} ok {reply:?}").unwrap(),
-                Err(refusal) => writeln!(told, "{position} refused: {refusal}").unwrap(),
+                Ok(reply) => writeln!(text, "{position} ok {reply:?}").unwrap(),
+                Err(refusal) => writeln!(text, "{position} refused: {refusal}").unwrap(),
             }
         }
         for event in &applied.events {
-            writeln!(told, "{position}   event {} {}", event.id, event.kind.name()).unwrap();
+            writeln!(text, "{position}   event {} {}", event.id, event.kind.name()).unwrap();
         }
         for archived in &applied.archive {
-            writeln!(told, "{position}   {:?} {}", archived.record.stream, hex(&archived.bytes)).unwrap();
+            writeln!(text, "{position}   {:?} {}", archived.record.stream, hex(&archived.bytes)).unwrap();
         }
-        writeln!(told, "{position}   hash {}", hex(&state.hash())).unwrap();
+        writeln!(text, "{position}   hash {}", hex(&state.hash())).unwrap();
     }
     for (stream, head) in &state.streams {
-        writeln!(told, "{stream:?}: {} records, chain {}", head.count, hex(&head.chain)).unwrap();
+        writeln!(text, "{stream:?}: {} records, chain {}", head.count, hex(&head.chain)).unwrap();
     }
-    (state, told)
+    (state, text)
 }
 
 #[test]
-fn the_entries_give_what_they_gave() {
-    for (name, entries) in stories() {
+fn replay_matches_the_golden_transcript() {
+    for (name, entries) in sample_logs() {
         matches_golden(&format!("replay-{name}.txt"), replayed(&entries).1.as_bytes());
     }
 }
 
 #[test]
-fn a_snapshot_is_read_and_written_as_it_was() {
-    for (name, entries) in stories() {
+fn snapshots_match_the_golden_files() {
+    for (name, entries) in sample_logs() {
         let (state, _) = replayed(&entries);
         let bytes = state.encode_snapshot();
         matches_golden(&format!("snapshot-{name}.bin"), &bytes);
@@ -82,8 +82,8 @@ fn a_snapshot_is_read_and_written_as_it_was() {
 
 /// The file has one entry per line, so that a diff shows which one changed.
 #[test]
-fn log_entries_are_written_as_they_were() {
-    for (name, entries) in stories() {
+fn log_entries_match_the_golden_encoding() {
+    for (name, entries) in sample_logs() {
         let lines: String = entries.iter().map(|entry| hex(&encode(entry)) + "\n").collect();
         matches_golden(&format!("log-{name}.hex"), lines.as_bytes());
         for entry in entries {
@@ -93,27 +93,27 @@ fn log_entries_are_written_as_they_were() {
 }
 
 #[test]
-fn under_the_first_rules_old_and_new_releases_have_the_same_state_and_then_the_old_one_says_what_it_misses() {
-    let entries = sample_log::second_rules();
+fn releases_agree_under_version_1_and_the_old_one_names_unknown_fields() {
+    let entries = sample_log::entries_v2();
     let (early, late) = (entries.get(..2).unwrap(), entries.get(3).unwrap());
     let (new, _) = replayed(early);
     // A new release proposes only fields that the old release can decode.
-    let as_known = |entry: &Batch| {
+    let downgraded = |entry: &Batch| {
         let mut entry = entry.clone();
-        entry.proposals.iter_mut().for_each(|proposal| proposal.command.follow(FIRST).unwrap());
+        entry.proposals.iter_mut().for_each(|proposal| proposal.command.downgrade(FIRST).unwrap());
         decode::<Batch>(&encode(&entry), FIRST).unwrap()
     };
-    let (old, _) = replayed(&early.iter().map(as_known).collect::<Vec<Batch>>());
+    let (old, _) = replayed(&early.iter().map(downgraded).collect::<Vec<Batch>>());
     assert_eq!(old.hash(), new.hash());
     assert_eq!(State::decode_snapshot(&new.encode_snapshot(), FIRST), Ok(old));
-    let told = decode::<Batch>(&encode(late), FIRST).unwrap_err().to_string();
-    assert_eq!(told, "Command::Drain has a field 3, which this release does not know: install a newer one");
+    let text = decode::<Batch>(&encode(late), FIRST).unwrap_err().to_string();
+    assert_eq!(text, "Command::Drain has a field 3, which this release does not know: install a newer one");
 }
 
 /// Finds all variant numbers by probing the decoder. Only `UnknownVariant` matters, so no payload is needed.
 fn variants<T: Record>() -> BTreeSet<u8> {
     let is_known =
-        |number: &u8| !matches!(decode::<T>(&[number << 1], NEWEST), Err(Unreadable::UnknownVariant { .. }));
+        |number: &u8| !matches!(decode::<T>(&[number << 1], NEWEST), Err(DecodeError::UnknownVariant { .. }));
     (1..64).filter(is_known).collect()
 }
 
@@ -124,9 +124,9 @@ fn variant<T: Record>(value: &T) -> u8 {
 
 #[test]
 fn the_entries_cover_every_command_change_and_nearly_every_event() {
-    let stories = stories();
+    let sample_logs = sample_logs();
     let commands = || {
-        stories
+        sample_logs
             .iter()
             .flat_map(|(_, entries)| entries)
             .flat_map(|entry| &entry.proposals)
@@ -139,7 +139,7 @@ fn the_entries_cover_every_command_change_and_nearly_every_event() {
     });
     assert_eq!(changes.flatten().map(variant).collect::<BTreeSet<u8>>(), variants::<ConfigChange>());
     let mut events = BTreeSet::new();
-    for (_, entries) in &stories {
+    for (_, entries) in &sample_logs {
         let mut state = State::default();
         let applied =
             entries.iter().zip(1..).flat_map(|(entry, position)| state.apply(position, entry).events);

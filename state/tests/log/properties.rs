@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
-use tandem_encoding::Rules;
-use tandem_state::archive::{Archived, Fact, Stream, StreamHead};
+use tandem_encoding::ApplyVersion;
+use tandem_state::archive::{ArchivePayload, Archived, Stream, StreamHead};
 use tandem_state::billing::money::Money;
 use tandem_state::config::*;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
@@ -54,11 +54,11 @@ proptest! {
     }
 
     #[test]
-    fn a_replica_that_comes_back_by_any_snapshot_is_equal_to_the_end(log in log(), at: prop::sample::Index) {
+    fn a_replica_restored_from_any_snapshot_reaches_the_same_state(log in log(), at: prop::sample::Index) {
         let at = at.index(log.len());
         let (state, applied) = replay(&log);
         let (early, _) = replay(&log[..at]);
-        let mut late = State::decode_snapshot(&early.encode_snapshot(), Rules(NEWEST_APPLY_VERSION)).unwrap();
+        let mut late = State::decode_snapshot(&early.encode_snapshot(), ApplyVersion(NEWEST_APPLY_VERSION)).unwrap();
         prop_assert_eq!(&late, &early);
         for ((entry, position), expected) in log.iter().zip(1..).zip(&applied).skip(at) {
             prop_assert_eq!(&late.apply_unchecked(position, entry), expected);
@@ -68,7 +68,7 @@ proptest! {
     }
 
     #[test]
-    fn no_account_is_overdrawn_and_its_ledger_and_cdrs_say_how_it_came_to_its_balance(log in log()) {
+    fn no_account_is_overdrawn_and_its_ledger_and_cdrs_match_its_balance(log in log()) {
         let mut state = State { apply_version: NEWEST_APPLY_VERSION, ..State::default() };
         let log = with_accounts(log);
         let applied: Vec<Applied> =
@@ -77,9 +77,9 @@ proptest! {
         for (tenant, account) in &state.billing.accounts {
             let (mut balance, mut entries, mut calls, mut costs) = (0, 0, 0, 0);
             for archived in applied.iter().flat_map(|entry| &entry.archive) {
-                match &archived.record.fact {
-                    Fact::Cdr(cdr) if cdr.tenant == *tenant => costs += cdr.cost.map_or(0, |cost| cost.0),
-                    Fact::Entry(entry) if entry.tenant == *tenant => {
+                match &archived.record.payload {
+                    ArchivePayload::Cdr(cdr) if cdr.tenant == *tenant => costs += cdr.cost.map_or(0, |cost| cost.0),
+                    ArchivePayload::Entry(entry) if entry.tenant == *tenant => {
                         (balance, entries) = (balance + entry.entry.amount.0, entries + 1);
                         // Re-rating corrections appear in no CDR.
                         let is_of_cdr = entry.entry.kind == EntryKind::Call && entry.entry.reason.is_empty();
@@ -91,13 +91,13 @@ proptest! {
             }
             prop_assert_eq!((account.balance.0, account.entries, costs), (balance, entries, calls));
             // Only a re-rating correction may overdraw an account.
-            let is_solvent = account.balance >= Money(0) && state.funds(*tenant) >= Money(0);
-            prop_assert!(is_solvent || account.corrected > 0);
+            let is_solvent = account.balance >= Money(0) && state.available_credit(*tenant) >= Money(0);
+            prop_assert!(is_solvent || account.reratings > 0);
         }
     }
 
     #[test]
-    fn no_more_is_spent_in_a_day_than_may_be(log in log()) {
+    fn daily_spend_never_exceeds_the_limit(log in log()) {
         let mut state = State { apply_version: NEWEST_APPLY_VERSION, ..State::default() };
         let mut log = with_accounts(log);
         let changes = log.iter_mut().flat_map(|entry| &mut entry.proposals).filter_map(|proposal| {
@@ -123,7 +123,7 @@ proptest! {
         for (entry, position) in log.iter().zip(1..) {
             let first = state.apply_unchecked(2 * position, entry);
             // Lease commands are compare-and-set, and are evaluated again on every retry.
-            if entry.proposals.iter().any(|proposal| proposal.command.is_of_leases()) {
+            if entry.proposals.iter().any(|proposal| proposal.command.is_lease_command()) {
                 continue;
             }
             let before = state.clone();

@@ -3,23 +3,27 @@
 
 use std::collections::BTreeMap;
 
-use tandem_callflow::{Joins, Observed, QueueStand, RoomStand, SuperviseStand};
+use tandem_callflow::{ConferenceStepState, MonitorMode, MonitorTarget, QueueStepState, SuperviseStepState};
 use tandem_state::billing::money::Money;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::*;
 use tandem_state::*;
 
 /// A proposal of node `id`, in its first incarnation.
-fn ask(id: u64, seq: u64, command: Command) -> Proposal {
+fn node_proposal(id: u64, seq: u64, command: Command) -> Proposal {
     let origin =
         Origin { node: NodeId(id), incarnation: Incarnation(1), seq, low_water: seq.saturating_sub(5) };
     Proposal { origin, principal: Principal::Node(NodeId(id)), idempotency: None, command }
 }
 
 /// An operator's proposal through node 1, with an idempotency key.
-fn order(seq: u64, command: Command) -> Proposal {
+fn operator_proposal(seq: u64, command: Command) -> Proposal {
     let key = IdempotencyKey { key: format!("k{seq}"), body_hash: [7; 32] };
-    Proposal { principal: Principal::Token("ops".into()), idempotency: Some(key), ..ask(1, seq, command) }
+    Proposal {
+        principal: Principal::Token("ops".into()),
+        idempotency: Some(key),
+        ..node_proposal(1, seq, command)
+    }
 }
 
 fn node(id: u64) -> NodeRecord {
@@ -41,8 +45,8 @@ fn node(id: u64) -> NodeRecord {
 }
 
 fn renew(id: u64, attempt: u64) -> Proposal {
-    let mark = Mark { incarnation: Incarnation(1), process: 77, term: 1, position: attempt };
-    ask(id, 0, Command::Renew { node_epoch: NodeEpoch(1), attempt, lease_ms: 1_800, mark })
+    let mark = DiskProgress { incarnation: Incarnation(1), process: 77, term: 1, position: attempt };
+    node_proposal(id, 0, Command::Renew { node_epoch: NodeEpoch(1), attempt, lease_ms: 1_800, mark })
 }
 
 fn tenant(name: &str) -> Tenant {
@@ -79,7 +83,7 @@ fn extension(number: &str) -> Extension {
 /// Three nodes with leases and two tenants.
 pub(crate) fn genesis() -> Batch {
     let mut proposals: Vec<Proposal> =
-        (1..=3).map(|id| ask(id, 1, Command::NodeStarted { node: node(id) })).collect();
+        (1..=3).map(|id| node_proposal(id, 1, Command::NodeStarted { node: node(id) })).collect();
     proposals.extend((1..=3).map(|id| renew(id, 1)));
     let put = |number: &str| ConfigChange::put("acme", extension(number));
     let mut changes = vec![
@@ -87,7 +91,7 @@ pub(crate) fn genesis() -> Batch {
         ConfigChange::tenant(tenant("globex")),
     ];
     changes.extend(["101", "102", "103"].map(put));
-    proposals.push(ask(1, 2, Command::Configure { changes }));
+    proposals.push(node_proposal(1, 2, Command::Configure { changes }));
     Batch { stamp: ClusterTime(1_000), proposals }
 }
 
@@ -163,8 +167,8 @@ fn create(id: u128, invite: Option<Invite>) -> Command {
         start: ClusterTime(2_000),
         program: Program {
             flow: String::new(),
-            path: vec![Step { id: "dial".into(), kind: dial }],
-            recorded: 0,
+            path: vec![ProgramStep { id: "dial".into(), kind: dial }],
+            recordings_done: 0,
             payer: None,
         },
         change: CallChange {
@@ -176,8 +180,8 @@ fn create(id: u128, invite: Option<Invite>) -> Command {
     Command::CreateCall { node_epoch: NodeEpoch(1), call, invite }
 }
 
-fn noted(note: CallNote) -> Command {
-    let change = CallChange { phase: Some(CallPhase::Ringing), note: Some(note), ..CallChange::default() };
+fn noted(note: CallEvent) -> Command {
+    let change = CallChange { phase: Some(CallPhase::Ringing), event: Some(note), ..CallChange::default() };
     Command::Checkpoint { call: CallId(1), epoch: CallEpoch(1), change }
 }
 
@@ -189,7 +193,7 @@ fn answered() -> Command {
         legs,
         attempts: vec![attempt(Some(2_500), None)],
         bridge: Some(bridge),
-        note: Some(CallNote::Answered),
+        event: Some(CallEvent::Answered),
         ..CallChange::default()
     };
     Command::Checkpoint { call: CallId(1), epoch: CallEpoch(1), change }
@@ -242,17 +246,18 @@ fn token(owner: &str, id: &str) -> ConfigChange {
 }
 
 /// The sample log of state machine version 2: its additions, before and after the version is raised.
-pub(crate) fn second_rules() -> Vec<Batch> {
-    let drain =
-        |seq, reason: &str| ask(1, seq, Command::Drain { node: NodeId(2), on: true, reason: reason.into() });
+pub(crate) fn entries_v2() -> Vec<Batch> {
+    let drain = |seq, reason: &str| {
+        node_proposal(1, seq, Command::Drain { node: NodeId(2), on: true, reason: reason.into() })
+    };
     let serve = |node, seq, address: &str| {
         let addresses = vec![address.parse().unwrap()];
-        ask(node, seq, Command::ServePhones { node_epoch: NodeEpoch(1), addresses })
+        node_proposal(node, seq, Command::ServeSip { node_epoch: NodeEpoch(1), addresses })
     };
     let address: std::net::IpAddr = "192.0.2.77".parse().unwrap();
     let refused = |count| {
-        let (user, why) = ("101@acme.example".to_owned(), RefusedFor::WrongPassword);
-        let phone = RefusedPhone {
+        let (user, why) = ("101@acme.example".to_owned(), AuthFailureReason::WrongPassword);
+        let phone = AuthFailureReport {
             from: address,
             user,
             tenant: Some(TenantId(1)),
@@ -260,29 +265,29 @@ pub(crate) fn second_rules() -> Vec<Batch> {
             user_agent: "x".into(),
             count,
         };
-        Command::Refused { node_epoch: NodeEpoch(1), phones: vec![phone] }
+        Command::ReportAuthFailures { node_epoch: NodeEpoch(1), phones: vec![phone] }
     };
     let died = |id| Command::EndLease { node: NodeId(id), epoch: NodeEpoch(1), incarnation: Incarnation(1) };
-    let terms = Terms {
+    let terms = AccountSettings {
         balance: Money(1_000_000),
         rate_deck: "retail".into(),
         warn_below: Some(Money(500_000)),
-        ..Terms::default()
+        ..AccountSettings::default()
     };
     let pays = Tenant { account: Some(Box::new(terms)), limits: Limits::default(), ..tenant("acme") };
     let deck = RateDeck { name: "retail".into(), currency: pays.currency.clone(), ..RateDeck::default() };
     let changes = vec![ConfigChange::put("", deck), ConfigChange::tenant(pays.clone())];
-    let enter = |kind, amount| Command::Enter {
+    let enter = |kind, amount| Command::PostEntry {
         tenant: TenantId(1),
         entry: NewEntry { kind, amount: Money(amount), cdr: String::new(), reason: "transfer 4711".into() },
     };
-    let periods = vec![Periods {
+    let periods = vec![PeriodBounds {
         tenant: TenantId(1),
         day_ends: ClusterTime(90_000),
         month_ends: ClusterTime(95_000),
         month_begins: ClusterTime(1),
     }];
-    let next = vec![Periods {
+    let next = vec![PeriodBounds {
         tenant: TenantId(1),
         day_ends: ClusterTime(190_000),
         month_ends: ClusterTime(195_000),
@@ -318,15 +323,15 @@ pub(crate) fn second_rules() -> Vec<Batch> {
     let lift = Command::LiftBlock { tenant: TenantId(1), number: "101".into() };
     let trunk = Trunk { name: "carrier-a".into(), proxy: "sip:192.0.2.1".into(), ..Trunk::default() };
     let trunk = Command::Configure { changes: vec![ConfigChange::put("", trunk)] };
-    let carried = |id, rang_ms, refused, count| {
-        let one = Carried { trunk: "carrier-a".into(), rang_ms, refused };
-        let asked = Attempt { carriers: vec![one; count], ..attempt(None, None) };
+    let carried = |id, pdd_ms, refused, count| {
+        let one = CarrierResponse { trunk: "carrier-a".into(), pdd_ms, refused };
+        let with_carriers = Attempt { carriers: vec![one; count], ..attempt(None, None) };
         let Command::CreateCall { node_epoch, call, invite } = create(id, None) else { unreachable!() };
-        let change = CallChange { attempts: vec![asked], ..CallChange::default() };
+        let change = CallChange { attempts: vec![with_carriers], ..CallChange::default() };
         Command::CreateCall { node_epoch, call: NewCall { owner: NodeId(2), change, ..call }, invite }
     };
     let probe = |number| {
-        let carriers = vec![Carried { trunk: "carrier-a".into(), rang_ms: Some(900), refused: None }];
+        let carriers = vec![CarrierResponse { trunk: "carrier-a".into(), pdd_ms: Some(900), refused: None }];
         Attempt { number, start: ClusterTime(160_000), carriers, ..attempt(None, None) }
     };
     let change = CallChange { attempts: (2..=4).map(probe).collect(), ..CallChange::default() };
@@ -335,24 +340,24 @@ pub(crate) fn second_rules() -> Vec<Batch> {
     let queue = Queue { name: "support".into(), agents, places: Some(5), ..Queue::default() };
     let queue = Command::Configure { changes: vec![ConfigChange::put("acme", queue)] };
     let absence = Some(Absence::Paused("lunch".into()));
-    let attend = Command::Attend { tenant: TenantId(1), number: "101".into(), absence };
+    let attend = Command::SetAgentStatus { tenant: TenantId(1), number: "101".into(), absence };
     let Command::CreateCall { node_epoch, mut call, invite } = carried(703, None, None, 0) else {
         unreachable!()
     };
-    let stand = tandem_callflow::Stand::Wait(QueueStand::after("support", 1));
-    let step = Step { id: "support".into(), kind: StepKind::Named(stand) };
-    call.program = Program { flow: "(queue)".into(), path: vec![step], recorded: 0, payer: None };
+    let step_state = tandem_callflow::StepState::QueueStep(QueueStepState::after_offers("support", 1));
+    let step = ProgramStep { id: "support".into(), kind: StepKind::Named(step_state) };
+    call.program = Program { flow: "(queue)".into(), path: vec![step], recordings_done: 0, payer: None };
     let waits = Command::CreateCall { node_epoch, call, invite };
     let moderators = vec!["101".into()];
-    let room = Room { name: "board".into(), pin: "4711".into(), moderators, ..Room::default() };
+    let room = Conference { name: "board".into(), pin: "4711".into(), moderators, ..Conference::default() };
     let room = Command::Configure { changes: vec![ConfigChange::put("acme", room)] };
     let Command::CreateCall { node_epoch, mut call, invite } = carried(704, None, None, 0) else {
         unreachable!()
     };
-    let stand = tandem_callflow::Stand::Meet(RoomStand::within("board", true));
-    let step = Step { id: "board".into(), kind: StepKind::Named(stand) };
-    call.program = Program { flow: "(room)".into(), path: vec![step], recorded: 0, payer: None };
-    let meets = Command::CreateCall { node_epoch, call, invite };
+    let step_state = tandem_callflow::StepState::ConferenceStep(ConferenceStepState::joined("board", true));
+    let step = ProgramStep { id: "board".into(), kind: StepKind::Named(step_state) };
+    call.program = Program { flow: "(room)".into(), path: vec![step], recordings_done: 0, payer: None };
+    let join_conference = Command::CreateCall { node_epoch, call, invite };
     let recording = Recording {
         id: Recording::id_of(ClusterTime(9_000), CallId(704), CallEpoch(1), 0),
         call: CallId(704),
@@ -364,36 +369,37 @@ pub(crate) fn second_rules() -> Vec<Batch> {
         ..Recording::default()
     };
     let terms =
-        RecordingTerms { at_once: Some(10), minutes_monthly: Some(1_000), ..RecordingTerms::default() };
+        RecordingQuota { at_once: Some(10), minutes_monthly: Some(1_000), ..RecordingQuota::default() };
     let records = Tenant { recording: Some(terms), ..pays };
     let records = vec![ConfigChange::tenant(records), ConfigChange::put("acme", recording)];
     let recording = Command::Configure { changes: records };
     let legs = vec![leg(71, 704), leg(72, 704)];
     let bridge = Some(legs.iter().map(|leg| (leg.id, BridgeRole::Talk)).collect());
-    let path = vec![Step {
+    let path = vec![ProgramStep {
         id: "dial".into(),
         kind: StepKind::Dial { number: "102".into(), ring_until: ClusterTime(0) },
     }];
-    let program = Some(Program { flow: String::new(), path, recorded: 0, payer: None });
+    let program = Some(Program { flow: String::new(), path, recordings_done: 0, payer: None });
     let change =
         CallChange { phase: Some(CallPhase::Answered), legs, bridge, program, ..CallChange::default() };
-    let talks = Command::Checkpoint { call: CallId(704), epoch: CallEpoch(1), change };
-    let tape = Command::Tape { call: CallId(704), by: Some("101".into()), on: Some(true) };
-    let observed = Some(Observed { call: 704, leg: 71 });
-    let stand = tandem_callflow::Stand::Supervise(SuperviseStand { observed, joins: Joins::Whispers });
-    let path = vec![Step { id: "101".into(), kind: StepKind::Named(stand) }];
-    let program = Some(Program { flow: "(supervise)".into(), path, recorded: 0, payer: None });
+    let connect = Command::Checkpoint { call: CallId(704), epoch: CallEpoch(1), change };
+    let set_recording = Command::SetRecording { call: CallId(704), by: Some("101".into()), on: Some(true) };
+    let target = Some(MonitorTarget { call: 704, leg: 71 });
+    let step_state =
+        tandem_callflow::StepState::Supervise(SuperviseStepState { target, mode: MonitorMode::Whisper });
+    let path = vec![ProgramStep { id: "101".into(), kind: StepKind::Named(step_state) }];
+    let program = Some(Program { flow: "(supervise)".into(), path, recordings_done: 0, payer: None });
     let change = CallChange { program, ..CallChange::default() };
-    let hears = Command::Checkpoint { call: CallId(703), epoch: CallEpoch(1), change };
-    let change = RoomChange::Lock { by: Some(CallId(704)), on: true };
+    let monitor = Command::Checkpoint { call: CallId(703), epoch: CallEpoch(1), change };
+    let change = ConferenceChange::Lock { by: Some(CallId(704)), on: true };
     let lock = Command::Moderate { tenant: TenantId(1), room: "board".into(), change };
-    let to = Purpose::Room("board".into());
-    let one = Appointment { id: "early".into(), calls: "102".into(), to, ..Appointment::default() };
+    let to = ScheduledTarget::Room("board".into());
+    let one = ScheduledCall { id: "early".into(), calls: "102".into(), to, ..ScheduledCall::default() };
     let early = Command::Configure { changes: vec![ConfigChange::put("acme", one)] };
     let can = |id| NodeRecord { apply_version: 2, ..node(id) };
     let mut raise: Vec<Proposal> =
-        (1..=3).map(|id| ask(id, 10, Command::NodeStarted { node: can(id) })).collect();
-    raise.push(ask(1, 11, Command::RaiseApplyVersion { to: 2 }));
+        (1..=3).map(|id| node_proposal(id, 10, Command::NodeStarted { node: can(id) })).collect();
+    raise.push(node_proposal(1, 11, Command::RaiseApplyVersion { to: 2 }));
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     vec![
         genesis(),
@@ -401,36 +407,63 @@ pub(crate) fn second_rules() -> Vec<Batch> {
         at(3_000, raise),
         at(4_000, vec![drain(12, "new kernel")]),
         at(5_000, vec![serve(1, 13, "192.0.2.11"), serve(2, 13, "192.0.2.12")]),
-        at(6_000, vec![ask(2, 0, died(1))]),
-        at(7_000, vec![ask(2, 14, refused(30)), ask(2, 15, Command::LiftBan { address })]),
+        at(6_000, vec![node_proposal(2, 0, died(1))]),
+        at(
+            7_000,
+            vec![node_proposal(2, 14, refused(30)), node_proposal(2, 15, Command::LiftBan { address })],
+        ),
         at(
             8_000,
             vec![
-                ask(2, 16, Command::Configure { changes }),
-                ask(2, 17, enter(EntryKind::TopUp, 5_000_000)),
-                ask(2, 18, enter(EntryKind::Adjustment, -5_750_000)),
-                ask(2, 19, Command::OpenPeriods { periods }),
+                node_proposal(2, 16, Command::Configure { changes }),
+                node_proposal(2, 17, enter(EntryKind::TopUp, 5_000_000)),
+                node_proposal(2, 18, enter(EntryKind::Adjustment, -5_750_000)),
+                node_proposal(2, 19, Command::OpenPeriods { periods }),
             ],
         ),
-        at(9_000, (20..30).map(|seq| ask(2, seq, tries(seq))).collect()),
-        at(10_000, vec![ask(2, 30, lift)]),
-        at(96_000, vec![ask(2, 31, Command::OpenPeriods { periods: next }), ask(2, 32, invoice)]),
-        at(97_000, vec![ask(2, 33, Command::FeedRead { feed: "billing".into(), next: 1 })]),
-        at(98_000, vec![ask(2, 34, trunk), ask(2, 35, carried(701, None, Some(503), 10))]),
-        at(160_000, vec![ask(2, 36, carried(702, Some(900), None, 1))]),
-        at(161_000, vec![ask(2, 37, rerate)]),
-        at(162_000, vec![ask(2, 38, queue), ask(2, 39, attend), ask(2, 40, waits)]),
-        at(163_000, vec![ask(2, 41, room), ask(2, 42, meets), ask(2, 43, lock)]),
-        at(164_000, vec![ask(2, 44, recording), ask(2, 45, talks), ask(2, 46, tape), ask(2, 47, hears)]),
-        at(165_000, vec![ask(2, 48, early), ask(2, 49, Command::Tick)]),
-        at(166_000, vec![ask(2, 50, probed)]),
+        at(9_000, (20..30).map(|seq| node_proposal(2, seq, tries(seq))).collect()),
+        at(10_000, vec![node_proposal(2, 30, lift)]),
+        at(
+            96_000,
+            vec![node_proposal(2, 31, Command::OpenPeriods { periods: next }), node_proposal(2, 32, invoice)],
+        ),
+        at(97_000, vec![node_proposal(2, 33, Command::AdvanceFeed { feed: "billing".into(), next: 1 })]),
+        at(
+            98_000,
+            vec![node_proposal(2, 34, trunk), node_proposal(2, 35, carried(701, None, Some(503), 10))],
+        ),
+        at(160_000, vec![node_proposal(2, 36, carried(702, Some(900), None, 1))]),
+        at(161_000, vec![node_proposal(2, 37, rerate)]),
+        at(
+            162_000,
+            vec![node_proposal(2, 38, queue), node_proposal(2, 39, attend), node_proposal(2, 40, waits)],
+        ),
+        at(
+            163_000,
+            vec![
+                node_proposal(2, 41, room),
+                node_proposal(2, 42, join_conference),
+                node_proposal(2, 43, lock),
+            ],
+        ),
+        at(
+            164_000,
+            vec![
+                node_proposal(2, 44, recording),
+                node_proposal(2, 45, connect),
+                node_proposal(2, 46, set_recording),
+                node_proposal(2, 47, monitor),
+            ],
+        ),
+        at(165_000, vec![node_proposal(2, 48, early), node_proposal(2, 49, Command::Tick)]),
+        at(166_000, vec![node_proposal(2, 50, probed)]),
     ]
 }
 
 /// The sample log of state machine version 1.
 pub(crate) fn entries() -> Vec<Batch> {
     let in_acme = || "acme".to_owned();
-    let leads = Number { number: "+442075866660".into(), to: NumberTarget::Extension("101".into()) };
+    let did = Number { number: "+442075866660".into(), to: NumberTarget::Extension("101".into()) };
     let change = |change| Command::Configure { changes: vec![change] };
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let invite = Some(Invite::from(&b"INVITE sip:102@acme.example SIP/2.0"[..]));
@@ -451,43 +484,43 @@ pub(crate) fn entries() -> Vec<Batch> {
         at(
             1_500,
             vec![
-                order(3, change(ConfigChange::put(in_acme(), leads))),
-                order(4, change(token("", "ops"))),
-                order(5, change(token("acme", "acme-admin"))),
-                order(6, change(ConfigChange::remove::<Token>("acme", "acme-admin"))),
-                ask(1, 7, Command::Tick),
+                operator_proposal(3, change(ConfigChange::put(in_acme(), did))),
+                operator_proposal(4, change(token("", "ops"))),
+                operator_proposal(5, change(token("acme", "acme-admin"))),
+                operator_proposal(6, change(ConfigChange::remove::<Token>("acme", "acme-admin"))),
+                node_proposal(1, 7, Command::Tick),
             ],
         ),
         at(
             2_000,
             vec![
-                ask(1, 8, bind("101", Transport::Udp, None)),
-                ask(1, 9, bind("102", Transport::Tcp, None)),
-                ask(1, 10, create(1, invite)),
-                ask(1, 11, create(2, None)),
+                node_proposal(1, 8, bind("101", Transport::Udp, None)),
+                node_proposal(1, 9, bind("102", Transport::Tcp, None)),
+                node_proposal(1, 10, create(1, invite)),
+                node_proposal(1, 11, create(2, None)),
             ],
         ),
         at(
             2_400,
             vec![
-                ask(1, 12, bind("101", Transport::Tcp, Some(Revision(3)))),
-                ask(1, 13, noted(CallNote::Ringing)),
+                node_proposal(1, 12, bind("101", Transport::Tcp, Some(Revision(3)))),
+                node_proposal(1, 13, noted(CallEvent::Ringing)),
             ],
         ),
-        at(2_600, vec![ask(1, 14, answered()), ask(1, 15, unbind)]),
+        at(2_600, vec![node_proposal(1, 14, answered()), node_proposal(1, 15, unbind)]),
         at(
             3_000,
             vec![
-                ask(1, 16, refused()),
-                ask(1, 17, Command::Salvage { cdr: Box::new(salvaged()) }),
-                ask(1, 18, Command::Audit { action: "hang up call 2".into() }),
-                ask(1, 19, Command::UseClusterKey { from: None, to: KeyId(5) }),
-                ask(1, 20, Command::Drain { node: NodeId(2), on: true, reason: String::new() }),
+                node_proposal(1, 16, refused()),
+                node_proposal(1, 17, Command::Salvage { cdr: Box::new(salvaged()) }),
+                node_proposal(1, 18, Command::Audit { action: "hang up call 2".into() }),
+                node_proposal(1, 19, Command::UseClusterKey { from: None, to: KeyId(5) }),
+                node_proposal(1, 20, Command::Drain { node: NodeId(2), on: true, reason: String::new() }),
             ],
         ),
         at(
             3_100,
-            vec![ask(
+            vec![node_proposal(
                 1,
                 21,
                 Command::MoveCall {
@@ -501,31 +534,35 @@ pub(crate) fn entries() -> Vec<Batch> {
         at(
             4_000,
             vec![
-                ask(2, 0, Command::ExpireLease { node: NodeId(1), epoch: NodeEpoch(1), last_renewal: 1 }),
-                ask(3, 0, renew(3, 2).command),
+                node_proposal(
+                    2,
+                    0,
+                    Command::ExpireLease { node: NodeId(1), epoch: NodeEpoch(1), last_renewal: 1 },
+                ),
+                node_proposal(3, 0, renew(3, 2).command),
             ],
         ),
         at(
             9_000,
             vec![
-                ask(3, 2, Command::EndCall { call: CallId(1), epoch: CallEpoch(2), change: over }),
-                ask(
+                node_proposal(3, 2, Command::EndCall { call: CallId(1), epoch: CallEpoch(2), change: over }),
+                node_proposal(
                     3,
                     0,
                     Command::EndLease { node: NodeId(3), epoch: NodeEpoch(1), incarnation: Incarnation(1) },
                 ),
-                ask(3, 3, Command::StepTime { to: ClusterTime(20_000) }),
-                ask(3, 4, Command::RaiseApplyVersion { to: 9 }),
-                ask(3, 5, Command::NodeRemoved { node: NodeId(2) }),
+                node_proposal(3, 3, Command::StepTime { to: ClusterTime(20_000) }),
+                node_proposal(3, 4, Command::RaiseApplyVersion { to: 9 }),
+                node_proposal(3, 5, Command::NodeRemoved { node: NodeId(2) }),
             ],
         ),
         at(
             20_000,
             vec![
-                order(30, change(ConfigChange::remove::<Extension>(in_acme(), "101"))),
-                order(31, change(ConfigChange::remove::<Number>(in_acme(), "+442075866660"))),
-                order(32, change(ConfigChange::remove::<Extension>(in_acme(), "101"))),
-                order(33, change(ConfigChange::remove::<Tenant>("globex", "globex"))),
+                operator_proposal(30, change(ConfigChange::remove::<Extension>(in_acme(), "101"))),
+                operator_proposal(31, change(ConfigChange::remove::<Number>(in_acme(), "+442075866660"))),
+                operator_proposal(32, change(ConfigChange::remove::<Extension>(in_acme(), "101"))),
+                operator_proposal(33, change(ConfigChange::remove::<Tenant>("globex", "globex"))),
             ],
         ),
     ]

@@ -12,18 +12,19 @@ use crate::refusal;
 
 impl Call {
     /// Makes the attempt of the winning leg's extension the call's current attempt, and ends the others.
-    pub(super) fn take_from_flow(&mut self, now: Now, winner: LegId) {
-        let number = self.leg(winner).map(|leg| leg.party.number.clone());
-        let is_it = |attempt: &Attempt| attempt.end.is_none() && Some(&attempt.to.number) == number.as_ref();
-        let Some(at) = self.tries.iter().position(is_it) else {
+    pub(super) fn promote_winning_attempt(&mut self, now: Now, winner: LegId) {
+        let number = self.leg_mut(winner).map(|leg| leg.party.number.clone());
+        let is_match =
+            |attempt: &Attempt| attempt.end.is_none() && Some(&attempt.to.number) == number.as_ref();
+        let Some(at) = self.other_attempts.iter().position(is_match) else {
             // The winner is another phone of the party that was called first.
-            return self.end_tries(now, Cause::AnsweredElsewhere);
+            return self.end_unanswered_attempts(now, Cause::AnsweredElsewhere);
         };
-        let taken = self.tries.remove(at);
-        self.end_tries(now, Cause::AnsweredElsewhere);
-        match self.transfer.as_ref().map(|transfer| transfer.party.number.clone()) {
+        let taken = self.other_attempts.remove(at);
+        self.end_unanswered_attempts(now, Cause::AnsweredElsewhere);
+        match self.transfer.as_ref().map(|transfer| transfer.transferor.number.clone()) {
             // A callee who is being transferred is still in the call.
-            Some(number) => self.end_talks(now.cluster, |to| to.number == number),
+            Some(number) => self.end_answered_attempts(now.cluster, |to| to.number == number),
             None if self.attempt.answer.is_none() => {
                 self.end_attempt(now.cluster, Cause::AnsweredElsewhere);
             }
@@ -31,40 +32,40 @@ impl Call {
             None if self.caller.direction == LegDirection::Out && self.caller.party == self.attempt.to => {}
             None => {
                 let number = self.attempt.to.number.clone();
-                self.end_talks(now.cluster, |to| to.number == number);
+                self.end_answered_attempts(now.cluster, |to| to.number == number);
             }
         }
         let own = std::mem::replace(&mut self.attempt, taken);
-        self.tries.extend(Some(own).filter(|own| own.number != UNNUMBERED));
+        self.other_attempts.extend(Some(own).filter(|own| own.number != UNNUMBERED));
     }
 
     /// Ends an extension's attempt with the most significant cause, once its last phone has failed.
-    pub(super) fn end_try_of(&mut self, now: Now, failed: LegId) {
-        let Some(number) = self.leg(failed).map(|leg| leg.party.number.clone()) else { return };
+    pub(super) fn end_attempt_of_leg(&mut self, now: Now, failed: LegId) {
+        let Some(number) = self.leg_mut(failed).map(|leg| leg.party.number.clone()) else { return };
         let phones = || self.callees.iter().filter(|leg| leg.party.number == number);
         if phones().any(Leg::is_open_attempt) {
             return;
         }
         let cause = phones().filter_map(|leg| leg.failed).max_by_key(|cause| refusal::weight(*cause));
-        let is_it = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
-        if let (Some(attempt), Some(cause)) = (self.tries.iter_mut().find(is_it), cause) {
+        let is_match = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
+        if let (Some(attempt), Some(cause)) = (self.other_attempts.iter_mut().find(is_match), cause) {
             attempt.end = Some(AttemptEnd { at: now.cluster, cause });
         }
     }
 
     /// Marks an attempt as answered while answer confirmation is pending. It is billed whether or not the callee
     /// accepts.
-    pub(super) fn answer_asked(&mut self, now: Now, number: &str) {
-        let is_his = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
-        if let Some(attempt) = self.tries.iter_mut().find(is_his) {
+    pub(super) fn answer_unconfirmed_attempt(&mut self, now: Now, number: &str) {
+        let is_same_callee = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
+        if let Some(attempt) = self.other_attempts.iter_mut().find(is_same_callee) {
             attempt.answer.get_or_insert(now.cluster);
         }
     }
 
     /// Ends an attempt that waits for answer confirmation, if `id` was its last open leg.
-    pub(super) fn end_asked(&mut self, now: Now, id: LegId, cause: Cause) {
+    pub(super) fn end_unconfirmed_attempt(&mut self, now: Now, id: LegId, cause: Cause) {
         let Some(number) =
-            self.leg(id).filter(|leg| leg.is_open_attempt()).map(|leg| leg.party.number.clone())
+            self.leg_mut(id).filter(|leg| leg.is_open_attempt()).map(|leg| leg.party.number.clone())
         else {
             return;
         };
@@ -72,28 +73,28 @@ impl Call {
         if self.callees.iter().any(is_open) {
             return;
         }
-        let is_his = |attempt: &&mut Attempt| attempt.answer.is_some() && attempt.to.number == number;
-        for attempt in self.tries.iter_mut().filter(is_his) {
+        let is_same_callee = |attempt: &&mut Attempt| attempt.answer.is_some() && attempt.to.number == number;
+        for attempt in self.other_attempts.iter_mut().filter(is_same_callee) {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
     }
 
     /// Ends the other attempts that were not answered.
-    pub(super) fn end_tries(&mut self, now: Now, cause: Cause) {
-        for attempt in self.tries.iter_mut().filter(|attempt| attempt.answer.is_none()) {
+    pub(super) fn end_unanswered_attempts(&mut self, now: Now, cause: Cause) {
+        for attempt in self.other_attempts.iter_mut().filter(|attempt| attempt.answer.is_none()) {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
     }
 
     /// Ends the answered attempts whose party matches. A charged attempt stays open while its trunk leg is up, whatever
     /// that leg is bridged to, because the carrier bills until then.
-    pub(super) fn end_talks(&mut self, at: ClusterTime, is_it: impl Fn(&Party) -> bool) {
+    pub(super) fn end_answered_attempts(&mut self, at: ClusterTime, is_match: impl Fn(&Party) -> bool) {
         let legs = std::iter::once(&self.caller).chain(&self.callees);
-        let outside = legs.filter(|leg| leg.line.is_some() && leg.stage == Stage::Confirmed);
+        let outside = legs.filter(|leg| leg.trunk_line.is_some() && leg.stage == Stage::Confirmed);
         let outside: Vec<String> = outside.map(|leg| leg.party.number.clone()).collect();
         let is_charged = |attempt: &Attempt| attempt.charge.is_some() && outside.contains(&attempt.to.number);
-        let all = self.tries.iter_mut().chain([&mut self.attempt]);
-        for attempt in all.filter(|attempt| attempt.answer.is_some() && is_it(&attempt.to)) {
+        let all = self.other_attempts.iter_mut().chain([&mut self.attempt]);
+        for attempt in all.filter(|attempt| attempt.answer.is_some() && is_match(&attempt.to)) {
             if !is_charged(attempt) {
                 attempt.end.get_or_insert(AttemptEnd { at, cause: Cause::NormalClearing });
             }
@@ -101,7 +102,7 @@ impl Call {
     }
 
     /// Ends all answered attempts when the call ends. Charged attempts get `cause`, the others normal clearing.
-    pub(super) fn end_all_talks(&mut self, at: ClusterTime, cause: Cause) {
+    pub(super) fn end_all_answered_attempts(&mut self, at: ClusterTime, cause: Cause) {
         for attempt in
             self.attempts_mut().filter(|attempt| attempt.answer.is_some() || attempt.is_inbound_charge())
         {
@@ -118,19 +119,19 @@ impl Call {
     }
 
     /// Undoes the answer, because the caller never received the 200.
-    pub(super) fn forget_answer(&mut self) {
+    pub(super) fn undo_answer(&mut self) {
         self.attempt.answer = None;
         self.inbound.iter_mut().for_each(|inbound| inbound.answer = None);
     }
 
     /// The attempts that become CDRs.
     pub(super) fn attempts(&self) -> impl Iterator<Item = &Attempt> {
-        let all = self.tries.iter().chain([&self.attempt]).chain(self.inbound.as_deref());
+        let all = self.other_attempts.iter().chain([&self.attempt]).chain(self.inbound.as_deref());
         all.filter(|attempt| attempt.number != UNNUMBERED)
     }
 
     pub(super) fn attempts_mut(&mut self) -> impl Iterator<Item = &mut Attempt> {
-        self.tries.iter_mut().chain([&mut self.attempt]).chain(self.inbound.as_deref_mut())
+        self.other_attempts.iter_mut().chain([&mut self.attempt]).chain(self.inbound.as_deref_mut())
     }
 
     pub(super) fn next_attempt(&self) -> u32 {
@@ -138,16 +139,19 @@ impl Call {
     }
 
     /// Restores the attempts after a takeover. The last answered one becomes the current attempt.
-    pub(super) fn take_attempts(&mut self, mut made: BTreeMap<u32, Attempt>) {
+    pub(super) fn restore_attempts(&mut self, mut restored: BTreeMap<u32, Attempt>) {
         self.inbound =
-            made.extract_if(.., |_, one| one.is_inbound_charge()).next().map(|(_, one)| Box::new(one));
+            restored.extract_if(.., |_, one| one.is_inbound_charge()).next().map(|(_, one)| Box::new(one));
         let is_up = |attempt: &&Attempt| attempt.answer.is_some() && attempt.end.is_none();
-        let answered = made.values().rev().find(is_up);
-        let answered = answered.or_else(|| made.values().rev().find(|attempt| attempt.answer.is_some()));
-        let present = answered.or_else(|| made.values().next_back().filter(|_| self.running.is_none()));
-        if let Some(present) = present.map(|attempt| attempt.number).and_then(|number| made.remove(&number)) {
+        let answered = restored.values().rev().find(is_up);
+        let answered = answered.or_else(|| restored.values().rev().find(|attempt| attempt.answer.is_some()));
+        let present =
+            answered.or_else(|| restored.values().next_back().filter(|_| self.flow_state.is_none()));
+        if let Some(present) =
+            present.map(|attempt| attempt.number).and_then(|number| restored.remove(&number))
+        {
             self.attempt = present;
         }
-        self.tries = made.into_values().collect();
+        self.other_attempts = restored.into_values().collect();
     }
 }

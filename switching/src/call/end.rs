@@ -5,62 +5,62 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, ClusterTime, Command, LegId, NodeEpoch, Quality, Refusal, RefusedCall, Reply};
 
-use super::failover::retarget::Refresh;
+use super::failover::retarget::TargetRefresh;
 use super::leg::Stage;
-use super::{Call, Chore, Creation, Output, Phase, Proposal};
+use super::{Call, Creation, Effect, Output, Phase, Proposal};
 use crate::machine::Now;
 use crate::refusal;
 
 /// The delay before an end with an unknown outcome is proposed again.
 const RETRY_MS: u64 = 2_000;
 /// The timeout for media statistics.
-const FIGURES_MS: u64 = 5_000;
+const STATS_TIMEOUT_MS: u64 = 5_000;
 
 impl Call {
     /// Handles a BYE (RFC 3261 section 15.1.2).
-    pub(super) fn bye_received(&mut self, now: Now, id: LegId, key: ServerKey, message: &Message) {
+    pub(super) fn on_bye(&mut self, now: Now, id: LegId, key: ServerKey, message: &Message) {
         let is_caller = id == self.caller.id;
-        if self.has_transferred(id) {
-            self.refuse(id, key, message, 200, None);
-            return self.transferor_left(now, id);
+        if self.is_transferor(id) {
+            self.respond_without_body(id, key, message, 200, None);
+            return self.on_transferor_hangup(now, id);
         }
-        let Some(leg) = self.leg(id) else { return };
-        if leg.is_asked() {
-            self.refuse(id, key, message, 200, None);
-            self.end_asked(now, id, Cause::Declined);
-            self.leg_over(id);
-            return self.not_taken(now, id, Cause::Declined);
+        let Some(leg) = self.leg_mut(id) else { return };
+        if leg.awaits_confirmation() {
+            self.respond_without_body(id, key, message, 200, None);
+            self.end_unconfirmed_attempt(now, id, Cause::Declined);
+            self.terminate_leg(id);
+            return self.fail_confirmation(now, id, Cause::Declined);
         }
-        if matches!(leg.stage, Stage::Leaving { .. } | Stage::Over) {
+        if matches!(leg.stage, Stage::ByeAfterAck { .. } | Stage::Over) {
             // The BYE crossed ours, so it ends only this leg.
-            self.refuse(id, key, message, 200, None);
-            self.leg_over(id);
-            return self.over_when_done();
+            self.respond_without_body(id, key, message, 200, None);
+            self.terminate_leg(id);
+            return self.complete_if_done();
         }
         let cause = match leg.stage {
             Stage::Invited { .. } => Cause::Cancelled,
             // A callee must not send BYE on an early dialog (section 15).
             Stage::Inviting { .. } | Stage::Cancelling { .. } => {
-                return self.refuse(id, key, message, 481, None);
+                return self.respond_without_body(id, key, message, 481, None);
             }
             Stage::Confirmed if is_caller => Cause::NormalClearing,
-            Stage::Confirmed | Stage::Leaving { .. } | Stage::Over => self.cause_of_bye(),
+            Stage::Confirmed | Stage::ByeAfterAck { .. } | Stage::Over => self.cause_of_bye(),
         };
-        self.refuse(id, key, message, 200, None);
+        self.respond_without_body(id, key, message, 200, None);
         if cause != Cause::Cancelled {
-            self.leg_over(id);
+            self.terminate_leg(id);
         }
         self.finish(now, cause);
-        self.over_when_done();
+        self.complete_if_done();
     }
 
     /// The cause for a callee's BYE. Before the caller has received the 200, the callee counts as unreachable.
     fn cause_of_bye(&self) -> Cause {
         match self.phase {
             Phase::Dialling { .. } | Phase::Answering { .. } => Cause::Unreachable,
-            Phase::Greeting { .. }
-            | Phase::Served { .. }
-            | Phase::Talking { .. }
+            Phase::AnsweringLocally { .. }
+            | Phase::InFlow { .. }
+            | Phase::Bridged { .. }
             | Phase::Ending { .. }
             | Phase::Over => Cause::NormalClearing,
         }
@@ -68,8 +68,8 @@ impl Call {
 
     /// Ends a bridged call on media timeout. Silence is normal on hold, before the answer and while the caller is
     /// connected to Tandem itself, and a report may cross a change to those states.
-    pub(super) fn silent(&mut self, now: Now, since_ms: u64) {
-        if matches!(self.phase, Phase::Talking { .. }) && !self.is_held() {
+    pub(super) fn on_media_timeout(&mut self, now: Now, since_ms: u64) {
+        if matches!(self.phase, Phase::Bridged { .. }) && !self.is_held() {
             self.finish_as_of(now, since_ms, Cause::NoMedia);
         }
     }
@@ -87,7 +87,7 @@ impl Call {
         }
         if matches!(self.caller.stage, Stage::Invited { .. }) {
             // The caller never received a 200, so the call counts as unanswered.
-            self.forget_answer();
+            self.undo_answer();
         }
         if self.attempts().next().is_none() {
             self.attempt.number = 1;
@@ -98,162 +98,165 @@ impl Call {
         let ago_ms = self.outage_ms.max(now.stalled_ms).max(if is_paid { 0 } else { ago_ms });
         let ended = ClusterTime(now.cluster.0.saturating_sub(ago_ms)).max(answered);
         self.end_attempt(ended, cause);
-        self.end_tries(now, Cause::Cancelled);
-        self.end_all_talks(ended, cause);
-        for (from, key, request) in self.open_requests() {
-            self.refuse(from, key, &request, 487, None);
+        self.end_unanswered_attempts(now, Cause::Cancelled);
+        self.end_all_answered_attempts(ended, cause);
+        for (from, key, request) in self.take_pending_requests() {
+            self.respond_without_body(from, key, &request, 487, None);
         }
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
-            self.leave(now, id, cause);
+            self.release_leg(now, id, cause);
         }
-        let retry_ms = Some(now.steady_ms.saturating_add(FIGURES_MS));
-        self.phase = Phase::Ending { figures: false, retry_ms };
-        self.stop_recording();
+        let retry_ms = Some(now.steady_ms.saturating_add(STATS_TIMEOUT_MS));
+        self.phase = Phase::Ending { awaits_stats: false, retry_ms };
+        self.stop_voicemail_recording();
         self.end_recording_part();
-        self.put(Chore::CloseMedia);
+        self.emit(Effect::CloseMedia);
     }
 
     /// Removes and returns the relayed requests that have no final response yet.
-    fn open_requests(&mut self) -> Vec<(LegId, ServerKey, Message)> {
-        self.open_exchange().into_iter().chain(self.open_infos()).collect()
+    fn take_pending_requests(&mut self) -> Vec<(LegId, ServerKey, Message)> {
+        self.take_pending_exchange().into_iter().chain(self.take_pending_infos()).collect()
     }
 
     /// Releases a leg with a final response, CANCEL or BYE, depending on its stage.
-    pub(super) fn leave(&mut self, now: Now, id: LegId, cause: Cause) {
+    pub(super) fn release_leg(&mut self, now: Now, id: LegId, cause: Cause) {
         let (product, direction) = (self.settings.product.clone(), self.direction);
-        self.end_asked(now, id, cause);
+        self.end_unconfirmed_attempt(now, id, cause);
         if self.credit.discard(id) {
-            return self.leg_over(id);
+            return self.terminate_leg(id);
         }
-        let Some(leg) = self.leg(id) else { return };
+        let Some(leg) = self.leg_mut(id) else { return };
         match leg.stage.clone() {
             Stage::Invited { key, invite } => {
-                let answer = refusal::answer_in(direction, cause);
+                let answer = refusal::response_for_direction(direction, cause);
                 let message = leg.response(&invite, answer.status, answer.retry_after_s, None, &product);
-                let verdict = self.verdict.as_ref().filter(|verdict| verdict.cause() == cause);
-                let message = verdict.map_or(message, |verdict| verdict.passed_on(&invite, id, &product));
+                let rejection =
+                    self.carrier_rejection.as_ref().filter(|rejection| rejection.cause() == cause);
+                let message =
+                    rejection.map_or(message, |rejection| rejection.relayed_response(&invite, id, &product));
                 if let Some(message) = message {
-                    self.put(Output::Respond { key, message });
+                    self.emit(Output::Respond { key, message });
                 }
-                self.leg_over(id);
+                self.terminate_leg(id);
             }
             Stage::Inviting { invite, provisional: false, .. } => {
                 leg.stage = Stage::Inviting { invite, provisional: false, cancel: Some(cause) };
             }
-            Stage::Inviting { .. } => self.cancel(id, cause),
-            Stage::Confirmed if leg.awaits_ack() => leg.stage = Stage::Leaving { cause },
+            Stage::Inviting { .. } => self.send_cancel(id, cause),
+            Stage::Confirmed if leg.awaits_ack() => leg.stage = Stage::ByeAfterAck { cause },
             Stage::Confirmed => {
                 if leg.ack_due.is_some() {
-                    self.acknowledge(id, None);
+                    self.send_ack(id, None);
                 }
-                self.bye(id, cause);
+                self.send_bye(id, cause);
             }
-            Stage::Cancelling { .. } | Stage::Leaving { .. } | Stage::Over => {}
+            Stage::Cancelling { .. } | Stage::ByeAfterAck { .. } | Stage::Over => {}
         }
     }
 
     /// Sends CANCEL. The target must have sent a provisional response (section 9.1).
-    pub(super) fn cancel(&mut self, id: LegId, cause: Cause) {
-        let Some(leg) = self.leg(id) else { return };
+    pub(super) fn send_cancel(&mut self, id: LegId, cause: Cause) {
+        let Some(leg) = self.leg_mut(id) else { return };
         let Stage::Inviting { invite, .. } = &leg.stage else { return };
         let Some(message) = super::signalling::messages::cancel(invite, cause) else { return };
         leg.stage = Stage::Cancelling { cause };
         let flow = leg.flow.clone();
-        self.put(Output::Request { message, flow });
+        self.emit(Output::Request { message, flow });
     }
 
     /// Sends BYE, which ends the leg whatever the response is.
-    pub(super) fn bye(&mut self, id: LegId, cause: Cause) {
+    pub(super) fn send_bye(&mut self, id: LegId, cause: Cause) {
         let product = self.settings.product.clone();
-        let Some(leg) = self.leg(id) else { return };
+        let Some(leg) = self.leg_mut(id) else { return };
         let reason = super::signalling::messages::reason(cause);
         let message = leg.request(&Method::Bye, None, Some(&reason), &product);
         let flow = leg.flow.clone();
-        leg.parting = (leg.line.is_some() && message.is_some()).then_some(cause);
+        leg.pending_bye = (leg.trunk_line.is_some() && message.is_some()).then_some(cause);
         if let Some(message) = message {
-            self.put(Output::Request { message, flow });
+            self.emit(Output::Request { message, flow });
         }
-        self.leg_over(id);
+        self.terminate_leg(id);
     }
 
     /// Resends a challenged BYE with credentials: the carrier keeps billing until it gets an authenticated one.
-    pub(super) fn bye_response(&mut self, id: LegId, message: &Message) {
-        let Some(leg) = self.leg(id).filter(|_| message.status().is_some_and(|status| status >= 200)) else {
+    pub(super) fn on_bye_response(&mut self, id: LegId, message: &Message) {
+        let Some(leg) = self.leg_mut(id).filter(|_| message.status().is_some_and(|status| status >= 200))
+        else {
             return;
         };
-        let Some(cause) = leg.parting else { return };
-        if leg.takes_challenge(message) { self.bye(id, cause) } else { self.parted(id) }
+        let Some(cause) = leg.pending_bye else { return };
+        if leg.accept_challenge(message) { self.send_bye(id, cause) } else { self.on_bye_completed(id) }
     }
 
-    pub(super) fn parted(&mut self, id: LegId) {
-        if self.leg(id).and_then(|leg| leg.parting.take()).is_some() {
-            self.over_when_done();
+    pub(super) fn on_bye_completed(&mut self, id: LegId) {
+        if self.leg_mut(id).and_then(|leg| leg.pending_bye.take()).is_some() {
+            self.complete_if_done();
         }
     }
 
-    pub(super) fn leg_over(&mut self, id: LegId) {
-        let Some(leg) = self.leg(id) else { return };
+    pub(super) fn terminate_leg(&mut self, id: LegId) {
+        let Some(leg) = self.leg_mut(id) else { return };
         if leg.is_over() {
             return;
         }
         leg.stage = Stage::Over;
         leg.unacknowledged = None;
-        leg.refresh = Refresh::Done;
+        leg.refresh = TargetRefresh::Done;
     }
 
     /// Terminates all legs without signalling. Their transactions ended with the lease, so no response will arrive.
-    fn leave_all_legs(&mut self) {
+    fn terminate_all_legs(&mut self) {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
-            self.leg_over(id);
-            self.leg(id).into_iter().for_each(|leg| leg.parting = None);
+            self.terminate_leg(id);
+            self.leg_mut(id).into_iter().for_each(|leg| leg.pending_bye = None);
         }
     }
 
     /// Handles a new lease. An ending call stops waiting for responses; the replicated state decides the fate of any
     /// other call.
-    pub(super) fn leased(&mut self, epoch: NodeEpoch) {
+    pub(super) fn on_new_lease(&mut self, epoch: NodeEpoch) {
         if epoch > self.node_epoch && matches!(self.phase, Phase::Ending { .. }) {
-            self.leave_all_legs();
-            self.over_when_done();
+            self.terminate_all_legs();
+            self.complete_if_done();
         }
     }
 
     /// Drops a call that another node owns or that the cluster has ended. Sends no SIP and proposes no CDR.
-    pub(super) fn lost(&mut self) {
+    pub(super) fn on_ownership_lost(&mut self) {
         if self.phase == Phase::Over {
             return;
         }
-        let wanted = self.unrecorded_wish();
+        let wanted = self.uncommitted_hangup();
         self.outputs.clear();
-        self.leave_to_successor();
-        wanted.into_iter().for_each(|cause| self.put(Chore::PassOnHangUp(cause)));
-        self.forget_all();
+        self.release_to_successor();
+        wanted.into_iter().for_each(|cause| self.emit(Effect::ForwardHangUp(cause)));
+        self.unregister_legs();
     }
 
     /// The cause of a hangup by a party or an administrator that is not committed yet.
-    fn unrecorded_wish(&self) -> Option<Cause> {
-        let ends = matches!(self.phase, Phase::Ending { .. }) && !self.recorded;
+    fn uncommitted_hangup(&self) -> Option<Cause> {
+        let ends = matches!(self.phase, Phase::Ending { .. }) && !self.is_end_committed;
         let cause = self.attempt.end.as_ref().filter(|_| ends)?.cause;
         matches!(cause, Cause::Cancelled | Cause::NormalClearing | Cause::AdminHangup).then_some(cause)
     }
 
     /// Like [`Call::on_ownership_lost`], when a proposal's outcome is the node's first sign of the loss. Also abandons
     /// the call's transactions, which would otherwise keep retransmitting.
-    pub(super) fn lost_by_outcome(&mut self) {
+    pub(super) fn on_ownership_lost_by_outcome(&mut self) {
         if self.phase == Phase::Over {
             return;
         }
-        self.lost();
+        self.on_ownership_lost();
         self.outputs.push_front(Output::Abandon);
     }
 
     /// Stores the media statistics, which are the last thing that the CDR waits for.
-    pub(super) fn figures(&mut self, now: Now, quality: Quality) {
-        let Phase::Ending { figures: figures @ false, retry_ms } = &mut self.phase else { return };
+    pub(super) fn on_media_stats(&mut self, now: Now, quality: Quality) {
+        let Phase::Ending { awaits_stats: figures @ false, retry_ms } = &mut self.phase else { return };
         (*figures, *retry_ms) = (true, None);
-        self.forget_unheard_answer(now, quality);
+        self.undo_answer_without_rtp(now, quality);
         if self.attempt.answer.is_some() {
             self.attempt.quality = Some(quality);
         }
@@ -262,31 +265,33 @@ impl Call {
 
     /// Proposes the end once the creation is decided, so that the end never precedes it in the Raft log.
     pub(super) fn propose_end_when_ready(&mut self) {
-        if self.create != Creation::Pending && matches!(self.phase, Phase::Ending { figures: true, .. }) {
+        if self.creation != Creation::Pending
+            && matches!(self.phase, Phase::Ending { awaits_stats: true, .. })
+        {
             self.propose_end();
         }
     }
 
     /// Handles the timeout for media statistics, or the retry timer of the end proposal.
-    pub(super) fn end_is_due(&mut self) {
-        self.phase = Phase::Ending { figures: true, retry_ms: None };
+    pub(super) fn on_end_timer(&mut self) {
+        self.phase = Phase::Ending { awaits_stats: true, retry_ms: None };
         self.propose_end_when_ready();
     }
 
     fn propose_end(&mut self) {
-        self.phase = Phase::Ending { figures: true, retry_ms: None };
-        let command = match self.create {
+        self.phase = Phase::Ending { awaits_stats: true, retry_ms: None };
+        let command = match self.creation {
             Creation::Created => {
                 Command::EndCall { call: self.id, epoch: self.epoch, change: self.final_change() }
             }
             Creation::Pending | Creation::Missing => {
-                Command::RefuseCall { node_epoch: self.node_epoch, refused: self.refused() }
+                Command::RefuseCall { node_epoch: self.node_epoch, refused: self.refused_call() }
             }
         };
-        self.put(Chore::Propose { what: Proposal::End, command: Box::new(command) });
+        self.emit(Effect::Propose { kind: Proposal::End, command: Box::new(command) });
     }
 
-    fn refused(&self) -> RefusedCall {
+    fn refused_call(&self) -> RefusedCall {
         RefusedCall {
             id: self.id,
             tenant: self.tenant,
@@ -295,54 +300,54 @@ impl Call {
             to: self.to.clone(),
             start: self.start,
             cause: self.attempt.end.as_ref().map_or(Cause::Internal, |end| end.cause),
-            answer: self.attempt.answer.filter(|_| self.is_help),
-            end: self.attempt.end.as_ref().map(|end| end.at).filter(|_| self.is_help),
+            answer: self.attempt.answer.filter(|_| self.is_emergency),
+            end: self.attempt.end.as_ref().map(|end| end.at).filter(|_| self.is_emergency),
         }
     }
 
     /// Handles the outcome of the end proposal. An unknown outcome is retried, as is a refusal for an expired lease
     /// (under the next one), so no CDR is dropped.
-    pub(super) fn end_recorded(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
-        let Phase::Ending { figures: true, retry_ms } = &mut self.phase else { return };
+    pub(super) fn on_end_outcome(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
+        let Phase::Ending { awaits_stats: true, retry_ms } = &mut self.phase else { return };
         let again_ms = Some(now.steady_ms.saturating_add(RETRY_MS));
         if let Some(Err(refused)) = &outcome
             && let Some(epoch) = refusal::next_epoch(refused)
         {
             (self.node_epoch, *retry_ms) = (epoch, again_ms);
-            return self.leave_all_legs();
+            return self.terminate_all_legs();
         }
-        match (outcome, self.create) {
+        match (outcome, self.creation) {
             (Some(Err(Refusal::OutcomeForgotten)) | None, _) => *retry_ms = again_ms,
             // The creation was committed, but its reply was lost.
             (Some(Err(Refusal::Exists(_))), Creation::Missing) => {
-                self.create = Creation::Created;
+                self.creation = Creation::Created;
                 self.propose_end();
             }
             (Some(_), _) => {
-                self.recorded = true;
-                self.over_when_done();
+                self.is_end_committed = true;
+                self.complete_if_done();
             }
         }
     }
 
     /// Enters `Phase::Over` once the CDR is committed and all legs have terminated.
-    pub(super) fn over_when_done(&mut self) {
-        if !self.recorded || !self.leg_ids_over() || self.phase == Phase::Over {
+    pub(super) fn complete_if_done(&mut self) {
+        if !self.is_end_committed || !self.all_legs_terminated() || self.phase == Phase::Over {
             return;
         }
-        self.forget_all();
+        self.unregister_legs();
     }
 
-    fn forget_all(&mut self) {
+    fn unregister_legs(&mut self) {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
-            self.put(Chore::Forget(id));
+            self.emit(Effect::UnregisterLeg(id));
         }
         self.phase = Phase::Over;
     }
 
-    fn leg_ids_over(&self) -> bool {
+    fn all_legs_terminated(&self) -> bool {
         let mut legs = std::iter::once(&self.caller).chain(&self.callees);
-        legs.all(|leg| leg.is_over() && leg.parting.is_none())
+        legs.all(|leg| leg.is_over() && leg.pending_bye.is_none())
     }
 }

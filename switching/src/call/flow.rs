@@ -9,64 +9,66 @@ pub(super) mod webhook;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use tandem_callflow::{Event, Joins, Mail, Prompt, Span, Turn, Wish};
-use tandem_media::plan::{Clip, EndId, EndPlan, Hears, MediaPlan, NodePlan, RoomId, Says, Sound};
+use tandem_callflow::{Action, Event, MailboxAction, MonitorMode, Prompt, QueueDecision, Span};
+use tandem_media::plan::{
+    AudioSegment, Clip, ConferenceId, EndId, EndPlan, ListenMode, MediaPlan, ProcessorPlan, SpeakMode,
+};
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state as state;
-use tandem_state::bounds::cut_party;
-use tandem_state::config::{Message as VoiceMessage, Taken};
+use tandem_state::bounds::truncate_party;
+use tandem_state::config::{StoredAudio, VoicemailMessage as VoiceMessage};
 use tandem_state::{CallId, Cause, LegId, LegRecord, NodeId, Party};
 
-use super::failover::retarget::{Refresh, Way};
-use super::features::confirmation::name_of;
-use super::features::fax::Faxing;
-use super::features::monitoring::room_of;
+use super::failover::retarget::{SignallingPath, TargetRefresh};
+use super::features::confirmation::name_recording_id;
+use super::features::fax::T38Policy;
+use super::features::monitoring::monitoring_conference;
 use super::leg::{Hold, Leg, Stage};
-use super::{Call, Chore, Creation, Output, Phase, Telling};
+use super::{Call, CheckpointState, Creation, Effect, Output, Phase};
 use crate::features::Request;
 use crate::machine::Now;
 use crate::routing::caller_id::Identity;
-use position::Place;
+use position::FlowPosition;
 
 /// The state of a running call flow.
 #[derive(Debug, Clone)]
-pub(super) struct Running {
-    pub(super) place: Place,
+pub(super) struct FlowState {
+    pub(super) position: FlowPosition,
     /// The caller ID that is presented to the phones that the flow rings.
-    pub(super) shown: Identity,
+    pub(super) caller_identity: Identity,
     pub(super) domain: String,
     pub(super) clip: Option<Clip>,
     clips: u32,
     /// The targets of the current dial need answer confirmation.
-    asks: bool,
+    needs_confirmation: bool,
     /// The caller hears ringback during the dial. Otherwise the previous audio continues.
-    pub(super) is_ringing_heard: bool,
+    pub(super) plays_ringback: bool,
     /// A queue event that arrived before the caller was answered.
-    pub(super) turn: Option<Turn>,
+    pub(super) pending_queue_event: Option<QueueDecision>,
     /// The caller's membership of a conference.
-    pub(super) seat: Option<Seat>,
+    pub(super) participant: Option<ConferenceMembership>,
     /// Set while a fax is in progress.
-    pub(super) faxing: Option<Faxing>,
+    pub(super) t38_policy: Option<T38Policy>,
     /// The node that hosts the caller's conference, if it is not this one.
-    pub(super) meets_at: Option<NodeId>,
+    pub(super) conference_node: Option<NodeId>,
     /// Loop detection: the start of the current window, and the jumps to other call flows in it.
-    led: (u64, u32),
+    jumps: (u64, u32),
     /// The number of webhook requests made.
-    pub(super) questions: u32,
+    pub(super) webhook_requests: u32,
     /// When the step's timer fires.
     wake_ms: Option<u64>,
     /// The media session with the caller is established, so prompts can be played.
-    pub(super) is_heard: bool,
+    pub(super) has_media: bool,
     /// The flow's progress has not been checkpointed yet.
-    pub(super) is_news: bool,
+    pub(super) needs_checkpoint: bool,
     /// Why the last dial failed.
     pub(super) cause: Option<Cause>,
     /// The ID of the recording of the caller that is in progress.
     recording: Option<u128>,
     /// The number of finished recordings.
-    recorded: u32,
+    recordings_done: u32,
     /// The caller's remaining voicemail messages, once they are loaded.
     messages: Option<VecDeque<String>>,
     /// The current voicemail message.
@@ -79,47 +81,47 @@ pub(super) struct Running {
 
 /// How the caller takes part in a conference.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Seat {
-    room: RoomId,
-    says: Says,
+pub(super) struct ConferenceMembership {
+    conference: ConferenceId,
+    says: SpeakMode,
     chimes: bool,
 }
 
 /// The prefix of a voicemail message's audio source name in media plans. The message ID follows.
-pub const MESSAGE: &str = "message ";
+pub const VOICEMAIL_SOURCE_PREFIX: &str = "message ";
 /// The most jumps between call flows within `JUMP_WINDOW_MS`.
-const LED_MAX: u32 = 10;
-const LED_MS: u64 = 10_000;
+const JUMPS_MAX: u32 = 10;
+const JUMP_WINDOW_MS: u64 = 10_000;
 
 /// The attempt number of a call flow that has not answered, so that a target that it rings can be attempt 1.
 pub(super) const UNNUMBERED: u32 = 0;
 
 /// The prompt name of the ringback tone.
-pub(super) const RINGING: &str = "ringing";
+pub(super) const RINGBACK: &str = "ringing";
 
-impl Running {
-    pub(super) fn new(place: Place, shown: Identity, domain: String) -> Running {
-        let recorded = place.recorded;
-        Running {
-            place,
-            shown,
+impl FlowState {
+    pub(super) fn new(position: FlowPosition, caller_identity: Identity, domain: String) -> FlowState {
+        let recordings_done = position.recordings_done;
+        FlowState {
+            position,
+            caller_identity,
             domain,
             clip: None,
             clips: 0,
-            asks: false,
-            is_ringing_heard: true,
-            turn: None,
-            seat: None,
-            faxing: None,
-            meets_at: None,
-            led: (0, 0),
-            questions: 0,
+            needs_confirmation: false,
+            plays_ringback: true,
+            pending_queue_event: None,
+            participant: None,
+            t38_policy: None,
+            conference_node: None,
+            jumps: (0, 0),
+            webhook_requests: 0,
             wake_ms: None,
-            is_heard: false,
-            is_news: false,
+            has_media: false,
+            needs_checkpoint: false,
             cause: None,
             recording: None,
-            recorded,
+            recordings_done,
             messages: None,
             message: None,
             event: None,
@@ -128,23 +130,24 @@ impl Running {
     }
 
     /// A flow for a caller whose media session is already established.
-    pub(super) fn listening(place: Place, shown: Identity, domain: String) -> Running {
-        Running { is_heard: true, ..Running::new(place, shown, domain) }
+    pub(super) fn with_media(position: FlowPosition, caller_identity: Identity, domain: String) -> FlowState {
+        FlowState { has_media: true, ..FlowState::new(position, caller_identity, domain) }
     }
 
     /// Whether this leg needs answer confirmation. It also does if a phone that the flow rang redirected the call to
     /// the PSTN.
-    pub(super) fn is_asked(&self, leg: &Leg) -> bool {
-        let is_sent_on = leg.line.is_some() && self.redirected.0.is_some() && !self.place.is_put_through();
-        self.asks || (is_sent_on && self.is_heard)
+    pub(super) fn requires_confirmation(&self, leg: &Leg) -> bool {
+        let is_sent_on =
+            leg.trunk_line.is_some() && self.redirected.0.is_some() && !self.position.only_dials();
+        self.needs_confirmation || (is_sent_on && self.has_media)
     }
 
     /// Counts a jump to another call flow. Returns false if the jumps are so frequent that they must be a loop.
-    pub(super) fn may_be_led_on(&mut self, now: Now) -> bool {
-        let (first_ms, count) = self.led;
-        let is_late = now.steady_ms.saturating_sub(first_ms) > LED_MS;
-        self.led = if is_late { (now.steady_ms, 1) } else { (first_ms, count + 1) };
-        self.led.1 <= LED_MAX
+    pub(super) fn count_jump(&mut self, now: Now) -> bool {
+        let (first_ms, count) = self.jumps;
+        let is_late = now.steady_ms.saturating_sub(first_ms) > JUMP_WINDOW_MS;
+        self.jumps = if is_late { (now.steady_ms, 1) } else { (first_ms, count + 1) };
+        self.jumps.1 <= JUMPS_MAX
     }
 
     pub(super) fn redirects(&self) -> u32 {
@@ -160,173 +163,183 @@ impl Running {
     }
 
     /// The flow's position as the replicated state stores it.
-    pub(super) fn record(&self) -> state::Program {
-        let Place { flow, progress, payer, .. } = &self.place;
-        let kind = state::StepKind::Named(progress.stand().clone());
-        let step = state::Step { id: progress.step().to_owned(), kind };
+    pub(super) fn to_program(&self) -> state::Program {
+        let FlowPosition { flow, progress, payer, .. } = &self.position;
+        let kind = state::StepKind::Named(progress.step_state().clone());
+        let step = state::ProgramStep { id: progress.step().to_owned(), kind };
         state::Program {
             flow: flow.name.clone(),
             path: vec![step],
-            recorded: self.recorded,
+            recordings_done: self.recordings_done,
             payer: payer.clone().map(Box::new),
         }
     }
 
-    fn turn_to_next_message(&mut self) {
+    fn next_message(&mut self) {
         self.message = self.messages.as_mut().and_then(VecDeque::pop_front);
-        self.event = Some(Event::Mail(self.message.is_some()));
+        self.event = Some(Event::NextMessage(self.message.is_some()));
     }
 
     /// The parts of the state that affect the media plan.
-    fn media(&self) -> (Option<u32>, Option<u128>, Option<Seat>, bool) {
-        (self.clip.as_ref().map(|clip| clip.id), self.recording, self.seat.clone(), self.faxing.is_some())
+    fn media_state(&self) -> (Option<u32>, Option<u128>, Option<ConferenceMembership>, bool) {
+        (
+            self.clip.as_ref().map(|clip| clip.id),
+            self.recording,
+            self.participant.clone(),
+            self.t38_policy.is_some(),
+        )
     }
 
     pub(super) fn play(&mut self, names: impl Iterator<Item = String>, repeats: bool) {
         self.clips = self.clips.wrapping_add(1);
-        let sounds = names.map(|name| Sound { name, samples: None }).collect();
-        self.clip = Some(Clip { id: self.clips, sounds, repeats });
+        let sources = names.map(|name| AudioSegment { name, samples: None }).collect();
+        self.clip = Some(Clip { id: self.clips, segments: sources, repeats });
     }
 }
 
 impl Call {
     /// Starts the call flow, or resumes it at the previous owner's position.
     pub(super) fn enter_flow(&mut self, now: Now) {
-        let said = self.outputs.len();
-        self.put(Output::Listen(self.caller.id));
+        let output_count = self.outputs.len();
+        self.emit(Output::RegisterLeg(self.caller.id));
         self.wait_for_targets(now, self.settings.ring_ms);
-        self.run(now, Event::Began);
-        if self.create != Creation::Pending {
-            self.running.iter_mut().for_each(|running| running.is_news = true);
-            return self.tell_progress();
+        self.run_step(now, Event::Started);
+        if self.creation != Creation::Pending {
+            self.flow_state.iter_mut().for_each(|running| running.needs_checkpoint = true);
+            return self.checkpoint_progress();
         }
         let command = self.create_command();
-        let propose = Chore::Propose { what: super::Proposal::Create, command: Box::new(command) };
-        self.outputs.insert(said, propose.into());
-        if let Phase::Greeting { is_told } = &mut self.phase {
-            *is_told = true;
+        let propose = Effect::Propose { kind: super::Proposal::Create, command: Box::new(command) };
+        self.outputs.insert(output_count, propose.into());
+        if let Phase::AnsweringLocally { is_proposed: mark_progress_proposed } = &mut self.phase {
+            *mark_progress_proposed = true;
         }
-        self.is_told();
+        self.mark_progress_proposed();
     }
 
     /// Resumes an answered caller's flow after a takeover. The current step restarts, and the legs that the previous
     /// owner rang are cancelled.
-    pub(super) fn go_on_in_flow(&mut self, now: Now, rang: Vec<(LegRecord, Way)>) {
-        let Some(running) = &mut self.running else { return };
-        running.is_news = true;
-        self.keeps_invite = true;
-        self.end_tries(now, Cause::NodeLost);
-        self.stop_ringing(rang);
-        self.run(now, Event::Began);
+    pub(super) fn resume_flow(&mut self, now: Now, ringing_legs: Vec<(LegRecord, SignallingPath)>) {
+        let Some(running) = &mut self.flow_state else { return };
+        running.needs_checkpoint = true;
+        self.replicates_invite = true;
+        self.end_unanswered_attempts(now, Cause::NodeLost);
+        self.cancel_previous_legs(ringing_legs);
+        self.run_step(now, Event::Started);
     }
 
     /// Whether the caller is answered and in a call flow.
-    pub(super) fn is_served(&self) -> bool {
-        let is_up = matches!(self.phase, Phase::Served { .. } | Phase::Dialling { .. });
-        is_up && self.running.is_some() && self.caller.stage == Stage::Confirmed
+    pub(super) fn is_in_flow(&self) -> bool {
+        let is_answered = matches!(self.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
+        is_answered && self.flow_state.is_some() && self.caller.stage == Stage::Confirmed
     }
 
     /// Whether the caller is answered, by a phone or by Tandem.
-    pub(super) fn is_up(&self) -> bool {
-        matches!(self.phase, Phase::Talking { .. }) || self.is_served()
+    pub(super) fn is_answered(&self) -> bool {
+        matches!(self.phase, Phase::Bridged { .. }) || self.is_in_flow()
     }
 
     /// Passes an event to the current step and performs the resulting actions.
-    pub(super) fn run(&mut self, now: Now, event: Event) {
-        let Some(running) = &mut self.running else { return };
-        let before = running.media();
+    pub(super) fn run_step(&mut self, now: Now, event: Event) {
+        let Some(running) = &mut self.flow_state else { return };
+        let before = running.media_state();
         running.event = Some(event);
-        while let Some((running, event)) = self.running.as_mut().and_then(|running| {
+        while let Some((running, event)) = self.flow_state.as_mut().and_then(|running| {
             let event = running.event.take()?;
             Some((running, event))
         }) {
-            let Place { flow, progress, .. } = &mut running.place;
-            for wish in progress.take(&flow.steps, event) {
-                self.grant(now, wish);
+            let FlowPosition { flow, progress, .. } = &mut running.position;
+            for action in progress.handle_event(&flow.steps, event) {
+                self.perform_action(now, action);
                 if matches!(self.phase, Phase::Ending { .. } | Phase::Over) {
                     return;
                 }
             }
         }
-        if self.is_served() && self.running.as_deref().map(Running::media) != Some(before) {
+        if self.is_in_flow() && self.flow_state.as_deref().map(FlowState::media_state) != Some(before) {
             self.set_media();
         }
-        self.tell_progress();
+        self.checkpoint_progress();
     }
 
-    fn grant(&mut self, now: Now, wish: Wish) {
-        let Some(running) = &mut self.running else { return };
-        match wish {
-            Wish::Play(prompts) => {
+    fn perform_action(&mut self, now: Now, action: Action) {
+        let Some(running) = &mut self.flow_state else { return };
+        match action {
+            Action::Play(prompts) => {
                 running.wake_ms = None;
                 running.play(prompts.iter().map(Prompt::name).map(str::to_owned), false);
-                self.answer_here(now);
+                self.answer_locally(now);
             }
-            Wish::PlayOn(prompts) => {
+            Action::PlayLoop(prompts) => {
                 running.wake_ms = None;
                 running.play(prompts.iter().map(Prompt::name).map(str::to_owned), true);
-                self.answer_here(now);
+                self.answer_locally(now);
             }
-            Wish::PlayMessage(before, after) => {
-                let message = running.message.as_ref().map(|id| format!("{MESSAGE}{id}"));
+            Action::PlayMessage(before, after) => {
+                let message = running.message.as_ref().map(|id| format!("{VOICEMAIL_SOURCE_PREFIX}{id}"));
                 let names = [Some(before.name().to_owned()), message, Some(after.name().to_owned())];
                 running.wake_ms = None;
                 running.play(names.into_iter().flatten(), false);
-                self.answer_here(now);
+                self.answer_locally(now);
             }
-            Wish::Mail(mail) => self.see_to_mail(mail),
-            Wish::Hush => running.clip = None,
-            Wish::Wake(Span(ms)) => running.wake_ms = Some(now.steady_ms.saturating_add(ms)),
-            Wish::Dial { to, ring, is_asked, is_heard } => {
-                (running.asks, running.is_ringing_heard) = (is_asked, is_heard);
+            Action::Mailbox(mail) => self.perform_mailbox_action(mail),
+            Action::StopPlayback => running.clip = None,
+            Action::SetTimer(Span(ms)) => running.wake_ms = Some(now.steady_ms.saturating_add(ms)),
+            Action::Dial { to, ring, is_screened: requires_confirmation, plays_ringback: has_media } => {
+                (running.needs_confirmation, running.plays_ringback) = (requires_confirmation, has_media);
                 let ring_ms = ring.map_or(self.settings.ring_ms, |Span(ms)| ms);
-                self.seek(now, to, ring_ms);
+                self.resolve_targets(now, to, ring_ms);
             }
-            Wish::Record(extension) => self.record(now, extension),
-            Wish::RecordName => {
-                running.recording = Some(name_of(self.id));
-                self.put(Chore::RecordName);
+            Action::Record(extension) => self.record_voicemail(now, extension),
+            Action::RecordName => {
+                running.recording = Some(name_recording_id(self.id));
+                self.emit(Effect::RecordName);
             }
-            Wish::Queue(name) => self.put(Request::QueueStatus(name)),
-            Wish::Set(setting) => self.put(Request::ChangeSetting(setting)),
-            Wish::Knock { room, pin } => {
-                self.put(Request::JoinConference { room, pin, extension: self.own_number() });
+            Action::QueryQueue(name) => self.emit(Request::QueueStatus(name)),
+            Action::ChangeSetting(setting) => self.emit(Request::ChangeSetting(setting)),
+            Action::RequestAdmission { conference, pin } => {
+                self.emit(Request::JoinConference { conference, pin, extension: self.caller_extension() });
             }
-            Wish::Sit { room, is_muted, chimes } => {
-                let room = RoomId(format!("{}/{room}", self.tenant).into());
-                let says = if is_muted { Says::Nothing } else { Says::All };
-                running.seat = Some(Seat { room, says, chimes });
-                self.answer_here(now);
+            Action::JoinConference { conference, is_muted, chimes } => {
+                let conference = ConferenceId(format!("{}/{conference}", self.tenant).into());
+                let says = if is_muted { SpeakMode::Nothing } else { SpeakMode::All };
+                running.participant = Some(ConferenceMembership { conference, says, chimes });
+                self.answer_locally(now);
             }
-            Wish::Rise => running.seat = None,
-            Wish::Fax(fax) => self.begin_fax(now, fax),
-            Wish::Observe(of) => {
-                self.put(Request::Monitor { target: of, extension: self.own_number() });
+            Action::LeaveConference => running.participant = None,
+            Action::Fax(fax) => self.begin_fax(now, fax),
+            Action::FindMonitorTarget(of) => {
+                self.emit(Request::Monitor { target: of, extension: self.caller_extension() });
             }
-            Wish::Join { call, joins } => {
-                let says = match joins {
-                    Joins::Listens => Says::Nothing,
-                    Joins::Whispers => Says::Aside,
-                    Joins::Speaks => Says::All,
+            Action::Monitor { call, mode } => {
+                let says = match mode {
+                    MonitorMode::Listen => SpeakMode::Nothing,
+                    MonitorMode::Whisper => SpeakMode::Whisper,
+                    MonitorMode::Barge => SpeakMode::All,
                 };
-                running.seat = Some(Seat { room: room_of(CallId(call)), says, chimes: false });
-                self.answer_here(now);
+                running.participant = Some(ConferenceMembership {
+                    conference: monitoring_conference(CallId(call)),
+                    says,
+                    chimes: false,
+                });
+                self.answer_locally(now);
             }
-            Wish::TakeOver(leg) => self.take_place_of(now, LegId(leg)),
-            Wish::Order(order) => self.put(Request::ControlConference(order)),
-            Wish::Question(question) => self.ask_server(question),
-            Wish::StopRecording => self.stop_recording(),
-            Wish::Time => running.event = Some(Event::Time(running.place.clock(now))),
-            Wish::Note => running.is_news = true,
-            Wish::Enter { .. } => {
-                (running.wake_ms, running.seat, running.faxing, running.is_news) = (None, None, None, true);
+            Action::ReplaceLeg(leg) => self.replace_in_other_call(now, LegId(leg)),
+            Action::ControlConference(order) => self.emit(Request::ControlConference(order)),
+            Action::SendWebhook(question) => self.send_webhook(question),
+            Action::StopRecording => self.stop_voicemail_recording(),
+            Action::GetLocalTime => running.event = Some(Event::LocalTime(running.position.local_time(now))),
+            Action::Checkpoint => running.needs_checkpoint = true,
+            Action::Enter { .. } => {
+                (running.wake_ms, running.participant, running.t38_policy, running.needs_checkpoint) =
+                    (None, None, None, true);
                 // A phone that redirected the call does not pay for the next step.
                 running.redirected.0 = None;
                 self.caller.withdraw_t38();
             }
             // These have already been turned into other actions.
-            Wish::Ask(..) | Wish::Say(_) | Wish::Keep(..) => {}
-            Wish::End(_) => {
+            Action::PrepareWebhook(..) | Action::Say(_) | Action::SetVariable(..) => {}
+            Action::End(_) => {
                 let unanswered = running.cause.unwrap_or(Cause::Declined);
                 let was_answered = self.caller.stage == Stage::Confirmed;
                 self.finish(now, if was_answered { Cause::NormalClearing } else { unanswered });
@@ -335,193 +348,201 @@ impl Call {
     }
 
     /// The caller's conference, if any.
-    pub(super) fn room(&self) -> Option<&RoomId> {
-        let running = self.running.as_deref().filter(|_| self.is_served())?;
-        running.seat.as_ref().map(|seat| &seat.room)
+    pub(super) fn conference(&self) -> Option<&ConferenceId> {
+        let running = self.flow_state.as_deref().filter(|_| self.is_in_flow())?;
+        running.participant.as_ref().map(|participant| &participant.conference)
     }
 
     // ---- the caller ----
 
     /// Answers the caller locally, unless it is already answered. The 200 waits for the checkpoint to commit.
-    pub(super) fn answer_here(&mut self, now: Now) {
+    pub(super) fn answer_locally(&mut self, now: Now) {
         self.offer_switchover(now);
-        if !matches!(self.caller.stage, Stage::Invited { .. }) || matches!(self.phase, Phase::Greeting { .. })
+        if !matches!(self.caller.stage, Stage::Invited { .. })
+            || matches!(self.phase, Phase::AnsweringLocally { .. })
         {
             return;
         }
-        if self.summons.is_some() {
+        if self.originate_to.is_some() {
             // An originated call has no caller yet to play anything to.
             return self.finish(now, Cause::NoAnswer);
         }
         let accepts_t38 = self.accepts_t38();
-        if self.caller.speak().or_else(|| accepts_t38.then(|| self.caller.answer_t38())?).is_none() {
+        if self.caller.own_sdp().or_else(|| accepts_t38.then(|| self.caller.answer_t38())?).is_none() {
             return self.finish(now, Cause::MediaNotAcceptable);
         }
-        self.caller.note_own_codec();
+        self.caller.store_negotiated_codec();
         self.attempt.number = self.next_attempt();
         self.answer_attempt(now);
-        self.phase = Phase::Greeting { is_told: false };
-        if self.create == Creation::Created && self.telling == Telling::Nothing {
+        self.phase = Phase::AnsweringLocally { is_proposed: false };
+        if self.creation == Creation::Created && self.checkpoint_state == CheckpointState::Idle {
             self.propose_answer();
         }
     }
 
     /// The media session with the caller is established: starts the playback.
-    pub(super) fn is_listening(&mut self, now: Now) {
-        let Some(running) = &mut self.running else { return };
-        running.is_heard = true;
-        if running.faxing.is_some() {
+    pub(super) fn on_media_established(&mut self, now: Now) {
+        let Some(running) = &mut self.flow_state else { return };
+        running.has_media = true;
+        if running.t38_policy.is_some() {
             self.offer_switchover(now);
         }
         self.set_media();
     }
 
     /// Handles the caller's ACK to a local 2xx. With a delayed offer, the ACK carries the SDP answer.
-    pub(super) fn greeted(&mut self, now: Now, answer: Option<Arc<str>>) {
+    pub(super) fn on_local_answer_acked(&mut self, now: Now, answer: Option<Arc<str>>) {
         if self.caller.media.remote.is_none() {
             if answer.is_none() {
                 return self.finish(now, Cause::MediaNotAcceptable);
             }
             self.caller.media.remote = answer;
-            self.caller.note_own_codec();
+            self.caller.store_negotiated_codec();
         } else if answer.is_some() && self.caller.t38().is_some() {
             self.caller.media.remote = answer;
         }
-        self.is_listening(now);
+        self.on_media_established(now);
     }
 
     /// Answers a re-INVITE or UPDATE locally, for a caller in a call flow or for a transcoded leg. A re-INVITE without
     /// SDP gets an offer.
-    pub(super) fn offered_here(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
+    pub(super) fn answer_offer_locally(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
         let (product, is_invite) = (self.settings.product.clone(), *request.method() == Method::Invite);
         let accepts_t38 = self.accepts_t38();
-        let Some(leg) = self.leg(id) else { return };
-        if leg.awaits_ack() || matches!(leg.refresh, Refresh::Asked { .. }) {
-            return self.refuse(id, key, request, 491, None);
+        let Some(leg) = self.leg_mut(id) else { return };
+        if leg.awaits_ack() || matches!(leg.refresh, TargetRefresh::Sent { .. }) {
+            return self.respond_without_body(id, key, request, 491, None);
         }
-        let Some(local) = leg.reply_to(super::signalling::messages::description(request), accepts_t38) else {
-            return self.refuse(id, key, request, 488, None);
+        let Some(local) =
+            leg.own_sdp_for_reoffer(super::signalling::messages::sdp_body(request), accepts_t38)
+        else {
+            return self.respond_without_body(id, key, request, 488, None);
         };
         leg.refresh_target(request);
         let response = leg.response(request, 200, None, Some(&local), &product);
-        let Some(message) = response else { return self.refuse(id, key, request, 500, None) };
+        let Some(message) = response else { return self.respond_without_body(id, key, request, 500, None) };
         if is_invite {
             leg.await_ack(now.steady_ms, key.clone(), message.clone(), request.cseq().number);
         }
-        leg.note_own_codec();
-        self.put(Output::Respond { key, message });
+        leg.store_negotiated_codec();
+        self.emit(Output::Respond { key, message });
         let note = self.update_hold();
         self.set_media();
         self.checkpoint(note);
     }
 
     /// The media plan of a caller in a call flow.
-    pub(super) fn plan_of_flow(&self) -> Option<MediaPlan> {
-        let running = self.running.as_deref().filter(|_| self.is_served())?;
+    pub(super) fn flow_media_plan(&self) -> Option<MediaPlan> {
+        let running = self.flow_state.as_deref().filter(|_| self.is_in_flow())?;
         let end = EndPlan { payloads: self.caller.payloads(), ..self.caller.end_plan() };
-        let (to, clip) = (end.end, running.clip.clone().filter(|_| running.is_heard));
-        let seat = running.seat.as_ref().map(|Seat { room, says, chimes }| NodePlan::Seat {
-            end: to,
-            room: room.clone(),
-            says: *says,
-            // A prompt takes precedence over the conference audio.
-            hears: if clip.is_some() { Hears::Nothing } else { Hears::All },
-            chimes: *chimes,
-            name: Some(Sound { name: super::NAME.to_owned(), samples: None }),
-        });
+        let (to, clip) = (end.end, running.clip.clone().filter(|_| running.has_media));
+        let participant =
+            running.participant.as_ref().map(|ConferenceMembership { conference, says, chimes }| {
+                ProcessorPlan::Participant {
+                    end: to,
+                    conference: conference.clone(),
+                    says: *says,
+                    // A prompt takes precedence over the conference audio.
+                    hears: if clip.is_some() { ListenMode::Nothing } else { ListenMode::All },
+                    chimes: *chimes,
+                    name: Some(AudioSegment { name: super::CALLER_NAME_SOURCE.to_owned(), samples: None }),
+                }
+            });
         // The fax modem sends continuously, so it needs no player for silence.
-        let is_wired = running.faxing.is_some() && running.is_heard;
-        let wired = is_wired.then(|| NodePlan::Wired { end: to, wire: None, t38: self.caller.t38() });
-        let is_silent = seat.is_none() && wired.is_none();
-        let player = (clip.is_some() || is_silent).then_some(NodePlan::Player { to, clip });
-        let recorder = running.recording.map(|recording| NodePlan::Recorder { of: to, recording });
-        let (asked, nodes_of_asked) = self.plans_of_asked();
-        let nodes = player
+        let is_wired = running.t38_policy.is_some() && running.has_media;
+        let wired = is_wired.then(|| ProcessorPlan::External { end: to, link: None, t38: self.caller.t38() });
+        let is_silent = participant.is_none() && wired.is_none();
+        let player = (clip.is_some() || is_silent).then_some(ProcessorPlan::Player { to, clip });
+        let recorder = running.recording.map(|recording| ProcessorPlan::Recorder { of: to, recording });
+        let (confirming, confirmation_processors) = self.confirmation_plans();
+        let processors = player
             .into_iter()
-            .chain([NodePlan::Digits { of: to }])
-            .chain(seat)
+            .chain([ProcessorPlan::DtmfDetector { of: to }])
+            .chain(participant)
             .chain(wired)
             .chain(self.conference_recorder())
             .chain(recorder)
-            .chain(nodes_of_asked)
+            .chain(confirmation_processors)
             .collect();
-        let ends = [end].into_iter().chain(asked).collect();
+        let ends = [end].into_iter().chain(confirming).collect();
         // The receiver of a long page is silent; a fax has timers of its own (ITU-T T.30).
-        let watch_silence = self.caller.hold != Hold::Held && !is_wired;
-        Some(MediaPlan { ends, nodes, watch_silence, ..MediaPlan::default() })
+        let detect_media_timeout = self.caller.hold != Hold::Held && !is_wired;
+        Some(MediaPlan { ends, processors, detect_media_timeout, ..MediaPlan::default() })
     }
 
     /// Routes a DTMF digit to answer confirmation, the call flow or the in-call feature codes.
-    pub(super) fn pressed(&mut self, now: Now, end: EndId, digit: char) {
-        if let Some(asked) = self.asked_at(end) {
-            return self.asked_pressed(now, asked, digit);
+    pub(super) fn on_dtmf(&mut self, now: Now, end: EndId, digit: char) {
+        if let Some(confirming) = self.confirming_leg_at(end) {
+            return self.on_confirmation_dtmf(now, confirming, digit);
         }
-        if self.is_served() && end == self.caller.media.end {
-            return self.run(now, Event::Digit(digit));
+        if self.is_in_flow() && end == self.caller.media.end {
+            return self.run_step(now, Event::Digit(digit));
         }
-        let mut legs = self.legs_that_talk();
+        let mut legs = self.confirmed_legs();
         if let Some(id) = legs.find(|leg| leg.media.end == end).map(|leg| leg.id) {
             drop(legs);
-            self.keyed(now, id, digit);
+            self.on_in_call_dtmf(now, id, digit);
         }
     }
 
     /// A clip has played to its end.
-    pub(super) fn played(&mut self, now: Now, clip: u32) {
-        if self.announcement_played(clip) {
+    pub(super) fn on_played(&mut self, now: Now, clip: u32) {
+        if self.on_announcement_played(clip) {
             return;
         }
-        let is_present = |running: &Running| running.clip.as_ref().is_some_and(|present| present.id == clip);
-        if self.is_served() && self.running.as_deref().is_some_and(is_present) {
-            self.run(now, Event::Played);
+        let is_present =
+            |running: &FlowState| running.clip.as_ref().is_some_and(|present| present.id == clip);
+        if self.is_in_flow() && self.flow_state.as_deref().is_some_and(is_present) {
+            self.run_step(now, Event::Played);
         }
     }
 
     // ---- voicemail retrieval ----
 
     /// The caller's extension; `None` for a caller on a trunk.
-    fn own_number(&self) -> Option<String> {
-        Some(self.caller.party.number.clone()).filter(|_| self.caller.line.is_none())
+    fn caller_extension(&self) -> Option<String> {
+        Some(self.caller.party.number.clone()).filter(|_| self.caller.trunk_line.is_none())
     }
 
-    fn see_to_mail(&mut self, mail: Mail) {
-        let Some(running) = &mut self.running else { return };
+    fn perform_mailbox_action(&mut self, mail: MailboxAction) {
+        let Some(running) = &mut self.flow_state else { return };
         let is_deleted = match mail {
-            Mail::Next if running.messages.is_none() => {
+            MailboxAction::Next if running.messages.is_none() => {
                 // Use the current caller, who may not be the original one. A caller on a trunk has no mailbox, whatever
                 // its caller ID.
-                let of = self.own_number().unwrap_or_default();
-                return self.put(Request::ListVoicemail(of));
+                let of = self.caller_extension().unwrap_or_default();
+                return self.emit(Request::ListVoicemail(of));
             }
-            Mail::Next => return running.turn_to_next_message(),
-            Mail::Heard => false,
-            Mail::Delete => true,
+            MailboxAction::Next => return running.next_message(),
+            MailboxAction::MarkHeard => false,
+            MailboxAction::Delete => true,
         };
         if let Some(id) = running.message.clone() {
-            self.put(Request::UpdateVoicemail { id, is_deleted });
+            self.emit(Request::UpdateVoicemail { id, is_deleted });
         }
     }
 
     /// Receives the IDs of the caller's voicemail messages, new ones first.
-    pub(super) fn has_mail(&mut self, now: Now, messages: Vec<String>) {
-        let Some(running) = self.running.as_mut().filter(|running| running.messages.is_none()) else {
+    pub(super) fn on_voicemail_list(&mut self, now: Now, messages: Vec<String>) {
+        let Some(running) = self.flow_state.as_mut().filter(|running| running.messages.is_none()) else {
             return;
         };
         running.messages = Some(messages.into());
-        running.turn_to_next_message();
+        running.next_message();
         if let Some(event) = running.event.take() {
-            self.run(now, event);
+            self.run_step(now, event);
         }
     }
 
     // ---- recordings ----
 
     /// Starts recording a voicemail message for this extension.
-    fn record(&mut self, now: Now, extension: String) {
-        let Some(running) = &mut self.running else { return };
-        let (recording, number) = (self.id.0.wrapping_add(running.recorded.into()), running.recorded);
+    fn record_voicemail(&mut self, now: Now, extension: String) {
+        let Some(running) = &mut self.flow_state else { return };
+        let (recording, number) =
+            (self.id.0.wrapping_add(running.recordings_done.into()), running.recordings_done);
         running.recording = Some(recording);
-        let Party { number: from, name } = cut_party(&self.from);
+        let Party { number: from, name } = truncate_party(&self.from);
         let message = VoiceMessage {
             id: VoiceMessage::id_of(self.start, self.id, number),
             extension,
@@ -531,55 +552,55 @@ impl Call {
             call: self.id,
             ..VoiceMessage::default()
         };
-        let taken = Box::new(Taken::Message(message));
-        self.put(Chore::Record { recording, epoch: self.epoch, taken });
+        let metadata = Box::new(StoredAudio::Message(message));
+        self.emit(Effect::Record { recording, epoch: self.epoch, metadata });
     }
 
     /// Ends the recording. Its last second arrives after the media session has applied the new plan.
-    pub(super) fn stop_recording(&mut self) {
-        let Some(running) = &mut self.running else { return };
+    pub(super) fn stop_voicemail_recording(&mut self) {
+        let Some(running) = &mut self.flow_state else { return };
         let Some(recording) = running.recording.take() else { return };
-        if recording != name_of(self.id) {
-            running.recorded += 1;
-            self.put(Chore::Recorded(recording));
+        if recording != name_recording_id(self.id) {
+            running.recordings_done += 1;
+            self.emit(Effect::RecordingEnded(recording));
         }
     }
 
     // ---- timers ----
 
     pub(super) fn wake_ms(&self) -> Option<u64> {
-        let is_running = matches!(self.phase, Phase::Served { .. } | Phase::Dialling { .. });
-        self.running.as_ref().filter(|_| is_running)?.wake_ms
+        let is_running = matches!(self.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
+        self.flow_state.as_ref().filter(|_| is_running)?.wake_ms
     }
 
-    pub(super) fn wake_if_due(&mut self, now: Now) {
+    pub(super) fn on_step_timer(&mut self, now: Now) {
         if self.wake_ms().is_some_and(|at| now.steady_ms >= at) {
-            self.running.iter_mut().for_each(|running| running.wake_ms = None);
-            self.run(now, Event::Woke);
+            self.flow_state.iter_mut().for_each(|running| running.wake_ms = None);
+            self.run_step(now, Event::TimerExpired);
         }
     }
 
     /// When an answered call reaches the maximum duration.
-    pub(super) fn end_ms(&self, now: Now) -> u64 {
+    pub(super) fn max_duration_deadline_ms(&self, now: Now) -> u64 {
         let answered = self.attempts().filter_map(|attempt| attempt.answer).min();
-        let talked_ms = now.cluster.since_ms(answered.unwrap_or(now.cluster));
-        now.steady_ms.saturating_add(self.settings.talk_max_ms.saturating_sub(talked_ms))
+        let elapsed_ms = now.cluster.since_ms(answered.unwrap_or(now.cluster));
+        now.steady_ms.saturating_add(self.settings.duration_max_ms.saturating_sub(elapsed_ms))
     }
 
     // ---- checkpoints ----
 
     /// Checkpoints the flow's progress, if it has changed and the call is in the replicated state.
-    pub(super) fn tell_progress(&mut self) {
-        let can_be_told = self.create == Creation::Created
-            && matches!(self.phase, Phase::Served { .. } | Phase::Dialling { .. });
-        if can_be_told && self.running.as_ref().is_some_and(|running| running.is_news) {
-            self.is_told();
+    pub(super) fn checkpoint_progress(&mut self) {
+        let can_checkpoint = self.creation == Creation::Created
+            && matches!(self.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
+        if can_checkpoint && self.flow_state.as_ref().is_some_and(|running| running.needs_checkpoint) {
+            self.mark_progress_proposed();
             self.checkpoint(None);
         }
     }
 
     /// Notes that the proposal being made includes the flow's progress.
-    pub(super) fn is_told(&mut self) {
-        self.running.iter_mut().for_each(|running| running.is_news = false);
+    pub(super) fn mark_progress_proposed(&mut self) {
+        self.flow_state.iter_mut().for_each(|running| running.needs_checkpoint = false);
     }
 }

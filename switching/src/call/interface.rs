@@ -2,16 +2,16 @@
 
 use std::net::SocketAddr;
 
-use tandem_callflow::{Answer, Event, Fax, Question, Standing, Turn};
+use tandem_callflow::{Event, Fax, QueueDecision, QueueStatus, WebhookReply, WebhookRequest};
 use tandem_media::plan::{EndId, MediaPlan};
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
-use tandem_state::config::Taken;
-use tandem_state::event::TapeStep;
+use tandem_state::config::StoredAudio;
+use tandem_state::event::RecordingEventKind;
 use tandem_state::{CallEpoch, Cause, Command, Flow, LegId, NodeEpoch, NodeId, Quality, Refusal, Reply};
 
-use super::{Handshake, Heard, Joiner, Sought, Wanted, Way};
+use super::{Handshake, Monitoring, Pickup, ResolveRequest, ResolvedTarget, SignallingPath};
 use crate::features::Request;
 
 /// An event that a call handles.
@@ -31,26 +31,26 @@ pub enum Input {
         flow: Flow,
     },
     /// An ACK for a 2xx (section 13.2.2.4), which has no transaction.
-    Acknowledged { leg: LegId, message: Message },
+    Ack { leg: LegId, message: Message },
     /// A response to one of our requests, including a retransmitted 2xx to INVITE (RFC 6026).
     Response { leg: LegId, message: Message },
     /// One of our requests got no final response (section 8.1.3.1).
-    Unanswered { leg: LegId, method: Method, cseq: u32 },
+    RequestTimeout { leg: LegId, method: Method, cseq: u32 },
     /// The outcome of a proposal.
     Proposed {
-        what: Proposal,
+        kind: Proposal,
         /// `None` if the outcome is unknown and the node has stopped retrying.
         outcome: Option<Result<Reply, Refusal>>,
     },
-    /// The media ends opened for [`Chore::OpenEnds`], each with its local RTP address. There may be fewer than
+    /// The media ends opened for [`Effect::OpenEnds`], each with its local RTP address. There may be fewer than
     /// requested.
-    Ends(Vec<(EndId, SocketAddr)>),
-    /// The targets resolved for [`Chore::Seek`].
-    Found(Vec<Sought>),
+    EndsOpened(Vec<(EndId, SocketAddr)>),
+    /// The targets resolved for [`Effect::ResolveTargets`].
+    TargetsResolved(Vec<ResolvedTarget>),
     /// Another party takes the call with an INVITE of its own, as in call pickup.
-    Joined(Box<Joiner>),
+    Pickup(Box<Pickup>),
     /// A DTMF digit: 0 to 9, `*`, `#` or A to D.
-    Pressed {
+    Dtmf {
         /// The sender's media end.
         end: EndId,
         digit: char,
@@ -58,61 +58,61 @@ pub enum Input {
     /// The clip with this ID has played to its end.
     Played(u32),
     /// The fax machines have agreed on a modem over audio (DCS in ITU-T T.30).
-    FaxAgreed,
+    FaxNegotiated,
     /// No leg has sent media for the configured time.
-    MediaSilent {
+    MediaTimeout {
         /// The duration of the silence.
         since_ms: u64,
     },
     /// The party at this media end accepted the re-INVITE of a takeover, but sends no RTP to this node.
-    Unheard(EndId),
+    NoRtpAfterTakeover(EndId),
     /// One party has sent no media for a while.
-    EndSilent {
+    EndMediaTimeout {
         end: EndId,
         /// The duration of the silence.
         since_ms: u64,
     },
     /// A WebRTC client has completed the DTLS handshake.
     Handshake { end: EndId, handshake: Handshake },
-    /// The webhook response for [`Chore::Question`].
-    ServerAnswered {
+    /// The webhook response for [`Effect::Question`].
+    WebhookResponse {
         /// The request's sequence number.
         number: u32,
-        answer: Answer,
+        answer: WebhookReply,
     },
     /// The voicemail message IDs for [`Request::ListVoicemail`], new messages first.
-    Mailbox(Vec<String>),
+    VoicemailList(Vec<String>),
     /// The caller's queue status for [`Request::QueueStatus`]; `None` if the queue has been deleted.
-    Standing(Option<Standing>),
+    QueueStatus(Option<QueueStatus>),
     /// An update from the replicated state about the caller's turn in the queue.
-    Turn(Turn),
+    QueueEvent(QueueDecision),
     /// An event for the current call flow step: the result of an action, or a change in the replicated state.
-    Told(Event),
+    FlowEvent(Event),
     /// A committed change to the call recording.
-    Taped(TapeStep),
+    RecordingDecision(RecordingEventKind),
     /// A supervisor monitors the call; `None` when monitoring ends.
-    Heard(Option<Heard>),
+    Monitoring(Option<Monitoring>),
     /// The caller's conference is hosted at the given node.
-    Meet { at: NodeId },
-    /// The media statistics that [`Chore::CloseMedia`] requested.
-    MediaFigures(Quality),
+    ConferenceHost { at: NodeId },
+    /// The media statistics that [`Effect::CloseMedia`] requested.
+    MediaStats(Quality),
     /// An operator, a tenant administrator or the node ends the call.
     HangUp(Cause),
     /// The node must stop signalling for the call: the cluster ended it after the node's lease expired, or gave it to
     /// another node.
-    Lost,
+    OwnershipLost,
     /// The node holds a lease of this epoch. Requests sent under an earlier lease will get no response.
-    Leased { epoch: NodeEpoch },
+    NewLease { epoch: NodeEpoch },
     /// Hand the call over to another node.
     Move { to: NodeId },
     /// The node that held a leg's flow is down.
     FlowLost {
         leg: LegId,
         /// Other paths to the phone, best first. May be empty.
-        ways: Vec<Way>,
+        paths: Vec<SignallingPath>,
     },
     /// A leg's phone is reachable by a new path, after a takeover or the loss of its flow.
-    Reachable { leg: LegId, way: Way },
+    Reachable { leg: LegId, path: SignallingPath },
     /// Makes the call panic, for fault injection in test builds.
     #[cfg(feature = "faults")]
     Fault,
@@ -134,7 +134,7 @@ pub enum Output {
         flow: Flow,
     },
     /// Forward these requests to the call's new owner, which responds to them.
-    PassOn {
+    Forward {
         /// Each request with its local server transaction, which ends.
         requests: Vec<(ServerKey, Message, Flow)>,
     },
@@ -148,30 +148,30 @@ pub enum Output {
         flow: Flow,
     },
     /// Route this leg's requests to this call.
-    Listen(LegId),
+    RegisterLeg(LegId),
     /// An effect for the node, which does not involve the SIP endpoint.
-    Do(Chore),
+    Effect(Effect),
 }
 
 /// An effect that the node performs for a call outside the SIP endpoint.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Chore {
+pub enum Effect {
     /// Send a message without a transaction, such as the ACK for a 2xx.
     Send { message: Message, flow: Flow },
     /// Propose a command to the Raft log, and reply with [`Input::Proposed`].
     Propose {
         /// Returned with the outcome.
-        what: Proposal,
+        kind: Proposal,
         command: Box<Command>,
     },
-    /// Open this many more media ends, and reply with [`Input::Ends`].
+    /// Open this many more media ends, and reply with [`Input::EndsOpened`].
     OpenEnds(usize),
-    /// Resolve these targets, and reply with [`Input::Found`].
-    Seek(Box<Wanted>),
+    /// Resolve these targets, and reply with [`Input::TargetsResolved`].
+    ResolveTargets(Box<ResolveRequest>),
     /// Pass this to [`crate::features::handle`], and carry out its response.
     Feature(Request),
     /// Run a fax terminal towards the caller, on the external port of the next media plan. The result is
-    /// [`Event::Faxed`].
+    /// [`Event::FaxFinished`].
     Fax(Fax),
     /// Apply a media plan.
     SetMedia(MediaPlan),
@@ -182,40 +182,40 @@ pub enum Chore {
         /// The call epoch. Another node may have started the recording.
         epoch: CallEpoch,
         /// The metadata that is known before the recording ends.
-        taken: Box<Taken>,
+        metadata: Box<StoredAudio>,
     },
     /// The next media plan starts to record the caller's spoken name, under the ID that [`name_of`] returns.
     RecordName,
-    /// Send a webhook request, and reply with [`Input::ServerAnswered`].
-    Question {
+    /// Send a webhook request, and reply with [`Input::WebhookResponse`].
+    Webhook {
         /// The request's sequence number.
         number: u32,
-        question: Box<Question>,
+        webhook: Box<WebhookRequest>,
     },
     /// This recording has ended. Its last chunks are still in flight.
-    Recorded(u128),
-    /// Close the media session, and reply with [`Input::MediaFigures`].
+    RecordingEnded(u128),
+    /// Close the media session, and reply with [`Input::MediaStats`].
     CloseMedia,
     /// Close the media session after a short delay, without statistics. The call's new owner is sending re-INVITEs to
     /// the phones.
-    LeaveMedia,
+    CloseMediaAfterHandover,
     /// Forward an uncommitted hangup to the call's new owner.
-    PassOnHangUp(Cause),
+    ForwardHangUp(Cause),
     /// This carrier address has failed: try other addresses first for a while.
-    Avoid(SocketAddr),
+    AvoidAddress(SocketAddr),
     /// Stop routing this leg's messages to the call.
-    Forget(LegId),
+    UnregisterLeg(LegId),
 }
 
-impl From<Chore> for Output {
-    fn from(chore: Chore) -> Output {
-        Output::Do(chore)
+impl From<Effect> for Output {
+    fn from(effect: Effect) -> Output {
+        Output::Effect(effect)
     }
 }
 
 impl From<Request> for Output {
     fn from(request: Request) -> Output {
-        Output::Do(Chore::Feature(request))
+        Output::Effect(Effect::Feature(request))
     }
 }
 
@@ -225,9 +225,9 @@ pub enum Proposal {
     /// Creates the call's record.
     Create,
     /// Notes that a target is ringing. Nothing waits for the commit.
-    Note,
+    Ringing,
     /// A checkpoint of the call's current state. Nothing waits for the commit.
-    Shape,
+    Checkpoint,
     /// The answer, committed before the caller's 200.
     Answer,
     /// The result of an offer/answer exchange, such as hold or resume, committed before its 200.
@@ -235,9 +235,9 @@ pub enum Proposal {
     /// The handover to another node.
     Move,
     /// Reserves credit before targets are dialled.
-    Pay,
+    Reserve,
     /// Extends the credit reservation by another interval.
-    Stretch,
+    Extend,
     /// The call's end, with its CDRs.
     End,
 }

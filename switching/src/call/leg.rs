@@ -10,15 +10,15 @@ use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, ClusterTime, Flow, LegDirection, LegId, Party};
 
-use super::failover::retarget::{Refresh, Way};
-use super::features::confirmation::Asked;
-use super::media::timeout::Question;
-use super::signalling::abandoned_invite::GivenUp;
+use super::failover::retarget::{SignallingPath, TargetRefresh};
+use super::features::confirmation::AnswerConfirmation;
+use super::media::timeout::MediaPing;
+use super::signalling::abandoned_invite::AbandonedInvite;
 use super::signalling::challenge::Challenge;
 use super::signalling::messages::name_addr;
-use super::signalling::session_timer::Session;
+use super::signalling::session_timer::SessionTimer;
 use crate::routing::Target;
-use crate::routing::trunks::Line;
+use crate::routing::trunks::TrunkLine;
 
 /// One leg of a call.
 #[derive(Debug, Clone)]
@@ -31,38 +31,38 @@ pub struct Leg {
     /// The `host:port` of the flow node, as the peer knows it.
     pub(super) sent_by: String,
     /// Failover targets: other flows of the same phone, or other outbound routes.
-    pub(super) next: VecDeque<Target>,
+    pub(super) fallbacks: VecDeque<Target>,
     /// The trunk, if the peer is a carrier.
-    pub(super) line: Option<Arc<Line>>,
+    pub(super) trunk_line: Option<Arc<TrunkLine>>,
     pub(super) challenge: Option<Challenge>,
     /// Our INVITE got a provisional response above 100 Trying.
-    pub(super) rings: bool,
+    pub(super) is_ringing: bool,
     /// Our earlier INVITEs that were abandoned for another target.
-    pub(super) given_up: Vec<GivenUp>,
+    pub(super) abandoned_invites: Vec<AbandonedInvite>,
     /// The cause in our BYE to a carrier, kept until the final response in case the BYE is challenged.
-    pub(super) parting: Option<Cause>,
+    pub(super) pending_bye: Option<Cause>,
     /// Paths to the phone after a takeover. The first is in use.
-    pub(super) ways: VecDeque<Way>,
-    pub(super) refresh: Refresh,
+    pub(super) paths: VecDeque<SignallingPath>,
+    pub(super) refresh: TargetRefresh,
     /// When a target that has not responded to our INVITE counts as unreachable.
-    pub(super) silent_until_ms: u64,
+    pub(super) response_deadline_ms: u64,
     /// When our INVITE was sent.
-    pub(super) asked_ms: u64,
+    pub(super) invited_at_ms: u64,
     /// If the peer rejects the pending re-INVITE, the call continues.
-    pub(super) may_refuse: bool,
+    pub(super) reinvite_is_optional: bool,
     /// How far the leg's media has moved to this node after a takeover.
     pub(super) media_move: super::failover::retarget::MediaMove,
     /// Set if the next re-INVITE switches between audio and T.38.
     pub(super) switchover: Option<Box<super::features::fax::Switchover>>,
     /// The number of consecutive re-INVITEs that got no response.
-    pub(super) unheard: u32,
+    pub(super) reinvite_timeouts: u32,
     pub(super) dialog: Dialog,
     pub(super) stage: Stage,
     /// Our initial INVITE, kept for a 2xx that crosses our CANCEL.
-    pub(super) opened: Option<Message>,
+    pub(super) initial_invite: Option<Message>,
     /// The To tags of other forks that also answered and were sent BYE.
     pub(super) forks: Vec<String>,
-    pub(super) opened_cseq: u32,
+    pub(super) initial_cseq: u32,
     pub(super) media: LegMedia,
     pub(super) hold: Hold,
     pub(super) answered: Option<ClusterTime>,
@@ -77,26 +77,26 @@ pub struct Leg {
     pub(super) failed: Option<Cause>,
     /// The `Replaces` value: the dialog at the phone that this leg replaces.
     pub(super) replaces: Option<String>,
-    pub(super) asked: Asked,
+    pub(super) confirmation: AnswerConfirmation,
     /// DTMF digits collected towards an in-call feature code.
-    pub(super) keyed: super::features::transfer::Keyed,
+    pub(super) dtmf: super::features::transfer::DtmfCollector,
     /// The target has a channel limit, so the INVITE waits until a channel is reserved in the Raft log.
-    pub(super) is_counted: bool,
+    pub(super) has_channel_limit: bool,
     /// The INVITE requests auto-answer.
     pub(super) is_intercom: bool,
     /// The INVITE offers SRTP.
     pub(super) wants_srtp: bool,
     /// The INVITE offers Tandem's own codecs instead of the other leg's.
-    pub(super) is_offered_ours: bool,
+    pub(super) offers_own_codecs: bool,
     /// The state of our reliable provisional responses, if the peer requires 100rel.
-    pub(super) told: Option<super::signalling::prack::Told>,
+    pub(super) reliable_provisionals: Option<super::signalling::prack::ReliableProvisionals>,
     /// The last `RSeq` for which we sent a PRACK, by the To tag of each fork.
-    pub(super) heard: Vec<(String, u32)>,
-    pub(super) session: Option<Session>,
+    pub(super) last_rseqs: Vec<(String, u32)>,
+    pub(super) session_timer: Option<SessionTimer>,
     /// The peer's `Min-SE`, in seconds.
-    pub(super) session_min: Option<u32>,
+    pub(super) min_se: Option<u32>,
     /// The pending in-dialog OPTIONS ping.
-    pub(super) question: Option<Question>,
+    pub(super) pending_ping: Option<MediaPing>,
 }
 
 /// The state of a leg's dialog.
@@ -119,7 +119,7 @@ pub(super) enum Stage {
     },
     Confirmed,
     /// BYE will be sent once the ACK for our 2xx arrives (section 15).
-    Leaving {
+    ByeAfterAck {
         cause: Cause,
     },
     Over,
@@ -129,7 +129,7 @@ pub(super) enum Stage {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(super) enum Hold {
     #[default]
-    Talking,
+    Active,
     Held,
 }
 
@@ -138,17 +138,17 @@ pub(super) enum Hold {
 pub(super) struct LegMedia {
     pub(super) end: EndId,
     /// The RTP address that our SDP advertises.
-    pub(super) here: std::net::SocketAddr,
+    pub(super) local_address: std::net::SocketAddr,
     pub(super) local: Option<Arc<str>>,
     pub(super) remote: Option<Arc<str>>,
     pub(super) session_id: u64,
     pub(super) version: u64,
     pub(super) codec: String,
-    pub(super) lines: Vec<super::media::extra_streams::Beside>,
+    pub(super) extra_streams: Vec<super::media::extra_streams::ExtraStream>,
     /// Our SRTP master key, if the leg is encrypted.
     pub(super) key: Option<MasterKey>,
     /// Our ICE and DTLS state, if the peer is a WebRTC client.
-    pub(super) browser: Option<Box<super::media::webrtc::Browser>>,
+    pub(super) webrtc: Option<Box<super::media::webrtc::WebRtcState>>,
 }
 
 /// A 2xx to INVITE, which is retransmitted until its ACK arrives (RFC 3261 section 13.3.1.4).
@@ -172,8 +172,14 @@ const T2_MS: u64 = 4_000;
 impl Leg {
     pub(super) fn poll_timeout(&self) -> Option<u64> {
         let unacknowledged = self.unacknowledged.as_ref().map(|wait| wait.next_ms.min(wait.until_ms));
-        let silent = self.is_unheard().then_some(self.silent_until_ms);
-        let others = [silent, self.refresh_at(), self.asked_until_ms(), self.session_at(), self.told_at()];
+        let silent = self.awaits_response().then_some(self.response_deadline_ms);
+        let others = [
+            silent,
+            self.refresh_at(),
+            self.confirmation_deadline_ms(),
+            self.session_timer_ms(),
+            self.provisional_timer_ms(),
+        ];
         unacknowledged.into_iter().chain(others.into_iter().flatten()).min()
     }
 
@@ -183,33 +189,33 @@ impl Leg {
 
     /// Fails over to the phone's next flow (RFC 5626 section 5.3) or to the next outbound route. Returns false if there
     /// is none.
-    pub(super) fn turn_to_next_flow(&mut self) -> bool {
-        let Some(next) = self.next.pop_front() else { return false };
+    pub(super) fn fail_over(&mut self) -> bool {
+        let Some(next) = self.fallbacks.pop_front() else { return false };
         (self.flow, self.sent_by) = (next.flow, next.sent_by);
         (self.dialog.route_set, self.dialog.remote_target) = (next.path, next.contact);
         (self.challenge, self.replaces, self.wants_srtp) = (None, next.replaces, next.srtp);
-        self.is_counted = next.is_counted;
-        self.is_offered_ours = self.asked != Asked::No;
-        if let Some(line) = next.line {
-            self.speak_by(line);
+        self.has_channel_limit = next.has_channel_limit;
+        self.offers_own_codecs = self.confirmation != AnswerConfirmation::NotRequired;
+        if let Some(line) = next.trunk_line {
+            self.set_trunk(line);
         }
         true
     }
 
-    pub(super) fn is_by(&self, trunk: &str) -> bool {
-        self.line.as_ref().is_some_and(|line| line.trunk == trunk)
+    pub(super) fn uses_trunk(&self, trunk: &str) -> bool {
+        self.trunk_line.as_ref().is_some_and(|line| line.trunk == trunk)
     }
 
     /// Assigns the trunk, and sets From and To in the format that its carrier expects.
-    pub(super) fn speak_by(&mut self, line: Arc<Line>) {
-        self.dialog.local = name_addr(&line.shown.caller.name, &line.shown.caller.uri, Some(self.id));
+    pub(super) fn set_trunk(&mut self, line: Arc<TrunkLine>) {
+        self.dialog.local = name_addr(&line.caller_id.caller.name, &line.caller_id.caller.uri, Some(self.id));
         self.dialog.remote = name_addr("", &line.called, None);
-        self.line = Some(line);
+        self.trunk_line = Some(line);
     }
 
     /// Whether the leg can still win the call: it is ringing or waits for answer confirmation.
     pub(super) fn is_open_attempt(&self) -> bool {
-        self.may_answer() || self.is_asked()
+        self.may_answer() || self.awaits_confirmation()
     }
 
     fn may_answer(&self) -> bool {
@@ -218,10 +224,10 @@ impl Leg {
 
     /// Whether the response deadline applies: our INVITE has had no response, or a carrier has sent only 100 Trying and
     /// another route is available.
-    pub(super) fn is_unheard(&self) -> bool {
-        let may_do_better = self.line.is_some() && !self.next.is_empty() && !self.rings;
+    pub(super) fn awaits_response(&self) -> bool {
+        let has_other_route = self.trunk_line.is_some() && !self.fallbacks.is_empty() && !self.is_ringing;
         matches!(self.stage, Stage::Inviting { provisional: false, cancel: None, .. })
-            || (may_do_better && self.may_answer())
+            || (has_other_route && self.may_answer())
     }
 
     /// Starts to retransmit our 2xx until its ACK arrives.

@@ -7,48 +7,52 @@ pub(super) mod webrtc;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use tandem_media::plan::{Carries, Clip, Codec, EndPlan, MediaPlan, NodePlan, PayloadType, Sound};
+use tandem_media::plan::{
+    AudioSegment, Clip, Codec, EndPlan, MediaKind, MediaPlan, PayloadType, ProcessorPlan,
+};
 use tandem_media::srtp::{Keys, MasterKey, Secret, Suite};
 use tandem_media::stream;
 use tandem_sip::message::Message;
 use tandem_sip::sdp::crypto::Crypto;
-use tandem_sip::sdp::relay::{self, Ours};
+use tandem_sip::sdp::relay::{self, LocalMedia};
 use tandem_sip::sdp::{Direction, Media, Sdp, own};
 use tandem_state::LegDirection;
 
 use super::leg::{Hold, Leg, LegMedia, Stage};
 use super::signalling::messages;
-use super::{Call, Chore, Phase};
+use super::{Call, Effect, Phase};
 use crate::machine::Now;
-use crate::routing::trunks::Line;
+use crate::routing::trunks::TrunkLine;
 
 /// Whether an INVITE can be relayed: it has no body, or its SDP has an audio or T.38 stream that Tandem supports.
 pub fn is_relayable(invite: &Message) -> bool {
-    match messages::description(invite) {
+    match messages::sdp_body(invite) {
         Some(text) => Sdp::parse(&text).is_ok_and(|sdp| relay::main_line(&sdp).is_some()),
         None => invite.body().is_empty(),
     }
 }
 
 /// Whether this SDP puts the call on hold (RFC 3264 section 8.4).
-pub(super) fn is_hold(description: &str) -> bool {
-    Sdp::parse(description).is_ok_and(|sdp| sdp.is_hold())
+pub(super) fn is_hold(sdp_text: &str) -> bool {
+    Sdp::parse(sdp_text).is_ok_and(|sdp| sdp.is_hold())
 }
 
 impl Leg {
     /// Builds this leg's local SDP from the other leg's SDP `far`, with our address and `o=` line.
-    pub(super) fn local_description(&mut self, far: &str) -> Option<Arc<str>> {
-        self.describe(far, None)
+    pub(super) fn relay_sdp(&mut self, far: &str) -> Option<Arc<str>> {
+        self.build_relayed_sdp(far, None)
     }
 
     /// The SDP to offer to targets that are dialled for this leg. A hold direction is reset to `sendrecv`, because it
     /// stems from a party that has left the call.
-    pub(super) fn offer_for_others(&self) -> Option<Arc<str>> {
-        let said = self.media.remote.clone()?;
-        let Ok(mut sdp) = Sdp::parse(&said) else { return Some(said) };
-        let waits = |line: &Media| line.own_direction().is_some_and(|way| way != Direction::SendRecv);
+    pub(super) fn offer_for_targets(&self) -> Option<Arc<str>> {
+        let raw_sdp = self.media.remote.clone()?;
+        let Ok(mut sdp) = Sdp::parse(&raw_sdp) else { return Some(raw_sdp) };
+        let waits = |line: &Media| {
+            line.own_direction().is_some_and(|media_direction| media_direction != Direction::SendRecv)
+        };
         if self.stage != Stage::Confirmed || !sdp.media.iter().any(waits) {
-            return Some(said);
+            return Some(raw_sdp);
         }
         for line in sdp.media.iter_mut().filter(|line| line.port != 0 && waits(line)) {
             line.set_direction(Direction::SendRecv);
@@ -57,50 +61,54 @@ impl Leg {
     }
 
     /// Like `relay_sdp`, but as an answer whose `m=` lines match this leg's offer.
-    pub(super) fn local_answer(&mut self, far: &str) -> Option<Arc<str>> {
+    pub(super) fn relay_answer(&mut self, far: &str) -> Option<Arc<str>> {
         let offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
-        self.describe(far, offer.as_ref())
+        self.build_relayed_sdp(far, offer.as_ref())
     }
 
     /// An unchanged SDP keeps its version (RFC 3264 section 8).
-    fn describe(&mut self, far: &str, offer: Option<&Sdp>) -> Option<Arc<str>> {
+    fn build_relayed_sdp(&mut self, far: &str, offer: Option<&Sdp>) -> Option<Arc<str>> {
         let far = Sdp::parse(far).ok()?;
-        let mut sdp = self.said_from_here(&far, |ours| relay::rewrite(&far, ours));
+        let mut sdp = self.with_local_ports(&far, |ours| relay::rewrite(&far, ours));
         // Fast path: most sessions only ever have one `m=` line.
         let last = || self.media.local.as_deref().filter(|last| last.matches("\nm=").count() > 1);
         match offer {
-            Some(offer) => sdp = relay::aligned(sdp, offer),
+            Some(offer) => sdp = relay::align_answer(sdp, offer),
             None => {
                 let last = last().and_then(|last| Sdp::parse(last).ok());
-                sdp = last.into_iter().fold(sdp, |sdp, last| relay::following(sdp, &last));
+                sdp = last.into_iter().fold(sdp, |sdp, last| relay::align_offer(sdp, &last));
             }
         }
-        Some(self.say(sdp))
+        Some(self.set_local_sdp(sdp))
     }
 
     /// Builds the local SDP with Tandem's own codecs: an answer to this leg's offer, or an offer if there was none.
     /// Returns `None` if there is no common codec.
-    pub(super) fn speak(&mut self) -> Option<Arc<str>> {
+    pub(super) fn own_sdp(&mut self) -> Option<Arc<str>> {
         let offer = match self.media.remote.as_deref() {
             Some(offer) => Some(Sdp::parse(offer).ok()?),
             None => None,
         };
-        let LegMedia { session_id, version, here, .. } = self.media;
+        let LegMedia { session_id, version, local_address, .. } = self.media;
         let sdp = match offer {
-            Some(offer) => self.said_from_here(&offer, |ours| own::answer(&offer, ours))?,
-            None => own::offer(session_id, version, &here.ip().to_string(), here.port()),
+            Some(offer) => self.with_local_ports(&offer, |ours| own::answer(&offer, ours))?,
+            None => own::offer(session_id, version, &local_address.ip().to_string(), local_address.port()),
         };
-        Some(self.say(sdp))
+        Some(self.set_local_sdp(sdp))
     }
 
     /// Like `own_sdp`, for a re-INVITE or UPDATE. The session is unchanged if this returns `None`.
-    pub(super) fn reply_to(&mut self, offer: Option<Arc<str>>, accepts_t38: bool) -> Option<Arc<str>> {
+    pub(super) fn own_sdp_for_reoffer(
+        &mut self,
+        offer: Option<Arc<str>>,
+        accepts_t38: bool,
+    ) -> Option<Arc<str>> {
         if offer.is_none() && accepts_t38 && self.t38().is_some() {
             // A session refresh must not interrupt a long fax.
             return self.renewed_offer();
         }
         let before = std::mem::replace(&mut self.media.remote, offer);
-        let reply = accepts_t38.then(|| self.answer_t38()).flatten().or_else(|| self.speak());
+        let reply = accepts_t38.then(|| self.answer_t38()).flatten().or_else(|| self.own_sdp());
         if reply.is_none() {
             self.media.remote = before;
         }
@@ -110,46 +118,49 @@ impl Leg {
     /// Our SDES `a=crypto` attribute, with the peer's tag and suite if the peer has sent one.
     pub(super) fn own_crypto(&self) -> Option<Crypto> {
         let MasterKey(key) = self.media.key?;
-        let (tag, suite) = match (&self.media.browser, self.their_crypto()) {
+        let (tag, suite) = match (&self.media.webrtc, self.remote_crypto()) {
             (Some(browser), _) => (1, browser.suite().name()),
-            (None, Some(theirs)) => (theirs.tag, theirs.suite),
+            (None, Some(their_sdp)) => (their_sdp.tag, their_sdp.suite),
             (None, None) => (1, Suite::default().name()),
         };
         Some(Crypto { tag, suite, key })
     }
 
-    fn their_crypto(&self) -> Option<Crypto> {
-        let said = self.media.remote.as_deref().filter(|said| said.contains("\na=crypto:"))?;
-        Sdp::parse(said).ok()?.audio()?.crypto()
+    fn remote_crypto(&self) -> Option<Crypto> {
+        let raw_sdp = self.media.remote.as_deref().filter(|raw_sdp| raw_sdp.contains("\na=crypto:"))?;
+        Sdp::parse(raw_sdp).ok()?.audio()?.crypto()
     }
 
     /// Derives a fresh SRTP key for the media that we send.
-    pub(super) fn encrypt(&mut self, secret: &Secret) {
+    pub(super) fn generate_srtp_key(&mut self, secret: &Secret) {
         let (id, version, cseq) = (self.id.0, self.media.version, self.dialog.local_cseq);
         let name = [&id.to_be_bytes()[..], &version.to_be_bytes(), &cseq.to_be_bytes()].concat();
         self.media.key = Some(secret.key(&name));
     }
 
     /// Enables SRTP if the peer offered it.
-    pub(super) fn encrypt_like_them(&mut self, secret: &Secret) {
-        if self.their_crypto().is_some() {
-            self.encrypt(secret);
+    pub(super) fn enable_srtp_if_offered(&mut self, secret: &Secret) {
+        if self.remote_crypto().is_some() {
+            self.generate_srtp_key(secret);
         }
     }
 
     /// Whether the peer answered our SRTP offer with plain RTP.
-    pub(super) fn is_answered_in_clear(&self) -> bool {
-        match self.media.browser {
-            Some(_) => !self.media.remote.as_deref().is_some_and(|said| said.contains("\na=fingerprint:")),
-            None => self.media.key.is_some() && self.their_crypto().is_none(),
+    pub(super) fn is_answered_without_srtp(&self) -> bool {
+        match self.media.webrtc {
+            Some(_) => {
+                !self.media.remote.as_deref().is_some_and(|raw_sdp| raw_sdp.contains("\na=fingerprint:"))
+            }
+            None => self.media.key.is_some() && self.remote_crypto().is_none(),
         }
     }
 
     /// Whether a carrier answered with none of the offered audio codecs, or rejected all streams (RFC 3264 section 6).
     /// Such a call would be billed but have no audio.
-    pub(super) fn is_answered_with_foreign_codec(&self) -> bool {
-        let read =
-            |said: &Option<Arc<str>>| self.line.as_ref().and_then(|_| Sdp::parse(said.as_deref()?).ok());
+    pub(super) fn is_answered_without_offered_codec(&self) -> bool {
+        let read = |raw_sdp: &Option<Arc<str>>| {
+            self.trunk_line.as_ref().and_then(|_| Sdp::parse(raw_sdp.as_deref()?).ok())
+        };
         let Some((offer, answer)) = read(&self.media.local).zip(read(&self.media.remote)) else {
             return false;
         };
@@ -160,22 +171,22 @@ impl Leg {
         let codecs = types.filter_map(|number| answered.codec(number).or_else(|| offered.codec(number)));
         let ours = offered.codecs();
         !codecs
-            .filter(|codec| !codec.is_side_stream())
+            .filter(|codec| !codec.is_auxiliary())
             .any(|codec| ours.iter().any(|our| our.name.eq_ignore_ascii_case(&codec.name)))
     }
 
     /// Restores the previous owner's SRTP key, because some phones reject a new key mid-call. This node sends a
     /// different RTP stream, so no keystream is reused.
-    pub(super) fn encrypt_as_before(&mut self) {
-        let said = self.media.local.as_deref().filter(|said| said.contains("\na=crypto:"));
-        let crypto = said.and_then(|said| Sdp::parse(said).ok()?.audio()?.crypto());
+    pub(super) fn restore_srtp_key(&mut self) {
+        let raw_sdp = self.media.local.as_deref().filter(|raw_sdp| raw_sdp.contains("\na=crypto:"));
+        let crypto = raw_sdp.and_then(|raw_sdp| Sdp::parse(raw_sdp).ok()?.audio()?.crypto());
         self.media.key = crypto.map(|crypto| MasterKey(crypto.key));
     }
 
     /// Removes the codecs that the trunk does not allow from a carrier's offer.
-    pub(super) fn keep_codecs_of_line(&mut self) {
-        let Some(rules) = self.line.as_ref().filter(|line| !line.codecs.is_empty()) else { return };
-        let Some(mut sdp) = self.media.remote.as_deref().and_then(|said| Sdp::parse(said).ok()) else {
+    pub(super) fn filter_trunk_codecs(&mut self) {
+        let Some(rules) = self.trunk_line.as_ref().filter(|line| !line.codecs.is_empty()) else { return };
+        let Some(mut sdp) = self.media.remote.as_deref().and_then(|raw_sdp| Sdp::parse(raw_sdp).ok()) else {
             return;
         };
         let line = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at));
@@ -185,20 +196,21 @@ impl Leg {
     }
 
     /// Whether the trunk allows none of the codecs in `offer`.
-    pub(super) fn may_use_none_of(&self, offer: &str) -> bool {
-        let rules = self.line.as_ref().filter(|line| !line.codecs.is_empty());
-        let line =
-            |rules: &Arc<Line>| Some(Sdp::parse(offer).ok()?.audio()?.clone().keep_codecs(&rules.codecs));
+    pub(super) fn trunk_allows_no_codec(&self, offer: &str) -> bool {
+        let rules = self.trunk_line.as_ref().filter(|line| !line.codecs.is_empty());
+        let line = |rules: &Arc<TrunkLine>| {
+            Some(Sdp::parse(offer).ok()?.audio()?.clone().keep_codecs(&rules.codecs))
+        };
         rules.and_then(line) == Some(false)
     }
 
-    pub(super) fn say(&mut self, mut sdp: Sdp) -> Arc<str> {
+    pub(super) fn set_local_sdp(&mut self, mut sdp: Sdp) -> Arc<str> {
         if let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at)) {
             // If no allowed codec would remain, the line stays unchanged and the peer rejects it.
-            self.line.iter().filter(|line| !line.codecs.is_empty()).for_each(|rules| {
+            self.trunk_line.iter().filter(|line| !line.codecs.is_empty()).for_each(|rules| {
                 line.keep_codecs(&rules.codecs);
             });
-            self.secure(line);
+            self.add_security_attributes(line);
         }
         // The origin address identifies the session, so it stays when the call moves (RFC 8866 section 5.2).
         if let Some(address) = self.media.local.as_deref().and_then(origin_address) {
@@ -215,38 +227,41 @@ impl Leg {
 
     /// Calls `build` with our address and a port for each `m=` line of `shape`. The main line gets a port, and so does
     /// each extra stream that has a media end.
-    pub(super) fn said_from_here<T>(&self, shape: &Sdp, say: impl FnOnce(&Ours<'_>) -> T) -> T {
-        let here = self.media.here;
-        let beside = |(which, _)| {
+    pub(super) fn with_local_ports<T>(&self, shape: &Sdp, build: impl FnOnce(&LocalMedia<'_>) -> T) -> T {
+        let here = self.media.local_address;
+        let extra_streams = |(which, _)| {
             // WebRTC clients bundle all streams on one transport, on which Tandem carries only audio.
-            let line =
-                self.media.lines.iter().find(|line| line.which == which && self.media.browser.is_none());
-            line.map(|line| line.here.port())
+            let line = self
+                .media
+                .extra_streams
+                .iter()
+                .find(|line| line.which == which && self.media.webrtc.is_none());
+            line.map(|line| line.local_address.port())
         };
-        let mut ports: Vec<Option<u16>> = relay::others(shape).into_iter().map(beside).collect();
+        let mut ports: Vec<Option<u16>> = relay::other_lines(shape).into_iter().map(extra_streams).collect();
         relay::main_line(shape).into_iter().for_each(|at| ports.insert(at, Some(here.port())));
         let address = here.ip().to_string();
         let (session_id, version) = (self.media.session_id, self.media.version);
-        say(&Ours { session_id, version, address: &address, ports: &ports })
+        build(&LocalMedia { session_id, version, address: &address, ports: &ports })
     }
 
     /// The media plan for this leg's media end.
     pub(super) fn end_plan(&self) -> EndPlan {
         let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
         let mut plan = EndPlan::symmetric(self.media.end, None);
-        plan.signals_from = Some(self.flow.remote.ip());
+        plan.sip_source = Some(self.flow.remote.ip());
         let Some(sdp) = remote else { return plan };
         let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get(at)) else {
             return EndPlan { may_send: false, may_receive: false, ..plan };
         };
-        plan.carries = if line.is_fax() { Carries::Datagrams } else { Carries::Sound };
-        let plan = self.described(plan, &sdp, line);
-        if let Some(plan) = self.browser_plan(&plan) {
+        plan.carries = if line.is_fax() { MediaKind::Datagrams } else { MediaKind::Audio };
+        let plan = self.with_remote_media(plan, &sdp, line);
+        if let Some(plan) = self.webrtc_plan(&plan) {
             return plan;
         }
         let Some(ours) = self.media.key else { return plan };
-        let keys = line.crypto().and_then(|theirs| {
-            Some(Keys { ours, theirs: MasterKey(theirs.key), suite: Suite::named(theirs.suite)? })
+        let keys = line.crypto().and_then(|their_sdp| {
+            Some(Keys { ours, theirs: MasterKey(their_sdp.key), suite: Suite::from_name(their_sdp.suite)? })
         });
         match keys {
             Some(keys) => EndPlan { srtp: Some(keys), ..plan },
@@ -256,11 +271,11 @@ impl Leg {
     }
 
     /// Sets the remote address and the direction in `plan` from an `m=` line of the peer's SDP.
-    pub(super) fn described(&self, mut plan: EndPlan, sdp: &Sdp, line: &Media) -> EndPlan {
-        plan.signals_from = Some(self.flow.remote.ip());
+    pub(super) fn with_remote_media(&self, mut plan: EndPlan, sdp: &Sdp, line: &Media) -> EndPlan {
+        plan.sip_source = Some(self.flow.remote.ip());
         let destination =
             sdp.destination(line).and_then(|(host, port)| Some(SocketAddr::new(host.parse().ok()?, port)));
-        plan.remote = destination.filter(|remote| !is_nowhere(remote.ip()));
+        plan.remote = destination.filter(|remote| !is_null_address(remote.ip()));
         plan.remote_rtcp = plan.remote.and_then(|rtp| Some(SocketAddr::new(rtp.ip(), line.rtcp_port()?)));
         (plan.may_send, plan.may_receive) = match sdp.direction(line) {
             Direction::SendRecv => (true, true),
@@ -268,7 +283,7 @@ impl Leg {
             Direction::RecvOnly => (false, true),
             Direction::Inactive => (false, false),
         };
-        plan.may_receive &= destination.is_some_and(|remote| !is_nowhere(remote.ip()));
+        plan.may_receive &= destination.is_some_and(|remote| !is_null_address(remote.ip()));
         plan
     }
 
@@ -276,64 +291,72 @@ impl Leg {
     pub(super) fn payloads(&self) -> Vec<PayloadType> {
         let read = |text: &Option<Arc<str>>| Sdp::parse(text.as_deref()?).ok();
         let (local, remote) = (read(&self.media.local), read(&self.media.remote));
-        let theirs = remote.as_ref().and_then(Sdp::audio).map(|line| &line.formats);
+        let their_sdp = remote.as_ref().and_then(Sdp::audio).map(|line| &line.formats);
         let has = |codec: &tandem_sip::sdp::Codec| {
-            theirs.is_none_or(|theirs| theirs.iter().any(|their| *their == codec.payload_type.to_string()))
+            their_sdp.is_none_or(|their_sdp| {
+                their_sdp.iter().any(|their| *their == codec.payload_type.to_string())
+            })
         };
         let codecs = local.as_ref().and_then(Sdp::audio).map(|line| line.codecs()).unwrap_or_default();
         codecs.into_iter().filter(has).map(payload).collect()
     }
 
     /// Whether our last SDP put this peer on hold.
-    pub(super) fn is_told_to_wait(&self) -> bool {
-        let told = self.media.local.as_deref().and_then(|text| Sdp::parse(text).ok());
-        let direction = told.as_ref().and_then(|sdp| Some(sdp.direction(sdp.audio()?)));
+    pub(super) fn is_put_on_hold(&self) -> bool {
+        let local_sdp = self.media.local.as_deref().and_then(|text| Sdp::parse(text).ok());
+        let direction = local_sdp.as_ref().and_then(|sdp| Some(sdp.direction(sdp.audio()?)));
         direction.is_some_and(|direction| direction != Direction::SendRecv)
     }
 
     /// The payload type for DTMF (RFC 4733 telephone-event).
-    fn event_number(&self) -> Option<u8> {
+    fn dtmf_payload_type(&self) -> Option<u8> {
         Sdp::parse(self.media.local.as_deref()?).ok()?.audio()?.telephone_event()
     }
 
     /// Whether another SDP matches our SDP for this leg in codec, payload types for audio and DTMF, direction and extra
     /// streams.
-    pub(super) fn speaks_like(&self, theirs: &str) -> bool {
+    pub(super) fn is_compatible_with(&self, their_sdp: &str) -> bool {
         let agreed = |text: &str| {
             let sdp = Sdp::parse(text).ok()?;
-            let (line, codec) = (sdp.audio()?, sdp.audio()?.chosen()?);
-            let beside = relay::lines_beside(&sdp);
-            Some((codec.payload_type, codec.label(), line.telephone_event(), sdp.direction(line), beside))
+            let (line, codec) = (sdp.audio()?, sdp.audio()?.primary_codec()?);
+            let extra_streams = relay::extra_streams(&sdp);
+            Some((
+                codec.payload_type,
+                codec.label(),
+                line.telephone_event(),
+                sdp.direction(line),
+                extra_streams,
+            ))
         };
-        self.media.local.as_deref().is_some_and(|ours| agreed(ours) == agreed(theirs))
+        self.media.local.as_deref().is_some_and(|ours| agreed(ours) == agreed(their_sdp))
     }
 
     /// Stores the codec that was negotiated on this leg.
-    pub(super) fn note_own_codec(&mut self) {
-        if let Some(codec) = self.agreed_codec() {
+    pub(super) fn store_negotiated_codec(&mut self) {
+        if let Some(codec) = self.negotiated_codec() {
             self.media.codec = codec;
         }
     }
 
     /// The first codec in our SDP that the peer's SDP lists too, whichever side made the offer.
-    pub(super) fn agreed_codec(&self) -> Option<String> {
-        Some(self.agreed_payload()?.label())
+    pub(super) fn negotiated_codec(&self) -> Option<String> {
+        Some(self.negotiated_payload()?.label())
     }
 
-    pub(super) fn agreed_payload(&self) -> Option<tandem_sip::sdp::Codec> {
+    pub(super) fn negotiated_payload(&self) -> Option<tandem_sip::sdp::Codec> {
         let local = Sdp::parse(self.media.local.as_deref()?).ok()?;
         let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
         let mut line = local.audio()?.clone();
-        if let Some(theirs) = remote.as_ref().and_then(Sdp::audio) {
-            line.retain_formats(|format| theirs.formats.iter().any(|their| their == format));
+        if let Some(their_sdp) = remote.as_ref().and_then(Sdp::audio) {
+            line.retain_formats(|format| their_sdp.formats.iter().any(|their| their == format));
         }
-        line.chosen()
+        line.primary_codec()
     }
 }
 
 /// The address in the `o=` line of an SDP that Tandem generated.
-pub(super) fn origin_address(said: &str) -> Option<&str> {
-    said.lines().nth(1)?.split(' ').next_back()
+pub(super) fn origin_address(raw_sdp: &str) -> Option<&str> {
+    raw_sdp.lines().nth(1)?.split(' ').next_back()
 }
 
 /// Converts an SDP codec to a media plan's payload type.
@@ -344,12 +367,12 @@ pub(super) fn payload(codec: tandem_sip::sdp::Codec) -> PayloadType {
     }
 }
 
-fn music() -> Clip {
-    let sounds = vec![Sound { name: "hold-music".to_owned(), samples: None }];
-    Clip { id: u32::MAX - 1, sounds, repeats: true }
+fn music_on_hold() -> Clip {
+    let sources = vec![AudioSegment { name: "hold-music".to_owned(), samples: None }];
+    Clip { id: u32::MAX - 1, segments: sources, repeats: true }
 }
 
-fn is_nowhere(ip: IpAddr) -> bool {
+fn is_null_address(ip: IpAddr) -> bool {
     ip.is_unspecified()
 }
 
@@ -362,70 +385,72 @@ impl Call {
     /// Emits the media plan for the current phase. It connects the caller to the winning leg, to the leg that sends
     /// early media, or to Tandem itself.
     pub(super) fn set_media(&mut self) {
-        if let Some(plan) = self.plan_of_flow() {
-            return self.put(Chore::SetMedia(plan));
+        if let Some(plan) = self.flow_media_plan() {
+            return self.emit(Effect::SetMedia(plan));
         }
-        let heard = match self.phase {
-            Phase::Dialling { .. } => self.early,
-            Phase::Answering { winner } | Phase::Talking { winner, .. } => Some(winner),
-            Phase::Greeting { .. } | Phase::Served { .. } | Phase::Ending { .. } | Phase::Over => None,
+        let peer_leg = match self.phase {
+            Phase::Dialling { .. } => self.early_media_leg,
+            Phase::Answering { winner } | Phase::Bridged { winner, .. } => Some(winner),
+            Phase::AnsweringLocally { .. } | Phase::InFlow { .. } | Phase::Ending { .. } | Phase::Over => {
+                None
+            }
         };
-        let Some(callee) = self.callees.iter().find(|leg| Some(leg.id) == heard) else { return };
+        let Some(callee) = self.callees.iter().find(|leg| Some(leg.id) == peer_leg) else { return };
         let mut plan = MediaPlan::bridge(self.caller.end_plan(), callee.end_plan());
         let held = self.caller.hold == Hold::Held || callee.hold == Hold::Held;
-        let talks = matches!(self.phase, Phase::Talking { .. });
-        for end in plan.ends.iter_mut().filter(|_| talks) {
+        let is_bridged = matches!(self.phase, Phase::Bridged { .. });
+        for end in plan.ends.iter_mut().filter(|_| is_bridged) {
             let leg = if end.end == callee.media.end { callee } else { &self.caller };
-            end.keys = leg.may_key().then(|| leg.event_number()).flatten();
+            end.dtmf_payload_type = leg.may_use_feature_codes().then(|| leg.dtmf_payload_type()).flatten();
             end.keepalive = leg.keepalive().filter(|_| end.may_receive);
         }
-        plan.watch_silence = talks && !held;
-        if self.are_unlike(callee) {
-            self.say_payloads(&mut plan, callee);
+        plan.detect_media_timeout = is_bridged && !held;
+        if self.has_no_common_codec(callee) {
+            self.set_payloads(&mut plan, callee);
             let (one, other) = (self.caller.media.end, callee.media.end);
-            let both = [(one, other), (other, one)].map(|(from, to)| NodePlan::Transcoder { from, to });
-            plan.nodes.extend(both);
+            let both = [(one, other), (other, one)].map(|(from, to)| ProcessorPlan::Transcoder { from, to });
+            plan.processors.extend(both);
         } else if callee.direction == LegDirection::In || self.caller.is_link() {
             // Each leg has its own payload type numbers.
-            self.say_payloads(&mut plan, callee);
+            self.set_payloads(&mut plan, callee);
         }
-        if talks && self.caller.hold != callee.hold {
+        if is_bridged && self.caller.hold != callee.hold {
             let waits = if callee.hold == Hold::Held { &self.caller } else { callee };
-            self.say_payloads(&mut plan, callee);
-            plan.speak_to(waits.media.end, music());
+            self.set_payloads(&mut plan, callee);
+            plan.play_to(waits.media.end, music_on_hold());
         }
-        if let Some(heard) = self.heard.as_ref().filter(|_| talks) {
-            self.say_payloads(&mut plan, callee);
-            self.heard_into(&mut plan, heard, [&self.caller, callee]);
+        if let Some(peer_leg) = self.monitoring.as_ref().filter(|_| is_bridged) {
+            self.set_payloads(&mut plan, callee);
+            self.add_monitoring_to(&mut plan, peer_leg, [&self.caller, callee]);
         }
-        if talks && self.recorder.needs_audio() {
-            self.say_payloads(&mut plan, callee);
+        if is_bridged && self.recorder.needs_audio() {
+            self.set_payloads(&mut plan, callee);
             self.add_recording_to(&mut plan, callee.id);
         }
-        self.plan_lines(&mut plan, callee);
-        self.put(Chore::SetMedia(plan));
+        self.plan_extra_streams(&mut plan, callee);
+        self.emit(Effect::SetMedia(plan));
     }
 
     /// Whether the caller and `callee` have no codec in common.
-    fn are_unlike(&self, callee: &Leg) -> bool {
-        let (ours, theirs) = (&self.caller.media.codec, &callee.media.codec);
-        if ours == theirs || ours.is_empty() || theirs.is_empty() {
+    fn has_no_common_codec(&self, callee: &Leg) -> bool {
+        let (ours, their_sdp) = (&self.caller.media.codec, &callee.media.codec);
+        if ours == their_sdp || ours.is_empty() || their_sdp.is_empty() {
             return false;
         }
-        let sounds = |leg: &Leg| {
+        let sources = |leg: &Leg| {
             leg.payloads().into_iter().map(|payload| payload.codec).filter(|codec| !codec.is_event())
         };
-        let theirs: Vec<Codec> = sounds(callee).collect();
-        !sounds(&self.caller).any(|codec| theirs.contains(&codec))
+        let their_sdp: Vec<Codec> = sources(callee).collect();
+        !sources(&self.caller).any(|codec| their_sdp.contains(&codec))
     }
 
     /// Whether the call is bridged through a transcoder.
     pub(super) fn is_transcoded(&self) -> bool {
-        matches!(self.phase, Phase::Talking { .. })
-            && self.winner().is_some_and(|winner| self.are_unlike(winner))
+        matches!(self.phase, Phase::Bridged { .. })
+            && self.winner().is_some_and(|winner| self.has_no_common_codec(winner))
     }
 
-    fn say_payloads(&self, plan: &mut MediaPlan, callee: &Leg) {
+    fn set_payloads(&self, plan: &mut MediaPlan, callee: &Leg) {
         for end in &mut plan.ends {
             let leg = if end.end == callee.media.end { callee } else { &self.caller };
             end.payloads = leg.payloads();
@@ -433,15 +458,15 @@ impl Call {
     }
 
     /// Stores the codec that an SDP answer selected, on both legs.
-    pub(super) fn note_codec(&mut self) {
+    pub(super) fn store_codecs(&mut self) {
         let codec = match self.caller.stage {
             Stage::Invited { .. } if self.caller.media.remote.is_none() => None,
-            _ => self.caller.agreed_codec(),
+            _ => self.caller.negotiated_codec(),
         };
         let Some(codec) = codec else { return };
         self.caller.media.codec = codec.clone();
         let winner = self.winner().map(|leg| leg.id);
-        if let Some(leg) = winner.and_then(|id| self.leg(id)) {
+        if let Some(leg) = winner.and_then(|id| self.leg_mut(id)) {
             leg.media.codec = codec;
         }
     }

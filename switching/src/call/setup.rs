@@ -13,18 +13,18 @@ use tandem_state::{
     NodeEpoch, NodeId, Party, StepKind, TenantId,
 };
 
-use super::failover::retarget::Way;
-use super::flow::position::Place;
-use super::flow::{Running, UNNUMBERED};
+use super::failover::retarget::SignallingPath;
+use super::flow::position::FlowPosition;
+use super::flow::{FlowState, UNNUMBERED};
 use super::leg::{Hold, Leg, LegMedia, Stage};
 use super::signalling::messages;
-use super::{Call, Creation, Output, Phase, Settings, Telling};
-use crate::context::Known;
-use crate::endpoint::nat::way_of_requests;
+use super::{Call, CheckpointState, Creation, Output, Phase, Settings};
+use crate::context::NodeContext;
+use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
 use crate::routing::Target;
 use crate::routing::caller_id::{self, Identity};
-use crate::routing::trunks::Line;
+use crate::routing::trunks::TrunkLine;
 
 /// The number of CSeq values reserved for each call epoch.
 pub(super) const CSEQ_BLOCK: u32 = 65_536;
@@ -56,7 +56,7 @@ pub struct Setup {
     /// The flow on which the INVITE arrived.
     pub flow: Flow,
     /// The trunk of an inbound call.
-    pub line: Option<Arc<Line>>,
+    pub trunk_line: Option<Arc<TrunkLine>>,
     /// Our `host:port` as the caller knows it.
     pub sent_by: String,
     /// The caller's leg.
@@ -66,25 +66,25 @@ pub struct Setup {
     /// The targets to dial.
     pub targets: Vec<SetupTarget>,
     /// Additional media ends for [extra streams](super::count_extra_streams) such as video.
-    pub spare: Vec<(EndId, SocketAddr)>,
+    pub spare_ends: Vec<(EndId, SocketAddr)>,
     /// The call flow that the call enters instead of dialling `targets`.
-    pub place: Option<Place>,
+    pub position: Option<FlowPosition>,
     pub settings: Settings,
     /// An emergency number was dialled.
-    pub is_help: bool,
+    pub is_emergency: bool,
     /// The state machine version supports call moves, so the INVITE is replicated.
-    pub keeps_invite: bool,
+    pub replicates_invite: bool,
     /// Set when Tandem originates the call. The first leg to answer enters this call flow.
-    pub summons: Option<Place>,
+    pub originate_to: Option<FlowPosition>,
 }
 
 /// A call that was still ringing when its owner failed.
 #[derive(Debug, Clone)]
-pub struct Interrupted {
+pub struct InterruptedCall {
     /// The call's replicated record, with the new epoch.
     pub call: tandem_state::Call,
     /// The legs that the previous owner dialled, each with a path to its phone.
-    pub rang: Vec<(LegRecord, Way)>,
+    pub ringing_legs: Vec<(LegRecord, SignallingPath)>,
     /// The caller is unreachable, so the call ends and the ringing legs are cancelled.
     pub is_caller_lost: bool,
 }
@@ -102,16 +102,16 @@ pub struct SetupTarget {
 impl SetupTarget {
     /// Allocates a leg ID and a media end for each target, numbered after the caller's end. Also returns the unused
     /// ends.
-    pub(crate) fn drawn(
-        known: &Known<'_>,
+    pub(crate) fn allocate(
+        ctx: &NodeContext<'_>,
         targets: Vec<Target>,
         media: &[SocketAddr],
     ) -> (Vec<SetupTarget>, Vec<(EndId, SocketAddr)>) {
         let mut ends = (1..).map(EndId).zip(media.iter().copied());
-        let drawn = targets.into_iter().zip(ends.by_ref());
-        let drawn = drawn.map(|(target, (end, media))| (known.draw_leg(), end, media, target));
-        let drawn = drawn.map(|(leg, end, media, target)| SetupTarget { leg, end, media, target });
-        (drawn.collect(), ends.collect())
+        let allocated = targets.into_iter().zip(ends.by_ref());
+        let allocated = allocated.map(|(target, (end, media))| (ctx.generate_leg_id(), end, media, target));
+        let allocated = allocated.map(|(leg, end, media, target)| SetupTarget { leg, end, media, target });
+        (allocated.collect(), ends.collect())
     }
 }
 
@@ -119,23 +119,23 @@ impl Call {
     /// Creates a call from an authenticated and routed INVITE, and queues its first outputs. Fails if the INVITE cannot
     /// create a dialog or its Contact is unusable; the INVITE must then be rejected with 400.
     pub fn new(now: Now, setup: Setup) -> Result<Call, DialogError> {
-        let mut call = Call::prepared(now, setup)?;
-        call.enter(now);
+        let mut call = Call::from_setup(now, setup)?;
+        call.start_first_step(now);
         Ok(call)
     }
 
     /// Takes over a call that was still ringing when its owner failed. The ringing legs are cancelled and dialled again
     /// from this node, because their responses would go to the failed one. The caller notices nothing. `setup` holds
     /// the new legs.
-    pub fn dial_again(now: Now, setup: Setup, lost: Interrupted) -> Result<Call, DialogError> {
+    pub fn take_over_ringing(now: Now, setup: Setup, lost: InterruptedCall) -> Result<Call, DialogError> {
         let (flow, invite) = (setup.flow.clone(), setup.invite.clone());
-        let mut call = Call::prepared(now, setup)?;
-        let Interrupted { call: record, rang, is_caller_lost } = lost;
-        (call.epoch, call.create, call.start) = (record.epoch, Creation::Created, record.start);
-        call.take_attempts(record.attempts);
-        call.end_tries(now, Cause::NodeLost);
+        let mut call = Call::from_setup(now, setup)?;
+        let InterruptedCall { call: record, ringing_legs, is_caller_lost } = lost;
+        (call.epoch, call.creation, call.start) = (record.epoch, Creation::Created, record.start);
+        call.restore_attempts(record.attempts);
+        call.end_unanswered_attempts(now, Cause::NodeLost);
         for leg in std::iter::once(&mut call.caller).chain(&mut call.callees) {
-            leg.count_from(record.epoch);
+            leg.use_epoch_blocks(record.epoch);
         }
         let left_ms = record.program.path.last().map_or(0, |step| match &step.kind {
             StepKind::Dial { ring_until, .. } => ring_until.since_ms(now.cluster),
@@ -143,58 +143,60 @@ impl Call {
             StepKind::Named(_) => u64::MAX,
         });
         call.settings.ring_ms = call.settings.ring_ms.min(left_ms.max(RING_AGAIN_MIN_MS));
-        if !is_caller_lost && call.summons.is_none() {
-            call.put(Output::Adopt { invite, flow });
+        if !is_caller_lost && call.originate_to.is_none() {
+            call.emit(Output::Adopt { invite, flow });
         }
-        call.stop_ringing(rang);
+        call.cancel_previous_legs(ringing_legs);
         match is_caller_lost {
             true => call.finish(now, Cause::NodeLost),
-            false => call.enter(now),
+            false => call.start_first_step(now),
         }
         Ok(call)
     }
 
-    fn enter(&mut self, now: Now) {
-        match self.running {
+    fn start_first_step(&mut self, now: Now) {
+        match self.flow_state {
             Some(_) => self.enter_flow(now),
             None => self.enter_dial(now),
         }
     }
 
-    fn prepared(now: Now, setup: Setup) -> Result<Call, DialogError> {
+    fn from_setup(now: Now, setup: Setup) -> Result<Call, DialogError> {
         let mut caller = caller_leg(&setup)?;
-        if setup.summons.is_some() {
+        if setup.originate_to.is_some() {
             // An originated call has no caller yet, so it makes no extension busy.
             caller.party.number.clear();
         }
-        caller.session_by_request(now, &setup.invite);
-        let shown = caller_id::of_caller(&setup.from, &setup.domain, &setup.invite);
-        let callees = setup.targets.iter().map(|target| callee_leg(&shown, &setup.domain, &setup.to, target));
+        caller.update_session_from_request(now, &setup.invite);
+        let caller_identity = caller_id::of_caller(&setup.from, &setup.domain, &setup.invite);
+        let callees =
+            setup.targets.iter().map(|target| callee_leg(&caller_identity, &setup.domain, &setup.to, target));
         let callees = callees.collect();
         let max_forwards = setup.invite.max_forwards().unwrap_or(70).saturating_sub(1).min(70);
-        let outside = || setup.targets.first()?.target.line.as_ref();
-        let line = setup.line.as_ref().or_else(outside);
+        let outside = || setup.targets.first()?.target.trunk_line.as_ref();
+        let trunk_line = setup.trunk_line.as_ref().or_else(outside);
         let attempt = Attempt {
-            number: if setup.place.is_some() { UNNUMBERED } else { 1 },
+            number: if setup.position.is_some() { UNNUMBERED } else { 1 },
             to: setup.to.clone(),
             start: now.cluster,
             answer: None,
             end: None,
             quality: None,
-            trunk: line.map(|line| line.trunk.clone()).unwrap_or_default(),
+            trunk: trunk_line.map(|trunk_line| trunk_line.trunk.clone()).unwrap_or_default(),
             by: None,
-            charge: outside().and_then(|line| line.charge.clone()),
+            charge: outside().and_then(|trunk_line| trunk_line.charge.clone()),
             carriers: Vec::new(),
         };
-        let inbound = setup.line.as_ref().filter(|line| line.charge.is_some()).map(|line| {
-            let to = Party { number: line.called.clone(), name: String::new() };
-            Box::new(Attempt {
-                number: attempt.number + 1,
-                to,
-                charge: line.charge.clone(),
-                ..attempt.clone()
-            })
-        });
+        let inbound =
+            setup.trunk_line.as_ref().filter(|trunk_line| trunk_line.charge.is_some()).map(|trunk_line| {
+                let to = Party { number: trunk_line.called.clone(), name: String::new() };
+                Box::new(Attempt {
+                    number: attempt.number + 1,
+                    to,
+                    charge: trunk_line.charge.clone(),
+                    ..attempt.clone()
+                })
+            });
         // The caller's `Expires` limits the ring time (RFC 3261 section 13.3.1).
         let wanted_ms = setup.invite.expires().map_or(u64::MAX, |seconds| u64::from(seconds) * 1_000);
         let settings = Settings { ring_ms: setup.settings.ring_ms.min(wanted_ms), ..setup.settings };
@@ -211,35 +213,37 @@ impl Call {
             start: now.cluster,
             settings,
             phase: Phase::Over,
-            create: Creation::Pending,
-            recorded: false,
+            creation: Creation::Pending,
+            is_end_committed: false,
             best_cause: Cause::Unreachable,
             max_forwards,
             caller,
             callees,
             attempt,
-            tries: Vec::new(),
+            other_attempts: Vec::new(),
             inbound,
             outage_ms: 0,
-            running: setup.place.map(|place| Box::new(Running::new(place, shown, setup.domain))),
-            early: None,
+            flow_state: setup
+                .position
+                .map(|position| Box::new(FlowState::new(position, caller_identity, setup.domain))),
+            early_media_leg: None,
             exchange: None,
             infos: Vec::new(),
             outputs: Default::default(),
-            gone: Vec::new(),
-            keeps_invite: setup.keeps_invite,
-            telling: Telling::Nothing,
+            discarded_legs: Vec::new(),
+            replicates_invite: setup.replicates_invite,
+            checkpoint_state: CheckpointState::Idle,
             frozen: None,
-            is_help: setup.is_help,
-            help_ms: None,
-            spare: setup.spare,
-            held_back: None,
+            is_emergency: setup.is_emergency,
+            emergency_timer_ms: None,
+            spare_ends: setup.spare_ends,
+            deferred_input: None,
             transfer: None,
             credit: Default::default(),
-            verdict: None,
+            carrier_rejection: None,
             recorder: Default::default(),
-            heard: None,
-            summons: setup.summons,
+            monitoring: None,
+            originate_to: setup.originate_to,
         })
     }
 }
@@ -251,14 +255,14 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     let mut dialog = Dialog::uas(&setup.invite, &setup.leg.to_string())?;
     dialog.local_cseq = CSEQ_BLOCK;
     let media = leg_media(setup.leg, EndId(0), setup.media);
-    let flow = way_of_requests(&setup.flow, &setup.invite, &dialog.remote_target);
+    let flow = request_flow(&setup.flow, &setup.invite, &dialog.remote_target);
     let sent_by = setup.sent_by.clone();
     let mut leg = leg(setup.leg, LegDirection::In, setup.from.clone(), flow, sent_by, dialog, media);
-    leg.line = setup.line.clone();
-    leg.media.remote = messages::description(&setup.invite);
-    leg.keep_codecs_of_line();
-    leg.encrypt_like_them(&setup.settings.secret);
-    leg.meet_browser(&setup.settings);
+    leg.trunk_line = setup.trunk_line.clone();
+    leg.media.remote = messages::sdp_body(&setup.invite);
+    leg.filter_trunk_codecs();
+    leg.enable_srtp_if_offered(&setup.settings.secret);
+    leg.init_webrtc(&setup.settings);
     leg.stage = Stage::Invited { key: setup.key.clone(), invite: setup.invite.clone() };
     let product = &setup.settings.product;
     let answerable = leg.response(&setup.invite, 503, Some(u32::MAX), None, product).is_some();
@@ -267,31 +271,33 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
 }
 
 /// Builds the leg for a target. `caller_identity` is the caller ID to present.
-pub(super) fn callee_leg(shown: &Identity, domain: &str, to: &Party, target: &SetupTarget) -> Leg {
+pub(super) fn callee_leg(caller_identity: &Identity, domain: &str, to: &Party, target: &SetupTarget) -> Leg {
     let called = format!("sip:{}@{domain}", to.number);
     let dialog = Dialog {
         call_id: format!("{}@{domain}", target.leg),
-        local: messages::name_addr(&shown.name, &shown.uri, Some(target.leg)),
+        local: messages::name_addr(&caller_identity.name, &caller_identity.uri, Some(target.leg)),
         remote: messages::name_addr("", &called, None),
         route_set: target.target.path.clone(),
         remote_target: target.target.contact.clone(),
         local_cseq: CSEQ_BLOCK,
         remote_cseq: None,
     };
-    let Target { flow, sent_by, next, line, replaces, srtp, is_counted, is_intercom, .. } =
-        target.target.clone();
+    let Target {
+        flow, sent_by, fallbacks, trunk_line, replaces, srtp, has_channel_limit, is_intercom, ..
+    } = target.target.clone();
     let media = leg_media(target.leg, target.end, target.media);
     let mut leg = leg(target.leg, LegDirection::Out, to.clone(), flow, sent_by, dialog, media);
-    (leg.next, leg.replaces, leg.wants_srtp, leg.is_counted) = (next.into(), replaces, srtp, is_counted);
+    (leg.fallbacks, leg.replaces, leg.wants_srtp, leg.has_channel_limit) =
+        (fallbacks.into(), replaces, srtp, has_channel_limit);
     leg.is_intercom = is_intercom;
-    line.into_iter().for_each(|line| leg.speak_by(line));
+    trunk_line.into_iter().for_each(|trunk_line| leg.set_trunk(trunk_line));
     leg
 }
 
 impl Leg {
     /// Moves the CSeq and SDP version to the blocks of this call epoch. A request with a CSeq of another block counts
     /// as a previous owner's and is not sent.
-    pub(super) fn count_from(&mut self, epoch: CallEpoch) {
+    pub(super) fn use_epoch_blocks(&mut self, epoch: CallEpoch) {
         self.dialog.local_cseq = u32::try_from(epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
         self.media.version = epoch.0.saturating_mul(VERSION_BLOCK);
     }
@@ -312,60 +318,60 @@ pub(super) fn leg(
         party,
         flow,
         sent_by,
-        next: Default::default(),
-        line: None,
+        fallbacks: Default::default(),
+        trunk_line: None,
         challenge: None,
-        rings: false,
-        given_up: Vec::new(),
-        parting: None,
-        ways: Default::default(),
+        is_ringing: false,
+        abandoned_invites: Vec::new(),
+        pending_bye: None,
+        paths: Default::default(),
         refresh: Default::default(),
-        silent_until_ms: 0,
-        asked_ms: 0,
-        may_refuse: false,
+        response_deadline_ms: 0,
+        invited_at_ms: 0,
+        reinvite_is_optional: false,
         media_move: Default::default(),
         switchover: None,
-        unheard: 0,
+        reinvite_timeouts: 0,
         dialog,
         stage: Stage::Over,
-        opened: None,
+        initial_invite: None,
         forks: Vec::new(),
-        opened_cseq: 0,
+        initial_cseq: 0,
         media,
-        hold: Hold::Talking,
+        hold: Hold::Active,
         answered: None,
         unacknowledged: None,
         ack: None,
         ack_due: None,
         failed: None,
         replaces: None,
-        asked: Default::default(),
-        keyed: Default::default(),
+        confirmation: Default::default(),
+        dtmf: Default::default(),
         wants_srtp: false,
-        is_counted: false,
+        has_channel_limit: false,
         is_intercom: false,
-        is_offered_ours: false,
-        told: None,
-        heard: Vec::new(),
-        session: None,
-        session_min: None,
-        question: None,
+        offers_own_codecs: false,
+        reliable_provisionals: None,
+        last_rseqs: Vec::new(),
+        session_timer: None,
+        min_se: None,
+        pending_ping: None,
     }
 }
 
 /// Derives the `o=` session ID from the leg ID. It is numeric and below 2^63, as some phones require.
-pub(super) fn leg_media(id: LegId, end: EndId, here: SocketAddr) -> LegMedia {
+pub(super) fn leg_media(id: LegId, end: EndId, local_address: SocketAddr) -> LegMedia {
     let session_id = u64::try_from(id.0 & u128::from(u64::MAX >> 1)).unwrap_or(1);
     LegMedia {
         end,
-        here,
+        local_address,
         local: None,
         remote: None,
         session_id,
         version: VERSION_BLOCK,
         codec: String::new(),
-        lines: Vec::new(),
+        extra_streams: Vec::new(),
         key: None,
-        browser: None,
+        webrtc: None,
     }
 }

@@ -9,7 +9,7 @@ use tandem_sip::transaction::ServerKey;
 use tandem_sip::via::MAGIC_COOKIE;
 use tandem_state::{Flow, LegId, NodeId};
 
-use crate::failover::authority::Asked;
+use crate::failover::authority::RequestOrigin;
 use crate::machine::Machine;
 
 /// Identifies a local dialog. It is our tag, and the part before the dash in the branches of our requests.
@@ -17,24 +17,24 @@ use crate::machine::Machine;
 pub struct DialogId(pub u128);
 
 /// The low bits that mark the ID of an unreplicated dialog. No other ID ends in them.
-const ALONE: u128 = 0xa10e;
-const LAST: u128 = 0xffff;
+const UNREPLICATED_MARK: u128 = 0xa10e;
+const MARK_MASK: u128 = 0xffff;
 
 impl DialogId {
     /// Marks the ID as that of an unreplicated call: an emergency call made without a quorum. Only this node signals in
     /// the dialog, with or without a lease.
     #[must_use]
-    pub fn alone(self) -> DialogId {
-        DialogId(self.0 & !LAST | ALONE)
+    pub fn unreplicated(self) -> DialogId {
+        DialogId(self.0 & !MARK_MASK | UNREPLICATED_MARK)
     }
 
-    pub fn is_alone(self) -> bool {
-        self.0 & LAST == ALONE
+    pub fn is_unreplicated(self) -> bool {
+        self.0 & MARK_MASK == UNREPLICATED_MARK
     }
 
     /// Flips one bit if the ID happens to carry the unreplicated mark.
-    pub(crate) fn among_others(self) -> DialogId {
-        DialogId(self.0 ^ u128::from(self.is_alone()))
+    pub(crate) fn replicated(self) -> DialogId {
+        DialogId(self.0 ^ u128::from(self.is_unreplicated()))
     }
 
     pub fn of_tag(tag: &str) -> Option<DialogId> {
@@ -57,7 +57,7 @@ impl DialogId {
     }
 
     /// The dialog of a received message, from the branch of a response or the To tag of a request.
-    pub fn named_by(message: &Message) -> Option<DialogId> {
+    pub fn of_incoming(message: &Message) -> Option<DialogId> {
         match message.is_response() {
             true => DialogId::of_branch(message.via_top().branch?),
             false => DialogId::of_tag(message.to().tag()?),
@@ -65,7 +65,7 @@ impl DialogId {
     }
 
     /// The dialog of an outgoing message, from the branch of a request or the To tag of a response.
-    pub fn spoken_in(message: &Message) -> Option<DialogId> {
+    pub fn of_outgoing(message: &Message) -> Option<DialogId> {
         match message.is_response() {
             true => DialogId::of_tag(message.to().tag()?),
             false => DialogId::of_branch(message.via_top().branch?),
@@ -73,7 +73,7 @@ impl DialogId {
     }
 
     /// The node that generated the ID.
-    pub fn drawn_by(self) -> NodeId {
+    pub fn origin_node(self) -> NodeId {
         NodeId(u64::try_from(self.0 >> 64).unwrap_or(0))
     }
 }
@@ -108,15 +108,15 @@ pub enum Event {
     /// An in-dialog request arrived (RFC 3261 section 12.2.2).
     Request { key: ServerKey, message: Message, flow: Flow },
     /// The ACK to a 2xx arrived (section 13.2.2.4). It has no transaction.
-    Acknowledged(Message),
+    Ack(Message),
     /// A response to one of our requests. Every retransmission of a 2xx to INVITE is delivered (RFC 6026).
     Response(Message),
     /// One of our requests got no final response (section 8.1.3.1).
-    Unanswered { method: Method, cseq: u32 },
+    RequestTimeout { method: Method, cseq: u32 },
     /// The peer cancelled the initial INVITE (section 9.2). The endpoint has already responded to the CANCEL.
     Cancelled,
     /// The connection that carried the initial INVITE closed before the final response.
-    AskerGone,
+    CallerGone,
 }
 
 /// A state machine that owns dialogs.
@@ -125,7 +125,7 @@ pub trait OwnsDialogs: Machine {
     fn input_of(dialog: DialogId, event: Event) -> Self::Input;
 
     /// Whether an outgoing request in one of its dialogs must not be sent at present.
-    fn holds_back(&self, _: &Asked) -> bool {
+    fn blocks_request(&self, _: &RequestOrigin) -> bool {
         false
     }
 }

@@ -9,33 +9,33 @@ use super::{Endpoint, Output};
 use crate::metric::Count;
 
 /// Responses per second. Further malformed messages are only counted.
-const ANSWERS_PER_S: u32 = 50;
+const RESPONSES_PER_S: u32 = 50;
 
 /// Counts the responses in the current second.
 #[derive(Debug, Default)]
-pub(super) struct Answers {
+pub(super) struct ResponseLimiter {
     second: u64,
-    given: u32,
+    sent: u32,
 }
 
-impl Answers {
+impl ResponseLimiter {
     fn take(&mut self, now_ms: u64) -> bool {
         let second = now_ms / 1_000;
         if self.second != second {
-            *self = Answers { second, given: 0 };
+            *self = ResponseLimiter { second, sent: 0 };
         }
-        self.given = self.given.saturating_add(1);
-        self.given <= ANSWERS_PER_S
+        self.sent = self.sent.saturating_add(1);
+        self.sent <= RESPONSES_PER_S
     }
 }
 
 impl Endpoint {
     /// Responds statelessly. If the response is lost, the retransmitted request triggers another.
-    pub(super) fn refuse_unreadable(&mut self, now_ms: u64, flow: Flow, bytes: &Bytes, error: ParseError) {
+    pub(super) fn reject_malformed(&mut self, now_ms: u64, flow: Flow, bytes: &Bytes, error: ParseError) {
         self.count(Count::of("tandem_sip_malformed_total"));
         let Some(answer) = refuse_malformed(bytes, error, flow.remote, &self.product) else { return };
-        match self.unreadable.take(now_ms) {
-            true => self.put(Output::Send { flow, bytes: answer }),
+        match self.malformed_limiter.take(now_ms) {
+            true => self.emit(Output::Send { flow, bytes: answer }),
             false => self.count(Count::of("tandem_sip_malformed_unanswered_total")),
         }
     }
@@ -46,11 +46,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn so_many_answers_are_given_in_a_second_and_no_more() {
-        let mut answers = Answers::default();
-        let given = |answers: &mut Answers, ms| (0..60).filter(|_| answers.take(ms)).count();
-        assert_eq!(given(&mut answers, 999), 50);
-        assert_eq!(given(&mut answers, 1_000), 50);
-        assert_eq!(given(&mut answers, 1_999), 0);
+    fn responses_to_malformed_requests_are_rate_limited() {
+        let mut limiter = ResponseLimiter::default();
+        let sent = |limiter: &mut ResponseLimiter, ms| (0..60).filter(|_| limiter.take(ms)).count();
+        assert_eq!(sent(&mut limiter, 999), 50);
+        assert_eq!(sent(&mut limiter, 1_000), 50);
+        assert_eq!(sent(&mut limiter, 1_999), 0);
     }
 }

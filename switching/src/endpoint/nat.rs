@@ -11,10 +11,10 @@ use tandem_sip::uri::Uri;
 use tandem_state::Flow;
 
 /// The default for a URI or `Via` without a port.
-pub(crate) const PORT: u16 = 5060;
+pub(crate) const DEFAULT_PORT: u16 = 5060;
 
 /// The flow for responses to a request (RFC 3261 section 18.2.2, RFC 3581 section 4).
-pub(crate) fn way_of_answers(flow: Flow, request: &Message) -> Flow {
+pub(crate) fn response_flow(flow: Flow, request: &Message) -> Flow {
     let via = request.via_top();
     if flow.is_connection() || !via.is_from(flow.remote.ip()) {
         return flow;
@@ -23,15 +23,16 @@ pub(crate) fn way_of_answers(flow: Flow, request: &Message) -> Flow {
 }
 
 /// The flow for later requests to the sender's Contact.
-pub(crate) fn way_of_requests(flow: &Flow, request: &Message, contact: &str) -> Flow {
+pub(crate) fn request_flow(flow: &Flow, request: &Message, contact: &str) -> Flow {
     if flow.is_connection() {
         return flow.clone();
     }
     let via = request.via_top();
-    let is_translated = !via.is_from(flow.remote.ip()) || via.port.unwrap_or(PORT) != flow.remote.port();
+    let is_behind_nat =
+        !via.is_from(flow.remote.ip()) || via.port.unwrap_or(DEFAULT_PORT) != flow.remote.port();
     let contact = address_of(contact).filter(|address| address.ip() == flow.remote.ip());
     match contact {
-        Some(remote) if !is_translated => Flow { remote, ..flow.clone() },
+        Some(remote) if !is_behind_nat => Flow { remote, ..flow.clone() },
         Some(_) | None => flow.clone(),
     }
 }
@@ -39,7 +40,7 @@ pub(crate) fn way_of_requests(flow: &Flow, request: &Message, contact: &str) -> 
 /// The socket address of a URI whose host is an IP address.
 pub(crate) fn address_of(uri: &str) -> Option<SocketAddr> {
     let uri = Uri::parse(uri).ok()?;
-    Some(SocketAddr::new(uri.ip()?, uri.port.unwrap_or(PORT)))
+    Some(SocketAddr::new(uri.ip()?, uri.port.unwrap_or(DEFAULT_PORT)))
 }
 
 #[cfg(test)]
@@ -54,20 +55,20 @@ mod tests {
     }
 
     /// The destination ports for responses and for requests.
-    fn heard_at(via: &str, contact: &str, transport: Transport) -> (u16, u16) {
+    fn destination_ports(via: &str, contact: &str, transport: Transport) -> (u16, u16) {
         let request = format!(
             "REGISTER sip:acme.example SIP/2.0\r\nVia: SIP/2.0/UDP {via};branch=z9hG4bK1\r\nTo: <sip:1@a>\r\n\
              From: <sip:1@a>;tag=1\r\nCall-ID: 1\r\nCSeq: 1 REGISTER\r\n\r\n"
         );
         let request = Message::parse(request.into()).unwrap();
-        let answers = way_of_answers(flow(transport), &request);
-        let requests = way_of_requests(&answers, &request, contact);
-        (answers.remote.port(), requests.remote.port())
+        let responses = response_flow(flow(transport), &request);
+        let requests = request_flow(&responses, &request, contact);
+        (responses.remote.port(), requests.remote.port())
     }
 
     #[test]
-    fn a_phone_is_heard_where_it_says_unless_it_is_behind_a_translator() {
-        let udp = |via: &str, contact: &str| heard_at(via, contact, Transport::Udp);
+    fn via_and_contact_ports_are_used_unless_the_phone_is_behind_nat() {
+        let udp = |via: &str, contact: &str| destination_ports(via, contact, Transport::Udp);
         assert_eq!(udp("192.0.2.7:5060", "sip:1@192.0.2.7"), (5060, 5060));
         assert_eq!(udp("192.0.2.7", "sip:1@192.0.2.7:5070"), (5060, 5070));
         assert_eq!(udp("192.0.2.7:49152;rport", "sip:1@192.0.2.7:5070"), (49_152, 5070));
@@ -82,6 +83,6 @@ mod tests {
             (5060, 5060),
             "nothing is sent to a third party"
         );
-        assert_eq!(heard_at("192.0.2.7:5060", "sip:1@192.0.2.7", Transport::Tcp), (49_152, 49_152));
+        assert_eq!(destination_ports("192.0.2.7:5060", "sip:1@192.0.2.7", Transport::Tcp), (49_152, 49_152));
     }
 }

@@ -7,46 +7,46 @@ use tandem_state::{CallEpoch, CallId, LegId, State};
 const LEG: LegId = LegId((1 << 64) | 0xb0);
 
 /// An endpoint on node 1, with its context.
-struct Bench {
+struct Harness {
     endpoint: Endpoint,
     node: Node,
     state: State,
     now_ms: u64,
 }
 
-impl Bench {
+impl Harness {
     /// Replicates the leg's call with this owner. If the owner is node 1, the dialog also has a local state machine.
-    fn new(owner: u64) -> Bench {
+    fn new(owner: u64) -> Harness {
         let mut state = fixture::state();
         fixture::add_call(&mut state, CallId(1), LEG, NodeId(owner), CallEpoch(1));
         let mut node = Node::default();
         node.dialogs.extend((owner == 1).then_some(DialogId::from(LEG)));
-        Bench { endpoint: Endpoint::new("Tandem".into(), 1, 1), node, state, now_ms: 0 }
+        Harness { endpoint: Endpoint::new("Tandem".into(), 1, 1), node, state, now_ms: 0 }
     }
 
-    fn tell(&mut self, input: Input) -> Vec<String> {
-        self.endpoint.handle_input(&self.node.known(&self.state, self.now_ms), input);
-        self.told()
+    fn handle(&mut self, input: Input) -> Vec<String> {
+        self.endpoint.handle_input(&self.node.context(&self.state, self.now_ms), input);
+        self.outputs()
     }
 
-    fn told(&mut self) -> Vec<String> {
-        std::iter::from_fn(|| self.endpoint.poll_output()).filter_map(|output| shown(&output)).collect()
+    fn outputs(&mut self) -> Vec<String> {
+        std::iter::from_fn(|| self.endpoint.poll_output()).filter_map(|output| render(&output)).collect()
     }
 
-    fn hears(&mut self, method: &str, cseq: u32, tag: &str) -> Vec<String> {
-        self.tell(Input::Received { flow: flow(0), message: request(method, cseq, tag) })
+    fn receive(&mut self, method: &str, cseq: u32, tag: &str) -> Vec<String> {
+        self.handle(Input::Received { flow: flow(0), message: request(method, cseq, tag) })
     }
 }
 
-fn shown(output: &Output) -> Option<String> {
+fn render(output: &Output) -> Option<String> {
     let start = |bytes: &Bytes| String::from_utf8_lossy(bytes).lines().next().unwrap_or_default().to_owned();
     Some(match output {
         Output::Send { bytes, .. } => start(bytes),
-        Output::PassOn { owner, message, .. } => format!("{} for n{}", message.method(), owner.0),
-        Output::Tell { event: Event::Request { message, .. }, .. } => format!("told {}", message.method()),
-        Output::Tell { event, .. } => format!("told {event:?}"),
+        Output::Forward { owner, message, .. } => format!("{} for n{}", message.method(), owner.0),
+        Output::Deliver { event: Event::Request { message, .. }, .. } => format!("told {}", message.method()),
+        Output::Deliver { event, .. } => format!("told {event:?}"),
         Output::New(request) => format!("new {}", request.message.method()),
-        Output::Leased(epoch) => format!("leased {epoch}"),
+        Output::NewLease(epoch) => format!("leased {epoch}"),
         Output::Stray(_) => "stray".into(),
         Output::Count(_) => return None,
     })
@@ -63,116 +63,116 @@ fn request(method: &str, cseq: u32, tag: &str) -> Message {
 }
 
 #[test]
-fn a_request_in_a_dialog_goes_to_who_owns_it_here_or_at_another_node() {
-    assert_eq!(Bench::new(1).hears("BYE", 1, &LEG.to_string()), ["told BYE"]);
-    assert_eq!(Bench::new(2).hears("BYE", 1, &LEG.to_string()), ["BYE for n2"]);
+fn an_in_dialog_request_goes_to_its_local_or_remote_owner() {
+    assert_eq!(Harness::new(1).receive("BYE", 1, &LEG.to_string()), ["told BYE"]);
+    assert_eq!(Harness::new(2).receive("BYE", 1, &LEG.to_string()), ["BYE for n2"]);
 }
 
 #[test]
-fn what_was_passed_on_to_this_node_is_not_passed_on_again() {
-    let mut bench = Bench::new(2);
+fn a_forwarded_message_is_not_forwarded_again() {
+    let mut harness = Harness::new(2);
     let by_another = Flow { node: NodeId(2), ..flow(0) };
     let message = request("BYE", 1, &LEG.to_string());
-    assert_eq!(bench.tell(Input::Received { flow: by_another, message }), Vec::<String>::new());
+    assert_eq!(harness.handle(Input::Received { flow: by_another, message }), Vec::<String>::new());
 }
 
 /// Advances to the next timeout and returns the outputs.
-fn later(bench: &mut Bench) -> Vec<String> {
-    let Some(due_ms) = bench.endpoint.poll_timeout(bench.now_ms) else { return Vec::new() };
-    bench.now_ms = due_ms;
-    bench.endpoint.handle_timeout(&bench.node.known(&bench.state, due_ms));
-    bench.told()
+fn later(harness: &mut Harness) -> Vec<String> {
+    let Some(due_ms) = harness.endpoint.poll_timeout(harness.now_ms) else { return Vec::new() };
+    harness.now_ms = due_ms;
+    harness.endpoint.handle_timeout(&harness.node.context(&harness.state, due_ms));
+    harness.outputs()
 }
 
 #[test]
-fn a_goodbye_that_came_by_a_connection_is_passed_on_until_its_call_is_over() {
+fn a_bye_from_a_connection_is_forwarded_until_its_call_ends() {
     let by_tcp = Flow { transport: tandem_state::Transport::Tcp, ..flow(0) };
-    let goodbye = |bench: &mut Bench| {
+    let receive_bye = |harness: &mut Harness| {
         let message = request("BYE", 1, &LEG.to_string());
-        bench.tell(Input::Received { flow: by_tcp.clone(), message })
+        harness.handle(Input::Received { flow: by_tcp.clone(), message })
     };
-    let mut bench = Bench::new(2);
-    assert_eq!(goodbye(&mut bench), ["BYE for n2"]);
-    assert_eq!((later(&mut bench), bench.now_ms), (vec!["BYE for n2".to_owned()], 500));
+    let mut harness = Harness::new(2);
+    assert_eq!(receive_bye(&mut harness), ["BYE for n2"]);
+    assert_eq!((later(&mut harness), harness.now_ms), (vec!["BYE for n2".to_owned()], 500));
     // Node 2 failed: the call moves to node 3, and then to this node.
-    bench.state = Bench::new(3).state;
-    assert_eq!((later(&mut bench), bench.now_ms), (vec!["BYE for n3".to_owned()], 1_500));
-    bench.state = Bench::new(1).state;
-    assert_eq!(later(&mut bench), Vec::<String>::new(), "the call has not been resumed here yet");
-    bench.node.dialogs.insert(LEG.into());
-    assert_eq!(later(&mut bench), ["told BYE"]);
+    harness.state = Harness::new(3).state;
+    assert_eq!((later(&mut harness), harness.now_ms), (vec!["BYE for n3".to_owned()], 1_500));
+    harness.state = Harness::new(1).state;
+    assert_eq!(later(&mut harness), Vec::<String>::new(), "the call has not been resumed here yet");
+    harness.node.dialogs.insert(LEG.into());
+    assert_eq!(later(&mut harness), ["told BYE"]);
 
-    let mut over = Bench::new(2);
-    goodbye(&mut over);
+    let mut over = Harness::new(2);
+    receive_bye(&mut over);
     over.state = fixture::state();
     assert_eq!(later(&mut over), Vec::<String>::new());
     assert_eq!(over.endpoint.poll_timeout(over.now_ms), None);
 }
 
 #[test]
-fn a_dialog_that_nobody_knows_is_none_and_one_on_its_way_here_is_left_to_the_next_copy() {
-    let mut bench = Bench::new(1);
-    bench.node.dialogs.clear();
-    assert_eq!(bench.hears("BYE", 1, &LEG.to_string()), Vec::<String>::new());
+fn a_request_gets_481_for_an_unknown_dialog_and_is_dropped_during_a_takeover() {
+    let mut harness = Harness::new(1);
+    harness.node.dialogs.clear();
+    assert_eq!(harness.receive("BYE", 1, &LEG.to_string()), Vec::<String>::new());
     let unknown = LegId((1 << 64) | 7).to_string();
-    assert_eq!(bench.hears("BYE", 2, &unknown), ["SIP/2.0 481 Call/Transaction Does Not Exist"]);
+    assert_eq!(harness.receive("BYE", 2, &unknown), ["SIP/2.0 481 Call/Transaction Does Not Exist"]);
 }
 
 #[test]
-fn a_request_that_its_dialog_has_no_room_for_may_come_again() {
-    let mut bench = Bench::new(1);
+fn an_undelivered_request_may_be_retried() {
+    let mut harness = Harness::new(1);
     let message = request("INFO", 1, &LEG.to_string());
     let key = ServerKey::of(&message);
-    bench.tell(Input::Received { flow: flow(0), message: message.clone() });
-    let told = bench.tell(Input::NotTaken { key, message, flow: flow(0) });
-    assert_eq!(told, ["SIP/2.0 503 Service Unavailable"]);
+    harness.handle(Input::Received { flow: flow(0), message: message.clone() });
+    let outputs = harness.handle(Input::Undelivered { key, message, flow: flow(0) });
+    assert_eq!(outputs, ["SIP/2.0 503 Service Unavailable"]);
 }
 
 #[test]
-fn without_a_lease_a_goodbye_is_answered_and_its_owner_hears_of_it_later() {
-    let mut bench = Bench::new(2);
-    bench.node.dialogs.insert(LEG.into());
-    bench.node.lease = Lease { epoch: Some(NodeEpoch(1)), holds: false };
-    assert_eq!(bench.hears("INVITE", 1, ""), ["SIP/2.0 503 Service Unavailable"]);
-    assert_eq!(bench.hears("BYE", 2, &LEG.to_string()), ["told BYE", "SIP/2.0 200 OK"]);
-    bench.node.lease.holds = true;
-    bench.now_ms = 1_000;
-    let due = bench.endpoint.poll_timeout(1_000).unwrap();
+fn a_fenced_node_answers_a_bye_and_delivers_it_later() {
+    let mut harness = Harness::new(2);
+    harness.node.dialogs.insert(LEG.into());
+    harness.node.lease = Lease { epoch: Some(NodeEpoch(1)), is_valid: false };
+    assert_eq!(harness.receive("INVITE", 1, ""), ["SIP/2.0 503 Service Unavailable"]);
+    assert_eq!(harness.receive("BYE", 2, &LEG.to_string()), ["told BYE", "SIP/2.0 200 OK"]);
+    harness.node.lease.is_valid = true;
+    harness.now_ms = 1_000;
+    let due = harness.endpoint.poll_timeout(1_000).unwrap();
     assert!(due <= 1_200, "a timer fires without further input: {due}");
-    bench.endpoint.handle_timeout(&bench.node.known(&bench.state, 1_000));
-    assert!(bench.told().contains(&"BYE for n2".to_owned()));
+    harness.endpoint.handle_timeout(&harness.node.context(&harness.state, 1_000));
+    assert!(harness.outputs().contains(&"BYE for n2".to_owned()));
 }
 
 #[test]
-fn a_lease_of_a_new_epoch_ends_what_was_asked_under_the_former() {
-    let mut bench = Bench::new(1);
-    bench.hears("INVITE", 1, "");
+fn a_new_lease_epoch_abandons_the_transactions_of_the_old_one() {
+    let mut harness = Harness::new(1);
+    harness.receive("INVITE", 1, "");
     let key = ServerKey::of(&request("INVITE", 1, ""));
-    bench.endpoint.begins(key.clone(), LEG.into());
-    bench.node.lease.epoch = Some(NodeEpoch(2));
+    harness.endpoint.link_invite(key.clone(), LEG.into());
+    harness.node.lease.epoch = Some(NodeEpoch(2));
     let ringing = request("INVITE", 1, "");
     let message = Answer::of(180).response(&ringing, &LEG.to_string(), "Tandem").unwrap();
     let late = Input::Respond { key, message, under: Some(NodeEpoch(1)) };
-    assert_eq!(bench.tell(late), ["leased 2"]);
-    assert_eq!(bench.hears("CANCEL", 1, ""), ["SIP/2.0 481 Call/Transaction Does Not Exist"]);
+    assert_eq!(harness.handle(late), ["leased 2"]);
+    assert_eq!(harness.receive("CANCEL", 1, ""), ["SIP/2.0 481 Call/Transaction Does Not Exist"]);
 }
 
 #[test]
-fn a_cancel_is_told_to_the_dialog_that_its_invite_asks_for() {
-    let mut bench = Bench::new(1);
-    bench.hears("INVITE", 1, "");
+fn a_cancel_is_delivered_to_the_dialog_of_its_invite() {
+    let mut harness = Harness::new(1);
+    harness.receive("INVITE", 1, "");
     let key = ServerKey::of(&request("INVITE", 1, ""));
-    bench.endpoint.begins(key, LEG.into());
-    assert_eq!(bench.hears("CANCEL", 1, ""), ["SIP/2.0 200 OK", "told Cancelled"]);
+    harness.endpoint.link_invite(key, LEG.into());
+    assert_eq!(harness.receive("CANCEL", 1, ""), ["SIP/2.0 200 OK", "told Cancelled"]);
 }
 
 #[test]
-fn a_method_that_is_not_known_is_refused_before_its_dialog_is_looked_for() {
-    assert_eq!(Bench::new(1).hears("DANCE", 1, "x"), ["SIP/2.0 501 Not Implemented"]);
+fn an_unknown_method_is_rejected_before_the_dialog_lookup() {
+    assert_eq!(Harness::new(1).receive("DANCE", 1, "x"), ["SIP/2.0 501 Not Implemented"]);
 }
 
 #[test]
-fn whoever_answers_a_call_that_nobody_has_is_hung_up() {
+fn a_phone_that_answers_an_orphaned_call_gets_ack_and_bye() {
     let answer = |leg: LegId| {
         let text = format!(
             "SIP/2.0 200 OK\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK{leg}-10001\r\nFrom: <sip:101@acme.example>;tag={leg}\r\n\
@@ -181,30 +181,34 @@ fn whoever_answers_a_call_that_nobody_has_is_hung_up() {
         );
         Input::Received { flow: flow(0), message: Message::parse(text.into()).unwrap() }
     };
-    let mut bench = Bench::new(1);
-    assert_eq!(bench.tell(answer(LegId((1 << 64) | 7))), ["stray"], "no phone is registered at that address");
+    let mut harness = Harness::new(1);
+    assert_eq!(
+        harness.handle(answer(LegId((1 << 64) | 7))),
+        ["stray"],
+        "no phone is registered at that address"
+    );
     let binding = tandem_state::NewBinding { number: "102".into(), ..fixture::binding() };
     let bind = tandem_state::Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None };
-    bench.state = fixture::state();
-    fixture::apply(&mut bench.state, 1_000, bind);
-    fixture::add_call(&mut bench.state, CallId(1), LEG, NodeId(1), CallEpoch(1));
+    harness.state = fixture::state();
+    fixture::apply(&mut harness.state, 1_000, bind);
+    fixture::add_call(&mut harness.state, CallId(1), LEG, NodeId(1), CallEpoch(1));
     let hung_up = ["ACK sip:102@192.0.2.7 SIP/2.0", "BYE sip:102@192.0.2.7 SIP/2.0"];
-    assert_eq!(bench.tell(answer(LegId((1 << 64) | 7))), hung_up);
-    assert_ne!(bench.tell(answer(LEG)), hung_up, "the call has an owner");
-    bench.node.lease.holds = false;
-    assert_eq!(bench.tell(answer(LegId((1 << 64) | 8))), Vec::<String>::new());
+    assert_eq!(harness.handle(answer(LegId((1 << 64) | 7))), hung_up);
+    assert_ne!(harness.handle(answer(LEG)), hung_up, "the call has an owner");
+    harness.node.lease.is_valid = false;
+    assert_eq!(harness.handle(answer(LegId((1 << 64) | 8))), Vec::<String>::new());
 }
 
 #[test]
-fn a_goodbye_of_ours_waits_for_its_lease_however_long_and_is_dropped_with_that() {
+fn an_outgoing_bye_waits_for_its_lease_and_is_dropped_when_that_ends() {
     for (epoch, expected) in [(1, "BYE sip:102@acme.example SIP/2.0"), (2, "leased 2")] {
-        let mut bench = Bench::new(1);
-        bench.node.lease = Lease { epoch: Some(NodeEpoch(1)), holds: false };
+        let mut harness = Harness::new(1);
+        harness.node.lease = Lease { epoch: Some(NodeEpoch(1)), is_valid: false };
         let bye = Input::Request { message: request("BYE", 1, "b"), flow: flow(0), under: NodeEpoch(1) };
-        assert_eq!(bench.tell(bye), [""; 0]);
-        bench.now_ms = 100_000;
-        assert_eq!(later(&mut bench), [""; 0]);
-        bench.node.lease = Lease { epoch: Some(NodeEpoch(epoch)), holds: true };
-        assert_eq!(later(&mut bench), [expected]);
+        assert_eq!(harness.handle(bye), [""; 0]);
+        harness.now_ms = 100_000;
+        assert_eq!(later(&mut harness), [""; 0]);
+        harness.node.lease = Lease { epoch: Some(NodeEpoch(epoch)), is_valid: true };
+        assert_eq!(later(&mut harness), [expected]);
     }
 }

@@ -3,7 +3,7 @@
 use tandem_sip as sip;
 use tandem_state as state;
 
-pub fn in_sip(transport: state::Transport) -> sip::Transport {
+pub fn to_sip(transport: state::Transport) -> sip::Transport {
     match transport {
         state::Transport::Udp => sip::Transport::Udp,
         state::Transport::Tcp => sip::Transport::Tcp,
@@ -13,7 +13,7 @@ pub fn in_sip(transport: state::Transport) -> sip::Transport {
     }
 }
 
-pub fn in_log(transport: sip::Transport) -> state::Transport {
+pub fn to_state(transport: sip::Transport) -> state::Transport {
     match transport {
         sip::Transport::Udp => state::Transport::Udp,
         sip::Transport::Tcp => state::Transport::Tcp,

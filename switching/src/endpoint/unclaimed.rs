@@ -13,48 +13,52 @@ use tandem_state::{Flow, TenantId};
 
 use super::{Endpoint, Output};
 use crate::call;
-use crate::context::Known;
+use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
-use crate::endpoint::transport::in_sip;
+use crate::endpoint::transport::to_sip;
 use crate::routing;
 
 /// Whether Tandem could have sent an INVITE to this host: it has a phone of the answering extension, or is a carrier.
 /// Nothing is sent to other hosts.
-fn may_ring(known: &Known<'_>, host: IpAddr, answer: &Message) -> bool {
+fn could_have_invited(ctx: &NodeContext<'_>, host: IpAddr, answer: &Message) -> bool {
     let is_phone = || {
         let called = answer.to().parse_uri().ok()?;
-        let (tenant, _) = known.view.tenant_by_domain(called.host)?;
+        let (tenant, _) = ctx.view.tenant_by_domain(called.host)?;
         let number = called.number()?;
-        let mut phones = known.view.bindings_of(tenant, &number);
+        let mut phones = ctx.view.bindings_of(tenant, &number);
         phones.any(|phone| phone.spec.flow.remote.ip() == host).then_some(())
     };
-    is_phone().is_some() || known.view.all_of::<Trunk>(TenantId::PROVIDER).any(|trunk| trunk.sends_from(host))
+    is_phone().is_some()
+        || ctx.view.all_of::<Trunk>(TenantId::PROVIDER).any(|trunk| trunk.allows_source(host))
 }
 
 /// Whether the message is a 2xx to the INVITE of an orphaned call.
-pub(super) fn is_unclaimed(known: &Known<'_>, host: IpAddr, message: &Message) -> bool {
+pub(super) fn is_unclaimed(ctx: &NodeContext<'_>, host: IpAddr, message: &Message) -> bool {
     let is_answer = message.status().is_some_and(|status| (200..300).contains(&status));
-    let dialog = DialogId::named_by(message).filter(|_| is_answer && message.cseq().method == Method::Invite);
+    let dialog =
+        DialogId::of_incoming(message).filter(|_| is_answer && message.cseq().method == Method::Invite);
     dialog.is_some_and(|dialog| {
-        let rang = dialog.drawn_by();
-        let is_gone = rang == known.node() || known.view.is_down(rang);
-        let is_nobodys =
-            is_gone && !known.around.has_dialog(dialog) && known.view.call_of(dialog.into()).is_none();
-        is_nobodys && may_ring(known, host, message)
+        let rang = dialog.origin_node();
+        let is_gone = rang == ctx.node() || ctx.view.is_down(rang);
+        let is_orphaned =
+            is_gone && !ctx.local.has_dialog(dialog) && ctx.view.call_of(dialog.into()).is_none();
+        is_orphaned && could_have_invited(ctx, host, message)
     })
 }
 
 impl Endpoint {
     /// Sends ACK and BYE statelessly. A phone that misses the ACK retransmits its 2xx and gets both again.
-    pub(super) fn hang_up_unclaimed(&mut self, known: &Known<'_>, flow: Flow, answer: &Message) {
+    pub(super) fn hang_up_unclaimed(&mut self, ctx: &NodeContext<'_>, flow: Flow, answer: &Message) {
         // The response carries the same local dialog fields as the INVITE did.
-        let Some(mut dialog) = Dialog::uac(answer, answer).ok().filter(|_| known.lease.holds) else { return };
-        let Some(own) = DialogId::named_by(answer) else { return };
-        let sent_by = routing::sent_by(known.view, &flow);
+        let Some(mut dialog) = Dialog::uac(answer, answer).ok().filter(|_| ctx.lease.is_valid) else {
+            return;
+        };
+        let Some(own) = DialogId::of_incoming(answer) else { return };
+        let sent_by = routing::sent_by(ctx.view, &flow);
         let cseq = answer.cseq().number;
         let via = |request: RequestBuilder, suffix: &str| {
             let request = request.via(
-                in_sip(flow.transport).name(),
+                to_sip(flow.transport).name(),
                 &sent_by,
                 &own.branch(cseq, &format!("u{suffix}")),
             );
@@ -66,7 +70,7 @@ impl Endpoint {
         let bye = via(dialog.request(Method::Bye).header(Header::Reason, "Q.850;cause=41"), "");
         if let (Ok(ack), Ok(bye)) = (ack, bye) {
             for message in [ack, bye] {
-                self.put(Output::Send { flow: flow.clone(), bytes: message.bytes().clone() });
+                self.emit(Output::Send { flow: flow.clone(), bytes: message.bytes().clone() });
             }
         }
     }

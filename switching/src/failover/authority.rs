@@ -19,7 +19,7 @@ use crate::endpoint::dialog::DialogId;
 
 /// The leg and call epoch of an outgoing request, read from its Via branch and CSeq.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Asked {
+pub struct RequestOrigin {
     pub leg: LegId,
     /// The call epoch in which the request was created.
     pub epoch: CallEpoch,
@@ -30,15 +30,15 @@ pub struct Asked {
 /// lost all its calls and might not respond.
 pub fn owner_of(view: &State, dialog: DialogId, is_request: bool) -> Option<NodeId> {
     view.call_of(dialog.into()).map(|call| call.owner).or_else(|| {
-        let drawer = dialog.drawn_by();
-        let stands = view.nodes.leases.get(&drawer).is_some_and(|lease| lease.stands);
-        (view.nodes.records.contains_key(&drawer) && (stands || !is_request)).then_some(drawer)
+        let origin_node = dialog.origin_node();
+        let is_live = view.nodes.leases.get(&origin_node).is_some_and(|lease| lease.is_active);
+        (view.nodes.records.contains_key(&origin_node) && (is_live || !is_request)).then_some(origin_node)
     })
 }
 
 /// Whether the call has a later epoch than the request. False for a call that is not in the replicated state.
-pub fn is_outdated(view: &State, asked: &Asked) -> bool {
-    view.call_of(asked.leg).is_some_and(|call| asked.epoch < call.epoch)
+pub fn is_outdated(view: &State, request_origin: &RequestOrigin) -> bool {
+    view.call_of(request_origin.leg).is_some_and(|call| request_origin.epoch < call.epoch)
 }
 
 /// Whether an INVITE that another node relayed `under` a lease is stale because that lease has since ended, as after a
@@ -46,24 +46,24 @@ pub fn is_outdated(view: &State, asked: &Asked) -> bool {
 /// for a call that no longer exists.
 pub fn is_stale_invite(view: &State, from: NodeId, under: NodeEpoch, message: &[u8]) -> bool {
     let has_ended = view.nodes.records.get(&from).is_some_and(|node| node.epoch > under);
-    has_ended && message.starts_with(b"INVITE ") && !may_be_said_without(message)
+    has_ended && message.starts_with(b"INVITE ") && !may_send_while_fenced(message)
 }
 
 /// Whether a request of this or an earlier call epoch is blocked because the call is frozen for a handover. Requests of
 /// the next owner pass, since they may use a flow of this node before it has applied the move.
-pub fn is_held_back(call: &Call, asked: &Asked) -> bool {
-    call.is_frozen() && asked.epoch <= call.epoch()
+pub fn is_blocked_by_handover(call: &Call, request_origin: &RequestOrigin) -> bool {
+    call.is_frozen() && request_origin.epoch <= call.epoch()
 }
 
 /// The origin of an outgoing request that opens or belongs to a call's dialog. `None` for ACK, CANCEL and responses.
-pub fn asked(message: &[u8]) -> Option<Asked> {
+pub fn request_origin(message: &[u8]) -> Option<RequestOrigin> {
     if message.starts_with(b"SIP/2.0 ") || message.starts_with(b"ACK ") || message.starts_with(b"CANCEL ") {
         return None;
     }
     let via = header(message, Header::Via)?;
     let branch = parameter(via, "branch=")?;
     let number = header(message, Header::CSeq)?.split_whitespace().next()?.parse().ok()?;
-    Some(Asked { leg: DialogId::of_branch(branch)?.into(), epoch: call::epoch_of_cseq(number) })
+    Some(RequestOrigin { leg: DialogId::of_branch(branch)?.into(), epoch: call::epoch_of_cseq(number) })
 }
 
 /// The first value of a header that Tandem wrote itself, and that therefore has its full name and is on one line.
@@ -78,18 +78,18 @@ fn header<'a>(message: &'a [u8], name: Header<'_>) -> Option<&'a str> {
 
 /// Whether a node may still send a message of a call that it owned `under` a lease. A node with a later lease has lost
 /// all its calls, except unreplicated emergency calls.
-pub fn is_still_its(lease: Lease, under: NodeEpoch, message: &Message) -> bool {
-    lease.is_of(under) || DialogId::spoken_in(message).is_some_and(DialogId::is_alone)
+pub fn may_send_under_lease(lease: Lease, under: NodeEpoch, message: &Message) -> bool {
+    lease.is_current(under) || DialogId::of_outgoing(message).is_some_and(DialogId::is_unreplicated)
 }
 
 /// Whether a fenced node may send this message: a provisional response, 503, the 200 to a BYE, or any message of an
 /// unreplicated emergency call.
-pub fn may_be_said_without(message: &[u8]) -> bool {
-    is_said_alone(message).unwrap_or(false) || is_no_news(message)
+pub fn may_send_while_fenced(message: &[u8]) -> bool {
+    is_in_unreplicated_dialog(message).unwrap_or(false) || is_harmless_response(message)
 }
 
 /// `None` if the message names no local dialog. Challenges pass, because an emergency caller is authenticated too.
-fn is_said_alone(message: &[u8]) -> Option<bool> {
+fn is_in_unreplicated_dialog(message: &[u8]) -> Option<bool> {
     if message.starts_with(b"SIP/2.0 401") || message.starts_with(b"SIP/2.0 407") {
         return Some(true);
     }
@@ -97,14 +97,14 @@ fn is_said_alone(message: &[u8]) -> Option<bool> {
         true => DialogId::of_tag(parameter(header(message, Header::To)?, "tag=")?),
         false => DialogId::of_branch(parameter(header(message, Header::Via)?, "branch=")?),
     };
-    Some(dialog?.is_alone())
+    Some(dialog?.is_unreplicated())
 }
 
 fn parameter<'a>(value: &'a str, name: &str) -> Option<&'a str> {
     value.split(';').find_map(|part| part.trim().strip_prefix(name))
 }
 
-fn is_no_news(message: &[u8]) -> bool {
+fn is_harmless_response(message: &[u8]) -> bool {
     let Some(status) = message.strip_prefix(b"SIP/2.0 ").and_then(|rest| rest.first_chunk::<3>()) else {
         return false;
     };
@@ -130,12 +130,12 @@ mod tests {
     }
 
     #[test]
-    fn without_a_lease_nothing_is_said_but_503_what_is_provisional_and_goodbye_to_who_hung_up() {
+    fn a_fenced_node_sends_only_503_provisional_responses_and_200_to_bye() {
         for (status, method) in [("100", "INVITE"), ("183", "INVITE"), ("503", "REGISTER"), ("200", "BYE")] {
-            assert!(may_be_said_without(&response(status, method)), "{status} {method}");
+            assert!(may_send_while_fenced(&response(status, method)), "{status} {method}");
         }
         for (status, method) in [("200", "INVITE"), ("200", "OPTIONS"), ("486", "INVITE"), ("481", "BYE")] {
-            assert!(!may_be_said_without(&response(status, method)), "{status} {method}");
+            assert!(!may_send_while_fenced(&response(status, method)), "{status} {method}");
         }
         for other in [
             &b"BYE sip:a@b SIP/2.0\r\n\r\n"[..],
@@ -144,65 +144,69 @@ mod tests {
             b"\x00\x01\x02\x03",
             b"SIP/2.0 2",
         ] {
-            assert!(!may_be_said_without(other));
+            assert!(!may_send_while_fenced(other));
         }
     }
 
     #[test]
-    fn all_is_said_in_a_call_for_help_that_no_log_knows() {
-        let drawn = DialogId((1 << 64) | 7);
-        for (dialog, may) in [(drawn, false), (drawn.alone(), true)] {
-            let said = format!("SIP/2.0 200 OK\r\nTo: <sip:112@a>;tag={dialog}\r\nCSeq: 7 INVITE\r\n\r\n");
-            assert_eq!(may_be_said_without(said.as_bytes()), may);
-            assert_eq!(may_be_said_without(&request("INVITE", &dialog.branch(1, ""), 1)), may);
-            assert_eq!((dialog.drawn_by(), dialog.among_others().is_alone()), (NodeId(1), false));
+    fn a_fenced_node_may_send_anything_in_an_unreplicated_emergency_call() {
+        let generated = DialogId((1 << 64) | 7);
+        for (dialog, may) in [(generated, false), (generated.unreplicated(), true)] {
+            let ok_response =
+                format!("SIP/2.0 200 OK\r\nTo: <sip:112@a>;tag={dialog}\r\nCSeq: 7 INVITE\r\n\r\n");
+            assert_eq!(may_send_while_fenced(ok_response.as_bytes()), may);
+            assert_eq!(may_send_while_fenced(&request("INVITE", &dialog.branch(1, ""), 1)), may);
+            assert_eq!((dialog.origin_node(), dialog.replicated().is_unreplicated()), (NodeId(1), false));
         }
-        assert!(may_be_said_without(&response("407", "INVITE")), "an emergency caller is challenged too");
+        assert!(may_send_while_fenced(&response("407", "INVITE")), "an emergency caller is challenged too");
     }
 
     #[test]
-    fn a_request_tells_its_leg_and_its_ownership() {
+    fn a_request_encodes_its_leg_and_call_epoch() {
         let leg = LegId(0xb0);
         let branch = format!("z9hG4bK{leg}-20001");
         for method in ["INVITE", "BYE", "INFO", "UPDATE"] {
-            let told = asked(&request(method, &branch, 131_073));
-            assert_eq!(told, Some(Asked { leg, epoch: CallEpoch(2) }), "{method}");
+            let parsed = request_origin(&request(method, &branch, 131_073));
+            assert_eq!(parsed, Some(RequestOrigin { leg, epoch: CallEpoch(2) }), "{method}");
         }
         for method in ["ACK", "CANCEL"] {
-            assert_eq!(asked(&request(method, &branch, 131_073)), None, "{method}");
+            assert_eq!(request_origin(&request(method, &branch, 131_073)), None, "{method}");
         }
-        assert_eq!(asked(&request("OPTIONS", "z9hG4bKquestion", 1)), None);
-        assert_eq!(asked(&response("200", "INVITE")), None);
+        assert_eq!(request_origin(&request("OPTIONS", "z9hG4bKquestion", 1)), None);
+        assert_eq!(request_origin(&response("200", "INVITE")), None);
         for broken in [&b""[..], b"BYE", b"BYE sip:a SIP/2.0\r\nVia\r\nCSeq: x\r\n\r\n", b"\xff\n\xff"] {
-            assert_eq!(asked(broken), None);
+            assert_eq!(request_origin(broken), None);
         }
     }
 
     #[test]
-    fn what_a_former_owner_said_is_known_by_its_number() {
+    fn a_previous_owners_request_is_recognised_by_its_cseq() {
         let branch = format!("z9hG4bK{}-20001", LegId(0xb0));
-        let epoch = |epoch: u32| asked(&request("BYE", &branch, epoch * 65_536 + 7)).map(|asked| asked.epoch);
+        let epoch = |epoch: u32| {
+            request_origin(&request("BYE", &branch, epoch * 65_536 + 7))
+                .map(|request_origin| request_origin.epoch)
+        };
         assert_eq!([1, 2, 3].map(epoch), [1, 2, 3].map(|n| Some(CallEpoch(n))));
     }
 
     #[test]
-    fn a_request_of_a_former_ownership_is_outdated_and_one_of_a_call_that_is_not_known_is_not() {
+    fn a_request_of_an_earlier_epoch_is_outdated_unless_its_call_is_unknown() {
         let mut view = State::default();
         let (leg, id) = (LegId(0xb0), CallId(1));
-        let asked = |epoch| Asked { leg, epoch: CallEpoch(epoch) };
-        assert!(!is_outdated(&view, &asked(1)));
+        let request_origin = |epoch| RequestOrigin { leg, epoch: CallEpoch(epoch) };
+        assert!(!is_outdated(&view, &request_origin(1)));
         fixture::add_call(&mut view, id, leg, NodeId(2), CallEpoch(2));
-        assert!(is_outdated(&view, &asked(1)));
-        assert!(!is_outdated(&view, &asked(2)));
-        assert!(!is_outdated(&view, &asked(3)), "this node may lag behind the current owner");
+        assert!(is_outdated(&view, &request_origin(1)));
+        assert!(!is_outdated(&view, &request_origin(2)));
+        assert!(!is_outdated(&view, &request_origin(3)), "this node may lag behind the current owner");
     }
 
     /// A cluster of nodes 1 and 2 without calls.
-    fn members(stands: impl Fn(u64) -> bool) -> State {
+    fn members(is_live: impl Fn(u64) -> bool) -> State {
         let mut state = State::default();
         for id in [1, 2] {
             state.nodes.records.insert(NodeId(id), NodeRecord { id: NodeId(id), ..record() });
-            let lease = LeaseRecord { stands: stands(id), ..LeaseRecord::default() };
+            let lease = LeaseRecord { is_active: is_live(id), ..LeaseRecord::default() };
             state.nodes.leases.insert(NodeId(id), lease);
         }
         state
@@ -233,19 +237,19 @@ mod tests {
     }
 
     #[test]
-    fn what_no_call_in_the_log_is_of_goes_to_the_member_that_drew_the_leg() {
+    fn a_message_of_an_unreplicated_call_goes_to_the_node_that_generated_the_leg_id() {
         let view = members(|_| true);
         assert_eq!((owners(&view, 2), owners(&view, 3)), ([Some(NodeId(2)); 2], [None; 2]));
     }
 
     #[test]
-    fn a_request_for_a_call_that_went_down_with_its_node_is_answered_where_it_came() {
+    fn a_request_for_a_call_lost_with_its_node_is_answered_by_the_receiving_node() {
         let view = members(|id| id == 1);
         assert_eq!(owners(&view, 2), [None, Some(NodeId(2))]);
     }
 
     #[test]
-    fn an_invite_that_waited_in_a_cut_link_rings_nobody_once_its_lease_has_ended() {
+    fn an_invite_delayed_by_a_partition_is_dropped_once_its_lease_has_ended() {
         let mut view = members(|_| true);
         view.nodes.records.get_mut(&NodeId(1)).unwrap().epoch = NodeEpoch(2);
         let is_stale = |method, dialog: DialogId, under| {
@@ -253,6 +257,6 @@ mod tests {
         };
         let dialog = DialogId((1 << 64) | 7);
         assert_eq!([1, 2, 3].map(|under| is_stale("INVITE", dialog, under)), [true, false, false]);
-        assert!(!is_stale("BYE", dialog, 1) && !is_stale("INVITE", dialog.alone(), 1));
+        assert!(!is_stale("BYE", dialog, 1) && !is_stale("INVITE", dialog.unreplicated(), 1));
     }
 }

@@ -3,13 +3,13 @@
 
 use std::sync::Arc;
 
-use tandem_callflow::{Event, Turn};
-use tandem_state::config::{Appointment, Purpose};
-use tandem_state::event::{AddressMove, RoomNews, RoomStep, TapeStep};
+use tandem_callflow::{Event, QueueDecision};
+use tandem_state::config::{ScheduledCall, ScheduledTarget};
+use tandem_state::event::{AddressMove, ConferenceEvent, ConferenceEventKind, RecordingEventKind};
 use tandem_state::{Binding, CallId, Cause, EventKind, Flow, NodeId, State, TenantId, UnbindReason};
 
-use crate::call::{Heard, Input};
-use crate::context::Known;
+use crate::call::{Input, Monitoring};
+use crate::context::NodeContext;
 use crate::features::{conference, monitoring, queue};
 use crate::registrar::registration::BindingId;
 
@@ -17,35 +17,35 @@ use crate::registrar::registration::BindingId;
 #[derive(Debug, Clone, PartialEq)]
 pub enum Order {
     /// Run a state machine for this binding, whose flow this node holds.
-    Hold(Box<Binding>),
+    StartBinding(Box<Binding>),
     /// Stop the state machine of a binding that was removed or belongs to another node.
-    LetGo(BindingId),
+    StopBinding(BindingId),
     /// Close this connection. Its bindings are gone, and a phone with a healthy connection would not register again.
     Close(Flow),
     /// A phone registered, which gives a new path to legs that await a target refresh.
-    CameBack(Box<Binding>),
+    PhoneRegistered(Box<Binding>),
     /// Drop these calls, which have moved to another node or were ended without this one. One entry may have thousands.
-    Lose(Vec<CallId>),
+    DropCalls(Vec<CallId>),
     /// Pass a queue event to this call.
-    Turn(CallId, Turn),
+    QueueEvent(CallId, QueueDecision),
     /// Pass an event to this call's call flow.
-    Tell(CallId, Event),
+    FlowEvent(CallId, Event),
     /// Start, change or stop the monitoring of this call.
-    Observe(CallId, Option<Heard>),
+    Monitoring(CallId, Option<Monitoring>),
     /// Start or stop the recording of this call.
-    Tape(CallId, TapeStep),
+    Recording(CallId, RecordingEventKind),
     /// The conference of this call's caller is hosted at this node.
-    Meet(CallId, NodeId),
+    ConferenceHost(CallId, NodeId),
     /// Take over this call, which this node now owns.
     TakeOver {
         call: CallId,
         /// The previous owner's process is known to have exited.
-        is_proven: bool,
+        exit_confirmed: bool,
     },
     /// End a call that this node owns in the replicated state but cannot continue.
     EndInLog(CallId),
     /// Originate this scheduled call.
-    Call(TenantId, String),
+    Originate(TenantId, String),
     /// Cancel an originated call that is no longer needed.
     HangUp(CallId),
     /// A node and its flows are lost.
@@ -60,11 +60,11 @@ impl Order {
     /// The call and the input, if this order only passes an event on to a call.
     pub fn into_input(self) -> Option<(CallId, Input)> {
         match self {
-            Order::Turn(call, turn) => Some((call, Input::Turn(turn))),
-            Order::Tell(call, event) => Some((call, Input::Told(event))),
-            Order::Meet(call, at) => Some((call, Input::Meet { at })),
-            Order::Tape(call, what) => Some((call, Input::Taped(what))),
-            Order::Observe(call, heard) => Some((call, Input::Heard(heard))),
+            Order::QueueEvent(call, turn) => Some((call, Input::QueueEvent(turn))),
+            Order::FlowEvent(call, event) => Some((call, Input::FlowEvent(event))),
+            Order::ConferenceHost(call, at) => Some((call, Input::ConferenceHost { at })),
+            Order::Recording(call, what) => Some((call, Input::RecordingDecision(what))),
+            Order::Monitoring(call, heard) => Some((call, Input::Monitoring(heard))),
             Order::HangUp(call) => Some((call, Input::HangUp(Cause::Cancelled))),
             _ => None,
         }
@@ -73,72 +73,77 @@ impl Order {
 
 /// The orders that a log entry's events produce for this node. Lost calls come before takeovers.
 pub fn follow<'a, 'e>(
-    known: Known<'a>,
+    ctx: NodeContext<'a>,
     events: impl Iterator<Item = &'e EventKind> + Clone,
 ) -> impl Iterator<Item = Order> {
-    let lost: Vec<CallId> = events.clone().filter_map(|event| lost_call(known.node(), event)).collect();
-    let may_ring_in_vain = |event: &EventKind| match event {
+    let lost: Vec<CallId> = events.clone().filter_map(|event| lost_call(ctx.node(), event)).collect();
+    let may_be_obsolete = |event: &EventKind| match event {
         EventKind::TenantChanged(_) => true,
-        EventKind::Room(news) => news.what == RoomStep::Left,
+        EventKind::Conference(news) => news.kind == ConferenceEventKind::Left,
         _ => false,
     };
-    let in_vain = events.clone().any(may_ring_in_vain).then(|| ring_in_vain(known));
+    let obsolete = events.clone().any(may_be_obsolete).then(|| cancel_obsolete_originations(ctx));
     let gained = events
         .clone()
-        .filter_map(move |event| gained_call(known.node(), event).or_else(|| turned(known.node(), event)));
+        .filter_map(move |event| gained_call(ctx.node(), event).or_else(|| queue_order(ctx.node(), event)));
     events
-        .flat_map(move |event| told(&known, event))
-        .chain((!lost.is_empty()).then_some(Order::Lose(lost)))
+        .flat_map(move |event| orders_for(&ctx, event))
+        .chain((!lost.is_empty()).then_some(Order::DropCalls(lost)))
         .chain(gained)
-        .chain(in_vain.into_iter().flatten())
+        .chain(obsolete.into_iter().flatten())
 }
 
 /// Hangs up this node's unanswered originated calls whose scheduled call was cancelled or whose conference is empty.
-fn ring_in_vain<'a>(known: Known<'a>) -> impl Iterator<Item = Order> + use<'a> {
-    let (view, node) = (known.view, known.node());
+fn cancel_obsolete_originations<'a>(ctx: NodeContext<'a>) -> impl Iterator<Item = Order> + use<'a> {
+    let (view, node) = (ctx.view, ctx.node());
     let is_wanted = move |call: &tandem_state::Call| {
-        let one = view.find::<Appointment>(call.tenant, &call.appointment);
+        let one = view.find::<ScheduledCall>(call.tenant, &call.scheduled_call);
         one.filter(|one| one.call == Some(call.id)).is_some_and(|one| match &one.to {
-            Purpose::Room(room) if one.is_of_room => view.seated_in(call.tenant, room).next().is_some(),
+            ScheduledTarget::Room(room) if one.is_conference_dial_out => {
+                view.participants_of(call.tenant, room).next().is_some()
+            }
             _ => true,
         })
     };
     let rings = move |call: &&tandem_state::Call| {
-        call.owner == node && !call.appointment.is_empty() && call.answer.is_none()
+        call.owner == node && !call.scheduled_call.is_empty() && call.answer.is_none()
     };
     let calls = view.calls.active.values().filter(rings).filter(move |call| !is_wanted(call));
     calls.map(|call| Order::HangUp(call.id))
 }
 
-fn told(known: &Known<'_>, event: &EventKind) -> Vec<Order> {
+fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
     match event {
         EventKind::RegistrationAdded(binding) | EventKind::RegistrationChanged(binding) => {
-            vec![bound(known, binding), Order::CameBack(binding.clone())]
+            vec![binding_order(ctx, binding), Order::PhoneRegistered(binding.clone())]
         }
-        EventKind::RegistrationRemoved(binding, reason) => unbound(known, binding, *reason),
-        EventKind::CallCreated(facts) if facts.node == known.node() && !known.around.has_call(facts.id) => {
+        EventKind::RegistrationRemoved(binding, reason) => unbound(ctx, binding, *reason),
+        EventKind::CallCreated(facts) if facts.node == ctx.node() && !ctx.local.has_call(facts.id) => {
             vec![Order::EndInLog(facts.id)]
         }
-        EventKind::NodeDraining(node, on) if *node == known.node() => vec![Order::Drain(*on)],
+        EventKind::NodeDraining(node, on) if *node == ctx.node() => vec![Order::Drain(*on)],
         EventKind::NodeDown(node, _) => vec![Order::FlowNodeLost(node.id)],
         EventKind::NodeRemoved(node) => vec![Order::FlowNodeLost(*node)],
         EventKind::NodeServing(node) => vec![Order::FlowNodeBack(*node)],
-        EventKind::AddressMoved(moved) => address_moved(known, moved),
-        EventKind::AppointmentDue { tenant, id, node } if *node == known.node() => {
-            vec![Order::Call(*tenant, id.clone())]
+        EventKind::AddressMoved(moved) => address_moved(ctx, moved),
+        EventKind::ScheduledCallDue { tenant, id, node } if *node == ctx.node() => {
+            vec![Order::Originate(*tenant, id.clone())]
         }
-        EventKind::Room(news) => in_room(known, news),
-        EventKind::Tape(news) if news.call.node == known.node() => {
-            vec![Order::Tape(news.call.id, news.what.clone())]
+        EventKind::Conference(news) => conference_orders(ctx, news),
+        EventKind::Recording(news) if news.call.node == ctx.node() => {
+            vec![Order::Recording(news.call.id, news.kind.clone())]
         }
-        EventKind::CallMoved(facts, _) => gather(known, facts.id).chain(follow_to(known, facts.id)).collect(),
+        EventKind::CallMoved(facts, _) => {
+            gather_conference(ctx, facts.id).chain(follow_monitored_call(ctx, facts.id)).collect()
+        }
         EventKind::CallEnded(facts, _) => {
-            let observers = known.view.observers(facts.id).filter(|(by, _)| by.owner == known.node());
-            observers.map(|(by, _)| Order::Tell(by.id, Event::Gone)).collect()
+            let supervisors = ctx.view.monitors_of(facts.id).filter(|(by, _)| by.owner == ctx.node());
+            supervisors.map(|(by, _)| Order::FlowEvent(by.id, Event::MonitoredCallEnded)).collect()
         }
-        EventKind::Observed(news) => {
-            observe(known, news.of).into_iter().chain(follow_to(known, news.of)).collect()
-        }
+        EventKind::Monitor(news) => monitoring_order(ctx, news.monitored)
+            .into_iter()
+            .chain(follow_monitored_call(ctx, news.monitored))
+            .collect(),
         EventKind::CallCreated(_)
         | EventKind::NodeDraining(..)
         | EventKind::CallRinging(_)
@@ -152,7 +157,7 @@ fn told(known: &Known<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::TenantChanged(_)
         | EventKind::TenantRemoved(_)
         | EventKind::LimitHit(_)
-        | EventKind::PhoneRefused(_)
+        | EventKind::AuthFailed(_)
         | EventKind::BanAdded(_)
         | EventKind::BanLifted(_)
         | EventKind::ExtensionSuspected(..)
@@ -161,46 +166,52 @@ fn told(known: &Known<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::AccountLow(_)
         | EventKind::TrunkDemoted(..)
         | EventKind::TrunkRestored(_)
-        | EventKind::Tape(_)
+        | EventKind::Recording(_)
         | EventKind::Queue(_)
-        | EventKind::AppointmentDue { .. }
-        | EventKind::AppointmentMissed(_)
+        | EventKind::ScheduledCallDue { .. }
+        | EventKind::ScheduledCallMissed(_)
         | EventKind::Agent(..) => Vec::new(),
     }
 }
 
 /// A binding has a state machine only on the node that holds its flow.
-fn bound(known: &Known<'_>, binding: &Binding) -> Order {
-    match known.view.holder_of(&binding.spec.flow) == known.node() {
-        true => Order::Hold(binding.clone().into()),
-        false => Order::LetGo(BindingId::of(binding)),
+fn binding_order(ctx: &NodeContext<'_>, binding: &Binding) -> Order {
+    match ctx.view.holder_of(&binding.spec.flow) == ctx.node() {
+        true => Order::StartBinding(binding.clone().into()),
+        false => Order::StopBinding(BindingId::of(binding)),
     }
 }
 
 /// Whether this event may change a node's service addresses.
-pub fn is_about_addresses(event: &EventKind) -> bool {
+pub fn affects_service_addresses(event: &EventKind) -> bool {
     matches!(event, EventKind::AddressMoved(_) | EventKind::NodeServing(_) | EventKind::NodeRemoved(_))
 }
 
 /// The bindings on a service address move with it.
-fn address_moved(known: &Known<'_>, moved: &AddressMove) -> Vec<Order> {
-    if ![moved.from, moved.to].contains(&known.node()) {
+fn address_moved(ctx: &NodeContext<'_>, moved: &AddressMove) -> Vec<Order> {
+    if ![moved.from, moved.to].contains(&ctx.node()) {
         return Vec::new();
     }
-    let is_by_it = |binding: &&Binding| binding.spec.flow.local.ip() == moved.address;
-    known.view.registrations.bindings.values().filter(is_by_it).map(|binding| bound(known, binding)).collect()
+    let is_on_address = |binding: &&Binding| binding.spec.flow.local.ip() == moved.address;
+    ctx.view
+        .registrations
+        .bindings
+        .values()
+        .filter(is_on_address)
+        .map(|binding| binding_order(ctx, binding))
+        .collect()
 }
 
-fn unbound(known: &Known<'_>, binding: &Binding, reason: UnbindReason) -> Vec<Order> {
+fn unbound(ctx: &NodeContext<'_>, binding: &Binding, reason: UnbindReason) -> Vec<Order> {
     let (id, flow) = (BindingId::of(binding), &binding.spec.flow);
-    let there = in_log(known.view, &id);
+    let there = replicated_binding(ctx.view, &id);
     let is_left =
         reason == UnbindReason::ConnectionLost && there.is_none_or(|there| there.spec.flow != *flow);
     let close = is_left.then(|| Order::Close(flow.clone()));
-    close.into_iter().chain(there.is_none().then_some(Order::LetGo(id))).collect()
+    close.into_iter().chain(there.is_none().then_some(Order::StopBinding(id))).collect()
 }
 
-fn in_log<'a>(view: &'a State, id: &BindingId) -> Option<&'a Binding> {
+fn replicated_binding<'a>(view: &'a State, id: &BindingId) -> Option<&'a Binding> {
     view.registrations.bindings.get(&(id.tenant, id.number.clone(), id.key.clone()))
 }
 
@@ -214,67 +225,68 @@ fn lost_call(node: NodeId, event: &EventKind) -> Option<CallId> {
 }
 
 /// A conference event goes to the participant's call, and may change the node that hosts the conference.
-fn in_room(known: &Known<'_>, news: &RoomNews) -> Vec<Order> {
-    let told = conference::told(news).filter(|_| news.call.node == known.node());
-    told.map(|event| Order::Tell(news.call.id, event))
+fn conference_orders(ctx: &NodeContext<'_>, news: &ConferenceEvent) -> Vec<Order> {
+    let orders_for = conference::flow_event(news).filter(|_| news.call.node == ctx.node());
+    orders_for
+        .map(|event| Order::FlowEvent(news.call.id, event))
         .into_iter()
-        .chain(gather(known, news.call.id))
+        .chain(gather_conference(ctx, news.call.id))
         .collect()
 }
 
 /// Updates the monitoring of a call, if this node owns it.
-fn observe(known: &Known<'_>, of: CallId) -> Option<Order> {
-    let is_own = known.view.calls.active.get(&of).is_some_and(|call| call.owner == known.node());
-    is_own.then(|| Order::Observe(of, monitoring::heard(known.view, of)))
+fn monitoring_order(ctx: &NodeContext<'_>, of: CallId) -> Option<Order> {
+    let is_own = ctx.view.calls.active.get(&of).is_some_and(|call| call.owner == ctx.node());
+    is_own.then(|| Order::Monitoring(of, monitoring::monitoring_of(ctx.view, of)))
 }
 
 /// Moves this node's supervisor calls to the node that owns the monitored call.
-fn follow_to(known: &Known<'_>, of: CallId) -> Vec<Order> {
-    let at = known.view.calls.active.get(&of).map(|call| call.owner).filter(|at| *at != known.node());
+fn follow_monitored_call(ctx: &NodeContext<'_>, of: CallId) -> Vec<Order> {
+    let at = ctx.view.calls.active.get(&of).map(|call| call.owner).filter(|at| *at != ctx.node());
     let Some(at) = at else { return Vec::new() };
-    let observers = known.view.observers(of).filter(|(by, _)| by.owner == known.node());
-    observers.map(|(by, _)| Order::Meet(by.id, at)).collect()
+    let supervisors = ctx.view.monitors_of(of).filter(|(by, _)| by.owner == ctx.node());
+    supervisors.map(|(by, _)| Order::ConferenceHost(by.id, at)).collect()
 }
 
 /// Moves this node's calls in the same conference as `call` to the conference's node, if that is another one.
-fn gather(known: &Known<'_>, call: CallId) -> impl Iterator<Item = Order> {
-    let (view, node) = (known.view, known.node());
+fn gather_conference(ctx: &NodeContext<'_>, call: CallId) -> impl Iterator<Item = Order> {
+    let (view, node) = (ctx.view, ctx.node());
     let call = view.calls.active.get(&call);
-    let seat = call.and_then(|call| Some((call.tenant, call.seat.as_ref()?)));
-    let at = call.and_then(|call| view.meeting_place(call)).filter(|at| *at != node);
-    seat.zip(at).into_iter().flat_map(move |((tenant, seat), at)| {
-        let own = view.seated_in(tenant, &seat.room).filter(move |(call, _)| call.owner == node);
-        own.map(move |(call, _)| Order::Meet(call.id, at))
+    let participant = call.and_then(|call| Some((call.tenant, call.participant.as_ref()?)));
+    let at = call.and_then(|call| view.mixing_node(call)).filter(|at| *at != node);
+    participant.zip(at).into_iter().flat_map(move |((tenant, participant), at)| {
+        let own = view.participants_of(tenant, &participant.room).filter(move |(call, _)| call.owner == node);
+        own.map(move |(call, _)| Order::ConferenceHost(call.id, at))
     })
 }
 
 /// The queue event for a call that this node owns.
-fn turned(node: NodeId, event: &EventKind) -> Option<Order> {
+fn queue_order(node: NodeId, event: &EventKind) -> Option<Order> {
     let EventKind::Queue(news) = event else { return None };
-    let turn = queue::turned(news).filter(|_| news.call.node == node)?;
-    Some(Order::Turn(news.call.id, turn))
+    let turn = queue::queue_input(news).filter(|_| news.call.node == node)?;
+    Some(Order::QueueEvent(news.call.id, turn))
 }
 
 fn gained_call(node: NodeId, event: &EventKind) -> Option<Order> {
     let EventKind::CallMoved(facts, moved) = event else { return None };
-    (facts.node == node).then_some(Order::TakeOver { call: facts.id, is_proven: moved.is_proven })
+    (facts.node == node).then_some(Order::TakeOver { call: facts.id, exit_confirmed: moved.exit_confirmed })
 }
 
 /// The state machines that a node is running when it starts to follow the log.
 #[derive(Debug, Clone, Default)]
-pub struct Present {
+pub struct RunningMachines {
     /// The calls that consider themselves replicated. They are listed before the view is taken, so each is either in
     /// the view or was ended without this node.
-    pub recorded: Vec<CallId>,
+    pub replicated_calls: Vec<CallId>,
     /// The bindings, with their flows.
     pub bindings: Vec<(Arc<BindingId>, Flow)>,
 }
 
 /// The orders that make this node's state machines match the replicated state.
-pub fn reconcile<'a>(known: Known<'a>, present: &'a Present) -> impl Iterator<Item = Order> {
-    let (view, node) = (known.view, known.node());
+pub fn reconcile<'a>(ctx: NodeContext<'a>, running: &'a RunningMachines) -> impl Iterator<Item = Order> {
+    let (view, node) = (ctx.view, ctx.node());
     let is_owned = move |call: &CallId| view.calls.active.get(call).is_some_and(|call| call.owner == node);
-    let lost: Vec<CallId> = present.recorded.iter().copied().filter(|call| !is_owned(call)).collect();
+    let lost: Vec<CallId> = running.replicated_calls.iter().copied().filter(|call| !is_owned(call)).collect();
     let held = view
         .registrations
         .bindings
@@ -282,30 +294,30 @@ pub fn reconcile<'a>(known: Known<'a>, present: &'a Present) -> impl Iterator<It
         .filter(move |binding| view.holder_of(&binding.spec.flow) == node);
     let owned = view.calls.active.values().filter(move |call| call.owner == node);
     (!lost.is_empty())
-        .then_some(Order::Lose(lost))
+        .then_some(Order::DropCalls(lost))
         .into_iter()
         .chain([Order::Drain(view.nodes.records.get(&node).is_some_and(|record| record.draining))])
-        .chain(held.map(|binding| Order::Hold(binding.clone().into())))
-        .chain(present.bindings.iter().flat_map(move |(id, flow)| outdated(&known, id, flow)))
-        .chain(owned.filter_map(move |call| own(&known, call)))
+        .chain(held.map(|binding| Order::StartBinding(binding.clone().into())))
+        .chain(running.bindings.iter().flat_map(move |(id, flow)| outdated(&ctx, id, flow)))
+        .chain(owned.filter_map(move |call| own(&ctx, call)))
 }
 
 /// The reason for a missing binding is unknown here, so its connection is closed to make the phone register again.
-fn outdated(known: &Known<'_>, id: &BindingId, flow: &Flow) -> Vec<Order> {
-    match in_log(known.view, id) {
-        Some(binding) if known.view.holder_of(&binding.spec.flow) == known.node() => Vec::new(),
-        Some(_) => vec![Order::LetGo(id.clone())],
-        None => vec![Order::Close(flow.clone()), Order::LetGo(id.clone())],
+fn outdated(ctx: &NodeContext<'_>, id: &BindingId, flow: &Flow) -> Vec<Order> {
+    match replicated_binding(ctx.view, id) {
+        Some(binding) if ctx.view.holder_of(&binding.spec.flow) == ctx.node() => Vec::new(),
+        Some(_) => vec![Order::StopBinding(id.clone())],
+        None => vec![Order::Close(flow.clone()), Order::StopBinding(id.clone())],
     }
 }
 
-fn own(known: &Known<'_>, call: &tandem_state::Call) -> Option<Order> {
-    match known.view.is_movable(call) {
+fn own(ctx: &NodeContext<'_>, call: &tandem_state::Call) -> Option<Order> {
+    match ctx.view.is_movable(call) {
         // The call waits for a node that holds a lease, which then becomes its owner.
-        true if known.view.is_down(known.node()) => None,
+        true if ctx.view.is_down(ctx.node()) => None,
         // This node may have missed the event, so it cannot assume that the previous owner has exited.
-        true => Some(Order::TakeOver { call: call.id, is_proven: false }),
-        false => (!known.around.has_call(call.id)).then_some(Order::EndInLog(call.id)),
+        true => Some(Order::TakeOver { call: call.id, exit_confirmed: false }),
+        false => (!ctx.local.has_call(call.id)).then_some(Order::EndInLog(call.id)),
     }
 }
 
@@ -313,20 +325,20 @@ fn own(known: &Known<'_>, call: &tandem_state::Call) -> Option<Order> {
 mod tests {
     use super::*;
     use crate::fixture::{self, Node};
-    use tandem_state::event::CallFacts;
+    use tandem_state::event::CallInfo;
     use tandem_state::{InteractionId, Party};
 
     fn ended(id: u128, node: u64, cause: Cause) -> EventKind {
         let party = || Party { number: "101".into(), name: String::new() };
         let (id, interaction) = (CallId(id), InteractionId(id));
         EventKind::CallEnded(
-            CallFacts { id, interaction, node: NodeId(node), from: party(), to: party() },
+            CallInfo { id, interaction, node: NodeId(node), from: party(), to: party() },
             cause,
         )
     }
 
     #[test]
-    fn of_the_calls_that_ended_with_a_node_this_nodes_are_lost_here() {
+    fn a_node_drops_only_its_own_calls_that_ended_as_node_lost() {
         let events = [
             ended(1, 1, Cause::NodeLost),
             ended(2, 2, Cause::NodeLost),
@@ -334,7 +346,7 @@ mod tests {
             ended(4, 1, Cause::NodeLost),
         ];
         let (node, state) = (Node::default(), fixture::state());
-        let orders: Vec<Order> = follow(node.known(&state, 0), events.iter()).collect();
-        assert_eq!(orders, [Order::Lose(vec![CallId(1), CallId(4)])]);
+        let orders: Vec<Order> = follow(node.context(&state, 0), events.iter()).collect();
+        assert_eq!(orders, [Order::DropCalls(vec![CallId(1), CallId(4)])]);
     }
 }

@@ -1,104 +1,130 @@
 //! Conference admission (PINs, locks, size limits, paging) and the commands for a participant's mute and lock controls.
 
-use tandem_callflow::{Door, Event, RoomNews, RoomOrder};
-use tandem_state::config::{Appointment, Purpose, Room};
-use tandem_state::event::{self, RoomStep};
-use tandem_state::{CallId, Command, RoomChange, State, TenantId};
+use tandem_callflow::{AdmissionResult, ConferenceCommand, ConferenceUpdate, Event};
+use tandem_state::config::{Conference, ScheduledCall, ScheduledTarget};
+use tandem_state::event::{self, ConferenceEventKind};
+use tandem_state::{CallId, Command, ConferenceChange, State, TenantId};
 
 /// Decides whether a caller who has entered `pin` may join a conference. `by` is the caller's extension, if it has one.
 /// A caller who is already a participant may stay.
-pub(crate) fn door(
+pub(crate) fn admission(
     state: &State,
     (tenant, call, by): (TenantId, CallId, Option<&str>),
     name: &str,
     pin: &str,
-) -> Door {
+) -> AdmissionResult {
     // A deleted conference admits no callers.
-    let Some(room) = state.find::<Room>(tenant, name) else { return Door::Locked };
-    let seat =
-        state.calls.active.get(&call).and_then(|call| call.seat.as_ref()).filter(|seat| seat.room == name);
-    let others = state.seated_in(tenant, name).filter(|(other, _)| other.id != call).count();
-    let open = |moderates| Door::Open {
-        moderates,
+    let Some(conference) = state.find::<Conference>(tenant, name) else { return AdmissionResult::Locked };
+    let participant = state
+        .calls
+        .active
+        .get(&call)
+        .and_then(|call| call.participant.as_ref())
+        .filter(|participant| participant.room == name);
+    let others = state.participants_of(tenant, name).filter(|(other, _)| other.id != call).count();
+    let open = |is_moderator| AdmissionResult::Admitted {
+        is_moderator,
         is_first: others == 0,
-        is_muted: seat.map_or(room.pages && others > 0, |seat| seat.muted),
-        chimes: room.chimes && !room.pages,
-        names: room.names && !room.pages,
+        is_muted: participant.map_or(conference.pages && others > 0, |participant| participant.muted),
+        chimes: conference.chimes && !conference.pages,
+        records_name: conference.names && !conference.pages,
     };
-    let is_called = is_called_by(state, (tenant, call), room);
-    if room.pages && others == 0 && (is_called || seat.is_some_and(|seat| seat.muted)) {
-        return Door::Over;
+    let is_called = was_dialled_out(state, (tenant, call), conference);
+    if conference.pages
+        && others == 0
+        && (is_called || participant.is_some_and(|participant| participant.muted))
+    {
+        return AdmissionResult::PageEnded;
     }
-    if let Some(seat) = seat {
-        return open(seat.moderates);
+    if let Some(participant) = participant {
+        return open(participant.is_moderator);
     }
-    if room.pages && others > 0 && !is_called {
-        return Door::Locked;
+    if conference.pages && others > 0 && !is_called {
+        return AdmissionResult::Locked;
     }
-    let leads = by.is_some_and(|by| room.moderators.iter().any(|one| one == by));
-    if !leads && !is_called && room.refuses_pins(by.is_none(), state.time) {
-        return Door::Locked;
+    let is_moderator = by.is_some_and(|by| conference.moderators.iter().any(|one| one == by));
+    if !is_moderator && !is_called && conference.is_pin_locked(by.is_none(), state.time) {
+        return AdmissionResult::Locked;
     }
-    let leads_by_pin = !room.moderator_pin.is_empty() && pin == room.moderator_pin;
-    if state.is_locked(tenant, name) && !leads && !leads_by_pin && room.moderator_pin.is_empty() {
-        return Door::Locked;
+    let has_moderator_pin = !conference.moderator_pin.is_empty() && pin == conference.moderator_pin;
+    if state.is_locked(tenant, name)
+        && !is_moderator
+        && !has_moderator_pin
+        && conference.moderator_pin.is_empty()
+    {
+        return AdmissionResult::Locked;
     }
-    if !leads && !leads_by_pin && !is_called && !room.pin.is_empty() && pin != room.pin {
-        return Door::Asks { is_wrong: pin.len() >= room.pin.len().max(room.moderator_pin.len()) };
+    if !is_moderator
+        && !has_moderator_pin
+        && !is_called
+        && !conference.pin.is_empty()
+        && pin != conference.pin
+    {
+        return AdmissionResult::PinRequired {
+            is_wrong: pin.len() >= conference.pin.len().max(conference.moderator_pin.len()),
+        };
     }
-    if state.is_locked(tenant, name) && !leads && !leads_by_pin {
-        return Door::Locked;
+    if state.is_locked(tenant, name) && !is_moderator && !has_moderator_pin {
+        return AdmissionResult::Locked;
     }
-    if usize::try_from(room.members).is_ok_and(|members| others >= members) {
-        return Door::Full;
+    if usize::try_from(conference.members).is_ok_and(|members| others >= members) {
+        return AdmissionResult::Full;
     }
-    open(leads || leads_by_pin)
+    open(is_moderator || has_moderator_pin)
 }
 
 /// The command that counts these digits as a wrong PIN. They count as soon as they are as long as one of the PINs: not
 /// being admitted reveals that they are wrong, even if the caller starts over before the error prompt.
-pub(crate) fn guessed(
+pub(crate) fn wrong_pin_command(
     state: &State,
     (tenant, _, by): (TenantId, CallId, Option<&str>),
     name: &str,
     typed: &str,
 ) -> Option<Command> {
-    let room =
-        state.find::<Room>(tenant, name).filter(|room| !room.refuses_pins(by.is_none(), state.time))?;
-    let pins = [&room.pin, &room.moderator_pin];
-    let is_guess =
+    let conference = state
+        .find::<Conference>(tenant, name)
+        .filter(|conference| !conference.is_pin_locked(by.is_none(), state.time))?;
+    let pins = [&conference.pin, &conference.moderator_pin];
+    let is_wrong_pin =
         pins.iter().any(|pin| pin.len() == typed.len()) && !pins.iter().any(|pin| pin.starts_with(typed));
-    let change = RoomChange::WrongPin { is_outside: by.is_none() };
-    is_guess.then(|| Command::Moderate { tenant, room: name.to_owned(), change })
+    let change = ConferenceChange::WrongPin { is_external: by.is_none() };
+    is_wrong_pin.then(|| Command::Moderate { tenant, room: name.to_owned(), change })
 }
 
 /// Whether Tandem dialled this party into the conference, on behalf of the conference or of a moderator.
-fn is_called_by(state: &State, (tenant, call): (TenantId, CallId), room: &Room) -> bool {
-    let appointment = state.calls.active.get(&call).map_or("", |call| &call.appointment);
-    let Some(one) = state.find::<Appointment>(tenant, appointment) else { return false };
-    let leads = one.by != one.calls && room.moderators.contains(&one.by);
-    one.to == Purpose::Room(room.name.clone()) && (one.is_of_room || leads)
+fn was_dialled_out(state: &State, (tenant, call): (TenantId, CallId), conference: &Conference) -> bool {
+    let scheduled_call = state.calls.active.get(&call).map_or("", |call| &call.scheduled_call);
+    let Some(one) = state.find::<ScheduledCall>(tenant, scheduled_call) else { return false };
+    let is_moderator = one.by != one.calls && conference.moderators.contains(&one.by);
+    one.to == ScheduledTarget::Room(conference.name.clone()) && (one.is_conference_dial_out || is_moderator)
 }
 
 /// The command for a participant's mute or lock request; `None` if the caller is not in a conference.
-pub(crate) fn ordered(state: &State, tenant: TenantId, call: CallId, order: RoomOrder) -> Option<Command> {
-    let seat = state.calls.active.get(&call)?.seat.as_ref()?;
+pub(crate) fn control_command(
+    state: &State,
+    tenant: TenantId,
+    call: CallId,
+    order: ConferenceCommand,
+) -> Option<Command> {
+    let participant = state.calls.active.get(&call)?.participant.as_ref()?;
     let change = match order {
-        RoomOrder::Mute => RoomChange::Mute { call, on: !seat.muted },
-        RoomOrder::MuteOthers => RoomChange::MuteOthers(call),
-        RoomOrder::Lock => RoomChange::Lock { by: Some(call), on: !state.is_locked(tenant, &seat.room) },
+        ConferenceCommand::Mute => ConferenceChange::Mute { call, on: !participant.muted },
+        ConferenceCommand::MuteOthers => ConferenceChange::MuteOthers(call),
+        ConferenceCommand::Lock => {
+            ConferenceChange::Lock { by: Some(call), on: !state.is_locked(tenant, &participant.room) }
+        }
     };
-    Some(Command::Moderate { tenant, room: seat.room.clone(), change })
+    Some(Command::Moderate { tenant, room: participant.room.clone(), change })
 }
 
 /// The call flow event for the participant that a conference event concerns.
-pub(crate) fn told(news: &event::RoomNews) -> Option<Event> {
-    match news.what {
-        RoomStep::Muted(on) => Some(Event::Room(RoomNews::Muted(on))),
-        RoomStep::Locked(on) => Some(Event::Room(RoomNews::Locked(on))),
-        RoomStep::Full => Some(Event::Room(RoomNews::Full)),
-        RoomStep::Over => Some(Event::Room(RoomNews::Over)),
-        RoomStep::Entered | RoomStep::Left => None,
+pub(crate) fn flow_event(conference_event: &event::ConferenceEvent) -> Option<Event> {
+    match conference_event.kind {
+        ConferenceEventKind::Muted(on) => Some(Event::Conference(ConferenceUpdate::Muted(on))),
+        ConferenceEventKind::Locked(on) => Some(Event::Conference(ConferenceUpdate::Locked(on))),
+        ConferenceEventKind::Full => Some(Event::Conference(ConferenceUpdate::Full)),
+        ConferenceEventKind::Over => Some(Event::Conference(ConferenceUpdate::PageEnded)),
+        ConferenceEventKind::Entered | ConferenceEventKind::Left => None,
     }
 }
 
@@ -109,50 +135,59 @@ mod tests {
     use tandem_state::config::ConfigChange;
 
     #[test]
-    fn a_pin_opens_the_door_and_the_moderators_opens_more() {
+    fn a_pin_admits_a_participant_and_the_moderator_pin_admits_a_moderator() {
         let mut state = fixture::state();
         state.apply_version = 2;
-        let knock = |state: &State, by: Option<&str>, pin: &str| {
-            door(state, (TenantId(1), CallId(77), by), "board", pin)
+        let try_pin = |state: &State, by: Option<&str>, pin: &str| {
+            admission(state, (TenantId(1), CallId(77), by), "board", pin)
         };
-        assert_eq!(knock(&state, None, ""), Door::Locked, "the conference does not exist");
-        let room = Room {
+        assert_eq!(try_pin(&state, None, ""), AdmissionResult::Locked, "the conference does not exist");
+        let conference = Conference {
             name: "board".into(),
             pin: "4711".into(),
             moderator_pin: "081500".into(),
             moderators: vec!["101".into()],
-            ..Room::default()
+            ..Conference::default()
         };
-        let changes = vec![ConfigChange::put("acme", room)];
+        let changes = vec![ConfigChange::put("acme", conference)];
         fixture::apply(&mut state, 1_000, Command::Configure { changes });
-        let open =
-            |moderates| Door::Open { moderates, is_first: true, is_muted: false, chimes: true, names: false };
-        assert_eq!(knock(&state, None, ""), Door::Asks { is_wrong: false });
+        let open = |is_moderator| AdmissionResult::Admitted {
+            is_moderator,
+            is_first: true,
+            is_muted: false,
+            chimes: true,
+            records_name: false,
+        };
+        assert_eq!(try_pin(&state, None, ""), AdmissionResult::PinRequired { is_wrong: false });
         assert_eq!(
-            knock(&state, None, "9999"),
-            Door::Asks { is_wrong: false },
+            try_pin(&state, None, "9999"),
+            AdmissionResult::PinRequired { is_wrong: false },
             "the digits may be the start of the longer PIN"
         );
-        assert_eq!(knock(&state, None, "999999"), Door::Asks { is_wrong: true });
-        assert_eq!(knock(&state, None, "4711"), open(false));
-        assert_eq!(knock(&state, None, "081500"), open(true));
-        assert_eq!(knock(&state, Some("101"), ""), open(true));
-        assert_eq!(knock(&state, Some("102"), ""), Door::Asks { is_wrong: false });
+        assert_eq!(try_pin(&state, None, "999999"), AdmissionResult::PinRequired { is_wrong: true });
+        assert_eq!(try_pin(&state, None, "4711"), open(false));
+        assert_eq!(try_pin(&state, None, "081500"), open(true));
+        assert_eq!(try_pin(&state, Some("101"), ""), open(true));
+        assert_eq!(try_pin(&state, Some("102"), ""), AdmissionResult::PinRequired { is_wrong: false });
 
-        let guess = |state: &State, typed| guessed(state, (TenantId(1), CallId(77), None), "board", typed);
-        assert!(["", "999", "4711", "0815", "081500"].iter().all(|typed| guess(&state, typed).is_none()));
+        let wrong_pin =
+            |state: &State, typed| wrong_pin_command(state, (TenantId(1), CallId(77), None), "board", typed);
+        assert!(["", "999", "4711", "0815", "081500"].iter().all(|typed| wrong_pin(&state, typed).is_none()));
         for _ in 0..20 {
-            assert_eq!(knock(&state, None, "4711"), open(false));
-            let wrong = guess(&state, "9999").unwrap();
+            assert_eq!(try_pin(&state, None, "4711"), open(false));
+            let wrong = wrong_pin(&state, "9999").unwrap();
             fixture::apply(&mut state, 2_000, wrong);
         }
-        assert_eq!([knock(&state, None, "4711"), knock(&state, None, "081500")], [Door::Locked; 2]);
         assert_eq!(
-            knock(&state, Some("102"), "4711"),
+            [try_pin(&state, None, "4711"), try_pin(&state, None, "081500")],
+            [AdmissionResult::Locked; 2]
+        );
+        assert_eq!(
+            try_pin(&state, Some("102"), "4711"),
             open(false),
             "PSTN callers cannot lock extensions out"
         );
         state.time = state.time.plus_ms(31 * 60_000);
-        assert_eq!(knock(&state, None, "4711"), open(false));
+        assert_eq!(try_pin(&state, None, "4711"), open(false));
     }
 }

@@ -10,30 +10,30 @@ use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_state::{Call, CallId, CallPhase, Flow, LegId, LegRecord, Party, State, TenantId, Transport};
 
-use crate::context::Known;
+use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::requests::authentication::User;
-use crate::routing::{self, Here, Target};
+use crate::routing::{self, Target, ThisNode};
 
 /// The `Replaces` parameter that carries the ID of the requesting call.
-const BY: &str = ";by=";
+const BY_PARAMETER: &str = ";by=";
 
 /// This node's UDP flow to itself.
-pub(crate) fn way(here: &Here) -> Option<Flow> {
+pub(crate) fn loopback_flow(here: &ThisNode) -> Option<Flow> {
     here.udp.first().map(|local| from(here, *local))
 }
 
-fn from(here: &Here, local: SocketAddr) -> Flow {
-    Flow { node: here.node, transport: Transport::Udp, local, remote: heard_at(local), connection: 0 }
+fn from(here: &ThisNode, local: SocketAddr) -> Flow {
+    Flow { node: here.node, transport: Transport::Udp, local, remote: loopback_address(local), connection: 0 }
 }
 
 /// A loopback flow for messages that are never sent. It exists even on a node without a UDP listener.
-pub(crate) fn way_to_itself(here: &Here) -> Flow {
-    way(here).unwrap_or_else(|| from(here, (Ipv4Addr::LOCALHOST, 5060).into()))
+pub(crate) fn placeholder_flow(here: &ThisNode) -> Flow {
+    loopback_flow(here).unwrap_or_else(|| from(here, (Ipv4Addr::LOCALHOST, 5060).into()))
 }
 
 /// The address at which a node reaches its own listener `local`.
-pub(crate) fn heard_at(local: SocketAddr) -> SocketAddr {
+pub(crate) fn loopback_address(local: SocketAddr) -> SocketAddr {
     let ip = match local.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
         IpAddr::V6(ip) if ip.is_unspecified() => Ipv6Addr::LOCALHOST.into(),
@@ -44,23 +44,23 @@ pub(crate) fn heard_at(local: SocketAddr) -> SocketAddr {
 
 /// Whether this is a node's flow to itself. It cannot be spoofed, because the kernel drops external packets that have a
 /// local source address.
-pub(crate) fn is_to_itself(flow: &Flow) -> bool {
-    flow.transport == Transport::Udp && flow.remote == heard_at(flow.local)
+pub(crate) fn is_loopback_flow(flow: &Flow) -> bool {
+    flow.transport == Transport::Udp && flow.remote == loopback_address(flow.local)
 }
 
 /// The target through which the call `by` replaces `leg` and reaches its peer. Phones never see call IDs, so the ID
 /// authenticates the request.
-pub(crate) fn target(known: &Known<'_>, leg: &LegRecord, other: &Party, by: CallId) -> Option<Target> {
-    let flow = way(known.here)?;
+pub(crate) fn target(ctx: &NodeContext<'_>, leg: &LegRecord, other: &Party, by: CallId) -> Option<Target> {
+    let flow = loopback_flow(ctx.here)?;
     let (call_id, tag) = (&leg.dialog.call_id, NameAddr::parse(&leg.dialog.remote).ok()?.tag()?.to_owned());
-    let replaces = Some(format!("{call_id};to-tag={};from-tag={tag}{BY}{by}", leg.id));
-    let sent_by = routing::sent_by(known.view, &flow);
+    let replaces = Some(format!("{call_id};to-tag={};from-tag={tag}{BY_PARAMETER}{by}", leg.id));
+    let sent_by = routing::sent_by(ctx.view, &flow);
     let contact = format!("sip:{}@{sent_by}", other.number);
-    Some(Target { replaces, ..Target::by(flow, sent_by, contact) })
+    Some(Target { replaces, ..Target::new(flow, sent_by, contact) })
 }
 
 /// The leg that an INVITE's `Replaces` header names, with its call. This does not authorise the request.
-pub(crate) fn replaced<'a>(view: &'a State, invite: &Message) -> Option<(&'a Call, &'a LegRecord)> {
+pub(crate) fn replaced_leg<'a>(view: &'a State, invite: &Message) -> Option<(&'a Call, &'a LegRecord)> {
     let mut parts = invite.header(Header::Replaces)?.split(';').map(str::trim);
     let call_id = parts.next()?;
     let id: LegId = parts.find_map(|part| DialogId::of_tag(part.strip_prefix("to-tag=")?))?.into();
@@ -69,21 +69,23 @@ pub(crate) fn replaced<'a>(view: &'a State, invite: &Message) -> Option<(&'a Cal
 }
 
 /// Whether the INVITE's `Replaces` header names another active call of the same tenant as the requester.
-pub(crate) fn is_by_call(view: &State, call: &Call, invite: &Message) -> bool {
-    let named = || invite.header(Header::Replaces)?.split_once(BY)?.1.split(';').next()?.trim().parse().ok();
+pub(crate) fn is_requested_by_call(view: &State, call: &Call, invite: &Message) -> bool {
+    let named = || {
+        invite.header(Header::Replaces)?.split_once(BY_PARAMETER)?.1.split(';').next()?.trim().parse().ok()
+    };
     let by = named().and_then(|by: CallId| view.calls.active.get(&by));
     by.is_some_and(|by| by.tenant == call.tenant && by.id != call.id)
 }
 
 /// An extension's legs in connected two-party calls, each with its call.
-pub(crate) fn talks<'a>(
+pub(crate) fn bridged_legs<'a>(
     view: &'a State,
     tenant: TenantId,
     number: &str,
 ) -> impl Iterator<Item = (&'a Call, &'a LegRecord)> {
-    let is_talk =
+    let is_bridged =
         move |call: &&Call| call.tenant == tenant && call.phase >= CallPhase::Answered && !call.is_in_flow();
-    view.calls.active.values().filter(is_talk).filter_map(move |call| {
+    view.calls.active.values().filter(is_bridged).filter_map(move |call| {
         let mut legs = call.bridge.keys().filter_map(|leg| view.calls.legs.get(leg));
         Some((call, legs.find(|leg| leg.trunk.is_empty() && leg.party.number == number)?))
     })
@@ -91,7 +93,7 @@ pub(crate) fn talks<'a>(
 
 /// Whether this is the user's own leg. A user may continue the call on another phone, or on the same one after a
 /// restart.
-pub(crate) fn is_own(user: &User, call: &Call, leg: &LegRecord) -> bool {
+pub(crate) fn is_own_leg(user: &User, call: &Call, leg: &LegRecord) -> bool {
     user.tenant == call.tenant && user.party.number == leg.party.number && leg.trunk.is_empty()
 }
 

@@ -6,40 +6,40 @@ use std::collections::{BTreeMap, BTreeSet};
 use tandem_media::audio::RATE;
 use tandem_state::bounds::KEY_KEPT_MS;
 use tandem_state::command::IdempotencyKey;
-use tandem_state::config::{ConfigChange, Mail, Message, Taken};
+use tandem_state::config::{ConfigChange, Mail, StoredAudio, VoicemailMessage};
 use tandem_state::{CallEpoch, Command, Principal, State, TenantId};
 
 /// The chunks of one recording, in order. A call that moves is recorded by each owner in turn.
-pub type Pieces = BTreeMap<(CallEpoch, u32), Piece>;
+pub type Chunks = BTreeMap<(CallEpoch, u32), Chunk>;
 
 /// One second of a recording, or the remainder at its end.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Piece {
+pub struct Chunk {
     /// The metadata of the voicemail message or call recording, as far as it is known.
-    pub taken: Taken,
+    pub metadata: StoredAudio,
     /// G.711 mu-law at 8 kHz, with the channels interleaved.
-    pub sound: Vec<u8>,
+    pub audio: Vec<u8>,
 }
 
 /// Shorter recordings are discarded.
 const SECONDS_MIN: u32 = 1;
 /// The principal that stores recordings. It is the same on all nodes, so that an idempotency key applies across them.
-const KEEPER: &str = "voicemail";
+const PRINCIPAL: &str = "voicemail";
 
 /// Joins the chunks into the final metadata and audio. Returns `None` if the recording is too short.
-pub fn whole(pieces: Pieces) -> Option<(Taken, Vec<u8>)> {
-    let owners: BTreeSet<CallEpoch> = pieces.keys().map(|(epoch, _)| *epoch).collect();
-    let taken = pieces.values().next()?.taken.clone();
-    let sound: Vec<u8> = pieces.into_values().flat_map(|piece| piece.sound).collect();
-    let seconds = u32::try_from(sound.len()).unwrap_or(u32::MAX) / (RATE * u32::from(taken.channels()));
+pub fn assemble(chunks: Chunks) -> Option<(StoredAudio, Vec<u8>)> {
+    let owners: BTreeSet<CallEpoch> = chunks.keys().map(|(epoch, _)| *epoch).collect();
+    let metadata = chunks.values().next()?.metadata.clone();
+    let audio: Vec<u8> = chunks.into_values().flat_map(|chunk| chunk.audio).collect();
+    let seconds = u32::try_from(audio.len()).unwrap_or(u32::MAX) / (RATE * u32::from(metadata.channels()));
     let gaps = u32::try_from(owners.len() - 1).unwrap_or(u32::MAX);
-    (seconds >= SECONDS_MIN).then(|| (taken.lasting(seconds, gaps), sound))
+    (seconds >= SECONDS_MIN).then(|| (metadata.with_duration(seconds, gaps), audio))
 }
 
 /// Whether the chunks of each call epoch have no gaps.
-pub fn is_complete(pieces: &Pieces) -> bool {
+pub fn is_complete(chunks: &Chunks) -> bool {
     let mut next = BTreeMap::<CallEpoch, u32>::new();
-    pieces.keys().all(|(epoch, number)| {
+    chunks.keys().all(|(epoch, number)| {
         let next = next.entry(*epoch).or_default();
         let is_next = number == next;
         *next += 1;
@@ -49,31 +49,36 @@ pub fn is_complete(pieces: &Pieces) -> bool {
 
 /// Whether the recording is too old to be stored automatically. Its idempotency key has expired, so a recording that
 /// was deleted long ago would reappear.
-pub fn is_outdated(state: &State, taken: &Taken) -> bool {
-    state.time.since_ms(taken.said().1) >= KEY_KEPT_MS
+pub fn is_outdated(state: &State, metadata: &StoredAudio) -> bool {
+    state.time.since_ms(metadata.call_and_start().1) >= KEY_KEPT_MS
 }
 
 /// Whether the recording's call has ended, so that no node will continue it.
-pub fn is_left(state: &State, taken: &Taken) -> bool {
-    !state.calls.active.contains_key(&taken.said().0)
+pub fn has_call_ended(state: &State, metadata: &StoredAudio) -> bool {
+    !state.calls.active.contains_key(&metadata.call_and_start().0)
 }
 
 /// The idempotent command that stores a recording once, however many nodes have it. For voicemail it also queues the
 /// e-mail notification. `None` if the tenant no longer exists.
-pub fn keep(state: &State, id: TenantId, taken: Taken) -> Option<(Principal, IdempotencyKey, Command)> {
+pub fn store_command(
+    state: &State,
+    id: TenantId,
+    metadata: StoredAudio,
+) -> Option<(Principal, IdempotencyKey, Command)> {
     let tenant = state.tenant(id)?.name.clone();
-    let key = IdempotencyKey { key: format!("message {tenant}/{}", taken.id()), body_hash: [0; 32] };
-    let changes = match taken {
-        Taken::Call(recording) => vec![ConfigChange::put(tenant, recording)],
-        Taken::Message(message) => {
-            let mail = mail_of(state, id, &message).map(|mail| ConfigChange::put(tenant.clone(), mail));
+    let key = IdempotencyKey { key: format!("message {tenant}/{}", metadata.id()), body_hash: [0; 32] };
+    let changes = match metadata {
+        StoredAudio::Call(recording) => vec![ConfigChange::put(tenant, recording)],
+        StoredAudio::Message(message) => {
+            let mail =
+                email_notification(state, id, &message).map(|mail| ConfigChange::put(tenant.clone(), mail));
             [ConfigChange::put(tenant, message)].into_iter().chain(mail).collect()
         }
     };
-    Some((Principal::Token(KEEPER.to_owned()), key, Command::Configure { changes }))
+    Some((Principal::Token(PRINCIPAL.to_owned()), key, Command::Configure { changes }))
 }
 
-fn mail_of(state: &State, tenant: TenantId, message: &Message) -> Option<Mail> {
+fn email_notification(state: &State, tenant: TenantId, message: &VoicemailMessage) -> Option<Mail> {
     let to = state.extension(tenant, &message.extension)?.email.clone();
     (!to.is_empty()).then(|| Mail { message: message.id.clone(), to })
 }
@@ -83,35 +88,38 @@ mod tests {
     use super::*;
     use tandem_state::config::Recording;
 
-    fn piece(octet: u8, length: usize) -> Piece {
-        let message = Message { id: "1".into(), extension: "101".into(), ..Message::default() };
-        Piece { taken: Taken::Message(message), sound: vec![octet; length] }
+    fn chunk(octet: u8, length: usize) -> Chunk {
+        let message =
+            VoicemailMessage { id: "1".into(), extension: "101".into(), ..VoicemailMessage::default() };
+        Chunk { metadata: StoredAudio::Message(message), audio: vec![octet; length] }
     }
 
     #[test]
-    fn what_two_nodes_recorded_is_one_message_with_a_gap() {
+    fn chunks_from_two_nodes_form_one_message_with_a_gap() {
         let at = |epoch, number| (CallEpoch(epoch), number);
-        let pieces = [(at(2, 0), piece(3, 8_000)), (at(1, 1), piece(2, 8_000)), (at(1, 0), piece(1, 8_000))];
-        let pieces: Pieces = pieces.into();
-        assert!(is_complete(&pieces));
-        assert!(!is_complete(&pieces.iter().skip(1).map(|(at, piece)| (*at, piece.clone())).collect()));
-        let (taken, sound) = whole(pieces).unwrap();
-        let Taken::Message(message) = taken else { panic!("{taken:?}") };
+        let chunks = [(at(2, 0), chunk(3, 8_000)), (at(1, 1), chunk(2, 8_000)), (at(1, 0), chunk(1, 8_000))];
+        let chunks: Chunks = chunks.into();
+        assert!(is_complete(&chunks));
+        assert!(!is_complete(&chunks.iter().skip(1).map(|(at, chunk)| (*at, chunk.clone())).collect()));
+        let (metadata, audio) = assemble(chunks).unwrap();
+        let StoredAudio::Message(message) = metadata else { panic!("{metadata:?}") };
         assert_eq!((message.seconds, message.gaps), (3, 1));
-        assert_eq!([sound[0], sound[8_000], sound[16_000]], [1, 2, 3]);
+        assert_eq!([audio[0], audio[8_000], audio[16_000]], [1, 2, 3]);
     }
 
     #[test]
-    fn who_hangs_up_after_the_tone_leaves_no_message() {
-        assert_eq!(whole([((CallEpoch(1), 0), piece(1, 7_999))].into()), None);
-        assert_eq!(whole(Pieces::new()), None);
+    fn a_caller_who_hangs_up_after_the_beep_leaves_no_message() {
+        assert_eq!(assemble([((CallEpoch(1), 0), chunk(1, 7_999))].into()), None);
+        assert_eq!(assemble(Chunks::new()), None);
     }
 
     #[test]
-    fn a_second_of_a_call_has_two_channels() {
-        let taken = Taken::Call(Recording::default());
-        let pieces: Pieces = [((CallEpoch(1), 0), Piece { taken, sound: vec![1; 32_000] })].into();
-        let Some((Taken::Call(recording), _)) = whole(pieces) else { panic!("expected a call recording") };
+    fn a_call_recording_has_two_channels() {
+        let metadata = StoredAudio::Call(Recording::default());
+        let chunks: Chunks = [((CallEpoch(1), 0), Chunk { metadata, audio: vec![1; 32_000] })].into();
+        let Some((StoredAudio::Call(recording), _)) = assemble(chunks) else {
+            panic!("expected a call recording")
+        };
         assert_eq!(recording.seconds, 2);
     }
 }

@@ -1,29 +1,29 @@
 //! The requests that a call's features make of the replicated state. The actors, the simulator and the transcripts all
 //! answer them with [`handle`], so a new request needs no change in any of them.
 
-use tandem_callflow::{Event, RoomOrder, Setting};
+use tandem_callflow::{ConferenceCommand, Event, Setting};
 use tandem_state::Command;
 
 use super::{conference, monitoring, queue, settings, voicemail};
 use crate::call::{Call, Input};
-use crate::context::Known;
+use crate::context::NodeContext;
 
 /// In each variant, `extension` is the caller's own; a caller on a trunk has none.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Request {
-    /// Lists the voicemail of this extension; answered with [`Input::Mailbox`].
+    /// Lists the voicemail of this extension; answered with [`Input::VoicemailList`].
     ListVoicemail(String),
     /// Marks a voicemail as heard, or deletes it.
     UpdateVoicemail { id: String, is_deleted: bool },
-    /// Looks up the caller's position in this queue; answered with [`Input::Standing`].
+    /// Looks up the caller's position in this queue; answered with [`Input::QueueStatus`].
     QueueStatus(String),
-    /// Changes forwarding, DND or another setting by a feature code; answered with [`Event::IsSet`].
+    /// Changes forwarding, DND or another setting by a feature code; answered with [`Event::SettingChanged`].
     ChangeSetting(Setting),
-    /// Asks for admission with the digits typed so far; answered with [`Event::Door`].
-    JoinConference { room: String, pin: String, extension: Option<String> },
+    /// Asks for admission with the digits typed so far; answered with [`Event::Admission`].
+    JoinConference { conference: String, pin: String, extension: Option<String> },
     /// Mutes or locks the caller's conference.
-    ControlConference(RoomOrder),
-    /// Finds the call of `target` for a supervisor; answered with [`Event::Observed`].
+    ControlConference(ConferenceCommand),
+    /// Finds the call of `target` for a supervisor; answered with [`Event::MonitorTarget`].
     Monitor { target: String, extension: Option<String> },
     /// Starts or stops the recording. The result arrives from the Raft log, as [`Input::Taped`].
     ToggleRecording { extension: String },
@@ -48,41 +48,43 @@ pub struct Commit {
 }
 
 /// Answers a request from the node's view of the replicated state.
-pub fn handle(known: &Known<'_>, call: &Call, request: Request) -> Response {
-    let (view, tenant, id) = (known.view, call.tenant(), call.id());
+pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response {
+    let (view, tenant, id) = (ctx.view, call.tenant(), call.id());
     match request {
         Request::ListVoicemail(extension) => {
-            answer(Input::Mailbox(voicemail::messages_of(view, tenant, &extension)))
+            answer(Input::VoicemailList(voicemail::messages_of(view, tenant, &extension)))
         }
         Request::UpdateVoicemail { id, is_deleted } => {
-            propose(voicemail::see_to(view, tenant, &id, is_deleted))
+            propose(voicemail::update_command(view, tenant, &id, is_deleted))
         }
         Request::QueueStatus(name) => {
-            answer(Input::Standing(queue::standing(known, (tenant, id), &call.parties(), &name)))
+            answer(Input::QueueStatus(queue::queue_status(ctx, (tenant, id), &call.parties(), &name)))
         }
-        Request::ChangeSetting(setting) => change_setting(known, call, &setting),
-        Request::JoinConference { room, pin, extension } => {
+        Request::ChangeSetting(setting) => change_setting(ctx, call, &setting),
+        Request::JoinConference { conference, pin, extension } => {
             let caller = (tenant, id, extension.as_deref());
-            let input = Some(Input::Told(Event::Door(conference::door(view, caller, &room, &pin))));
-            Response { input, ..propose(conference::guessed(view, caller, &room, &pin)) }
+            let input = Some(Input::FlowEvent(Event::Admission(conference::admission(
+                view,
+                caller,
+                &conference,
+                &pin,
+            ))));
+            Response { input, ..propose(conference::wrong_pin_command(view, caller, &conference, &pin)) }
         }
-        Request::ControlConference(order) => propose(conference::ordered(view, tenant, id, order)),
-        Request::Monitor { target, extension } => answer(Input::Told(Event::Observed(monitoring::observed(
-            view,
-            tenant,
-            extension.as_deref(),
-            &target,
-        )))),
+        Request::ControlConference(order) => propose(conference::control_command(view, tenant, id, order)),
+        Request::Monitor { target, extension } => answer(Input::FlowEvent(Event::MonitorTarget(
+            monitoring::monitor_target(view, tenant, extension.as_deref(), &target),
+        ))),
         Request::ToggleRecording { extension } => {
-            propose(Some(Command::Tape { call: id, by: Some(extension), on: None }))
+            propose(Some(Command::SetRecording { call: id, by: Some(extension), on: None }))
         }
     }
 }
 
-fn change_setting(known: &Known<'_>, call: &Call, setting: &Setting) -> Response {
-    let result = |prompt| Input::Told(Event::IsSet(prompt));
+fn change_setting(ctx: &NodeContext<'_>, call: &Call, setting: &Setting) -> Response {
+    let result = |prompt| Input::FlowEvent(Event::SettingChanged(prompt));
     let (caller, _) = call.parties();
-    let Some((prompt, command)) = settings::set(known, call.tenant(), &caller.number, setting) else {
+    let Some((prompt, command)) = settings::set(ctx, call.tenant(), &caller.number, setting) else {
         return answer(result(None));
     };
     let commit = Commit { command, on_success: Some(result(Some(prompt))), on_failure: Some(result(None)) };

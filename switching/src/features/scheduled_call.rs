@@ -9,11 +9,11 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
-use tandem_state::config::{Appointment, Purpose, Tenant};
+use tandem_state::config::{ScheduledCall, ScheduledTarget, Tenant};
 use tandem_state::{CallDirection, ClusterTime, InteractionId, Party, State, TenantId};
 
-use crate::call::Place;
-use crate::context::Known;
+use crate::call::FlowPosition;
+use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::endpoint::dialog::DialogId;
 use crate::features::linked_calls;
@@ -23,71 +23,88 @@ use crate::routing::{self, Route};
 
 /// The destination of an originated call once it is answered.
 #[derive(Debug, Clone)]
-pub struct Summons {
+pub struct Originate {
     /// The call flow that the first leg to answer enters.
-    pub place: Place,
+    pub flow_position: FlowPosition,
     /// The interaction that the call continues, for a queue callback.
     pub interaction: Option<InteractionId>,
 }
 
 /// Builds the call for a scheduled call. Returns `None` if that or its destination no longer exists.
-pub fn call(known: &Known<'_>, tenant: TenantId, id: &str) -> Option<NewCall> {
-    let (one, config) = (known.view.find::<Appointment>(tenant, id)?, known.view.tenant(tenant)?);
-    let summons = Summons {
-        place: place(known.view, tenant, config, one)?,
-        interaction: one.callback.as_ref().map(|callback| callback.interaction),
+pub fn call(ctx: &NodeContext<'_>, tenant: TenantId, id: &str) -> Option<NewCall> {
+    let (scheduled, config) = (ctx.view.find::<ScheduledCall>(tenant, id)?, ctx.view.tenant(tenant)?);
+    let originate_to = Originate {
+        flow_position: flow_position(ctx.view, tenant, config, scheduled)?,
+        interaction: scheduled.callback.as_ref().map(|callback| callback.interaction),
     };
-    let maker = one.maker().to_owned();
-    let from = Party { number: maker, name: name(one) };
-    let outside = routing::outside(known.view, tenant, &one.calls);
+    let maker = scheduled.calling_extension().to_owned();
+    let from = Party { number: maker, name: name(scheduled) };
+    let outside = routing::external_number(ctx.view, tenant, &scheduled.calls);
     let direction = if outside.is_some() { CallDirection::Outbound } else { CallDirection::Internal };
-    let of_house = known.view.extension(tenant, &one.calls).map(|extension| extension.name.clone());
-    let to =
-        Party { number: outside.unwrap_or_else(|| one.calls.clone()), name: of_house.unwrap_or_default() };
-    let place = Some(Place::appointment(id, &one.calls)?);
-    let flow = linked_calls::way_to_itself(known.here);
-    let message = invite(known, &config.domain, (&from, &to), &routing::sent_by(known.view, &flow))?;
+    let extension_name = ctx.view.extension(tenant, &scheduled.calls).map(|extension| extension.name.clone());
+    let to = Party {
+        number: outside.unwrap_or_else(|| scheduled.calls.clone()),
+        name: extension_name.unwrap_or_default(),
+    };
+    let flow_position = Some(FlowPosition::scheduled_call(id, &scheduled.calls)?);
+    let flow = linked_calls::placeholder_flow(ctx.here);
+    let message = invite(ctx, &config.domain, (&from, &to), &routing::sent_by(ctx.view, &flow))?;
     Some(NewCall {
-        id: known.draw_call(),
+        id: ctx.generate_call_id(),
         user: User { tenant, domain: config.domain.clone(), party: from },
-        route: Route { direction, to, targets: Vec::new(), place },
+        route: Route { direction, to, targets: Vec::new(), position: flow_position },
         request: Request { key: ServerKey::of(&message), message, flow },
-        line: None,
-        summons: Some(summons),
+        trunk_line: None,
+        originate: Some(originate_to),
     })
 }
 
 /// The caller ID name that the called phone displays.
-fn name(one: &Appointment) -> String {
-    match &one.to {
-        Purpose::WakeUp => "Wake-up call".to_owned(),
-        Purpose::Fax(_) => "Fax".to_owned(),
-        Purpose::Number(name) | Purpose::Flow(name) | Purpose::Queue(name) | Purpose::Room(name) => {
-            name.clone()
-        }
+fn name(scheduled: &ScheduledCall) -> String {
+    match &scheduled.to {
+        ScheduledTarget::WakeUp => "Wake-up call".to_owned(),
+        ScheduledTarget::Fax(_) => "Fax".to_owned(),
+        ScheduledTarget::Number(name)
+        | ScheduledTarget::Flow(name)
+        | ScheduledTarget::Queue(name)
+        | ScheduledTarget::Room(name) => name.clone(),
     }
 }
 
 /// The call flow that the answering leg enters, for an originated call that is being taken over.
-pub(crate) fn summons(state: &State, call: &tandem_state::Call) -> Option<Place> {
-    let one = state.find::<Appointment>(call.tenant, &call.appointment)?;
-    place(state, call.tenant, state.tenant(call.tenant)?, one)
+pub(crate) fn originate_to(state: &State, call: &tandem_state::Call) -> Option<FlowPosition> {
+    let scheduled = state.find::<ScheduledCall>(call.tenant, &call.scheduled_call)?;
+    flow_position(state, call.tenant, state.tenant(call.tenant)?, scheduled)
 }
 
-fn place(state: &State, tenant: TenantId, config: &Tenant, one: &Appointment) -> Option<Place> {
-    match (&one.to, one.callback.as_deref()) {
-        (_, Some(callback)) => Place::called_back(&callback.queued.queue, &callback.skill, callback.level),
-        (Purpose::WakeUp, _) => Place::wake_up(),
-        (Purpose::Number(number), _) => Place::put_through(number),
-        (Purpose::Flow(flow), _) => Place::first(state.callflow(tenant, flow)?, &config.timezone),
-        (Purpose::Queue(queue), _) => Place::queue(queue),
-        (Purpose::Room(room), _) => Place::room(room),
-        (Purpose::Fax(document), _) => Place::fax(document),
+fn flow_position(
+    state: &State,
+    tenant: TenantId,
+    config: &Tenant,
+    scheduled: &ScheduledCall,
+) -> Option<FlowPosition> {
+    match (&scheduled.to, scheduled.callback.as_deref()) {
+        (_, Some(callback)) => {
+            FlowPosition::callback(&callback.queued.queue, &callback.skill, callback.level)
+        }
+        (ScheduledTarget::WakeUp, _) => FlowPosition::wake_up(),
+        (ScheduledTarget::Number(number), _) => FlowPosition::transfer(number),
+        (ScheduledTarget::Flow(flow), _) => {
+            FlowPosition::first(state.callflow(tenant, flow)?, &config.timezone)
+        }
+        (ScheduledTarget::Queue(queue), _) => FlowPosition::queue(queue),
+        (ScheduledTarget::Room(room), _) => FlowPosition::conference(room),
+        (ScheduledTarget::Fax(document), _) => FlowPosition::fax(document),
     }
 }
 
-fn invite(known: &Known<'_>, domain: &str, (from, to): (&Party, &Party), sent_by: &str) -> Option<Message> {
-    let dialog = DialogId::from(known.draw_leg());
+fn invite(
+    ctx: &NodeContext<'_>,
+    domain: &str,
+    (from, to): (&Party, &Party),
+    sent_by: &str,
+) -> Option<Message> {
+    let dialog = DialogId::from(ctx.generate_leg_id());
     let uri = |party: &Party| format!("sip:{}@{domain}", party.number);
     RequestBuilder::new(Method::Invite, &uri(to))
         .via("UDP", sent_by, &dialog.branch(1, ""))
@@ -104,7 +121,7 @@ fn invite(known: &Known<'_>, domain: &str, (from, to): (&Party, &Party), sent_by
 }
 
 /// The next occurrence of a time of day such as `07:30` in the tenant's time zone.
-pub(crate) fn next(zone: &str, now: ClusterTime, time: &str) -> Option<ClusterTime> {
+pub(crate) fn next_occurrence(zone: &str, now: ClusterTime, time: &str) -> Option<ClusterTime> {
     let (zone, time) = (TimeZone::get(zone).ok()?, time.parse::<Time>().ok()?);
     let now = Timestamp::from_millisecond(now.0.try_into().ok()?).ok()?;
     let today = zone.to_datetime(now).date();
@@ -121,18 +138,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_time_of_the_day_is_the_next_one_on_the_tenants_clock() {
+    fn a_time_of_day_is_its_next_occurrence_in_the_tenants_time_zone() {
         let at =
             |text: &str| ClusterTime(text.parse::<Timestamp>().unwrap().as_millisecond().try_into().unwrap());
-        let next = |now, time| next("Europe/Berlin", at(now), time);
-        assert_eq!(next("2026-12-24T21:00:00Z", "07:30"), Some(at("2026-12-25T06:30:00Z")));
-        assert_eq!(next("2026-12-25T05:00:00Z", "07:30"), Some(at("2026-12-25T06:30:00Z")));
-        assert_eq!(next("2026-12-25T06:30:00Z", "07:30"), Some(at("2026-12-26T06:30:00Z")));
+        let next_occurrence = |now, time| next_occurrence("Europe/Berlin", at(now), time);
+        assert_eq!(next_occurrence("2026-12-24T21:00:00Z", "07:30"), Some(at("2026-12-25T06:30:00Z")));
+        assert_eq!(next_occurrence("2026-12-25T05:00:00Z", "07:30"), Some(at("2026-12-25T06:30:00Z")));
+        assert_eq!(next_occurrence("2026-12-25T06:30:00Z", "07:30"), Some(at("2026-12-26T06:30:00Z")));
         assert_eq!(
-            next("2026-03-28T12:00:00Z", "07:30"),
+            next_occurrence("2026-03-28T12:00:00Z", "07:30"),
             Some(at("2026-03-29T05:30:00Z")),
             "daylight saving time has begun"
         );
-        assert_eq!(next("2026-12-25T06:30:00Z", "25:00"), None);
+        assert_eq!(next_occurrence("2026-12-25T06:30:00Z", "25:00"), None);
     }
 }

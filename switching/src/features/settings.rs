@@ -1,77 +1,86 @@
 //! Feature codes that change the caller's own extension: DND, call forwarding, call waiting, caller blocking, speed
 //! dials, hot desking, wake-up calls, and agent login and pause. Also the BLF state of these codes.
 
-use tandem_callflow::{Forwarded, Setting};
-use tandem_state::config::{ANONYMOUS, Appointment, ConfigChange, Extension, Forward, Number, VOICEMAIL};
+use tandem_callflow::{ForwardCondition, Setting};
+use tandem_state::config::{ANONYMOUS, ConfigChange, Extension, Forward, Number, ScheduledCall, VOICEMAIL};
 use tandem_state::{Absence, Command, State, TenantId};
 
-use crate::context::Known;
+use crate::context::NodeContext;
 use crate::features::scheduled_call;
 use crate::routing;
-use crate::routing::feature_codes::{self, Code};
+use crate::routing::feature_codes::{self, FeatureCode};
 
 /// The built-in prompt that confirms the new value, and the command that changes the setting. `None` if the caller may
 /// not make this change.
 pub(crate) fn set(
-    known: &Known<'_>,
+    known: &NodeContext<'_>,
     tenant: TenantId,
     number: &str,
     setting: &Setting,
 ) -> Option<(&'static str, Command)> {
     let state = known.view;
     match setting {
-        Setting::Pause => attend(state, tenant, number, Absence::Paused(String::new())),
-        Setting::LogIn => attend(state, tenant, number, Absence::Away),
+        Setting::Pause => toggle_agent_absence(state, tenant, number, Absence::Paused(String::new())),
+        Setting::LogIn => toggle_agent_absence(state, tenant, number, Absence::LoggedOut),
         Setting::DoNotDisturb => {
             let known = state.extension(tenant, number)?;
             let do_not_disturb = !known.do_not_disturb;
             Some((
-                switched(do_not_disturb),
-                put(state, tenant, Extension { do_not_disturb, ..known.clone() })?,
+                on_off_prompt(do_not_disturb),
+                put_extension(state, tenant, Extension { do_not_disturb, ..known.clone() })?,
             ))
         }
-        Setting::Anonymous => refuse(state, tenant, number, ANONYMOUS),
-        Setting::Refuse(caller) => refuse(state, tenant, number, caller),
+        Setting::Anonymous => toggle_blocked_caller(state, tenant, number, ANONYMOUS),
+        Setting::Refuse(caller) => toggle_blocked_caller(state, tenant, number, caller),
         Setting::SpeedDial { key, to } => {
             let mut now = state.extension(tenant, number)?.clone();
             now.speed_dials.insert(key.clone(), to.clone());
             now.speed_dials.retain(|_, to| !to.is_empty());
-            Some((switched(!to.is_empty()), put(state, tenant, now)?))
+            Some((on_off_prompt(!to.is_empty()), put_extension(state, tenant, now)?))
         }
         Setting::CallWaiting => {
             let known = state.extension(tenant, number)?;
             let one_call = !known.one_call;
-            Some((switched(!one_call), put(state, tenant, Extension { one_call, ..known.clone() })?))
+            Some((
+                on_off_prompt(!one_call),
+                put_extension(state, tenant, Extension { one_call, ..known.clone() })?,
+            ))
         }
         Setting::Sit(guest) => {
             let known = state.extension(tenant, number)?;
             // Logging in at the user's own phone only logs the guest out.
             let guest = if guest == number { String::new() } else { guest.clone() };
-            Some((switched(!guest.is_empty()), put(state, tenant, Extension { guest, ..known.clone() })?))
+            Some((
+                on_off_prompt(!guest.is_empty()),
+                put_extension(state, tenant, Extension { guest, ..known.clone() })?,
+            ))
         }
         Setting::WakeUp(time) => wake_up(known, tenant, number, time),
-        Setting::Forward { to, .. } if !is_there(state, tenant, to) => None,
+        Setting::Forward { to, .. } if !is_valid_destination(state, tenant, to) => None,
         Setting::Forward { when, to } => {
             let known = state.extension(tenant, number).filter(|known| {
                 // A forwarded call cannot ask for the PIN. And forwarding that a fraudster sets during a block would
                 // carry calls once the block is lifted.
-                let may_call = !known.asks_pin && state.block_of(tenant, number).is_none();
-                may_call || routing::outside(state, tenant, to).is_none()
+                let may_call = !known.asks_pin && state.fraud_block(tenant, number).is_none();
+                may_call || routing::external_number(state, tenant, to).is_none()
             })?;
             let mut forward = known.forward.as_deref().cloned().unwrap_or_default();
             destination(&mut forward, *when).clone_from(to);
             let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
-            Some((switched(!to.is_empty()), put(state, tenant, Extension { forward, ..known.clone() })?))
+            Some((
+                on_off_prompt(!to.is_empty()),
+                put_extension(state, tenant, Extension { forward, ..known.clone() })?,
+            ))
         }
     }
 }
 
 /// Whether a BLF key with this feature code is lit on an extension's phones. `None` if the code has no BLF state.
-pub(crate) fn is_lit(state: &State, tenant: TenantId, number: &str, code: &str) -> Option<bool> {
+pub(crate) fn blf_state(state: &State, tenant: TenantId, number: &str, code: &str) -> Option<bool> {
     let own = state.extension(tenant, number)?;
-    let setting = match feature_codes::read(code)? {
-        Code::Set(setting) => setting,
-        Code::Sit(guest) => Setting::Sit(guest.to_owned()),
+    let setting = match feature_codes::parse(code)? {
+        FeatureCode::Set(setting) => setting,
+        FeatureCode::HotDesk(guest) => Setting::Sit(guest.to_owned()),
         _ => return None,
     };
     let is = |now: &str, named: &str| !now.is_empty() && (named.is_empty() || now == named);
@@ -79,7 +88,7 @@ pub(crate) fn is_lit(state: &State, tenant: TenantId, number: &str, code: &str) 
         || state.queues.agents.get(&(tenant, number.to_owned())).and_then(|agent| agent.absence.as_ref());
     Some(match setting {
         Setting::Pause => matches!(absence(), Some(Absence::Paused(_))),
-        Setting::LogIn => absence() == Some(&Absence::Away),
+        Setting::LogIn => absence() == Some(&Absence::LoggedOut),
         Setting::DoNotDisturb => own.do_not_disturb,
         Setting::Forward { when, to } => {
             own.forward.clone().is_some_and(|mut all| is(destination(&mut all, when), &to))
@@ -87,29 +96,34 @@ pub(crate) fn is_lit(state: &State, tenant: TenantId, number: &str, code: &str) 
         Setting::Anonymous => own.refuses(ANONYMOUS),
         Setting::Refuse(caller) => own.refuses(&caller),
         Setting::CallWaiting => own.one_call,
-        Setting::WakeUp(_) => state.find::<Appointment>(tenant, &wake_up_id(number)).is_some(),
+        Setting::WakeUp(_) => state.find::<ScheduledCall>(tenant, &wake_up_id(number)).is_some(),
         Setting::Sit(guest) => is(&own.guest, &guest),
         Setting::SpeedDial { key, to } => own.speed_dials.get(&key).is_some_and(|now| is(now, &to)),
     })
 }
 
-fn destination(forward: &mut Forward, when: Forwarded) -> &mut String {
+fn destination(forward: &mut Forward, when: ForwardCondition) -> &mut String {
     match when {
-        Forwarded::Always => &mut forward.always,
-        Forwarded::Busy => &mut forward.busy,
-        Forwarded::NoAnswer => &mut forward.no_answer,
-        Forwarded::Unreachable => &mut forward.unreachable,
+        ForwardCondition::Always => &mut forward.always,
+        ForwardCondition::Busy => &mut forward.busy,
+        ForwardCondition::NoAnswer => &mut forward.no_answer,
+        ForwardCondition::Unreachable => &mut forward.unreachable,
     }
 }
 
 /// Blocks this caller, or unblocks it if it was blocked.
-fn refuse(state: &State, tenant: TenantId, number: &str, caller: &str) -> Option<(&'static str, Command)> {
+fn toggle_blocked_caller(
+    state: &State,
+    tenant: TenantId,
+    number: &str,
+    caller: &str,
+) -> Option<(&'static str, Command)> {
     let mut now = state.extension(tenant, number)?.clone();
     let before = now.refuses.len();
     now.refuses.retain(|refused| refused != caller);
     let is_on = now.refuses.len() == before;
     now.refuses.extend(is_on.then(|| caller.to_owned()));
-    Some((switched(is_on), put(state, tenant, now)?))
+    Some((on_off_prompt(is_on), put_extension(state, tenant, now)?))
 }
 
 fn wake_up_id(number: &str) -> String {
@@ -117,37 +131,48 @@ fn wake_up_id(number: &str) -> String {
 }
 
 /// Sets or cancels the extension's single wake-up call.
-fn wake_up(known: &Known<'_>, tenant: TenantId, number: &str, time: &str) -> Option<(&'static str, Command)> {
+fn wake_up(
+    known: &NodeContext<'_>,
+    tenant: TenantId,
+    number: &str,
+    time: &str,
+) -> Option<(&'static str, Command)> {
     let (id, config) = (wake_up_id(number), known.view.tenant(tenant)?);
-    let (told, change) = if time.is_empty() {
-        known.view.find::<Appointment>(tenant, &id)?;
-        (switched(false), ConfigChange::remove::<Appointment>(config.name.clone(), id))
+    let (prompt, change) = if time.is_empty() {
+        known.view.find::<ScheduledCall>(tenant, &id)?;
+        (on_off_prompt(false), ConfigChange::remove::<ScheduledCall>(config.name.clone(), id))
     } else {
-        let at = scheduled_call::next(&config.timezone, known.now.cluster, time)?;
-        let one = Appointment { id, calls: number.to_owned(), at, ..Appointment::default() };
-        (switched(true), ConfigChange::put(config.name.clone(), one))
+        let at = scheduled_call::next_occurrence(&config.timezone, known.now.cluster, time)?;
+        let one = ScheduledCall { id, calls: number.to_owned(), at, ..ScheduledCall::default() };
+        (on_off_prompt(true), ConfigChange::put(config.name.clone(), one))
     };
-    Some((told, Command::Configure { changes: vec![change] }))
+    Some((prompt, Command::Configure { changes: vec![change] }))
 }
 
 /// Whether calls can be forwarded to this destination. They would be lost otherwise.
-fn is_there(state: &State, tenant: TenantId, to: &str) -> bool {
+fn is_valid_destination(state: &State, tenant: TenantId, to: &str) -> bool {
     let is_own = || state.extension(tenant, to).is_some() || state.find::<Number>(tenant, to).is_some();
-    let is_outside = || routing::outside(state, tenant, to).is_some() && !state.is_emergency(tenant, to);
-    to.is_empty() || to == VOICEMAIL || is_own() || is_outside()
+    let is_external =
+        || routing::external_number(state, tenant, to).is_some() && !state.is_emergency(tenant, to);
+    to.is_empty() || to == VOICEMAIL || is_own() || is_external()
 }
 
-fn switched(on: bool) -> &'static str {
+fn on_off_prompt(on: bool) -> &'static str {
     if on { "switched-on" } else { "switched-off" }
 }
 
-fn put(state: &State, tenant: TenantId, extension: Extension) -> Option<Command> {
+fn put_extension(state: &State, tenant: TenantId, extension: Extension) -> Option<Command> {
     let tenant = state.tenant(tenant)?.name.clone();
     Some(Command::Configure { changes: vec![ConfigChange::put(tenant, extension)] })
 }
 
 /// Pauses or logs out a queue agent, or makes the agent available again if already in that state.
-fn attend(state: &State, tenant: TenantId, number: &str, leaves: Absence) -> Option<(&'static str, Command)> {
+fn toggle_agent_absence(
+    state: &State,
+    tenant: TenantId,
+    number: &str,
+    leaves: Absence,
+) -> Option<(&'static str, Command)> {
     if !state.is_agent(tenant, number) {
         return None;
     }
@@ -158,14 +183,14 @@ fn attend(state: &State, tenant: TenantId, number: &str, leaves: Absence) -> Opt
         (None, _) => false,
     };
     // A pause does not log a logged-out agent back in.
-    let leaves = if known == Some(&Absence::Away) && !is_back { Absence::Away } else { leaves };
-    let told = match (is_back, &leaves) {
+    let leaves = if known == Some(&Absence::LoggedOut) && !is_back { Absence::LoggedOut } else { leaves };
+    let prompt = match (is_back, &leaves) {
         (true, _) => "agent-on",
         (false, Absence::Paused(_)) => "agent-paused",
-        (false, Absence::Away) => "agent-off",
+        (false, Absence::LoggedOut) => "agent-off",
     };
     let absence = (!is_back).then_some(leaves);
-    Some((told, Command::Attend { tenant, number: number.to_owned(), absence }))
+    Some((prompt, Command::SetAgentStatus { tenant, number: number.to_owned(), absence }))
 }
 
 #[cfg(test)]
@@ -175,14 +200,14 @@ mod tests {
     use tandem_state::config::Forward;
 
     #[test]
-    fn a_code_switches_on_and_off() {
+    fn a_feature_code_toggles_its_setting() {
         let (mut state, node) = (fixture::state(), fixture::Node::default());
         state.apply_version = 2;
         let mut dial = |setting: Setting| {
-            let (told, command) = set(&node.known(&state, 1_000), TenantId(1), "101", &setting).unwrap();
+            let (prompt, command) = set(&node.context(&state, 1_000), TenantId(1), "101", &setting).unwrap();
             fixture::apply(&mut state, 1_000, command);
             let now = state.extension(TenantId(1), "101").unwrap();
-            (told, now.do_not_disturb, now.forward.as_deref().cloned())
+            (prompt, now.do_not_disturb, now.forward.as_deref().cloned())
         };
         assert_eq!(dial(Setting::DoNotDisturb), ("switched-on", true, None));
         assert_eq!(dial(Setting::DoNotDisturb), ("switched-off", false, None));
@@ -190,7 +215,7 @@ mod tests {
         assert_eq!(anonymous, ["switched-on", "switched-off"]);
         let waiting = [(); 2].map(|()| dial(Setting::CallWaiting).0);
         assert_eq!(waiting, ["switched-off", "switched-on"], "call waiting is on by default");
-        let forward = |to: &str| Setting::Forward { when: Forwarded::Busy, to: to.into() };
+        let forward = |to: &str| Setting::Forward { when: ForwardCondition::Busy, to: to.into() };
         let there = Forward { busy: "102".into(), ..Forward::default() };
         assert_eq!(dial(forward("102")), ("switched-on", false, Some(there)));
         assert_eq!(dial(forward("")), ("switched-off", false, None));
@@ -198,15 +223,15 @@ mod tests {
         assert_eq!(dial(wake_up("07:30")).0, "switched-on");
         assert_eq!(dial(wake_up("")).0, "switched-off");
         assert!(
-            set(&node.known(&state, 1_000), TenantId(1), "101", &wake_up("")).is_none(),
+            set(&node.context(&state, 1_000), TenantId(1), "101", &wake_up("")).is_none(),
             "no wake-up call is set"
         );
         assert!(
-            set(&node.known(&state, 1_000), TenantId(1), "101", &forward("999")).is_none(),
+            set(&node.context(&state, 1_000), TenantId(1), "101", &forward("999")).is_none(),
             "the destination does not exist"
         );
         assert!(
-            set(&node.known(&state, 1_000), TenantId(1), "101", &Setting::Pause).is_none(),
+            set(&node.context(&state, 1_000), TenantId(1), "101", &Setting::Pause).is_none(),
             "the extension is not a queue agent"
         );
     }

@@ -11,11 +11,11 @@ use tandem_state::{Binding, BindingKey, TenantId};
 use crate::registrar::nat_keepalive;
 
 /// The branch prefix, distinct from those of OPTIONS pings and legs.
-const MARK: &str = "d";
+const BRANCH_PREFIX: &str = "d";
 
 /// A phone that must fetch its configuration again.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Outdated {
+pub struct OutdatedPhone {
     pub tenant: TenantId,
     /// The extension that the phone is registered for.
     pub extension: String,
@@ -23,17 +23,17 @@ pub struct Outdated {
 }
 
 /// The phones whose secret, extension or keys have changed.
-pub fn changed(before: &Rows<Device>, now: &Rows<Device>) -> Vec<Outdated> {
+pub fn changed(before: &Rows<Device>, now: &Rows<Device>) -> Vec<OutdatedPhone> {
     let items = before.diff(now).filter_map(|item| {
         let DiffItem::Update { old: ((tenant, mac), old), new: (_, new) } = item else { return None };
         let is_same = (&old.secret, &old.extension, &old.keys) == (&new.secret, &new.extension, &new.keys);
         let extension = old.extension.clone().filter(|_| !is_same)?;
-        Some(Outdated { tenant: *tenant, extension, mac: mac.clone() })
+        Some(OutdatedPhone { tenant: *tenant, extension, mac: mac.clone() })
     });
     items.collect()
 }
 
-impl Outdated {
+impl OutdatedPhone {
     /// Whether the binding belongs to this phone. Vendors put the MAC address into the instance ID (RFC 5626 section
     /// 4.1) or the `User-Agent`.
     pub fn has(&self, binding: &Binding) -> bool {
@@ -47,8 +47,8 @@ impl Outdated {
 }
 
 /// Builds the NOTIFY. `None` if the binding's Contact is not valid in a request.
-pub fn notice(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
-    nat_keepalive::request(Method::Notify, binding, sent_by, MARK, token)
+pub fn notify(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
+    nat_keepalive::request(Method::Notify, binding, sent_by, BRANCH_PREFIX, token)
         .header(Header::Contact, &format!("<sip:{sent_by}>"))
         .header(Header::Event, "check-sync;reboot=false")
         .header(Header::SubscriptionState, "terminated;reason=noresource")
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn a_phone_with_another_secret_is_told_and_one_that_has_fetched_is_not() {
+    fn a_changed_secret_triggers_check_sync_and_a_fetch_does_not() {
         let outdated = changed(&phone("one", 1), &phone("two", 1));
         let [phone_of_101] = &outdated[..] else { panic!("{outdated:?}") };
         assert_eq!(changed(&phone("one", 1), &phone("one", 2)), []);
@@ -90,7 +90,7 @@ mod tests {
         assert!(phone_of_101.has(&binding("<urn:uuid:00000000-0000-1000-8000-001565AABBCC>", "")));
         assert!(phone_of_101.has(&binding("x", "Yealink SIP-T54W 96.86.0.5 00:15:65:aa:bb:cc")));
         assert!(!phone_of_101.has(&binding("<urn:uuid:00000000-0000-1000-8000-001565aabbcd>", "Yealink")));
-        let notice = notice(&binding("x", ""), "sip.example:5060", "Tandem", 1).unwrap();
-        assert_eq!(notice.header(Header::Event), Some("check-sync;reboot=false"));
+        let notify = notify(&binding("x", ""), "sip.example:5060", "Tandem", 1).unwrap();
+        assert_eq!(notify.header(Header::Event), Some("check-sync;reboot=false"));
     }
 }

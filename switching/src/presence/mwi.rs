@@ -8,21 +8,21 @@ use imbl::ordmap::DiffItem;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_state::config::{Kind, Message as VoiceMessage, Reference, Rows};
+use tandem_state::config::{Kind, Reference, Rows, VoicemailMessage as VoiceMessage};
 use tandem_state::{Binding, State, TenantId};
 
 use crate::presence::blf::bodies;
 use crate::registrar::nat_keepalive;
 
 /// The branch prefix, distinct from those of OPTIONS pings and legs.
-const MARK: &str = "m";
+const BRANCH_PREFIX: &str = "m";
 
 /// Builds the NOTIFY. `None` if the binding's Contact is not valid in a request.
-pub fn notice(state: &State, binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
+pub fn notify(state: &State, binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
     let spec = &binding.spec;
     let domain = &state.tenant(spec.tenant)?.domain;
     let body = bodies::messages(state, spec.tenant, domain, &spec.number);
-    nat_keepalive::request(Method::Notify, binding, sent_by, MARK, token)
+    nat_keepalive::request(Method::Notify, binding, sent_by, BRANCH_PREFIX, token)
         .header(Header::Contact, &format!("<sip:{sent_by}>"))
         .header(Header::Event, "message-summary")
         .header(Header::SubscriptionState, "terminated;reason=noresource")
@@ -35,17 +35,17 @@ pub fn notice(state: &State, binding: &Binding, sent_by: &str, product: &str, to
 /// Whether the extension has any voicemail.
 pub fn is_needed(state: &State, tenant: TenantId, extension: &str) -> bool {
     let own = Reference { kind: Kind::Extension, key: extension.to_owned() };
-    state.referring_to(tenant, &own).any(|by| by.kind == Kind::Message)
+    state.referring_to(tenant, &own).any(|by| by.kind == Kind::VoicemailMessage)
 }
 
 /// The extensions whose voicemail messages have changed.
 pub fn changed(before: &Rows<VoiceMessage>, now: &Rows<VoiceMessage>) -> BTreeSet<(TenantId, String)> {
-    let whose = |((tenant, _), message): (&(TenantId, String), &std::sync::Arc<VoiceMessage>)| {
+    let owners = |((tenant, _), message): (&(TenantId, String), &std::sync::Arc<VoiceMessage>)| {
         (*tenant, message.extension.clone())
     };
     let items = before.diff(now).map(|item| match item {
-        DiffItem::Add(row, message) | DiffItem::Remove(row, message) => whose((row, message)),
-        DiffItem::Update { new: (row, message), .. } => whose((row, message)),
+        DiffItem::Add(row, message) | DiffItem::Remove(row, message) => owners((row, message)),
+        DiffItem::Update { new: (row, message), .. } => owners((row, message)),
     });
     items.collect()
 }
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_has_other_messages_now_is_told() {
+    fn an_extension_whose_voicemail_changed_is_notified() {
         let none = Rows::new();
         let of = |number: &str| BTreeSet::from([(TenantId(1), number.to_owned())]);
         assert_eq!(changed(&none, &left("1", "101", false)), of("101"));
@@ -75,12 +75,12 @@ mod tests {
     }
 
     #[test]
-    fn a_phone_is_told_how_many_messages_there_are() {
+    fn the_mwi_notify_has_the_message_counts() {
         let state = fixture::state();
         let binding = Binding { spec: fixture::binding(), revision: Revision(1), since: ClusterTime(1) };
-        let notice = notice(&state, &binding, "sip.example:5060", "Tandem", 0xabc).unwrap();
-        assert_eq!(notice.header(Header::Event), Some("message-summary"));
-        let body = notice.body_text().unwrap();
+        let notify = notify(&state, &binding, "sip.example:5060", "Tandem", 0xabc).unwrap();
+        assert_eq!(notify.header(Header::Event), Some("message-summary"));
+        let body = notify.body_text().unwrap();
         assert!(
             body.starts_with("Messages-Waiting: no\r\n") && body.ends_with("Voice-Message: 0/0\r\n"),
             "{body}"

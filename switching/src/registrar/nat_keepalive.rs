@@ -11,15 +11,15 @@ use tandem_sip::method::Method;
 use tandem_sip::via::MAGIC_COOKIE;
 use tandem_state::Binding;
 
-use crate::endpoint::transport::in_sip;
+use crate::endpoint::transport::to_sip;
 
 /// Comes between the magic cookie and the token.
-const MARK: &str = "q";
+const BRANCH_PREFIX: &str = "q";
 
 /// Builds the ping. `None` if the binding's Contact is not valid in a request. The token must be random and secret, so
 /// that only the ping's recipient can respond.
-pub fn question(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
-    request(Method::Options, binding, sent_by, MARK, token)
+pub fn ping(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
+    request(Method::Options, binding, sent_by, BRANCH_PREFIX, token)
         .header(Header::Accept, "application/sdp")
         .header(Header::UserAgent, product)
         .build()
@@ -35,7 +35,7 @@ pub(crate) fn request(
     token: u64,
 ) -> RequestBuilder {
     let spec = &binding.spec;
-    let transport = in_sip(spec.flow.transport).name();
+    let transport = to_sip(spec.flow.transport).name();
     let (branch, tag) = (format!("{MAGIC_COOKIE}{mark}{token:016x}"), format!("{:08x}", token >> 32));
     let (from, to) = (format!("<sip:{sent_by}>;tag={tag}"), format!("<{}>", spec.contact));
     let request = RequestBuilder::new(method, &spec.contact).via(transport, sent_by, &branch);
@@ -45,7 +45,7 @@ pub(crate) fn request(
 
 /// The token of the ping that this response belongs to.
 pub fn token_of(answer: &Message) -> Option<u64> {
-    let token = answer.via_top().branch?.strip_prefix(MAGIC_COOKIE)?.strip_prefix(MARK)?;
+    let token = answer.via_top().branch?.strip_prefix(MAGIC_COOKIE)?.strip_prefix(BRANCH_PREFIX)?;
     u64::from_str_radix(token, 16).ok().filter(|_| token.len() == 16)
 }
 
@@ -62,33 +62,33 @@ mod tests {
     }
 
     #[test]
-    fn a_phone_is_asked_by_its_path_and_its_answer_names_the_question() {
-        let question = question(&binding(), "sip.example:5060", "Tandem", 0xabc).unwrap();
+    fn a_ping_follows_the_path_and_its_response_carries_the_token() {
+        let ping = ping(&binding(), "sip.example:5060", "Tandem", 0xabc).unwrap();
         let expected = "OPTIONS sip:101@192.0.2.1 SIP/2.0\r\n\
             Via: SIP/2.0/UDP sip.example:5060;branch=z9hG4bKq0000000000000abc;rport\r\n\
             Route: <sip:edge.example;lr>\r\nMax-Forwards: 70\r\n\
             From: <sip:sip.example:5060>;tag=00000000\r\nTo: <sip:101@192.0.2.1>\r\n\
             Call-ID: 0000000000000abc@sip.example:5060\r\nCSeq: 1 OPTIONS\r\n\
             Accept: application/sdp\r\nUser-Agent: Tandem\r\nContent-Length: 0\r\n\r\n";
-        assert_eq!(std::str::from_utf8(question.bytes()).unwrap(), expected);
-        let answer = ResponseBuilder::to(&question, 200, "t").build().unwrap();
+        assert_eq!(std::str::from_utf8(ping.bytes()).unwrap(), expected);
+        let answer = ResponseBuilder::to(&ping, 200, "t").build().unwrap();
         assert_eq!(token_of(&answer), Some(0xabc));
     }
 
     #[test]
-    fn a_leg_is_no_question_and_a_question_is_no_leg() {
+    fn ping_branches_and_leg_branches_are_distinct() {
         let leg = format!("{MAGIC_COOKIE}{}-1", LegId(7));
-        let question = question(&binding(), "sip.example:5060", "Tandem", u64::MAX).unwrap();
-        let asked = question.via_top().branch.unwrap().to_owned();
-        assert_eq!(crate::endpoint::dialog::DialogId::of_branch(&asked), None);
-        let invite = question.with_top_via(&format!("SIP/2.0/UDP h;branch={leg}")).unwrap();
+        let ping = ping(&binding(), "sip.example:5060", "Tandem", u64::MAX).unwrap();
+        let ping_branch = ping.via_top().branch.unwrap().to_owned();
+        assert_eq!(crate::endpoint::dialog::DialogId::of_branch(&ping_branch), None);
+        let invite = ping.with_top_via(&format!("SIP/2.0/UDP h;branch={leg}")).unwrap();
         assert_eq!(token_of(&invite), None);
     }
 
     #[test]
-    fn a_contact_that_is_no_uri_is_not_asked() {
+    fn an_invalid_contact_is_not_pinged() {
         let mut odd = binding();
         odd.spec.contact = "sip:a b".into();
-        assert_eq!(question(&odd, "sip.example:5060", "Tandem", 1), None);
+        assert_eq!(ping(&odd, "sip.example:5060", "Tandem", 1), None);
     }
 }

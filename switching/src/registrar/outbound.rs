@@ -23,7 +23,7 @@ pub(super) fn refusal(request: &Message, contacts: &[NameAddr<'_>]) -> Option<Pl
     if !unknown.is_empty() {
         return Some(Plan::Unsupported { tags: unknown.join(", ") });
     }
-    if request.header(Header::Path).is_some() && !knows(request, "path") {
+    if request.header(Header::Path).is_some() && !phone_supports(request, "path") {
         return Some(Plan::Unsupported { tags: "path".to_owned() });
     }
     match contacts.iter().filter(|contact| flow_of(request, contact).is_some()).count() {
@@ -39,15 +39,15 @@ fn is_supported(tag: &str) -> bool {
     SUPPORTED.iter().any(|known| known.eq_ignore_ascii_case(tag))
 }
 
-fn knows(request: &Message, tag: &str) -> bool {
+fn phone_supports(request: &Message, tag: &str) -> bool {
     request.has_token(Header::Supported, tag) || request.has_token(Header::Require, tag)
 }
 
 /// Whether the first hop maintains the flow: it is this node, or a proxy with `ob` in its Path.
 fn keeps_flows(request: &Message) -> bool {
     let first_hop = request.routes(Header::Path).last();
-    let says_so = first_hop.and_then(|hop| Uri::parse(hop.uri).ok()?.param("ob"));
-    request.via_count() == 1 || says_so.is_some()
+    let ob_param = first_hop.and_then(|hop| Uri::parse(hop.uri).ok()?.param("ob"));
+    request.via_count() == 1 || ob_param.is_some()
 }
 
 /// The instance and reg-id of an RFC 5626 contact; `None` for any other. A reg-id is ignored unless the phone supports
@@ -55,7 +55,7 @@ fn keeps_flows(request: &Message) -> bool {
 pub(super) fn flow_of<'a>(request: &Message, contact: &NameAddr<'a>) -> Option<(&'a str, u32)> {
     let reg_id = contact.param("reg-id")?.parse().ok().filter(|id| *id > 0)?;
     let instance = instance_of(contact)?;
-    knows(request, "outbound").then_some((instance, reg_id))
+    phone_supports(request, "outbound").then_some((instance, reg_id))
 }
 
 /// `+sip.instance` without its quotes and brackets.
@@ -68,7 +68,7 @@ pub(super) fn instance_of<'a>(contact: &NameAddr<'a>) -> Option<&'a str> {
 
 /// Extra headers of the 200: the Path (RFC 3327 section 5.3), the supported extensions, and the confirmation of SIP
 /// Outbound (RFC 5626 section 6).
-pub fn accepted_with<'a>(request: &'a Message, flow: &Flow) -> Vec<(Header<'static>, &'a str)> {
+pub fn accepted_headers<'a>(request: &'a Message, flow: &Flow) -> Vec<(Header<'static>, &'a str)> {
     let mut headers = vec![(Header::Supported, "path, outbound")];
     headers.extend(request.headers(Header::Path).map(|path| (Header::Path, path)));
     let Contacts::List(contacts) = request.contacts() else { return headers };

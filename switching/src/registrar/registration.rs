@@ -17,54 +17,54 @@ use crate::refusal;
 
 /// How a phone is connected, which determines how it is pinged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Reach {
+pub enum Connectivity {
     /// TCP or TLS. The connection shows whether the phone is there, so it is not pinged.
     Connection,
     /// WebSocket. The page may be frozen while its connection stays open.
-    Page,
+    WebSocket,
     /// UDP, and the Contact is the address that Tandem sends to.
-    Open,
+    Direct,
     /// UDP behind NAT. Many NAT devices drop a mapping after 30 s of silence.
-    Translated,
+    BehindNat,
 }
 
-impl Reach {
-    pub fn of(Binding { spec, .. }: &Binding) -> Reach {
+impl Connectivity {
+    pub fn of(Binding { spec, .. }: &Binding) -> Connectivity {
         match spec.flow.is_connection() {
-            true if matches!(spec.flow.transport, Transport::Ws | Transport::Wss) => Reach::Page,
-            true => Reach::Connection,
-            false if address_of(&spec.contact) == Some(spec.flow.remote) => Reach::Open,
-            false => Reach::Translated,
+            true if matches!(spec.flow.transport, Transport::Ws | Transport::Wss) => Connectivity::WebSocket,
+            true => Connectivity::Connection,
+            false if address_of(&spec.contact) == Some(spec.flow.remote) => Connectivity::Direct,
+            false => Connectivity::BehindNat,
         }
     }
 
     /// The delay from the last contact to the next ping, and the maximum random jitter added to it.
-    fn ask_ms(self) -> (u64, u64) {
+    fn ping_interval_ms(self) -> (u64, u64) {
         match self {
-            Reach::Page => (2_500, 1_000),
-            Reach::Translated => (17_000, 6_000),
-            Reach::Open | Reach::Connection => (24_000, 12_000),
+            Connectivity::WebSocket => (2_500, 1_000),
+            Connectivity::BehindNat => (17_000, 6_000),
+            Connectivity::Direct | Connectivity::Connection => (24_000, 12_000),
         }
     }
 
     /// The response timeout, and the number of pings before a reachable phone counts as unreachable. An unreachable
     /// phone gets one ping per round.
-    fn patience(self) -> (u64, u8) {
+    fn ping_timeout(self) -> (u64, u8) {
         match self {
             // A connection loses no messages.
-            Reach::Page => (1_300, 1),
-            Reach::Translated | Reach::Open | Reach::Connection => (2_000, 3),
+            Connectivity::WebSocket => (1_300, 1),
+            Connectivity::BehindNat | Connectivity::Direct | Connectivity::Connection => (2_000, 3),
         }
     }
 
     /// A binding loaded from the replicated state gets its first ping at a random time within this window, so that a
     /// starting node does not ping all phones at once. The window is short behind NAT, where the mapping that another
     /// node kept open may be about to expire.
-    fn taken_up_ms(self) -> u64 {
+    fn first_ping_window_ms(self) -> u64 {
         match self {
-            Reach::Page => 2_500,
-            Reach::Translated => 6_000,
-            Reach::Open | Reach::Connection => 30_000,
+            Connectivity::WebSocket => 2_500,
+            Connectivity::BehindNat => 6_000,
+            Connectivity::Direct | Connectivity::Connection => 30_000,
         }
     }
 }
@@ -99,12 +99,12 @@ pub enum Input {
         expires_s: Option<u32>,
         /// The replicated expiry on the steady clock. Without `expires_s`, it applies until the phone refreshes.
         coarse_ms: u64,
-        reach: Reach,
+        connectivity: Connectivity,
     },
     /// The phone responded to a ping, with any status.
-    Heard,
+    PingAnswered,
     /// The ping was not sent because of overload.
-    NotAsked,
+    PingSkipped,
     /// The binding was removed, or moved to another node.
     Gone,
     ConnectionClosed,
@@ -117,9 +117,9 @@ pub enum Output {
     /// Propose this command, and report the outcome with [`Input::Proposed`].
     Propose(Box<Command>),
     /// Send an OPTIONS ping, and report a response with [`Input::PingAnswered`].
-    Ask,
+    Ping,
     /// The phone did not respond. This output is for metrics; [`Registration::is_unreachable`] has the status.
-    Unanswered,
+    PingTimeout,
 }
 
 /// The state machine of one binding.
@@ -130,22 +130,22 @@ pub struct Registration {
     revision: Revision,
     expires_ms: u64,
     phase: Phase,
-    reach: Reach,
-    asking: Asking,
+    connectivity: Connectivity,
+    ping_state: PingState,
     unreachable: bool,
-    chance: u64,
+    next_random: u64,
     output: Option<Output>,
 }
 
 /// The state of the OPTIONS pings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Asking {
+enum PingState {
     /// The phone is on a connection and needs no pings.
     Never,
-    Next {
+    Scheduled {
         at_ms: u64,
     },
-    Asked {
+    Sent {
         tries: u8,
         until_ms: u64,
     },
@@ -166,19 +166,19 @@ impl Registration {
         node_epoch: NodeEpoch,
         revision: Revision,
         expires_ms: u64,
-        chance: u64,
+        seed: u64,
     ) -> Self {
-        let (phase, asking) = (Phase::Bound, Asking::Never);
+        let (phase, ping_state) = (Phase::Bound, PingState::Never);
         Registration {
             id,
             node_epoch,
             revision,
             expires_ms,
             phase,
-            reach: Reach::Connection,
-            asking,
+            connectivity: Connectivity::Connection,
+            ping_state,
             unreachable: false,
-            chance,
+            next_random: seed,
             output: None,
         }
     }
@@ -187,8 +187,8 @@ impl Registration {
     /// granted the expiry.
     pub fn bound(now: Now, binding: &Binding, granted_s: Option<u32>) -> (u64, Input) {
         let coarse_ms = now.steady_ms.saturating_add(binding.spec.expires.since_ms(now.cluster));
-        let (revision, expires_s, reach) = (binding.revision, granted_s, Reach::of(binding));
-        (coarse_ms, Input::Bound { revision, expires_s, coarse_ms, reach })
+        let (revision, expires_s, connectivity) = (binding.revision, granted_s, Connectivity::of(binding));
+        (coarse_ms, Input::Bound { revision, expires_s, coarse_ms, connectivity })
     }
 
     pub fn id(&self) -> &Arc<BindingId> {
@@ -218,7 +218,7 @@ impl Registration {
         self.output = Some(Output::Propose(Box::new(command)));
     }
 
-    fn proposed(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
+    fn on_proposal_outcome(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
         let Phase::Unbinding { reason, .. } = self.phase else { return };
         match outcome {
             // On a refusal, the binding has changed in the meantime. If it is still on this node, `Bound` follows.
@@ -235,7 +235,7 @@ impl Registration {
     }
 
     /// Handles a committed binding. A phone that registers during an unbind is bound again.
-    fn is_bound(&mut self, now: Now, revision: Revision, expires_s: Option<u32>, coarse_ms: u64) {
+    fn on_bound(&mut self, now: Now, revision: Revision, expires_s: Option<u32>, coarse_ms: u64) {
         self.revision = self.revision.max(revision);
         match expires_s {
             Some(expires_s) => self.extend(now, expires_s),
@@ -247,57 +247,59 @@ impl Registration {
     fn extend(&mut self, now: Now, expires_s: u32) {
         self.expires_ms = now.steady_ms + u64::from(expires_s) * 1_000;
         self.phase = Phase::Bound;
-        self.heard(now);
+        self.on_phone_seen(now);
     }
 
-    fn reached_by(&mut self, now: Now, reach: Reach) {
-        self.reach = reach;
-        match self.asking {
-            _ if reach == Reach::Connection => (self.asking, self.unreachable) = (Asking::Never, false),
-            Asking::Never => {
-                let at_ms = now.steady_ms + self.chance() % reach.taken_up_ms();
-                self.asking = Asking::Next { at_ms };
+    fn set_connectivity(&mut self, now: Now, connectivity: Connectivity) {
+        self.connectivity = connectivity;
+        match self.ping_state {
+            _ if connectivity == Connectivity::Connection => {
+                (self.ping_state, self.unreachable) = (PingState::Never, false)
             }
-            Asking::Next { .. } | Asking::Asked { .. } => {}
+            PingState::Never => {
+                let at_ms = now.steady_ms + self.next_random() % connectivity.first_ping_window_ms();
+                self.ping_state = PingState::Scheduled { at_ms };
+            }
+            PingState::Scheduled { .. } | PingState::Sent { .. } => {}
         }
     }
 
-    fn heard(&mut self, now: Now) {
+    fn on_phone_seen(&mut self, now: Now) {
         self.unreachable = false;
-        self.ask_later(now);
+        self.schedule_ping(now);
     }
 
-    fn ask_later(&mut self, now: Now) {
-        if self.asking != Asking::Never {
-            let (after_ms, spread_ms) = self.reach.ask_ms();
-            let at_ms = now.steady_ms + after_ms + self.chance() % spread_ms;
-            self.asking = Asking::Next { at_ms };
+    fn schedule_ping(&mut self, now: Now) {
+        if self.ping_state != PingState::Never {
+            let (after_ms, jitter_ms) = self.connectivity.ping_interval_ms();
+            let at_ms = now.steady_ms + after_ms + self.next_random() % jitter_ms;
+            self.ping_state = PingState::Scheduled { at_ms };
         }
     }
 
-    fn ask_or_give_up(&mut self, now: Now) {
-        let tries = match self.asking {
-            Asking::Next { at_ms } if now.steady_ms >= at_ms => 1,
-            Asking::Asked { tries, until_ms } if now.steady_ms >= until_ms => tries + 1,
-            Asking::Never | Asking::Next { .. } | Asking::Asked { .. } => return,
+    fn ping_or_give_up(&mut self, now: Now) {
+        let tries = match self.ping_state {
+            PingState::Scheduled { at_ms } if now.steady_ms >= at_ms => 1,
+            PingState::Sent { tries, until_ms } if now.steady_ms >= until_ms => tries + 1,
+            PingState::Never | PingState::Scheduled { .. } | PingState::Sent { .. } => return,
         };
-        let (answer_ms, tries_max) = self.reach.patience();
+        let (timeout_ms, tries_max) = self.connectivity.ping_timeout();
         let tries_max = if self.unreachable { 1 } else { tries_max };
         if tries <= tries_max {
-            self.asking = Asking::Asked { tries, until_ms: now.steady_ms + answer_ms };
-            self.output = Some(Output::Ask);
+            self.ping_state = PingState::Sent { tries, until_ms: now.steady_ms + timeout_ms };
+            self.output = Some(Output::Ping);
         } else {
             self.unreachable = true;
-            self.ask_later(now);
-            self.output = Some(Output::Unanswered);
+            self.schedule_ping(now);
+            self.output = Some(Output::PingTimeout);
         }
     }
 
     /// A linear congruential generator with Knuth's multiplier. Only the upper bits are random enough to use.
-    fn chance(&mut self) -> u64 {
-        self.chance =
-            self.chance.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        self.chance >> 32
+    fn next_random(&mut self) -> u64 {
+        self.next_random =
+            self.next_random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.next_random >> 32
     }
 }
 
@@ -308,15 +310,15 @@ impl Machine for Registration {
     fn handle_input(&mut self, now: Now, input: Input) {
         match input {
             Input::Refreshed { expires_s } => self.extend(now, expires_s),
-            Input::Bound { revision, expires_s, coarse_ms, reach } => {
-                self.reached_by(now, reach);
-                self.is_bound(now, revision, expires_s, coarse_ms);
+            Input::Bound { revision, expires_s, coarse_ms, connectivity } => {
+                self.set_connectivity(now, connectivity);
+                self.on_bound(now, revision, expires_s, coarse_ms);
             }
-            Input::Heard => self.heard(now),
-            Input::NotAsked => self.ask_later(now),
+            Input::PingAnswered => self.on_phone_seen(now),
+            Input::PingSkipped => self.schedule_ping(now),
             Input::Gone => self.phase = Phase::Gone,
             Input::ConnectionClosed => self.unbind(UnbindReason::ConnectionLost),
-            Input::Proposed(outcome) => self.proposed(now, outcome),
+            Input::Proposed(outcome) => self.on_proposal_outcome(now, outcome),
         }
     }
 
@@ -326,11 +328,10 @@ impl Machine for Registration {
 
     fn poll_timeout(&self) -> Option<u64> {
         match self.phase {
-            Phase::Bound => Some(match self.asking {
-                Asking::Never => self.expires_ms,
-                Asking::Next { at_ms: ask_ms } | Asking::Asked { until_ms: ask_ms, .. } => {
-                    ask_ms.min(self.expires_ms)
-                }
+            Phase::Bound => Some(match self.ping_state {
+                PingState::Never => self.expires_ms,
+                PingState::Scheduled { at_ms: ping_interval_ms }
+                | PingState::Sent { until_ms: ping_interval_ms, .. } => ping_interval_ms.min(self.expires_ms),
             }),
             Phase::Unbinding { retry_ms, .. } => retry_ms,
             Phase::Gone => None,
@@ -341,7 +342,7 @@ impl Machine for Registration {
         match self.phase {
             Phase::Bound if now.steady_ms >= self.expires_ms => self.unbind(UnbindReason::Expired),
             Phase::Unbinding { reason, retry_ms: Some(at) } if now.steady_ms >= at => self.unbind(reason),
-            Phase::Bound => self.ask_or_give_up(now),
+            Phase::Bound => self.ping_or_give_up(now),
             Phase::Unbinding { .. } | Phase::Gone => {}
         }
     }

@@ -14,16 +14,16 @@ fn planned(state: &State, at: u64, request: &Message) -> Plan {
 fn planned_over(state: &State, at: u64, request: &Message, connection: u64) -> Plan {
     let (user, flow) = (user(1, "101"), flow(connection));
     let source = Source { user: &user, flow: &flow, node_epoch: NodeEpoch(1) };
-    plan(state, now(at), &Bounds::default(), &source, request)
+    plan(state, now(at), &RegistrarLimits::default(), &source, request)
 }
 
 /// Plans and applies a REGISTER. Returns the kinds of its changes.
 fn done(state: &mut State, at: u64, request: &Message) -> Vec<&'static str> {
     let Plan::Changes(changes) = planned(state, at, request) else { panic!("refused") };
-    changes.into_iter().map(|change| carry_out(state, at, change)).collect()
+    changes.into_iter().map(|change| apply_change(state, at, change)).collect()
 }
 
-fn carry_out(state: &mut State, at: u64, change: Change) -> &'static str {
+fn apply_change(state: &mut State, at: u64, change: Change) -> &'static str {
     match change {
         Change::Refresh { .. } => "refresh",
         Change::Bind { command, .. } => {
@@ -59,7 +59,7 @@ fn several_contacts_are_several_bindings_of_one_address() {
 }
 
 #[test]
-fn a_refresh_that_changes_nothing_costs_no_log_entry_until_the_log_has_little_left() {
+fn a_plain_refresh_needs_no_log_entry_until_the_coarse_expiry_is_near() {
     let mut state = state();
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, "Expires: 60"]));
     let again = |cseq| register("101", "acme.example", cseq, &[A, "Expires: 60"]);
@@ -70,7 +70,7 @@ fn a_refresh_that_changes_nothing_costs_no_log_entry_until_the_log_has_little_le
 }
 
 #[test]
-fn a_phone_that_moved_or_came_by_another_flow_is_bound_anew() {
+fn a_phone_with_a_new_address_or_flow_is_bound_again() {
     let mut state = state();
     let first = [A, "Contact: <sip:101@192.0.2.9>;+sip.instance=\"<urn:uuid:1>\";reg-id=1"];
     done(&mut state, 2_000, &register("101", "acme.example", 1, &first));
@@ -85,7 +85,7 @@ fn a_phone_that_moved_or_came_by_another_flow_is_bound_anew() {
 }
 
 #[test]
-fn the_flows_of_an_instance_are_told_apart_and_a_port_does_without_them() {
+fn bindings_are_keyed_by_instance_and_reg_id_or_else_by_contact() {
     let mut state = state();
     let instance = "Contact: <sip:101@192.0.2.9>;+sip.instance=\"<urn:uuid:1>\"";
     let (first, second) = (format!("{instance};reg-id=1"), format!("{instance};reg-id=2"));
@@ -104,7 +104,7 @@ fn the_flows_of_an_instance_are_told_apart_and_a_port_does_without_them() {
 }
 
 #[test]
-fn a_reg_id_of_a_phone_that_does_not_know_outbound_means_nothing() {
+fn reg_id_is_ignored_without_outbound_support() {
     let mut state = state();
     let contact = "Contact: <sip:101@192.0.2.9>;+sip.instance=\"<urn:uuid:1>\";reg-id=1";
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[contact]));
@@ -118,33 +118,37 @@ fn a_reg_id_of_a_phone_that_does_not_know_outbound_means_nothing() {
 }
 
 #[test]
-fn what_is_required_and_not_known_is_named() {
+fn an_unsupported_required_extension_is_listed_in_the_420() {
     let state = state();
-    let asked = |more: &[&str]| planned(&state, 2_000, &register("101", "acme.example", 1, more));
+    let plan_with = |more: &[&str]| planned(&state, 2_000, &register("101", "acme.example", 1, more));
     let unsupported = |tags: &str| Plan::Unsupported { tags: tags.into() };
-    assert_eq!(asked(&[A, "Require: path, gruu, Outbound, x"]), unsupported("gruu, x"));
-    assert_eq!(asked(&[A, "Path: <sip:edge;lr>"]), unsupported("path"), "the phone does not support Path");
-    assert!(matches!(asked(&[A, "Path: <sip:edge;lr>", "Supported: path"]), Plan::Changes(_)));
-    assert!(matches!(asked(&[A, "Path: <sip:edge;lr>", "Require: path"]), Plan::Changes(_)));
+    assert_eq!(plan_with(&[A, "Require: path, gruu, Outbound, x"]), unsupported("gruu, x"));
+    assert_eq!(
+        plan_with(&[A, "Path: <sip:edge;lr>"]),
+        unsupported("path"),
+        "the phone does not support Path"
+    );
+    assert!(matches!(plan_with(&[A, "Path: <sip:edge;lr>", "Supported: path"]), Plan::Changes(_)));
+    assert!(matches!(plan_with(&[A, "Path: <sip:edge;lr>", "Require: path"]), Plan::Changes(_)));
 }
 
 #[test]
-fn one_register_is_one_flow_and_its_first_hop_must_hold_it() {
+fn a_register_has_one_flow_and_its_first_hop_must_support_outbound() {
     let state = state();
     let flow = "Contact: <sip:101@192.0.2.9>;+sip.instance=\"<urn:uuid:1>\";reg-id=1";
-    let asked = |more: &[&str]| planned(&state, 2_000, &register("101", "acme.example", 1, more));
-    assert_eq!(asked(&[flow, flow, OUTBOUND]), refusal(400));
+    let plan_with = |more: &[&str]| planned(&state, 2_000, &register("101", "acme.example", 1, more));
+    assert_eq!(plan_with(&[flow, flow, OUTBOUND]), refusal(400));
     let proxied = "Via: SIP/2.0/UDP 192.0.2.50;branch=z9hG4bKx";
-    assert_eq!(asked(&[flow, OUTBOUND, proxied]), refusal(439));
-    assert_eq!(asked(&[flow, OUTBOUND, proxied, "Path: <sip:edge;lr;ob>, <sip:first;lr>"]), refusal(439));
-    let kept = asked(&[flow, OUTBOUND, proxied, "Path: <sip:edge;lr>, <sip:first;lr;ob>"]);
+    assert_eq!(plan_with(&[flow, OUTBOUND, proxied]), refusal(439));
+    assert_eq!(plan_with(&[flow, OUTBOUND, proxied, "Path: <sip:edge;lr;ob>, <sip:first;lr>"]), refusal(439));
+    let kept = plan_with(&[flow, OUTBOUND, proxied, "Path: <sip:edge;lr>, <sip:first;lr;ob>"]);
     assert!(matches!(kept, Plan::Changes(_)));
 }
 
 #[test]
-fn an_answer_says_which_path_was_taken_and_that_flows_are_kept() {
+fn the_200_echoes_the_path_and_confirms_outbound() {
     let plain = register("101", "acme.example", 1, &[A]);
-    assert_eq!(accepted_with(&plain, &flow(1)), [(Header::Supported, "path, outbound")]);
+    assert_eq!(accepted_headers(&plain, &flow(1)), [(Header::Supported, "path, outbound")]);
     let contact = "Contact: <sip:101@192.0.2.9>;+sip.instance=\"<urn:uuid:1>\";reg-id=1";
     let path = "Path: <sip:edge;lr;ob>";
     let outbound = register("101", "acme.example", 1, &[contact, OUTBOUND, path]);
@@ -154,15 +158,16 @@ fn an_answer_says_which_path_was_taken_and_that_flows_are_kept() {
         (Header::Require, "outbound"),
         (Header::Other("Flow-Timer"), "120"),
     ];
-    assert_eq!(accepted_with(&outbound, &flow(1)), expected);
-    assert_eq!(accepted_with(&outbound, &flow(0)), expected[..3], "UDP flows use STUN keep-alives");
+    assert_eq!(accepted_headers(&outbound, &flow(1)), expected);
+    assert_eq!(accepted_headers(&outbound, &flow(0)), expected[..3], "UDP flows use STUN keep-alives");
 }
 
 #[test]
-fn less_than_the_least_expiry_is_423_more_than_the_most_is_cut() {
+fn a_short_expiry_gets_423_and_a_long_one_is_reduced() {
     let state = state();
-    let asked = |expires: &str| planned(&state, 2_000, &register("101", "acme.example", 1, &[A, expires]));
-    assert_eq!(asked("Expires: 29"), Plan::Refused { status: 423, min_expires_s: Some(30) });
+    let plan_with =
+        |expires: &str| planned(&state, 2_000, &register("101", "acme.example", 1, &[A, expires]));
+    assert_eq!(plan_with("Expires: 29"), Plan::Refused { status: 423, min_expires_s: Some(30) });
     let granted = |plan| match plan {
         Plan::Changes(changes) => match &changes[..] {
             [Change::Bind { expires_s, .. }] => *expires_s,
@@ -170,16 +175,16 @@ fn less_than_the_least_expiry_is_423_more_than_the_most_is_cut() {
         },
         other => panic!("{other:?}"),
     };
-    assert_eq!(granted(asked("Expires: 30")), 30);
-    assert_eq!(granted(asked("Expires: 999999")), 3_600);
-    assert_eq!(granted(asked("X-None: 1")), 3_600);
+    assert_eq!(granted(plan_with("Expires: 30")), 30);
+    assert_eq!(granted(plan_with("Expires: 999999")), 3_600);
+    assert_eq!(granted(plan_with("X-None: 1")), 3_600);
     let own =
         register("101", "acme.example", 1, &["Contact: <sip:101@192.0.2.1>;expires=120", "Expires: 600"]);
     assert_eq!(granted(planned(&state, 2_000, &own)), 120, "the contact's own expiry counts");
 }
 
 #[test]
-fn a_star_removes_all_and_only_stands_alone_with_expires_0() {
+fn a_wildcard_contact_removes_all_bindings_and_must_be_alone_with_expires_0() {
     let mut state = state();
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, B]));
     let star = |cseq, more: &[&str]| register("101", "acme.example", cseq, &[&["Contact: *"], more].concat());
@@ -192,7 +197,7 @@ fn a_star_removes_all_and_only_stands_alone_with_expires_0() {
 }
 
 #[test]
-fn an_expiry_of_0_unbinds_the_revision_that_is_there_and_nothing_that_is_not() {
+fn expires_0_unbinds_only_an_existing_revision() {
     let mut state = state();
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, B]));
     let leave = register("101", "acme.example", 2, &["Contact: <sip:101@192.0.2.2>;expires=0"]);
@@ -218,14 +223,14 @@ fn within_one_call_id_the_cseq_must_rise() {
 }
 
 #[test]
-fn nobody_registers_for_another_and_a_query_changes_nothing() {
+fn third_party_registration_is_rejected_and_a_query_changes_nothing() {
     let state = state();
     assert_eq!(planned(&state, 2_000, &register("102", "acme.example", 1, &[A])), refusal(403));
     assert_eq!(planned(&state, 2_000, &register("101", "acme.example", 1, &[])), Plan::Changes(vec![]));
 }
 
 #[test]
-fn a_contact_that_is_no_address_is_400_and_too_many_are_403() {
+fn an_invalid_contact_gets_400_and_too_many_contacts_get_403() {
     let state = state();
     assert_eq!(
         planned(&state, 2_000, &register("101", "acme.example", 1, &["Contact: <mailto>"])),
@@ -242,23 +247,23 @@ fn a_contact_that_is_no_address_is_400_and_too_many_are_403() {
 
 /// A phone reboots eleven times and registers from a new port each time.
 #[test]
-fn what_does_not_answer_makes_room_and_then_what_was_not_heard_for_longest() {
+fn unreachable_bindings_are_evicted_first_and_then_the_least_recently_refreshed() {
     let mut state = state();
     let contact = |n: u16| format!("Contact: <sip:101@192.0.2.1:{}>", 5_000 + n);
     for n in 1..=10 {
         done(&mut state, 2_000 + u64::from(n), &register("101", "acme.example", 1, &[&contact(n)]));
     }
-    let crowd_of = |headers: &[&str]| {
+    let candidates_of = |headers: &[&str]| {
         let request = register("101", "acme.example", 2, headers);
         let Plan::Changes(changes) = planned(&state, 3_000, &request) else {
             panic!("the REGISTER was refused")
         };
-        crowd(&state, &Bounds::default(), &user(1, "101"), &changes)
+        eviction_candidates(&state, &RegistrarLimits::default(), &user(1, "101"), &changes)
     };
-    let found = crowd_of(&[&contact(11)]).unwrap();
+    let found = candidates_of(&[&contact(11)]).unwrap();
     let port =
         |binding: &Binding| binding.spec.contact.rsplit(':').next().unwrap().parse::<u64>().unwrap() - 5_000;
-    let told = |unreachable: fn(u64) -> bool| -> Vec<Option<PhoneStatus>> {
+    let statuses = |unreachable: fn(u64) -> bool| -> Vec<Option<PhoneStatus>> {
         let status = |binding| {
             let expires = ClusterTime(100 - port(binding));
             Some(PhoneStatus { expires, unreachable: unreachable(port(binding)) })
@@ -267,19 +272,19 @@ fn what_does_not_answer_makes_room_and_then_what_was_not_heard_for_longest() {
     };
     let (user, flow) = (user(1, "101"), flow(0));
     let source = Source { user: &user, flow: &flow, node_epoch: NodeEpoch(1) };
-    let leaves = |told: &[Option<PhoneStatus>]| match make_room(&found, told, &source).as_slice() {
+    let leaves = |statuses: &[Option<PhoneStatus>]| match evict(&found, statuses, &source).as_slice() {
         [Change::Unbind { id, .. }] => format!("{:?}", id.key),
         other => panic!("{other:?}"),
     };
-    assert!(leaves(&told(|port| port < 4)).contains(":5003"));
-    assert!(leaves(&told(|_| false)).contains(":5010"), "all reachable: the first to expire");
+    assert!(leaves(&statuses(|port| port < 4)).contains(":5003"));
+    assert!(leaves(&statuses(|_| false)).contains(":5010"), "all reachable: the first to expire");
     assert!(leaves(&[]).contains(":5001"), "no status known: the oldest");
     let swap = [format!("{};expires=0", contact(4)), contact(11)];
-    assert_eq!(crowd_of(&[&swap[0], &swap[1]]), None, "one is removed and one added");
+    assert_eq!(candidates_of(&[&swap[0], &swap[1]]), None, "one is removed and one added");
 }
 
 #[test]
-fn one_contact_that_stands_twice_is_one_binding() {
+fn a_duplicate_contact_is_one_binding() {
     let mut state = state();
     let request = register("101", "acme.example", 1, &[A, A]);
     assert_eq!(done(&mut state, 2_000, &request), ["bind"]);
@@ -294,7 +299,7 @@ fn a_contact_that_cannot_be_called_is_400() {
 }
 
 #[test]
-fn the_answer_names_every_binding_with_what_is_left_of_it() {
+fn the_200_lists_every_binding_with_its_remaining_lifetime() {
     let mut state = state();
     let instance = "Contact: <sip:101@192.0.2.9>;+sip.instance=\"<urn:uuid:1>\";reg-id=1";
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, instance, OUTBOUND]));
@@ -312,11 +317,11 @@ fn the_answer_names_every_binding_with_what_is_left_of_it() {
 }
 
 #[test]
-fn what_needs_the_log_is_known_before_the_proof() {
+fn the_need_for_a_commit_is_known_before_authentication() {
     let mut state = state();
     let asks = |state: &State, at, user: &str, cseq, more: &[&str]| {
         let request = register(user, "acme.example", cseq, more);
-        needs_log(state, now(at), &Bounds::default(), &flow(0), NodeEpoch(1), &request)
+        needs_commit(state, now(at), &RegistrarLimits::default(), &flow(0), NodeEpoch(1), &request)
     };
     assert!(asks(&state, 2_000, "101", 1, &[A]), "a new binding");
     assert!(!asks(&state, 2_000, "101", 1, &[]), "a query");

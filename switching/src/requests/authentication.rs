@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use tandem_sip::digest::{Credentials, NonceKey, NonceState, StoredHa1, UsedNonces, Verdict};
+use tandem_sip::digest::{Credentials, DigestResult, NonceKey, NonceState, StoredHa1, UsedNonces};
 use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
 use tandem_sip::method::Method;
 use tandem_sip::uri::Uri;
-use tandem_state::config::{Auth, Device, Digests, Extension, Tenant, Token};
-use tandem_state::{NodeId, Party, RefusedFor, State, TenantId};
+use tandem_state::config::{Device, DigestRestriction, Digests, Extension, Tenant, Token};
+use tandem_state::{AuthFailureReason, NodeId, Party, State, TenantId};
 
 use crate::endpoint::quirks;
 use crate::machine::Now;
@@ -30,8 +30,8 @@ pub struct User {
 
 /// The result of checking a request's credentials.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Admission {
-    Admitted(User),
+pub enum AuthResult {
+    Authenticated(User),
     /// Respond with 401.
     Challenged {
         realm: String,
@@ -45,7 +45,7 @@ pub enum Admission {
         /// The value of `reason` in `tandem_auth_failures_total`.
         reason: &'static str,
         /// The reason that administrators see.
-        why: Option<RefusedFor>,
+        why: Option<AuthFailureReason>,
     },
 }
 
@@ -64,8 +64,8 @@ pub struct Nonces<'a> {
 pub const USED_NONCES_MAX: usize = 400_000;
 
 /// A nonce's salt: the issuing node's ID, followed by random bits.
-pub fn salt(node: NodeId, chance: u64) -> u64 {
-    (node.0 << NODE_BITS) | (chance >> (64 - NODE_BITS))
+pub fn salt(node: NodeId, random: u64) -> u64 {
+    (node.0 << NODE_BITS) | (random >> (64 - NODE_BITS))
 }
 
 /// The number of random bits in a salt.
@@ -78,54 +78,56 @@ pub fn authenticate(
     now: Now,
     from: IpAddr,
     request: &Message,
-) -> Admission {
+) -> AuthResult {
     let credentials = credentials(request);
     let Some((tenant, config)) = tenant_of(state, request, credentials.as_ref()) else {
-        return refused(403, "unknown_domain", Some(RefusedFor::UnknownDomain));
+        return refused(403, "unknown_domain", Some(AuthFailureReason::UnknownDomain));
     };
-    let challenged = |stale| Admission::Challenged { realm: config.domain.clone(), stale };
+    let challenged = |stale| AuthResult::Challenged { realm: config.domain.clone(), stale };
     let Some(credentials) = credentials else { return challenged(false) };
     if !credentials.realm.eq_ignore_ascii_case(&config.domain) {
         return challenged(false);
     }
-    if !quirks::signs(credentials.uri, request.request_uri()) {
+    if !quirks::digest_uri_matches(credentials.uri, request.request_uri()) {
         return refused(400, "wrong_uri", None);
     }
     let nonce = nonces.key.check((&config.domain, from), credentials.nonce, now.cluster.0, NONCE_MS);
     if nonce == NonceState::Forged {
         return challenged(true);
     }
-    let (extension, secrets) = known_by(state, tenant, credentials.username);
-    match (prove(&credentials, request, secrets), extension) {
+    let (extension, secrets) = lookup_username(state, tenant, credentials.username);
+    match (verify_digest(&credentials, request, secrets), extension) {
         (true, Some(extension))
             if nonces.is_trusted(state, (tenant, extension), &credentials, from, request)
-                && nonces.take(now, nonce, &credentials) =>
+                && nonces.record_use(now, nonce, &credentials) =>
         {
-            Admission::Admitted(user(tenant, config, extension))
+            AuthResult::Authenticated(user(tenant, config, extension))
         }
         (true, Some(_)) => challenged(true),
-        (_, None) => refused(403, "wrong_credentials", Some(RefusedFor::UnknownExtension)),
-        (false, Some(_)) => refused(403, "wrong_credentials", Some(RefusedFor::WrongPassword)),
+        (_, None) => refused(403, "wrong_credentials", Some(AuthFailureReason::UnknownExtension)),
+        (false, Some(_)) => refused(403, "wrong_credentials", Some(AuthFailureReason::WrongPassword)),
     }
 }
 
-fn refused(status: u16, reason: &'static str, why: Option<RefusedFor>) -> Admission {
-    Admission::Refused { status, reason, why }
+fn refused(status: u16, reason: &'static str, why: Option<AuthFailureReason>) -> AuthResult {
+    AuthResult::Refused { status, reason, why }
 }
 
 /// The tenant and extension that a request claims, without authentication.
-pub fn claimed(state: &State, request: &Message) -> Option<(TenantId, String)> {
+pub fn claimed_account(state: &State, request: &Message) -> Option<(TenantId, String)> {
     let credentials = credentials(request);
     let (tenant, _) = tenant_of(state, request, credentials.as_ref())?;
-    let by_record = || Some(Uri::parse(record_of(request)).ok()?.number()?.into_owned());
+    let by_aor = || Some(Uri::parse(address_of_record(request)).ok()?.number()?.into_owned());
     let user = credentials.map(|credentials| credentials.username.to_owned());
-    let number = |user: String| known_by(state, tenant, &user).0.map_or(user, |known| known.number.clone());
-    Some((tenant, user.map(number).or_else(by_record)?))
+    let number = |user: String| {
+        lookup_username(state, tenant, &user).0.map_or(user, |non_empty| non_empty.number.clone())
+    };
+    Some((tenant, user.map(number).or_else(by_aor)?))
 }
 
 /// The request's address of record for display: in lower case, without the scheme.
-pub fn spoken_for(request: &Message) -> String {
-    let record = record_of(request);
+pub fn display_aor(request: &Message) -> String {
+    let record = address_of_record(request);
     record.split_once(':').map_or(record, |(_, rest)| rest).to_ascii_lowercase()
 }
 
@@ -157,18 +159,18 @@ impl Nonces<'_> {
     }
 
     /// Records one use of a nonce. False if the nonce has expired or this use is a replay.
-    fn take(self, now: Now, nonce: NonceState, credentials: &Credentials<'_>) -> bool {
-        let (NonceState::Fresh { made_ms }, Some(nc)) = (nonce, credentials.nonce_count()) else {
+    fn record_use(self, now: Now, nonce: NonceState, credentials: &Credentials<'_>) -> bool {
+        let (NonceState::Fresh { issued_ms }, Some(nc)) = (nonce, credentials.nonce_count()) else {
             return false;
         };
         let stale_before_ms = now.cluster.0.saturating_sub(NONCE_MS);
-        self.used.take(stale_before_ms, made_ms, credentials.nonce, credentials.username, nc)
+        self.used.accept(stale_before_ms, issued_ms, credentials.nonce, credentials.username, nc)
     }
 }
 
 /// The extension and valid digests for a username. The username is an extension number, a desk phone's MAC address, or
 /// the name of a browser session.
-fn known_by<'a>(
+fn lookup_username<'a>(
     state: &'a State,
     tenant: TenantId,
     username: &str,
@@ -182,24 +184,24 @@ fn known_by<'a>(
         return (device.extension.as_deref().and_then(of), [digests.next(), digests.next()]);
     }
     let session = [tenant, TenantId::PROVIDER].into_iter().find_map(|owner| {
-        let session = state.find::<Token>(owner, username).filter(|token| token.is_good(state.time))?;
-        (state.home_of(owner, session) == Some(tenant)).then_some(session)
+        let session = state.find::<Token>(owner, username).filter(|token| token.is_unexpired(state.time))?;
+        (state.browser_phone_tenant(owner, session) == Some(tenant)).then_some(session)
     });
     (session.and_then(|session| of(&session.extension)), [session.map(|session| &session.phone), None])
 }
 
 /// Verifies the digest. An unknown user is checked against dummy digests, so that both cases take the same work.
-fn prove(credentials: &Credentials<'_>, request: &Message, secrets: [Option<&Digests>; 2]) -> bool {
-    let nobody = Digests { md5: "-".repeat(32), sha256: "-".repeat(64) };
+fn verify_digest(credentials: &Credentials<'_>, request: &Message, secrets: [Option<&Digests>; 2]) -> bool {
+    let dummy = Digests { md5: "-".repeat(32), sha256: "-".repeat(64) };
     let [first, second] = secrets;
-    let is_right = |secret: &Digests| {
-        let stored = StoredHa1 { md5: known(&secret.md5), sha256: known(&secret.sha256) };
-        credentials.verify(request.method().as_str(), stored) == Verdict::Right
+    let is_valid = |secret: &Digests| {
+        let stored = StoredHa1 { md5: non_empty(&secret.md5), sha256: non_empty(&secret.sha256) };
+        credentials.verify(request.method().as_str(), stored) == DigestResult::Valid
     };
-    is_right(first.unwrap_or(&nobody)) || second.is_some_and(is_right)
+    is_valid(first.unwrap_or(&dummy)) || second.is_some_and(is_valid)
 }
 
-fn known(digest: &str) -> Option<&str> {
+fn non_empty(digest: &str) -> Option<&str> {
     (!digest.is_empty()).then_some(digest)
 }
 
@@ -214,17 +216,17 @@ fn credentials(request: &Message) -> Option<Credentials<'_>> {
 }
 
 /// The request's address of record: To for a REGISTER, otherwise From.
-fn record_of(request: &Message) -> &str {
+fn address_of_record(request: &Message) -> &str {
     if *request.method() == Method::Register { request.to().uri } else { request.from().uri }
 }
 
 /// Whether the request's extension is configured for MD5-only challenges.
 pub fn wants_md5(state: &State, request: &Message) -> bool {
     let extension = || {
-        let record = Uri::parse(record_of(request)).ok()?;
+        let record = Uri::parse(address_of_record(request)).ok()?;
         state.extension(state.tenant_by_domain(record.host)?.0, &record.number()?)
     };
-    extension().is_some_and(|extension| extension.auth == Some(Auth::Md5))
+    extension().is_some_and(|extension| extension.auth == Some(DigestRestriction::Md5))
 }
 
 /// Finds the tenant by the domain in the address of record, the Request-URI, or (for phones configured with an IP
@@ -235,7 +237,7 @@ fn tenant_of<'a>(
     credentials: Option<&Credentials<'_>>,
 ) -> Option<(TenantId, &'a Tenant)> {
     let by_uri = |uri: &str| state.tenant_by_domain(Uri::parse(uri).ok()?.host);
-    by_uri(record_of(request))
+    by_uri(address_of_record(request))
         .or_else(|| by_uri(request.request_uri()))
         .or_else(|| state.tenant_by_domain(credentials?.realm))
 }
@@ -256,7 +258,12 @@ struct Bucket {
 
 impl CallRates {
     /// Takes one call from the bucket of a tenant or extension. False if the bucket is empty.
-    pub fn take(&mut self, now_ms: u64, of: (TenantId, Option<&str>), per_second: Option<u32>) -> bool {
+    pub fn try_acquire(
+        &mut self,
+        now_ms: u64,
+        of: (TenantId, Option<&str>),
+        per_second: Option<u32>,
+    ) -> bool {
         let Some(per_second) = per_second.map(u64::from) else { return true };
         let full = per_second * 1_000;
         let of = (of.0, of.1.map(str::to_owned));

@@ -10,13 +10,13 @@ use std::net::IpAddr;
 use tandem_sip::message::Message;
 
 /// After this time a client is offered all algorithms again, because the phone may have been fixed.
-const KEPT_MS: u64 = 10 * 60_000;
+const TTL_MS: u64 = 10 * 60_000;
 /// The table is cleared at this size, so that spoofed senders cannot make each challenge more expensive.
-const MAX: usize = 20_000;
+const CLIENTS_MAX: usize = 20_000;
 
 /// The challenged clients. Unauthenticated input is stored as hashes, to bound memory.
 #[derive(Debug, Default)]
-pub(crate) struct Challenged {
+pub(crate) struct ChallengedClients {
     /// Keyed by the hash of the source address and the From URI.
     clients: BTreeMap<u64, Challenge>,
 }
@@ -29,19 +29,19 @@ struct Challenge {
     gave_up: bool,
 }
 
-impl Challenged {
+impl ChallengedClients {
     /// Records a request without credentials that is about to be challenged. Returns whether its sender gave up on an
     /// earlier challenge.
     pub(crate) fn gave_up(&mut self, now_ms: u64, from: IpAddr, request: &Message) -> bool {
         let client = client(from, request);
         let request = hash_of((request.call_id(), request.cseq().number));
-        if let Some(known) = self.clients.get_mut(&client)
-            && now_ms.saturating_sub(known.at_ms) < KEPT_MS
+        if let Some(previous) = self.clients.get_mut(&client)
+            && now_ms.saturating_sub(previous.at_ms) < TTL_MS
         {
-            known.gave_up |= known.request != request;
-            return known.gave_up;
+            previous.gave_up |= previous.request != request;
+            return previous.gave_up;
         }
-        if self.clients.len() >= MAX {
+        if self.clients.len() >= CLIENTS_MAX {
             self.clients.clear();
         }
         self.clients.insert(client, Challenge { at_ms: now_ms, request, gave_up: false });
@@ -51,7 +51,7 @@ impl Challenged {
     /// Records that the client sent credentials, right or wrong, and so understood the challenge.
     pub(crate) fn answered(&mut self, from: IpAddr, request: &Message) {
         let client = client(from, request);
-        if self.clients.get(&client).is_some_and(|known| !known.gave_up) {
+        if self.clients.get(&client).is_some_and(|previous| !previous.gave_up) {
             self.clients.remove(&client);
         }
     }
@@ -73,8 +73,8 @@ mod tests {
     use crate::fixture::register;
 
     #[test]
-    fn who_comes_again_without_a_proof_gave_up_and_who_repeats_or_proves_itself_did_not() {
-        let mut challenged = Challenged::default();
+    fn a_client_gave_up_only_if_it_sends_a_new_request_without_credentials() {
+        let mut challenged = ChallengedClients::default();
         let here = IpAddr::from([192, 0, 2, 1]);
         let nth = |cseq| register("101", "acme.example", cseq, &[]);
         assert!(!challenged.gave_up(0, here, &nth(1)));
@@ -85,13 +85,13 @@ mod tests {
         assert!(challenged.gave_up(62_000, here, &nth(4)));
         challenged.answered(here, &nth(5));
         assert!(challenged.gave_up(70_000, here, &nth(6)), "the client stays on MD5");
-        assert!(!challenged.gave_up(60_000 + KEPT_MS, here, &nth(7)));
+        assert!(!challenged.gave_up(60_000 + TTL_MS, here, &nth(7)));
     }
     #[test]
-    fn a_flood_of_senders_takes_bounded_room() {
-        let mut challenged = Challenged::default();
+    fn a_flood_of_senders_uses_bounded_memory() {
+        let mut challenged = ChallengedClients::default();
         let request = register("101", "acme.example", 1, &[]);
         (0..50_000u32).for_each(|n| _ = challenged.gave_up(0, IpAddr::from(n.to_be_bytes()), &request));
-        assert!(challenged.clients.len() <= MAX);
+        assert!(challenged.clients.len() <= CLIENTS_MAX);
     }
 }

@@ -14,20 +14,20 @@ use tandem_state::{
     Call as CallRecord, CallDirection, CallId, Cause, LegId, Party, RefusedCall, State, TenantId,
 };
 
-use super::{Output, Reception};
-use crate::call::{self, Call, EndId, Joiner, Place, Setup, SetupTarget};
-use crate::context::Known;
+use super::{Output, RequestHandler};
+use crate::call::{self, Call, EndId, FlowPosition, Pickup, Setup, SetupTarget};
+use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::endpoint::dialog::DialogId;
 use crate::features::linked_calls;
-use crate::features::scheduled_call::Summons;
+use crate::features::scheduled_call::Originate;
 use crate::metric::Count;
 use crate::refusal;
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 use crate::routing::caller_id::{self, Caller};
-use crate::routing::feature_codes::{self, Code};
-use crate::routing::trunks::{self, Brought, Line};
+use crate::routing::feature_codes::{self, FeatureCode};
+use crate::routing::trunks::{self, InboundCall, TrunkLine};
 use crate::routing::{self, Route, pbx, rating};
 
 /// An admitted call that still needs a media session.
@@ -39,35 +39,35 @@ pub struct NewCall {
     pub route: Route,
     pub request: Request,
     /// The trunk of an inbound call.
-    pub line: Option<Arc<Line>>,
+    pub trunk_line: Option<Arc<TrunkLine>>,
     /// Set when Tandem originates the call.
-    pub summons: Option<Summons>,
+    pub originate: Option<Originate>,
 }
 
 impl NewCall {
     /// The number of media ends that the call's session needs.
     pub fn ends(&self) -> usize {
-        (self.route.targets.len() + 1) * (1 + call::lines_beside(&self.request.message))
+        (self.route.targets.len() + 1) * (1 + call::count_extra_streams(&self.request.message))
     }
 }
 
 /// A request to join an existing call: pickup, unpark, call pull or Replaces.
 #[derive(Debug, Clone)]
-pub struct Joins {
+pub struct JoinRequest {
     pub call: CallId,
     pub user: User,
     pub request: Request,
     /// The leg that the user replaces.
-    pub instead_of: Option<LegId>,
+    pub replaces_leg: Option<LegId>,
 }
 
-fn has_no_sound(invite: &Message) -> Option<Cause> {
+fn unsupported_media_cause(invite: &Message) -> Option<Cause> {
     (!call::is_relayable(invite)).then_some(Cause::MediaNotAcceptable)
 }
 
 /// Hot desking: a call from a phone belongs to the user who is logged in at it.
-fn seated(view: &State, user: User) -> User {
-    let guest = view.user_at(user.tenant, &user.party.number);
+fn hot_desk_user(view: &State, user: User) -> User {
+    let guest = view.effective_extension(user.tenant, &user.party.number);
     match view.extension(user.tenant, guest).filter(|guest| guest.number != user.party.number) {
         Some(guest) => {
             User { party: Party { number: guest.number.clone(), name: guest.name.clone() }, ..user }
@@ -92,137 +92,141 @@ fn dialled(message: &Message) -> Option<Dialled<'_>> {
     Some(Dialled { number, host: uri.host })
 }
 
-impl Reception {
-    pub(super) fn invite(&mut self, known: &Known<'_>, request: Request) {
+impl RequestHandler {
+    pub(super) fn on_invite(&mut self, ctx: &NodeContext<'_>, request: Request) {
         if request.message.max_forwards() == Some(0) {
-            return self.answer(request, Answer::of(483).forgotten());
+            return self.answer(request, Answer::of(483).stateless());
         }
-        if linked_calls::is_to_itself(&request.flow)
-            && let Some((call, leg)) = linked_calls::replaced(known.view, &request.message)
-            && linked_calls::is_by_call(known.view, call, &request.message)
-            && let Some(user) = linked_calls::user(known.view, call, &request.message)
+        if linked_calls::is_loopback_flow(&request.flow)
+            && let Some((call, leg)) = linked_calls::replaced_leg(ctx.view, &request.message)
+            && linked_calls::is_requested_by_call(ctx.view, call, &request.message)
+            && let Some(user) = linked_calls::user(ctx.view, call, &request.message)
         {
-            return self.takes_place(known, call, leg.id, user, request);
+            return self.replace_leg(ctx, call, leg.id, user, request);
         }
-        let unknown = call::unknown_to_calls(&request.message);
+        let unknown = call::unsupported_option_tags(&request.message);
         if !unknown.is_empty() {
             let list = unknown.join(", ");
-            return self.answer(request, Answer::of(420).with(Header::Unsupported, list).forgotten());
+            return self.answer(request, Answer::of(420).with(Header::Unsupported, list).stateless());
         }
-        if call::is_too_short(&request.message) {
-            let answer = Answer::of(422).with(Header::MinSe, call::SESSION_MIN.to_string());
-            return self.answer(request, answer.forgotten());
+        if call::is_session_interval_too_small(&request.message) {
+            let answer = Answer::of(422).with(Header::MinSe, call::MIN_SE_S.to_string());
+            return self.answer(request, answer.stateless());
         }
-        if linked_calls::is_to_itself(&request.flow) {
-            let call = trunks::wanted(known.view, "", &request.message);
-            return self.brought(known, request, call, None);
+        if linked_calls::is_loopback_flow(&request.flow) {
+            let call = trunks::inbound_parties(ctx.view, "", &request.message);
+            return self.on_inbound_call(ctx, request, call, None);
         }
-        if let Some(Brought { line, call }) =
-            trunks::brought(known.view, request.flow.remote.ip(), &request.message)
+        if let Some(InboundCall { trunk_line, call }) =
+            trunks::identify_inbound(ctx.view, request.flow.remote.ip(), &request.message)
         {
-            return self.brought(known, request, call, Some(line));
+            return self.on_inbound_call(ctx, request, call, Some(trunk_line));
         }
-        let admitted = match pbx::caller(known.view, &request.flow) {
+        let admitted = match pbx::caller(ctx.view, &request.flow) {
             Some(user) => Some((user, request)),
-            None => self.admit(known, request),
+            None => self.admit(ctx, request),
         };
         let Some((user, request)) = admitted else { return };
         if request.message.header(Header::Replaces).is_some() {
-            let own = linked_calls::replaced(known.view, &request.message);
-            return match own.filter(|(call, leg)| linked_calls::is_own(&user, call, leg)) {
-                Some((call, leg)) => self.takes_place(known, call, leg.id, user, request),
+            let own = linked_calls::replaced_leg(ctx.view, &request.message);
+            return match own.filter(|(call, leg)| linked_calls::is_own_leg(&user, call, leg)) {
+                Some((call, leg)) => self.replace_leg(ctx, call, leg.id, user, request),
                 None => self.answer(request, Answer::of(481)),
             };
         }
         let Some(mut dialled) = dialled(&request.message) else {
             return self.answer(request, Answer::of(484));
         };
-        let user = match feature_codes::read(&dialled.number) {
+        let user = match feature_codes::parse(&dialled.number) {
             // The hot-desking code acts on the phone's own extension, not on its guest.
-            Some(Code::Sit(_)) => user,
-            _ => seated(known.view, user),
+            Some(FeatureCode::HotDesk(_)) => user,
+            _ => hot_desk_user(ctx.view, user),
         };
         let by = &user.party.number;
-        if let Some(number) = feature_codes::speed_dial(known.view, user.tenant, by, &dialled.number) {
+        if let Some(number) = feature_codes::speed_dial(ctx.view, user.tenant, by, &dialled.number) {
             dialled.number = number.into();
         }
-        if let Some(code @ (Code::PickUp(_) | Code::Park(_) | Code::Move)) =
-            feature_codes::read(&dialled.number)
+        if let Some(code @ (FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull)) =
+            feature_codes::parse(&dialled.number)
         {
-            let taken = feature_codes::wanted(known.view, user.tenant, by, code);
-            let taken = taken.filter(|taken| taken.call.owner == known.node());
-            return match taken.map(|taken| (taken.call.id, taken.instead_of)) {
-                Some((call, instead_of)) => {
-                    self.put(Output::Join(Box::new(Joins { call, user, request, instead_of })))
+            let taken = feature_codes::find_pickup(ctx.view, user.tenant, by, code);
+            let taken = taken.filter(|taken| taken.call.owner == ctx.node());
+            return match taken.map(|taken| (taken.call.id, taken.replaces_leg)) {
+                Some((call, replaces_leg)) => {
+                    self.emit(Output::Join(Box::new(JoinRequest { call, user, request, replaces_leg })))
                 }
                 None => self.answer(request, Answer::of(404)),
             };
         }
-        match self.place(known, &user, &dialled, &request.message) {
-            Ok(route) => self.begins(known, user, route, request, None),
+        match self.route_extension_call(ctx, &user, &dialled, &request.message) {
+            Ok(route) => self.accept_call(ctx, user, route, request, None),
             Err((to, cause)) => {
-                let is_outside = routing::outside(known.view, user.tenant, &to.number).is_some();
-                let direction = if is_outside { CallDirection::Outbound } else { CallDirection::Internal };
-                self.refuse(known, request, &user, (direction, to), cause);
+                let is_external = routing::external_number(ctx.view, user.tenant, &to.number).is_some();
+                let direction = if is_external { CallDirection::Outbound } else { CallDirection::Internal };
+                self.reject_invite(ctx, request, &user, (direction, to), cause);
             }
         }
     }
 
     /// Replaces a leg of an existing call with this INVITE.
-    fn takes_place(
+    fn replace_leg(
         &mut self,
-        known: &Known<'_>,
+        ctx: &NodeContext<'_>,
         call: &CallRecord,
         leg: LegId,
         user: User,
         request: Request,
     ) {
-        let joins = Joins { call: call.id, user, request, instead_of: Some(leg) };
-        match call.owner == known.node() {
-            true => self.put(Output::Join(Box::new(joins))),
-            false => self.answer(joins.request, Answer::of(480)),
+        let join_request = JoinRequest { call: call.id, user, request, replaces_leg: Some(leg) };
+        match call.owner == ctx.node() {
+            true => self.emit(Output::Join(Box::new(join_request))),
+            false => self.answer(join_request.request, Answer::of(480)),
         }
     }
 
-    fn begins(
+    fn accept_call(
         &mut self,
-        known: &Known<'_>,
+        ctx: &NodeContext<'_>,
         user: User,
         route: Route,
         request: Request,
-        line: Option<Arc<Line>>,
+        trunk_line: Option<Arc<TrunkLine>>,
     ) {
-        let id = known.draw_call();
-        self.put(Output::Begin(Box::new(NewCall { id, user, route, request, line, summons: None })));
+        let id = ctx.generate_call_id();
+        self.emit(Output::Begin(Box::new(NewCall { id, user, route, request, trunk_line, originate: None })));
     }
 
     /// Handles an inbound call to a DID, from a carrier or another tenant. The source address authenticates it, so
     /// there is no challenge.
-    fn brought(
+    fn on_inbound_call(
         &mut self,
-        known: &Known<'_>,
+        ctx: &NodeContext<'_>,
         request: Request,
         call: Option<(User, String)>,
-        mut line: Option<Arc<Line>>,
+        mut trunk_line: Option<Arc<TrunkLine>>,
     ) {
         let Some((user, called)) = call else {
-            return self.answer(request, Answer::of(404).forgotten());
+            return self.answer(request, Answer::of(404).stateless());
         };
-        let trunk = line.as_ref().and_then(|line| known.view.find::<Trunk>(TenantId::PROVIDER, &line.trunk));
-        let is_full = trunk.is_some_and(|trunk| known.view.free_channels(trunk) == Some(0));
+        let trunk = trunk_line
+            .as_ref()
+            .and_then(|trunk_line| ctx.view.find::<Trunk>(TenantId::PROVIDER, &trunk_line.trunk));
+        let is_full = trunk.is_some_and(|trunk| ctx.view.free_channels(trunk) == Some(0));
         let refused = is_full.then_some(Cause::LimitReached);
-        let refused = refused.or_else(|| self.has_no_room(known, user.tenant, None));
+        let refused = refused.or_else(|| self.limit_cause(ctx, user.tenant, None));
         let refused = refused.or_else(|| {
-            let line = Arc::make_mut(line.as_mut()?);
-            rating::inbound(known, user.tenant, &line.called).map(|charge| line.charge = charge).err()
+            let trunk_line = Arc::make_mut(trunk_line.as_mut()?);
+            rating::inbound(ctx, user.tenant, &trunk_line.called)
+                .map(|charge| trunk_line.charge = charge)
+                .err()
         });
-        let routed = match refused.or_else(|| has_no_sound(&request.message)) {
+        let routed = match refused.or_else(|| unsupported_media_cause(&request.message)) {
             Some(cause) => Err((Party { number: called, name: String::new() }, cause)),
-            None => routing::route_caller(
-                known.view,
-                known.here,
+            None => routing::route_with_privacy(
+                ctx.view,
+                ctx.here,
                 user.tenant,
-                (&user.party.number, crate::routing::caller_id::wants_no_name(&request.message)),
+                (&user.party.number, crate::routing::caller_id::requests_privacy(&request.message)),
                 &called,
             )
             .map_err(|refused| (refused.to, refused.cause)),
@@ -230,182 +234,186 @@ impl Reception {
         match routed {
             Ok(route) => {
                 let route = Route { direction: CallDirection::Inbound, ..route };
-                self.begins(known, user, route, request, line);
+                self.accept_call(ctx, user, route, request, trunk_line);
             }
-            Err((to, cause)) => self.refuse(known, request, &user, (CallDirection::Inbound, to), cause),
+            Err((to, cause)) => self.reject_invite(ctx, request, &user, (CallDirection::Inbound, to), cause),
         }
     }
 
     /// Checks the limits and routes a call from an extension. An error carries the callee and cause for the CDR.
-    fn place(
+    fn route_extension_call(
         &mut self,
-        known: &Known<'_>,
+        ctx: &NodeContext<'_>,
         user: &User,
         dialled: &Dialled<'_>,
         invite: &Message,
     ) -> Result<Route, (Party, Cause)> {
         // The CDR spells a number the same way whether or not the call is refused.
-        let outside = || routing::outside(known.view, user.tenant, &dialled.number);
+        let outside = || routing::external_number(ctx.view, user.tenant, &dialled.number);
         let to = |cause| {
             let number = outside().unwrap_or_else(|| dialled.number.to_string());
             (Party { number, name: String::new() }, cause)
         };
-        let refused = match known.view.is_emergency(user.tenant, &dialled.number) {
+        let refused = match ctx.view.is_emergency(user.tenant, &dialled.number) {
             true => None,
-            false => self.has_no_room(known, user.tenant, Some(&user.party.number)),
+            false => self.limit_cause(ctx, user.tenant, Some(&user.party.number)),
         };
-        if let Some(cause) = refused.or_else(|| has_no_sound(invite)) {
+        if let Some(cause) = refused.or_else(|| unsupported_media_cause(invite)) {
             return Err(to(cause));
         }
-        if !routing::is_for(known.view, user.tenant, dialled.host) {
+        if !routing::is_tenant_host(ctx.view, user.tenant, dialled.host) {
             return Err(to(Cause::UnknownNumber));
         }
-        let is_private = caller_id::wants_no_name(invite);
-        let says = pbx::says(known.view, user.tenant, &user.party.number, invite);
+        let is_private = caller_id::requests_privacy(invite);
+        let asserted_number = pbx::screened_caller_id(ctx.view, user.tenant, &user.party.number, invite);
         let caller = Caller {
             own: Some(&user.party),
             is_private,
-            says: says.as_deref(),
-            is_proved: true,
+            asserted_number: asserted_number.as_deref(),
+            is_pin_verified: true,
             ..Caller::default()
         };
-        let routed = trunks::lead_on(known, user.tenant, caller, &dialled.number);
+        let routed = trunks::route_for_caller(ctx, user.tenant, caller, &dialled.number);
         let route = routed.map_err(|refused| (refused.to, refused.cause))?;
-        let is_free = route.direction != CallDirection::Outbound
-            || known.view.is_emergency(user.tenant, &dialled.number);
-        let asks =
-            known.view.extension(user.tenant, &user.party.number).filter(|own| own.asks_pin && !is_free);
+        let is_free =
+            route.direction != CallDirection::Outbound || ctx.view.is_emergency(user.tenant, &dialled.number);
+        let asks = ctx.view.extension(user.tenant, &user.party.number).filter(|own| own.asks_pin && !is_free);
         let Some(own) = asks else { return Ok(route) };
         // Tandem answers and collects the PIN before it dials out.
         let to = Party { number: dialled.number.to_string(), name: "PIN".to_owned() };
-        Ok(Route::served(to, Place::guarded(&own.number, own.pin(), &dialled.number)))
+        Ok(Route::to_flow(to, FlowPosition::pin_protected(&own.number, own.pin(), &dialled.number)))
     }
 
     /// The cause, if a limit of the node, tenant or extension prevents a new call.
-    fn has_no_room(&mut self, known: &Known<'_>, tenant: TenantId, caller: Option<&str>) -> Option<Cause> {
-        if known.around.is_draining() {
+    fn limit_cause(
+        &mut self,
+        ctx: &NodeContext<'_>,
+        tenant: TenantId,
+        caller: Option<&str>,
+    ) -> Option<Cause> {
+        if ctx.local.is_draining() {
             return Some(Cause::NodeShutdown);
         }
-        if known.around.calls() >= self.terms.calls_max {
+        if ctx.local.calls() >= self.config.calls_max {
             return Some(Cause::Internal);
         }
-        let pbx = caller.and_then(|caller| known.view.extension(tenant, caller));
-        if pbx.is_some_and(|pbx| known.view.is_full(tenant, pbx, None)) {
+        let pbx = caller.and_then(|caller| ctx.view.extension(tenant, caller));
+        if pbx.is_some_and(|pbx| ctx.view.is_pbx_full(tenant, pbx, None)) {
             return Some(Cause::LimitReached);
         }
-        let is_calm = caller.is_none_or(|caller| {
-            let (made, limit) = known.view.calls_made(tenant, caller);
+        let is_within_rate = caller.is_none_or(|caller| {
+            let (made, limit) = ctx.view.calls_placed(tenant, caller);
             // An extension's calls per second equal its concurrent call limit, but are at least an ordinary phone's.
             let rate = limit.max(EXTENSION_CALLS);
-            made < limit && self.rates.take(known.now.steady_ms, (tenant, Some(caller)), Some(rate))
+            made < limit && self.rates.try_acquire(ctx.now.steady_ms, (tenant, Some(caller)), Some(rate))
         });
-        (!is_calm || !self.is_within_limits(known, tenant)).then_some(Cause::LimitReached)
+        (!is_within_rate || !self.is_within_limits(ctx, tenant)).then_some(Cause::LimitReached)
     }
 
     /// Checks the tenant's limits. Calls per second are checked only here; `apply` checks concurrent calls again, and
     /// has the final say.
-    fn is_within_limits(&mut self, known: &Known<'_>, tenant: TenantId) -> bool {
-        let Some(config) = known.view.tenant(tenant) else { return false };
-        let up = known.view.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls);
+    fn is_within_limits(&mut self, ctx: &NodeContext<'_>, tenant: TenantId) -> bool {
+        let Some(config) = ctx.view.tenant(tenant) else { return false };
+        let up = ctx.view.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls);
         if config.limits.calls.is_some_and(|max| up >= max) {
             return false;
         }
-        self.rates.take(known.now.steady_ms, (tenant, None), config.limits.calls_per_second)
+        self.rates.try_acquire(ctx.now.steady_ms, (tenant, None), config.limits.calls_per_second)
     }
 
     /// Rejects the INVITE and has one CDR written with the cause.
-    fn refuse(
+    fn reject_invite(
         &mut self,
-        known: &Known<'_>,
+        ctx: &NodeContext<'_>,
         request: Request,
         user: &User,
         (direction, to): (CallDirection, Party),
         cause: Cause,
     ) {
-        let answer = refusal::answer_in(direction, cause);
+        let answer = refusal::response_for_direction(direction, cause);
         self.count(Count::of("tandem_calls_total").by("result", answer.metric));
         let retry = answer.retry_after_s.map(|seconds| seconds.to_string());
-        self.answer(request, Answer::of(answer.status).maybe(Header::RetryAfter, retry));
+        self.answer(request, Answer::of(answer.status).with_optional(Header::RetryAfter, retry));
         let refused = RefusedCall {
-            id: known.draw_call(),
+            id: ctx.generate_call_id(),
             tenant: user.tenant,
             direction,
             from: user.party.clone(),
             to,
-            start: known.now.cluster,
+            start: ctx.now.cluster,
             cause,
             answer: None,
             end: None,
         };
-        self.put(Output::Refused(Box::new(refused)));
+        self.emit(Output::Refused(Box::new(refused)));
     }
 
     /// Builds the leg that joins a call. Without a media end, responds with 480 instead.
     pub fn join(
         &mut self,
-        known: &Known<'_>,
-        joins: Joins,
+        ctx: &NodeContext<'_>,
+        join_request: JoinRequest,
         media: Option<(EndId, SocketAddr)>,
-    ) -> Option<Joiner> {
-        let Joins { user, request, instead_of, .. } = joins;
+    ) -> Option<Pickup> {
+        let JoinRequest { user, request, replaces_leg, .. } = join_request;
         let Some(media) = media else {
             self.answer(request, Answer::of(480));
             return None;
         };
-        Some(Joiner {
-            leg: known.draw_leg(),
+        Some(Pickup {
+            leg: ctx.generate_leg_id(),
             party: user.party,
-            sent_by: routing::sent_by(known.view, &request.flow),
+            sent_by: routing::sent_by(ctx.view, &request.flow),
             invite: request.message,
             key: request.key,
             flow: request.flow,
             media,
-            instead_of,
+            replaces_leg,
         })
     }
 
     /// Creates the call. `media` has our RTP address for the caller, followed by those for the targets. Without a media
     /// session, or if the INVITE cannot form a dialog, rejects the INVITE and returns `None`.
-    pub fn begin(&mut self, known: &Known<'_>, new: NewCall, media: &[SocketAddr]) -> Option<Call> {
-        let NewCall { id, user, route, request, line, summons } = new;
-        let interaction = summons.as_ref().and_then(|summons| summons.interaction);
+    pub fn begin(&mut self, ctx: &NodeContext<'_>, new: NewCall, media: &[SocketAddr]) -> Option<Call> {
+        let NewCall { id, user, route, request, trunk_line, originate } = new;
+        let interaction = originate.as_ref().and_then(|originate| originate.interaction);
         let [towards_caller, towards_targets @ ..] = media else {
-            self.refuse(known, request, &user, (route.direction, route.to), Cause::Internal);
+            self.reject_invite(ctx, request, &user, (route.direction, route.to), Cause::Internal);
             return None;
         };
-        let (mut targets, spare) = SetupTarget::drawn(known, route.targets, towards_targets);
-        let mut leg = known.draw_leg();
-        let is_help = known.view.is_emergency(user.tenant, &route.to.number);
-        if is_help && !(known.lease.holds && known.around.hears_quorum()) {
+        let (mut targets, spare_ends) = SetupTarget::allocate(ctx, route.targets, towards_targets);
+        let mut leg = ctx.generate_leg_id();
+        let is_emergency = ctx.view.is_emergency(user.tenant, &route.to.number);
+        if is_emergency && !(ctx.lease.is_valid && ctx.local.has_recent_quorum_contact()) {
             let legs = targets.iter_mut().map(|target| &mut target.leg).chain([&mut leg]);
-            legs.for_each(|leg| *leg = DialogId::from(*leg).alone().into());
+            legs.for_each(|leg| *leg = DialogId::from(*leg).unreplicated().into());
         }
         let setup = Setup {
             id,
-            interaction: interaction.unwrap_or_else(|| known.draw_interaction()),
+            interaction: interaction.unwrap_or_else(|| ctx.generate_interaction_id()),
             tenant: user.tenant,
             domain: user.domain,
-            node: known.node(),
-            node_epoch: known.epoch(),
+            node: ctx.node(),
+            node_epoch: ctx.epoch(),
             direction: route.direction,
             from: user.party,
             to: route.to,
-            sent_by: routing::sent_by(known.view, &request.flow),
+            sent_by: routing::sent_by(ctx.view, &request.flow),
             invite: request.message.clone(),
             key: request.key.clone(),
             flow: request.flow.clone(),
-            line,
+            trunk_line,
             leg,
             media: *towards_caller,
             targets,
-            spare,
-            place: route.place,
-            settings: self.terms.settings.clone(),
-            is_help,
-            keeps_invite: true,
-            summons: summons.map(|summons| summons.place),
+            spare_ends,
+            position: route.position,
+            settings: self.config.settings.clone(),
+            is_emergency,
+            replicates_invite: true,
+            originate_to: originate.map(|originate| originate.flow_position),
         };
-        let call = Call::new(known.now, setup).ok();
+        let call = Call::new(ctx.now, setup).ok();
         if call.is_none() {
             self.answer(request, Answer::of(400));
         }

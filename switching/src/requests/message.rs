@@ -6,50 +6,54 @@ use std::collections::VecDeque;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
-use tandem_state::bounds::TEXT_BYTES_MAX;
-use tandem_state::config::{ConfigChange, Text};
+use tandem_state::bounds::INSTANT_MESSAGE_BYTES_MAX;
+use tandem_state::config::{ConfigChange, InstantMessage};
 use tandem_state::{Command, TenantId};
 
-use super::{Output as Asked, Reception};
-use crate::context::Known;
+use super::{Output as Asked, RequestHandler};
+use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
-use crate::requests::task::{Errand, Input, Output};
+use crate::requests::task::{Input, Output, RequestTask};
 use crate::routing;
 
-impl Reception {
-    pub(super) fn message(&mut self, known: &Known<'_>, request: Request) {
-        let Some((user, request)) = self.admit(known, request) else { return };
-        let text = match text_of(known, &user, &request.message) {
+impl RequestHandler {
+    pub(super) fn on_message(&mut self, ctx: &NodeContext<'_>, request: Request) {
+        let Some((user, request)) = self.admit(ctx, request) else { return };
+        let text = match text_of(ctx, &user, &request.message) {
             Ok(text) => text,
             Err(status) => return self.answer(request, Answer::of(status)),
         };
-        match self.counted(|intake| intake.take(known.now.steady_ms, known.around.chance())) {
+        match self.ask_pacer(|intake| intake.acquire(ctx.now.steady_ms, ctx.local.random())) {
             Ok(()) => {
-                let writing =
-                    Writing { tenant: user.tenant, request: Some(request), text, outputs: VecDeque::new() };
-                self.put(Asked::Enlist(Box::new(writing)));
+                let task = MessageTask {
+                    tenant: user.tenant,
+                    request: Some(request),
+                    text,
+                    outputs: VecDeque::new(),
+                };
+                self.emit(Asked::QueueTask(Box::new(task)));
             }
-            Err(retry_after_s) => self.answer(request, Answer::later(retry_after_s)),
+            Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),
         }
     }
 }
 
-fn text_of(known: &Known<'_>, user: &User, request: &Message) -> Result<Text, u16> {
+fn text_of(ctx: &NodeContext<'_>, user: &User, request: &Message) -> Result<InstantMessage, u16> {
     let to = Uri::parse(request.request_uri()).ok();
-    let to = to.filter(|uri| routing::is_for(known.view, user.tenant, uri.host));
+    let to = to.filter(|uri| routing::is_tenant_host(ctx.view, user.tenant, uri.host));
     let to = to.and_then(|uri| Some(uri.number()?.into_owned()));
-    let to = to.filter(|to| known.view.extension(user.tenant, to).is_some()).ok_or(404_u16)?;
-    if request.body().len() > TEXT_BYTES_MAX {
+    let to = to.filter(|to| ctx.view.extension(user.tenant, to).is_some()).ok_or(404_u16)?;
+    if request.body().len() > INSTANT_MESSAGE_BYTES_MAX {
         return Err(413);
     }
     let body = std::str::from_utf8(request.body()).map_err(|_| 415_u16)?;
-    Ok(Text {
-        id: format!("{:012x}{}", known.now.cluster.0, known.draw_leg()),
+    Ok(InstantMessage {
+        id: format!("{:012x}{}", ctx.now.cluster.0, ctx.generate_leg_id()),
         from: user.party.number.clone(),
         to,
-        time: known.now.cluster,
+        time: ctx.now.cluster,
         kind: request.header(Header::ContentType).unwrap_or("text/plain").to_owned(),
         body: body.to_owned(),
     })
@@ -57,14 +61,14 @@ fn text_of(known: &Known<'_>, user: &User, request: &Message) -> Result<Text, u1
 
 /// The task that commits an instant message.
 #[derive(Debug)]
-struct Writing {
+struct MessageTask {
     tenant: TenantId,
     request: Option<Request>,
-    text: Text,
+    text: InstantMessage,
     outputs: VecDeque<Output>,
 }
 
-impl Writing {
+impl MessageTask {
     fn answer(&mut self, answer: Answer) {
         if let Some(request) = self.request.take() {
             self.outputs.push_back(Output::Answer(Box::new(request), answer));
@@ -72,17 +76,17 @@ impl Writing {
     }
 }
 
-impl Errand for Writing {
-    fn handle_input(&mut self, known: &Known<'_>, input: Input) {
-        match (input, known.view.tenant(self.tenant)) {
-            (Input::Turn, Some(tenant)) => {
+impl RequestTask for MessageTask {
+    fn handle_input(&mut self, ctx: &NodeContext<'_>, input: Input) {
+        match (input, ctx.view.tenant(self.tenant)) {
+            (Input::Start, Some(tenant)) => {
                 let changes = vec![ConfigChange::put(tenant.name.clone(), self.text.clone())];
                 self.outputs.push_back(Output::Propose(Box::new(Command::Configure { changes })));
             }
-            (Input::Turn, None) => self.answer(Answer::of(404)),
+            (Input::Start, None) => self.answer(Answer::of(404)),
             // Accepted, but not yet delivered (RFC 3428 section 7).
             (Input::Proposed(Some(Ok(_))), _) => self.answer(Answer::of(202)),
-            (Input::Proposed(_), _) => self.answer(Answer::later(5)),
+            (Input::Proposed(_), _) => self.answer(Answer::retry_later(5)),
             (Input::CaughtUp(_) | Input::Phones(_), _) => {}
         }
     }

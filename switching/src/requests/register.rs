@@ -3,83 +3,88 @@
 
 use tandem_sip::header::Header;
 
-use super::register_task::{Granted, Registering, accepted, granted, may_be_outdated};
-use super::{Output, Reception};
-use crate::context::Known;
+use super::register_task::{Granted, RegisterTask, accepted, granted, may_be_outdated};
+use super::{Output, RequestHandler};
+use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::metric::Count;
 use crate::registrar::{self, Change, Plan, Source};
-use crate::requests::register_pacing::Verdict;
+use crate::requests::register_pacing::PacerDecision;
 use crate::requests::response::Answer;
 
 /// The `Retry-After` of a draining node, which leaves registrations to the other nodes.
 const DRAINING_RETRY_S: u64 = 2;
 
-impl Reception {
-    pub(super) fn register(&mut self, known: &Known<'_>, request: Request) {
-        if known.around.is_draining() {
-            return self.answer(request, Answer::later(DRAINING_RETRY_S));
+impl RequestHandler {
+    pub(super) fn on_register(&mut self, ctx: &NodeContext<'_>, request: Request) {
+        if ctx.local.is_draining() {
+            return self.answer(request, Answer::retry_later(DRAINING_RETRY_S));
         }
-        if let Err(retry_after_s) = self.look_before_proof(known, &request) {
-            return self.answer(request, Answer::later(retry_after_s));
+        if let Err(retry_after_s) = self.pace_before_authentication(ctx, &request) {
+            return self.answer(request, Answer::retry_later(retry_after_s));
         }
-        let Some((user, request)) = self.admit(known, request) else { return };
-        let source = Source { user: &user, flow: &request.flow, node_epoch: known.epoch() };
-        let changes =
-            match registrar::plan(known.view, known.now, &self.terms.bounds, &source, &request.message) {
-                Plan::Changes(changes) => changes,
-                Plan::Unsupported { tags } => {
-                    return self.answer(request, Answer::of(420).with(Header::Unsupported, tags));
-                }
-                Plan::Refused { status, min_expires_s } => {
-                    let min = min_expires_s.map(|seconds| seconds.to_string());
-                    return self.answer(request, Answer::of(status).maybe(Header::MinExpires, min));
-                }
-            };
+        let Some((user, request)) = self.admit(ctx, request) else { return };
+        let source = Source { user: &user, flow: &request.flow, node_epoch: ctx.epoch() };
+        let changes = match registrar::plan(
+            ctx.view,
+            ctx.now,
+            &self.config.registrar_limits,
+            &source,
+            &request.message,
+        ) {
+            Plan::Changes(changes) => changes,
+            Plan::Unsupported { tags } => {
+                return self.answer(request, Answer::of(420).with(Header::Unsupported, tags));
+            }
+            Plan::Refused { status, min_expires_s } => {
+                let min = min_expires_s.map(|seconds| seconds.to_string());
+                return self.answer(request, Answer::of(status).with_optional(Header::MinExpires, min));
+            }
+        };
         let is_refresh = |change: &Change| matches!(change, Change::Refresh { .. });
         if !may_be_outdated(&request.message, &changes) && changes.iter().all(is_refresh) {
             let granted: Vec<Granted> = granted(&changes);
-            let answer = accepted(known, &user, &request, &granted);
-            granted.into_iter().for_each(|(id, seconds)| self.put(Output::Refreshed(id, seconds)));
+            let answer = accepted(ctx, &user, &request, &granted);
+            granted.into_iter().for_each(|(id, seconds)| self.emit(Output::Refreshed(id, seconds)));
             return self.answer(request, answer);
         }
-        match self.counted(|intake| intake.take(known.now.steady_ms, known.around.chance())) {
+        match self.ask_pacer(|intake| intake.acquire(ctx.now.steady_ms, ctx.local.random())) {
             Ok(()) => {
                 self.count(Count::of("tandem_register_admitted_total"));
-                let registering = Registering::new(self.terms.bounds, user, request, changes);
-                self.put(Output::Enlist(Box::new(registering)));
+                let task = RegisterTask::new(self.config.registrar_limits, user, request, changes);
+                self.emit(Output::QueueTask(Box::new(task)));
             }
-            Err(retry_after_s) => self.answer(request, Answer::later(retry_after_s)),
+            Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),
         }
     }
 
     /// Under overload, defers a REGISTER that needs a Raft log entry before spending work on authentication. Requests
     /// without credentials are challenged at the commit rate; those with credentials pass if there is room. The error
     /// is `Retry-After` in seconds.
-    fn look_before_proof(&mut self, known: &Known<'_>, request: &Request) -> Result<(), u64> {
-        let now_ms = known.now.steady_ms;
-        if !self.intake.is_short(now_ms) {
+    fn pace_before_authentication(&mut self, ctx: &NodeContext<'_>, request: &Request) -> Result<(), u64> {
+        let now_ms = ctx.now.steady_ms;
+        if !self.pacer.is_overloaded(now_ms) {
             return Ok(());
         }
-        let (bounds, message) = (&self.terms.bounds, &request.message);
-        if !registrar::needs_log(known.view, known.now, bounds, &request.flow, known.epoch(), message) {
+        let (limits, message) = (&self.config.registrar_limits, &request.message);
+        if !registrar::needs_commit(ctx.view, ctx.now, limits, &request.flow, ctx.epoch(), message) {
             return Ok(());
         }
-        let chance = known.around.chance();
+        let random = ctx.local.random();
         match message.header(Header::Authorization) {
-            Some(_) => self.counted(|intake| intake.look(now_ms, chance)),
-            None => self.counted(|intake| intake.challenge(now_ms, chance)),
+            Some(_) => self.ask_pacer(|intake| intake.check(now_ms, random)),
+            None => self.ask_pacer(|intake| intake.challenge(now_ms, random)),
         }
     }
 
     /// Asks the pacer and counts a deferral. The error is `Retry-After` in seconds.
-    pub(super) fn counted(
+    pub(super) fn ask_pacer(
         &mut self,
-        ask: impl FnOnce(&mut crate::requests::register_pacing::Intake) -> Verdict,
+        ask: impl FnOnce(&mut crate::requests::register_pacing::RegisterPacer) -> PacerDecision,
     ) -> Result<(), u64> {
-        match ask(&mut self.intake) {
-            Verdict::Taken => Ok(()),
-            Verdict::Deferred { retry_after_s } => {
+        match ask(&mut self.pacer) {
+            PacerDecision::Admitted => Ok(()),
+            PacerDecision::Deferred { retry_after_s } => {
                 self.count(Count::of("tandem_register_deferred_total"));
                 Err(retry_after_s)
             }

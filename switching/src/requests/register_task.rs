@@ -7,13 +7,13 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_state::{Binding, ClusterTime, Command, Outcome, PhoneStatus, Refusal};
 
-use crate::context::Known;
+use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::registrar::registration::BindingId;
-use crate::registrar::{self, Bounds, Change, Plan, Source};
+use crate::registrar::{self, Change, Plan, RegistrarLimits, Source};
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
-use crate::requests::task::{Errand, Input, Output};
+use crate::requests::task::{Input, Output, RequestTask};
 
 /// How often a REGISTER is planned before the phone is told to retry.
 const PLANS_MAX: u32 = 3;
@@ -39,81 +39,92 @@ pub(super) fn may_be_outdated(request: &Message, changes: &[Change]) -> bool {
 }
 
 /// 200 with every binding of the address of record (RFC 3261 section 10.3 step 8).
-pub(super) fn accepted(known: &Known<'_>, user: &User, request: &Request, granted: &[Granted]) -> Answer {
-    let now = known.now.cluster;
+pub(super) fn accepted(ctx: &NodeContext<'_>, user: &User, request: &Request, granted: &[Granted]) -> Answer {
+    let now = ctx.now.cluster;
     let expires = |binding: &Binding| {
         let now_granted = granted.iter().find(|(id, _)| id.key == binding.spec.key);
         let granted = now_granted.map(|(_, seconds)| now.plus_ms(u64::from(*seconds) * 1_000));
-        let exact = || known.around.exact_expiry(&BindingId::of(binding));
+        let exact = || ctx.local.exact_expiry(&BindingId::of(binding));
         granted.or_else(exact).unwrap_or(binding.spec.expires)
     };
-    let bound = known.view.bindings_of(user.tenant, &user.party.number);
+    let bound = ctx.view.bindings_of(user.tenant, &user.party.number);
     let bindings: Vec<(Binding, ClusterTime)> = bound.map(|b| (b.clone(), expires(b))).collect();
     let contacts = registrar::contact_values(&bindings, now).into_iter();
     let answer = contacts.fold(Answer::of(200), |answer, contact| answer.with(Header::Contact, contact));
-    let more = registrar::accepted_with(&request.message, &request.flow).into_iter();
+    let more = registrar::accepted_headers(&request.message, &request.flow).into_iter();
     more.fold(answer, |answer, (name, value)| answer.with(name, value))
 }
 
 #[derive(Debug)]
-pub struct Registering {
-    bounds: Bounds,
+pub struct RegisterTask {
+    limits: RegistrarLimits,
     user: User,
     request: Request,
     changes: VecDeque<Change>,
     granted: Vec<Granted>,
     plans: u32,
     /// The eviction candidates, and how many of them must go.
-    crowd: Option<(Vec<Binding>, usize)>,
+    eviction_candidates: Option<(Vec<Binding>, usize)>,
     /// The change that was proposed last.
     proposed: Option<Change>,
     is_answered: bool,
     outputs: VecDeque<Output>,
 }
 
-impl Registering {
-    pub(super) fn new(bounds: Bounds, user: User, request: Request, changes: Vec<Change>) -> Registering {
-        Registering {
-            bounds,
+impl RegisterTask {
+    pub(super) fn new(
+        limits: RegistrarLimits,
+        user: User,
+        request: Request,
+        changes: Vec<Change>,
+    ) -> RegisterTask {
+        RegisterTask {
+            limits,
             user,
             request,
             granted: granted(&changes),
             changes: changes.into(),
             plans: 1,
-            crowd: None,
+            eviction_candidates: None,
             proposed: None,
             is_answered: false,
             outputs: VecDeque::new(),
         }
     }
 
-    fn begin(&mut self, known: &Known<'_>) {
+    fn begin(&mut self, ctx: &NodeContext<'_>) {
         match may_be_outdated(&self.request.message, self.changes.make_contiguous()) {
             true => self.outputs.push_back(Output::CatchUp),
-            false => self.find_room(known),
+            false => self.start_eviction(ctx),
         }
     }
 
     /// Starts an eviction if the extension would exceed its contact limit.
-    fn find_room(&mut self, known: &Known<'_>) {
+    fn start_eviction(&mut self, ctx: &NodeContext<'_>) {
         let changes = self.changes.make_contiguous();
-        self.crowd = registrar::crowd(known.view, &self.bounds, &self.user, changes);
-        match &self.crowd {
-            Some((crowd, _)) => self.outputs.push_back(Output::AskPhones(crowd.clone())),
-            None => self.go_on(known),
+        self.eviction_candidates =
+            registrar::eviction_candidates(ctx.view, &self.limits, &self.user, changes);
+        match &self.eviction_candidates {
+            Some((eviction_candidates, _)) => {
+                self.outputs.push_back(Output::QueryPhones(eviction_candidates.clone()))
+            }
+            None => self.propose_next(ctx),
         }
     }
 
-    fn make_room(&mut self, known: &Known<'_>, told: &[Option<PhoneStatus>]) {
-        let source = Source { user: &self.user, flow: &self.request.flow, node_epoch: known.epoch() };
-        let leave = self.crowd.take().map(|crowd| registrar::make_room(&crowd, told, &source));
+    fn evict(&mut self, ctx: &NodeContext<'_>, statuses: &[Option<PhoneStatus>]) {
+        let source = Source { user: &self.user, flow: &self.request.flow, node_epoch: ctx.epoch() };
+        let leave = self
+            .eviction_candidates
+            .take()
+            .map(|eviction_candidates| registrar::evict(&eviction_candidates, statuses, &source));
         leave.into_iter().flatten().rev().for_each(|change| self.changes.push_front(change));
-        self.go_on(known);
+        self.propose_next(ctx);
     }
 
     /// Proposes the next change. The first failure ends the task; earlier changes stay, because bindings are
     /// independent.
-    fn go_on(&mut self, known: &Known<'_>) {
+    fn propose_next(&mut self, ctx: &NodeContext<'_>) {
         while let Some(change) = self.changes.pop_front() {
             match &change {
                 Change::Refresh { id, expires_s } => {
@@ -126,41 +137,41 @@ impl Registering {
                 }
             }
         }
-        self.answer(accepted(known, &self.user, &self.request, &self.granted));
+        self.answer(accepted(ctx, &self.user, &self.request, &self.granted));
     }
 
-    fn proposed(&mut self, known: &Known<'_>, outcome: Option<Outcome>) {
+    fn proposed(&mut self, ctx: &NodeContext<'_>, outcome: Option<Outcome>) {
         match (self.proposed.take(), outcome) {
             (_, None) => return self.fail(None),
             (Some(Change::Bind { expires_s, command, .. }), Some(Ok(reply))) => {
                 if let (Command::Bind { binding: spec, .. }, Some(revision)) =
                     (*command, registrar::bound_revision(&reply))
                 {
-                    let binding = Binding { spec, revision, since: known.now.cluster };
+                    let binding = Binding { spec, revision, since: ctx.now.cluster };
                     self.outputs.push_back(Output::Bound(Box::new(binding), expires_s));
                 }
             }
             (Some(Change::Unbind { .. }), Some(Err(Refusal::NoBinding))) => {}
             (_, Some(Err(Refusal::NoBinding | Refusal::StaleRevision { .. }))) => {
-                return self.plan_anew(known);
+                return self.replan(ctx);
             }
             (_, Some(Err(refusal))) => return self.fail(Some(&refusal)),
             (_, Some(Ok(_))) => {}
         }
-        self.go_on(known);
+        self.propose_next(ctx);
     }
 
     /// Plans again, because the previous plan was based on an outdated view.
-    fn plan_anew(&mut self, known: &Known<'_>) {
+    fn replan(&mut self, ctx: &NodeContext<'_>) {
         if self.plans >= PLANS_MAX {
             return self.fail(None);
         }
         self.plans += 1;
-        let source = Source { user: &self.user, flow: &self.request.flow, node_epoch: known.epoch() };
-        match registrar::plan(known.view, known.now, &self.bounds, &source, &self.request.message) {
+        let source = Source { user: &self.user, flow: &self.request.flow, node_epoch: ctx.epoch() };
+        match registrar::plan(ctx.view, ctx.now, &self.limits, &source, &self.request.message) {
             Plan::Changes(changes) => {
                 (self.granted, self.changes) = (granted(&changes), changes.into());
-                self.find_room(known);
+                self.start_eviction(ctx);
             }
             Plan::Refused { .. } | Plan::Unsupported { .. } => self.fail(Some(&Refusal::OutOfOrder)),
         }
@@ -176,7 +187,7 @@ impl Registering {
             Some(_) => (503, Some("5")),
             None => (503, Some("2")),
         };
-        self.answer(Answer::of(status).maybe(Header::RetryAfter, retry));
+        self.answer(Answer::of(status).with_optional(Header::RetryAfter, retry));
     }
 
     fn answer(&mut self, answer: Answer) {
@@ -185,17 +196,17 @@ impl Registering {
     }
 }
 
-impl Errand for Registering {
-    fn handle_input(&mut self, known: &Known<'_>, input: Input) {
+impl RequestTask for RegisterTask {
+    fn handle_input(&mut self, ctx: &NodeContext<'_>, input: Input) {
         match input {
-            Input::Turn => self.begin(known),
+            Input::Start => self.begin(ctx),
             Input::CaughtUp(true) => {
                 self.plans = 0;
-                self.plan_anew(known);
+                self.replan(ctx);
             }
             Input::CaughtUp(false) => self.fail(None),
-            Input::Phones(told) => self.make_room(known, &told),
-            Input::Proposed(outcome) => self.proposed(known, outcome),
+            Input::Phones(statuses) => self.evict(ctx, &statuses),
+            Input::Proposed(outcome) => self.proposed(ctx, outcome),
         }
     }
 

@@ -13,17 +13,17 @@ pub struct Answer {
     pub tag: Option<String>,
     /// Send the response statelessly (RFC 3261 section 8.2.7), because generating it again is cheaper than storing it.
     /// A retransmission counts as a new request.
-    pub is_forgotten: bool,
+    pub is_stateless: bool,
 }
 
 impl Answer {
     pub fn of(status: u16) -> Answer {
-        Answer { status, headers: Vec::new(), tag: None, is_forgotten: false }
+        Answer { status, headers: Vec::new(), tag: None, is_stateless: false }
     }
 
     /// A stateless 503 with `Retry-After`.
-    pub fn later(retry_after_s: u64) -> Answer {
-        Answer::of(503).with(Header::RetryAfter, retry_after_s.to_string()).forgotten()
+    pub fn retry_later(retry_after_s: u64) -> Answer {
+        Answer::of(503).with(Header::RetryAfter, retry_after_s.to_string()).stateless()
     }
 
     /// Adds a header.
@@ -33,7 +33,7 @@ impl Answer {
     }
 
     /// Adds a header if it has a value.
-    pub fn maybe(self, header: Header<'static>, value: Option<impl Into<String>>) -> Answer {
+    pub fn with_optional(self, header: Header<'static>, value: Option<impl Into<String>>) -> Answer {
         match value {
             Some(value) => self.with(header, value),
             None => self,
@@ -46,8 +46,8 @@ impl Answer {
         self
     }
 
-    pub fn forgotten(mut self) -> Answer {
-        self.is_forgotten = true;
+    pub fn stateless(mut self) -> Answer {
+        self.is_stateless = true;
         self
     }
 

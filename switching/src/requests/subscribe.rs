@@ -6,16 +6,16 @@ use std::collections::VecDeque;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
-use tandem_state::config::{ConfigChange, Package, Watch};
+use tandem_state::config::{ConfigChange, EventPackage, Subscription};
 use tandem_state::{Command, TenantId};
 
-use super::{Output as Asked, Reception};
-use crate::context::Known;
+use super::{Output as Asked, RequestHandler};
+use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::features::settings;
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
-use crate::requests::task::{Errand, Input, Output};
+use crate::requests::task::{Input, Output, RequestTask};
 use crate::routing;
 
 /// The default duration in seconds, for a request without `Expires`.
@@ -24,40 +24,43 @@ const EXPIRES_MIN: u32 = 60;
 const EXPIRES_MAX: u32 = 86_400;
 
 /// The supported event packages.
-const PACKAGES: [(&str, Package); 3] =
-    [("dialog", Package::Dialog), ("message-summary", Package::Messages), ("presence", Package::Presence)];
+const PACKAGES: [(&str, EventPackage); 3] = [
+    ("dialog", EventPackage::Dialog),
+    ("message-summary", EventPackage::Messages),
+    ("presence", EventPackage::Presence),
+];
 
 /// The subscription that a SUBSCRIBE creates, refreshes or ends.
 #[derive(Debug)]
-struct Planned {
-    watch: Watch,
+struct PlannedSubscription {
+    subscription: Subscription,
     expires_s: u32,
 }
 
-impl Reception {
-    pub(super) fn subscribe(&mut self, known: &Known<'_>, request: Request) {
+impl RequestHandler {
+    pub(super) fn on_subscribe(&mut self, known: &NodeContext<'_>, request: Request) {
         let Some((user, request)) = self.admit(known, request) else { return };
         let planned = match plan(known, &user, &request.message) {
             Ok(planned) => planned,
             Err(answer) => return self.answer(request, answer),
         };
-        match self.counted(|intake| intake.take(known.now.steady_ms, known.around.chance())) {
-            Ok(()) => self.put(Asked::Enlist(Box::new(Subscribing::new(&user, request, planned)))),
-            Err(retry_after_s) => self.answer(request, Answer::later(retry_after_s)),
+        match self.ask_pacer(|intake| intake.acquire(known.now.steady_ms, known.local.random())) {
+            Ok(()) => self.emit(Asked::QueueTask(Box::new(SubscribeTask::new(&user, request, planned)))),
+            Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),
         }
     }
 }
 
-fn plan(known: &Known<'_>, user: &User, request: &Message) -> Result<Planned, Answer> {
+fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<PlannedSubscription, Answer> {
     let event = request.header(Header::Event).and_then(|event| event.split(';').next()).unwrap_or_default();
     let Some((_, package)) = PACKAGES.into_iter().find(|(name, _)| *name == event.trim()) else {
         let known = PACKAGES.map(|(name, _)| name).join(", ");
-        return Err(Answer::of(489).with(Header::AllowEvents, known).forgotten());
+        return Err(Answer::of(489).with(Header::AllowEvents, known).stateless());
     };
     let expires_s = match request.expires().unwrap_or(EXPIRES) {
         0 => 0,
         short if short < EXPIRES_MIN => {
-            return Err(Answer::of(423).with(Header::MinExpires, EXPIRES_MIN.to_string()).forgotten());
+            return Err(Answer::of(423).with(Header::MinExpires, EXPIRES_MIN.to_string()).stateless());
         }
         long => long.min(EXPIRES_MAX),
     };
@@ -65,28 +68,34 @@ fn plan(known: &Known<'_>, user: &User, request: &Message) -> Result<Planned, An
     let now = known.now.cluster;
     let until = now.plus_ms(u64::from(expires_s) * 1_000);
     if let Some(id) = request.to().tag() {
-        let known = known.view.find::<Watch>(user.tenant, id);
-        let known = known.filter(|watch| watch.call_id == request.call_id() && watch.by == user.party.number);
-        let watch = known.cloned().ok_or_else(|| Answer::of(481).forgotten())?;
-        return Ok(Planned { watch: Watch { contact, until, ..watch }, expires_s });
+        let known = known.view.find::<Subscription>(user.tenant, id);
+        let known = known.filter(|subscription| {
+            subscription.call_id == request.call_id() && subscription.by == user.party.number
+        });
+        let subscription = known.cloned().ok_or_else(|| Answer::of(481).stateless())?;
+        return Ok(PlannedSubscription {
+            subscription: Subscription { contact, until, ..subscription },
+            expires_s,
+        });
     }
     let uri = Uri::parse(request.request_uri()).ok();
-    let meant = uri.filter(|uri| routing::is_for(known.view, user.tenant, uri.host));
+    let meant = uri.filter(|uri| routing::is_tenant_host(known.view, user.tenant, uri.host));
     let meant = meant.and_then(|uri| Some(uri.number()?.into_owned()));
-    let has_lamp =
-        |code: &String| settings::is_lit(known.view, user.tenant, &user.party.number, code).is_some();
-    let code = meant.clone().filter(|code| package == Package::Dialog && has_lamp(code)).unwrap_or_default();
+    let has_blf =
+        |code: &String| settings::blf_state(known.view, user.tenant, &user.party.number, code).is_some();
+    let code =
+        meant.clone().filter(|code| package == EventPackage::Dialog && has_blf(code)).unwrap_or_default();
     // An extension can subscribe only to its own MWI and feature codes.
-    let of = if package == Package::Messages || !code.is_empty() {
+    let of = if package == EventPackage::Messages || !code.is_empty() {
         Some(user.party.number.clone())
     } else {
         meant
     };
     let of =
         of.filter(|of| known.view.extension(user.tenant, of).is_some()).ok_or_else(|| Answer::of(404))?;
-    let watch = Watch {
+    let subscription = Subscription {
         // The prefix distinguishes this tag from a leg's.
-        id: format!("w{}", known.draw_leg()),
+        id: format!("w{}", known.generate_leg_id()),
         by: user.party.number.clone(),
         of,
         package,
@@ -98,29 +107,29 @@ fn plan(known: &Known<'_>, user: &User, request: &Message) -> Result<Planned, An
         until,
         code,
     };
-    Ok(Planned { watch, expires_s })
+    Ok(PlannedSubscription { subscription, expires_s })
 }
 
 /// The task that commits a subscription.
 #[derive(Debug)]
-struct Subscribing {
+struct SubscribeTask {
     tenant: TenantId,
     request: Option<Request>,
-    planned: Planned,
+    planned: PlannedSubscription,
     outputs: VecDeque<Output>,
 }
 
-impl Subscribing {
-    fn new(user: &User, request: Request, planned: Planned) -> Subscribing {
-        Subscribing { tenant: user.tenant, request: Some(request), planned, outputs: VecDeque::new() }
+impl SubscribeTask {
+    fn new(user: &User, request: Request, planned: PlannedSubscription) -> SubscribeTask {
+        SubscribeTask { tenant: user.tenant, request: Some(request), planned, outputs: VecDeque::new() }
     }
 
-    fn propose(&mut self, known: &Known<'_>) {
+    fn propose(&mut self, known: &NodeContext<'_>) {
         let Some(tenant) = known.view.tenant(self.tenant) else { return self.answer(Answer::of(404)) };
-        let Planned { watch, expires_s } = &self.planned;
+        let PlannedSubscription { subscription, expires_s } = &self.planned;
         let change = match expires_s {
-            0 => ConfigChange::remove::<Watch>(tenant.name.clone(), &watch.id),
-            _ => ConfigChange::put(tenant.name.clone(), watch.clone()),
+            0 => ConfigChange::remove::<Subscription>(tenant.name.clone(), &subscription.id),
+            _ => ConfigChange::put(tenant.name.clone(), subscription.clone()),
         };
         let command = Command::Configure { changes: vec![change] };
         self.outputs.push_back(Output::Propose(Box::new(command)));
@@ -133,22 +142,22 @@ impl Subscribing {
     }
 }
 
-impl Errand for Subscribing {
-    fn handle_input(&mut self, known: &Known<'_>, input: Input) {
-        let Planned { watch, expires_s } = &self.planned;
+impl RequestTask for SubscribeTask {
+    fn handle_input(&mut self, known: &NodeContext<'_>, input: Input) {
+        let PlannedSubscription { subscription, expires_s } = &self.planned;
         match input {
-            Input::Turn => self.propose(known),
+            Input::Start => self.propose(known),
             // An unsubscribe also succeeds if the subscription is already gone or never existed.
             Input::Proposed(Some(outcome)) if outcome.is_ok() || *expires_s == 0 => {
                 let Some(flow) = self.request.as_ref().map(|request| request.flow.clone()) else { return };
-                let contact = format!("<sip:{}@{}>", watch.of, routing::sent_by(known.view, &flow));
+                let contact = format!("<sip:{}@{}>", subscription.of, routing::sent_by(known.view, &flow));
                 let answer = Answer::of(200).with(Header::Expires, expires_s.to_string());
-                let answer = answer.with(Header::Contact, contact).tagged(watch.id.clone());
-                let notify = Output::Notify(self.tenant, Box::new(watch.clone()), flow);
+                let answer = answer.with(Header::Contact, contact).tagged(subscription.id.clone());
+                let notify = Output::Notify(self.tenant, Box::new(subscription.clone()), flow);
                 self.answer(answer);
                 self.outputs.push_back(notify);
             }
-            Input::Proposed(_) => self.answer(Answer::later(5)),
+            Input::Proposed(_) => self.answer(Answer::retry_later(5)),
             Input::CaughtUp(_) | Input::Phones(_) => {}
         }
     }
@@ -168,7 +177,7 @@ mod tests {
     use crate::fixture;
     use tandem_state::Party;
 
-    fn planned(line: &str, headers: &str) -> Result<Planned, u16> {
+    fn planned(line: &str, headers: &str) -> Result<PlannedSubscription, u16> {
         let text = format!(
             "SUBSCRIBE {line} SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK1\r\nFrom: <sip:101@acme.example>;tag=p\r\n\
              To: <{line}>\r\nCall-ID: s1\r\nCSeq: 1 SUBSCRIBE\r\nContact: <sip:101@192.0.2.1>\r\n{headers}\r\n"
@@ -177,21 +186,21 @@ mod tests {
         let party = Party { number: "101".into(), name: "Ann".into() };
         let user = User { tenant: TenantId(1), domain: "acme.example".into(), party };
         let message = Message::parse(text.into()).unwrap();
-        plan(&node.known(&state, 2_000), &user, &message).map_err(|answer| answer.status)
+        plan(&node.context(&state, 2_000), &user, &message).map_err(|answer| answer.status)
     }
 
     #[test]
-    fn whoever_is_of_the_house_can_be_watched() {
-        let Planned { watch, expires_s } =
+    fn any_extension_of_the_tenant_can_be_subscribed_to() {
+        let PlannedSubscription { subscription, expires_s } =
             planned("sip:102@acme.example", "Event: dialog;id=4\r\nExpires: 600\r\n").unwrap();
         assert_eq!(
-            (watch.of.as_str(), watch.by.as_str(), watch.package, expires_s),
-            ("102", "101", Package::Dialog, 600)
+            (subscription.of.as_str(), subscription.by.as_str(), subscription.package, expires_s),
+            ("102", "101", EventPackage::Dialog, 600)
         );
-        assert_eq!(crate::endpoint::dialog::DialogId::of_tag(&watch.id), None);
+        assert_eq!(crate::endpoint::dialog::DialogId::of_tag(&subscription.id), None);
         let own = planned("sip:102@acme.example", "Event: message-summary\r\n").unwrap();
         assert_eq!(
-            (own.watch.of.as_str(), own.expires_s),
+            (own.subscription.of.as_str(), own.expires_s),
             ("101", 3_600),
             "another extension's MWI is not available"
         );

@@ -5,10 +5,10 @@ mod write_cdr;
 
 use std::fmt;
 
-use tandem_state::config::Watch;
+use tandem_state::config::Subscription;
 use tandem_state::{Binding, Command, Flow, Outcome, PhoneStatus, TenantId};
 
-use crate::context::Known;
+use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::registrar::registration::BindingId;
 use crate::requests::response::Answer;
@@ -18,7 +18,7 @@ pub use write_cdr::WriteCdr;
 #[derive(Debug, Clone)]
 pub enum Input {
     /// The task has reached the front of the pacer's queue.
-    Turn,
+    Start,
     /// The outcome of its proposal; `None` if it is unknown and the node has stopped retrying.
     Proposed(Option<Outcome>),
     /// Whether this node has applied everything that a quorum had acknowledged.
@@ -35,7 +35,7 @@ pub enum Output {
     /// Apply everything that a quorum has acknowledged, and reply with [`Input::CaughtUp`].
     CatchUp,
     /// Get the status of these bindings' phones, and reply with [`Input::Phones`].
-    AskPhones(Vec<Binding>),
+    QueryPhones(Vec<Binding>),
     /// Respond to the request that started the task.
     Answer(Box<Request>, Answer),
     /// A binding on one of this node's flows was committed, and granted for this many seconds.
@@ -43,12 +43,12 @@ pub enum Output {
     /// A binding was refreshed for this many seconds.
     Refreshed(BindingId, u32),
     /// Send a NOTIFY for this subscription, on the flow of its SUBSCRIBE.
-    Notify(TenantId, Box<Watch>, Flow),
+    Notify(TenantId, Box<Subscription>, Flow),
 }
 
 /// A state machine that performs one task.
-pub trait Errand: fmt::Debug + Send {
-    fn handle_input(&mut self, known: &Known<'_>, input: Input);
+pub trait RequestTask: fmt::Debug + Send {
+    fn handle_input(&mut self, ctx: &NodeContext<'_>, input: Input);
 
     /// The next output to perform, in order.
     fn poll_output(&mut self) -> Option<Output>;
@@ -58,7 +58,7 @@ pub trait Errand: fmt::Debug + Send {
         None
     }
 
-    fn handle_timeout(&mut self, _: &Known<'_>) {}
+    fn handle_timeout(&mut self, _: &NodeContext<'_>) {}
 
     fn is_finished(&self) -> bool;
 }

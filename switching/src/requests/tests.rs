@@ -2,7 +2,7 @@ use super::*;
 use crate::endpoint::dialog::DialogId;
 use crate::fixture::{self, Node, apply, flow, register};
 use crate::requests::task;
-use tandem_sip::digest::{ClientAnswer, ServerChallenge, ha1_md5};
+use tandem_sip::digest::{ClientCredentials, ServerChallenge, ha1_md5};
 use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::config::{ConfigChange, DialRules, Tenant, Trunk};
@@ -11,75 +11,82 @@ use tandem_state::{Cause, Command, Outcome, Refusal, Revision, State, TenantId};
 mod explained;
 
 /// A request handler on node 1, with its context.
-struct Bench {
-    reception: Reception,
+struct Harness {
+    handler: RequestHandler,
     node: Node,
     state: State,
     uses: u32,
 }
 
-impl Bench {
-    fn new() -> Bench {
-        let terms = Terms {
+impl Harness {
+    fn new() -> Harness {
+        let config = HandlerConfig {
             nonces: NonceKey::new([7; 32]),
             settings: Settings::default(),
-            bounds: Default::default(),
-            intake: Default::default(),
+            registrar_limits: Default::default(),
+            pacer_limits: Default::default(),
             calls_max: 10,
         };
-        let reception = Reception::new(terms, ClusterTime(0));
-        Bench { reception, node: Node::default(), state: fixture::state(), uses: 0 }
+        let handler = RequestHandler::new(config, ClusterTime(0));
+        Harness { handler, node: Node::default(), state: fixture::state(), uses: 0 }
     }
 
     /// Adds a trunk and the emergency number 999.
-    fn with_a_carrier() -> Bench {
-        let mut bench = Bench::new();
+    fn with_a_carrier() -> Harness {
+        let mut harness = Harness::new();
         let rules = DialRules { country: "44".into(), emergency: vec!["999".into()], ..DialRules::default() };
-        let acme = Tenant { dial_rules: Some(rules), ..bench.state.tenant(TenantId(1)).unwrap().clone() };
+        let acme = Tenant { dial_rules: Some(rules), ..harness.state.tenant(TenantId(1)).unwrap().clone() };
         let (name, proxy, prefixes) = ("a".into(), "203.0.113.1".into(), vec!["+".into()]);
         let trunk = Trunk { name, proxy, prefixes, ..Trunk::default() };
         let changes = vec![ConfigChange::tenant(acme), ConfigChange::put("", trunk)];
-        apply(&mut bench.state, 2_000, Command::Configure { changes });
-        bench
+        apply(&mut harness.state, 2_000, Command::Configure { changes });
+        harness
     }
 
     /// Handles a request and returns the outputs, except for counters.
     fn receive(&mut self, message: Message) -> Vec<Output> {
         let request = Request { key: ServerKey::of(&message), message, flow: flow(0) };
-        self.reception.receive(&self.node.known(&self.state, 2_000), request);
-        let outputs = std::iter::from_fn(|| self.reception.poll_output());
+        self.handler.receive(&self.node.context(&self.state, 2_000), request);
+        let outputs = std::iter::from_fn(|| self.handler.poll_output());
         outputs.filter(|output| !matches!(output, Output::Count(_))).collect()
     }
 
     /// Handles a request with valid credentials of 101.
-    fn receive_proved(&mut self, text: impl Fn(&str) -> Message) -> Vec<Output> {
+    fn receive_authenticated(&mut self, text: impl Fn(&str) -> Message) -> Vec<Output> {
         let (to, salt) = (("acme.example", flow(0).remote.ip()), salt(tandem_state::NodeId(1), 1));
-        let nonce = self.reception.terms.nonces.issue(to, 2_000, salt);
+        let nonce = self.handler.config.nonces.issue(to, 2_000, salt);
         let offered = challenge("acme.example", &nonce, Algorithm::Md5, false);
         let challenge = ServerChallenge::parse(&offered).unwrap();
         self.uses += 1;
         let ha1 = ha1_md5("101", "acme.example", "pw-acme-101");
-        let client = ClientAnswer { username: "101", ha1: &ha1, cnonce: "c", nc: self.uses };
-        let asked = text("");
-        let proof = challenge.answer(client, asked.method().as_str(), asked.request_uri());
-        self.receive(text(&format!("Authorization: {proof}")))
+        let client = ClientCredentials { username: "101", ha1: &ha1, cnonce: "c", nc: self.uses };
+        let unauthenticated = text("");
+        let authorization =
+            challenge.authorization(client, unauthenticated.method().as_str(), unauthenticated.request_uri());
+        self.receive(text(&format!("Authorization: {authorization}")))
     }
 
     fn registers(&mut self, cseq: u32) -> Vec<Output> {
         let contact = "Contact: <sip:101@192.0.2.1>";
-        self.receive_proved(|proof| {
-            let more = [contact, proof];
-            register("101", "acme.example", cseq, more.get(..1 + usize::from(!proof.is_empty())).unwrap())
+        self.receive_authenticated(|authorization| {
+            let more = [contact, authorization];
+            register(
+                "101",
+                "acme.example",
+                cseq,
+                more.get(..1 + usize::from(!authorization.is_empty())).unwrap(),
+            )
         })
     }
 
     fn calls(&mut self, number: &str) -> Vec<Output> {
-        self.receive_proved(|proof| {
-            let proof = if proof.is_empty() { String::new() } else { format!("{proof}\r\n") };
+        self.receive_authenticated(|authorization| {
+            let authorization =
+                if authorization.is_empty() { String::new() } else { format!("{authorization}\r\n") };
             let text = format!(
                 "INVITE sip:{number}@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bKi\r\n\
                  From: <sip:101@acme.example>;tag=a\r\nTo: <sip:{number}@acme.example>\r\nCall-ID: c1\r\n\
-                 Contact: <sip:101@192.0.2.1>\r\nCSeq: 1 INVITE\r\n{proof}Content-Length: 0\r\n\r\n"
+                 Contact: <sip:101@192.0.2.1>\r\nCSeq: 1 INVITE\r\n{authorization}Content-Length: 0\r\n\r\n"
             );
             Message::parse(text.into()).unwrap()
         })
@@ -94,7 +101,7 @@ fn status(outputs: &[Output]) -> Option<u16> {
 }
 
 #[test]
-fn what_is_taken_is_told_by_the_table_of_methods() {
+fn the_method_table_decides_which_requests_are_accepted() {
     assert_eq!(
         allow(),
         "INVITE, ACK, CANCEL, BYE, OPTIONS, UPDATE, PRACK, INFO, REFER, REGISTER, SUBSCRIBE, MESSAGE"
@@ -107,78 +114,78 @@ fn what_is_taken_is_told_by_the_table_of_methods() {
     for (method, wanted) in
         [("OPTIONS", 200), ("BYE", 481), ("MESSAGE", 401), ("SUBSCRIBE", 401), ("PUBLISH", 405)]
     {
-        assert_eq!(status(&Bench::new().receive(text(method))), Some(wanted), "{method}");
+        assert_eq!(status(&Harness::new().receive(text(method))), Some(wanted), "{method}");
     }
 }
 
 #[test]
-fn new_work_is_refused_without_a_quorum_and_who_asks_is_challenged() {
-    let mut bench = Bench::new();
-    assert_eq!(status(&bench.receive(register("101", "acme.example", 1, &[]))), Some(401));
-    bench.node.has_quorum = false;
-    assert_eq!(status(&bench.receive(register("101", "acme.example", 2, &[]))), Some(503));
+fn new_work_is_rejected_without_a_quorum_and_challenged_with_one() {
+    let mut harness = Harness::new();
+    assert_eq!(status(&harness.receive(register("101", "acme.example", 1, &[]))), Some(401));
+    harness.node.has_quorum = false;
+    assert_eq!(status(&harness.receive(register("101", "acme.example", 2, &[]))), Some(503));
 }
 
 #[test]
-fn help_is_called_without_a_quorum() {
-    let mut bench = Bench::with_a_carrier();
-    bench.node.has_quorum = false;
-    assert_eq!(status(&bench.calls("555")), Some(503));
-    let Some(Output::Begin(new)) = bench.calls("999").pop() else { panic!("a call") };
+fn an_emergency_call_is_accepted_without_a_quorum() {
+    let mut harness = Harness::with_a_carrier();
+    harness.node.has_quorum = false;
+    assert_eq!(status(&harness.calls("555")), Some(503));
+    let Some(Output::Begin(new)) = harness.calls("999").pop() else { panic!("a call") };
     let media: Vec<std::net::SocketAddr> =
         (0..new.ends()).map(|_| "192.0.2.1:4000".parse().unwrap()).collect();
-    let known = bench.node.known(&bench.state, 2_000);
-    let call = bench.reception.begin(&known, *new, &media).expect("the call starts");
-    assert!(call.dialogs().all(DialogId::is_alone));
+    let ctx = harness.node.context(&harness.state, 2_000);
+    let call = harness.handler.begin(&ctx, *new, &media).expect("the call starts");
+    assert!(call.dialogs().all(DialogId::is_unreplicated));
 }
 
 #[test]
-fn a_call_to_nobody_is_refused_and_recorded() {
-    let mut bench = Bench::new();
-    let outputs = bench.calls("555");
+fn a_call_to_an_unknown_number_is_rejected_with_a_cdr() {
+    let mut harness = Harness::new();
+    let outputs = harness.calls("555");
     assert_eq!(status(&outputs), Some(404));
     let refused = outputs.iter().find_map(|output| match output {
         Output::Refused(refused) => Some((refused.from.number.as_str(), refused.cause)),
         _ => None,
     });
     assert_eq!(refused, Some(("101", Cause::UnknownNumber)));
-    bench.node.calls = 10;
-    assert_eq!(status(&bench.calls("555")), Some(503), "the node is at its call limit");
+    harness.node.calls = 10;
+    assert_eq!(status(&harness.calls("555")), Some(503), "the node is at its call limit");
 }
 
 #[test]
 fn a_registration_goes_through_the_log_once_and_a_refresh_does_not() {
-    let mut bench = Bench::new();
-    let errand = bench.registers(1).pop();
-    let Some(Output::Enlist(mut errand)) = errand else { panic!("expected a task: {errand:?}") };
-    errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Turn);
-    let proposed = errand.poll_output();
+    let mut harness = Harness::new();
+    let task = harness.registers(1).pop();
+    let Some(Output::QueueTask(mut task)) = task else { panic!("expected a task: {task:?}") };
+    task.handle_input(&harness.node.context(&harness.state, 2_000), task::Input::Start);
+    let proposed = task.poll_output();
     let Some(task::Output::Propose(command)) = proposed else { panic!("{proposed:?}") };
-    let reply = apply(&mut bench.state, 2_000, *command);
-    errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Proposed(Some(Ok(reply))));
+    let reply = apply(&mut harness.state, 2_000, *command);
+    task.handle_input(&harness.node.context(&harness.state, 2_000), task::Input::Proposed(Some(Ok(reply))));
     assert!(
-        matches!(errand.poll_output(), Some(task::Output::Bound(binding, 3_600)) if binding.spec.number == "101")
+        matches!(task.poll_output(), Some(task::Output::Bound(binding, 3_600)) if binding.spec.number == "101")
     );
-    let answer = errand.poll_output();
+    let answer = task.poll_output();
     let Some(task::Output::Answer(_, answer)) = answer else { panic!("{answer:?}") };
     assert_eq!(answer.status, 200);
     assert!(answer.headers.contains(&(Header::Contact, "<sip:101@192.0.2.1>;expires=3600".into())));
-    assert!(errand.is_finished());
-    let refresh = bench.registers(2);
+    assert!(task.is_finished());
+    let refresh = harness.registers(2);
     assert!(matches!(refresh.first(), Some(Output::Refreshed(_, 3_600))), "{refresh:?}");
     assert_eq!(status(&refresh), Some(200));
 }
 
 /// Runs a registration whose proposals all have this outcome. Returns the number of proposals and the response status.
 fn registered_with(outcome: Option<Outcome>) -> (usize, u16) {
-    let mut bench = Bench::new();
-    let Some(Output::Enlist(mut errand)) = bench.registers(1).pop() else { panic!("expected a task") };
-    errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Turn);
+    let mut harness = Harness::new();
+    let Some(Output::QueueTask(mut task)) = harness.registers(1).pop() else { panic!("expected a task") };
+    task.handle_input(&harness.node.context(&harness.state, 2_000), task::Input::Start);
     for proposed in 0.. {
-        match errand.poll_output() {
+        match task.poll_output() {
             Some(task::Output::Propose(_)) => {
                 let input = task::Input::Proposed(outcome.clone());
-                errand.handle_input(&bench.node.known(&bench.state, 2_000), input);
+                task.handle_input(&harness.node.context(&harness.state, 2_000), input);
             }
             Some(task::Output::Answer(_, answer)) => return (proposed, answer.status),
             other => panic!("{other:?}"),
@@ -188,7 +195,7 @@ fn registered_with(outcome: Option<Outcome>) -> (usize, u16) {
 }
 
 #[test]
-fn what_the_log_refuses_is_answered_by_its_reason_and_what_had_moved_on_is_planned_anew() {
+fn a_refused_bind_maps_to_a_status_and_an_outdated_one_is_planned_again() {
     let stale = Refusal::StaleRevision { current: Revision(9) };
     assert_eq!(registered_with(Some(Err(stale))), (3, 503));
     assert_eq!(registered_with(None), (1, 503));
@@ -198,35 +205,37 @@ fn what_the_log_refuses_is_answered_by_its_reason_and_what_had_moved_on_is_plann
 }
 
 #[test]
-fn who_removes_a_contact_that_is_not_known_here_makes_the_node_catch_up_first() {
-    let mut bench = Bench::new();
-    let outputs = bench.receive_proved(|proof| {
+fn unregistering_an_unknown_contact_makes_the_node_catch_up_first() {
+    let mut harness = Harness::new();
+    let outputs = harness.receive_authenticated(|authorization| {
         let contact = "Contact: <sip:101@192.0.2.1>;expires=0";
-        let more = [contact, proof];
-        register("101", "acme.example", 1, more.get(..1 + usize::from(!proof.is_empty())).unwrap())
+        let more = [contact, authorization];
+        register("101", "acme.example", 1, more.get(..1 + usize::from(!authorization.is_empty())).unwrap())
     });
-    let Some(Output::Enlist(mut errand)) = outputs.into_iter().next_back() else { panic!("expected a task") };
-    let known = bench.node.known(&bench.state, 2_000);
-    errand.handle_input(&known, task::Input::Turn);
-    assert_eq!(errand.poll_output(), Some(task::Output::CatchUp));
-    errand.handle_input(&known, task::Input::CaughtUp(true));
-    let answer = errand.poll_output();
+    let Some(Output::QueueTask(mut task)) = outputs.into_iter().next_back() else {
+        panic!("expected a task")
+    };
+    let ctx = harness.node.context(&harness.state, 2_000);
+    task.handle_input(&ctx, task::Input::Start);
+    assert_eq!(task.poll_output(), Some(task::Output::CatchUp));
+    task.handle_input(&ctx, task::Input::CaughtUp(true));
+    let answer = task.poll_output();
     assert!(matches!(&answer, Some(task::Output::Answer(_, answer)) if answer.status == 200), "{answer:?}");
 }
 
 #[test]
 fn commands_of_a_registration_are_binds_under_this_lease() {
-    let mut bench = Bench::new();
-    let Some(Output::Enlist(mut errand)) = bench.registers(1).pop() else { panic!("expected a task") };
-    errand.handle_input(&bench.node.known(&bench.state, 2_000), task::Input::Turn);
-    let Some(task::Output::Propose(command)) = errand.poll_output() else { panic!("expected a proposal") };
+    let mut harness = Harness::new();
+    let Some(Output::QueueTask(mut task)) = harness.registers(1).pop() else { panic!("expected a task") };
+    task.handle_input(&harness.node.context(&harness.state, 2_000), task::Input::Start);
+    let Some(task::Output::Propose(command)) = task.poll_output() else { panic!("expected a proposal") };
     assert!(matches!(*command, Command::Bind { node_epoch, replaces: None, .. } if node_epoch.0 == 1));
 }
 
 #[test]
-fn an_emergency_call_is_taken_by_a_node_that_takes_no_others() {
-    let mut bench = Bench::with_a_carrier();
-    (bench.node.is_draining, bench.node.calls) = (true, 10);
-    assert_eq!(status(&bench.calls("+44123")), Some(503));
-    assert!(matches!(bench.calls("999")[..], [Output::Begin(_)]));
+fn an_emergency_call_is_accepted_by_a_node_that_rejects_other_calls() {
+    let mut harness = Harness::with_a_carrier();
+    (harness.node.is_draining, harness.node.calls) = (true, 10);
+    assert_eq!(status(&harness.calls("+44123")), Some(503));
+    assert!(matches!(harness.calls("999")[..], [Output::Begin(_)]));
 }

@@ -15,7 +15,7 @@
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::Party;
-use tandem_state::config::Shows;
+use tandem_state::config::ForwardedCallerId;
 
 /// The identity in a `From` header.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,7 +28,7 @@ pub(crate) struct Identity {
 /// The authenticated caller, or anonymous if the INVITE requests privacy (RFC 3323 section 4.1, RFC 3325 section 7).
 /// CDRs show the caller either way.
 pub(crate) fn of_caller(party: &Party, domain: &str, invite: &Message) -> Identity {
-    if wants_no_name(invite) { nobody() } else { named(party, domain) }
+    if requests_privacy(invite) { anonymous() } else { named(party, domain) }
 }
 
 /// The identity of a party without privacy.
@@ -38,7 +38,7 @@ pub(crate) fn named(party: &Party, domain: &str) -> Identity {
 
 /// The caller ID headers of an outbound call.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Outside {
+pub(crate) struct OutboundCallerId {
     pub(crate) caller: Identity,
     /// `P-Asserted-Identity` (RFC 3325), which gives the carrier the number even if it is withheld.
     pub(crate) asserted: Option<String>,
@@ -55,55 +55,61 @@ pub(crate) struct Caller<'a> {
     /// The party that makes or forwards the call.
     pub(crate) own: Option<&'a Party>,
     /// The original caller of a forwarded call.
-    pub(crate) first: Option<&'a Party>,
+    pub(crate) original: Option<&'a Party>,
     pub(crate) is_private: bool,
     /// The caller ID that a PBX asserts, which is one of its own numbers.
-    pub(crate) says: Option<&'a str>,
+    pub(crate) asserted_number: Option<&'a str>,
     /// The extension's PIN, if it needs one, has been entered or will be requested.
-    pub(crate) is_proved: bool,
+    pub(crate) is_pin_verified: bool,
 }
 
 /// Applies the module's table to a call to `called` at a carrier's `host`.
-pub(crate) fn to_outside(host: &str, called: &str, shows: Shows, caller: Caller<'_>) -> Outside {
-    let Caller { own, first, is_private, .. } = caller;
-    let first = first.filter(|first| shows == Shows::Caller && first.number.starts_with('+'));
-    let shown = first.or(own);
+pub(crate) fn outbound(
+    host: &str,
+    called: &str,
+    shows: ForwardedCallerId,
+    caller: Caller<'_>,
+) -> OutboundCallerId {
+    let Caller { own, original, is_private, .. } = caller;
+    let first = original.filter(|first| shows == ForwardedCallerId::Caller && first.number.starts_with('+'));
+    let presented = first.or(own);
     let uri = |party: &Party| format!("<sip:{}@{host}>", party.number);
-    let leads_on = own.filter(|_| first.is_some());
-    Outside {
-        caller: shown.filter(|_| !is_private).map_or_else(nobody, |shown| named(shown, host)),
-        asserted: shown.map(uri),
+    let forwarder = own.filter(|_| first.is_some());
+    OutboundCallerId {
+        caller: presented.filter(|_| !is_private).map_or_else(anonymous, |presented| named(presented, host)),
+        asserted: presented.map(uri),
         is_private,
-        diversion: leads_on.map(|own| format!("{};reason=unconditional", uri(own))),
-        history: leads_on.map(|own| format!("{};index=1, <sip:{called}@{host}>;index=1.1;mp=1", uri(own))),
+        diversion: forwarder.map(|own| format!("{};reason=unconditional", uri(own))),
+        history: forwarder.map(|own| format!("{};index=1, <sip:{called}@{host}>;index=1.1;mp=1", uri(own))),
     }
 }
 
-pub(crate) fn nobody() -> Identity {
+pub(crate) fn anonymous() -> Identity {
     Identity { name: "Anonymous".to_owned(), uri: "sip:anonymous@anonymous.invalid".to_owned() }
 }
 
 /// Whether the INVITE requests privacy, with a `Privacy` header or an anonymous `From`.
-pub(crate) fn wants_no_name(invite: &Message) -> bool {
-    let asked: Vec<&str> =
+pub(crate) fn requests_privacy(invite: &Message) -> bool {
+    let privacy_values: Vec<&str> =
         invite.headers("Privacy").flat_map(|value| value.split([';', ','])).map(str::trim).collect();
-    let asks = |what: &str| asked.iter().any(|asked| asked.eq_ignore_ascii_case(what));
+    let asks =
+        |what: &str| privacy_values.iter().any(|privacy_values| privacy_values.eq_ignore_ascii_case(what));
     if asks("none") {
         return false;
     }
     let from = Uri::parse(invite.from().uri).ok();
-    let is_nobody = from.is_some_and(|uri| {
+    let is_anonymous = from.is_some_and(|uri| {
         uri.host.eq_ignore_ascii_case("anonymous.invalid")
             || uri.user.is_some_and(|user| user.eq_ignore_ascii_case("anonymous"))
     });
-    asks("id") || asks("user") || is_nobody
+    asks("id") || asks("user") || is_anonymous
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn shown(headers: &str) -> String {
+    fn presented(headers: &str) -> String {
         let invite = format!(
             "INVITE sip:102@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <sip:102@acme.example>\r\n\
              Call-ID: 1\r\nCSeq: 1 INVITE\r\n{headers}\r\n\r\n"
@@ -113,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_for_it_is_not_named() {
+    fn a_caller_who_requests_privacy_is_anonymous() {
         let own = "From: <sip:101@acme.example>;tag=1";
         for headers in [
             format!("{own}\r\nPrivacy: id"),
@@ -121,41 +127,44 @@ mod tests {
             "From: \"Anonymous\" <sip:anonymous@anonymous.invalid>;tag=1".to_owned(),
             "From: <sip:anonymous@acme.example>;tag=1".to_owned(),
         ] {
-            assert_eq!(shown(&headers), "sip:anonymous@anonymous.invalid", "{headers}");
+            assert_eq!(presented(&headers), "sip:anonymous@anonymous.invalid", "{headers}");
         }
         for headers in
             [own.to_owned(), format!("{own}\r\nPrivacy: none"), format!("{own}\r\nPrivacy: session")]
         {
-            assert_eq!(shown(&headers), "sip:101@acme.example", "{headers}");
+            assert_eq!(presented(&headers), "sip:101@acme.example", "{headers}");
         }
     }
 
     #[test]
-    fn who_is_led_on_is_shown_where_the_carrier_takes_that() {
+    fn a_forwarded_caller_is_presented_if_the_carrier_allows_it() {
         let party = |number: &str| Party { number: number.into(), name: String::new() };
         let (own, eve) = (party("+442079460000"), party("+49301"));
-        let shown = |shows, first: &Party, is_private| {
-            let caller = Caller { own: Some(&own), first: Some(first), is_private, ..Caller::default() };
-            to_outside("c.example", "+33123", shows, caller)
+        let presented = |shows, first: &Party, is_private| {
+            let caller = Caller { own: Some(&own), original: Some(first), is_private, ..Caller::default() };
+            outbound("c.example", "+33123", shows, caller)
         };
-        let led = shown(Shows::Caller, &eve, false);
-        assert_eq!(led.caller.uri, "sip:+49301@c.example");
-        assert_eq!(led.diversion.as_deref(), Some("<sip:+442079460000@c.example>;reason=unconditional"));
+        let forwarded = presented(ForwardedCallerId::Caller, &eve, false);
+        assert_eq!(forwarded.caller.uri, "sip:+49301@c.example");
         assert_eq!(
-            led.history.as_deref(),
+            forwarded.diversion.as_deref(),
+            Some("<sip:+442079460000@c.example>;reason=unconditional")
+        );
+        assert_eq!(
+            forwarded.history.as_deref(),
             Some("<sip:+442079460000@c.example>;index=1, <sip:+33123@c.example>;index=1.1;mp=1")
         );
-        let plain = shown(Shows::Own, &eve, false);
+        let plain = presented(ForwardedCallerId::Own, &eve, false);
         assert_eq!((plain.caller.uri.as_str(), plain.diversion), ("sip:+442079460000@c.example", None));
         assert_eq!(
-            shown(Shows::Caller, &party("101"), false).caller.uri,
+            presented(ForwardedCallerId::Caller, &party("101"), false).caller.uri,
             "sip:+442079460000@c.example",
             "extension numbers are not presented"
         );
-        let withheld = shown(Shows::Own, &eve, true);
+        let withheld = presented(ForwardedCallerId::Own, &eve, true);
         assert_eq!(
             (withheld.caller, withheld.asserted.as_deref()),
-            (nobody(), Some("<sip:+442079460000@c.example>"))
+            (anonymous(), Some("<sip:+442079460000@c.example>"))
         );
     }
 }

@@ -6,7 +6,7 @@ use tandem_state::{State, TenantId, without_national_prefix};
 
 /// Whether a Request-URI host addresses this tenant: its domain or, for phones configured without a domain, an IP
 /// address or a node's advertised name. Any other domain, including another tenant's, is foreign.
-pub(crate) fn is_for(state: &State, tenant: TenantId, host: &str) -> bool {
+pub(crate) fn is_tenant_host(state: &State, tenant: TenantId, host: &str) -> bool {
     if let Some((owner, _)) = state.tenant_by_domain(host) {
         return owner == tenant;
     }
@@ -17,7 +17,7 @@ pub(crate) fn is_for(state: &State, tenant: TenantId, host: &str) -> bool {
 }
 
 /// The minimum length of a national number that is dialled without a prefix.
-const BARE_MIN: usize = 8;
+const UNPREFIXED_DIGITS_MIN: usize = 8;
 
 /// Strips a trailing `#` from a number.
 pub(crate) fn without_hash(dialled: &str) -> &str {
@@ -46,7 +46,7 @@ fn with_calling_code(rules: Option<&DialRules>, dialled: &str) -> Option<String>
     // Where a country has no national prefix (Denmark, ten-digit dialling in North America), anything longer than an
     // extension is a national number.
     let bare = || {
-        let is_long = dialled.len() >= BARE_MIN && dialled.bytes().all(|b| b.is_ascii_digit());
+        let is_long = dialled.len() >= UNPREFIXED_DIGITS_MIN && dialled.bytes().all(|b| b.is_ascii_digit());
         (rules.national.is_empty() && !rules.country.is_empty() && is_long).then_some(dialled)
     };
     prefixed(&rules.national).or_else(bare).map(|rest| format!("+{}{rest}", rules.country))
@@ -54,7 +54,7 @@ fn with_calling_code(rules: Option<&DialRules>, dialled: &str) -> Option<String>
 
 /// The E.164 form of `dialled`, unless it is one of the tenant's own numbers. An emergency number is returned
 /// unchanged.
-pub(crate) fn outside(state: &State, tenant: TenantId, dialled: &str) -> Option<String> {
+pub(crate) fn external_number(state: &State, tenant: TenantId, dialled: &str) -> Option<String> {
     if state.is_emergency(tenant, dialled) {
         return Some(dialled.to_owned());
     }

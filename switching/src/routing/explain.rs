@@ -5,18 +5,18 @@ use tandem_sip::uri::Uri;
 use tandem_state::billing::money::Money;
 use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
-use crate::context::Known;
+use crate::context::NodeContext;
 use crate::refusal;
 use crate::routing::caller_id::Caller;
-use crate::routing::trunks::{self, NotTaken, Offer};
+use crate::routing::trunks::{self, SkipReason, TrunkCandidate};
 use crate::routing::{self, Route, feature_codes, rating};
 
 /// The maximum number of call flow steps to list. Some call flows loop until the caller hangs up.
-const FLOW_TOLD_MAX: usize = 20;
+const FLOW_STEPS_MAX: usize = 20;
 
 /// The predicted outcome of a call, with its reasons.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Explained {
+pub struct Explanation {
     /// The name and finding of each step. The names are part of the API.
     pub steps: Vec<(&'static str, String)>,
     pub outcome: Outcome,
@@ -35,49 +35,49 @@ pub enum Outcome {
 }
 
 /// Routes a call as [`trunks::route_call`] would at this moment.
-pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -> Explained {
+pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &str) -> Explanation {
     let mut steps = Vec::new();
     // Normalise the number as in an INVITE, without visual separators.
     let uri = format!("sip:{}@invalid", dialled.replace(' ', ""));
     let plain = Uri::parse(&uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
     let dialled = routing::without_hash(plain.as_deref().unwrap_or(dialled));
-    let (phone, from) = (from, known.view.user_at(tenant, from));
+    let (phone, from) = (from, ctx.view.effective_extension(tenant, from));
     if phone != from {
         steps.push(("guest", format!("{from} is hot desking at {phone}, so {from} is the caller")));
     }
-    let dialled = feature_codes::speed_dial(known.view, tenant, from, dialled).unwrap_or(dialled);
-    let extension = known.view.extension(tenant, from);
+    let dialled = feature_codes::speed_dial(ctx.view, tenant, from, dialled).unwrap_or(dialled);
+    let extension = ctx.view.extension(tenant, from);
     let name = extension.map_or_else(String::new, |extension| extension.name.clone());
     let party = Party { number: from.to_owned(), name };
     if extension.is_none() {
         steps.push(("caller", format!("{from} is not an extension of this tenant")));
-        return Explained { steps, outcome: Outcome::Refused(Cause::Forbidden, 403) };
+        return Explanation { steps, outcome: Outcome::Refused(Cause::Forbidden, 403) };
     }
-    let (made, limit) = known.view.calls_made(tenant, from);
+    let (made, limit) = ctx.view.calls_placed(tenant, from);
     steps.push(("caller", format!("{from} is using {made} of {limit} concurrent call(s)")));
-    let is_emergency = known.view.is_emergency(tenant, dialled);
-    if !known.lease.holds && !is_emergency {
+    let is_emergency = ctx.view.is_emergency(tenant, dialled);
+    if !ctx.lease.is_valid && !is_emergency {
         steps.push((
             "node",
             "this node has no lease (for example, no quorum) and accepts only emergency calls".to_owned(),
         ));
-        return Explained { steps, outcome: Outcome::Refused(Cause::NodeLost, 503) };
+        return Explanation { steps, outcome: Outcome::Refused(Cause::NodeLost, 503) };
     }
-    match routing::outside(known.view, tenant, dialled) {
+    match routing::external_number(ctx.view, tenant, dialled) {
         Some(_) if is_emergency => {
             steps.push(("number", format!("{dialled} is an emergency number: no limits or charges apply")));
-            tell_carriers(known, &mut steps, tenant, from, dialled);
+            explain_trunks(ctx, &mut steps, tenant, from, dialled);
         }
         Some(number) => {
             steps.push(("number", format!("{dialled} is the external number {number}")));
-            tell_money(known, &mut steps, tenant, from, &number);
-            tell_carriers(known, &mut steps, tenant, from, &number);
+            explain_rating(ctx, &mut steps, tenant, from, &number);
+            explain_trunks(ctx, &mut steps, tenant, from, &number);
         }
-        None => steps.push(("number", own(known, tenant, dialled))),
+        None => steps.push(("number", own(ctx, tenant, dialled))),
     }
-    let is_outside = routing::outside(known.view, tenant, dialled).is_some();
-    let asks_pin = is_outside && !is_emergency && extension.is_some_and(|own| own.asks_pin);
-    let is_locked = asks_pin && known.view.is_pin_locked(tenant, from, from);
+    let is_external = routing::external_number(ctx.view, tenant, dialled).is_some();
+    let asks_pin = is_external && !is_emergency && extension.is_some_and(|own| own.asks_pin);
+    let is_locked = asks_pin && ctx.view.is_pin_locked(tenant, from, from);
     if is_locked {
         steps.push((
             "pin",
@@ -86,36 +86,41 @@ pub fn explain(known: &Known<'_>, tenant: TenantId, from: &str, dialled: &str) -
     } else if asks_pin {
         steps.push(("pin", format!("{from} requires its PIN before an outbound call")));
     }
-    let caller = Caller { own: Some(&party), is_proved: true, ..Caller::default() };
-    let has_room = is_emergency || (made < limit && !is_locked);
-    let routed = if has_room { decide(known, tenant, caller, dialled) } else { Err(Cause::LimitReached) };
-    let direction = if is_outside { CallDirection::Outbound } else { CallDirection::Internal };
+    let caller = Caller { own: Some(&party), is_pin_verified: true, ..Caller::default() };
+    let has_capacity = is_emergency || (made < limit && !is_locked);
+    let routed = if has_capacity { decide(ctx, tenant, caller, dialled) } else { Err(Cause::LimitReached) };
+    let direction = if is_external { CallDirection::Outbound } else { CallDirection::Internal };
     let outcome = match routed {
-        Ok(route) => reached(known, tenant, &mut steps, &party, &route),
-        Err(cause) => Outcome::Refused(cause, refusal::answer_in(direction, cause).status),
+        Ok(route) => outcome_of_route(ctx, tenant, &mut steps, &party, &route),
+        Err(cause) => Outcome::Refused(cause, refusal::response_for_direction(direction, cause).status),
     };
-    Explained { steps, outcome }
+    Explanation { steps, outcome }
 }
 
 /// Routes the call, and then makes the checks that `apply` would make.
-fn decide(known: &Known<'_>, tenant: TenantId, caller: Caller<'_>, dialled: &str) -> Result<Route, Cause> {
-    let route = trunks::lead_on(known, tenant, caller, dialled).map_err(|refused| refused.cause)?;
+fn decide(
+    ctx: &NodeContext<'_>,
+    tenant: TenantId,
+    caller: Caller<'_>,
+    dialled: &str,
+) -> Result<Route, Cause> {
+    let route = trunks::route_for_caller(ctx, tenant, caller, dialled).map_err(|refused| refused.cause)?;
     let payer = caller.own.map_or("", |own| &own.number);
-    refused_by_the_log(known, tenant, payer, &route).map_or(Ok(route), Err)
+    reservation_refusal(ctx, tenant, payer, &route).map_or(Ok(route), Err)
 }
 
 /// The cause, if `apply` would refuse to reserve credit for the first interval.
-fn refused_by_the_log(known: &Known<'_>, tenant: TenantId, from: &str, route: &Route) -> Option<Cause> {
-    let charge = route.targets.iter().find_map(|target| target.line.as_ref()?.charge.as_ref())?;
-    let refused = known.view.refuses(tenant, from, charge, known.now.cluster)?;
+fn reservation_refusal(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, route: &Route) -> Option<Cause> {
+    let charge = route.targets.iter().find_map(|target| target.trunk_line.as_ref()?.charge.as_ref())?;
+    let refused = ctx.view.credit_refusal(tenant, from, charge, ctx.now.cluster)?;
     Some(refusal::cause_of_refusal(&refused))
 }
 
 /// Describes a number that is not external.
-fn own(known: &Known<'_>, tenant: TenantId, dialled: &str) -> String {
-    let has_rules = known.view.tenant(tenant).is_some_and(|config| config.dial_rules.is_some());
-    let is_known = known.view.extension(tenant, dialled).is_some()
-        || routing::route(known.view, known.here, tenant, "", dialled)
+fn own(ctx: &NodeContext<'_>, tenant: TenantId, dialled: &str) -> String {
+    let has_rules = ctx.view.tenant(tenant).is_some_and(|config| config.dial_rules.is_some());
+    let is_known = ctx.view.extension(tenant, dialled).is_some()
+        || routing::route(ctx.view, ctx.here, tenant, "", dialled)
             .map_or_else(|refused| refused.cause, |_| Cause::NormalClearing)
             != Cause::UnknownNumber;
     match (is_known, has_rules) {
@@ -133,87 +138,91 @@ fn own(known: &Known<'_>, tenant: TenantId, dialled: &str) -> String {
     }
 }
 
-fn reached(
-    known: &Known<'_>,
+fn outcome_of_route(
+    ctx: &NodeContext<'_>,
     tenant: TenantId,
     steps: &mut Vec<(&'static str, String)>,
     from: &Party,
     route: &Route,
 ) -> Outcome {
-    let Some(place) = &route.place else {
-        let line = route.targets.iter().find_map(|target| target.line.as_ref());
+    let Some(position) = &route.position else {
+        let line = route.targets.iter().find_map(|target| target.trunk_line.as_ref());
         let trunk = line.map(|line| line.trunk.clone()).filter(|trunk| !trunk.is_empty());
         return trunk.map_or_else(|| Outcome::Extension(route.to.number.clone()), Outcome::Trunk);
     };
-    let payer = if place.is_callees() { &route.to } else { from };
+    let payer = if position.is_paid_by_callee() { &route.to } else { from };
     let caller = Caller { own: Some(payer), ..Caller::default() };
-    let is_there = |number: &str| match known.view.extension(tenant, number) {
-        Some(extension) => routing::is_reached(known, tenant, extension),
-        None => decide(known, tenant, caller, number).is_ok(),
+    let is_reachable = |number: &str| match ctx.view.extension(tenant, number) {
+        Some(extension) => routing::is_reachable(ctx, tenant, extension),
+        None => decide(ctx, tenant, caller, number).is_ok(),
     };
-    let callee = known.view.extension(tenant, &route.to.number);
-    let mut instead = callee.and_then(|own| place.forwards_to(own, is_there(&own.number)));
-    if let Some((pbx, other)) = place.pbx() {
-        if is_there(pbx) {
+    let callee = ctx.view.extension(tenant, &route.to.number);
+    let mut instead = callee.and_then(|own| position.forwards_to(own, is_reachable(&own.number)));
+    if let Some((pbx, other)) = position.pbx() {
+        if is_reachable(pbx) {
             steps.push(("pbx", format!("PBX {pbx} is reachable; if it is not, calls fail over to {other}")));
             return Outcome::Extension(pbx.to_owned());
         }
         steps.push(("pbx", format!("PBX {pbx} is unreachable, so calls fail over to {other}")));
         instead = Some(other);
     }
-    if let Some(number) = instead.and_then(|number| routing::outside(known.view, tenant, number)) {
+    if let Some(number) = instead.and_then(|number| routing::external_number(ctx.view, tenant, number)) {
         steps.push(("forward", format!("{} forwards the call to {number} and pays for it", payer.number)));
-        tell_money(known, steps, tenant, &payer.number, &number);
-        tell_carriers(known, steps, tenant, &payer.number, &number);
-        return match decide(known, tenant, caller, &number) {
-            Ok(route) => reached(known, tenant, steps, payer, &route),
-            Err(cause) => Outcome::Refused(cause, refusal::answer_for(cause).status),
+        explain_rating(ctx, steps, tenant, &payer.number, &number);
+        explain_trunks(ctx, steps, tenant, &payer.number, &number);
+        return match decide(ctx, tenant, caller, &number) {
+            Ok(route) => outcome_of_route(ctx, tenant, steps, payer, &route),
+            Err(cause) => Outcome::Refused(cause, refusal::response_for(cause).status),
         };
     }
     // A queue step lists no targets.
     let unanswered =
-        |to: &[String]| (!to.is_empty() && !to.iter().any(|one| is_there(one))).then_some("unreachable");
-    for one in place.rehearsed(known.now, &unanswered).into_iter().take(FLOW_TOLD_MAX) {
-        steps.push(("flow", format!("{}: {}", one.step, one.what)));
-        let others = one.rung.iter().filter(|number| known.view.extension(tenant, number).is_none());
-        steps.extend(
-            others.filter_map(|number| Some(("target", rings_nobody(known, tenant, caller, number)?))),
-        );
+        |to: &[String]| (!to.is_empty() && !to.iter().any(|one| is_reachable(one))).then_some("unreachable");
+    for one in position.dry_run(ctx.now, &unanswered).into_iter().take(FLOW_STEPS_MAX) {
+        steps.push(("flow", format!("{}: {}", one.step, one.text)));
+        let others = one.dialled.iter().filter(|number| ctx.view.extension(tenant, number).is_none());
+        steps
+            .extend(others.filter_map(|number| {
+                Some(("target", explain_indirect_target(ctx, tenant, caller, number)?))
+            }));
     }
     Outcome::Flow(route.to.name.clone())
 }
 
 /// Explains a call flow's target that rings no phone directly. `None` if it does ring one.
-fn rings_nobody(known: &Known<'_>, tenant: TenantId, caller: Caller<'_>, number: &str) -> Option<String> {
-    match decide(known, tenant, caller, number) {
-        Ok(Route { to, place, .. }) => {
-            place.map(|_| format!("{number} routes to {}; explain a call to {number} for details", to.name))
-        }
-        Err(cause) => Some(format!("a call to {number} is refused: {}", refusal::answer_for(cause).metric)),
+fn explain_indirect_target(
+    ctx: &NodeContext<'_>,
+    tenant: TenantId,
+    caller: Caller<'_>,
+    number: &str,
+) -> Option<String> {
+    match decide(ctx, tenant, caller, number) {
+        Ok(Route { to, position, .. }) => position
+            .map(|_| format!("{number} routes to {}; explain a call to {number} for details", to.name)),
+        Err(cause) => Some(format!("a call to {number} is refused: {}", refusal::response_for(cause).metric)),
     }
 }
 
-fn tell_money(
-    known: &Known<'_>,
+fn explain_rating(
+    ctx: &NodeContext<'_>,
     steps: &mut Vec<(&'static str, String)>,
     tenant: TenantId,
     from: &str,
     number: &str,
 ) {
-    if !rating::may_call(known, tenant, from, number) {
+    if !rating::may_call(ctx, tenant, from, number) {
         steps
             .push(("extension", format!("the `allow` setting of {from} does not include this number class")));
     }
-    let Some((config, terms)) =
-        known.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
+    let Some((config, terms)) = ctx.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
     else {
         return steps.push(("price", "the tenant has no account, so its calls are not charged".to_owned()));
     };
-    if let Some(block) = known.view.block_of(tenant, from) {
-        let why = block.why.words();
+    if let Some(block) = ctx.view.fraud_block(tenant, from) {
+        let why = block.why.as_text();
         steps.push(("block", format!("outbound calls from {from} are blocked for suspected fraud: {why}")));
     }
-    let price = rating::of(known, config, &terms.rate_deck, number).ok().flatten();
+    let price = rating::current_price(ctx, config, &terms.rate_deck, number).ok().flatten();
     let class = rating::class(config, price.as_ref(), number);
     let allowed = if terms.allow.contains(&class) { "allowed" } else { "not allowed" };
     steps.push(("class", format!("{class}: {allowed}")));
@@ -236,56 +245,56 @@ fn tell_money(
             None => format!("rate deck {} has no rate for this number", terms.rate_deck),
         },
     ));
-    let free_s = known.view.free_left(tenant, class);
+    let free_s = ctx.view.free_seconds_left(tenant, class);
     if free_s > 0 {
         steps.push(("free", format!("{free_s} s of the plan's free minutes remain and are used first")));
     }
-    if let Some(by) = known.view.reseller(tenant) {
+    if let Some(by) = ctx.view.reseller(tenant) {
         steps.push((
             "reseller",
             format!(
                 "reseller {} is also charged, and has {} available",
                 config.reseller,
-                known.view.left(by, WHOLE_TENANT)
+                ctx.view.spendable(by, WHOLE_TENANT)
             ),
         ));
     }
-    let left = known.view.left(tenant, from);
-    steps.push(match known.view.capped(tenant) {
+    let left = ctx.view.spendable(tenant, from);
+    steps.push(match ctx.view.spend_cap_left(tenant) {
         Some(cap) if cap <= left => ("cap", format!("{left} available, limited by the provider's spend cap")),
         _ => ("credit", format!("{left} available, based on balance, credit and spend limits")),
     });
 }
 
-fn tell_carriers(
-    known: &Known<'_>,
+fn explain_trunks(
+    ctx: &NodeContext<'_>,
     steps: &mut Vec<(&'static str, String)>,
     tenant: TenantId,
     from: &str,
     number: &str,
 ) {
-    if let Some((owner, _)) = known.view.outside_number(number) {
-        let name = known.view.tenant(owner).map_or("", |owner| owner.name.as_str());
+    if let Some((owner, _)) = ctx.view.find_did(number) {
+        let name = ctx.view.tenant(owner).map_or("", |owner| owner.name.as_str());
         return steps.push(("carrier", format!("none: this is an on-net call to a DID of tenant {name}")));
     }
-    let charge = rating::charge(known, tenant, from, number).ok().flatten();
-    let mut offers = trunks::offers(known, tenant, number, charge.as_ref());
-    offers.sort_by_key(|offer| trunks::trouble(known, offer.trunk).is_some());
-    for Offer { trunk, cost, refused, .. } in offers {
+    let charge = rating::charge(ctx, tenant, from, number).ok().flatten();
+    let mut offers = trunks::candidates(ctx, tenant, number, charge.as_ref());
+    offers.sort_by_key(|offer| trunks::unavailable_reason(ctx, offer.trunk).is_some());
+    for TrunkCandidate { trunk, cost, skip_reason, .. } in offers {
         let cost = cost.map_or_else(
             || "has no known cost".to_owned(),
             |(currency, Money(micros))| format!("costs {currency} {} for three minutes", Money(micros)),
         );
-        let demotion = known.view.demotion_of(&trunk.name, known.now.cluster).map(|demotion| demotion.why);
-        let why = match refused {
-            Some(NotTaken::Full) => "; skipped: all channels are in use",
-            Some(NotTaken::Closed) => "; skipped: outside its opening hours",
-            Some(NotTaken::NoPrice) => "; skipped: its rate deck has no rate for this number",
-            Some(NotTaken::BelowCost) => {
+        let demotion = ctx.view.demotion_of(&trunk.name, ctx.now.cluster).map(|demotion| demotion.why);
+        let why = match skip_reason {
+            Some(SkipReason::Full) => "; skipped: all channels are in use",
+            Some(SkipReason::Closed) => "; skipped: outside its opening hours",
+            Some(SkipReason::NoPrice) => "; skipped: its rate deck has no rate for this number",
+            Some(SkipReason::BelowCost) => {
                 "; skipped: it costs more than the tenant pays for a call of 1, 3 or 60 minutes"
             }
-            None => match (demotion, trunks::trouble(known, trunk)) {
-                (Some(why), _) => &format!("; demoted because it {}", why.words()),
+            None => match (demotion, trunks::unavailable_reason(ctx, trunk)) {
+                (Some(why), _) => &format!("; demoted because it {}", why.as_text()),
                 (None, Some(trouble)) => &format!("; this node prefers other trunks because it {trouble}"),
                 (None, None) => "",
             },

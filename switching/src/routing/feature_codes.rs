@@ -1,25 +1,25 @@
 //! Feature codes (star codes): parses them, and finds the call for pickup, unparking and call pull.
 
-use tandem_callflow::{Forwarded, Setting};
+use tandem_callflow::{ForwardCondition, Setting};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{Extension, VOICEMAIL};
 use tandem_state::{Call, Cause, LegDirection, LegId, Party, State, TenantId};
 
-use crate::call::Place;
+use crate::call::FlowPosition;
 use crate::features::linked_calls;
-use crate::requests::authentication::claimed;
+use crate::requests::authentication::claimed_account;
 use crate::routing::{NoRoute, Route};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Code<'a> {
+pub(crate) enum FeatureCode<'a> {
     /// `*97`: play the extension's voicemail.
-    Messages,
+    Voicemail,
     /// `*8`: group pickup. `**102`: directed pickup of 102.
     PickUp(Option<&'a str>),
     /// `*40`: call pull, which moves the user's active call to this phone.
-    Move,
+    CallPull,
     /// `*80102`: intercom (auto-answer) call to 102.
     Intercom(&'a str),
     /// Changes a setting of the dialling extension:
@@ -31,39 +31,43 @@ pub(crate) enum Code<'a> {
     /// - `*60730`: wake-up call at 07:30. `*6` cancels it.
     Set(Setting),
     /// `*0101`: hot desking, which logs 101 in at this phone. `*0` logs out.
-    Sit(&'a str),
+    HotDesk(&'a str),
     /// `*3101`: a supervisor monitors the call of 101.
-    Supervise(&'a str),
+    Monitor(&'a str),
     /// `*51`: a parking slot. A transfer to it parks the call, and dialling it retrieves the call.
     Park(&'a str),
 }
 
-pub(crate) fn read(dialled: &str) -> Option<Code<'_>> {
+pub(crate) fn parse(dialled: &str) -> Option<FeatureCode<'_>> {
     let is_number = |text: &&str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     match dialled {
-        "*97" => Some(Code::Messages),
-        "*0" => Some(Code::Sit("")),
-        "*8" => Some(Code::PickUp(None)),
-        "*40" => Some(Code::Move),
-        "*41" => Some(Code::Set(Setting::DoNotDisturb)),
-        "*45" => Some(Code::Set(Setting::Pause)),
-        "*46" => Some(Code::Set(Setting::LogIn)),
-        "*48" => Some(Code::Set(Setting::Anonymous)),
-        "*49" => Some(Code::Set(Setting::CallWaiting)),
-        "*6" => Some(Code::Set(Setting::WakeUp(String::new()))),
+        "*97" => Some(FeatureCode::Voicemail),
+        "*0" => Some(FeatureCode::HotDesk("")),
+        "*8" => Some(FeatureCode::PickUp(None)),
+        "*40" => Some(FeatureCode::CallPull),
+        "*41" => Some(FeatureCode::Set(Setting::DoNotDisturb)),
+        "*45" => Some(FeatureCode::Set(Setting::Pause)),
+        "*46" => Some(FeatureCode::Set(Setting::LogIn)),
+        "*48" => Some(FeatureCode::Set(Setting::Anonymous)),
+        "*49" => Some(FeatureCode::Set(Setting::CallWaiting)),
+        "*6" => Some(FeatureCode::Set(Setting::WakeUp(String::new()))),
         _ => {
-            let other = dialled.strip_prefix("**").filter(is_number).map(|number| Code::PickUp(Some(number)));
-            let intercom = || dialled.strip_prefix("*80").filter(is_number).map(Code::Intercom);
-            let sits = || dialled.strip_prefix("*0").filter(is_number).map(Code::Sit);
-            let supervised = || dialled.strip_prefix("*3").filter(is_number).map(Code::Supervise);
-            let place = || dialled.strip_prefix("*5").filter(is_number).filter(|place| place.len() <= 2);
+            let other =
+                dialled.strip_prefix("**").filter(is_number).map(|number| FeatureCode::PickUp(Some(number)));
+            let intercom = || dialled.strip_prefix("*80").filter(is_number).map(FeatureCode::Intercom);
+            let hot_desk = || dialled.strip_prefix("*0").filter(is_number).map(FeatureCode::HotDesk);
+            let monitor = || dialled.strip_prefix("*3").filter(is_number).map(FeatureCode::Monitor);
+            let slot = || dialled.strip_prefix("*5").filter(is_number).filter(|slot| slot.len() <= 2);
             other
                 .or_else(intercom)
-                .or_else(sits)
-                .or_else(supervised)
-                .or_else(|| place().map(|_| Code::Park(dialled)))
+                .or_else(hot_desk)
+                .or_else(monitor)
+                .or_else(|| slot().map(|_| FeatureCode::Park(dialled)))
                 .or_else(|| {
-                    forward(dialled).or_else(|| wake_up(dialled)).or_else(|| listed(dialled)).map(Code::Set)
+                    forward(dialled)
+                        .or_else(|| wake_up(dialled))
+                        .or_else(|| block_or_speed_dial(dialled))
+                        .map(FeatureCode::Set)
                 })
         }
     }
@@ -77,7 +81,7 @@ fn wake_up(dialled: &str) -> Option<Setting> {
 }
 
 /// `*48102` blocks or unblocks the caller 102. `*71*102` sets speed dial 1 to 102, and `*71*` deletes it.
-fn listed(dialled: &str) -> Option<Setting> {
+fn block_or_speed_dial(dialled: &str) -> Option<Setting> {
     let is_number = |text: &str| text.bytes().all(|b| b.is_ascii_digit() || b == b'+');
     if let Some(number) = dialled.strip_prefix("*48") {
         return is_number(number).then(|| Setting::Refuse(number.to_owned()));
@@ -90,10 +94,10 @@ fn listed(dialled: &str) -> Option<Setting> {
 fn forward(dialled: &str) -> Option<Setting> {
     let (code, to) = dialled.split_at_checked(3)?;
     let when = match code {
-        "*42" => Forwarded::Always,
-        "*43" => Forwarded::Busy,
-        "*44" => Forwarded::NoAnswer,
-        "*47" => Forwarded::Unreachable,
+        "*42" => ForwardCondition::Always,
+        "*43" => ForwardCondition::Busy,
+        "*44" => ForwardCondition::NoAnswer,
+        "*47" => ForwardCondition::Unreachable,
         _ => return None,
     };
     let is_number = to.bytes().all(|b| b.is_ascii_digit() || b == b'+');
@@ -109,20 +113,25 @@ pub(crate) fn speed_dial<'a>(state: &'a State, tenant: TenantId, by: &str, diall
 
 /// The call that a feature code picks up.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Taken<'a> {
+pub(crate) struct PickupTarget<'a> {
     pub(crate) call: &'a Call,
     /// The leg to replace, for a call pull.
-    pub(crate) instead_of: Option<LegId>,
+    pub(crate) replaces_leg: Option<LegId>,
 }
 
 /// Finds the call that the extension `by` picks up with this code. Of several ringing calls, it takes the oldest.
-pub(crate) fn wanted<'a>(state: &'a State, tenant: TenantId, by: &str, code: Code<'_>) -> Option<Taken<'a>> {
+pub(crate) fn find_pickup<'a>(
+    state: &'a State,
+    tenant: TenantId,
+    by: &str,
+    code: FeatureCode<'_>,
+) -> Option<PickupTarget<'a>> {
     let group_of =
         |number: &str| state.extension(tenant, number).map(|extension: &Extension| extension.group.as_str());
     let own = group_of(by).filter(|group| !group.is_empty());
     let is_meant = |number: &str| match code {
-        Code::PickUp(Some(other)) => number == other,
-        Code::PickUp(None) => number != by && own.is_some() && group_of(number) == own,
+        FeatureCode::PickUp(Some(other)) => number == other,
+        FeatureCode::PickUp(None) => number != by && own.is_some() && group_of(number) == own,
         _ => false,
     };
     let rings = |call: &&Call| {
@@ -131,35 +140,41 @@ pub(crate) fn wanted<'a>(state: &'a State, tenant: TenantId, by: &str, code: Cod
         ringing.any(|leg| is_meant(&leg.party.number))
     };
     let calls = || state.calls.active.values().filter(|call| call.tenant == tenant);
-    let whole = |call| Taken { call, instead_of: None };
+    let whole = |call| PickupTarget { call, replaces_leg: None };
     match code {
-        Code::Park(place) => calls().find(|call| Place::is_parked_at(&call.program, place)).map(whole),
-        Code::PickUp(_) => calls().filter(rings).min_by_key(|call| call.start).map(whole),
+        FeatureCode::Park(slot) => {
+            calls().find(|call| FlowPosition::is_parked_at(&call.program, slot)).map(whole)
+        }
+        FeatureCode::PickUp(_) => calls().filter(rings).min_by_key(|call| call.start).map(whole),
         // Prefer the active call to one on hold.
-        Code::Move => linked_calls::talks(state, tenant, by)
+        FeatureCode::CallPull => linked_calls::bridged_legs(state, tenant, by)
             .max_by_key(|(_, leg)| (!leg.held, leg.answered))
-            .map(|(call, leg)| Taken { call, instead_of: Some(leg.id) }),
-        Code::Messages | Code::Set(_) | Code::Supervise(_) | Code::Intercom(_) | Code::Sit(_) => None,
+            .map(|(call, leg)| PickupTarget { call, replaces_leg: Some(leg.id) }),
+        FeatureCode::Voicemail
+        | FeatureCode::Set(_)
+        | FeatureCode::Monitor(_)
+        | FeatureCode::Intercom(_)
+        | FeatureCode::HotDesk(_) => None,
     }
 }
 
 /// The call that an INVITE would pick up, so that the INVITE can be forwarded to the call's owner. Only an INVITE with
 /// credentials is considered; the owner verifies them.
-pub(crate) fn wanted_by<'a>(state: &'a State, invite: &Message) -> Option<&'a Call> {
+pub(crate) fn pickup_call_of<'a>(state: &'a State, invite: &Message) -> Option<&'a Call> {
     let uri = Uri::parse(invite.request_uri()).ok()?;
     let dialled = uri.number().filter(|number| number.starts_with('*'))?;
     invite.header(Header::Authorization).or_else(|| invite.header(Header::ProxyAuthorization))?;
-    let (tenant, by) = claimed(state, invite)?;
-    Some(wanted(state, tenant, &by, read(&dialled)?)?.call)
+    let (tenant, by) = claimed_account(state, invite)?;
+    Some(find_pickup(state, tenant, &by, parse(&dialled)?)?.call)
 }
 
 /// The route for a call that `by` transfers to a parking slot. Busy if the slot is occupied.
-pub(crate) fn park(state: &State, tenant: TenantId, by: &Party, place: &str) -> Result<Route, NoRoute> {
-    let to = Party { number: place.to_owned(), name: "Parked".to_owned() };
-    if wanted(state, tenant, &by.number, Code::Park(place)).is_some() {
+pub(crate) fn park(state: &State, tenant: TenantId, by: &Party, slot: &str) -> Result<Route, NoRoute> {
+    let to = Party { number: slot.to_owned(), name: "Parked".to_owned() };
+    if find_pickup(state, tenant, &by.number, FeatureCode::Park(slot)).is_some() {
         return Err(NoRoute { to, cause: Cause::Busy });
     }
-    Ok(Route::served(to, Place::parked(place, &by.number)))
+    Ok(Route::to_flow(to, FlowPosition::parked(slot, &by.number)))
 }
 
 #[cfg(test)]
@@ -167,25 +182,33 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_code_is_told_from_a_number() {
-        assert_eq!(read("*97"), Some(Code::Messages));
-        assert_eq!(read("*8"), Some(Code::PickUp(None)));
-        assert_eq!(read("*45"), Some(Code::Set(Setting::Pause)));
-        assert_eq!([read("*0101"), read("*0")], [Some(Code::Sit("101")), Some(Code::Sit(""))]);
-        assert_eq!([read("*40"), read("*80102")], [Some(Code::Move), Some(Code::Intercom("102"))]);
-        let forward = |to: &str| Some(Code::Set(Setting::Forward { when: Forwarded::Busy, to: to.into() }));
+    fn a_feature_code_is_distinguished_from_a_number() {
+        assert_eq!(parse("*97"), Some(FeatureCode::Voicemail));
+        assert_eq!(parse("*8"), Some(FeatureCode::PickUp(None)));
+        assert_eq!(parse("*45"), Some(FeatureCode::Set(Setting::Pause)));
         assert_eq!(
-            [read("*43102"), read("*43"), read("*43*97")],
+            [parse("*0101"), parse("*0")],
+            [Some(FeatureCode::HotDesk("101")), Some(FeatureCode::HotDesk(""))]
+        );
+        assert_eq!(
+            [parse("*40"), parse("*80102")],
+            [Some(FeatureCode::CallPull), Some(FeatureCode::Intercom("102"))]
+        );
+        let forward = |to: &str| {
+            Some(FeatureCode::Set(Setting::Forward { when: ForwardCondition::Busy, to: to.into() }))
+        };
+        assert_eq!(
+            [parse("*43102"), parse("*43"), parse("*43*97")],
             [forward("102"), forward(""), forward("voicemail")]
         );
-        let wake_up = |at: &str| Some(Code::Set(Setting::WakeUp(at.into())));
-        assert_eq!([read("*60730"), read("*6")], [wake_up("07:30"), wake_up("")]);
-        assert_eq!([read("*62400"), read("*6073"), read("*61260")], [None, None, None]);
-        assert_eq!(read("**102"), Some(Code::PickUp(Some("102"))));
-        assert_eq!(read("*51"), Some(Code::Park("*51")));
-        assert_eq!(read("*512"), Some(Code::Park("*512")));
+        let wake_up = |at: &str| Some(FeatureCode::Set(Setting::WakeUp(at.into())));
+        assert_eq!([parse("*60730"), parse("*6")], [wake_up("07:30"), wake_up("")]);
+        assert_eq!([parse("*62400"), parse("*6073"), parse("*61260")], [None, None, None]);
+        assert_eq!(parse("**102"), Some(FeatureCode::PickUp(Some("102"))));
+        assert_eq!(parse("*51"), Some(FeatureCode::Park("*51")));
+        assert_eq!(parse("*512"), Some(FeatureCode::Park("*512")));
         for other in ["101", "*", "**", "**x", "*5", "*5123", "*9", "*80", "*71", "8", "+44"] {
-            assert_eq!(read(other), None, "{other}");
+            assert_eq!(parse(other), None, "{other}");
         }
     }
 }

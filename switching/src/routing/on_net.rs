@@ -5,23 +5,23 @@
 use std::sync::Arc;
 
 use tandem_state::Party;
-use tandem_state::config::Shows;
+use tandem_state::config::ForwardedCallerId;
 
-use crate::context::Known;
+use crate::context::NodeContext;
 use crate::features::linked_calls;
 use crate::routing::caller_id::{self, Caller};
-use crate::routing::trunks::Line;
+use crate::routing::trunks::TrunkLine;
 use crate::routing::{self, Target};
 
 /// Limits forwarding loops between tenants.
 pub(crate) const HOPS_MAX: u8 = 8;
 
 /// The target for an on-net call to this number.
-pub(crate) fn target(known: &Known<'_>, to: &Party, caller: Caller<'_>) -> Option<Target> {
-    let flow = linked_calls::way(known.here)?;
-    let sent_by = routing::sent_by(known.view, &flow);
+pub(crate) fn target(ctx: &NodeContext<'_>, to: &Party, caller: Caller<'_>) -> Option<Target> {
+    let flow = linked_calls::loopback_flow(ctx.here)?;
+    let sent_by = routing::sent_by(ctx.view, &flow);
     let contact = format!("sip:{}@{sent_by}", to.number);
-    let shown = caller_id::to_outside(&sent_by, &to.number, Shows::Caller, caller);
-    let line = Line { shown, called: contact.clone(), ..Line::of_nobody() };
-    Some(Target { line: Some(Arc::new(line)), ..Target::by(flow, sent_by, contact) })
+    let presented = caller_id::outbound(&sent_by, &to.number, ForwardedCallerId::Caller, caller);
+    let trunk_line = TrunkLine { caller_id: presented, called: contact.clone(), ..TrunkLine::empty() };
+    Some(Target { trunk_line: Some(Arc::new(trunk_line)), ..Target::new(flow, sent_by, contact) })
 }

@@ -6,9 +6,9 @@ use std::net::SocketAddr;
 use tandem_state::config::Extension;
 use tandem_state::{Binding, BindingKey, Flow, State, TenantId};
 
-use super::{Here, TARGETS_MAX, Target};
-use crate::call::Way;
-use crate::context::Known;
+use super::{TARGETS_MAX, Target, ThisNode};
+use crate::call::SignallingPath;
+use crate::context::NodeContext;
 use crate::features::linked_calls;
 use crate::routing::pbx;
 
@@ -16,14 +16,14 @@ use crate::routing::pbx;
 /// target. A PBX gets `called` in the Request-URI.
 pub(super) fn targets_of(
     state: &State,
-    here: &Here,
+    here: &ThisNode,
     (tenant, extension): (TenantId, &Extension),
     called: &str,
 ) -> Vec<Target> {
     let mut phones = registered(state, here, tenant, &extension.number);
     phones.iter_mut().for_each(|phone| {
         phone.srtp = extension.srtp;
-        phone.next.iter_mut().for_each(|next| next.srtp = extension.srtp);
+        phone.fallbacks.iter_mut().for_each(|next| next.srtp = extension.srtp);
     });
     match extension.pbx.as_deref() {
         Some(pbx) => pbx::targets(state, here, (tenant, extension, pbx), called, phones),
@@ -32,12 +32,12 @@ pub(super) fn targets_of(
 }
 
 /// Whether the extension has a usable target and a free channel.
-pub(crate) fn is_reached(known: &Known<'_>, tenant: TenantId, extension: &Extension) -> bool {
-    !targets_of(known.view, known.here, (tenant, extension), "").is_empty()
+pub(crate) fn is_reachable(ctx: &NodeContext<'_>, tenant: TenantId, extension: &Extension) -> bool {
+    !targets_of(ctx.view, ctx.here, (tenant, extension), "").is_empty()
 }
 
-fn registered(state: &State, here: &Here, tenant: TenantId, number: &str) -> Vec<Target> {
-    let desks = state.desks_of(tenant, number);
+fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) -> Vec<Target> {
+    let desks = state.ringing_extensions(tenant, number);
     let mut bindings: Vec<&Binding> = desks.flat_map(|desk| state.bindings_of(tenant, desk)).collect();
     bindings.sort_by_key(|b| (Reverse(b.spec.q_milli), Reverse(b.revision)));
     let mut phones: Vec<(Option<&str>, Target)> = Vec::new();
@@ -47,9 +47,9 @@ fn registered(state: &State, here: &Here, tenant: TenantId, number: &str) -> Vec
         let is_same = |(other, phone): &(Option<&str>, Target)| {
             (instance.is_some() && *other == instance) || share_a_socket(phone, &target)
         };
-        let known = phones.iter_mut().find(|phone| is_same(phone));
-        match known {
-            Some((_, phone)) => phone.next.push(target),
+        let ctx = phones.iter_mut().find(|phone| is_same(phone));
+        match ctx {
+            Some((_, phone)) => phone.fallbacks.push(target),
             None => phones.push((instance, target)),
         }
     }
@@ -70,22 +70,26 @@ fn instance_of(key: &BindingKey) -> Option<&str> {
 }
 
 /// `None` if the phone's connection was on a node that is down. The phone is unreachable until it reconnects.
-fn target(state: &State, here: &Here, binding: &Binding) -> Option<Target> {
+fn target(state: &State, here: &ThisNode, binding: &Binding) -> Option<Target> {
     let flow = match state.is_down(state.holder_of(&binding.spec.flow)) {
         false => binding.spec.flow.clone(),
-        true => instead(here, &binding.spec.flow)?,
+        true => substitute_flow(here, &binding.spec.flow)?,
     };
     let sent_by = sent_by(state, &flow);
-    let target = Target::by(flow, sent_by, binding.spec.contact.clone());
+    let target = Target::new(flow, sent_by, binding.spec.contact.clone());
     Some(Target { path: binding.spec.path.clone(), ..target })
 }
 
 /// A UDP flow from this node to the source address of a phone whose flow node is down. It may not get through; the
 /// INVITE itself is the test.
-pub(crate) fn instead(here: &Here, lost: &Flow) -> Option<Flow> {
+pub(crate) fn substitute_flow(here: &ThisNode, lost: &Flow) -> Option<Flow> {
     let reaches = |local: &&SocketAddr| local.is_ipv4() == lost.remote.is_ipv4();
     let local = *here.udp.iter().find(reaches).filter(|_| !lost.is_connection())?;
-    let remote = if linked_calls::is_to_itself(lost) { linked_calls::heard_at(local) } else { lost.remote };
+    let remote = if linked_calls::is_loopback_flow(lost) {
+        linked_calls::loopback_address(local)
+    } else {
+        lost.remote
+    };
     Some(Flow { node: here.node, local, remote, ..lost.clone() })
 }
 
@@ -105,14 +109,20 @@ pub struct Phone<'a> {
 /// 1. The leg's own flow, if its holder is up and the flow survives the move.
 /// 2. Flows on which the same phone is registered.
 /// 3. A UDP flow from this node to the phone's address.
-pub fn ways(state: &State, here: &Here, tenant: TenantId, phone: &Phone<'_>) -> Vec<Way> {
+pub fn signalling_paths(
+    state: &State,
+    here: &ThisNode,
+    tenant: TenantId,
+    phone: &Phone<'_>,
+) -> Vec<SignallingPath> {
     let is_up = |flow: &Flow| !state.is_down(state.holder_of(flow));
     // A connection that this node has lost fails at once, and the next path is tried.
     let lasts = |flow: &Flow| {
         (flow.node != here.node || flow.is_connection() || outlives_its_node(state, flow)) && is_up(flow)
     };
     let own = Some(phone.flow.clone()).filter(lasts);
-    let bound = || state.desks_of(tenant, phone.number).flat_map(|desk| state.bindings_of(tenant, desk));
+    let bound =
+        || state.ringing_extensions(tenant, phone.number).flat_map(|desk| state.bindings_of(tenant, desk));
     let instances: Vec<&str> = bound()
         .filter(|binding| binding.spec.contact == phone.contact)
         .filter_map(|binding| instance_of(&binding.spec.key))
@@ -123,14 +133,14 @@ pub fn ways(state: &State, here: &Here, tenant: TenantId, phone: &Phone<'_>) -> 
     };
     let registered = bound().filter(is_same).map(|binding| binding.spec.flow.clone());
     let registered = registered.filter(is_up);
-    let instead = instead(here, phone.flow);
-    let mut ways: Vec<Way> = Vec::new();
-    for flow in own.into_iter().chain(registered).chain(instead) {
-        if ways.iter().all(|way| way.flow != flow) {
-            ways.push(Way { sent_by: sent_by(state, &flow), flow });
+    let substitute_flow = substitute_flow(here, phone.flow);
+    let mut signalling_paths: Vec<SignallingPath> = Vec::new();
+    for flow in own.into_iter().chain(registered).chain(substitute_flow) {
+        if signalling_paths.iter().all(|signalling_path| signalling_path.flow != flow) {
+            signalling_paths.push(SignallingPath { sent_by: sent_by(state, &flow), flow });
         }
     }
-    ways
+    signalling_paths
 }
 
 /// Whether this is a UDP flow on a service address, which moves to another node.
@@ -194,19 +204,19 @@ mod tests {
     }
 
     #[test]
-    fn the_flows_of_one_phone_are_one_target_that_is_reached_by_the_newest_first() {
+    fn the_flows_of_one_phone_form_one_target_with_the_newest_first() {
         let mut state = fixture::state();
         bind(&mut state, flow_of(1), "sip:a@192.0.2.1", fixture::flow(1));
         bind(&mut state, BindingKey::Contact("sip:b@192.0.2.2".into()), "sip:b@192.0.2.2", fixture::flow(0));
         bind(&mut state, flow_of(2), "sip:c@192.0.2.1", fixture::flow(2));
         let targets = registered(&state, &here(), TenantId(1), "101");
         assert_eq!(contacts(&targets), ["sip:c@192.0.2.1", "sip:b@192.0.2.2"]);
-        assert_eq!(contacts(&targets[0].next), ["sip:a@192.0.2.1"]);
-        assert_eq!(targets[1].next, []);
+        assert_eq!(contacts(&targets[0].fallbacks), ["sip:a@192.0.2.1"]);
+        assert_eq!(targets[1].fallbacks, []);
     }
 
     #[test]
-    fn a_phone_of_a_lost_node_is_tried_at_its_address_from_here_and_a_connection_is_gone() {
+    fn a_udp_phone_of_a_lost_node_is_tried_from_this_node_and_a_tcp_phone_is_not() {
         let mut state = fixture::state();
         bind(&mut state, BindingKey::Contact("sip:b@192.0.2.2".into()), "sip:b@192.0.2.2", fixture::flow(0));
         bind(&mut state, flow_of(1), "sip:a@192.0.2.1", fixture::flow(1));
@@ -215,7 +225,7 @@ mod tests {
         let expected = Flow { node: NodeId(9), local: here().udp[0], ..fixture::flow(0) };
         assert_eq!(contacts(&targets), ["sip:b@192.0.2.2"], "all nodes are down");
         assert_eq!((&targets[0].flow, targets[0].sent_by.as_str()), (&expected, "127.0.0.9:5060"));
-        let six = Here { udp: vec!["[::1]:5060".parse().unwrap()], ..here() };
+        let six = ThisNode { udp: vec!["[::1]:5060".parse().unwrap()], ..here() };
         assert_eq!(
             registered(&state, &six, TenantId(1), "101"),
             [],
@@ -224,36 +234,41 @@ mod tests {
     }
 
     #[test]
-    fn a_phone_of_a_lost_node_is_told_by_its_other_flow() {
+    fn a_phone_of_a_lost_node_is_reached_over_its_other_flow() {
         let mut state = fixture::state();
         bind(&mut state, flow_of(1), "sip:a@192.0.2.1", Flow { node: NodeId(1), ..fixture::flow(1) });
         bind(&mut state, flow_of(2), "sip:a@192.0.2.1:5070", fixture::flow(2));
         let lost = Flow { node: NodeId(2), ..fixture::flow(7) };
         let phone = Phone { number: "101", contact: "sip:a@192.0.2.1", flow: &lost, trunk: "" };
-        let ways = ways(&state, &here(), TenantId(1), &phone);
-        let flows: Vec<Flow> = ways.into_iter().map(|way| way.flow).collect();
+        let signalling_paths = signalling_paths(&state, &here(), TenantId(1), &phone);
+        let flows: Vec<Flow> =
+            signalling_paths.into_iter().map(|signalling_path| signalling_path.flow).collect();
         assert_eq!(flows, [fixture::flow(1), fixture::flow(2)]);
     }
 
     #[test]
-    fn a_phone_that_is_connected_to_the_node_that_goes_on_is_told_by_that_connection() {
+    fn a_phone_connected_to_the_successor_is_reached_over_that_connection() {
         let (state, flow) = (fixture::state(), fixture::flow(7));
         // In the dialog it names another Contact than it registered.
         let phone =
             Phone { number: "101", contact: "sip:x@10.0.0.1:1;transport=tls", flow: &flow, trunk: "" };
-        let ways = ways(&state, &Here { node: NodeId(1), ..here() }, TenantId(1), &phone);
-        assert_eq!(ways.iter().map(|way| &way.flow).collect::<Vec<&Flow>>(), [&flow]);
+        let signalling_paths =
+            signalling_paths(&state, &ThisNode { node: NodeId(1), ..here() }, TenantId(1), &phone);
+        assert_eq!(
+            signalling_paths.iter().map(|signalling_path| &signalling_path.flow).collect::<Vec<&Flow>>(),
+            [&flow]
+        );
     }
 
     #[test]
-    fn a_flow_to_an_address_that_moved_leads_to_who_holds_it() {
+    fn a_flow_on_a_moved_service_address_uses_its_new_holder() {
         let mut state = fixture::state();
         let flow = Flow { node: NodeId(2), ..fixture::flow(0) };
         let address = tandem_state::ServiceAddress { home: NodeId(2), holder: NodeId(1) };
         let phone = Phone { number: "101", contact: "sip:a@10.0.0.1", flow: &flow, trunk: "" };
-        let here = Here { node: NodeId(1), ..here() };
-        assert_ne!(ways(&state, &here, TenantId(1), &phone)[0].flow, flow, "node 2 is lost");
+        let here = ThisNode { node: NodeId(1), ..here() };
+        assert_ne!(signalling_paths(&state, &here, TenantId(1), &phone)[0].flow, flow, "node 2 is lost");
         state.nodes.service_addresses.insert(flow.local.ip(), address);
-        assert_eq!(ways(&state, &here, TenantId(1), &phone)[0].flow, flow);
+        assert_eq!(signalling_paths(&state, &here, TenantId(1), &phone)[0].flow, flow);
     }
 }

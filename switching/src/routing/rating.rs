@@ -8,12 +8,13 @@ use jiff::{Timestamp, ToSpan};
 use tandem_callflow::step::Schedule;
 use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::billing::rates::Rates;
-use tandem_state::config::{Markup, Rate, RateDeck, Tenant, Terms};
+use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant};
 use tandem_state::{
-    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, Resold, STRETCH_S, TenantId, Turn, WHOLE_TENANT,
+    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, PriceStep, RESERVATION_S, ResellerCharge,
+    TenantId, WHOLE_TENANT,
 };
 
-use crate::context::Known;
+use crate::context::NodeContext;
 use crate::refusal;
 
 /// The rate that applies at the start of a call. The default is free of charge.
@@ -24,13 +25,13 @@ pub(crate) struct Price {
     /// When this version of the rate deck took effect.
     pub(crate) since: ClusterTime,
     /// Later changes of the per-minute price, between peak and off-peak.
-    pub(crate) turns: Vec<Turn>,
+    pub(crate) price_changes: Vec<PriceStep>,
     pub(crate) currency: String,
 }
 
 impl Price {
     fn charged(self, class: NumberClass, paid_s: u32) -> Charge {
-        let Price { deck, rate, since, turns, .. } = self;
+        let Price { deck, rate, since, price_changes, .. } = self;
         Charge {
             deck,
             tariff: rate.tariff(),
@@ -38,83 +39,86 @@ impl Price {
             paid_s,
             class,
             since,
-            turns,
+            price_steps: price_changes,
             free_s: 0,
-            resold: None,
+            reseller_charge: None,
         }
     }
 }
 
 /// The rates of an imported rate deck file, loaded into a node's memory.
-pub type PriceList = Arc<Rates>;
+pub type LoadedRates = Arc<Rates>;
 
 /// The charge for an outbound call, with its first reservation interval; `None` if the tenant has no account. `number`
 /// is in E.164 form and is not an emergency number.
 pub(crate) fn charge(
-    known: &Known<'_>,
+    ctx: &NodeContext<'_>,
     tenant: TenantId,
     caller: &str,
     number: &str,
 ) -> Result<Option<Charge>, Cause> {
-    let Some((config, terms)) =
-        known.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
+    let Some((config, terms)) = ctx.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
     else {
         return Ok(None);
     };
-    if known.view.block_of(tenant, caller).is_some() {
+    if ctx.view.fraud_block(tenant, caller).is_some() {
         return Err(Cause::ExtensionBlocked);
     }
-    let (price, class) = allowed(known, config, terms, number)?;
+    let (price, class) = allowed_price(ctx, config, terms, number)?;
     let wholesale = |by| {
-        let terms = terms_of(known, by).ok_or(Cause::NoRate)?;
-        let (price, class) = allowed(known, config, terms, number)?;
-        Ok(resold(known, by, price, class))
+        let terms = terms_of(ctx, by).ok_or(Cause::NoRate)?;
+        let (price, class) = allowed_price(ctx, config, terms, number)?;
+        Ok(resold(ctx, by, price, class))
     };
-    let resold = known.view.reseller(tenant).map(wholesale).transpose()?;
-    Ok(Some(first_stretch(known, tenant, known.view.left(tenant, caller), price, class, resold)))
+    let resold = ctx.view.reseller(tenant).map(wholesale).transpose()?;
+    Ok(Some(first_reservation(ctx, tenant, ctx.view.spendable(tenant, caller), price, class, resold)))
 }
 
 /// The charge for an inbound call to the tenant's DID; `None` if neither the tenant nor its reseller pays.
-pub(crate) fn inbound(known: &Known<'_>, tenant: TenantId, number: &str) -> Result<Option<Charge>, Cause> {
-    let Some(config) = known.view.tenant(tenant).filter(|own| own.account.is_some()) else { return Ok(None) };
-    let price = |payer: TenantId| inbound_price(known, config, payer, number, known.now.cluster);
-    let reseller = known.view.reseller(tenant);
+pub(crate) fn inbound(
+    ctx: &NodeContext<'_>,
+    tenant: TenantId,
+    number: &str,
+) -> Result<Option<Charge>, Cause> {
+    let Some(config) = ctx.view.tenant(tenant).filter(|own| own.account.is_some()) else { return Ok(None) };
+    let price = |payer: TenantId| inbound_price(ctx, config, payer, number, ctx.now.cluster);
+    let reseller = ctx.view.reseller(tenant);
     let (own, wholesale) = (price(tenant)?, reseller.map_or(Ok(None), price)?);
     if own.is_none() && wholesale.is_none() {
         return Ok(None);
     }
-    let resold = reseller.map(|by| resold(known, by, wholesale.unwrap_or_default(), NumberClass::Inbound));
+    let resold = reseller.map(|by| resold(ctx, by, wholesale.unwrap_or_default(), NumberClass::Inbound));
     // Reserve at most half of the funds, because a forward to the PSTN needs its share.
-    let funds = Money(known.view.left(tenant, WHOLE_TENANT).0 / 2);
-    let charge = first_stretch(known, tenant, funds, own.unwrap_or_default(), NumberClass::Inbound, resold);
+    let funds = Money(ctx.view.spendable(tenant, WHOLE_TENANT).0 / 2);
+    let charge = first_reservation(ctx, tenant, funds, own.unwrap_or_default(), NumberClass::Inbound, resold);
     // Refuse early, so that a flood of unfunded calls opens no media sessions.
-    let refused = known.view.refuses(tenant, WHOLE_TENANT, &charge, known.now.cluster);
+    let refused = ctx.view.credit_refusal(tenant, WHOLE_TENANT, &charge, ctx.now.cluster);
     refused.map_or(Ok(Some(charge)), |refused| Err(refusal::cause_of_refusal(&refused)))
 }
 
 fn inbound_price(
-    known: &Known<'_>,
+    ctx: &NodeContext<'_>,
     tenant: &Tenant,
     payer: TenantId,
     number: &str,
     begins: ClusterTime,
 ) -> Result<Option<Price>, Cause> {
-    let deck = terms_of(known, payer).and_then(|terms| terms.inbound_rate_deck.as_deref());
-    deck.map_or(Ok(None), |deck| of_call(known, tenant, deck, number, begins))
+    let deck = terms_of(ctx, payer).and_then(|terms| terms.inbound_rate_deck.as_deref());
+    deck.map_or(Ok(None), |deck| price_at(ctx, tenant, deck, number, begins))
 }
 
-fn terms_of<'a>(known: &Known<'a>, payer: TenantId) -> Option<&'a Terms> {
-    known.view.tenant(payer)?.account.as_deref()
+fn terms_of<'a>(ctx: &NodeContext<'a>, payer: TenantId) -> Option<&'a AccountSettings> {
+    ctx.view.tenant(payer)?.account.as_deref()
 }
 
 /// The price and class of a number, if the account allows that class. Peak hours use the tenant's time zone.
-fn allowed(
-    known: &Known<'_>,
+fn allowed_price(
+    ctx: &NodeContext<'_>,
     tenant: &Tenant,
-    terms: &Terms,
+    terms: &AccountSettings,
     number: &str,
 ) -> Result<(Price, NumberClass), Cause> {
-    let price = of(known, tenant, &terms.rate_deck, number)?;
+    let price = current_price(ctx, tenant, &terms.rate_deck, number)?;
     let class = class(tenant, price.as_ref(), number);
     if !terms.allow.contains(&class) {
         return Err(Cause::ClassNotAllowed);
@@ -123,45 +127,46 @@ fn allowed(
 }
 
 /// The charge for as much of the first reservation interval as free minutes and each payer's funds cover.
-fn first_stretch(
-    known: &Known<'_>,
+fn first_reservation(
+    ctx: &NodeContext<'_>,
     tenant: TenantId,
     funds: Money,
     price: Price,
     class: NumberClass,
-    resold: Option<Resold>,
+    resold: Option<ResellerCharge>,
 ) -> Charge {
     let tariff = price.rate.tariff();
-    let free_s = known.view.free_left(tenant, class).min(STRETCH_S);
-    let paid_s = match (free_s, tariff.lasts(funds, STRETCH_S)) {
+    let free_s = ctx.view.free_seconds_left(tenant, class).min(RESERVATION_S);
+    let paid_s = match (free_s, tariff.affordable_seconds(funds, RESERVATION_S)) {
         (0, Some(paid_s)) => paid_s,
         // The funds do not cover the first increment. `apply` will refuse the call.
         (0, None) => tariff.increments.first_s,
-        (STRETCH_S, _) => STRETCH_S,
+        (RESERVATION_S, _) => RESERVATION_S,
         (free_s, _) => {
             let tariff = Tariff { connect: Money(0), minimum: Money(0), ..tariff };
-            free_s + tariff.lasts(funds, STRETCH_S - free_s).unwrap_or(0)
+            free_s + tariff.affordable_seconds(funds, RESERVATION_S - free_s).unwrap_or(0)
         }
     };
     let above = resold.as_ref().map_or(u32::MAX, |resold| resold.charge.paid_s);
     let paid_s = paid_s.min(above.max(tariff.increments.first_s));
-    Charge { free_s, resold: resold.map(Box::new), ..price.charged(class, paid_s) }
+    Charge { free_s, reseller_charge: resold.map(Box::new), ..price.charged(class, paid_s) }
 }
 
 /// The reseller's charge for a call of its tenant.
-fn resold(known: &Known<'_>, by: TenantId, price: Price, class: NumberClass) -> Resold {
+fn resold(ctx: &NodeContext<'_>, reseller: TenantId, price: Price, class: NumberClass) -> ResellerCharge {
     let tariff = price.rate.tariff();
-    let paid_s =
-        tariff.lasts(known.view.left(by, WHOLE_TENANT), STRETCH_S).unwrap_or(tariff.increments.first_s);
-    Resold { by, charge: price.charged(class, paid_s), cost: None }
+    let paid_s = tariff
+        .affordable_seconds(ctx.view.spendable(reseller, WHOLE_TENANT), RESERVATION_S)
+        .unwrap_or(tariff.increments.first_s);
+    ResellerCharge { reseller, charge: price.charged(class, paid_s), cost: None }
 }
 
 /// Whether the extension's `allow` list permits this external number. The account's own list is checked separately.
-pub(crate) fn may_call(known: &Known<'_>, tenant: TenantId, caller: &str, number: &str) -> bool {
-    let allow = known.view.extension(tenant, caller).and_then(|extension| extension.allow.as_ref());
-    let Some((allow, config)) = allow.zip(known.view.tenant(tenant)) else { return true };
+pub(crate) fn may_call(ctx: &NodeContext<'_>, tenant: TenantId, caller: &str, number: &str) -> bool {
+    let allow = ctx.view.extension(tenant, caller).and_then(|extension| extension.allow.as_ref());
+    let Some((allow, config)) = allow.zip(ctx.view.tenant(tenant)) else { return true };
     let deck = config.account.as_deref().map(|terms| terms.rate_deck.as_str());
-    let price = deck.and_then(|deck| of(known, config, deck, number).ok()?);
+    let price = deck.and_then(|deck| current_price(ctx, config, deck, number).ok()?);
     allow.contains(&class(config, price.as_ref(), number))
 }
 
@@ -173,79 +178,91 @@ pub(crate) fn class(tenant: &Tenant, price: Option<&Price>, number: &str) -> Num
 
 /// A number's current price in a rate deck, in the tenant's time zone. Fails if this node has not loaded the deck's
 /// file yet.
-pub(crate) fn of(
-    known: &Known<'_>,
+pub(crate) fn current_price(
+    ctx: &NodeContext<'_>,
     tenant: &Tenant,
     deck: &str,
     number: &str,
 ) -> Result<Option<Price>, Cause> {
-    of_call(known, tenant, deck, number, known.now.cluster)
+    price_at(ctx, tenant, deck, number, ctx.now.cluster)
 }
 
 /// Re-rates an answered call with the current rate decks, giving each payer's cost, so that a CDR's charge can be
 /// corrected. `None` if a deck has no rate for the number.
-pub fn anew(known: &Known<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
-    let (config, charge, answer) = (known.view.tenant(cdr.tenant)?, cdr.charge.as_ref()?, cdr.answer?);
+pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
+    let (config, charge, answer) = (ctx.view.tenant(cdr.tenant)?, cdr.charge.as_ref()?, cdr.answer?);
     let seconds = cdr.billed_s.min(charge.paid_s);
     let own = std::iter::once((cdr.tenant, charge.free_s));
-    let levels = own.chain(charge.levels().map(|level| (level.by, 0)));
+    let levels = own.chain(charge.reseller_charges().map(|level| (level.reseller, 0)));
     let cost = |(payer, free_s): (TenantId, u32)| {
         let number = &cdr.to.number;
         let price = match charge.is_inbound() {
-            true => inbound_price(known, config, payer, number, answer).ok()?.unwrap_or_default(),
-            false => of_call(known, config, &terms_of(known, payer)?.rate_deck, number, answer).ok()??,
+            true => inbound_price(ctx, config, payer, number, answer).ok()?.unwrap_or_default(),
+            false => price_at(ctx, config, &terms_of(ctx, payer)?.rate_deck, number, answer).ok()??,
         };
-        let (tariff, turns) = (price.rate.tariff(), price.turns);
-        let charge = Charge { tariff, turns, free_s, resold: None, ..charge.clone() };
+        let (tariff, price_changes) = (price.rate.tariff(), price.price_changes);
+        let charge =
+            Charge { tariff, price_steps: price_changes, free_s, reseller_charge: None, ..charge.clone() };
         Some((payer, charge.price(answer, seconds)?))
     };
     levels.map(cost).collect()
 }
 
 /// Like [`current_price`], for a call that starts at `begins`.
-fn of_call(
-    known: &Known<'_>,
+fn price_at(
+    ctx: &NodeContext<'_>,
     tenant: &Tenant,
     deck: &str,
     number: &str,
     begins: ClusterTime,
 ) -> Result<Option<Price>, Cause> {
-    let Some(config) = known.view.find::<RateDeck>(TenantId::PROVIDER, deck) else { return Ok(None) };
-    let own = in_force(known, config, number)?;
+    let Some(config) = ctx.view.find::<RateDeck>(TenantId::PROVIDER, deck) else { return Ok(None) };
+    let own = effective_rate(ctx, config, number)?;
     let sold = match &config.markup {
-        Some(markup) => marked_up(known, markup, number)?,
+        Some(markup) => marked_up(ctx, markup, number)?,
         None => None,
     };
     // With prefixes of equal length, the deck's own rate wins over the marked-up one.
     let both = [sold, own.map(|(rate, since)| (rate, since, config))].into_iter().flatten();
-    let Some((mut rate, since, of)) = both.max_by_key(|(rate, ..)| rate.prefix.len()) else {
+    let Some((mut rate, since, current_price)) = both.max_by_key(|(rate, ..)| rate.prefix.len()) else {
         return Ok(None);
     };
-    let hours = of.peak.as_ref().zip(rate.off_peak);
-    let turns = hours.map(|(peak, off_peak)| by_the_hour(begins, tenant, peak, &mut rate, off_peak));
+    let hours = current_price.peak.as_ref().zip(rate.off_peak);
+    let price_changes =
+        hours.map(|(peak, off_peak)| apply_peak_hours(begins, tenant, peak, &mut rate, off_peak));
     let currency = config.currency.clone();
-    Ok(Some(Price { deck: deck.to_owned(), rate, since, turns: turns.unwrap_or_default(), currency }))
+    Ok(Some(Price {
+        deck: deck.to_owned(),
+        rate,
+        since,
+        price_changes: price_changes.unwrap_or_default(),
+        currency,
+    }))
 }
 
 /// The base deck's rate plus the markup. Also returns the base deck, whose peak hours apply.
 fn marked_up<'a>(
-    known: &Known<'a>,
+    ctx: &NodeContext<'a>,
     markup: &Markup,
     number: &str,
 ) -> Result<Option<(Rate, ClusterTime, &'a RateDeck)>, Cause> {
-    let Some(on) = known.view.find::<RateDeck>(TenantId::PROVIDER, &markup.on) else { return Ok(None) };
-    Ok(in_force(known, on, number)?.map(|(rate, since)| (markup.applied(rate), since, on)))
+    let Some(on) = ctx.view.find::<RateDeck>(TenantId::PROVIDER, &markup.on) else { return Ok(None) };
+    Ok(effective_rate(ctx, on, number)?.map(|(rate, since)| (markup.applied(rate), since, on)))
 }
 
 /// The rate from the latest import that is in effect and loaded on this node, or else from the deck's inline rates.
-fn in_force(known: &Known<'_>, deck: &RateDeck, number: &str) -> Result<Option<(Rate, ClusterTime)>, Cause> {
+fn effective_rate(
+    ctx: &NodeContext<'_>,
+    deck: &RateDeck,
+    number: &str,
+) -> Result<Option<(Rate, ClusterTime)>, Cause> {
     let mut begun =
-        known.view.rate_tables(&deck.name).filter(|table| table.since <= known.now.cluster).peekable();
+        ctx.view.rate_tables(&deck.name).filter(|table| table.since <= ctx.now.cluster).peekable();
     if begun.peek().is_none() {
         return Ok(deck.rate(number).map(|rate| (rate.clone(), ClusterTime(0))));
     }
-    let at_hand = begun.find_map(|table| Some((known.around.price_list(table.file)?, table.since)));
-    match at_hand {
+    let loaded = begun.find_map(|table| Some((ctx.local.rate_deck(table.file)?, table.since)));
+    match loaded {
         Some((list, since)) => Ok(list.rate(number).map(|rate| (rate, since))),
         None if deck.rates.is_empty() => Err(Cause::Internal),
         None => Ok(deck.rate(number).map(|rate| (rate.clone(), ClusterTime(0)))),
@@ -253,20 +270,20 @@ fn in_force(known: &Known<'_>, deck: &RateDeck, number: &str) -> Result<Option<(
 }
 
 /// Whether the schedule is open at present, in the tenant's time zone.
-pub(crate) fn is_open(known: &Known<'_>, tenant: &Tenant, hours: &Schedule) -> bool {
+pub(crate) fn is_open(ctx: &NodeContext<'_>, tenant: &Tenant, hours: &Schedule) -> bool {
     let zone = TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC);
-    let now = i64::try_from(known.now.cluster.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    let now = i64::try_from(ctx.now.cluster.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     now.is_none_or(|now| hours.is_open_at(zone.to_datetime(now)))
 }
 
 /// Sets the peak or off-peak price for the start of the call, and returns the price changes of the next 48 hours.
-fn by_the_hour(
+fn apply_peak_hours(
     begins: ClusterTime,
     tenant: &Tenant,
     peak: &Schedule,
     rate: &mut Rate,
     off_peak: Money,
-) -> Vec<Turn> {
+) -> Vec<PriceStep> {
     let zone = TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC);
     let now = i64::try_from(begins.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     let Some((now, until)) = now.and_then(|now| Some((now, now.checked_add(48.hours()).ok()?))) else {
@@ -275,15 +292,15 @@ fn by_the_hour(
     let prices = [off_peak, rate.per_minute];
     let price_when = |is_peak: bool| if is_peak { prices[1] } else { prices[0] };
     rate.per_minute = price_when(peak.is_open_at(zone.to_datetime(now)));
-    let turns = peak.turns(&zone, now, until).into_iter();
-    let turn = |(at, is_peak): (Timestamp, bool)| {
+    let price_changes = peak.transitions(&zone, now, until).into_iter();
+    let price_change = |(at, is_peak): (Timestamp, bool)| {
         let at = ClusterTime(u64::try_from(at.as_millisecond()).ok()?);
-        Some(Turn { at, per_minute: price_when(is_peak) })
+        Some(PriceStep { at, per_minute: price_when(is_peak) })
     };
-    turns.filter_map(turn).collect()
+    price_changes.filter_map(price_change).collect()
 }
 
 /// The rate deck files that a node must load.
-pub fn lists(view: &tandem_state::State) -> impl Iterator<Item = FileHash> {
+pub fn rate_deck_files(view: &tandem_state::State) -> impl Iterator<Item = FileHash> {
     view.config.rate_tables.values().map(|table| table.file)
 }

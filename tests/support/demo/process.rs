@@ -5,13 +5,13 @@ use std::process::{Child, ChildStdin, Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// A child process that gets SIGTERM when its stdin closes, so it exits even if the tests are killed.
-pub struct Guarded {
+pub struct ChildGuard {
     pub(super) child: Child,
     _input: Option<ChildStdin>,
 }
 
-impl Guarded {
-    pub fn start(program: &Path, arguments: &[&str], out: Stdio, errors: Stdio) -> Guarded {
+impl ChildGuard {
+    pub fn start(program: &Path, arguments: &[&str], out: Stdio, errors: Stdio) -> ChildGuard {
         let script = r#""$@" & pid=$!; trap 'kill -TERM $pid' TERM; read -r _; kill -TERM $pid 2>/dev/null; wait $pid 2>/dev/null"#;
         let mut child = Command::new("bash")
             .args(["-c", script, "guard"])
@@ -23,7 +23,7 @@ impl Guarded {
             .spawn()
             .expect("bash");
         let input = child.stdin.take();
-        Guarded { child, _input: input }
+        ChildGuard { child, _input: input }
     }
 
     pub fn stop(&mut self) {
@@ -35,20 +35,20 @@ impl Guarded {
     }
 }
 
-impl Drop for Guarded {
+impl Drop for ChildGuard {
     fn drop(&mut self) {
         self.stop();
     }
 }
 
-pub(super) fn parent(pid: u32) -> u32 {
+pub(super) fn parent_pid(pid: u32) -> u32 {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).expect("the process exists");
     let line = status.lines().find_map(|line| line.strip_prefix("PPid:")).expect("a parent");
     line.trim().parse().expect("a pid")
 }
 
 /// Whether all threads of a process are stopped.
-pub(super) fn stands_still(pid: &str) -> bool {
+pub(super) fn is_stopped(pid: &str) -> bool {
     let threads = std::fs::read_dir(format!("/proc/{pid}/task")).expect("the process exists");
     threads.flatten().all(|thread| {
         let stat = std::fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
@@ -63,28 +63,28 @@ pub fn tandem() -> PathBuf {
 }
 
 /// Environment variables for a `tandem` process, as `NAME=value`.
-pub type Settings = Vec<String>;
+pub type EnvVars = Vec<String>;
 
 /// Offsets the wall clock, for example by `+2h`, with Debian's faketime. The monotonic clocks stay correct, as on a
 /// machine whose time is set wrong.
-pub fn clock_off(by: &str) -> Settings {
+pub fn clock_offset(by: &str) -> EnvVars {
     let library = "LD_PRELOAD=/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1".to_owned();
     vec![library, format!("FAKETIME={by}"), "FAKETIME_DONT_FAKE_MONOTONIC=1".to_owned()]
 }
 
 /// Makes a test build imitate a release with this newest state machine version.
-pub fn release_of_rules(newest: u16) -> Settings {
+pub fn release_with_apply_version(newest: u16) -> EnvVars {
     vec![format!("TANDEM_APPLY_VERSION={newest}")]
 }
 
 /// Runs a different binary from the one under test.
-pub fn other_binary(program: &Path) -> Settings {
+pub fn other_binary(program: &Path) -> EnvVars {
     vec![format!("TANDEM_BIN={}", program.display())]
 }
 
-pub(super) fn started(arguments: &[&str], settings: &Settings, out: Stdio, errors: Stdio) -> Guarded {
+pub(super) fn spawn_tandem(arguments: &[&str], settings: &EnvVars, out: Stdio, errors: Stdio) -> ChildGuard {
     let other = settings.iter().find_map(|setting| setting.strip_prefix("TANDEM_BIN="));
     let program = other.map_or_else(|| tandem().to_string_lossy().into_owned(), str::to_owned);
     let settings: Vec<&str> = settings.iter().map(String::as_str).chain([&*program]).collect();
-    Guarded::start(Path::new("env"), &[&settings, arguments].concat(), out, errors)
+    ChildGuard::start(Path::new("env"), &[&settings, arguments].concat(), out, errors)
 }

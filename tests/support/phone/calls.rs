@@ -7,8 +7,8 @@ use tandem_phones::digest::{Algorithm, Challenge};
 use tandem_phones::leg::{Leg, Phase, ack_of_failure};
 use tandem_phones::message::{Message, audio_address};
 
-use super::line::Line;
-use super::{Phone, SOON, of, word};
+use super::line::Transport;
+use super::{Phone, SOON, is_response_to, unique_id};
 
 /// One call as this phone sees it.
 pub struct Call {
@@ -25,9 +25,9 @@ impl Phone {
     }
 
     pub fn call_uri(&mut self, uri: &str) -> Call {
-        let mut call = self.call_untried(uri);
+        let mut call = self.call_unauthenticated(uri);
         let challenge = self
-            .next(SOON, |m| of(m, &call.invite) && m.status().is_some_and(|s| s != 100))
+            .next(SOON, |m| is_response_to(m, &call.invite) && m.status().is_some_and(|s| s != 100))
             .expect("an answer to INVITE");
         if !matches!(challenge.status(), Some(401 | 407)) {
             self.inbox.push_front(challenge);
@@ -40,24 +40,24 @@ impl Phone {
     }
 
     /// Sends an INVITE without handling a digest challenge.
-    pub fn call_untried(&mut self, uri: &str) -> Call {
+    pub fn call_unauthenticated(&mut self, uri: &str) -> Call {
         self.call_as(&self.account.number.clone(), uri)
     }
 
     /// Like `call_unauthenticated`, with this caller ID.
     pub fn call_as(&mut self, number: &str, uri: &str) -> Call {
         let from = format!("sip:{number}@{}", self.account.domain);
-        let server = match &self.line {
-            Line::Udp(_, server) => *server,
-            Line::Tcp(..) | Line::Web(_) => self.local,
+        let server = match &self.transport {
+            Transport::Udp(_, server) => *server,
+            Transport::Tcp(..) | Transport::WebSocket(_) => self.local,
         };
-        let mut leg = Leg::calling(0, &from, &word(), uri, server);
+        let mut leg = Leg::calling(0, &from, &unique_id(), uri, server);
         let invite = self.invite(&mut leg, "sendrecv");
         Call { leg, invite }
     }
 
     /// Sends a re-INVITE with this SDP.
-    pub fn propose(&mut self, call: &mut Call, sdp: &str) {
+    pub fn send_reinvite(&mut self, call: &mut Call, sdp: &str) {
         call.invite = self.invite_with(&mut call.leg, sdp);
     }
 
@@ -73,7 +73,7 @@ impl Phone {
             let (name, value) = challenge.answer(&self.credentials(), "INVITE", &leg.target);
             request.add(name, &value);
         }
-        let request = if self.offers { request.with_sdp(sdp) } else { request };
+        let request = if self.sends_offer { request.with_sdp(sdp) } else { request };
         self.send(&request);
         request
     }
@@ -85,8 +85,9 @@ impl Phone {
 
     /// Waits for the next response to the call's INVITE with at least this status, and sends ACK if it is final.
     #[track_caller]
-    pub fn response(&mut self, call: &mut Call, at_least: u16) -> Message {
-        let found = self.next(SOON, |m| of(m, &call.invite) && m.status().is_some_and(|s| s >= at_least));
+    pub fn await_response(&mut self, call: &mut Call, at_least: u16) -> Message {
+        let found =
+            self.next(SOON, |m| is_response_to(m, &call.invite) && m.status().is_some_and(|s| s >= at_least));
         let response =
             found.unwrap_or_else(|| panic!("{}: no response of at least {at_least}", self.account.number));
         match response.status() {
@@ -95,7 +96,7 @@ impl Phone {
                 call.leg.establish(&response);
                 let mut ack = call.leg.request("ACK");
                 ack.headers.insert(0, ("Via".into(), self.via()));
-                let ack = if self.offers { ack } else { ack.with_sdp(&self.sdp("sendrecv")) };
+                let ack = if self.sends_offer { ack } else { ack.with_sdp(&self.sdp("sendrecv")) };
                 self.send(&ack);
             }
             Some(300..) => self.acknowledge_failure(call, &response),
@@ -107,15 +108,15 @@ impl Phone {
     /// Waits for the final response, which must have this status.
     #[track_caller]
     pub fn expect(&mut self, call: &mut Call, status: u16) -> Message {
-        let response = self.response(call, 200);
+        let response = self.await_response(call, 200);
         assert_eq!(response.status(), Some(status), "{}", response.start);
         response
     }
 
     /// Waits for the 200 to the call's INVITE, without sending ACK.
     #[track_caller]
-    pub fn hears_answer(&mut self, call: &Call) -> Message {
-        let found = self.next(SOON, |m| of(m, &call.invite) && m.status() == Some(200));
+    pub fn await_ok_without_ack(&mut self, call: &Call) -> Message {
+        let found = self.next(SOON, |m| is_response_to(m, &call.invite) && m.status() == Some(200));
         found.unwrap_or_else(|| panic!("{}: no 200", self.account.number))
     }
 
@@ -141,22 +142,22 @@ impl Phone {
     /// The next incoming call.
     #[track_caller]
     pub fn incoming(&mut self) -> Call {
-        let invite = self.request("INVITE");
-        let (from, tag) = (self.local, word());
+        let invite = self.await_request("INVITE");
+        let (from, tag) = (self.local, unique_id());
         let leg = Leg::called(0, &invite, &tag, from).expect("an INVITE with Contact");
         Call { leg, invite }
     }
 
     /// The next incoming call, if one arrives in time.
-    pub fn rung_within(&mut self, within: Duration) -> Option<Call> {
+    pub fn incoming_within(&mut self, within: Duration) -> Option<Call> {
         let invite = self.next(within, |message| message.method() == Some("INVITE"))?;
-        let leg = Leg::called(0, &invite, &word(), self.local)?;
+        let leg = Leg::called(0, &invite, &unique_id(), self.local)?;
         Some(Call { leg, invite })
     }
 
     /// Waits for the next incoming call and sends 180 Ringing.
     #[track_caller]
-    pub fn rings(&mut self) -> Call {
+    pub fn ring_incoming(&mut self) -> Call {
         let mut call = self.incoming();
         self.answer(&mut call, 180, "Ringing");
         call
@@ -166,8 +167,8 @@ impl Phone {
     /// the call ends.
     #[track_caller]
     pub fn answer(&mut self, call: &mut Call, status: u16, reason: &str) {
-        let described = status == 183 || (200..300).contains(&status);
-        let sdp = if described { self.sdp("sendrecv") } else { String::new() };
+        let has_sdp = status == 183 || (200..300).contains(&status);
+        let sdp = if has_sdp { self.sdp("sendrecv") } else { String::new() };
         self.answer_as(call, status, reason, &sdp);
     }
 
@@ -176,7 +177,7 @@ impl Phone {
     pub fn redirect(&mut self, call: &Call, to: &str) {
         let moved = Message::response(&call.invite, 302, "Moved Temporarily", call.leg.tag());
         self.respond(&call.invite, &moved.with("Contact", to));
-        self.acknowledged(call);
+        self.await_ack(call);
     }
 
     /// Accepts a re-INVITE with this SDP.
@@ -193,19 +194,19 @@ impl Phone {
         }
         self.respond(&call.invite, &response);
         if (200..300).contains(&status) {
-            self.repeat_until_heard(response.to_bytes());
+            self.start_retransmitting(response.to_bytes());
         }
         if status >= 200 {
             call.leg.phase = Phase::Up;
         }
         if status >= 300 {
-            self.acknowledged(call);
+            self.await_ack(call);
         }
     }
 
     /// Waits for the ACK of this phone's final response.
     #[track_caller]
-    pub fn acknowledged(&mut self, call: &Call) -> Message {
+    pub fn await_ack(&mut self, call: &Call) -> Message {
         let id = call.leg.call_id.clone();
         let ack = self.next(SOON, |m| m.method() == Some("ACK") && m.get("Call-ID") == Some(&id));
         ack.unwrap_or_else(|| panic!("{}: no ACK\n{}", self.account.number, Phone::history()))
@@ -213,27 +214,28 @@ impl Phone {
 
     /// Accepts and returns the re-INVITE that the call's new owner sends after a takeover.
     #[track_caller]
-    pub fn is_told(&mut self, call: &Call) -> Message {
-        let mut again = self.incoming();
-        assert_eq!(again.leg.call_id, call.leg.call_id, "the re-INVITE is in the existing dialog");
-        again.leg = call.leg.clone();
-        self.answer(&mut again, 200, "OK");
+    pub fn accept_takeover_reinvite(&mut self, call: &Call) -> Message {
+        let mut reinvite = self.incoming();
+        assert_eq!(reinvite.leg.call_id, call.leg.call_id, "the re-INVITE is in the existing dialog");
+        reinvite.leg = call.leg.clone();
+        self.answer(&mut reinvite, 200, "OK");
         // The new owner may also resend the previous owner's ACK.
-        let told = again.invite.cseq().map(|(number, _)| number);
-        let is_its = |m: &Message| m.method() == Some("ACK") && m.cseq().map(|(number, _)| number) == told;
-        let ack = self.next(SOON, |m| is_its(m) && m.get("Call-ID") == Some(&call.leg.call_id));
+        let cseq = reinvite.invite.cseq().map(|(number, _)| number);
+        let is_its_ack =
+            |m: &Message| m.method() == Some("ACK") && m.cseq().map(|(number, _)| number) == cseq;
+        let ack = self.next(SOON, |m| is_its_ack(m) && m.get("Call-ID") == Some(&call.leg.call_id));
         assert!(ack.is_some(), "{}: no ACK\n{}", self.account.number, Phone::history());
-        again.invite
+        reinvite.invite
     }
 
     /// Sends a DTMF digit by SIP INFO, which must be answered with 200.
     #[track_caller]
-    pub fn press(&mut self, call: &mut Call, key: char) {
+    pub fn send_dtmf(&mut self, call: &mut Call, key: char) {
         let mut info = call.leg.request("INFO").with("Content-Type", "application/dtmf-relay");
         info.headers.insert(0, ("Via".into(), self.via()));
         info.body = format!("Signal={key}\r\nDuration=160\r\n");
         self.send(&info);
-        let answer = self.next(SOON, |m| of(m, &info) && m.status().is_some_and(|s| s >= 200));
+        let answer = self.next(SOON, |m| is_response_to(m, &info) && m.status().is_some_and(|s| s >= 200));
         assert_eq!(answer.expect("an answer to INFO").status(), Some(200));
     }
 
@@ -243,16 +245,16 @@ impl Phone {
         let mut refer = call.leg.request("REFER").with("Refer-To", to).with("Contact", &self.contact());
         refer.headers.insert(0, ("Via".into(), self.via()));
         self.send(&refer);
-        let answer = self.next(SOON, |m| of(m, &refer) && m.status().is_some_and(|s| s >= 200));
+        let answer = self.next(SOON, |m| is_response_to(m, &refer) && m.status().is_some_and(|s| s >= 200));
         let answer = answer.expect("an answer to REFER");
         assert_eq!(answer.status(), Some(202), "{}{answer:?}", Phone::history());
-        self.is_notified("SIP/2.0 100 ");
+        self.await_refer_notify("SIP/2.0 100 ");
     }
 
     /// Waits for the NOTIFY that reports this transfer status.
     #[track_caller]
-    pub fn is_notified(&mut self, status: &str) {
-        let notify = self.request("NOTIFY");
+    pub fn await_refer_notify(&mut self, status: &str) {
+        let notify = self.await_request("NOTIFY");
         assert!(notify.body.starts_with(status), "{notify:?}");
         assert!(notify.get("Event").is_some_and(|event| event.starts_with("refer")), "{notify:?}");
         self.reply(&notify, 200, "OK");
@@ -262,7 +264,7 @@ impl Phone {
     #[track_caller]
     pub fn hang_up(&mut self, call: &mut Call) {
         if !call.leg.caller {
-            self.acknowledged(call);
+            self.await_ack(call);
         }
         let answer = self.bye(call);
         assert_eq!(answer.status(), Some(200), "{}", answer.start);
@@ -274,15 +276,15 @@ impl Phone {
         let mut bye = call.leg.request("BYE");
         bye.headers.insert(0, ("Via".into(), self.via()));
         self.send(&bye);
-        let answer = self.next(SOON, |m| of(m, &bye) && m.status().is_some_and(|s| s >= 200));
+        let answer = self.next(SOON, |m| is_response_to(m, &bye) && m.status().is_some_and(|s| s >= 200));
         answer.expect("an answer to BYE")
     }
 
     /// Waits for the other side's BYE and answers it.
     #[track_caller]
-    pub fn ended(&mut self, call: &Call) -> Message {
+    pub fn await_bye(&mut self, call: &Call) -> Message {
         if !call.leg.caller {
-            self.acknowledged(call);
+            self.await_ack(call);
         }
         let id = call.leg.call_id.clone();
         let bye = self.next(SOON, |m| m.method() == Some("BYE") && m.get("Call-ID") == Some(&id));
@@ -293,16 +295,16 @@ impl Phone {
 
     /// Answers a CANCEL and its INVITE (RFC 3261 section 9.2). Returns the CANCEL.
     #[track_caller]
-    pub fn cancelled(&mut self, call: &Call) -> Message {
-        let cancel = self.request("CANCEL");
+    pub fn await_cancel(&mut self, call: &Call) -> Message {
+        let cancel = self.await_request("CANCEL");
         assert_eq!(cancel.branch(), call.invite.branch());
         self.reply(&cancel, 200, "OK");
-        self.refuse_cancelled(call);
+        self.send_487(call);
         cancel
     }
 
     /// Sends 487 for a call whose CANCEL was already received.
-    pub fn refuse_cancelled(&mut self, call: &Call) {
+    pub fn send_487(&mut self, call: &Call) {
         let terminated = Message::response(&call.invite, 487, "Request Terminated", call.leg.tag());
         self.respond(&call.invite, &terminated);
     }
@@ -310,7 +312,7 @@ impl Phone {
 
 impl Call {
     /// The peer's RTP address, from the SDP in `message`.
-    pub fn audio_of(message: &Message) -> SocketAddrV4 {
+    pub fn rtp_address_of(message: &Message) -> SocketAddrV4 {
         audio_address(&message.body).expect("SDP with an audio stream")
     }
 }

@@ -8,10 +8,10 @@ use tandem_phones::message::Message;
 use tungstenite::client::IntoClientRequest as _;
 use tungstenite::{Error, WebSocket};
 
-pub(super) enum Line {
+pub(super) enum Transport {
     Udp(UdpSocket, SocketAddrV4),
     Tcp(TcpStream, Vec<u8>),
-    Web(Box<WebSocket<Box<dyn Stream>>>),
+    WebSocket(Box<WebSocket<Box<dyn Stream>>>),
 }
 
 /// The byte stream under a WebSocket.
@@ -19,61 +19,61 @@ pub trait Stream: Read + Write + Send {}
 impl<S: Read + Write + Send> Stream for S {}
 
 /// The read timeout.
-const WAIT: Option<Duration> = Some(Duration::from_millis(20));
+const READ_TIMEOUT: Option<Duration> = Some(Duration::from_millis(20));
 
-impl Line {
+impl Transport {
     pub(super) fn is_udp(&self) -> bool {
-        matches!(self, Line::Udp(..))
+        matches!(self, Transport::Udp(..))
     }
 
-    pub(super) fn is_web(&self) -> bool {
-        matches!(self, Line::Web(_))
+    pub(super) fn is_websocket(&self) -> bool {
+        matches!(self, Transport::WebSocket(_))
     }
 
     /// Opens a SIP WebSocket as a browser does (RFC 7118), over the stream that `wrap_stream` returns.
-    pub(super) fn web(
+    pub(super) fn connect_websocket(
         server: SocketAddr,
-        secured: impl FnOnce(TcpStream) -> Box<dyn Stream>,
-    ) -> (Line, SocketAddrV4) {
+        wrap_stream: impl FnOnce(TcpStream) -> Box<dyn Stream>,
+    ) -> (Transport, SocketAddrV4) {
         let tcp = TcpStream::connect(server).expect("the node listens for HTTP");
         let local = match tcp.local_addr().expect("an address") {
             SocketAddr::V4(local) => local,
             // Browsers use a made-up address in their messages.
             SocketAddr::V6(local) => SocketAddrV4::new(Ipv4Addr::new(192, 0, 2, 1), local.port()),
         };
-        let below = tcp.try_clone().expect("a socket");
+        let raw_socket = tcp.try_clone().expect("a socket");
         let mut request = format!("ws://{server}/sip").into_client_request().expect("a request");
         request.headers_mut().insert("Sec-WebSocket-Protocol", "sip".parse().expect("a value"));
-        let (socket, answer) = tungstenite::client(request, secured(tcp)).expect("a WebSocket");
+        let (socket, answer) = tungstenite::client(request, wrap_stream(tcp)).expect("a WebSocket");
         assert_eq!(answer.headers()["Sec-WebSocket-Protocol"], "sip");
-        below.set_read_timeout(WAIT).expect("a timeout");
-        (Line::Web(Box::new(socket)), local)
+        raw_socket.set_read_timeout(READ_TIMEOUT).expect("a timeout");
+        (Transport::WebSocket(Box::new(socket)), local)
     }
 
     /// The transport's name in Via, and its URI parameter if it needs one.
-    pub(super) fn names(&self) -> (&'static str, &'static str) {
+    pub(super) fn via_name_and_param(&self) -> (&'static str, &'static str) {
         match self {
-            Line::Udp(..) => ("UDP", ""),
-            Line::Tcp(..) => ("TCP", ";transport=tcp"),
-            Line::Web(_) => ("WS", ";transport=ws"),
+            Transport::Udp(..) => ("UDP", ""),
+            Transport::Tcp(..) => ("TCP", ";transport=tcp"),
+            Transport::WebSocket(_) => ("WS", ";transport=ws"),
         }
     }
 
     pub(super) fn write(&mut self, bytes: &[u8]) {
         match self {
-            Line::Udp(socket, server) => drop(socket.send_to(bytes, *server)),
-            Line::Tcp(stream, _) => drop(stream.write_all(bytes)),
-            Line::Web(socket) => drop(socket.send(String::from_utf8_lossy(bytes).as_ref().into())),
+            Transport::Udp(socket, server) => drop(socket.send_to(bytes, *server)),
+            Transport::Tcp(stream, _) => drop(stream.write_all(bytes)),
+            Transport::WebSocket(socket) => drop(socket.send(String::from_utf8_lossy(bytes).as_ref().into())),
         }
     }
 
     /// Sends a response. Over UDP it goes to the address in the request's Via.
-    pub(super) fn answer(&mut self, request: &Message, bytes: &[u8]) {
+    pub(super) fn respond(&mut self, request: &Message, bytes: &[u8]) {
         let via =
             request.get("Via").and_then(|via| via.split([' ', ';']).nth(1)?.parse::<SocketAddrV4>().ok());
         match (self, via) {
-            (Line::Udp(socket, _), Some(via)) => drop(socket.send_to(bytes, via)),
-            (line, _) => line.write(bytes),
+            (Transport::Udp(socket, _), Some(via)) => drop(socket.send_to(bytes, via)),
+            (transport, _) => transport.write(bytes),
         }
     }
 
@@ -81,13 +81,13 @@ impl Line {
     pub(super) fn read(&mut self) -> Vec<Message> {
         let mut buffer = [0_u8; 65_536];
         match self {
-            Line::Udp(socket, _) => {
-                socket.set_read_timeout(WAIT).expect("a timeout");
+            Transport::Udp(socket, _) => {
+                socket.set_read_timeout(READ_TIMEOUT).expect("a timeout");
                 let Ok(length) = socket.recv(&mut buffer) else { return Vec::new() };
                 vec![Message::parse(&buffer[..length]).expect("the node sends valid SIP")]
             }
-            Line::Tcp(stream, bytes) => {
-                stream.set_read_timeout(WAIT).expect("a timeout");
+            Transport::Tcp(stream, bytes) => {
+                stream.set_read_timeout(READ_TIMEOUT).expect("a timeout");
                 match stream.read(&mut buffer) {
                     Ok(length) => bytes.extend(&buffer[..length]),
                     Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {}
@@ -95,7 +95,7 @@ impl Line {
                 }
                 std::iter::from_fn(|| frame(bytes)).collect()
             }
-            Line::Web(socket) => match socket.read() {
+            Transport::WebSocket(socket) => match socket.read() {
                 Ok(message) if message.is_text() => {
                     vec![Message::parse(&message.into_data()).expect("the node sends valid SIP")]
                 }

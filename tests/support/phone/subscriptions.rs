@@ -4,11 +4,11 @@ use tandem_phones::digest::{Algorithm, Challenge};
 use tandem_phones::leg::Leg;
 use tandem_phones::message::Message;
 
-use super::line::Line;
-use super::{Phone, SOON, of, word};
+use super::line::Transport;
+use super::{Phone, SOON, is_response_to, unique_id};
 
 /// A subscription as this phone sees it.
-pub struct Watching {
+pub struct PhoneSubscription {
     pub leg: Leg,
     event: &'static str,
 }
@@ -16,44 +16,50 @@ pub struct Watching {
 impl Phone {
     /// Subscribes to an event package of an extension.
     #[track_caller]
-    pub fn watch(&mut self, number: &str, event: &'static str) -> Watching {
-        let mut watching = Watching { leg: self.leg_to(number), event };
-        let accepted = self.watch_for(&mut watching, 600);
+    pub fn subscribe(&mut self, number: &str, event: &'static str) -> PhoneSubscription {
+        let mut subscription = PhoneSubscription { leg: self.leg_to(number), event };
+        let accepted = self.send_subscribe(&mut subscription, 600);
         assert_eq!(accepted.status(), Some(200), "{}", Phone::history());
-        watching.leg.establish(&accepted);
-        watching
+        subscription.leg.establish(&accepted);
+        subscription
     }
 
     /// Sends SUBSCRIBE with this Expires, and returns the final response.
     #[track_caller]
-    pub fn watch_for(&mut self, watching: &mut Watching, expires: u32) -> Message {
+    pub fn send_subscribe(&mut self, subscription: &mut PhoneSubscription, expires: u32) -> Message {
         let (contact, expires) = (self.contact(), expires.to_string());
-        let headers = [("Contact", contact.as_str()), ("Event", watching.event), ("Expires", &expires)];
-        self.ask(&mut watching.leg, "SUBSCRIBE", &headers, "")
+        let headers = [("Contact", contact.as_str()), ("Event", subscription.event), ("Expires", &expires)];
+        self.send_with_auth(&mut subscription.leg, "SUBSCRIBE", &headers, "")
     }
 
     /// Sends a MESSAGE to an extension, and returns the final response.
     #[track_caller]
-    pub fn write_to(&mut self, number: &str, text: &str) -> Message {
+    pub fn send_message(&mut self, number: &str, text: &str) -> Message {
         let mut leg = self.leg_to(number);
-        self.ask(&mut leg, "MESSAGE", &[("Content-Type", "text/plain")], text)
+        self.send_with_auth(&mut leg, "MESSAGE", &[("Content-Type", "text/plain")], text)
     }
 
     fn leg_to(&self, number: &str) -> Leg {
-        let (own, uri) = (
+        let (from, uri) = (
             format!("sip:{}@{}", self.account.number, self.account.domain),
             format!("sip:{number}@{}", self.account.domain),
         );
-        let server = match &self.line {
-            Line::Udp(_, server) => *server,
-            Line::Tcp(..) | Line::Web(_) => self.local,
+        let server = match &self.transport {
+            Transport::Udp(_, server) => *server,
+            Transport::Tcp(..) | Transport::WebSocket(_) => self.local,
         };
-        Leg::calling(0, &own, &word(), &uri, server)
+        Leg::calling(0, &from, &unique_id(), &uri, server)
     }
 
     /// Sends a request, and authenticates if challenged.
     #[track_caller]
-    fn ask(&mut self, leg: &mut Leg, method: &str, headers: &[(&str, &str)], body: &str) -> Message {
+    fn send_with_auth(
+        &mut self,
+        leg: &mut Leg,
+        method: &str,
+        headers: &[(&str, &str)],
+        body: &str,
+    ) -> Message {
         for _ in 0..2 {
             let mut request = leg.request(method);
             headers.iter().for_each(|(name, value)| request.add(name, value));
@@ -64,19 +70,20 @@ impl Phone {
             }
             request.body = body.to_owned();
             self.send(&request);
-            let answer = self.next(SOON, |m| of(m, &request) && m.status().is_some_and(|s| s >= 200));
-            let answer = answer.unwrap_or_else(|| panic!("no answer to {method}"));
-            if answer.status() != Some(401) {
-                return answer;
+            let response =
+                self.next(SOON, |m| is_response_to(m, &request) && m.status().is_some_and(|s| s >= 200));
+            let response = response.unwrap_or_else(|| panic!("no answer to {method}"));
+            if response.status() != Some(401) {
+                return response;
             }
-            leg.challenge = Challenge::of(&answer, Algorithm::First);
+            leg.challenge = Challenge::of(&response, Algorithm::First);
         }
         panic!("{}: two challenges", self.account.number);
     }
 
     /// Waits for a NOTIFY whose body contains `part`.
     #[track_caller]
-    pub fn is_shown(&mut self, part: &str) -> Message {
+    pub fn await_notify(&mut self, part: &str) -> Message {
         let deadline = std::time::Instant::now() + SOON;
         while std::time::Instant::now() < deadline {
             let Some(notify) = self.next(SOON, |m| m.method() == Some("NOTIFY")) else { break };

@@ -7,13 +7,13 @@ use tandem_phones::leg::{Leg, Phase};
 use tandem_phones::message::Message;
 
 use super::calls::{Call, cancel_of};
-use super::{Phone, of, word};
+use super::{Phone, is_response_to, unique_id};
 
 impl Phone {
     /// Calls `other`, which answers, then hangs up. Returns the step that failed instead of panicking.
     pub fn try_call(&mut self, other: &mut Phone, within: Duration) -> Result<(), String> {
         // If the owner dies as the call ends, its successor sends re-INVITEs for the finished call. They get 481.
-        (self.forgets, other.forgets) = (true, true);
+        (self.rejects_reinvites, other.rejects_reinvites) = (true, true);
         while let Some(stale) = other.next(Duration::from_millis(30), |m| m.method() == Some("INVITE")) {
             other.reply(&stale, 486, "Busy Here");
         }
@@ -24,22 +24,23 @@ impl Phone {
     }
 
     fn try_until_ended(&mut self, other: &mut Phone, within: Duration) -> Result<(), String> {
-        let none = |what: &str| format!("no {what}");
-        let is_final =
-            |m: &Message, of_request: &Message| of(m, of_request) && m.status().is_some_and(|s| s >= 200);
+        let missing = |what: &str| format!("no {what}");
+        let is_final = |m: &Message, of_request: &Message| {
+            is_response_to(m, of_request) && m.status().is_some_and(|s| s >= 200)
+        };
         let uri = format!("sip:{}@{}", other.account.number, other.account.domain);
         let from = format!("sip:{}@{}", self.account.number, self.account.domain);
-        let mut leg = Leg::calling(0, &from, &word(), &uri, self.local);
+        let mut leg = Leg::calling(0, &from, &unique_id(), &uri, self.local);
         let mut invite = self.invite(&mut leg, "sendrecv");
-        let challenge = self.next(within, |m| is_final(m, &invite)).ok_or_else(|| none("challenge"))?;
+        let challenge = self.next(within, |m| is_final(m, &invite)).ok_or_else(|| missing("challenge"))?;
         self.acknowledge_failure(&Call { leg: leg.clone(), invite: invite.clone() }, &challenge);
         leg.challenge = Some(Challenge::of(&challenge, Algorithm::First).ok_or(challenge.start)?);
         invite = self.invite(&mut leg, "sendrecv");
         let deadline = Instant::now() + within;
         let mut inc = loop {
             if let Some(received) = other.next(Duration::from_millis(5), |m| m.method() == Some("INVITE")) {
-                let leg =
-                    Leg::called(0, &received, &word(), other.local).ok_or_else(|| none("usable INVITE"))?;
+                let leg = Leg::called(0, &received, &unique_id(), other.local)
+                    .ok_or_else(|| missing("usable INVITE"))?;
                 break Call { leg, invite: received };
             }
             let refusal = self.next(Duration::from_millis(5), |m| is_final(m, &invite));
@@ -49,14 +50,14 @@ impl Phone {
             }
             if Instant::now() > deadline {
                 self.send(&cancel_of(&Call { leg, invite }));
-                return Err(none("INVITE at the other phone"));
+                return Err(missing("INVITE at the other phone"));
             }
         };
         let ok = Message::response(&inc.invite, 200, "OK", inc.leg.tag())
             .with("Contact", &other.contact())
             .with_sdp(&other.sdp("sendrecv"));
         other.respond(&inc.invite, &ok);
-        other.repeat_until_heard(ok.to_bytes());
+        other.start_retransmitting(ok.to_bytes());
         inc.leg.phase = Phase::Up;
         let deadline = Instant::now() + within;
         let answer = loop {
@@ -68,7 +69,7 @@ impl Phone {
                 return Err(format!("no answer\n{}", Phone::history()));
             }
             other.receive();
-            other.repeat();
+            other.retransmit();
         };
         if answer.status() != Some(200) {
             self.acknowledge_failure(&Call { leg, invite }, &answer);
@@ -79,11 +80,12 @@ impl Phone {
         self.send(&ack);
         let bye = leg.request("BYE").with("Via", &self.via());
         self.send(&bye);
-        let theirs = other
+        let received_bye = other
             .next(within, |m| m.method() == Some("BYE"))
-            .ok_or_else(|| none("BYE at the other phone"))?;
-        other.reply(&theirs, 200, "OK");
-        let ended = self.next(within, |m| is_final(m, &bye)).ok_or_else(|| none("answer to BYE"))?;
-        if ended.status() == Some(200) { Ok(()) } else { Err(ended.start) }
+            .ok_or_else(|| missing("BYE at the other phone"))?;
+        other.reply(&received_bye, 200, "OK");
+        let bye_response =
+            self.next(within, |m| is_final(m, &bye)).ok_or_else(|| missing("answer to BYE"))?;
+        if bye_response.status() == Some(200) { Ok(()) } else { Err(bye_response.start) }
     }
 }

@@ -22,42 +22,42 @@ use super::worker::{Control, WorkerHandle};
 use super::{Event, SessionId};
 
 /// Capacity of the datagram queue. The peer retransmits what is dropped.
-const WAITING_MAX: usize = 1_024;
+const QUEUE_MAX: usize = 1_024;
 /// Maximum number of concurrent handshakes.
-const OPEN_MAX: usize = 1_000;
+const HANDSHAKES_MAX: usize = 1_000;
 /// Handshake state is discarded after this time, whether or not the handshake has completed.
-const LASTS: Duration = Duration::from_secs(30);
+const LIFETIME: Duration = Duration::from_secs(30);
 /// Initial size of the output buffer.
 const FLIGHT_MAX: usize = 2_048;
 
 /// The queue through which workers pass DTLS datagrams to the handshake thread.
 #[derive(Clone)]
-pub(super) struct Handshakes(SyncSender<Flight>);
+pub(super) struct DtlsQueue(SyncSender<DtlsDatagram>);
 
 /// A received DTLS datagram.
-pub(super) struct Flight {
+pub(super) struct DtlsDatagram {
     session: SessionId,
     end: EndId,
     from: SocketAddr,
     datagram: Vec<u8>,
 }
 
-pub(super) fn open() -> (Handshakes, Receiver<Flight>) {
-    let (sender, flights) = mpsc::sync_channel(WAITING_MAX);
-    (Handshakes(sender), flights)
+pub(super) fn open() -> (DtlsQueue, Receiver<DtlsDatagram>) {
+    let (sender, datagrams) = mpsc::sync_channel(QUEUE_MAX);
+    (DtlsQueue(sender), datagrams)
 }
 
-impl Handshakes {
+impl DtlsQueue {
     /// Queues a datagram. Returns false if it is dropped.
-    pub(super) fn take(&self, session: SessionId, end: EndId, from: SocketAddr, datagram: &[u8]) -> bool {
-        self.0.try_send(Flight { session, end, from, datagram: datagram.to_vec() }).is_ok()
+    pub(super) fn push(&self, session: SessionId, end: EndId, from: SocketAddr, datagram: &[u8]) -> bool {
+        self.0.try_send(DtlsDatagram { session, end, from, datagram: datagram.to_vec() }).is_ok()
     }
 }
 
 /// Starts the handshake thread, which exits when the workers do.
 pub(super) fn start(
     identity: Identity,
-    flights: Receiver<Flight>,
+    datagrams: Receiver<DtlsDatagram>,
     workers: Vec<WorkerHandle>,
     events: Sender<Event>,
 ) -> io::Result<()> {
@@ -66,20 +66,20 @@ pub(super) fn start(
         Config::builder().kx_groups(&groups).with_crypto_provider(rust_crypto::default_provider()).build();
     let config = Arc::new(config.map_err(io::Error::other)?);
     let certificate = DtlsCertificate { certificate: identity.certificate, private_key: identity.key };
-    let mut desk = Desk { config, certificate, workers, events, open: HashMap::new() };
-    std::thread::Builder::new().name("dtls".to_owned()).spawn(move || desk.run(&flights)).map(drop)
+    let mut server = DtlsServer { config, certificate, workers, events, open: HashMap::new() };
+    std::thread::Builder::new().name("dtls".to_owned()).spawn(move || server.run(&datagrams)).map(drop)
 }
 
-struct Desk {
+struct DtlsServer {
     config: Arc<Config>,
     certificate: DtlsCertificate,
     workers: Vec<WorkerHandle>,
     events: Sender<Event>,
-    open: HashMap<(SessionId, EndId), Open>,
+    open: HashMap<(SessionId, EndId), Handshake>,
 }
 
 /// The state of one handshake.
-struct Open {
+struct Handshake {
     dtls: Dtls,
     to: SocketAddr,
     /// SHA-256 of the browser's certificate.
@@ -89,64 +89,65 @@ struct Open {
     due: Instant,
 }
 
-impl Desk {
-    fn run(&mut self, flights: &Receiver<Flight>) {
+impl DtlsServer {
+    fn run(&mut self, datagrams: &Receiver<DtlsDatagram>) {
         loop {
             let now = Instant::now();
             let due = self.open.values().map(|open| open.due.min(open.until)).min();
-            let wait = due.map_or(LASTS, |due| due.saturating_duration_since(now));
-            match flights.recv_timeout(wait) {
-                Ok(flight) => self.received(Instant::now(), flight),
+            let wait = due.map_or(LIFETIME, |due| due.saturating_duration_since(now));
+            match datagrams.recv_timeout(wait) {
+                Ok(datagram) => self.on_datagram(Instant::now(), datagram),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return,
             }
-            self.see_to_timers(Instant::now());
+            self.on_timeout(Instant::now());
         }
     }
 
-    fn received(&mut self, now: Instant, Flight { session, end, from, datagram }: Flight) {
+    fn on_datagram(&mut self, now: Instant, DtlsDatagram { session, end, from, datagram }: DtlsDatagram) {
         let key = (session, end);
-        let begins_anew = self.open.get(&key).is_some_and(|open| open.is_done && is_hello(&datagram));
-        if begins_anew {
+        let is_restart = self.open.get(&key).is_some_and(|open| open.is_done && is_client_hello(&datagram));
+        if is_restart {
             self.open.remove(&key);
         }
-        if !self.open.contains_key(&key) && (self.open.len() >= OPEN_MAX || !is_hello(&datagram)) {
+        if !self.open.contains_key(&key) && (self.open.len() >= HANDSHAKES_MAX || !is_client_hello(&datagram))
+        {
             return;
         }
-        let open = self.open.entry(key).or_insert_with(|| Open {
+        let open = self.open.entry(key).or_insert_with(|| Handshake {
             dtls: Dtls::new_auto(Arc::clone(&self.config), self.certificate.clone(), now),
             to: from,
             certificate: None,
             is_done: false,
-            until: now + LASTS,
+            until: now + LIFETIME,
             due: now,
         });
         open.to = from;
-        let taken = open.dtls.handle_timeout(now).and_then(|()| open.dtls.handle_packet(&datagram));
-        self.go_on(key, taken);
+        let result = open.dtls.handle_timeout(now).and_then(|()| open.dtls.handle_packet(&datagram));
+        self.drain_output(key, result);
     }
 
-    fn see_to_timers(&mut self, now: Instant) {
+    fn on_timeout(&mut self, now: Instant) {
         self.open.retain(|_, open| open.until > now);
         let due = self.open.iter().filter(|(_, open)| open.due <= now).map(|(key, _)| *key);
         let due: Vec<(SessionId, EndId)> = due.collect();
         for key in due {
-            let taken = self.open.get_mut(&key).map_or(Ok(()), |open| open.dtls.handle_timeout(now));
-            self.go_on(key, taken);
+            let result = self.open.get_mut(&key).map_or(Ok(()), |open| open.dtls.handle_timeout(now));
+            self.drain_output(key, result);
         }
     }
 
     /// Processes a handshake's output. A failed handshake is removed, and the browser may start another.
-    fn go_on(&mut self, key: (SessionId, EndId), taken: Result<(), dimpl::Error>) {
+    fn drain_output(&mut self, key: (SessionId, EndId), result: Result<(), dimpl::Error>) {
         let (session, end) = key;
         let Some(open) = self.open.get_mut(&key) else { return };
         let mut out = vec![0; FLIGHT_MAX];
         loop {
             match open.dtls.poll_output(&mut out) {
                 Output::Packet(packet) => {
-                    let order = Control::Send { session, end, packet: packet.to_vec(), to: open.to };
+                    let command = Control::Send { session, end, packet: packet.to_vec(), to: open.to };
                     if let Some(worker) = self.workers.get(session.worker(self.workers.len())) {
-                        worker.tell(order);
+                        worker.send(command);
                     }
                 }
                 Output::BufferTooSmall { needed } => out.resize(needed, 0),
@@ -157,7 +158,7 @@ impl Desk {
                 Output::PeerCert(certificate) => open.certificate = Some(Sha256::digest(certificate).into()),
                 Output::KeyingMaterial(material, profile) => {
                     open.is_done = true;
-                    let keys = keys_of(&material, profile);
+                    let keys = srtp_keys(&material, profile);
                     let Some((keys, certificate)) = keys.zip(open.certificate) else {
                         tracing::warn!(%profile, "a browser negotiated an unsupported SRTP profile");
                         continue;
@@ -171,7 +172,7 @@ impl Desk {
                 _ => {}
             }
         }
-        if let Err(error) = taken {
+        if let Err(error) = result {
             tracing::debug!(session = session.0, %error, "a DTLS handshake failed");
             self.open.remove(&key);
         }
@@ -179,17 +180,17 @@ impl Desk {
 }
 
 /// Whether this is a ClientHello: record type 22, epoch 0, handshake type 1 (RFC 6347 section 4.2.2).
-fn is_hello(datagram: &[u8]) -> bool {
+fn is_client_hello(datagram: &[u8]) -> bool {
     datagram.first() == Some(&22) && datagram.get(3..5) == Some(&[0, 0]) && datagram.get(13) == Some(&1)
 }
 
 /// Derives the SRTP keys. The browser is always the DTLS client.
-fn keys_of(material: &[u8], profile: SrtpProfile) -> Option<Keys> {
+fn srtp_keys(material: &[u8], profile: SrtpProfile) -> Option<Keys> {
     let suite = match profile {
-        SrtpProfile::AES128_CM_SHA1_80 => Suite::Long,
-        SrtpProfile::AEAD_AES_128_GCM => Suite::Gcm,
+        SrtpProfile::AES128_CM_SHA1_80 => Suite::AesCm80,
+        SrtpProfile::AEAD_AES_128_GCM => Suite::Gcm128,
         SrtpProfile::AEAD_AES_256_GCM => Suite::Gcm256,
         _ => return None,
     };
-    Keys::agreed(material, suite, false)
+    Keys::from_dtls(material, suite, false)
 }

@@ -20,12 +20,12 @@ pub(super) struct Identity {
 }
 
 /// A deterministic ECDSA signer (RFC 6979), so that every node produces the same self-signature.
-struct Signing {
+struct DeterministicSigner {
     key: SigningKey,
     public: Vec<u8>,
 }
 
-impl PublicKeyData for Signing {
+impl PublicKeyData for DeterministicSigner {
     fn der_bytes(&self) -> &[u8] {
         &self.public
     }
@@ -35,7 +35,7 @@ impl PublicKeyData for Signing {
     }
 }
 
-impl rcgen::SigningKey for Signing {
+impl rcgen::SigningKey for DeterministicSigner {
     fn sign(&self, message: &[u8]) -> Result<Vec<u8>, rcgen::Error> {
         let signature: DerSignature = self.key.sign(message);
         Ok(signature.as_bytes().to_vec())
@@ -44,9 +44,9 @@ impl rcgen::SigningKey for Signing {
 
 impl Identity {
     /// Derives the certificate and key from a shared secret.
-    pub(super) fn of(secret: &[u8; 32]) -> Result<Identity, String> {
-        let drawn = Sha256::new().chain_update(secret).chain_update(b"browsers' key").finalize();
-        let key = SigningKey::from_slice(&drawn).map_err(|error| error.to_string())?;
+    pub(super) fn derive(secret: &[u8; 32]) -> Result<Identity, String> {
+        let key_bytes = Sha256::new().chain_update(secret).chain_update(b"browsers' key").finalize();
+        let key = SigningKey::from_slice(&key_bytes).map_err(|error| error.to_string())?;
         let private = key.to_pkcs8_der().map_err(|error| error.to_string())?.as_bytes().to_vec();
         let public = key.verifying_key().to_sec1_point(false).as_bytes().to_vec();
         let mut params = CertificateParams::default();
@@ -55,8 +55,9 @@ impl Identity {
         params.not_before = date_time_ymd(2024, 1, 1);
         params.not_after = date_time_ymd(2124, 1, 1);
         params.distinguished_name.push(DnType::CommonName, "Tandem");
-        let made = params.self_signed(&Signing { key, public }).map_err(|error| error.to_string())?;
-        let certificate = made.der().to_vec();
+        let signed =
+            params.self_signed(&DeterministicSigner { key, public }).map_err(|error| error.to_string())?;
+        let certificate = signed.der().to_vec();
         let fingerprint = Sha256::digest(&certificate).into();
         Ok(Identity { certificate, key: private, fingerprint })
     }
@@ -67,8 +68,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_with_the_same_secret_have_the_same_certificate_and_others_have_not() {
-        let of = |octet: u8| Identity::of(&[octet; 32]).unwrap();
+    fn the_certificate_depends_only_on_the_shared_secret() {
+        let of = |octet: u8| Identity::derive(&[octet; 32]).unwrap();
         assert_eq!(of(1).certificate, of(1).certificate);
         assert_ne!(of(1).fingerprint, of(2).fingerprint);
         assert_eq!(of(1).key, of(1).key);

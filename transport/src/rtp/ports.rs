@@ -18,7 +18,7 @@ pub(super) struct PortPool {
     listen: IpAddr,
     free: VecDeque<u16>,
     /// Released pairs with the end of their cool-down, earliest first.
-    resting: VecDeque<(u64, u16)>,
+    cooling_down: VecDeque<(u64, u16)>,
     cool_down_us: u64,
 }
 
@@ -36,7 +36,7 @@ impl PortPool {
         let mut free: Vec<u16> = ports.filter(|port| port % 2 == 0 && *port != 0 && *port < last).collect();
         shuffle(&mut free, random);
         let cool_down_us = u64::try_from(cool_down.as_micros()).unwrap_or(u64::MAX);
-        Self { listen, free: free.into(), resting: VecDeque::new(), cool_down_us }
+        Self { listen, free: free.into(), cooling_down: VecDeque::new(), cool_down_us }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -45,21 +45,21 @@ impl PortPool {
 
     /// Pairs that are not in use.
     pub(super) fn free_len(&self) -> usize {
-        self.free.len() + self.resting.len()
+        self.free.len() + self.cooling_down.len()
     }
 
     /// Allocates a pair that is not cooling down.
-    pub(super) fn take(&mut self, now_us: u64) -> Option<u16> {
-        while let Some((_, port)) = self.resting.front().copied().filter(|(until, _)| *until <= now_us) {
-            self.resting.pop_front();
+    pub(super) fn allocate(&mut self, now_us: u64) -> Option<u16> {
+        while let Some((_, port)) = self.cooling_down.front().copied().filter(|(until, _)| *until <= now_us) {
+            self.cooling_down.pop_front();
             self.free.push_back(port);
         }
         self.free.pop_front()
     }
 
     /// Releases a pair and starts its cool-down.
-    pub(super) fn give_back(&mut self, now_us: u64, port: u16) {
-        self.resting.push_back((now_us.saturating_add(self.cool_down_us), port));
+    pub(super) fn release(&mut self, now_us: u64, port: u16) {
+        self.cooling_down.push_back((now_us.saturating_add(self.cool_down_us), port));
     }
 }
 
@@ -69,12 +69,12 @@ impl EndSockets {
         for _ in 0..TRIES {
             let (listen, port) = {
                 let mut pool = lock(pool);
-                (pool.listen, pool.take(now_us).ok_or(OpenError::NoPorts)?)
+                (pool.listen, pool.allocate(now_us).ok_or(OpenError::NoPorts)?)
             };
             match Self::bind_pair(listen, port) {
                 Ok(sockets) => return Ok(sockets),
                 Err(error) => {
-                    lock(pool).give_back(now_us, port);
+                    lock(pool).release(now_us, port);
                     if error.kind() != io::ErrorKind::AddrInUse {
                         return Err(OpenError::Io(error.kind()));
                     }
@@ -122,26 +122,26 @@ mod tests {
     #[test]
     fn a_range_gives_only_whole_pairs() {
         let mut pool = pool(20_001..=20_006);
-        let mut taken: Vec<u16> = std::iter::from_fn(|| pool.take(0)).collect();
+        let mut taken: Vec<u16> = std::iter::from_fn(|| pool.allocate(0)).collect();
         taken.sort_unstable();
         assert_eq!(taken, [20_002, 20_004]);
     }
 
     #[test]
-    fn a_pair_rests_before_it_is_given_out_again() {
+    fn a_released_pair_cools_down_before_reuse() {
         let mut pool = pool(20_000..=20_001);
-        assert_eq!(pool.take(0), Some(20_000));
+        assert_eq!(pool.allocate(0), Some(20_000));
         assert!(pool.is_empty());
-        pool.give_back(1_000_000, 20_000);
-        assert_eq!((pool.take(5_999_999), pool.free_len()), (None, 1));
-        assert_eq!(pool.take(6_000_000), Some(20_000));
+        pool.release(1_000_000, 20_000);
+        assert_eq!((pool.allocate(5_999_999), pool.free_len()), (None, 1));
+        assert_eq!(pool.allocate(6_000_000), Some(20_000));
     }
 
     #[test]
-    fn the_whole_range_of_a_node_is_five_thousand_pairs_in_no_plain_order() {
+    fn ten_thousand_ports_give_five_thousand_shuffled_pairs() {
         let mut pool = pool(20_000..=29_999);
         assert_eq!(pool.free_len(), 5_000);
-        let first: Vec<_> = (0..3).filter_map(|_| pool.take(0)).collect();
+        let first: Vec<_> = (0..3).filter_map(|_| pool.allocate(0)).collect();
         assert_ne!(first, [20_000, 20_002, 20_004]);
     }
 }

@@ -36,7 +36,7 @@ pub struct SessionCounters {
 
 /// The reason why a plan was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum Refused {
+pub enum PlanRejected {
     /// The session was closed.
     #[error("the session is closed")]
     Closed,
@@ -106,28 +106,28 @@ impl Session {
         let end = EndId(u32::try_from(locals.len()).map_err(|_| OpenError::TooManyEnds)?);
         locals.push(self.engine.advertised(&sockets));
         // Sent under the lock, so that the worker numbers the ends in the same order.
-        self.tell(Control::AddEnd { session: self.id(), sockets, seed: seed() });
+        self.send_control(Control::AddEnd { session: self.id(), sockets, seed: seed() });
         Ok(end)
     }
 
     /// Sends a plan to the worker, which applies it within about a millisecond. Never blocks.
-    pub fn apply(&self, plan: MediaPlan) -> Result<(), Refused> {
+    pub fn apply(&self, plan: MediaPlan) -> Result<(), PlanRejected> {
         if self.is_closed() {
-            return Err(Refused::Closed);
+            return Err(PlanRejected::Closed);
         }
         match self.engine.workers.get(self.shared.worker) {
-            Some(worker) if worker.has_room() => {
-                worker.tell(Control::Apply { session: self.id(), plan });
+            Some(worker) if worker.has_capacity() => {
+                worker.send(Control::Apply { session: self.id(), plan });
                 Ok(())
             }
-            Some(_) | None => Err(Refused::Busy),
+            Some(_) | None => Err(PlanRejected::Busy),
         }
     }
 
     /// The current counters, or `None` if the session is closed.
     pub async fn counters(&self) -> Option<SessionCounters> {
         let (reply, counters) = oneshot::channel();
-        self.tell(Control::Count { session: self.id(), reply });
+        self.send_control(Control::Count { session: self.id(), reply });
         counters.await.ok()
     }
 
@@ -141,7 +141,7 @@ impl Session {
         let (reply, counters) = oneshot::channel();
         lock(&self.engine.sessions).remove(&self.id());
         if !self.shared.closed.swap(true, Ordering::SeqCst) {
-            self.tell(Control::Close { session: self.id(), reply });
+            self.send_control(Control::Close { session: self.id(), reply });
         }
         Closing(counters)
     }
@@ -151,8 +151,8 @@ impl Session {
         self.shared.closed.load(Ordering::SeqCst)
     }
 
-    fn tell(&self, control: Control) {
-        self.engine.tell(self.shared.worker, control);
+    fn send_control(&self, control: Control) {
+        self.engine.send_control(self.shared.worker, control);
     }
 }
 

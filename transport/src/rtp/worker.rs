@@ -26,14 +26,14 @@ use rustix::fd::OwnedFd;
 use tandem_media::srtp::OVERHEAD;
 
 use super::counters::{Counters, Tally};
-use super::dtls::Handshakes;
+use super::dtls::DtlsQueue;
 use super::io::{DATAGRAM_MAX, OneByOne, PacketIo};
 use super::ports::PortPool;
 use super::{Event, Sessions};
 use crate::clock::Clock;
 use conferences::Mixing;
-use freeze::Watched;
-use live::{Live, Socket};
+use freeze::StallDetector;
+use live::{Socket, WorkerSession};
 
 pub(super) use commands::{Control, WorkerHandle};
 
@@ -58,31 +58,31 @@ const WAKE: u64 = u64::MAX;
 
 /// The resources that all workers share.
 #[derive(Clone)]
-pub(super) struct Surroundings {
+pub(super) struct WorkerContext {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) ports: Arc<std::sync::Mutex<PortPool>>,
     pub(super) counters: Arc<Counters>,
     pub(super) sessions: Sessions,
     pub(super) events: tokio::sync::mpsc::Sender<Event>,
-    pub(super) silence_us: u64,
-    pub(super) handshakes: Handshakes,
+    pub(super) media_timeout_us: u64,
+    pub(super) handshakes: DtlsQueue,
 }
 
 struct Worker {
-    around: Surroundings,
+    context: WorkerContext,
     epoll: OwnedFd,
     wake: Arc<OwnedFd>,
-    orders: Receiver<Control>,
+    commands: Receiver<Control>,
     pending: Arc<std::sync::atomic::AtomicUsize>,
-    slots: Vec<Option<Live>>,
+    slots: Vec<Option<WorkerSession>>,
     free_slots: Vec<usize>,
     by_id: std::collections::HashMap<super::SessionId, usize>,
     /// The slots of sessions with processors or keep-alives, which need the 20 ms tick.
-    speaking: Vec<usize>,
+    clocked: Vec<usize>,
     mixing: Mixing,
     /// The slot being processed, to identify the session if it panics.
     current: Option<usize>,
-    hands: live::Hands<Watched<OneByOne>>,
+    resources: live::WorkerResources<StallDetector<OneByOne>>,
     buffer: Vec<u8>,
     round: usize,
     next_round_us: u64,
@@ -90,34 +90,34 @@ struct Worker {
 }
 
 /// Starts a worker's thread.
-pub(super) fn start(number: usize, around: Surroundings) -> io::Result<WorkerHandle> {
+pub(super) fn start(number: usize, context: WorkerContext) -> io::Result<WorkerHandle> {
     let epoll = epoll::create(CreateFlags::CLOEXEC)?;
     let wake = Arc::new(eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?);
     epoll::add(&epoll, &wake, EventData::new_u64(WAKE), EventFlags::IN)?;
-    let (sender, orders) = mpsc::channel();
+    let (sender, commands) = mpsc::channel();
     let handle = WorkerHandle::new(sender, Arc::clone(&wake));
-    let hands = live::Hands {
-        clock: Arc::clone(&around.clock),
-        io: Watched::new(OneByOne, Arc::clone(&around.clock)),
+    let resources = live::WorkerResources {
+        clock: Arc::clone(&context.clock),
+        io: StallDetector::new(OneByOne, Arc::clone(&context.clock)),
         out: vec![0; 512],
-        sealed: vec![0; DATAGRAM_MAX + OVERHEAD],
+        encrypted: vec![0; DATAGRAM_MAX + OVERHEAD],
         tally: Tally::default(),
-        handshakes: around.handshakes.clone(),
+        handshakes: context.handshakes.clone(),
     };
     let mut worker = Worker {
-        next_round_us: around.clock.monotonic_us(),
-        around,
+        next_round_us: context.clock.monotonic_us(),
+        context,
         epoll,
         wake,
-        orders,
+        commands,
         pending: handle.pending(),
         slots: Vec::new(),
         free_slots: Vec::new(),
         by_id: std::collections::HashMap::new(),
-        speaking: Vec::new(),
-        mixing: Mixing::of(number),
+        clocked: Vec::new(),
+        mixing: Mixing::new(number),
         current: None,
-        hands,
+        resources,
         buffer: vec![0; DATAGRAM_MAX + 1],
         round: 0,
         stopped: false,
@@ -126,11 +126,11 @@ pub(super) fn start(number: usize, around: Surroundings) -> io::Result<WorkerHan
     Ok(handle)
 }
 
-impl Surroundings {
+impl WorkerContext {
     /// Forwards a session's processor events. An event that finds the queue full is lost.
-    fn report(&self, live: &mut Live) {
+    fn forward_events(&self, live: &mut WorkerSession) {
         while let Some(event) = live.relay.poll_event() {
-            if self.events.try_send(Event::Node { session: live.shared.id, event }).is_err() {
+            if self.events.try_send(Event::Processor { session: live.shared.id, event }).is_err() {
                 self.counters.events_dropped.fetch_add(1, Ordering::Relaxed);
             }
         }
@@ -155,31 +155,31 @@ impl Worker {
         let timeout = self.timeout();
         // An interrupted wait is treated as returning no events.
         let _ = epoll::wait(&self.epoll, spare_capacity(ready), timeout.as_ref());
-        self.notice_stall(timeout.map_or(u64::MAX, |_| self.next_round_us));
+        self.check_stall(timeout.map_or(u64::MAX, |_| self.next_round_us));
         for event in ready.drain(..) {
             match event.data.u64() {
-                WAKE => self.take_orders(),
+                WAKE => self.drain_commands(),
                 token => self.read(Socket::from_token(token)),
             }
         }
         self.current = None;
-        self.hands.io.flush();
-        self.notice_stall(NO_SLEEP);
-        self.around.counters.add(&mut self.hands.tally);
-        let now_us = self.hands.io.awake_us();
+        self.resources.io.flush();
+        self.check_stall(NO_SLEEP);
+        self.context.counters.add(&mut self.resources.tally);
+        let now_us = self.resources.io.awake_us();
         if now_us >= self.next_round_us {
-            self.keep_house(now_us);
+            self.run_round(now_us);
         }
     }
 
     /// Detects that the process was frozen, and if so discards all buffered datagrams and returns true. They are stale,
     /// and another node may have taken over their calls.
-    fn notice_stall(&mut self, asleep_until_us: u64) -> bool {
-        let Some(late_us) = self.hands.io.look(asleep_until_us) else { return false };
+    fn check_stall(&mut self, asleep_until_us: u64) -> bool {
+        let Some(late_us) = self.resources.io.check(asleep_until_us) else { return false };
         let mut dropped = 0;
-        for socket in self.slots.iter().flatten().flat_map(Live::sockets) {
+        for socket in self.slots.iter().flatten().flat_map(WorkerSession::sockets) {
             while dropped < STALE_MAX
-                && matches!(self.hands.io.receive(socket, &mut self.buffer), Ok(Some(_)))
+                && matches!(self.resources.io.receive(socket, &mut self.buffer), Ok(Some(_)))
             {
                 dropped += 1;
             }
@@ -189,8 +189,8 @@ impl Worker {
             dropped,
             "a media worker stalled: the packets queued meanwhile were dropped"
         );
-        self.hands.tally.received += dropped;
-        self.hands.tally.dropped += dropped;
+        self.resources.tally.received += dropped;
+        self.resources.tally.dropped += dropped;
         true
     }
 
@@ -199,7 +199,7 @@ impl Worker {
         if self.by_id.is_empty() {
             return None;
         }
-        let wait_us = self.next_round_us.saturating_sub(self.around.clock.monotonic_us());
+        let wait_us = self.next_round_us.saturating_sub(self.context.clock.monotonic_us());
         Timespec::try_from(Duration::from_micros(wait_us)).ok()
     }
 
@@ -217,66 +217,66 @@ impl Worker {
         let Some(socket) = self.slots.get(at.slot).and_then(|live| live.as_ref()?.socket(at)) else {
             return false;
         };
-        let (len, from) = match self.hands.io.receive(socket, &mut self.buffer) {
+        let (len, from) = match self.resources.io.receive(socket, &mut self.buffer) {
             Ok(Some(received)) => received,
             Ok(None) | Err(_) => return false,
         };
-        self.hands.tally.received += 1;
-        self.hands.tally.received_octets += len as u64;
+        self.resources.tally.received += 1;
+        self.resources.tally.received_octets += len as u64;
         // A process is stopped on its return from the kernel, so check the clock after the read.
-        if self.notice_stall(NO_SLEEP) {
-            self.hands.tally.dropped += 1;
+        if self.check_stall(NO_SLEEP) {
+            self.resources.tally.dropped += 1;
             return false;
         }
         let Some(live) = self.slots.get_mut(at.slot).and_then(Option::as_mut) else { return false };
         let Some(packet) = self.buffer.get_mut(..len).filter(|_| len <= DATAGRAM_MAX) else {
-            self.hands.tally.dropped += 1;
+            self.resources.tally.dropped += 1;
             return true;
         };
-        let now_us = self.hands.io.awake_us();
-        live.relay(&mut self.hands, now_us, (at, from), packet);
+        let now_us = self.resources.io.awake_us();
+        live.relay(&mut self.resources, now_us, (at, from), packet);
         if live.relay.has_events() {
-            self.around.report(live);
+            self.context.forward_events(live);
         }
         true
     }
 
     /// Sends the packets that processors have due. They keep their own clocks and so catch up after a late round.
-    fn have_nodes_speak(&mut self, now_us: u64) {
+    fn poll_processors(&mut self, now_us: u64) {
         // Iterate by index, so that the list survives a panic in one session.
-        for at in 0..self.speaking.len() {
-            self.current = self.speaking.get(at).copied();
+        for at in 0..self.clocked.len() {
+            self.current = self.clocked.get(at).copied();
             let live = self.current.and_then(|slot| self.slots.get_mut(slot)).and_then(Option::as_mut);
             let Some(live) = live else { continue };
-            live.speak(&mut self.hands, now_us);
-            self.around.report(live);
+            live.send_generated(&mut self.resources, now_us);
+            self.context.forward_events(live);
         }
     }
 
-    fn keep_house(&mut self, now_us: u64) {
+    fn run_round(&mut self, now_us: u64) {
         self.next_round_us = (self.next_round_us + ROUND_US).max(now_us);
-        self.have_nodes_speak(now_us);
-        self.mix_rooms(now_us);
+        self.poll_processors(now_us);
+        self.mix_conferences(now_us);
         self.round = (self.round + 1) % ROUNDS;
         for slot in (self.round..self.slots.len()).step_by(ROUNDS) {
             self.current = Some(slot);
             let Some(live) = self.slots.get_mut(slot).and_then(Option::as_mut) else { continue };
-            live.send_reports(&mut self.hands, now_us);
+            live.send_reports(&mut self.resources, now_us);
             live.publish(now_us);
-            if let Some(event) = live.silence(now_us, self.around.silence_us) {
-                match self.around.events.try_send(event) {
-                    Ok(()) => live.silence_told = true,
+            if let Some(event) = live.poll_media_timeout(now_us, self.context.media_timeout_us) {
+                match self.context.events.try_send(event) {
+                    Ok(()) => live.is_timeout_reported = true,
                     // Retried at this session's next housekeeping.
                     Err(_) => {
-                        self.around.counters.events_dropped.fetch_add(1, Ordering::Relaxed);
+                        self.context.counters.events_dropped.fetch_add(1, Ordering::Relaxed);
                     }
                 }
             }
             // A dropped event is repeated after the next period.
-            if let Some(event) = live.end_silence(now_us, self.around.silence_us)
-                && self.around.events.try_send(event).is_err()
+            if let Some(event) = live.poll_end_silence(now_us, self.context.media_timeout_us)
+                && self.context.events.try_send(event).is_err()
             {
-                self.around.counters.events_dropped.fetch_add(1, Ordering::Relaxed);
+                self.context.counters.events_dropped.fetch_add(1, Ordering::Relaxed);
             }
         }
         self.current = None;
@@ -289,9 +289,9 @@ impl Worker {
         let session = live.shared.id;
         tracing::error!(session = session.0, "a media session failed and was closed");
         live.shared.closed.store(true, Ordering::SeqCst);
-        super::lock(&self.around.sessions).remove(&session);
+        super::lock(&self.context.sessions).remove(&session);
         self.remove(slot);
-        self.around.counters.failed.fetch_add(1, Ordering::Relaxed);
-        let _ = self.around.events.try_send(Event::Failed { session });
+        self.context.counters.failed.fetch_add(1, Ordering::Relaxed);
+        let _ = self.context.events.try_send(Event::Failed { session });
     }
 }

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::connections::Connections;
 use super::counters::Counters;
-use super::stream::{Arrived, Carrier, Reader, Stream, Writer};
+use super::stream::{Duplex, ReadData, Reader, Stream, Writer};
 use super::tls::{self, Certificate};
 use super::websocket;
 use super::{CloseReason, Gate, Incoming, Limits, Path};
@@ -25,9 +25,9 @@ use super::{CloseReason, Gate, Incoming, Limits, Path};
 const PONG: Bytes = Bytes::from_static(b"\r\n");
 
 /// After a framing error, the connection stays open this long to send responses to earlier requests.
-const LAST_ANSWERS: Duration = Duration::from_millis(500);
+const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 /// Timeout for a graceful shutdown.
-const GOODBYE: Duration = Duration::from_secs(1);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The resources that all connections share.
 #[derive(Debug)]
@@ -57,7 +57,7 @@ pub(super) struct Connection {
     /// When the first octets of the current incomplete message arrived.
     partial: Option<Instant>,
     /// Set after a framing error: reading has stopped, and responses are sent until this time.
-    deaf_until: Option<Instant>,
+    draining_until: Option<Instant>,
 }
 
 impl Connection {
@@ -69,8 +69,20 @@ impl Connection {
     ) -> Self {
         let since = Instant::now();
         let (framer, writing) = (Framer::new(), Bytes::new());
-        let (unflushed, pong_due, partial, deaf_until) = (false, false, None, None);
-        Self { path, queue, reset, shared, framer, writing, unflushed, pong_due, since, partial, deaf_until }
+        let (unflushed, pong_due, partial, draining_until) = (false, false, None, None);
+        Self {
+            path,
+            queue,
+            reset,
+            shared,
+            framer,
+            writing,
+            unflushed,
+            pong_due,
+            since,
+            partial,
+            draining_until,
+        }
     }
 
     pub(super) fn path(&self) -> Path {
@@ -100,8 +112,13 @@ impl Connection {
     }
 
     /// Accepts the TLS handshake of an incoming connection, and then runs the connection.
-    pub(super) async fn secure(self, stream: TcpStream, with: Certificate, connections: Connections) {
-        match timeout(self.shared.limits.connect_timeout, tls::accept(stream, &with)).await {
+    pub(super) async fn accept_tls(
+        self,
+        stream: TcpStream,
+        certificate: Certificate,
+        connections: Connections,
+    ) {
+        match timeout(self.shared.limits.connect_timeout, tls::accept(stream, &certificate)).await {
             Ok(Ok(stream)) => self.run(stream, connections).await,
             Ok(Err(error)) => {
                 tracing::info!(path = %self.path, %error, "a phone's TLS handshake failed");
@@ -112,22 +129,24 @@ impl Connection {
     }
 
     /// Runs the connection as a WebSocket. `read` holds any octets that were already read.
-    pub(super) async fn run_framed(self, stream: impl Stream, read: Vec<u8>, connections: Connections) {
+    pub(super) async fn run_websocket(self, stream: impl Stream, read: Vec<u8>, connections: Connections) {
         let octets_max = self.shared.limits.message_octets_max;
-        self.run(websocket::over(stream, read, octets_max).await, connections).await;
+        self.run(websocket::wrap(stream, read, octets_max).await, connections).await;
     }
 
     /// Sends and receives messages until either side closes the connection.
-    pub(super) async fn run(mut self, mut stream: impl Carrier, connections: Connections) {
+    pub(super) async fn run(mut self, mut stream: impl Duplex, connections: Connections) {
         self.since = Instant::now();
         let reason = match self.prepare(stream.tcp()) {
-            Ok(()) => self.carry(&mut stream).await,
+            Ok(()) => self.run_loop(&mut stream).await,
             Err(_) => CloseReason::Failed,
         };
         match reason {
             // Zero linger makes the close discard unsent data. If setting it fails, the socket has none left.
             CloseReason::Lapsed => drop(stream.tcp().set_zero_linger()),
-            CloseReason::ByUs | CloseReason::Framing => drop(timeout(GOODBYE, stream.shutdown()).await),
+            CloseReason::ByUs | CloseReason::Framing => {
+                drop(timeout(SHUTDOWN_TIMEOUT, stream.shutdown()).await)
+            }
             _ => {}
         }
         drop(stream);
@@ -140,28 +159,28 @@ impl Connection {
         Ok(rustix::net::sockopt::set_tcp_user_timeout(stream, timeout_ms)?)
     }
 
-    async fn carry(&mut self, stream: &mut impl Carrier) -> CloseReason {
+    async fn run_loop(&mut self, stream: &mut impl Duplex) -> CloseReason {
         let (mut reader, mut writer) = stream.halves();
         loop {
             let (busy, writing) = (self.is_busy(), self.writing.clone());
             let (deadline, overdue) = self.deadline();
             let step = tokio::select! {
-                read = reader.read(), if self.deaf_until.is_none() => match read {
-                    Ok(Some(Arrived::Octets(octets))) => self.read(octets).await,
-                    Ok(Some(Arrived::Frame(frame))) => self.take(frame).await,
+                read = reader.read(), if self.draining_until.is_none() => match read {
+                    Ok(Some(ReadData::Octets(octets))) => self.read(octets).await,
+                    Ok(Some(ReadData::Frame(frame))) => self.on_frame(frame).await,
                     Ok(None) => Err(CloseReason::ByPeer),
                     Err(_) => Err(CloseReason::Failed),
                 },
                 written = writer.write(&writing), if busy => match written {
                     Ok(len) => {
-                        self.written(len);
+                        self.on_written(len);
                         Ok(())
                     }
                     Err(_) => Err(CloseReason::Failed),
                 },
                 message = self.queue.recv(), if !busy => match message {
                     Some(message) => {
-                        self.begin(message);
+                        self.start_write(message);
                         Ok(())
                     }
                     None => Err(CloseReason::ByUs),
@@ -170,8 +189,8 @@ impl Connection {
                 () = sleep_until(deadline) => Err(overdue),
             };
             if let Err(reason) = step {
-                if reason == CloseReason::Framing && self.deaf_until.is_none() {
-                    self.deaf_until = Some(Instant::now() + LAST_ANSWERS);
+                if reason == CloseReason::Framing && self.draining_until.is_none() {
+                    self.draining_until = Some(Instant::now() + DRAIN_TIMEOUT);
                     continue;
                 }
                 if reason == CloseReason::Partial {
@@ -189,7 +208,7 @@ impl Connection {
 
     /// The next timeout and the close reason to use if it expires.
     fn deadline(&self) -> (Instant, CloseReason) {
-        if let Some(until) = self.deaf_until {
+        if let Some(until) = self.draining_until {
             return (until, CloseReason::Framing);
         }
         let limits = &self.shared.limits;
@@ -207,10 +226,10 @@ impl Connection {
         self.framer.push(octets);
         loop {
             match self.next_frame() {
-                Ok(Some(frame)) => self.take(frame).await?,
+                Ok(Some(frame)) => self.on_frame(frame).await?,
                 Ok(None) => break,
                 Err(reason) => {
-                    self.refuse_uncut().await?;
+                    self.deliver_malformed_head().await?;
                     return Err(reason);
                 }
             }
@@ -225,9 +244,9 @@ impl Connection {
 
     /// Passes on the head of an unframeable message if it is malformed, so that the consumer can send an error
     /// response. A message that only lacks Content-Length is not passed on, because it is invalid on a stream.
-    async fn refuse_uncut(&mut self) -> Result<(), CloseReason> {
-        match self.framer.uncut().filter(|head| Message::parse(head.clone()).is_err()) {
-            Some(bytes) => self.take(Frame::Message(bytes)).await,
+    async fn deliver_malformed_head(&mut self) -> Result<(), CloseReason> {
+        match self.framer.take_unframed().filter(|head| Message::parse(head.clone()).is_err()) {
+            Some(bytes) => self.on_frame(Frame::Message(bytes)).await,
             None => Ok(()),
         }
     }
@@ -248,7 +267,7 @@ impl Connection {
         }
     }
 
-    async fn take(&mut self, frame: Frame) -> Result<(), CloseReason> {
+    async fn on_frame(&mut self, frame: Frame) -> Result<(), CloseReason> {
         if !self.is_busy() {
             self.since = Instant::now();
         }
@@ -277,7 +296,7 @@ impl Connection {
     }
 
     /// Starts writing a message, unless this node is fenced.
-    fn begin(&mut self, message: Bytes) {
+    fn start_write(&mut self, message: Bytes) {
         if !self.shared.gate.may_send(&self.path, &message) {
             return self.shared.counters.fenced.add();
         }
@@ -287,7 +306,7 @@ impl Connection {
     }
 
     /// Records that `len` octets were written. Zero means that a flush has completed.
-    fn written(&mut self, len: usize) {
+    fn on_written(&mut self, len: usize) {
         self.since = Instant::now();
         self.unflushed = len > 0;
         self.writing.advance(len);

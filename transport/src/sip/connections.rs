@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use rustls::pki_types::ServerName;
-use tandem_fair_slots::{Places, network};
+use tandem_fair_slots::{FairSlots, network};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc::{self, Sender};
@@ -17,7 +17,7 @@ use tokio::time::Instant;
 
 use super::connection::{self, Connection};
 use super::counters::Counters;
-use super::fencing::Ends;
+use super::fencing::AddressPair;
 use super::stream::Stream;
 use super::tls::Certificate;
 use super::{ConnectError, Gate, Incoming, Limits, Path, SendError, Transport};
@@ -45,7 +45,7 @@ struct Table {
     by_remote: HashMap<SocketAddr, u64>,
     per_source: HashMap<IpAddr, usize>,
     /// The unauthenticated connections, with their IDs and start times.
-    strangers: Option<Places<IpAddr, (u64, Instant)>>,
+    unauthenticated: Option<FairSlots<IpAddr, (u64, Instant)>>,
 }
 
 #[derive(Debug)]
@@ -54,11 +54,11 @@ struct Open {
     /// Dropped to close the connection after its queued messages.
     queue: Option<Sender<Bytes>>,
     /// Dropped to reset the connection.
-    life: Option<oneshot::Sender<Infallible>>,
+    reset: Option<oneshot::Sender<Infallible>>,
     /// The verified server name of an outgoing TLS connection.
     name: Option<ServerName<'static>>,
     /// The connection's slot in `Table::unauthenticated`.
-    stranger: Option<u64>,
+    unauthenticated_slot: Option<u64>,
 }
 
 impl Connections {
@@ -73,8 +73,8 @@ impl Connections {
         counters: Arc<Counters>,
         runtime: Handle,
     ) -> Self {
-        let strangers = Some(Places::of(limits.strangers_max.max(1)));
-        let table = Mutex::new(Table { strangers, ..Table::default() });
+        let unauthenticated = Some(FairSlots::new(limits.unauthenticated_max.max(1)));
+        let table = Mutex::new(Table { unauthenticated, ..Table::default() });
         Self { inner: Arc::new(Inner { table, limits, gate, consumer, counters, runtime }) }
     }
 
@@ -101,12 +101,14 @@ impl Connections {
     }
 
     /// Takes over an accepted stream, or drops it if a limit is reached.
-    pub(super) fn accept(&self, stream: TcpStream, remote: SocketAddr, with: Option<&Certificate>) {
+    pub(super) fn accept(&self, stream: TcpStream, remote: SocketAddr, certificate: Option<&Certificate>) {
         let Ok(local) = stream.local_addr() else { return };
-        let transport = if with.is_some() { Transport::Tls } else { Transport::Tcp };
-        let Some(connection) = self.welcome(transport, local, remote) else { return };
-        match with.cloned() {
-            Some(with) => drop(self.inner.runtime.spawn(connection.secure(stream, with, self.clone()))),
+        let transport = if certificate.is_some() { Transport::Tls } else { Transport::Tcp };
+        let Some(connection) = self.register_incoming(transport, local, remote) else { return };
+        match certificate.cloned() {
+            Some(certificate) => {
+                drop(self.inner.runtime.spawn(connection.accept_tls(stream, certificate, self.clone())))
+            }
             None => drop(self.inner.runtime.spawn(connection.run(stream, self.clone()))),
         }
     }
@@ -116,34 +118,39 @@ impl Connections {
         let transport = if stream.is_secure() { Transport::Wss } else { Transport::Ws };
         let (local, remote) = (stream.tcp().local_addr(), stream.tcp().peer_addr());
         let (Ok(local), Ok(remote)) = (local, remote) else { return };
-        let Some(connection) = self.welcome(transport, local, remote) else { return };
-        self.inner.runtime.spawn(connection.run_framed(stream, read, self.clone()));
+        let Some(connection) = self.register_incoming(transport, local, remote) else { return };
+        self.inner.runtime.spawn(connection.run_websocket(stream, read, self.clone()));
     }
 
     /// Registers an incoming connection as unauthenticated.
-    fn welcome(&self, transport: Transport, local: SocketAddr, remote: SocketAddr) -> Option<Connection> {
+    fn register_incoming(
+        &self,
+        transport: Transport,
+        local: SocketAddr,
+        remote: SocketAddr,
+    ) -> Option<Connection> {
         let connection = self.register(transport, local, remote).ok()?;
-        self.table().estrange(connection.path().connection);
+        self.table().track_unauthenticated(connection.path().connection);
         Some(connection)
     }
 
     /// Records that the peer has authenticated, which protects the connection from eviction.
-    pub(super) fn vouch(&self, path: &Path) {
+    pub(super) fn mark_authenticated(&self, path: &Path) {
         let mut table = self.table();
-        let Table { open, strangers, .. } = &mut *table;
+        let Table { open, unauthenticated, .. } = &mut *table;
         let open = open.get_mut(&path.connection).filter(|open| open.path == *path);
-        let place = open.and_then(|open| open.stranger.take());
-        if let (Some(place), Some(strangers)) = (place, strangers) {
-            strangers.leave(place);
+        let slot = open.and_then(|open| open.unauthenticated_slot.take());
+        if let (Some(slot), Some(unauthenticated)) = (slot, unauthenticated) {
+            unauthenticated.release(slot);
         }
     }
 
     /// Closes connections that have stayed unauthenticated for too long.
-    pub(super) fn close_old_strangers(&self) {
+    pub(super) fn close_expired_unauthenticated(&self) {
         let mut table = self.table();
-        let after = self.inner.limits.stranger_timeout;
-        while let Some(number) = table.oldest_stranger(after) {
-            table.send_away(number);
+        let after = self.inner.limits.unauthenticated_timeout;
+        while let Some(number) = table.expired_unauthenticated(after) {
+            table.evict(number);
         }
     }
 
@@ -153,7 +160,7 @@ impl Connections {
         remote: SocketAddr,
         name: Option<ServerName<'static>>,
     ) -> Result<Path, ConnectError> {
-        if let Some(path) = self.table().to(remote, name.as_ref()) {
+        if let Some(path) = self.table().find(remote, name.as_ref()) {
             return Ok(path);
         }
         let (socket, local) =
@@ -179,21 +186,21 @@ impl Connections {
     }
 
     /// Closes the connections whose local address matches, each after its queued messages.
-    pub(super) fn close_at(&self, is_over: impl Fn(IpAddr) -> bool) {
+    pub(super) fn close_at(&self, is_released: impl Fn(IpAddr) -> bool) {
         let mut table = self.table();
         let Table { open, by_remote, .. } = &mut *table;
-        for (id, open) in open.iter_mut().filter(|(_, open)| is_over(open.path.local.ip())) {
+        for (id, open) in open.iter_mut().filter(|(_, open)| is_released(open.path.local.ip())) {
             open.queue = None;
             by_remote.retain(|_, other| other != id);
         }
     }
 
     /// Resets the connections with these address pairs and returns their number.
-    pub(super) fn reset(&self, ends: &HashSet<Ends>) -> usize {
+    pub(super) fn reset(&self, ends: &HashSet<AddressPair>) -> usize {
         let mut table = self.table();
         let is_held = |path: &Path| ends.contains(&(path.local, path.remote));
         let held = table.open.values_mut().filter(|open| is_held(&open.path));
-        held.filter_map(|open| open.life.take()).count()
+        held.filter_map(|open| open.reset.take()).count()
     }
 
     pub(super) fn close_all(&self) {
@@ -218,8 +225,9 @@ impl Connections {
     ) -> Result<Connection, TooMany> {
         let inner = &self.inner;
         let (queue, queued) = mpsc::channel(inner.limits.write_queue_max.max(1));
-        let (life, end) = oneshot::channel();
-        let Some(path) = self.table().insert((transport, local, remote), (queue, life), &inner.limits) else {
+        let (reset, end) = oneshot::channel();
+        let Some(path) = self.table().insert((transport, local, remote), (queue, reset), &inner.limits)
+        else {
             inner.counters.connections_refused.add();
             return Err(TooMany);
         };
@@ -247,7 +255,7 @@ struct TooMany;
 
 impl Table {
     /// Finds an open connection to `remote`. A TLS connection is reused only for the name that it verified.
-    fn to(&self, remote: SocketAddr, name: Option<&ServerName<'static>>) -> Option<Path> {
+    fn find(&self, remote: SocketAddr, name: Option<&ServerName<'static>>) -> Option<Path> {
         let open = self.open.get(self.by_remote.get(&remote)?)?;
         (open.queue.is_some() && open.name.as_ref() == name).then_some(open.path)
     }
@@ -255,61 +263,69 @@ impl Table {
     fn insert(
         &mut self,
         (transport, local, remote): (Transport, SocketAddr, SocketAddr),
-        (queue, life): (Sender<Bytes>, oneshot::Sender<Infallible>),
+        (queue, reset): (Sender<Bytes>, oneshot::Sender<Infallible>),
         limits: &Limits,
     ) -> Option<Path> {
         let from_source = self.per_source.get(&remote.ip()).copied().unwrap_or(0);
         if self.open.len() >= limits.connections_max {
             return None;
         }
-        if from_source >= limits.connections_per_source_max && !self.makes_room(remote.ip()) {
+        if from_source >= limits.connections_per_source_max && !self.evict_oldest_of(remote.ip()) {
             return None;
         }
         self.last_id += 1;
         let path = Path { transport, local, remote, connection: self.last_id };
-        let (queue, life) = (Some(queue), Some(life));
-        self.open.insert(self.last_id, Open { path, queue, life, name: None, stranger: None });
+        let (queue, reset) = (Some(queue), Some(reset));
+        self.open.insert(self.last_id, Open { path, queue, reset, name: None, unauthenticated_slot: None });
         self.by_remote.insert(remote, self.last_id);
         self.per_source.insert(remote.ip(), from_source + 1);
         Some(path)
     }
 
     /// Evicts the oldest unauthenticated connection of a host's network. Returns false if there is none.
-    fn makes_room(&mut self, host: IpAddr) -> bool {
-        let oldest = self.strangers.as_ref().and_then(|strangers| strangers.oldest_of(&network(host)));
+    fn evict_oldest_of(&mut self, host: IpAddr) -> bool {
+        let oldest = self
+            .unauthenticated
+            .as_ref()
+            .and_then(|unauthenticated| unauthenticated.oldest_of(&network(host)));
         let Some((connection, _)) = oldest.copied() else { return false };
-        self.send_away(connection);
+        self.evict(connection);
         true
     }
 
     /// Tracks a connection as unauthenticated, and evicts another such connection if there are too many.
-    fn estrange(&mut self, connection: u64) {
-        let Table { open, strangers, .. } = self;
-        let (Some(open), Some(strangers)) = (open.get_mut(&connection), strangers) else { return };
-        let (place, gone) = strangers.enter(network(open.path.remote.ip()), (connection, Instant::now()));
-        open.stranger = Some(place);
-        if let Some((gone, _)) = gone {
-            self.send_away(gone);
+    fn track_unauthenticated(&mut self, connection: u64) {
+        let Table { open, unauthenticated, .. } = self;
+        let (Some(open), Some(unauthenticated)) = (open.get_mut(&connection), unauthenticated) else {
+            return;
+        };
+        let (slot, evicted) =
+            unauthenticated.admit(network(open.path.remote.ip()), (connection, Instant::now()));
+        open.unauthenticated_slot = Some(slot);
+        if let Some((evicted, _)) = evicted {
+            self.evict(evicted);
         }
     }
 
-    fn send_away(&mut self, connection: u64) {
+    fn evict(&mut self, connection: u64) {
         let Some(open) = self.open.get_mut(&connection) else { return };
-        open.life = None;
-        if let (Some(place), Some(strangers)) = (open.stranger.take(), &mut self.strangers) {
-            strangers.leave(place);
+        open.reset = None;
+        if let (Some(slot), Some(unauthenticated)) =
+            (open.unauthenticated_slot.take(), &mut self.unauthenticated)
+        {
+            unauthenticated.release(slot);
         }
     }
 
-    fn oldest_stranger(&self, after: Duration) -> Option<u64> {
-        let (connection, since) = self.strangers.as_ref()?.oldest()?;
+    fn expired_unauthenticated(&self, after: Duration) -> Option<u64> {
+        let (connection, since) = self.unauthenticated.as_ref()?.oldest()?;
         (since.elapsed() >= after).then_some(*connection)
     }
 
     fn remove(&mut self, path: &Path) {
         let Some(open) = self.open.remove(&path.connection) else { return };
-        if let (Some(place), Some(strangers)) = (open.stranger, &mut self.strangers) {
-            strangers.leave(place);
+        if let (Some(slot), Some(unauthenticated)) = (open.unauthenticated_slot, &mut self.unauthenticated) {
+            unauthenticated.release(slot);
         }
         if self.by_remote.get(&path.remote) == Some(&path.connection) {
             self.by_remote.remove(&path.remote);

@@ -16,28 +16,28 @@ use super::Gate;
 use super::connections::Connections;
 
 /// How often the gate's epoch is polled.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Expired unauthenticated connections are closed once per this many polls.
-const STRANGERS_EVERY: u32 = 20;
+const POLLS_PER_EXPIRY: u32 = 20;
 /// The TCP tables of this process's network namespace.
 const TABLES: [&str; 2] = ["/proc/self/net/tcp", "/proc/self/net/tcp6"];
 
 /// The local and remote address of a connection.
-pub(super) type Ends = (SocketAddr, SocketAddr);
+pub(super) type AddressPair = (SocketAddr, SocketAddr);
 
 /// Resets connections at each lapse, until the transport stops.
 pub(super) async fn watch(gate: Arc<dyn Gate>, connections: Connections) {
-    super::restart::restarting(connections.counters(), || follow(&*gate, &connections)).await;
+    super::restart::restarting(connections.counters(), || poll_epoch(&*gate, &connections)).await;
 }
 
-async fn follow(gate: &dyn Gate, connections: &Connections) {
-    let mut looks = interval(LOOK);
-    looks.set_missed_tick_behavior(MissedTickBehavior::Skip);
+async fn poll_epoch(gate: &dyn Gate, connections: &Connections) {
+    let mut polls = interval(POLL_INTERVAL);
+    polls.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut before = gate.epoch();
-    for look in 0_u32.. {
-        looks.tick().await;
-        if look % STRANGERS_EVERY == 0 {
-            connections.close_old_strangers();
+    for poll in 0_u32.. {
+        polls.tick().await;
+        if poll % POLLS_PER_EXPIRY == 0 {
+            connections.close_expired_unauthenticated();
         }
         let now = gate.epoch();
         if before.is_some() && now != before {
@@ -55,13 +55,13 @@ async fn follow(gate: &dyn Gate, connections: &Connections) {
 }
 
 /// The connections in this network namespace that have unacknowledged data.
-fn unacknowledged() -> HashSet<Ends> {
+fn unacknowledged() -> HashSet<AddressPair> {
     let tables = TABLES.map(|path| std::fs::read_to_string(path).unwrap_or_default());
-    tables.iter().flat_map(|table| table.lines().skip(1)).filter_map(holding).collect()
+    tables.iter().flat_map(|table| table.lines().skip(1)).filter_map(parse_unacknowledged).collect()
 }
 
 /// Parses a row of `/proc/net/tcp` (proc(5)), and returns its addresses if its send queue is not empty.
-fn holding(row: &str) -> Option<Ends> {
+fn parse_unacknowledged(row: &str) -> Option<AddressPair> {
     let mut columns = row.split_whitespace().skip(1);
     let (local, remote) = (address(columns.next()?)?, address(columns.next()?)?);
     let (queued, _) = columns.nth(1)?.split_once(':')?;
@@ -96,10 +96,10 @@ mod tests {
             )
         };
         let ends = ("127.0.0.1:5060".parse().unwrap(), "127.0.0.2:57505".parse().unwrap());
-        assert_eq!(holding(&row("0000002A")), Some(ends));
-        assert_eq!(holding(&row("00000000")), None);
+        assert_eq!(parse_unacknowledged(&row("0000002A")), Some(ends));
+        assert_eq!(parse_unacknowledged(&row("00000000")), None);
         let six = "  0: B80D01200000000000000000010000000:13C4 x 01 0:0";
-        assert_eq!(holding(six), None, "a digit too many");
+        assert_eq!(parse_unacknowledged(six), None, "a digit too many");
         assert_eq!(
             address("B80D0120000000000000000001000000:13C4"),
             Some("[2001:db8::1]:5060".parse().unwrap())

@@ -13,59 +13,63 @@ use super::restart::restarting;
 use super::tls::Certificate;
 
 /// The delay after a failed accept, for example when file descriptors have run out.
-const REST: Duration = Duration::from_millis(100);
+const ERROR_BACKOFF: Duration = Duration::from_millis(100);
 /// The listen backlog.
 const BACKLOG: u32 = 1_024;
 
 /// Whether an address must be assigned to an interface before a socket binds to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Presence {
+pub(super) enum BindMode {
     /// Binding fails if the address is not assigned.
-    Now,
+    Assigned,
     /// The address may be assigned later (IP_FREEBIND).
-    Maybe,
+    FreeBind,
 }
 
-impl Presence {
-    fn told(self, socket: impl AsFd, at: SocketAddr) -> io::Result<()> {
+impl BindMode {
+    fn apply(self, socket: impl AsFd, at: SocketAddr) -> io::Result<()> {
         match (self, at) {
-            (Presence::Now, _) => Ok(()),
-            (Presence::Maybe, SocketAddr::V4(_)) => Ok(sockopt::set_ip_freebind(socket, true)?),
-            (Presence::Maybe, SocketAddr::V6(_)) => Ok(sockopt::set_ipv6_freebind(socket, true)?),
+            (BindMode::Assigned, _) => Ok(()),
+            (BindMode::FreeBind, SocketAddr::V4(_)) => Ok(sockopt::set_ip_freebind(socket, true)?),
+            (BindMode::FreeBind, SocketAddr::V6(_)) => Ok(sockopt::set_ipv6_freebind(socket, true)?),
         }
     }
 }
 
-pub(super) fn datagrams(at: SocketAddr, presence: Presence) -> io::Result<UdpSocket> {
+pub(super) fn bind_udp(at: SocketAddr, mode: BindMode) -> io::Result<UdpSocket> {
     let family = if at.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
     let flags = SocketFlags::CLOEXEC | SocketFlags::NONBLOCK;
     let socket = rustix::net::socket_with(family, SocketType::DGRAM, flags, None)?;
-    presence.told(&socket, at)?;
+    mode.apply(&socket, at)?;
     rustix::net::bind(&socket, &at)?;
     Ok(socket.into())
 }
 
-pub(super) fn connections(at: SocketAddr, presence: Presence) -> io::Result<TcpListener> {
+pub(super) fn connections(at: SocketAddr, mode: BindMode) -> io::Result<TcpListener> {
     let socket = if at.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
     // Connections of a previous process may still be in TIME_WAIT.
     socket.set_reuseaddr(true)?;
-    presence.told(&socket, at)?;
+    mode.apply(&socket, at)?;
     socket.bind(at)?;
     socket.listen(BACKLOG)
 }
 
 /// Accepts connections until aborted, with TLS if there is a certificate. A connection over a limit is closed at once.
-pub(super) async fn accept(listener: TcpListener, connections: Connections, with: Option<Certificate>) {
-    restarting(connections.counters(), || accept_each(&listener, &connections, with.as_ref())).await;
+pub(super) async fn accept(
+    listener: TcpListener,
+    connections: Connections,
+    certificate: Option<Certificate>,
+) {
+    restarting(connections.counters(), || accept_each(&listener, &connections, certificate.as_ref())).await;
 }
 
-async fn accept_each(listener: &TcpListener, connections: &Connections, with: Option<&Certificate>) {
+async fn accept_each(listener: &TcpListener, connections: &Connections, certificate: Option<&Certificate>) {
     loop {
         match listener.accept().await {
-            Ok((stream, remote)) => connections.accept(stream, remote, with),
+            Ok((stream, remote)) => connections.accept(stream, remote, certificate),
             Err(error) => {
                 tracing::debug!(%error, "accepting a connection failed");
-                tokio::time::sleep(REST).await;
+                tokio::time::sleep(ERROR_BACKOFF).await;
             }
         }
     }

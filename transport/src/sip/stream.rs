@@ -54,7 +54,7 @@ impl Stream for TlsStream<TcpStream> {
 
 /// The result of a read.
 #[derive(Debug)]
-pub(super) enum Arrived<'a> {
+pub(super) enum ReadData<'a> {
     /// Stream data that still needs framing.
     Octets(&'a [u8]),
     /// A complete frame.
@@ -62,7 +62,7 @@ pub(super) enum Arrived<'a> {
 }
 
 /// A full-duplex connection.
-pub(super) trait Carrier: Send {
+pub(super) trait Duplex: Send {
     /// The underlying TCP connection.
     fn tcp(&self) -> &TcpStream;
     /// Splits the connection into its read and write halves.
@@ -73,7 +73,7 @@ pub(super) trait Carrier: Send {
 
 pub(super) trait Reader: Send {
     /// Reads the next data, or `None` if the peer has closed the connection. Cancel-safe.
-    fn read(&mut self) -> impl Future<Output = io::Result<Option<Arrived<'_>>>> + Send;
+    fn read(&mut self) -> impl Future<Output = io::Result<Option<ReadData<'_>>>> + Send;
 }
 
 pub(super) trait Writer: Send {
@@ -81,7 +81,7 @@ pub(super) trait Writer: Send {
     fn write(&mut self, octets: &Bytes) -> impl Future<Output = io::Result<usize>> + Send;
 }
 
-impl<S: Stream> Carrier for S {
+impl<S: Stream> Duplex for S {
     fn tcp(&self) -> &TcpStream {
         Stream::tcp(self)
     }
@@ -102,10 +102,10 @@ struct OctetReader<S> {
 }
 
 impl<S: AsyncRead + Send> Reader for OctetReader<S> {
-    async fn read(&mut self) -> io::Result<Option<Arrived<'_>>> {
+    async fn read(&mut self) -> io::Result<Option<ReadData<'_>>> {
         let len = self.reader.read(&mut self.buffer).await?;
         let octets = self.buffer.get(..len).unwrap_or_default();
-        Ok((len > 0).then_some(Arrived::Octets(octets)))
+        Ok((len > 0).then_some(ReadData::Octets(octets)))
     }
 }
 

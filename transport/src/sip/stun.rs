@@ -14,14 +14,14 @@ const ANSWER_OCTETS_MAX: usize = HEADER_OCTETS + 4 + 4 + 16;
 const COOKIE_AND_ID: std::ops::Range<usize> = 4..HEADER_OCTETS;
 
 /// Whether a datagram starts like a Binding request. SIP messages start with a letter, so they never match.
-pub(super) fn is_one(datagram: &[u8]) -> bool {
+pub(super) fn is_binding_request(datagram: &[u8]) -> bool {
     datagram.starts_with(&REQUEST) && datagram.get(4..8) == Some(COOKIE.as_slice())
 }
 
 /// Builds the response to a Binding request, or returns `None` if the request is malformed.
 pub(super) fn answer(request: &[u8], remote: SocketAddr) -> Option<Bytes> {
     let length = u16::from_be_bytes([*request.get(2)?, *request.get(3)?]);
-    if !is_one(request) || request.len() != HEADER_OCTETS + usize::from(length) {
+    if !is_binding_request(request) || request.len() != HEADER_OCTETS + usize::from(length) {
         return None;
     }
     let mask = request.get(COOKIE_AND_ID)?;
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_whole_binding_request_is_not_answered() {
+    fn a_malformed_binding_request_is_not_answered() {
         let phone = "192.0.2.1:32853".parse().unwrap();
         let mut longer = request();
         longer[3] = 4;

@@ -16,9 +16,9 @@ pub type Certificate = Arc<ArcSwapOption<ServerConfig>>;
 /// Performs the server side of a TLS handshake.
 pub(super) async fn accept(
     stream: TcpStream,
-    with: &Certificate,
+    certificate: &Certificate,
 ) -> io::Result<server::TlsStream<TcpStream>> {
-    let config = with.load_full().ok_or(io::ErrorKind::NotConnected)?;
+    let config = certificate.load_full().ok_or(io::ErrorKind::NotConnected)?;
     TlsAcceptor::from(config).accept(stream).await
 }
 
@@ -30,13 +30,13 @@ pub(super) async fn connect(
     static TRUSTED: OnceLock<Arc<ClientConfig>> = OnceLock::new();
     let config = match TRUSTED.get() {
         Some(config) => Arc::clone(config),
-        None => Arc::clone(TRUSTED.get_or_init(|| Arc::new(trusting_the_machine()))),
+        None => Arc::clone(TRUSTED.get_or_init(|| Arc::new(system_roots_config()))),
     };
     TlsConnector::from(config).connect(name, stream).await
 }
 
 /// A client configuration that trusts the CA certificates in /etc/ssl/certs or SSL_CERT_FILE.
-fn trusting_the_machine() -> ClientConfig {
+fn system_roots_config() -> ClientConfig {
     let mut roots = RootCertStore::empty();
     let found = rustls_native_certs::load_native_certs();
     for error in &found.errors {

@@ -12,7 +12,7 @@ use tokio::sync::mpsc::Sender;
 use tokio::task::AbortHandle;
 
 use super::counters::Counters;
-use super::listener::{self, Presence};
+use super::listener::{self, BindMode};
 use super::restart::restarting;
 use super::stun;
 use super::{Gate, Incoming, Limits, Path, SendError, Transport};
@@ -22,7 +22,7 @@ const DATAGRAM_MAX: usize = 65_507;
 /// Datagrams read before yielding to other tasks.
 const BURST: usize = 64;
 /// The delay after a socket error, so that a persistent error does not cause a busy loop.
-const REST: Duration = Duration::from_millis(20);
+const ERROR_BACKOFF: Duration = Duration::from_millis(20);
 
 #[derive(Debug)]
 pub(super) struct UdpSockets {
@@ -69,8 +69,8 @@ impl UdpSockets {
     }
 
     /// Binds another socket and returns its address, including the assigned port.
-    pub(super) fn open(&self, at: SocketAddr, presence: Presence) -> io::Result<SocketAddr> {
-        let socket = listener::datagrams(at, presence)?;
+    pub(super) fn open(&self, at: SocketAddr, mode: BindMode) -> io::Result<SocketAddr> {
+        let socket = listener::bind_udp(at, mode)?;
         let wanted = self.limits.receive_buffer_octets;
         // The kernel caps the size at net.core.rmem_max. A smaller buffer does not prevent startup.
         if let Err(error) = rustix::net::sockopt::set_socket_recv_buffer_size(&socket, wanted) {
@@ -92,11 +92,12 @@ impl UdpSockets {
     }
 
     /// Closes the sockets whose address matches.
-    pub(super) fn close(&self, is_over: impl Fn(IpAddr) -> bool) {
-        let is_over = |bound: &&Bound| is_over(bound.local.ip());
-        self.sockets.load().iter().filter(is_over).for_each(|bound| bound.reader.abort());
-        self.sockets
-            .rcu(|sockets| sockets.iter().filter(|bound| !is_over(bound)).cloned().collect::<Vec<Bound>>());
+    pub(super) fn close(&self, is_released: impl Fn(IpAddr) -> bool) {
+        let is_released = |bound: &&Bound| is_released(bound.local.ip());
+        self.sockets.load().iter().filter(is_released).for_each(|bound| bound.reader.abort());
+        self.sockets.rcu(|sockets| {
+            sockets.iter().filter(|bound| !is_released(bound)).cloned().collect::<Vec<Bound>>()
+        });
     }
 
     /// Stops reading. Sending still works.
@@ -141,7 +142,7 @@ impl Reader {
                 Ok(Drained::Burst) => tokio::task::yield_now().await,
                 Err(error) => {
                     tracing::debug!(local = %self.local, %error, "a UDP socket failed to read");
-                    tokio::time::sleep(REST).await;
+                    tokio::time::sleep(ERROR_BACKOFF).await;
                 }
             }
         }
@@ -150,7 +151,7 @@ impl Reader {
     fn drain(&self, buffer: &mut [u8]) -> io::Result<Drained> {
         for _ in 0..BURST {
             match self.socket.try_recv_from(buffer) {
-                Ok((len, remote)) => self.take(buffer.get(..len).unwrap_or_default(), remote),
+                Ok((len, remote)) => self.on_datagram(buffer.get(..len).unwrap_or_default(), remote),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(Drained::Empty),
                 Err(error) => return Err(error),
             }
@@ -158,7 +159,7 @@ impl Reader {
         Ok(Drained::Burst)
     }
 
-    fn take(&self, datagram: &[u8], remote: SocketAddr) {
+    fn on_datagram(&self, datagram: &[u8], remote: SocketAddr) {
         // Phones keep their NAT binding open with a few blank octets, which need no response.
         if datagram.len() <= 4 && datagram.iter().all(|octet| matches!(octet, b'\r' | b'\n' | b' ' | 0)) {
             return self.counters.keepalives.add();
@@ -167,7 +168,7 @@ impl Reader {
             return self.counters.malformed.add();
         }
         let path = Path { transport: Transport::Udp, local: self.local, remote, connection: 0 };
-        if stun::is_one(datagram) {
+        if stun::is_binding_request(datagram) {
             return self.keep_alive(&path, datagram);
         }
         let message = Incoming::Message { path, bytes: Bytes::copy_from_slice(datagram) };

@@ -10,11 +10,11 @@ use tokio::process::{ChildStdin, ChildStdout};
 
 use super::frames::{Datagram, Frame, Frames};
 
-const SOUND: u8 = b'S';
+const AUDIO: u8 = b'S';
 const TICK: u8 = b'T';
 const PACKET: u8 = b'P';
 const DELIVERED: u16 = 1;
-const AGREED: u16 = 2;
+const NEGOTIATED: u16 = 2;
 /// The maximum number of copies sent of one datagram.
 const COPIES_MAX: u16 = 3;
 
@@ -37,20 +37,20 @@ impl Pipes {
 
     /// Passes every queued frame to the process, and queues its responses. Fails if the process has exited.
     pub(super) async fn exchange(&mut self, wire: &Frames) -> io::Result<()> {
-        while let Some(frame) = wire.heard.pop() {
+        while let Some(frame) = wire.inbound.pop() {
             match frame {
-                Frame::Sound(heard) => self.sound(wire, &heard).await?,
+                Frame::Audio(inbound) => self.exchange_audio(wire, &inbound).await?,
                 Frame::Tick(agreed) => self.tick(wire, agreed).await?,
             }
         }
         Ok(())
     }
 
-    async fn sound(&mut self, wire: &Frames, heard: &Samples) -> io::Result<()> {
-        self.write(SOUND, 0, heard.map(i16::to_ne_bytes).as_flattened()).await?;
+    async fn exchange_audio(&mut self, wire: &Frames, inbound: &Samples) -> io::Result<()> {
+        self.write(AUDIO, 0, inbound.map(i16::to_ne_bytes).as_flattened()).await?;
         let (_, _, octets) = self.read(wire).await?;
-        let said: [[u8; 2]; FRAME] = octets.as_chunks().0.try_into().map_err(io::Error::other)?;
-        wire.said.force_push(said.map(i16::from_ne_bytes));
+        let outbound: [[u8; 2]; FRAME] = octets.as_chunks().0.try_into().map_err(io::Error::other)?;
+        wire.outbound.force_push(outbound.map(i16::from_ne_bytes));
         Ok(())
     }
 
@@ -58,14 +58,14 @@ impl Pipes {
         self.had_t38 = true;
         self.write(TICK, agreed.bit_rate, &[]).await?;
         // Read only what is queued now: a flood must not stall the fax's clock.
-        for datagram in (0..wire.datagrams_heard.len()).map_while(|_| wire.datagrams_heard.pop()) {
+        for datagram in (0..wire.datagrams_in.len()).map_while(|_| wire.datagrams_in.pop()) {
             for (sequence, packet) in self.receiver.take(datagram.octets()) {
                 self.write(PACKET, sequence, packet).await?;
             }
         }
         while let (PACKET, copies, packet) = self.read(wire).await? {
             let datagram = self.sender.wrap(&packet, agreed.datagram_max.into());
-            (0..copies.clamp(1, COPIES_MAX)).for_each(|_| Datagram::put(&wire.datagrams_said, &datagram));
+            (0..copies.clamp(1, COPIES_MAX)).for_each(|_| Datagram::put(&wire.datagrams_out, &datagram));
         }
         Ok(())
     }
@@ -83,8 +83,8 @@ impl Pipes {
         let mut body = vec![0; self.output.read_u16().await?.into()];
         self.output.read_exact(&mut body).await?;
         match (kind, number) {
-            (SOUND | TICK, DELIVERED) => wire.delivered.notify_one(),
-            (SOUND, AGREED) => wire.agreed.notify_one(),
+            (AUDIO | TICK, DELIVERED) => wire.delivered.notify_one(),
+            (AUDIO, NEGOTIATED) => wire.negotiated.notify_one(),
             _ => {}
         }
         Ok((kind, number, body))

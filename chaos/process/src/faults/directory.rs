@@ -8,23 +8,23 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-fn kept(world: &World, node: usize) -> PathBuf {
+fn backup_dir(world: &World, node: usize) -> PathBuf {
     world.folder(node).join("kept")
 }
 
 /// Stops the node, copies its data directory, and restarts it.
-pub(super) fn keep(world: &World, node: usize) -> anyhow::Result<()> {
+pub(super) fn back_up(world: &World, node: usize) -> anyhow::Result<()> {
     let worker = world.worker(node).context("the node is not running")?;
-    crate::world::signal(world.guard(node).context("the node is not running")?, Signal::TERM)?;
-    super::await_gone(worker)?;
-    copy(&world.data(node), &kept(world, node))?;
+    crate::world::signal(world.watchdog(node).context("the node is not running")?, Signal::TERM)?;
+    super::await_exit(worker)?;
+    copy(&world.data(node), &backup_dir(world, node))?;
     world.start(node)?;
-    world.await_whole(Duration::from_secs(40))
+    world.await_healthy(Duration::from_secs(40))
 }
 
 /// Restores the data directory from the backup.
-pub(super) fn put_back(world: &World, node: usize) -> anyhow::Result<()> {
-    let (from, to) = (kept(world, node), world.data(node));
+pub(super) fn restore(world: &World, node: usize) -> anyhow::Result<()> {
+    let (from, to) = (backup_dir(world, node), world.data(node));
     prune(&from, &to)?;
     copy(&from, &to)
 }
@@ -50,9 +50,9 @@ fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
 fn prune(from: &Path, at: &Path) -> anyhow::Result<()> {
     for entry in fs::read_dir(at)? {
         let entry = entry?;
-        let then = from.join(entry.file_name());
-        match (entry.file_type()?.is_dir(), then.exists()) {
-            (true, true) => prune(&then, &entry.path())?,
+        let in_backup = from.join(entry.file_name());
+        match (entry.file_type()?.is_dir(), in_backup.exists()) {
+            (true, true) => prune(&in_backup, &entry.path())?,
             (true, false) => fs::remove_dir_all(entry.path())?,
             (false, true) => {}
             (false, false) => fs::remove_file(entry.path())?,

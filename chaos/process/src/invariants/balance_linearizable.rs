@@ -3,14 +3,14 @@
 //! completed before it started, nor follow one that started after it completed. Each operation takes the first position
 //! that fits, which leaves the most choice to later ones.
 
-use super::Judgement;
-use crate::history::{Booking, History};
+use super::CheckResult;
+use crate::history::{BalanceOp, History};
 use crate::workload::micros;
 use serde_json::Value;
 
-pub(super) fn judge(history: &History) -> Judgement {
-    let mut judgement = Judgement::default();
-    let Some(end) = history.end.first() else { return judgement };
+pub(super) fn check(history: &History) -> CheckResult {
+    let mut result = CheckResult::default();
+    let Some(end) = history.final_states.first() else { return result };
     let text = |entry: &Value, key: &str| {
         entry.get(key).and_then(Value::as_str).map(str::to_owned).unwrap_or_default()
     };
@@ -20,48 +20,48 @@ pub(super) fn judge(history: &History) -> Judgement {
         .rev()
         .map(|entry| (text(entry, "reason"), micros(&text(entry, "balance"))))
         .collect();
-    let mut told: Vec<&Booking> = history.bookings.iter().filter(|booking| booking.told.is_some()).collect();
-    told.sort_by_key(|booking| booking.told);
+    let mut told: Vec<&BalanceOp> = history.balance_ops.iter().filter(|op| op.response.is_some()).collect();
+    told.sort_by_key(|op| op.response);
     // Each operation's request time, response time and ledger position.
     let mut placed: Vec<(u64, u64, usize)> = Vec::new();
-    for booking in &told {
-        let Some((told_ms, balance)) = booking.told else { continue };
-        let earliest = placed.iter().filter(|(_, told, _)| *told < booking.asked_ms);
-        let earliest = earliest.map(|(.., place)| *place).max().unwrap_or(0);
-        let fits = |(place, (reason, after)): (usize, &(String, Option<i64>))| {
-            let is_it = booking.reason.is_empty() || *reason == booking.reason;
-            (is_it && *after == Some(balance) && place >= earliest).then_some(place)
+    for op in &told {
+        let Some((response_ms, balance)) = op.response else { continue };
+        let earliest = placed.iter().filter(|(_, told, _)| *told < op.requested_ms);
+        let earliest = earliest.map(|(.., position)| *position).max().unwrap_or(0);
+        let fits = |(position, (reason, after)): (usize, &(String, Option<i64>))| {
+            let reason_matches = op.reason.is_empty() || *reason == op.reason;
+            (reason_matches && *after == Some(balance) && position >= earliest).then_some(position)
         };
         match entries.iter().enumerate().find_map(fits) {
-            Some(place) => placed.push((booking.asked_ms, told_ms, place)),
-            None => judgement.broken.push(format!("{} fits no ledger position", said(history, booking))),
+            Some(position) => placed.push((op.requested_ms, response_ms, position)),
+            None => result.violations.push(format!("{} fits no ledger position", describe(history, op))),
         }
     }
-    for booking in history.bookings.iter().filter(|booking| !booking.reason.is_empty()) {
-        let count = entries.iter().filter(|(reason, _)| *reason == booking.reason).count();
+    for op in history.balance_ops.iter().filter(|op| !op.reason.is_empty()) {
+        let count = entries.iter().filter(|(reason, _)| *reason == op.reason).count();
         if count > 1 {
-            judgement.broken.push(format!("{} is in the ledger {count} times", said(history, booking)));
+            result.violations.push(format!("{} is in the ledger {count} times", describe(history, op)));
         }
     }
     // Detect reads that saw a top-up before it was requested.
-    for booking in history.bookings.iter().filter(|booking| !booking.reason.is_empty()) {
-        let Some(own) = entries.iter().position(|(reason, _)| *reason == booking.reason) else { continue };
-        if placed.iter().any(|(_, told, place)| *told < booking.asked_ms && *place >= own) {
-            judgement.broken.push(format!("{} was visible before its request", said(history, booking)));
+    for op in history.balance_ops.iter().filter(|op| !op.reason.is_empty()) {
+        let Some(own) = entries.iter().position(|(reason, _)| *reason == op.reason) else { continue };
+        if placed.iter().any(|(_, told, position)| *told < op.requested_ms && *position >= own) {
+            result.violations.push(format!("{} was visible before its request", describe(history, op)));
         }
     }
-    judgement.looked_at = told.len();
-    let open = history.bookings.len() - told.len();
-    judgement.figures = format!("{} top-ups and reads, {open} unanswered", history.bookings.len());
-    judgement
+    result.checked = told.len();
+    let open = history.balance_ops.len() - told.len();
+    result.stats = format!("{} top-ups and reads, {open} unanswered", history.balance_ops.len());
+    result
 }
 
-fn said(history: &History, booking: &Booking) -> String {
-    let what = if booking.reason.is_empty() { "a read of the balance" } else { &booking.reason };
-    let told = booking.told.map_or_else(String::new, |(at_ms, balance)| {
-        format!(", returned {balance} millionths at {}", history.time(at_ms))
+fn describe(history: &History, op: &BalanceOp) -> String {
+    let what = if op.reason.is_empty() { "a read of the balance" } else { &op.reason };
+    let told = op.response.map_or_else(String::new, |(at_ms, balance)| {
+        format!(", returned {balance} millionths at {}", history.format_time(at_ms))
     });
-    format!("{what}, requested at {}{told}", history.time(booking.asked_ms))
+    format!("{what}, requested at {}{told}", history.format_time(op.requested_ms))
 }
 
 #[cfg(test)]
@@ -69,32 +69,33 @@ mod tests {
     use super::*;
     use crate::invariants::fixture;
 
-    fn broken(change: impl FnOnce(&mut History)) -> String {
-        fixture::broken(judge, change)
+    fn violations(change: impl FnOnce(&mut History)) -> String {
+        fixture::violations(check, change)
     }
 
     #[test]
     fn a_top_up_that_is_lost_or_counts_twice_is_found() {
-        let lost = broken(|history| history.end[0].ledger[1]["reason"] = "another".into());
+        let lost = violations(|history| history.final_states[0].ledger[1]["reason"] = "another".into());
         assert!(
             lost.contains("client 0, round 0, requested at 1.000 s, returned 1010001 millionths"),
             "{lost}"
         );
-        let twice = broken(|history| history.end[0].ledger[0]["reason"] = "client 0, round 0".into());
+        let twice =
+            violations(|history| history.final_states[0].ledger[0]["reason"] = "client 0, round 0".into());
         assert!(twice.contains("is in the ledger 2 times"), "{twice}");
     }
 
     #[test]
-    fn a_look_that_misses_what_was_told_before_is_found() {
-        let stale = broken(|history| history.bookings[1].told = Some((2_200, 1_000_000)));
+    fn a_stale_read_is_found() {
+        let stale = violations(|history| history.balance_ops[1].response = Some((2_200, 1_000_000)));
         assert!(stale.starts_with("a read of the balance"), "{stale}");
     }
 
     #[test]
-    fn a_look_at_what_was_not_yet_asked_for_is_found() {
-        let early = broken(|history| {
-            history.bookings[1].asked_ms = 500;
-            history.bookings[1].told = Some((1_500, 1_010_001));
+    fn a_read_that_sees_a_future_top_up_is_found() {
+        let early = violations(|history| {
+            history.balance_ops[1].requested_ms = 500;
+            history.balance_ops[1].response = Some((1_500, 1_010_001));
         });
         assert!(early.contains("was visible before its request"), "{early}");
     }

@@ -1,30 +1,34 @@
 //! After a fault ends, another node reports the affected node as up within the bound.
 
-use super::Judgement;
-use crate::history::{FaultSeen, History, node_of};
+use super::CheckResult;
+use crate::history::{FaultRecord, History, node_of};
 
-pub(super) fn judge(history: &History) -> Judgement {
-    let mut judgement = Judgement::default();
+pub(super) fn check(history: &History) -> CheckResult {
+    let mut result = CheckResult::default();
     let mut slowest = 0;
     let faults = history.faults.iter().flat_map(|fault| fault.nodes.iter().map(move |node| (fault, *node)));
     for (fault, node) in faults.filter(|(fault, node)| is_last(history, fault, *node)) {
-        judgement.looked_at += 1;
+        result.checked += 1;
         let within = history.bounds.back_s * 1_000;
         match up_after(history, node, fault.until_ms) {
             Some(at) if at - fault.until_ms <= within => slowest = slowest.max(at - fault.until_ms),
             Some(at) => {
                 let after = at - fault.until_ms;
-                judgement.broken.push(format!("n{} was up {after} ms after {} ended", node + 1, fault.what));
+                result.violations.push(format!(
+                    "n{} was up {after} ms after {} ended",
+                    node + 1,
+                    fault.label
+                ));
             }
-            None => judgement.broken.push(format!("n{} was never up again after {}", node + 1, fault.what)),
+            None => result.violations.push(format!("n{} was never up again after {}", node + 1, fault.label)),
         }
     }
-    judgement.figures = format!("slowest recovery: {slowest} ms");
-    judgement
+    result.stats = format!("slowest recovery: {slowest} ms");
+    result
 }
 
 /// Whether no later fault hits the same node before its recovery deadline.
-fn is_last(history: &History, fault: &FaultSeen, node: usize) -> bool {
+fn is_last(history: &History, fault: &FaultRecord, node: usize) -> bool {
     let within = history.bounds.back_s * 1_000;
     !history.faults.iter().any(|other| {
         other.nodes.contains(&node)
@@ -36,7 +40,7 @@ fn is_last(history: &History, fault: &FaultSeen, node: usize) -> bool {
 
 /// The first time from which the other nodes report this node as up for a full second.
 fn up_after(history: &History, node: usize, after_ms: u64) -> Option<u64> {
-    let views = history.views.iter().filter(|view| view.at_ms >= after_ms && view.asked != node);
+    let views = history.views.iter().filter(|view| view.at_ms >= after_ms && view.polled_node != node);
     let mut since = None;
     for view in views {
         let found = view.nodes.iter().find(|(name, _, _)| node_of(name) == Some(node));
@@ -55,16 +59,16 @@ mod tests {
     use crate::invariants::fixture;
 
     #[test]
-    fn a_node_that_stays_away_or_comes_late_is_found() {
+    fn a_node_that_recovers_late_or_never_is_found() {
         let mut history = fixture::history();
         for view in &mut history.views {
             view.nodes[0].1 = "down".into();
         }
-        assert!(judge(&history).broken[0].contains("never up again"));
+        assert!(check(&history).violations[0].contains("never up again"));
         history = fixture::history();
         for view in history.views.iter_mut().filter(|view| view.at_ms > 5_000) {
             view.at_ms += 20_000;
         }
-        assert!(judge(&history).broken[0].contains("n1 was up"), "{:?}", judge(&history));
+        assert!(check(&history).violations[0].contains("n1 was up"), "{:?}", check(&history));
     }
 }

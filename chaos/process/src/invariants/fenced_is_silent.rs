@@ -2,108 +2,106 @@
 //! request and 200 to a BYE. A node counts as fenced from its `node.down` event until its `node.up` event. It may still
 //! relay another owner's messages over a phone's flow that it holds; their SDP has that owner's address.
 
-use super::{Judgement, one_owner::epoch};
-use crate::history::{History, PhonesSeen};
+use super::{CheckResult, one_owner::epoch};
+use crate::history::{History, PhoneGroup};
 use std::net::Ipv4Addr;
-use tandem_phones::monitor::{Heard, Kind};
+use tandem_phones::monitor::{Kind, ReceivedMessage};
 
 /// The node learns that it is up before the event arrives here, so messages this shortly before `node.up` are ignored.
-const EARLIER_MS: u64 = 500;
+const EVENT_LAG_MS: u64 = 500;
 
-pub(super) fn judge(history: &History) -> Judgement {
-    let mut judgement = Judgement::default();
+pub(super) fn check(history: &History) -> CheckResult {
+    let mut result = CheckResult::default();
     let mut allowed = 0;
     for (index, host) in history.hosts.iter().enumerate() {
-        for (from, until) in history.down(index) {
-            judgement.looked_at += 1;
-            let until = until.saturating_sub(EARLIER_MS);
+        for (from, until) in history.down_intervals(index) {
+            result.checked += 1;
+            let until = until.saturating_sub(EVENT_LAG_MS);
             for phones in &history.phones {
-                let said = phones
-                    .seen
-                    .heard
-                    .iter()
-                    .filter(|heard| heard.from.ip() == host && heard.at_ms > from && heard.at_ms < until);
-                for heard in said {
-                    if may(phones, heard, *host) {
+                let sent = phones.observed.received.iter().filter(|message| {
+                    message.from.ip() == host && message.at_ms > from && message.at_ms < until
+                });
+                for message in sent {
+                    if is_allowed(phones, message, *host) {
                         allowed += 1;
                     } else {
-                        judgement.broken.push(told(history, heard, index, from));
+                        result.violations.push(describe(history, message, index, from));
                     }
                 }
             }
         }
     }
-    judgement.figures = format!("{} fenced intervals, {allowed} allowed messages", judgement.looked_at);
-    judgement
+    result.stats = format!("{} fenced intervals, {allowed} allowed messages", result.checked);
+    result
 }
 
-fn may(phones: &PhonesSeen, heard: &Heard, host: Ipv4Addr) -> bool {
-    match heard.kind {
+fn is_allowed(phones: &PhoneGroup, message: &ReceivedMessage, host: Ipv4Addr) -> bool {
+    match message.kind {
         Kind::Response(..200) => true,
-        Kind::Response(503) => heard.retry_after,
-        Kind::Response(200) if heard.method == "BYE" => true,
-        Kind::Request | Kind::Response(_) => owner(phones, heard).is_some_and(|owner| owner != host),
+        Kind::Response(503) => message.retry_after,
+        Kind::Response(200) if message.method == "BYE" => true,
+        Kind::Request | Kind::Response(_) => owner(phones, message).is_some_and(|owner| owner != host),
     }
 }
 
 /// The owner that sent a message: the address in its SDP, or in the last SDP of the same dialog and epoch.
-fn owner(phones: &PhonesSeen, heard: &Heard) -> Option<Ipv4Addr> {
-    let before = phones.seen.heard.iter().rev().filter(|other| {
-        let is_same = other.call_id == heard.call_id && epoch(other) == epoch(heard);
-        is_same && other.kind == Kind::Request && other.at_ms <= heard.at_ms
+fn owner(phones: &PhoneGroup, message: &ReceivedMessage) -> Option<Ipv4Addr> {
+    let before = phones.observed.received.iter().rev().filter(|other| {
+        let is_same = other.call_id == message.call_id && epoch(other) == epoch(message);
+        is_same && other.kind == Kind::Request && other.at_ms <= message.at_ms
     });
-    let media = heard.media.or_else(|| before.filter_map(|other| other.media).next());
+    let media = message.media.or_else(|| before.filter_map(|other| other.media).next());
     media.map(|media| *media.ip())
 }
 
-fn told(history: &History, heard: &Heard, index: usize, from: u64) -> String {
-    let what = match heard.kind {
-        Kind::Request => heard.method.clone(),
-        Kind::Response(status) => format!("{status} to {}", heard.method),
+fn describe(history: &History, message: &ReceivedMessage, index: usize, from: u64) -> String {
+    let what = match message.kind {
+        Kind::Request => message.method.clone(),
+        Kind::Response(status) => format!("{status} to {}", message.method),
     };
     format!(
         "n{} was declared down at {} and sent {what} (CSeq {}) at {}",
         index + 1,
-        history.time(from),
-        heard.cseq,
-        history.time(heard.at_ms)
+        history.format_time(from),
+        message.cseq,
+        history.format_time(message.at_ms)
     )
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::one_owner::BLOCK;
+    use super::super::one_owner::CSEQ_PER_EPOCH;
     use super::*;
     use crate::invariants::fixture;
 
     /// The violations for a message that n1 sends while it is down.
-    fn judged(kind: Kind, change: impl FnOnce(&mut Heard)) -> Vec<String> {
+    fn violations_for(kind: Kind, change: impl FnOnce(&mut ReceivedMessage)) -> Vec<String> {
         let mut history = fixture::history();
-        let heard = &mut history.phones[0].seen.heard;
-        let mut late = heard[0].clone();
+        let message = &mut history.phones[0].observed.received;
+        let mut late = message[0].clone();
         late.from = "127.0.70.1:5060".parse().unwrap();
-        (late.at_ms, late.kind, late.cseq) = (7_000, kind, BLOCK + 7);
+        (late.at_ms, late.kind, late.cseq) = (7_000, kind, CSEQ_PER_EPOCH + 7);
         change(&mut late);
-        heard.push(late);
-        judge(&history).broken
+        message.push(late);
+        check(&history).violations
     }
 
     #[test]
-    fn a_request_or_a_final_answer_of_a_fenced_node_is_found() {
-        let found = judged(Kind::Request, |heard| heard.method = "BYE".into());
+    fn a_request_or_final_response_from_a_fenced_node_is_found() {
+        let found = violations_for(Kind::Request, |message| message.method = "BYE".into());
         assert!(found[0].contains("sent BYE"), "{found:?}");
-        let found = judged(Kind::Response(200), |_| {});
+        let found = violations_for(Kind::Response(200), |_| {});
         assert!(found[0].contains("200 to INVITE"), "{found:?}");
-        assert_eq!(judged(Kind::Response(503), |heard| heard.retry_after = false).len(), 1);
+        assert_eq!(violations_for(Kind::Response(503), |message| message.retry_after = false).len(), 1);
     }
 
     #[test]
-    fn what_a_fenced_node_may_say_and_what_it_carries_for_another_owner_is_none() {
-        assert_eq!(judged(Kind::Response(503), |heard| heard.retry_after = true), [""; 0]);
-        assert_eq!(judged(Kind::Response(200), |heard| heard.method = "BYE".into()), [""; 0]);
-        assert_eq!(judged(Kind::Response(100), |_| {}), [""; 0]);
-        let other = |heard: &mut Heard| heard.media = "127.0.70.2:20000".parse().ok();
-        assert_eq!(judged(Kind::Request, other), [""; 0]);
-        assert_eq!(judged(Kind::Request, |_| {}).len(), 1, "the same request for its own call");
+    fn a_fenced_node_may_send_allowed_responses_and_relay_for_another_owner() {
+        assert_eq!(violations_for(Kind::Response(503), |message| message.retry_after = true), [""; 0]);
+        assert_eq!(violations_for(Kind::Response(200), |message| message.method = "BYE".into()), [""; 0]);
+        assert_eq!(violations_for(Kind::Response(100), |_| {}), [""; 0]);
+        let other = |message: &mut ReceivedMessage| message.media = "127.0.70.2:20000".parse().ok();
+        assert_eq!(violations_for(Kind::Request, other), [""; 0]);
+        assert_eq!(violations_for(Kind::Request, |_| {}).len(), 1, "the same request for its own call");
     }
 }

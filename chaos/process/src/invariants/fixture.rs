@@ -1,22 +1,23 @@
 //! A short history that satisfies all invariants. One call of the tenant `town`, owned by n1 and with its callee on n3,
 //! loses n1 at 3 s, continues on n2 and ends normally. Registrations and writes succeed throughout.
 
-use super::Judgement;
+use super::CheckResult;
 use crate::history::{
-    Again, Booking, EventSeen, FaultSeen, History, NodeEnd, PhonesSeen, Registration, View, Write,
+    BalanceOp, ClusterView, FaultRecord, FinalNodeState, History, ObservedEvent, PhoneGroup, Registration,
+    Write, WriteResponse,
 };
 use crate::script::Bounds;
 use serde_json::json;
 use std::net::SocketAddrV4;
-use tandem_phones::monitor::{Call, Heard, Kind, Sample, Seen, Silence};
+use tandem_phones::monitor::{Call, Kind, Observations, ReceivedMessage, Sample, Silence};
 
-fn invite(at_ms: u64, from: &str, epoch: u32, media: &str) -> Heard {
-    Heard {
+fn invite(at_ms: u64, from: &str, epoch: u32, media: &str) -> ReceivedMessage {
+    ReceivedMessage {
         at_ms,
         from: from.parse().unwrap(),
         call_id: "callee".into(),
         kind: Kind::Request,
-        cseq: epoch * super::one_owner::BLOCK + 1,
+        cseq: epoch * super::one_owner::CSEQ_PER_EPOCH + 1,
         method: "INVITE".into(),
         media: media.parse::<SocketAddrV4>().ok(),
         retry_after: false,
@@ -25,7 +26,7 @@ fn invite(at_ms: u64, from: &str, epoch: u32, media: &str) -> Heard {
     }
 }
 
-fn phones() -> PhonesSeen {
+fn phones() -> PhoneGroup {
     let call = Call {
         pair: 0,
         from: "1000".into(),
@@ -38,9 +39,9 @@ fn phones() -> PhonesSeen {
         ended_ms: Some(11_050),
         failure: None,
     };
-    let seen = Seen {
+    let observed = Observations {
         samples: (10..110).map(|n| Sample { at_ms: n * 100, up: 1, audible: 2 }).collect(),
-        heard: vec![
+        received: vec![
             invite(940, "127.0.70.3:5060", 1, "127.0.70.1:20000"),
             invite(4_300, "127.0.70.3:5060", 2, "127.0.70.2:20000"),
         ],
@@ -48,18 +49,18 @@ fn phones() -> PhonesSeen {
         silences: vec![Silence { pair: 0, caller: false, from_ms: 4_000, until_ms: 4_700 }],
         crossed: 0,
     };
-    PhonesSeen {
-        what: "calls".into(),
+    PhoneGroup {
+        label: "calls".into(),
         tenant: "town".into(),
-        are_standing: true,
+        has_long_calls: true,
         are_recorded: true,
-        seen,
-        ..PhonesSeen::default()
+        observed,
+        ..PhoneGroup::default()
     }
 }
 
 /// A rated five-second outbound call, as seen by the carrier and the shop's phone.
-fn paid() -> PhonesSeen {
+fn prepaid_call() -> PhoneGroup {
     let call = Call {
         from: "1800".into(),
         to: "+12125550100".into(),
@@ -70,18 +71,18 @@ fn paid() -> PhonesSeen {
         ended_ms: Some(8_050),
         ..Call::default()
     };
-    let seen = Seen { calls: vec![call], ..Seen::default() };
-    PhonesSeen { what: "prepaid calls".into(), tenant: "shop".into(), seen, ..PhonesSeen::default() }
+    let observed = Observations { calls: vec![call], ..Observations::default() };
+    PhoneGroup { label: "prepaid calls".into(), tenant: "shop".into(), observed, ..PhoneGroup::default() }
 }
 
-fn end(name: &str) -> NodeEnd {
+fn final_state(name: &str) -> FinalNodeState {
     let metrics = [
         ("tandem_calls_active", 0.0),
         ("tandem_state_calls", 0.0),
         ("tandem_rtp_sessions", 0.0),
         ("tandem_rtp_port_pairs_free", 5_000.0),
     ];
-    NodeEnd {
+    FinalNodeState {
         name: name.into(),
         registrations: vec![json!({"number": "5000", "contact": "sip:c0@127.0.70.112:5060"})],
         tokens: (0..3).map(|n| format!("chaos-{n}")).collect(),
@@ -105,16 +106,16 @@ fn end(name: &str) -> NodeEnd {
     }
 }
 
-fn event(at_ms: u64, name: &str) -> EventSeen {
-    EventSeen { at_ms, name: name.into(), body: json!({"event": name, "node": "n1"}) }
+fn event(at_ms: u64, name: &str) -> ObservedEvent {
+    ObservedEvent { at_ms, name: name.into(), body: json!({"event": name, "node": "n1"}) }
 }
 
-fn view(at_ms: u64) -> View {
+fn view(at_ms: u64) -> ClusterView {
     let state = if (4_200..9_500).contains(&at_ms) { "down" } else { "up" };
     let nodes = [("n1", state), ("n2", "up"), ("n3", "up")];
-    View {
+    ClusterView {
         at_ms,
-        asked: 1,
+        polled_node: 1,
         leader: Some("n2".into()),
         term: 3,
         nodes: nodes.into_iter().map(|(name, state)| (name.to_owned(), state.to_owned(), 0)).collect(),
@@ -122,10 +123,10 @@ fn view(at_ms: u64) -> View {
 }
 
 /// Applies a change to the good history and returns the invariant's violations.
-pub(super) fn broken(judge: fn(&History) -> Judgement, change: impl FnOnce(&mut History)) -> String {
+pub(super) fn violations(check: fn(&History) -> CheckResult, change: impl FnOnce(&mut History)) -> String {
     let mut history = history();
     change(&mut history);
-    judge(&history).broken.join("\n")
+    check(&history).violations.join("\n")
 }
 
 pub(crate) fn history() -> History {
@@ -138,32 +139,36 @@ pub(crate) fn history() -> History {
         key: format!("key-{number}"),
         token: format!("chaos-{number}"),
         acknowledged_ms: Some(3_000 * (number + 1)),
-        again: Some(Again::Replayed),
+        retry_response: Some(WriteResponse::Replayed),
     };
     History {
         bounds: Bounds::default(),
         from_ms: 1_000,
         until_ms: 11_000,
         hosts: (1..=3).map(|n| std::net::Ipv4Addr::new(127, 0, 70, n)).collect(),
-        faults: vec![FaultSeen {
-            what: "kill-worker n1".into(),
+        faults: vec![FaultRecord {
+            label: "kill-worker n1".into(),
             nodes: vec![0],
             from_ms: 4_000,
             until_ms: 9_000,
-            is_deadly: true,
+            kills_process: true,
         }],
-        phones: vec![phones(), paid()],
+        phones: vec![phones(), prepaid_call()],
         registrations: (1..11).map(registration).collect(),
         writes: (0..3).map(write).collect(),
-        bookings: vec![
-            Booking { asked_ms: 2_000, reason: "client 0, round 0".into(), told: Some((2_050, 1_010_001)) },
-            Booking { asked_ms: 2_100, reason: String::new(), told: Some((2_150, 1_010_001)) },
+        balance_ops: vec![
+            BalanceOp {
+                requested_ms: 2_000,
+                reason: "client 0, round 0".into(),
+                response: Some((2_050, 1_010_001)),
+            },
+            BalanceOp { requested_ms: 2_100, reason: String::new(), response: Some((2_150, 1_010_001)) },
         ],
         views: (0..60).map(|n| view(n * 200)).collect(),
         events: vec![event(4_200, "node.down"), event(9_500, "node.up")],
         memory_before_kb: vec![100 * 1024; 3],
-        end: ["n1", "n2", "n3"].map(end).to_vec(),
+        final_states: ["n1", "n2", "n3"].map(final_state).to_vec(),
         hash: Some(Ok("equal".into())),
-        troubles: Vec::new(),
+        run_errors: Vec::new(),
     }
 }

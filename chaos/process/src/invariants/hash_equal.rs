@@ -1,15 +1,15 @@
 //! `cluster hash` reports the same state and archive on all nodes.
 
-use super::Judgement;
+use super::CheckResult;
 use crate::history::History;
 
-pub(super) fn judge(history: &History) -> Judgement {
-    let (broken, figures) = match &history.hash {
-        Some(Ok(said)) => (Vec::new(), said.clone()),
-        Some(Err(said)) => (vec![said.clone()], String::new()),
+pub(super) fn check(history: &History) -> CheckResult {
+    let (violations, stats) = match &history.hash {
+        Some(Ok(output)) => (Vec::new(), output.clone()),
+        Some(Err(output)) => (vec![output.clone()], String::new()),
         None => (vec!["`cluster hash` was not run".to_owned()], String::new()),
     };
-    Judgement { looked_at: history.end.len(), broken, figures }
+    CheckResult { checked: history.final_states.len(), violations, stats }
 }
 
 #[cfg(test)]
@@ -18,11 +18,11 @@ mod tests {
     use crate::invariants::fixture;
 
     #[test]
-    fn hashes_that_differ_or_were_never_asked_for_are_found() {
+    fn different_or_missing_hashes_are_found() {
         let mut history = fixture::history();
         history.hash = Some(Err("the hashes differ".into()));
-        assert_eq!(judge(&history).broken, ["the hashes differ"]);
+        assert_eq!(check(&history).violations, ["the hashes differ"]);
         history.hash = None;
-        assert!(!judge(&history).holds());
+        assert!(!check(&history).holds());
     }
 }

@@ -1,14 +1,14 @@
 //! All acknowledged registrations and API writes are on all nodes at the end. Removing a node from the cluster also
 //! removes its registrations; that is accepted only if an event reports it.
 
-use super::Judgement;
-use crate::history::{History, NodeEnd, Registration};
+use super::CheckResult;
+use crate::history::{FinalNodeState, History, Registration};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-pub(super) fn judge(history: &History) -> Judgement {
-    let mut judgement = Judgement::default();
-    let gone = gone_with_their_node(history);
+pub(super) fn check(history: &History) -> CheckResult {
+    let mut result = CheckResult::default();
+    let gone = removed_with_their_node(history);
     let is_kept = |one: &&Registration| {
         one.acknowledged_ms.is_some() && !gone.contains(&(one.number.clone(), one.contact.clone()))
     };
@@ -19,33 +19,33 @@ pub(super) fn judge(history: &History) -> Judgement {
         .filter(|write| write.acknowledged_ms.is_some())
         .map(|write| write.token.as_str())
         .collect();
-    for node in &history.end {
+    for node in &history.final_states {
         let (contacts, tokens) =
             (contacts(node), node.tokens.iter().map(String::as_str).collect::<BTreeSet<_>>());
         let lost =
             registered.iter().filter(|one| !contacts.contains(&(one.number.clone(), one.contact.clone())));
-        judgement.broken.extend(lost.map(|one| {
-            let when = history.time(one.acknowledged_ms.unwrap_or(0));
+        result.violations.extend(lost.map(|one| {
+            let when = history.format_time(one.acknowledged_ms.unwrap_or(0));
             format!(
                 "{}: the registration of {} by {}, acknowledged at {when}, is gone",
                 node.name, one.number, one.contact
             )
         }));
         let lost = written.iter().filter(|token| !tokens.contains(*token));
-        judgement.broken.extend(lost.map(|token| format!("{}: the token {token} is gone", node.name)));
+        result.violations.extend(lost.map(|token| format!("{}: the token {token} is gone", node.name)));
     }
-    judgement.looked_at = (registered.len() + written.len()) * history.end.len();
-    judgement.figures = format!(
+    result.checked = (registered.len() + written.len()) * history.final_states.len();
+    result.stats = format!(
         "{} registrations, {} writes, {} registrations removed with their node",
         registered.len(),
         written.len(),
         gone.len()
     );
-    judgement
+    result
 }
 
 /// Extension and Contact user of each registration.
-fn contacts(node: &NodeEnd) -> BTreeSet<(String, String)> {
+fn contacts(node: &FinalNodeState) -> BTreeSet<(String, String)> {
     node.registrations.iter().filter_map(contact).collect()
 }
 
@@ -56,7 +56,7 @@ fn contact(registration: &Value) -> Option<(String, String)> {
 }
 
 /// The registrations that the state machine removed together with a node.
-fn gone_with_their_node(history: &History) -> BTreeSet<(String, String)> {
+fn removed_with_their_node(history: &History) -> BTreeSet<(String, String)> {
     if !history.events.iter().any(|event| event.name == "node.removed") {
         return BTreeSet::new();
     }
@@ -76,37 +76,37 @@ mod tests {
     fn a_registration_that_one_node_lacks_is_found() {
         let mut history = fixture::history();
         history.registrations.truncate(1);
-        history.end[1].registrations.clear();
-        assert!(judge(&history).broken[0].starts_with("n2: the registration of 5000 by c0"));
+        history.final_states[1].registrations.clear();
+        assert!(check(&history).violations[0].starts_with("n2: the registration of 5000 by c0"));
     }
 
     #[test]
     fn a_write_that_one_node_lacks_is_found() {
         let mut history = fixture::history();
-        history.end[2].tokens.remove(0);
-        assert_eq!(judge(&history).broken, ["n3: the token chaos-0 is gone"]);
+        history.final_states[2].tokens.remove(0);
+        assert_eq!(check(&history).violations, ["n3: the token chaos-0 is gone"]);
     }
 
     #[test]
-    fn what_was_never_acknowledged_may_be_missing() {
+    fn an_unacknowledged_write_may_be_missing() {
         let mut history = fixture::history();
         history.writes.push(crate::history::Write { token: "open".into(), ..Default::default() });
-        assert!(judge(&history).holds());
+        assert!(check(&history).holds());
     }
 
     #[test]
-    fn a_registration_may_go_with_a_node_that_was_removed_and_with_no_other() {
-        let event = |name: &str| crate::history::EventSeen {
+    fn a_registration_may_disappear_only_when_a_node_is_removed() {
+        let event = |name: &str| crate::history::ObservedEvent {
             name: name.into(),
             body: serde_json::json!({"cause": "connection_lost",
                 "registration": {"number": "5000", "contact": "sip:c0@127.0.70.112:5060"}}),
             ..Default::default()
         };
         let mut history = fixture::history();
-        history.end.iter_mut().for_each(|node| node.registrations.clear());
+        history.final_states.iter_mut().for_each(|node| node.registrations.clear());
         history.events.push(event("registration.removed"));
-        assert!(!judge(&history).holds());
+        assert!(!check(&history).holds());
         history.events.push(event("node.removed"));
-        assert!(judge(&history).holds());
+        assert!(check(&history).holds());
     }
 }

@@ -1,35 +1,35 @@
 //! Each attempt has one correct CDR, identical on all nodes. An unanswered attempt may have none, if its node died
 //! before committing anything. No attempt has two.
 
-use super::Judgement;
+use super::CheckResult;
 use crate::history::History;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use tandem_phones::monitor::Call;
 
 /// Tenant, from, to.
-type Who = (String, String, String);
+type CallKey = (String, String, String);
 
-pub(super) fn judge(history: &History) -> Judgement {
-    let mut judgement = Judgement::default();
-    let Some(first) = history.end.first() else { return judgement };
-    judgement.broken.extend(differences(history));
-    let mut calls: BTreeMap<Who, Vec<&Call>> = BTreeMap::new();
+pub(super) fn check(history: &History) -> CheckResult {
+    let mut result = CheckResult::default();
+    let Some(first) = history.final_states.first() else { return result };
+    result.violations.extend(differences(history));
+    let mut calls: BTreeMap<CallKey, Vec<&Call>> = BTreeMap::new();
     for (tenant, call) in history.calls() {
         calls.entry((tenant.to_owned(), call.from.clone(), call.to.clone())).or_default().push(call);
     }
-    let mut cdrs: BTreeMap<Who, Vec<&Value>> = BTreeMap::new();
+    let mut cdrs: BTreeMap<CallKey, Vec<&Value>> = BTreeMap::new();
     for cdr in &first.cdrs {
         cdrs.entry((text(cdr, "tenant"), text(cdr, "from"), text(cdr, "to"))).or_default().push(cdr);
     }
-    for (who, calls) in &calls {
-        let cdrs = cdrs.get(who).cloned().unwrap_or_default();
-        judgement.broken.extend(counted(who, calls, &cdrs));
-        judgement.broken.extend(billed(history, who, calls, &cdrs));
+    for (key, calls) in &calls {
+        let cdrs = cdrs.get(key).cloned().unwrap_or_default();
+        result.violations.extend(check_count(key, calls, &cdrs));
+        result.violations.extend(check_billed_duration(history, key, calls, &cdrs));
     }
-    judgement.looked_at = calls.values().map(Vec::len).sum();
-    judgement.figures = format!("{} attempts, {} CDRs", judgement.looked_at, first.cdrs.len());
-    judgement
+    result.checked = calls.values().map(Vec::len).sum();
+    result.stats = format!("{} attempts, {} CDRs", result.checked, first.cdrs.len());
+    result
 }
 
 fn text(value: &Value, key: &str) -> String {
@@ -38,22 +38,22 @@ fn text(value: &Value, key: &str) -> String {
 
 fn differences(history: &History) -> Vec<String> {
     let all = |cdrs: &[Value]| cdrs.iter().map(Value::to_string).collect::<BTreeSet<String>>();
-    let mut broken = Vec::new();
-    let first = history.end.first().map(|node| all(&node.cdrs)).unwrap_or_default();
-    for node in &history.end {
+    let mut violations = Vec::new();
+    let first = history.final_states.first().map(|node| all(&node.cdrs)).unwrap_or_default();
+    for node in &history.final_states {
         let own = all(&node.cdrs);
         if own.len() != node.cdrs.len() {
-            broken.push(format!("{}: duplicate CDR", node.name));
+            violations.push(format!("{}: duplicate CDR", node.name));
         }
         let different = own.symmetric_difference(&first).count();
         if different > 0 {
-            broken.push(format!("{}: {different} CDRs differ from the first node's", node.name));
+            violations.push(format!("{}: {different} CDRs differ from the first node's", node.name));
         }
     }
-    broken
+    violations
 }
 
-fn counted((tenant, from, to): &Who, calls: &[&Call], cdrs: &[&Value]) -> Option<String> {
+fn check_count((tenant, from, to): &CallKey, calls: &[&Call], cdrs: &[&Value]) -> Option<String> {
     let answered = calls.iter().filter(|call| call.answered_ms.is_some()).count();
     let with_answer = cdrs.iter().filter(|cdr| text(cdr, "status") == "answered").count();
     let is_right = cdrs.len() <= calls.len() && with_answer >= answered;
@@ -68,7 +68,12 @@ fn counted((tenant, from, to): &Who, calls: &[&Call], cdrs: &[&Value]) -> Option
 
 /// Checks the billed duration for a pair of phones that had one call. Failed calls are skipped, because Tandem can only
 /// bill them up to the last time that it knows of.
-fn billed(history: &History, (tenant, from, to): &Who, calls: &[&Call], cdrs: &[&Value]) -> Option<String> {
+fn check_billed_duration(
+    history: &History,
+    (tenant, from, to): &CallKey,
+    calls: &[&Call],
+    cdrs: &[&Value],
+) -> Option<String> {
     let ([call], [cdr]) = (calls, cdrs) else { return None };
     let (Some(answered), Some(hung_up), None) = (call.answered_ms, call.hung_up_ms, &call.failure) else {
         return None;
@@ -86,14 +91,14 @@ mod tests {
     use super::*;
     use crate::invariants::fixture;
 
-    fn broken(change: impl FnOnce(&mut History)) -> String {
-        fixture::broken(judge, change)
+    fn violations(change: impl FnOnce(&mut History)) -> String {
+        fixture::violations(check, change)
     }
 
     #[test]
     fn two_cdrs_of_one_attempt_are_found() {
-        let found = broken(|history| {
-            for node in &mut history.end {
+        let found = violations(|history| {
+            for node in &mut history.final_states {
                 let mut second = node.cdrs[0].clone();
                 second["id"] = "2".into();
                 node.cdrs.push(second);
@@ -104,20 +109,20 @@ mod tests {
 
     #[test]
     fn an_answered_call_without_cdr_is_found() {
-        let found = broken(|history| history.end.iter_mut().for_each(|node| node.cdrs.clear()));
+        let found = violations(|history| history.final_states.iter_mut().for_each(|node| node.cdrs.clear()));
         assert!(found.contains("0 CDRs"), "{found}");
     }
 
     #[test]
-    fn nodes_that_tell_different_cdrs_are_found() {
-        let found = broken(|history| history.end[2].cdrs[0]["billed_s"] = 11.into());
+    fn nodes_with_different_cdrs_are_found() {
+        let found = violations(|history| history.final_states[2].cdrs[0]["billed_s"] = 11.into());
         assert!(found.contains("n3: 2 CDRs differ from the first node's"), "{found}");
     }
 
     #[test]
     fn a_wrong_bill_is_found() {
-        let found = broken(|history| {
-            history.end.iter_mut().for_each(|node| node.cdrs[0]["billed_s"] = 14.into());
+        let found = violations(|history| {
+            history.final_states.iter_mut().for_each(|node| node.cdrs[0]["billed_s"] = 14.into());
         });
         assert!(found.contains("billed 14000 ms, talked 10000 ms"), "{found}");
     }

@@ -2,78 +2,85 @@
 //! SDP has its own address. The CSeq of a request gives the epoch: each epoch's range starts at epoch x 65,536. A
 //! request from an older owner after one from a newer owner is also a violation.
 
-use super::Judgement;
-use crate::history::{History, PhonesSeen};
-use crate::script::By;
+use super::CheckResult;
+use crate::history::{History, PhoneGroup};
+use crate::script::RouteBy;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use tandem_phones::monitor::{Call, Heard, Kind};
+use tandem_phones::monitor::{Call, Kind, ReceivedMessage};
 
 /// The size of each epoch's CSeq range.
-pub(super) const BLOCK: u32 = 65_536;
+pub(super) const CSEQ_PER_EPOCH: u32 = 65_536;
 
-pub(super) fn judge(history: &History) -> Judgement {
-    let mut judgement = Judgement::default();
+pub(super) fn check(history: &History) -> CheckResult {
+    let mut result = CheckResult::default();
     let mut moved = 0;
     for phones in &history.phones {
-        for call in &phones.seen.calls {
+        for call in &phones.observed.calls {
             let requests = requests(phones, call);
-            judgement.looked_at += requests.len();
-            moved += usize::from(requests.iter().any(|heard| epoch(heard) > 1));
+            result.checked += requests.len();
+            moved += usize::from(requests.iter().any(|message| epoch(message) > 1));
             let who = format!("{}, {} to {}", phones.tenant, call.from, call.to);
             // Each conference participant has a separate call.
-            let (own, others): (Vec<&Heard>, Vec<&Heard>) = requests
+            let (own, others): (Vec<&ReceivedMessage>, Vec<&ReceivedMessage>) = requests
                 .into_iter()
-                .partition(|heard| phones.by != By::Room || heard.call_id == call.caller_id);
+                .partition(|message| phones.by != RouteBy::Room || message.call_id == call.caller_id);
             for requests in [own, others] {
-                judgement.broken.extend(two_owners(history, &requests, &who));
-                judgement.broken.extend(old_after_new(history, &requests, &who));
+                result.violations.extend(two_owners(history, &requests, &who));
+                result.violations.extend(old_after_new(history, &requests, &who));
             }
         }
     }
-    judgement.figures = format!("{} requests at phones, {moved} calls moved", judgement.looked_at);
-    judgement
+    result.stats = format!("{} requests at phones, {moved} calls moved", result.checked);
+    result
 }
 
-pub(super) fn epoch(heard: &Heard) -> u32 {
-    heard.cseq / BLOCK
+pub(super) fn epoch(message: &ReceivedMessage) -> u32 {
+    message.cseq / CSEQ_PER_EPOCH
 }
 
 /// The requests that a call's phones received.
-fn requests<'a>(phones: &'a PhonesSeen, call: &Call) -> Vec<&'a Heard> {
-    phones.seen.heard.iter().filter(|heard| heard.kind == Kind::Request && heard.is_of(call)).collect()
+fn requests<'a>(phones: &'a PhoneGroup, call: &Call) -> Vec<&'a ReceivedMessage> {
+    phones
+        .observed
+        .received
+        .iter()
+        .filter(|message| message.kind == Kind::Request && message.is_of(call))
+        .collect()
 }
 
-fn two_owners(history: &History, requests: &[&Heard], who: &str) -> Vec<String> {
+fn two_owners(history: &History, requests: &[&ReceivedMessage], who: &str) -> Vec<String> {
     let mut owners: BTreeMap<u32, Ipv4Addr> = BTreeMap::new();
-    let mut broken = Vec::new();
-    for heard in requests {
-        let Some(host) = heard.media.map(|media| *media.ip()) else { continue };
-        let first = *owners.entry(epoch(heard)).or_insert(host);
+    let mut violations = Vec::new();
+    for message in requests {
+        let Some(host) = message.media.map(|media| *media.ip()) else { continue };
+        let first = *owners.entry(epoch(message)).or_insert(host);
         if first != host {
-            let when = history.time(heard.at_ms);
-            broken
-                .push(format!("{who}: in epoch {} both {first} and, at {when}, {host} acted", epoch(heard)));
-        }
-    }
-    broken
-}
-
-fn old_after_new(history: &History, requests: &[&Heard], who: &str) -> Vec<String> {
-    let mut newest: BTreeMap<&str, u32> = BTreeMap::new();
-    let mut broken = Vec::new();
-    for heard in requests {
-        let newest = newest.entry(&heard.call_id).or_default();
-        if epoch(heard) < *newest && heard.method != "ACK" {
-            let (when, method, from) = (history.time(heard.at_ms), &heard.method, heard.from);
-            broken.push(format!(
-                "{who}: {method} of epoch {} from {from} at {when}, after epoch {newest} was seen",
-                epoch(heard)
+            let when = history.format_time(message.at_ms);
+            violations.push(format!(
+                "{who}: in epoch {} both {first} and, at {when}, {host} acted",
+                epoch(message)
             ));
         }
-        *newest = (*newest).max(epoch(heard));
     }
-    broken
+    violations
+}
+
+fn old_after_new(history: &History, requests: &[&ReceivedMessage], who: &str) -> Vec<String> {
+    let mut newest: BTreeMap<&str, u32> = BTreeMap::new();
+    let mut violations = Vec::new();
+    for message in requests {
+        let newest = newest.entry(&message.call_id).or_default();
+        if epoch(message) < *newest && message.method != "ACK" {
+            let (when, method, from) = (history.format_time(message.at_ms), &message.method, message.from);
+            violations.push(format!(
+                "{who}: {method} of epoch {} from {from} at {when}, after epoch {newest} was seen",
+                epoch(message)
+            ));
+        }
+        *newest = (*newest).max(epoch(message));
+    }
+    violations
 }
 
 #[cfg(test)]
@@ -84,20 +91,20 @@ mod tests {
     #[test]
     fn two_hosts_in_one_epoch_are_found() {
         let mut history = fixture::history();
-        let heard = &mut history.phones[0].seen.heard;
-        let mut second = heard[0].clone();
+        let message = &mut history.phones[0].observed.received;
+        let mut second = message[0].clone();
         second.media = "127.0.70.3:20000".parse().ok();
-        heard.push(second);
-        assert!(judge(&history).broken[0].contains("both 127.0.70.1 and"), "{:?}", judge(&history));
+        message.push(second);
+        assert!(check(&history).violations[0].contains("both 127.0.70.1 and"), "{:?}", check(&history));
     }
 
     #[test]
-    fn an_old_owner_that_speaks_after_the_new_one_is_found() {
+    fn a_request_from_an_old_owner_after_the_new_one_is_found() {
         let mut history = fixture::history();
-        let heard = &mut history.phones[0].seen.heard;
-        let mut late = heard[0].clone();
-        (late.method, late.cseq, late.media) = ("BYE".into(), BLOCK + 9, None);
-        heard.push(late);
-        assert!(judge(&history).broken[0].contains("BYE of epoch 1"), "{:?}", judge(&history));
+        let message = &mut history.phones[0].observed.received;
+        let mut late = message[0].clone();
+        (late.method, late.cseq, late.media) = ("BYE".into(), CSEQ_PER_EPOCH + 9, None);
+        message.push(late);
+        assert!(check(&history).violations[0].contains("BYE of epoch 1"), "{:?}", check(&history));
     }
 }

@@ -1,44 +1,45 @@
 //! Two tenants with the same extension numbers are isolated. No phone rings for a call from another domain, or receives
 //! SIP or RTP of another call. No tenant has a CDR for a call that its phones did not make.
 
-use super::Judgement;
-use crate::history::{History, PhonesSeen};
-use crate::script::By;
+use super::CheckResult;
+use crate::history::{History, PhoneGroup};
+use crate::script::RouteBy;
 use crate::world::content::SHOP;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use tandem_phones::monitor::{Call, Heard, Kind};
+use tandem_phones::monitor::{Call, Kind, ReceivedMessage};
 
-pub(super) fn judge(history: &History) -> Judgement {
-    let mut judgement = Judgement::default();
+pub(super) fn check(history: &History) -> CheckResult {
+    let mut result = CheckResult::default();
     for phones in &history.phones {
-        judgement.looked_at += phones.seen.heard.len();
-        judgement.broken.extend(strangers(history, phones));
+        result.checked += phones.observed.received.len();
+        result.violations.extend(foreign_requests(history, phones));
         // Packets that Tandem generates or mixes cannot be attributed to a call.
-        if phones.seen.crossed > 0 && phones.by == By::Number {
-            let (count, what) = (phones.seen.crossed, &phones.what);
-            judgement.broken.push(format!("{what}: {count} packets of another call's audio"));
+        if phones.observed.crossed > 0 && phones.by == RouteBy::Number {
+            let (count, what) = (phones.observed.crossed, &phones.label);
+            result.violations.push(format!("{what}: {count} packets of another call's audio"));
         }
     }
     let called: BTreeSet<(&str, &str, &str)> =
         history.calls().map(|(tenant, call)| (tenant, call.from.as_str(), call.to.as_str())).collect();
-    for node in &history.end {
+    for node in &history.final_states {
         for cdr in &node.cdrs {
             let text = |key: &str| cdr.get(key).and_then(Value::as_str).unwrap_or_default();
             let is_known = |to| called.contains(&(text("tenant"), text("from"), to));
-            let behind = [By::Queue, By::Room].iter().find_map(|by| text("to").strip_prefix(by.prefix()));
+            let behind =
+                [RouteBy::Queue, RouteBy::Room].iter().find_map(|by| text("to").strip_prefix(by.prefix()));
             if !is_known(text("to")) && !behind.is_some_and(is_known) {
                 let name = &node.name;
-                judgement.broken.push(format!("{name}: no phone made the call of this CDR: {cdr}"));
+                result.violations.push(format!("{name}: no phone made the call of this CDR: {cdr}"));
             }
         }
     }
-    judgement.figures = format!("{} messages at phones", judgement.looked_at);
-    judgement
+    result.stats = format!("{} messages at phones", result.checked);
+    result
 }
 
-fn strangers(history: &History, phones: &PhonesSeen) -> Vec<String> {
-    let calls = &phones.seen.calls;
+fn foreign_requests(history: &History, phones: &PhoneGroup) -> Vec<String> {
+    let calls = &phones.observed.calls;
     let domain = calls.first().map(|call| call.domain.as_str()).unwrap_or_default();
     let mut own: BTreeSet<&str> = calls
         .iter()
@@ -46,17 +47,19 @@ fn strangers(history: &History, phones: &PhonesSeen) -> Vec<String> {
         .flatten()
         .collect();
     own.extend(cancelled_legs(phones));
-    let is_strange = |heard: &&Heard| {
-        let is_call = heard.kind == Kind::Request && heard.method != "OPTIONS" && heard.method != "NOTIFY";
+    let is_foreign = |message: &&ReceivedMessage| {
+        let is_call =
+            message.kind == Kind::Request && message.method != "OPTIONS" && message.method != "NOTIFY";
         // A carrier sees numbers at its own host, not at a tenant's domain.
-        let is_of_domain = heard.from_host == domain || phones.tenant == SHOP.name;
-        is_call && !(own.contains(heard.call_id.as_str()) && is_of_domain)
+        let is_of_domain = message.from_host == domain || phones.tenant == SHOP.name;
+        is_call && !(own.contains(message.call_id.as_str()) && is_of_domain)
     };
-    let strange = phones.seen.heard.iter().filter(is_strange);
-    strange
-        .map(|heard| {
-            let (when, Heard { method, from, from_host, .. }) = (history.time(heard.at_ms), heard);
-            format!("{}: {method} from {from} at {when} matches no call (From: {from_host})", phones.what)
+    let foreign = phones.observed.received.iter().filter(is_foreign);
+    foreign
+        .map(|message| {
+            let (when, ReceivedMessage { method, from, from_host, .. }) =
+                (history.format_time(message.at_ms), message);
+            format!("{}: {method} from {from} at {when} matches no call (From: {from_host})", phones.label)
         })
         .collect()
 }
@@ -64,18 +67,21 @@ fn strangers(history: &History, phones: &PhonesSeen) -> Vec<String> {
 /// The Call-IDs of legs that a call's new owner cancelled before it rang the callee again. The callee may never have
 /// received such a leg's INVITE: the Raft log has the leg, and cannot know whether the INVITE arrived. A CANCEL counts
 /// only between the parties of one of these phones' calls, around the time when that call was ringing.
-fn cancelled_legs(phones: &PhonesSeen) -> impl Iterator<Item = &str> {
+fn cancelled_legs(phones: &PhoneGroup) -> impl Iterator<Item = &str> {
     /// A CANCEL may arrive after the new leg's answer, or after the caller has given up.
     const LATE_MS: u64 = 2_000;
-    let was_ringing = |heard: &Heard, call: &Call| {
-        let is_over = call.answered_ms.or(call.ended_ms).is_some_and(|at_ms| at_ms + LATE_MS < heard.at_ms);
-        heard.parties == (call.from.clone(), call.to.clone()) && !is_over
+    let was_ringing = |message: &ReceivedMessage, call: &Call| {
+        let is_over = call.answered_ms.or(call.ended_ms).is_some_and(|at_ms| at_ms + LATE_MS < message.at_ms);
+        message.parties == (call.from.clone(), call.to.clone()) && !is_over
     };
-    let cancels =
-        phones.seen.heard.iter().filter(|heard| heard.kind == Kind::Request && heard.method == "CANCEL");
+    let cancels = phones
+        .observed
+        .received
+        .iter()
+        .filter(|message| message.kind == Kind::Request && message.method == "CANCEL");
     cancels
-        .filter(move |heard| phones.seen.calls.iter().any(|call| was_ringing(heard, call)))
-        .map(|heard| heard.call_id.as_str())
+        .filter(move |message| phones.observed.calls.iter().any(|call| was_ringing(message, call)))
+        .map(|message| message.call_id.as_str())
 }
 
 #[cfg(test)]
@@ -83,58 +89,63 @@ mod tests {
     use super::*;
     use crate::invariants::fixture;
 
-    fn broken(change: impl FnOnce(&mut History)) -> String {
-        fixture::broken(judge, change)
+    fn violations(change: impl FnOnce(&mut History)) -> String {
+        fixture::violations(check, change)
     }
 
     #[test]
     fn a_call_of_another_domain_is_found() {
-        let found = broken(|history| history.phones[0].seen.heard[0].from_host = "village.example".into());
+        let found =
+            violations(|history| history.phones[0].observed.received[0].from_host = "village.example".into());
         assert!(found.contains("From: village.example"), "{found}");
     }
 
     #[test]
-    fn a_message_of_a_dialog_that_is_not_ones_own_is_found() {
-        let found = broken(|history| history.phones[0].seen.heard[0].call_id = "theirs".into());
+    fn a_message_of_a_foreign_dialog_is_found() {
+        let found = violations(|history| history.phones[0].observed.received[0].call_id = "theirs".into());
         assert!(found.contains("matches no call"), "{found}");
     }
 
     /// Adds a CANCEL of an unknown leg, which arrives while the history's call rings.
-    fn with_cancel(history: &mut History, change: impl FnOnce(&mut Heard)) {
-        let heard = &mut history.phones[0].seen.heard;
-        let mut cancel =
-            Heard { call_id: "lost".into(), method: "CANCEL".into(), at_ms: 900, ..heard[0].clone() };
+    fn with_cancel(history: &mut History, change: impl FnOnce(&mut ReceivedMessage)) {
+        let message = &mut history.phones[0].observed.received;
+        let mut cancel = ReceivedMessage {
+            call_id: "lost".into(),
+            method: "CANCEL".into(),
+            at_ms: 900,
+            ..message[0].clone()
+        };
         change(&mut cancel);
-        heard.insert(0, cancel);
+        message.insert(0, cancel);
     }
 
     #[test]
     fn a_cancel_of_a_leg_whose_invite_was_lost_belongs_to_its_call() {
         let mut history = fixture::history();
         with_cancel(&mut history, |_| {});
-        assert_eq!(judge(&history).broken, Vec::<String>::new());
+        assert_eq!(check(&history).violations, Vec::<String>::new());
     }
 
     #[test]
     fn a_cancel_of_another_domain_other_parties_or_another_time_is_found() {
-        let changes: [fn(&mut Heard); 3] = [
+        let changes: [fn(&mut ReceivedMessage); 3] = [
             |cancel| cancel.from_host = "village.example".into(),
             |cancel| cancel.parties.0 = "1001".into(),
             |cancel| cancel.at_ms = 6_000,
         ];
         for change in changes {
-            assert!(broken(|history| with_cancel(history, change)).contains("CANCEL from"));
+            assert!(violations(|history| with_cancel(history, change)).contains("CANCEL from"));
         }
     }
 
     #[test]
-    fn sound_of_another_call_is_found() {
-        assert!(broken(|history| history.phones[0].seen.crossed = 3).contains("3 packets"));
+    fn audio_of_another_call_is_found() {
+        assert!(violations(|history| history.phones[0].observed.crossed = 3).contains("3 packets"));
     }
 
     #[test]
     fn a_cdr_in_the_wrong_tenant_is_found() {
-        let found = broken(|history| history.end[0].cdrs[0]["tenant"] = "village".into());
+        let found = violations(|history| history.final_states[0].cdrs[0]["tenant"] = "village".into());
         assert!(found.contains("no phone made the call"), "{found}");
     }
 }

@@ -2,7 +2,7 @@
 //! of phones that are in a call and that receive audio, and every audio gap.
 
 use super::escaped;
-use crate::history::{History, View, node_of};
+use crate::history::{ClusterView, History, node_of};
 use std::fmt::Write as _;
 
 const WIDTH: f64 = 1000.0;
@@ -12,7 +12,7 @@ const LANE: f64 = 18.0;
 const CHART: f64 = 90.0;
 
 /// An SVG under construction. Rows are added from top to bottom.
-struct Picture<'a> {
+struct Timeline<'a> {
     history: &'a History,
     from_ms: f64,
     until_ms: f64,
@@ -21,18 +21,18 @@ struct Picture<'a> {
 }
 
 /// Renders the timeline as SVG.
-pub(super) fn drawn(history: &History) -> String {
+pub(super) fn render(history: &History) -> String {
     let Some(until_ms) = history.views.last().map(|view| ms(view.at_ms)) else { return String::new() };
     let from_ms = (ms(history.from_ms) - 2_000.0).max(0.0);
-    let mut picture =
-        Picture { history, from_ms, until_ms: until_ms.max(from_ms + 1.0), y: 6.0, body: String::new() };
-    (0..3).for_each(|node| picture.node(node));
-    picture.leaders();
-    picture.calls();
-    picture.owners();
-    picture.silences();
-    picture.axis();
-    let Picture { y, body, .. } = picture;
+    let mut timeline =
+        Timeline { history, from_ms, until_ms: until_ms.max(from_ms + 1.0), y: 6.0, body: String::new() };
+    (0..3).for_each(|node| timeline.node(node));
+    timeline.leaders();
+    timeline.calls();
+    timeline.owners();
+    timeline.silences();
+    timeline.axis();
+    let Timeline { y, body, .. } = timeline;
     format!("<svg viewBox=\"0 0 {WIDTH} {y}\" role=\"img\">{body}</svg>")
 }
 
@@ -46,7 +46,7 @@ fn number(count: usize) -> f64 {
     count as f64
 }
 
-impl Picture<'_> {
+impl Timeline<'_> {
     fn x(&self, at_ms: f64) -> f64 {
         let share =
             (at_ms.clamp(self.from_ms, self.until_ms) - self.from_ms) / (self.until_ms - self.from_ms);
@@ -71,14 +71,14 @@ impl Picture<'_> {
     fn node(&mut self, node: usize) {
         self.label(&format!("n{}", node + 1));
         let history = self.history;
-        for (from, until) in history.down(node) {
+        for (from, until) in history.down_intervals(node) {
             self.bar((from, until), (self.y + 10.0, 5.0), "fill=\"#8b949e\"", "declared down");
         }
         for fault in history.faults.iter().filter(|fault| fault.nodes.contains(&node)) {
-            let style = if fault.is_deadly { "fill=\"#c62828\"" } else { "fill=\"#e39b9b\"" };
-            self.bar((fault.from_ms, fault.until_ms), (self.y + 2.0, 7.0), style, &fault.what);
+            let style = if fault.kills_process { "fill=\"#c62828\"" } else { "fill=\"#e39b9b\"" };
+            self.bar((fault.from_ms, fault.until_ms), (self.y + 2.0, 7.0), style, &fault.label);
             let (x, y) = (self.x(ms(fault.until_ms.min(u64::MAX / 2))) + 4.0, self.y + 10.0);
-            let _ = write!(self.body, "<text x=\"{x:.1}\" y=\"{y:.1}\">{}</text>", escaped(&fault.what));
+            let _ = write!(self.body, "<text x=\"{x:.1}\" y=\"{y:.1}\">{}</text>", escaped(&fault.label));
         }
         self.y += LANE;
     }
@@ -129,8 +129,8 @@ impl Picture<'_> {
 
     fn calls(&mut self) {
         let mut sums: std::collections::BTreeMap<u64, (usize, usize)> = std::collections::BTreeMap::new();
-        for phones in self.history.standing() {
-            for sample in &phones.seen.samples {
+        for phones in self.history.long_call_groups() {
+            for sample in &phones.observed.samples {
                 let (up, audible) = sums.entry(sample.at_ms / 100).or_default();
                 *up += sample.up;
                 *audible += sample.audible;
@@ -149,7 +149,7 @@ impl Picture<'_> {
     }
 
     fn owners(&mut self) {
-        let calls = |view: &View, node: usize| {
+        let calls = |view: &ClusterView, node: usize| {
             let found = view.nodes.iter().find(|(name, _, _)| node_of(name) == Some(node));
             found.map_or(0, |(_, _, calls)| usize::try_from(*calls).unwrap_or(0))
         };
@@ -175,8 +175,8 @@ impl Picture<'_> {
         const ROWS: usize = 40;
         self.label("audio gaps");
         let mut rows = 0;
-        for phones in self.history.standing() {
-            let silences = phones.seen.silences.iter();
+        for phones in self.history.long_call_groups() {
+            let silences = phones.observed.silences.iter();
             for silence in silences.filter(|silence| silence.until_ms >= self.history.from_ms) {
                 let who = if silence.caller { "caller" } else { "callee" };
                 let gap = silence.length_ms();

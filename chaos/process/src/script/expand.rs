@@ -4,15 +4,15 @@ use super::{Direction, Fault, Step, Target};
 use serde_saphyr::Spanned;
 
 /// A deterministic random number generator.
-struct Choices(u64);
+struct Rng(u64);
 
-impl Choices {
+impl Rng {
     fn below(&mut self, bound: u64) -> u64 {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) % bound.max(1)
     }
 
-    fn of<T: Copy>(&mut self, all: &[T]) -> Option<T> {
+    fn pick<T: Copy>(&mut self, all: &[T]) -> Option<T> {
         let at = self.below(u64::try_from(all.len()).unwrap_or(1));
         all.get(usize::try_from(at).unwrap_or(0)).copied()
     }
@@ -33,29 +33,29 @@ const TARGETS: [Target; 6] =
     [Target::N1, Target::N2, Target::N3, Target::Leader, Target::Follower, Target::Owner];
 
 /// Replaces each `random` step with generated steps.
-pub(super) fn draw(steps: &mut Vec<Spanned<Step>>, seed: u64) {
-    let mut choices = Choices(seed);
+pub(super) fn expand_random(steps: &mut Vec<Spanned<Step>>, seed: u64) {
+    let mut rng = Rng(seed);
     let random: Vec<Spanned<Step>> = steps.extract_if(.., |step| step.value.fault == Fault::Random).collect();
     for step in random {
         let count = step.value.faults.unwrap_or(1);
         let each_s = step.value.for_s / f64::from(count);
         for number in 0..count {
-            let value = drawn(&mut choices, step.value.at_s + each_s * f64::from(number), each_s);
+            let value = random_step(&mut rng, step.value.at_s + each_s * f64::from(number), each_s);
             steps.push(Spanned { value, ..step.clone() });
         }
     }
 }
 
 /// Generates one fault that lasts a third of its time slot. The node has the rest of the slot to recover.
-fn drawn(choices: &mut Choices, at_s: f64, each_s: f64) -> Step {
-    let fault = choices.of(&KINDS).unwrap_or(Fault::KillWorker);
-    let node = choices.of(&TARGETS);
-    let direction = choices.of(&[Direction::In, Direction::Out]);
+fn random_step(rng: &mut Rng, at_s: f64, each_s: f64) -> Step {
+    let fault = rng.pick(&KINDS).unwrap_or(Fault::KillWorker);
+    let node = rng.pick(&TARGETS);
+    let direction = rng.pick(&[Direction::In, Direction::Out]);
     // Link delays as within one continent, and sync times of a slow disk.
-    let (late_ms, slow_ms) = (10 + choices.below(70), 100 + choices.below(300));
+    let (late_ms, slow_ms) = (10 + rng.below(70), 100 + rng.below(300));
     let delay_ms = u32::try_from(if fault == Fault::SlowDisk { slow_ms } else { late_ms }).ok();
-    let loss_percent = u32::try_from(choices.below(5)).ok();
-    let by_s = choices.of(&[-7_200, -60, 60, 7_200]);
+    let loss_percent = u32::try_from(rng.below(5)).ok();
+    let by_s = rng.pick(&[-7_200, -60, 60, 7_200]);
     let of = |wanted: &[Fault]| wanted.contains(&fault);
     Step {
         at_s,

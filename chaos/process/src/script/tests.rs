@@ -19,11 +19,18 @@ fn refused(from: &str, to: &str) -> (u64, String) {
 #[test]
 fn a_script_is_read_with_its_defaults() {
     let script = Script::parse("x", SCRIPT, 1).unwrap();
-    assert_eq!((script.name.as_str(), script.standing()), ("x", 4));
+    assert_eq!((script.name.as_str(), script.long_call_count()), ("x", 4));
     let groups: Vec<Group> = script.workload.calls.iter().map(|group| group.value).collect();
     assert_eq!(
         groups,
-        [Group { count: 4, from: Name::N1, to: Name::N3, nat: false, by: By::Number, recorded: false }]
+        [Group {
+            count: 4,
+            from: NodeName::N1,
+            to: NodeName::N3,
+            nat: false,
+            by: RouteBy::Number,
+            recorded: false
+        }]
     );
     assert_eq!(script.steps().len(), 1);
     assert_eq!(script.bounds(), Bounds::default());
@@ -40,7 +47,7 @@ fn an_unknown_key_is_an_error_with_its_line() {
 }
 
 #[test]
-fn a_fault_without_what_it_needs_or_with_what_it_does_not_take_is_refused() {
+fn a_fault_with_missing_or_extra_parameters_is_refused() {
     assert_eq!(refused("node: owner, ", ""), (6, "KillWorker needs node".to_owned()));
     assert_eq!(refused("for_s: 5", "for_s: 5, by_s: 3"), (6, "KillWorker takes no by_s".to_owned()));
     let (line, why) = refused("for_s: 5", "for_s: 50");
@@ -50,7 +57,7 @@ fn a_fault_without_what_it_needs_or_with_what_it_does_not_take_is_refused() {
 }
 
 #[test]
-fn a_fault_whose_parts_do_not_fit_is_refused() {
+fn a_fault_with_invalid_parameter_values_is_refused() {
     let fault = |to: &str| refused("kill-worker, node: owner", to);
     assert_eq!(fault("link, node: n1"), (6, "Link needs delay_ms, loss_percent or rate_kbit".to_owned()));
     assert_eq!(
@@ -76,7 +83,7 @@ fn more_calls_than_there_are_phones_for_are_refused() {
 }
 
 #[test]
-fn a_script_that_judges_nothing_is_refused() {
+fn a_script_without_invariants_is_refused() {
     assert_eq!(refused("[all]", "[]"), (7, "invariants is empty: list at least one, or all".to_owned()));
     assert!(refused("invariants: [all]\n", "").1.contains("invariants"));
 }
@@ -111,12 +118,12 @@ fn times_and_rates_that_are_not_above_zero_are_refused() {
 fn random_faults_are_the_same_for_the_same_seed_and_do_not_overlap() {
     let text = SCRIPT.replace("kill-worker, node: owner, for_s: 5", "random, faults: 4, for_s: 12");
     let steps = |seed| Script::parse("x", &text, seed).unwrap().steps();
-    let drawn = steps(7);
-    assert_eq!(drawn.len(), 4);
-    assert_eq!(drawn, steps(7));
-    assert!((8..20).any(|seed| steps(seed) != drawn));
-    assert!(drawn.is_sorted_by(|a, b| a.at_s + a.for_s <= b.at_s));
-    for step in &drawn {
-        assert_eq!(check(step, 20.0), Ok(()));
+    let generated = steps(7);
+    assert_eq!(generated.len(), 4);
+    assert_eq!(generated, steps(7));
+    assert!((8..20).any(|seed| steps(seed) != generated));
+    assert!(generated.is_sorted_by(|a, b| a.at_s + a.for_s <= b.at_s));
+    for step in &generated {
+        assert_eq!(check_step(step, 20.0), Ok(()));
     }
 }

@@ -1,26 +1,26 @@
 //! The call workloads. They run the load-test phones as a library and record what each group observes.
 
-use super::{FLOOD_HOST, PAYING_HOST, Running, SHORT_HOST};
-use crate::history::PhonesSeen;
-use crate::script::{By, Group, Script, ShortCalls};
+use super::{FLOOD_HOST, PREPAID_HOST, RunningPhones, SHORT_HOST};
+use crate::history::PhoneGroup;
+use crate::script::{Group, RouteBy, Script, ShortCalls};
 use crate::world::World;
 use crate::world::content::{
-    self, CALLEES, CALLERS, CROWD, OUTSIDE, PASSWORD, SHOP, SHORT_CALLEES, SHORT_CALLERS, SHORT_PAIRS, TOWN,
-    Tenant,
+    self, CALLEES, CALLERS, CROWD, FIRST_PSTN_NUMBER, PASSWORD, SHOP, SHORT_CALLEES, SHORT_CALLERS,
+    SHORT_PAIRS, TOWN, Tenant,
 };
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::thread::Scope;
 use std::time::{Duration, Instant};
-use tandem_phones::calls::{self, Ends, Options};
+use tandem_phones::calls::{self, HangupSide, Options};
 use tandem_phones::digest::Algorithm;
-use tandem_phones::monitor::Watch;
+use tandem_phones::monitor::Monitor;
 use tandem_phones::register::Phones;
 
 /// How long a phone waits for a response. A phone that gave up on a BYE sooner would leave its call up.
-const PATIENCE: Duration = Duration::from_secs(15);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Prepaid calls per second.
-const PAID_PER_SECOND: f64 = 1.0;
+const PREPAID_PER_SECOND: f64 = 1.0;
 
 struct Parties {
     tenant: Tenant,
@@ -53,34 +53,34 @@ fn options(world: &World, parties: &Parties) -> Options {
         browsers: false,
         rtp_port: 30_000,
         ring: Duration::ZERO,
-        ends: Ends::Both,
+        hangup_side: HangupSide::Both,
         register: true,
         pids: Vec::new(),
-        patience: PATIENCE,
-        watch: None,
+        timeout: RESPONSE_TIMEOUT,
+        monitor: None,
     }
 }
 
 fn run<'scope>(
     scope: &'scope Scope<'scope, '_>,
-    (what, tenant, are_standing): (String, Tenant, bool),
+    (label, tenant, has_long_calls): (String, Tenant, bool),
     options: Options,
     clock: Instant,
-) -> Running<'scope> {
-    let watch = Watch::since(clock);
-    let options = Options { watch: Some(watch.clone()), ..options };
-    let seen = PhonesSeen { what, tenant: tenant.name.to_owned(), are_standing, ..PhonesSeen::default() };
-    Running { seen, watch, thread: scope.spawn(move || calls::run(&options)) }
+) -> RunningPhones<'scope> {
+    let watch = Monitor::since(clock);
+    let options = Options { monitor: Some(watch.clone()), ..options };
+    let group = PhoneGroup { label, tenant: tenant.name.to_owned(), has_long_calls, ..PhoneGroup::default() };
+    RunningPhones { group, watch, thread: scope.spawn(move || calls::run(&options)) }
 }
 
 /// Starts a group of long calls. Every second group belongs to another tenant with the same extension numbers.
-pub(super) fn standing<'scope>(
+pub(super) fn long_calls<'scope>(
     scope: &'scope Scope<'scope, '_>,
     world: &World,
     script: &Script,
     (number, group): (usize, Group),
     clock: Instant,
-) -> Running<'scope> {
+) -> RunningPhones<'scope> {
     let (tenant, first) = (content::tenant_of(number), |of: [u64; 2]| content::first_of(of, number));
     let parties = Parties {
         tenant,
@@ -88,19 +88,20 @@ pub(super) fn standing<'scope>(
         callees: first(CALLEES),
         count: group.count,
         host: world
-            .place()
-            .phones_at_home(number)
+            .network_mode()
+            .phones_behind_nat(number)
             .filter(|_| group.nat)
-            .unwrap_or(world.place().phones(number)),
+            .unwrap_or(world.network_mode().phones(number)),
         nodes: (group.from.index(), group.to.index()),
     };
     let prefix = group.by.prefix().to_owned();
-    let ends = if group.by == By::Room { Ends::Each } else { Ends::Both };
-    let options = Options { plateau: true, hold: script.hold(), prefix, ends, ..options(world, &parties) };
+    let hangup_side = if group.by == RouteBy::Room { HangupSide::Each } else { HangupSide::Both };
+    let options =
+        Options { plateau: true, hold: script.duration(), prefix, hangup_side, ..options(world, &parties) };
     let Group { count, from, to, by, recorded, .. } = group;
-    let what = format!("{count} calls of {} from {from:?} to {to:?} by {by:?}", tenant.name);
-    let mut running = run(scope, (what.to_lowercase(), tenant, true), options, clock);
-    (running.seen.by, running.seen.are_recorded) = (by, recorded);
+    let label = format!("{count} calls of {} from {from:?} to {to:?} by {by:?}", tenant.name);
+    let mut running = run(scope, (label.to_lowercase(), tenant, true), options, clock);
+    (running.group.by, running.group.are_recorded) = (by, recorded);
     running
 }
 
@@ -111,24 +112,24 @@ fn short_parties(world: &World, tenant: Tenant, host: usize, nodes: (usize, usiz
         callers: SHORT_CALLERS,
         callees: SHORT_CALLEES,
         count: usize::try_from(SHORT_PAIRS).unwrap_or_default(),
-        host: world.place().phones(host),
+        host: world.network_mode().phones(host),
         nodes,
     }
 }
 
 /// Starts the short calls.
-pub(super) fn short<'scope>(
+pub(super) fn short_calls<'scope>(
     scope: &'scope Scope<'scope, '_>,
     world: &World,
     script: &Script,
-    short: ShortCalls,
+    short_calls: ShortCalls,
     clock: Instant,
-) -> Running<'scope> {
-    let parties = short_parties(world, TOWN, SHORT_HOST, (short.from.index(), short.to.index()));
+) -> RunningPhones<'scope> {
+    let parties = short_parties(world, TOWN, SHORT_HOST, (short_calls.from.index(), short_calls.to.index()));
     let options = Options {
-        calls: whole(short.per_second * script.workload.for_s),
-        rate: short.per_second,
-        hold: Duration::from_secs_f64(short.talk_s),
+        calls: call_count(short_calls.per_second * script.workload.for_s),
+        rate: short_calls.per_second,
+        hold: Duration::from_secs_f64(short_calls.talk_s),
         ..options(world, &parties)
     };
     run(scope, ("short calls".to_owned(), TOWN, false), options, clock)
@@ -136,22 +137,22 @@ pub(super) fn short<'scope>(
 
 /// Starts the shop's prepaid outbound calls, through all nodes in turn. The callees act as the carrier. Some calls find
 /// no credit.
-pub(super) fn paid<'scope>(
+pub(super) fn prepaid_calls<'scope>(
     scope: &'scope Scope<'scope, '_>,
     world: &World,
     script: &Script,
     clock: Instant,
-) -> Running<'scope> {
-    let parties = short_parties(world, SHOP, PAYING_HOST, (0, 0));
+) -> RunningPhones<'scope> {
+    let parties = short_parties(world, SHOP, PREPAID_HOST, (0, 0));
     let mut options = Options {
-        calls: whole(PAID_PER_SECOND * script.workload.for_s),
-        rate: PAID_PER_SECOND,
+        calls: call_count(PREPAID_PER_SECOND * script.workload.for_s),
+        rate: PREPAID_PER_SECOND,
         hold: Duration::from_secs(3),
         register: false,
         ..options(world, &parties)
     };
     options.callers.targets = (0..3).map(|node| world.sip(node)).collect();
-    options.callees.first = OUTSIDE;
+    options.callees.first = FIRST_PSTN_NUMBER;
     run(scope, ("prepaid calls".to_owned(), SHOP, false), options, clock)
 }
 
@@ -159,12 +160,12 @@ pub(super) fn paid<'scope>(
 pub(crate) fn flood<'scope>(
     scope: &'scope Scope<'scope, '_>,
     world: &World,
-    (node, per_second, wait): (usize, f64, Duration),
+    (node, per_second, duration): (usize, f64, Duration),
     clock: Instant,
-) -> Running<'scope> {
+) -> RunningPhones<'scope> {
     let parties = short_parties(world, CROWD, FLOOD_HOST, (node, node));
     let options = Options {
-        calls: whole(per_second * wait.as_secs_f64()),
+        calls: call_count(per_second * duration.as_secs_f64()),
         rate: per_second,
         hold: Duration::from_millis(200),
         rtp: false,
@@ -174,6 +175,6 @@ pub(crate) fn flood<'scope>(
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a few thousand calls at most")]
-fn whole(count: f64) -> usize {
+fn call_count(count: f64) -> usize {
     count.max(1.0) as usize
 }

@@ -10,11 +10,11 @@ const PORTS: usize = 64;
 const BURST: u32 = 20;
 
 /// Sends INVITEs for `duration`.
-pub(crate) fn strangers(host: Ipv4Addr, to: SocketAddrV4, per_second: f64, wait: Duration) {
+pub(crate) fn unauthenticated_flood(host: Ipv4Addr, to: SocketAddrV4, per_second: f64, duration: Duration) {
     let sockets: Vec<UdpSocket> = (0..PORTS).filter_map(|_| UdpSocket::bind((host, 0)).ok()).collect();
     let began = Instant::now();
     let mut sent = 0_u32;
-    while began.elapsed() < wait && !sockets.is_empty() {
+    while began.elapsed() < duration && !sockets.is_empty() {
         for socket in sockets.iter().cycle().skip(sent as usize % PORTS).take(BURST as usize) {
             sent += 1;
             let port = socket.local_addr().map_or(0, |local| local.port());

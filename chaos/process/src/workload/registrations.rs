@@ -1,7 +1,7 @@
 //! Sends new registrations to all nodes in turn. Each has a unique Contact, so the loss of an acknowledged one is
 //! detected.
 
-use super::{REGISTERING_HOST, Told, lock};
+use super::{ClientLog, REGISTERING_HOST, lock};
 use crate::history::Registration;
 use crate::world::World;
 use crate::world::content::{PASSWORD, REGISTERING, REGISTERING_COUNT, TOWN};
@@ -11,15 +11,15 @@ use std::time::{Duration, Instant};
 use tandem_phones::digest::{Algorithm, Challenge, Credentials};
 use tandem_phones::endpoint::{Endpoint, Event};
 use tandem_phones::message::Message;
-use tandem_phones::monitor::Watch;
+use tandem_phones::monitor::Monitor;
 
 /// How long a REGISTER waits for a response before the attempt is abandoned.
-const PATIENCE: Duration = Duration::from_secs(3);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 struct Phones<'a> {
     world: &'a World,
     endpoint: Endpoint<()>,
-    tried: Vec<Attempt>,
+    attempts: Vec<Attempt>,
 }
 
 struct Attempt {
@@ -32,28 +32,28 @@ struct Attempt {
 }
 
 /// Registers at this rate until stopped.
-pub(super) fn keep_on(
+pub(super) fn run(
     world: &World,
     rate: f64,
-    told: &Told,
-    (clock, watch): (Instant, Watch),
+    clients: &ClientLog,
+    (clock, watch): (Instant, Monitor),
 ) -> std::io::Result<Value> {
-    let local = SocketAddrV4::new(world.place().phones(REGISTERING_HOST), 5060);
+    let local = SocketAddrV4::new(world.network_mode().phones(REGISTERING_HOST), 5060);
     let mut endpoint = Endpoint::bind(local)?;
-    endpoint.set_life(PATIENCE);
-    endpoint.watch = Some(watch);
-    let mut phones = Phones { world, endpoint, tried: Vec::new() };
+    endpoint.set_transaction_timeout(RESPONSE_TIMEOUT);
+    endpoint.monitor = Some(watch);
+    let mut phones = Phones { world, endpoint, attempts: Vec::new() };
     let began = Instant::now();
-    while !told.is_over() || phones.endpoint.is_busy() {
-        let next = began + Duration::from_secs_f64(phones.tried.len() as f64 / rate);
-        if !told.is_over() && next <= Instant::now() {
+    while !clients.is_stopped() || phones.endpoint.is_busy() {
+        let next = began + Duration::from_secs_f64(phones.attempts.len() as f64 / rate);
+        if !clients.is_stopped() && next <= Instant::now() {
             let (number, contact) = phones.begin();
-            lock(&told.registrations).push(Registration { number, contact, acknowledged_ms: None });
+            lock(&clients.registrations).push(Registration { number, contact, acknowledged_ms: None });
         }
         for event in phones.endpoint.poll(Instant::now() + Duration::from_millis(20)) {
             if let Some(attempt) = phones.handle(event) {
                 let now = u64::try_from(clock.elapsed().as_millis()).unwrap_or(u64::MAX);
-                if let Some(one) = lock(&told.registrations).get_mut(attempt) {
+                if let Some(one) = lock(&clients.registrations).get_mut(attempt) {
                     one.acknowledged_ms.get_or_insert(now);
                 }
             }
@@ -64,11 +64,11 @@ pub(super) fn keep_on(
 
 impl Phones<'_> {
     fn begin(&mut self) -> (String, String) {
-        let index = self.tried.len();
+        let index = self.attempts.len();
         let number = (REGISTERING + index as u64 % REGISTERING_COUNT).to_string();
         let contact = format!("c{index}");
-        let tag = self.endpoint.word();
-        self.tried.push(Attempt {
+        let tag = self.endpoint.unique_id();
+        self.attempts.push(Attempt {
             number: number.clone(),
             contact: contact.clone(),
             node: index % 3,
@@ -82,7 +82,7 @@ impl Phones<'_> {
 
     fn send(&mut self, index: usize) {
         let local = self.endpoint.local();
-        let Some(attempt) = self.tried.get_mut(index) else { return };
+        let Some(attempt) = self.attempts.get_mut(index) else { return };
         attempt.cseq += 1;
         let uri = format!("sip:{}", TOWN.domain);
         let aor = format!("<sip:{}@{}>", attempt.number, TOWN.domain);
@@ -95,8 +95,8 @@ impl Phones<'_> {
             .with("Contact", &format!("<sip:{}@{local}>", attempt.contact))
             .with("Expires", "3600");
         if let Some(challenge) = &mut attempt.challenge {
-            let who = Credentials { user: attempt.number.clone(), password: PASSWORD.to_owned() };
-            let (name, value) = challenge.answer(&who, "REGISTER", &uri);
+            let credentials = Credentials { user: attempt.number.clone(), password: PASSWORD.to_owned() };
+            let (name, value) = challenge.answer(&credentials, "REGISTER", &uri);
             request.add(name, &value);
         }
         let to = self.world.sip(attempt.node);
@@ -106,7 +106,7 @@ impl Phones<'_> {
     /// Returns the index of the attempt that this event acknowledges, if any.
     fn handle(&mut self, event: Event<()>) -> Option<usize> {
         match event {
-            Event::Response { owner, message, .. } => self.answered(owner, &message),
+            Event::Response { owner, message, .. } => self.on_response(owner, &message),
             Event::Request { message, from } => {
                 let response = Message::response(&message, 200, "OK", "registrations");
                 self.endpoint.respond(&message, &response, from);
@@ -116,8 +116,8 @@ impl Phones<'_> {
         }
     }
 
-    fn answered(&mut self, owner: usize, message: &Message) -> Option<usize> {
-        let attempt = self.tried.get_mut(owner)?;
+    fn on_response(&mut self, owner: usize, message: &Message) -> Option<usize> {
+        let attempt = self.attempts.get_mut(owner)?;
         match message.status()? {
             200..300 => return Some(owner),
             401 if attempt.cseq < 3 => {

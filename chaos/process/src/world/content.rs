@@ -1,7 +1,7 @@
 //! The cluster's configuration: two tenants with the same extension numbers, one with a low call rate limit, and one
 //! with prepaid outbound calls.
 
-use crate::script::{By, Group};
+use crate::script::{Group, RouteBy};
 use std::fmt::Write as _;
 use std::net::SocketAddrV4;
 
@@ -51,7 +51,7 @@ pub(crate) const REGISTERING: u64 = 5_000;
 pub(crate) const REGISTERING_COUNT: u64 = 200;
 
 /// The first PSTN number that the shop dials. The dial rules turn it into E.164 by adding a `+`.
-pub(crate) const OUTSIDE: u64 = 12_125_550_100;
+pub(crate) const FIRST_PSTN_NUMBER: u64 = 12_125_550_100;
 
 /// The shop's dial rules and prepaid account. A three-second call costs 0.03.
 fn account() -> String {
@@ -71,24 +71,26 @@ pub(crate) fn first_of(numbers: [u64; 2], group: usize) -> u64 {
 }
 
 /// The queues, conferences and numbers for groups that do not dial their callees directly: one for each callee.
-fn leads(tenant: Tenant, groups: &[Group]) -> String {
+fn queues_and_conferences(tenant: Tenant, groups: &[Group]) -> String {
     let own = groups.iter().enumerate().filter(|(number, _)| tenant_of(*number) == tenant);
     let called = own.flat_map(|(number, group)| {
         let first = first_of(CALLEES, number);
         (first..first + u64::try_from(group.count).unwrap_or_default()).map(|callee| (group.by, callee))
     });
-    let called: Vec<(By, u64)> = called.filter(|(by, _)| *by != By::Number).collect();
+    let called: Vec<(RouteBy, u64)> = called.filter(|(by, _)| *by != RouteBy::Number).collect();
     if called.is_empty() {
         return String::new();
     }
-    let (mut queues, mut rooms, mut numbers) = (String::new(), String::new(), String::new());
+    let (mut queues, mut conferences, mut numbers) = (String::new(), String::new(), String::new());
     for (by, callee) in called {
-        let kind = if by == By::Queue { "queue" } else { "room" };
+        let kind = if by == RouteBy::Queue { "queue" } else { "room" };
         let _ = match by {
-            By::Queue => {
+            RouteBy::Queue => {
                 writeln!(queues, "      - {{name: \"{callee}\", agents: [\"{callee}\"], wrap_up: 0s}}")
             }
-            _ => writeln!(rooms, "      - {{name: \"{callee}\", calls: [\"{callee}\"], chimes: false}}"),
+            _ => {
+                writeln!(conferences, "      - {{name: \"{callee}\", calls: [\"{callee}\"], chimes: false}}")
+            }
         };
         let _ = writeln!(
             numbers,
@@ -98,16 +100,16 @@ fn leads(tenant: Tenant, groups: &[Group]) -> String {
     }
     let list =
         |name: &str, items: String| if items.is_empty() { items } else { format!("    {name}:\n{items}") };
-    list("queues", queues) + &list("rooms", rooms) + &list("numbers", numbers)
+    list("queues", queues) + &list("rooms", conferences) + &list("numbers", numbers)
 }
 
 /// The apply file, with extensions for `calls` calls in each group and a trunk to `carrier`.
-pub(crate) fn file((calls, groups): (u64, &[Group]), carrier: SocketAddrV4) -> String {
+pub(crate) fn apply_file((calls, groups): (u64, &[Group]), carrier: SocketAddrV4) -> String {
     let numbers = || {
-        let standing = CALLERS.into_iter().chain(CALLEES).map(|first| (first, calls));
+        let long_calls = CALLERS.into_iter().chain(CALLEES).map(|first| (first, calls));
         let others =
             [(SHORT_CALLERS, SHORT_PAIRS), (SHORT_CALLEES, SHORT_PAIRS), (REGISTERING, REGISTERING_COUNT)];
-        standing.chain(others).flat_map(|(first, count)| first..first + count)
+        long_calls.chain(others).flat_map(|(first, count)| first..first + count)
     };
     let mut text = format!(
         "rate_decks: [{{name: retail, currency: USD, rates: [{{prefix: \"+1\", per_minute: \"0.60\"}}]}}]\n\
@@ -136,7 +138,7 @@ pub(crate) fn file((calls, groups): (u64, &[Group]), carrier: SocketAddrV4) -> S
             let record = if recorded(number) { ", record: always" } else { "" };
             let _ = writeln!(text, "      - {{number: \"{number}\", password: \"{PASSWORD}\"{record}}}");
         }
-        text += &leads(tenant, groups);
+        text += &queues_and_conferences(tenant, groups);
     }
     text
 }

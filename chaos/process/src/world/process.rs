@@ -32,11 +32,11 @@ wait %1 2>/dev/null
 
 impl Process {
     /// Starts a program and appends its output to `log`.
-    pub(crate) fn start(words: &[OsString], log: &Path) -> anyhow::Result<Process> {
+    pub(crate) fn start(command: &[OsString], log: &Path) -> anyhow::Result<Process> {
         let log = File::options().create(true).append(true).open(log)?;
         let mut child = Command::new("bash")
             .args(["-c", SCRIPT, "process"])
-            .args(words)
+            .args(command)
             .stdin(Stdio::piped())
             .stdout(log.try_clone()?)
             .stderr(log)
@@ -47,13 +47,13 @@ impl Process {
     }
 
     /// Requests a shutdown without waiting for it.
-    pub(crate) fn tell_to_stop(&mut self) {
+    pub(crate) fn request_stop(&mut self) {
         self.input = None;
     }
 
     /// Requests a shutdown and waits for the process to exit.
-    pub(crate) fn await_end(mut self) {
-        self.tell_to_stop();
+    pub(crate) fn await_exit(mut self) {
+        self.request_stop();
         let _ = self.child.wait();
     }
 }

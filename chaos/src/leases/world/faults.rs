@@ -2,12 +2,12 @@
 
 use tandem_state::NodeId;
 
-use super::{Happening, Work, World};
+use super::{SimEvent, Work, World};
 use crate::leases::Faults;
 
 impl<W: Work> World<W> {
     pub(super) fn fault(&mut self) {
-        if self.is_peace() {
+        if self.faults_have_stopped() {
             return;
         }
         let (low, high) = match self.options.faults {
@@ -19,7 +19,7 @@ impl<W: Work> World<W> {
                 let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
                 let until_ms = self.options.length_ms;
                 if let Some(id) = self.random.pick(&ids).copied() {
-                    self.node(id).full_until_ms = until_ms;
+                    self.node(id).disk_full_until_ms = until_ms;
                 }
                 (until_ms, until_ms)
             }
@@ -30,16 +30,16 @@ impl<W: Work> World<W> {
                 (200, 2_500)
             }
         };
-        self.after(low, high, Happening::Fault);
+        self.schedule(low, high, SimEvent::Fault);
     }
 
     fn any_fault(&mut self) {
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         let Some(id) = self.random.pick(&ids).copied() else { return };
-        let now_ms = self.agenda.now_ms();
+        let now_ms = self.scheduler.now_ms();
         match self.random.between(0, 9) {
             0 => self.crash(id),
-            1 => self.say_goodbye(id),
+            1 => self.shut_down(id),
             2..=4 => self.depose(),
             5 | 6 => {
                 let until = now_ms + self.random.between(200, 5_000);
@@ -53,36 +53,36 @@ impl<W: Work> World<W> {
     }
 
     pub(crate) fn crash(&mut self, id: NodeId) {
-        (self.node(id).up, self.node(id).held) = (false, false);
+        (self.node(id).up, self.node(id).held_lease) = (false, false);
         W::died(self, id);
-        if self.office.leader() == Some(id) {
+        if self.leadership.leader() == Some(id) {
             self.depose();
         }
-        self.after(50, 6_000, Happening::Restart(id));
+        self.schedule(50, 6_000, SimEvent::Restart(id));
     }
 
     /// Pauses a node's process.
     pub(crate) fn pause(&mut self, id: NodeId, until_ms: u64) {
         self.node(id).paused_until_ms = until_ms;
-        if self.office.leader() == Some(id) && self.random.chance(700) {
+        if self.leadership.leader() == Some(id) && self.random.chance(700) {
             self.depose();
         }
     }
 
     /// Partitions a node from the Raft log. Its phones still reach it.
-    pub(crate) fn cut_off(&mut self, id: NodeId, until_ms: u64) {
-        self.node(id).cut_until_ms = until_ms;
-        if self.office.leader() == Some(id) {
+    pub(crate) fn partition(&mut self, id: NodeId, until_ms: u64) {
+        self.node(id).partitioned_until_ms = until_ms;
+        if self.leadership.leader() == Some(id) {
             self.depose();
         }
     }
 
-    fn say_goodbye(&mut self, id: NodeId) {
+    fn shut_down(&mut self, id: NodeId) {
         if !self.node(id).up {
             return;
         }
-        if let Some(goodbye) = self.node(id).leave() {
-            self.send_own(id, goodbye);
+        if let Some(end_lease) = self.node(id).leave() {
+            self.send_own(id, end_lease);
         }
         self.crash(id);
     }

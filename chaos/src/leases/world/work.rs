@@ -7,18 +7,18 @@ use super::World;
 /// The workload of all nodes.
 pub(crate) trait Work: Sized {
     /// The workload's own events.
-    type Happening;
+    type Event;
     /// The length of the fault-free period, within which the cluster must recover.
-    const PEACE_MS: u64;
+    const SETTLE_MS: u64;
 
     /// Commands for the first log entry.
     fn genesis(&self) -> Vec<Command>;
     /// Called when the simulation starts.
     fn begin(world: &mut World<Self>);
     /// Handles one of the workload's events.
-    fn happen(world: &mut World<Self>, happening: Self::Happening) -> Result<(), String>;
+    fn dispatch(world: &mut World<Self>, event: Self::Event) -> Result<(), String>;
     /// Lets a mutant alter an entry before a replica applies it.
-    fn read(&self, _: &State, entry: &Batch) -> Batch {
+    fn mutate_entry(&self, _: &State, entry: &Batch) -> Batch {
         entry.clone()
     }
     /// Called after a replica applied an entry.
@@ -30,15 +30,15 @@ pub(crate) trait Work: Sized {
     /// May inject a workload-specific fault. If it returns `false`, the simulator injects one of its own.
     fn fault(world: &mut World<Self>) -> bool;
     /// Checks the final state after the fault-free period.
-    fn settled(world: &World<Self>) -> Result<(), String>;
+    fn check_settled(world: &World<Self>) -> Result<(), String>;
 }
 
 /// The empty workload.
 pub(crate) struct Idle;
 
 impl Work for Idle {
-    type Happening = ();
-    const PEACE_MS: u64 = 12_000;
+    type Event = ();
+    const SETTLE_MS: u64 = 12_000;
 
     fn genesis(&self) -> Vec<Command> {
         Vec::new()
@@ -46,7 +46,7 @@ impl Work for Idle {
 
     fn begin(_: &mut World<Self>) {}
 
-    fn happen(_: &mut World<Self>, (): ()) -> Result<(), String> {
+    fn dispatch(_: &mut World<Self>, (): ()) -> Result<(), String> {
         Ok(())
     }
 
@@ -62,7 +62,7 @@ impl Work for Idle {
         false
     }
 
-    fn settled(_: &World<Self>) -> Result<(), String> {
+    fn check_settled(_: &World<Self>) -> Result<(), String> {
         Ok(())
     }
 }

@@ -1,14 +1,14 @@
 //! A phone's SIP account: its credentials, the last digest challenge, and its REGISTER transaction.
 
-use tandem_sip::digest::{ClientAnswer, ServerChallenge, ha1_md5};
+use tandem_sip::digest::{ClientCredentials, ServerChallenge, ha1_md5};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_state::NodeId;
 use tandem_state::config::{Digests, Extension};
 
 use super::Sent;
-use super::dialog::Repeated;
-use super::text::{Asked, Text};
+use super::dialog::Retransmission;
+use super::text::{MessageText, RequestFields};
 
 const DOMAIN: &str = "acme.example";
 
@@ -26,62 +26,63 @@ pub(in crate::moves) fn extension(number: String) -> Extension {
 #[derive(Debug, Default)]
 pub(super) struct Account {
     challenge: Option<String>,
-    uses: u32,
+    nonce_count: u32,
     cseq: u32,
-    open: Option<Repeated>,
+    pending: Option<Retransmission>,
     pub(super) is_registered: bool,
 }
 
 impl Account {
     /// Stores the digest challenge from a 401.
-    pub(super) fn is_challenged(&mut self, unauthorized: &Message) {
+    pub(super) fn on_challenge(&mut self, unauthorized: &Message) {
         // The last challenge is the MD5 one.
         self.challenge = unauthorized.headers(Header::WwwAuthenticate).last().map(str::to_owned);
-        self.uses = 0;
+        self.nonce_count = 0;
     }
 
     /// The Authorization value for one request. `None` until the phone has been challenged.
-    pub(super) fn proof(&mut self, number: &str, method: &str, uri: &str) -> Option<String> {
+    pub(super) fn authorization(&mut self, number: &str, method: &str, uri: &str) -> Option<String> {
         let challenge = ServerChallenge::parse(self.challenge.as_deref()?).ok()?;
-        self.uses += 1;
-        let answer = ClientAnswer { username: number, ha1: &ha1(number), cnonce: "c", nc: self.uses };
-        Some(challenge.answer(answer, method, uri))
+        self.nonce_count += 1;
+        let answer =
+            ClientCredentials { username: number, ha1: &ha1(number), cnonce: "c", nc: self.nonce_count };
+        Some(challenge.authorization(answer, method, uri))
     }
 
-    pub(super) fn register(&mut self, now_ms: u64, text: &Text, home: NodeId) -> Vec<Sent> {
+    pub(super) fn register(&mut self, now_ms: u64, text: &MessageText, home: NodeId) -> Vec<Sent> {
         self.cseq += 1;
         let (own, call_id) = (format!("<sip:{}@{DOMAIN}>", text.number), format!("r{}", text.number));
-        let proof = self.proof(&text.number, "REGISTER", "sip:acme.example");
-        let asked = Asked {
+        let authorization = self.authorization(&text.number, "REGISTER", "sip:acme.example");
+        let request = RequestFields {
             method: "REGISTER",
             uri: "sip:acme.example",
             call_id: &call_id,
-            own: &format!("{own};tag=r"),
-            far: &own,
+            local: &format!("{own};tag=r"),
+            remote: &own,
             cseq: self.cseq,
             branch: self.cseq,
-            proof: proof.as_deref(),
-            description: None,
+            authorization: authorization.as_deref(),
+            sdp: None,
         };
-        let message = text.request(&asked);
-        self.open = message.clone().map(|message| Repeated::new(now_ms, message));
+        let message = text.request(&request);
+        self.pending = message.clone().map(|message| Retransmission::new(now_ms, message));
         message.map(|message| (home, message)).into_iter().collect()
     }
 
-    pub(super) fn is_answered(
+    pub(super) fn on_response(
         &mut self,
         now_ms: u64,
         message: &Message,
-        text: &Text,
+        text: &MessageText,
         home: NodeId,
     ) -> Vec<Sent> {
-        let is_open = |open: &Repeated| open.message.cseq() == message.cseq();
-        if !self.open.as_ref().is_some_and(is_open) {
+        let is_pending = |pending: &Retransmission| pending.message.cseq() == message.cseq();
+        if !self.pending.as_ref().is_some_and(is_pending) {
             return Vec::new();
         }
         match message.status().unwrap_or_default() {
             100..=199 => {}
-            200 => (self.open, self.is_registered) = (None, true),
+            200 => (self.pending, self.is_registered) = (None, true),
             401 => return self.register(now_ms, text, home),
             // The timer retries the registration.
             _ => {}
@@ -89,20 +90,20 @@ impl Account {
         Vec::new()
     }
 
-    pub(super) fn wakes(&mut self, now_ms: u64, text: &Text, home: NodeId) -> Vec<Sent> {
-        let Some(open) = &mut self.open else { return Vec::new() };
-        if open.until_ms <= now_ms {
+    pub(super) fn on_timer(&mut self, now_ms: u64, text: &MessageText, home: NodeId) -> Vec<Sent> {
+        let Some(pending) = &mut self.pending else { return Vec::new() };
+        if pending.until_ms <= now_ms {
             return self.register(now_ms, text, home);
         }
-        open.due(now_ms).map(|message| (home, message)).into_iter().collect()
+        pending.due(now_ms).map(|message| (home, message)).into_iter().collect()
     }
 
     pub(super) fn poll_timeout(&self) -> Option<u64> {
-        self.open.as_ref().map(|open| open.next_ms.min(open.until_ms))
+        self.pending.as_ref().map(|pending| pending.next_ms.min(pending.until_ms))
     }
 
     /// Abandons the pending REGISTER.
-    pub(super) fn rests(&mut self) {
-        self.open = None;
+    pub(super) fn stop(&mut self) {
+        self.pending = None;
     }
 }

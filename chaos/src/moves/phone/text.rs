@@ -8,34 +8,34 @@ use tandem_sip::status::reason_phrase;
 use tandem_state::NodeId;
 
 /// The identity of the phone whose messages are built.
-pub(super) struct Text {
+pub(super) struct MessageText {
     pub(super) number: String,
     pub(super) address: SocketAddr,
 }
 
 /// The fields of a request.
-pub(super) struct Asked<'a> {
+pub(super) struct RequestFields<'a> {
     pub(super) method: &'a str,
     pub(super) uri: &'a str,
     pub(super) call_id: &'a str,
-    pub(super) own: &'a str,
-    pub(super) far: &'a str,
+    pub(super) local: &'a str,
+    pub(super) remote: &'a str,
     pub(super) cseq: u32,
     pub(super) branch: u32,
-    pub(super) proof: Option<&'a str>,
-    pub(super) description: Option<&'a str>,
+    pub(super) authorization: Option<&'a str>,
+    pub(super) sdp: Option<&'a str>,
 }
 
-impl Text {
-    pub(super) fn request(&self, asked: &Asked<'_>) -> Option<Message> {
-        let Asked { method, uri, call_id, own, far, cseq, branch, proof, description } = asked;
-        let proof = proof.map(|proof| format!("Authorization: {proof}\r\n")).unwrap_or_default();
+impl MessageText {
+    pub(super) fn request(&self, fields: &RequestFields<'_>) -> Option<Message> {
+        let RequestFields { method, uri, call_id, local, remote, cseq, branch, authorization, sdp } = fields;
+        let proof = authorization.map(|proof| format!("Authorization: {proof}\r\n")).unwrap_or_default();
         let (number, address) = (&self.number, self.address);
         let text = format!(
             "{method} {uri} SIP/2.0\r\nVia: SIP/2.0/UDP {address};branch=z9hG4bKp{call_id}n{branch}\r\n\
-             From: {own}\r\nTo: {far}\r\nCall-ID: {call_id}\r\nCSeq: {cseq} {method}\r\nMax-Forwards: 70\r\n\
+             From: {local}\r\nTo: {remote}\r\nCall-ID: {call_id}\r\nCSeq: {cseq} {method}\r\nMax-Forwards: 70\r\n\
              Contact: <sip:{number}@{address}>\r\n{proof}{}",
-            body(*description),
+            body(*sdp),
         );
         Message::parse(text.into()).ok()
     }
@@ -63,7 +63,7 @@ impl Text {
     }
 
     /// The phone's SDP. With `hold`, the direction is `sendonly`.
-    pub(super) fn description(&self, version: u32, hold: bool) -> String {
+    pub(super) fn sdp(&self, version: u32, hold: bool) -> String {
         let (ip, direction) = (self.address.ip(), if hold { "sendonly" } else { "sendrecv" });
         format!(
             "v=0\r\no=- 1 {version} IN IP4 {ip}\r\ns=-\r\nc=IN IP4 {ip}\r\nt=0 0\r\n\

@@ -3,11 +3,11 @@
 use tandem_encoding::encode;
 use tandem_state::archive::{Stream, StreamHead};
 
-use super::Checked;
+use super::CheckResult;
 use crate::world::history::History;
 use crate::world::replica::Replica;
 
-pub(super) fn equal_and_chained(history: &History, replicas: &[&Replica]) -> Checked {
+pub(super) fn equal_and_chained(history: &History, replicas: &[&Replica]) -> CheckResult {
     for stream in [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger] {
         let expected: Vec<_> = history.archive().filter(|record| record.stream == stream).collect();
         let head = expected.iter().fold(StreamHead::default(), |head, record| head.after(&encode(*record)));

@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use tandem_state::registrations::BindingRow;
 use tandem_state::{Binding, Command, EventKind, Revision};
 
-use super::Checked;
+use super::CheckResult;
 use crate::world::history::History;
 use crate::world::replica::Replica;
 
-pub(super) fn never_resurrect(history: &History, replicas: &[&Replica]) -> Checked {
+pub(super) fn never_resurrect(history: &History, replicas: &[&Replica]) -> CheckResult {
     let mut last: BTreeMap<BindingRow, Revision> = BTreeMap::new();
     let mut live: BTreeMap<BindingRow, Revision> = BTreeMap::new();
     let mut added = 0;
@@ -18,13 +18,13 @@ pub(super) fn never_resurrect(history: &History, replicas: &[&Replica]) -> Check
         match &event.kind {
             EventKind::RegistrationAdded(binding) => {
                 added += 1;
-                grows(&mut last, binding)?;
+                check_revision(&mut last, binding)?;
                 if live.insert(row(binding), binding.revision).is_some() {
                     return Err(format!("{:?} is added at {} but already exists", row(binding), event.id));
                 }
             }
             EventKind::RegistrationChanged(binding) => {
-                grows(&mut last, binding)?;
+                check_revision(&mut last, binding)?;
                 if live.insert(row(binding), binding.revision).is_none() {
                     return Err(format!("{:?} is changed at {} after it ended", row(binding), event.id));
                 }
@@ -57,7 +57,7 @@ fn row(binding: &Binding) -> BindingRow {
     (binding.spec.tenant, binding.spec.number.clone(), binding.spec.key.clone())
 }
 
-fn grows(last: &mut BTreeMap<BindingRow, Revision>, binding: &Binding) -> Checked {
+fn check_revision(last: &mut BTreeMap<BindingRow, Revision>, binding: &Binding) -> CheckResult {
     match last.insert(row(binding), binding.revision) {
         Some(before) if before > binding.revision => {
             Err(format!("{:?} has revision {} after {before}", row(binding), binding.revision))

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tandem_state::{CallChange, CallId, Cdr, Command};
 
-use super::Checked;
+use super::CheckResult;
 use crate::world::history::History;
 use crate::world::replica::Replica;
 
-pub(super) fn one_per_attempt(history: &History, replicas: &[&Replica]) -> Checked {
+pub(super) fn one_per_attempt(history: &History, replicas: &[&Replica]) -> CheckResult {
     let mut expected = attempts(history);
     if let Some(replica) = replicas.first() {
         expected.retain(|call, _| !replica.state.calls.active.contains_key(call));
@@ -61,18 +61,18 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::EndLease { .. }
             | Command::Salvage { .. }
             | Command::Drain { .. }
-            | Command::ServePhones { .. }
-            | Command::Refused { .. }
+            | Command::ServeSip { .. }
+            | Command::ReportAuthFailures { .. }
             | Command::LiftBan { .. }
-            | Command::Enter { .. }
+            | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::Rerate { .. }
-            | Command::Attend { .. }
+            | Command::SetAgentStatus { .. }
             | Command::Moderate { .. }
-            | Command::Tape { .. }
+            | Command::SetRecording { .. }
             | Command::OpenPeriods { .. }
             | Command::Invoice { .. }
-            | Command::FeedRead { .. }
+            | Command::AdvanceFeed { .. }
             | Command::UseClusterKey { .. } => {}
         }
     }
@@ -82,7 +82,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
     calls
 }
 
-fn times_are_in_order(cdr: &Cdr) -> Checked {
+fn times_are_in_order(cdr: &Cdr) -> CheckResult {
     let answer = cdr.answer.unwrap_or(cdr.start);
     let ordered = cdr.start <= answer && answer <= cdr.end;
     let billed = match cdr.answer {

@@ -3,22 +3,22 @@
 
 use tandem_state::{Command, EventKind, Outcome, Refusal};
 
-use super::Checked;
+use super::CheckResult;
 use crate::world::history::{History, request};
 
-pub(super) fn applied_once(history: &History) -> Checked {
+pub(super) fn applied_once(history: &History) -> CheckResult {
     let first = history.first_outcomes();
     for (request, told) in &history.acknowledged {
         let found = first.get(request).ok_or_else(|| format!("{request:?} is not in the log"))?;
         let (_, proposal, outcome) = found;
         // Renewals use compare-and-set, so a duplicate is refused.
-        if *outcome != told && !proposal.command.is_of_leases() {
+        if *outcome != told && !proposal.command.is_lease_command() {
             return Err(format!("{request:?} had the outcome {outcome:?} but was answered {told:?}"));
         }
     }
     for (position, proposal, outcome) in history.outcomes() {
         let (at, _, before) = first.get(&request(proposal)).ok_or("a proposal has no first copy")?;
-        if *at < position && !proposal.command.is_of_leases() && !repeats(before, outcome) {
+        if *at < position && !proposal.command.is_lease_command() && !is_valid_duplicate(before, outcome) {
             let request = request(proposal);
             return Err(format!("{request:?} gave {before:?} at {at} but {outcome:?} at {position}"));
         }
@@ -29,7 +29,7 @@ pub(super) fn applied_once(history: &History) -> Checked {
     if made == told { Ok(()) } else { Err(format!("{made} calls were created, with {told} events")) }
 }
 
-fn repeats(before: &Outcome, again: &Outcome) -> bool {
+fn is_valid_duplicate(before: &Outcome, again: &Outcome) -> bool {
     before == again || matches!(again, Err(Refusal::OutcomeForgotten | Refusal::StaleIncarnation))
 }
 

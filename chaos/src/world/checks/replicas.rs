@@ -2,14 +2,14 @@
 
 use tandem_state::Applied;
 
-use super::Checked;
+use super::CheckResult;
 use crate::world::history::History;
 use crate::world::replica::Replica;
 
 /// The number of positions between hash comparisons.
 const HASH_EVERY: u64 = 32;
 
-pub(super) fn same_as_the_first(history: &mut History, replica: &Replica, applied: Applied) -> Checked {
+pub(super) fn same_as_the_first(history: &mut History, replica: &Replica, applied: Applied) -> CheckResult {
     let position = replica.state.position;
     let at = usize::try_from(position.saturating_sub(1)).unwrap_or(usize::MAX);
     match history.applied.get(at) {
@@ -28,7 +28,7 @@ pub(super) fn same_as_the_first(history: &mut History, replica: &Replica, applie
     Ok(())
 }
 
-pub(super) fn equal_at_the_end(history: &History, replicas: &[&Replica]) -> Checked {
+pub(super) fn equal_at_the_end(history: &History, replicas: &[&Replica]) -> CheckResult {
     let Some(first) = replicas.first() else { return Ok(()) };
     for replica in replicas {
         if replica.state.position != u64::try_from(history.log.len()).unwrap_or(u64::MAX) {

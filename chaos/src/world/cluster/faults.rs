@@ -2,13 +2,13 @@
 
 use tandem_state::{Command, Incarnation, NodeId};
 
-use super::{Found, Happening, World, record};
+use super::{SimEvent, Violation, World, record};
 use crate::world::Workload;
 use crate::world::client::Client;
 
 impl<W: Workload> World<W> {
     pub(super) fn fault(&mut self) {
-        if self.is_peace() {
+        if self.faults_have_stopped() {
             return;
         }
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
@@ -16,7 +16,7 @@ impl<W: Workload> World<W> {
         match self.random.between(0, 9) {
             0..=2 => self.crash(id),
             3 => {
-                if let Some(leader) = self.office.leader() {
+                if let Some(leader) = self.leadership.leader() {
                     self.crash(leader);
                 }
             }
@@ -24,45 +24,46 @@ impl<W: Workload> World<W> {
             6 | 7 => self.jump_clock(id),
             _ => self.slow_down(id),
         }
-        self.after(100, 900, Happening::Fault);
+        self.schedule(100, 900, SimEvent::Fault);
     }
 
     fn crash(&mut self, id: NodeId) {
         if !self.node(id).up {
             return;
         }
-        self.trace.line(self.agenda.now_ms(), format_args!("n{} crashes", id.0));
+        self.trace.line(self.scheduler.now_ms(), format_args!("n{} crashes", id.0));
         self.crashes += 1;
         let node = self.node(id);
-        (node.up, node.announced) = (false, false);
+        (node.up, node.has_lease) = (false, false);
         node.client = Client::default();
         self.workload.died(id);
-        if self.office.leader() == Some(id) {
+        if self.leadership.leader() == Some(id) {
             self.depose();
         }
-        self.after(50, 2_500, Happening::Restart(id));
+        self.schedule(50, 2_500, SimEvent::Restart(id));
     }
 
     /// Removes the leader. Its uncommitted proposals are lost.
     fn depose(&mut self) {
-        let Some(lost) = self.office.depose() else { return };
-        self.trace.line(self.agenda.now_ms(), format_args!("leader deposed, {lost} proposals lost"));
-        self.after(20, 700, Happening::Elect(self.office.term()));
+        let Some(lost) = self.leadership.depose() else { return };
+        self.trace.line(self.scheduler.now_ms(), format_args!("leader deposed, {lost} proposals lost"));
+        self.schedule(20, 700, SimEvent::Elect(self.leadership.term()));
     }
 
     fn jump_clock(&mut self, id: NodeId) {
         let by = i64::try_from(self.random.between(0, 6_000)).unwrap_or(0) - 3_000;
         self.node(id).clock_offset_ms = by;
-        self.trace.line(self.agenda.now_ms(), format_args!("the clock of n{} is off by {by:+} ms", id.0));
+        self.trace.line(self.scheduler.now_ms(), format_args!("the clock of n{} is off by {by:+} ms", id.0));
     }
 
     fn slow_down(&mut self, id: NodeId) {
-        let until = self.agenda.now_ms() + self.random.between(500, 3_000);
+        let until = self.scheduler.now_ms() + self.random.between(500, 3_000);
         self.node(id).slow_until_ms = until;
-        self.trace.line(self.agenda.now_ms(), format_args!("the replica of n{} is slow until {until}", id.0));
+        self.trace
+            .line(self.scheduler.now_ms(), format_args!("the replica of n{} is slow until {until}", id.0));
     }
 
-    pub(super) fn restart(&mut self, id: NodeId) -> Result<(), Found> {
+    pub(super) fn restart(&mut self, id: NodeId) -> Result<(), Violation> {
         if self.node(id).up {
             return Ok(());
         }
@@ -77,10 +78,10 @@ impl<W: Workload> World<W> {
         node.up = true;
         let (incarnation, position) = (node.incarnation, node.replica.state.position);
         let what = format_args!("n{} starts as incarnation {incarnation} at position {position}", id.0);
-        self.trace.line(self.agenda.now_ms(), what);
+        self.trace.line(self.scheduler.now_ms(), what);
         self.propose(id, Command::NodeStarted { node: record(id, incarnation) });
-        self.after(1, 20, Happening::Advance(id, incarnation));
-        self.after(1, 60, Happening::Turn(id, incarnation));
+        self.schedule(1, 20, SimEvent::Advance(id, incarnation));
+        self.schedule(1, 60, SimEvent::Turn(id, incarnation));
         Ok(())
     }
 
@@ -93,21 +94,22 @@ impl<W: Workload> World<W> {
         if ahead.replica.state.position <= self.nodes.get(&id).map_or(0, |node| node.replica.state.position) {
             return;
         }
-        self.trace.line(self.agenda.now_ms(), format_args!("n{} installs the snapshot of n{}", id.0, from.0));
+        self.trace
+            .line(self.scheduler.now_ms(), format_args!("n{} installs the snapshot of n{}", id.0, from.0));
         self.node(id).replica.install(snapshot, archive);
     }
 
     /// Restarts all nodes that are down, and resets clocks and slow replicas.
-    pub(super) fn make_peace(&mut self) {
-        self.trace.line(self.agenda.now_ms(), format_args!("faults stop"));
+    pub(super) fn stop_faults(&mut self) {
+        self.trace.line(self.scheduler.now_ms(), format_args!("faults stop"));
         let down: Vec<NodeId> = self.nodes.values().filter(|node| !node.up).map(|node| node.id).collect();
         for id in down {
-            self.after(0, 10, Happening::Restart(id));
+            self.schedule(0, 10, SimEvent::Restart(id));
         }
         for node in self.nodes.values_mut() {
             (node.slow_until_ms, node.clock_offset_ms) = (0, 0);
         }
-        let term = self.office.term();
-        self.after(100, 200, Happening::Elect(term));
+        let term = self.leadership.term();
+        self.schedule(100, 200, SimEvent::Elect(term));
     }
 }

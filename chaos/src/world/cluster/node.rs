@@ -14,7 +14,7 @@ pub(super) struct Node {
     pub(super) incarnation: Incarnation,
     pub(super) up: bool,
     /// The node has a lease in this incarnation.
-    pub(super) announced: bool,
+    pub(super) has_lease: bool,
     /// The offset of the node's wall clock from simulated time.
     pub(super) clock_offset_ms: i64,
     pub(super) slow_until_ms: u64,
@@ -28,7 +28,7 @@ impl Node {
             id: NodeId(number),
             incarnation: Incarnation(0),
             up: false,
-            announced: false,
+            has_lease: false,
             clock_offset_ms: 0,
             slow_until_ms: 0,
             client: Client::default(),

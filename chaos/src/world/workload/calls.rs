@@ -62,7 +62,7 @@ fn new_call(view: View<'_>, random: &mut Random) -> Command {
         from,
         to,
         start: view.now,
-        program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
+        program: Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None },
         change,
     };
     Command::CreateCall { node_epoch: view.epoch(), call, invite: None }
@@ -105,30 +105,30 @@ fn next(call: &Call, view: View<'_>, random: &mut Random) -> CallChange {
             let attempts =
                 vec![attempt(u32::try_from(random.between(1, 3)).unwrap_or(1), party(random), view)];
             let legs = vec![leg(call.id, view, random)];
-            let (phase, note) = (Some(CallPhase::Ringing), Some(CallNote::Ringing));
-            CallChange { phase, legs, attempts, note, ..CallChange::default() }
+            let (phase, event) = (Some(CallPhase::Ringing), Some(CallEvent::Ringing));
+            CallChange { phase, legs, attempts, event, ..CallChange::default() }
         }
         CallPhase::Ringing => {
             let answered = call.attempts.values().next().cloned();
             let answered = answered.map(|attempt| Attempt { answer: Some(view.now), ..attempt });
             let bridge = Some(call.legs.iter().map(|leg| (*leg, BridgeRole::Talk)).collect());
-            let (phase, note) = (Some(CallPhase::Answered), Some(CallNote::Answered));
+            let (phase, event) = (Some(CallPhase::Answered), Some(CallEvent::Answered));
             CallChange {
                 phase,
                 attempts: answered.into_iter().collect(),
                 bridge,
-                note,
+                event,
                 ..CallChange::default()
             }
         }
         CallPhase::Answered => {
-            let (phase, note) = (Some(CallPhase::Held), Some(CallNote::Held));
-            CallChange { phase, note, ..CallChange::default() }
+            let (phase, event) = (Some(CallPhase::Held), Some(CallEvent::Held));
+            CallChange { phase, event, ..CallChange::default() }
         }
         CallPhase::Held => {
-            let legs_gone = call.legs.iter().skip(2).copied().collect();
-            let (phase, note) = (Some(CallPhase::Answered), Some(CallNote::Resumed));
-            CallChange { phase, note, legs_gone, ..CallChange::default() }
+            let legs_removed = call.legs.iter().skip(2).copied().collect();
+            let (phase, event) = (Some(CallPhase::Answered), Some(CallEvent::Resumed));
+            CallChange { phase, event, legs_removed, ..CallChange::default() }
         }
     }
 }

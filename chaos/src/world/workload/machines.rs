@@ -14,12 +14,12 @@ use tandem_state::config::*;
 use tandem_state::*;
 use tandem_switching::Now;
 use tandem_switching::call;
-use tandem_switching::routing::Here;
+use tandem_switching::routing::ThisNode;
 
 use super::{View, Workload};
 use crate::world::history::History;
 use crate::world::random::Random;
-use exchange::Exchange;
+use exchange::SimulatedCall;
 use registrations::Registrations;
 
 /// The number of extensions, which start at 101.
@@ -34,7 +34,7 @@ pub struct Machines {
     /// The calls whose machines have finished, and whether each caller received a 200.
     ended: BTreeMap<CallId, bool>,
     /// The last numbers of calls and bindings in each replica.
-    left: BTreeMap<NodeId, (usize, usize)>,
+    remaining: BTreeMap<NodeId, (usize, usize)>,
     /// The CSeq of each phone's REGISTER. Phones survive node crashes.
     cseqs: BTreeMap<(u64, u64), u32>,
 }
@@ -42,12 +42,12 @@ pub struct Machines {
 /// The in-memory state of a node's process.
 #[derive(Debug, Default)]
 struct Process {
-    calls: BTreeMap<CallId, Exchange>,
+    calls: BTreeMap<CallId, SimulatedCall>,
     registrations: Registrations,
     /// Calls that moved here and for which this node has proposed `EndCall`.
     given_up: BTreeSet<(CallId, CallEpoch)>,
     /// The outcomes received since the node's last turn.
-    answers: Vec<(Command, Outcome)>,
+    outcomes: Vec<(Command, Outcome)>,
 }
 
 impl Workload for Machines {
@@ -86,25 +86,26 @@ impl Workload for Machines {
         commands
     }
 
-    fn works_in_peace(&self) -> bool {
+    fn needs_settling(&self) -> bool {
         true
     }
 
-    fn rest(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
-        self.left.insert(view.node, (view.state.calls.active.len(), view.state.registrations.bindings.len()));
+    fn settle(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
+        self.remaining
+            .insert(view.node, (view.state.calls.active.len(), view.state.registrations.bindings.len()));
         self.run(view, random)
     }
 
     fn answered(&mut self, node: NodeId, command: &Command, outcome: &Outcome) {
         let process = self.nodes.entry(node).or_default();
-        process.answers.push((command.clone(), outcome.clone()));
+        process.outcomes.push((command.clone(), outcome.clone()));
     }
 
     fn applied(&mut self, view: View<'_>, applied: &Applied, _random: &mut Random) -> Vec<Command> {
         let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
         let process = self.nodes.entry(view.node).or_default();
         for event in &applied.events {
-            process.registrations.told(view, now, &event.kind);
+            process.registrations.on_event(view, now, &event.kind);
         }
         Vec::new()
     }
@@ -122,7 +123,7 @@ impl Workload for Machines {
                 return Err(format!("n{} still has {:?}", node.0, process.registrations));
             }
         }
-        if let Some((node, left)) = self.left.iter().find(|(_, left)| **left != (0, 0)) {
+        if let Some((node, left)) = self.remaining.iter().find(|(_, left)| **left != (0, 0)) {
             return Err(format!("n{} still has calls or bindings: {left:?}", node.0));
         }
         self.one_cdr_each(history)
@@ -134,9 +135,9 @@ impl Machines {
     fn run(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
         let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
         let process = self.nodes.entry(view.node).or_default();
-        let mut commands = give_up(process, view);
+        let mut commands = end_moved_calls(process, view);
         process.registrations.adopt(view, now);
-        for (command, outcome) in std::mem::take(&mut process.answers) {
+        for (command, outcome) in std::mem::take(&mut process.outcomes) {
             match command.call() {
                 Some(id) => {
                     if let Some(exchange) = process.calls.get_mut(&id) {
@@ -152,7 +153,7 @@ impl Machines {
         }
         commands.extend(process.registrations.run(now));
         let over: BTreeSet<CallId> =
-            process.calls.iter().filter(|(_, e)| e.is_over()).map(|(id, _)| *id).collect();
+            process.calls.iter().filter(|(_, e)| e.is_finished()).map(|(id, _)| *id).collect();
         for id in over {
             let answered = process.calls.remove(&id).is_some_and(|exchange| exchange.caller_was_answered());
             self.ended.insert(id, answered);
@@ -179,7 +180,7 @@ impl Machines {
 }
 
 /// Ends calls that came from a lost node. [`crate::moves`] simulates their takeover.
-fn give_up(process: &mut Process, view: View<'_>) -> Vec<Command> {
+fn end_moved_calls(process: &mut Process, view: View<'_>) -> Vec<Command> {
     let mine =
         view.state.calls.active.values().filter(|call| call.owner == view.node && call.epoch > CallEpoch(1));
     let given_up = mine.filter(|call| process.given_up.insert((call.id, call.epoch)));
@@ -192,14 +193,14 @@ fn give_up(process: &mut Process, view: View<'_>) -> Vec<Command> {
 fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Command> {
     let (from, to) = (random.between(1, EXTENSIONS), random.between(1, EXTENSIONS + 1));
     let id = CallId(random.id());
-    let here = Here { node: view.node, udp: Vec::new() };
+    let here = ThisNode { node: view.node, udp: Vec::new() };
     let routed =
         tandem_switching::routing::route(view.state, &here, TenantId(1), "", &(100 + to).to_string());
     let from = Party { number: (100 + from).to_string(), name: String::new() };
     let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
     match routed {
         Ok(route) => {
-            let Some(exchange) = Exchange::begin(id, view, from, route, now, random) else {
+            let Some(exchange) = SimulatedCall::begin(id, view, from, route, now, random) else {
                 return Vec::new();
             };
             process.calls.insert(id, exchange);
@@ -228,11 +229,11 @@ fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Comm
 fn kind_of(command: &Command) -> call::Proposal {
     match command {
         Command::CreateCall { .. } => call::Proposal::Create,
-        Command::Checkpoint { change, .. } => match change.note {
-            Some(CallNote::Answered) => call::Proposal::Answer,
-            Some(CallNote::Held | CallNote::Resumed) => call::Proposal::Exchange,
-            None if change.bridge.is_some() => call::Proposal::Shape,
-            Some(CallNote::Ringing) | None => call::Proposal::Note,
+        Command::Checkpoint { change, .. } => match change.event {
+            Some(CallEvent::Answered) => call::Proposal::Answer,
+            Some(CallEvent::Held | CallEvent::Resumed) => call::Proposal::Exchange,
+            None if change.bridge.is_some() => call::Proposal::Checkpoint,
+            Some(CallEvent::Ringing) | None => call::Proposal::Ringing,
         },
         _ => call::Proposal::End,
     }

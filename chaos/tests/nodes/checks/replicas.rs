@@ -6,7 +6,7 @@ use tandem_cluster::Cluster;
 use tandem_cluster::archive::{ArchiveError, CdrQuery, EventsRead};
 use tandem_state::{Cdr, Event, EventId};
 
-use super::Checked;
+use super::CheckResult;
 use crate::world::World;
 
 /// The contents of a node's archive.
@@ -16,18 +16,18 @@ pub(crate) struct Archived {
     pub(crate) cdrs: Vec<Cdr>,
 }
 
-pub(crate) fn same_state(world: &mut World) -> Checked {
+pub(crate) fn same_state(world: &mut World) -> CheckResult {
     let node = world.node(0).ok_or("n1 is not running")?;
     // Retry, because right after an election a node may have kept no state for the agreed position.
     for _ in 0..5 {
-        let asked = node.clone();
-        let report = world.on(0, async move { asked.hash().await });
+        let handle = node.clone();
+        let report = world.run_on(0, async move { handle.hash().await });
         match report {
             Ok(report) if report.equal && report.nodes.len() == world.machines.len() => return Ok(()),
             Ok(report) if report.nodes.iter().all(|node| node.hash.is_some()) => {
                 return Err(format!("the states differ: {report:#?}"));
             }
-            Ok(_) | Err(_) => world.pass(Duration::from_millis(500)),
+            Ok(_) | Err(_) => world.advance(Duration::from_millis(500)),
         }
     }
     Err("the states could not be compared".into())
@@ -49,7 +49,7 @@ pub(crate) fn same_archive(world: &mut World) -> Result<Archived, String> {
             }
             Err("the archive's index was not rebuilt in time".to_owned())
         };
-        let archived = world.on(at, read)?;
+        let archived = world.run_on(at, read)?;
         match &first {
             None => first = Some(archived),
             Some(first) if *first != archived => {

@@ -9,7 +9,7 @@ use crate::storage::segment::SegmentError;
 
 /// A partly received snapshot.
 #[derive(Debug)]
-pub(crate) struct Incoming {
+pub(crate) struct IncomingSnapshot {
     meta: SnapshotMeta,
     total: u64,
     path: PathBuf,
@@ -17,19 +17,19 @@ pub(crate) struct Incoming {
     pub(crate) received: u64,
 }
 
-impl Incoming {
+impl IncomingSnapshot {
     /// Starts receiving a snapshot of `total` bytes.
     pub(crate) fn begin(
         files: &SnapshotFiles,
         meta: SnapshotMeta,
         total: u64,
-    ) -> Result<Incoming, SegmentError> {
+    ) -> Result<IncomingSnapshot, SegmentError> {
         let (path, file) = files.incoming()?;
-        Ok(Incoming { meta, total, path, file, received: 0 })
+        Ok(IncomingSnapshot { meta, total, path, file, received: 0 })
     }
 
     /// Whether this is the same snapshot. Equal metadata implies equal bytes, from any sender.
-    pub(crate) fn is(&self, meta: &SnapshotMeta, total: u64) -> bool {
+    pub(crate) fn matches(&self, meta: &SnapshotMeta, total: u64) -> bool {
         self.meta == *meta && self.total == total
     }
 
@@ -43,12 +43,12 @@ impl Incoming {
     }
 
     /// The file, once it is complete.
-    pub(crate) fn whole(&self) -> Option<Result<SnapshotFile, SegmentError>> {
+    pub(crate) fn completed(&self) -> Option<Result<SnapshotFile, SegmentError>> {
         (self.received >= self.total).then(|| SnapshotFile::open(&self.path))
     }
 }
 
-impl Drop for Incoming {
+impl Drop for IncomingSnapshot {
     fn drop(&mut self) {
         if let Err(error) = std::fs::remove_file(&self.path) {
             tracing::debug!(%error, "cannot delete the received snapshot's temporary file");
@@ -62,19 +62,19 @@ mod tests {
     use crate::storage::disk::system;
 
     #[test]
-    fn a_sender_that_begins_again_finds_what_was_received() {
+    fn a_restarted_transfer_resumes_at_the_received_offset() {
         let dir = tempfile::tempdir().unwrap();
         let files = SnapshotFiles::open(&system(), dir.path()).unwrap();
         let meta = SnapshotMeta::default();
-        let mut incoming = Incoming::begin(&files, meta.clone(), 5).unwrap();
+        let mut incoming = IncomingSnapshot::begin(&files, meta.clone(), 5).unwrap();
         incoming.add(0, b"abc").unwrap();
-        assert!(incoming.whole().is_none());
+        assert!(incoming.completed().is_none());
         // The connection breaks here, and the sender offers the same snapshot from the start.
-        assert!(incoming.is(&meta, 5) && !incoming.is(&meta, 6));
+        assert!(incoming.matches(&meta, 5) && !incoming.matches(&meta, 6));
         incoming.add(0, b"abc").unwrap();
         assert_eq!(incoming.received, 3);
         incoming.add(3, b"de").unwrap();
-        let whole = incoming.whole().unwrap().unwrap();
+        let whole = incoming.completed().unwrap().unwrap();
         assert_eq!(whole.read_at(0, 100).unwrap(), b"abcde");
     }
 }

@@ -8,7 +8,7 @@ use super::{HEADER, MAGIC};
 use crate::storage::disk::DiskFile;
 
 /// A buffered writer that hashes the body.
-pub(crate) struct Writing {
+pub(crate) struct SnapshotWriter {
     file: Box<dyn DiskFile>,
     at: u64,
     buffer: Vec<u8>,
@@ -17,13 +17,18 @@ pub(crate) struct Writing {
 
 const BUFFER: usize = 256 * 1024;
 
-impl Writing {
-    pub(crate) fn begin(file: Box<dyn DiskFile>) -> io::Result<Writing> {
-        Ok(Writing { file, at: HEADER as u64, buffer: Vec::with_capacity(BUFFER), hash: Sha256::new() })
+impl SnapshotWriter {
+    pub(crate) fn begin(file: Box<dyn DiskFile>) -> io::Result<SnapshotWriter> {
+        Ok(SnapshotWriter {
+            file,
+            at: HEADER as u64,
+            buffer: Vec::with_capacity(BUFFER),
+            hash: Sha256::new(),
+        })
     }
 
     /// Appends bytes to the body.
-    pub(crate) fn rest(&mut self, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.hash.update(bytes);
         if self.buffer.len() + bytes.len() > BUFFER {
             self.flush()?;
@@ -33,7 +38,7 @@ impl Writing {
     }
 
     /// Writes the header and syncs the file.
-    pub(crate) fn end(mut self) -> io::Result<()> {
+    pub(crate) fn finish(mut self) -> io::Result<()> {
         self.flush()?;
         let head = [MAGIC.as_slice(), &self.hash.finalize()].concat();
         self.file.write_at(0, &head)?;
@@ -41,9 +46,9 @@ impl Writing {
     }
 }
 
-impl Write for Writing {
+impl Write for SnapshotWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.rest(bytes)?;
+        self.append(bytes)?;
         Ok(bytes.len())
     }
 

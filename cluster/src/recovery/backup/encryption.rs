@@ -13,9 +13,9 @@ use chacha20poly1305::{ChaCha20Poly1305, KeyInit, Nonce};
 use crate::rpc::handshake::random;
 
 const MAGIC: &[u8; 8] = b"TANDEMB1";
-const PIECE: usize = 1024 * 1024;
+const CHUNK_BYTES: usize = 1024 * 1024;
 /// The size of a chunk's authentication tag.
-const TAG: usize = 16;
+const TAG_BYTES: usize = 16;
 /// Memory (KiB), passes and lanes of Argon2id: about a third of a second on one core.
 const MEMORY_KIB: u32 = 64 * 1024;
 const PASSES: u32 = 3;
@@ -23,37 +23,37 @@ const LANES: u32 = 1;
 
 /// Why a stream cannot be decrypted.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum OpenError {
+pub(crate) enum DecryptError {
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error("this is not a Tandem backup")]
-    NoBackup,
+    NotABackup,
     #[error("its encryption has a later version")]
     Newer,
     #[error("the passphrase is wrong, or chunk {0} of the backup was modified")]
-    Changed(u64),
+    Modified(u64),
     #[error("the backup is truncated at chunk {0}")]
-    Short(u64),
+    Truncated(u64),
 }
 
 /// Argon2 rejects only a passphrase of more than 4 GiB.
-fn unfit(error: argon2::Error) -> io::Error {
+fn argon2_error(error: argon2::Error) -> io::Error {
     io::Error::other(error.to_string())
 }
 
-struct Pieces {
+struct ChunkCipher {
     cipher: ChaCha20Poly1305,
     number: u64,
 }
 
-impl Pieces {
-    fn new(passphrase: &str, salt: &[u8; 32]) -> io::Result<Pieces> {
-        let params = Params::new(MEMORY_KIB, PASSES, LANES, Some(32)).map_err(unfit)?;
+impl ChunkCipher {
+    fn new(passphrase: &str, salt: &[u8; 32]) -> io::Result<ChunkCipher> {
+        let params = Params::new(MEMORY_KIB, PASSES, LANES, Some(32)).map_err(argon2_error)?;
         let mut key = [0; 32];
         Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
             .hash_password_into(passphrase.as_bytes(), salt, &mut key)
-            .map_err(unfit)?;
-        Ok(Pieces { cipher: ChaCha20Poly1305::new(&key.into()), number: 0 })
+            .map_err(argon2_error)?;
+        Ok(ChunkCipher { cipher: ChaCha20Poly1305::new(&key.into()), number: 0 })
     }
 
     fn nonce(&mut self, last: bool) -> Nonce {
@@ -68,44 +68,48 @@ impl Pieces {
 }
 
 /// Encrypts the bytes written to it. The stream is not valid until [`Encryptor::finish`] is called.
-pub(crate) struct Sealer<W> {
+pub(crate) struct Encryptor<W> {
     to: W,
-    pieces: Pieces,
-    waiting: Vec<u8>,
+    chunks: ChunkCipher,
+    buffer: Vec<u8>,
 }
 
-impl<W: Write> Sealer<W> {
-    pub(crate) fn new(mut to: W, passphrase: &str) -> io::Result<Sealer<W>> {
+impl<W: Write> Encryptor<W> {
+    pub(crate) fn new(mut to: W, passphrase: &str) -> io::Result<Encryptor<W>> {
         let salt: [u8; 32] = random()?;
         to.write_all(MAGIC)?;
         to.write_all(&salt)?;
-        Ok(Sealer { to, pieces: Pieces::new(passphrase, &salt)?, waiting: Vec::with_capacity(PIECE) })
+        Ok(Encryptor {
+            to,
+            chunks: ChunkCipher::new(passphrase, &salt)?,
+            buffer: Vec::with_capacity(CHUNK_BYTES),
+        })
     }
 
-    fn seal(&mut self, last: bool) -> io::Result<()> {
-        let nonce = self.pieces.nonce(last);
-        let sealed = self.pieces.cipher.encrypt(&nonce, self.waiting.as_slice());
-        let sealed = sealed.map_err(|_| io::Error::other("cannot encrypt a chunk"))?;
-        self.waiting.clear();
-        let length = u32::try_from(sealed.len()).map_err(io::Error::other)?;
+    fn encrypt_chunk(&mut self, last: bool) -> io::Result<()> {
+        let nonce = self.chunks.nonce(last);
+        let encrypted = self.chunks.cipher.encrypt(&nonce, self.buffer.as_slice());
+        let encrypted = encrypted.map_err(|_| io::Error::other("cannot encrypt a chunk"))?;
+        self.buffer.clear();
+        let length = u32::try_from(encrypted.len()).map_err(io::Error::other)?;
         self.to.write_all(&length.to_le_bytes())?;
-        self.to.write_all(&sealed)
+        self.to.write_all(&encrypted)
     }
 
     pub(crate) fn finish(mut self) -> io::Result<W> {
-        self.seal(true)?;
+        self.encrypt_chunk(true)?;
         self.to.flush()?;
         Ok(self.to)
     }
 }
 
-impl<W: Write> Write for Sealer<W> {
+impl<W: Write> Write for Encryptor<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.waiting.len() == PIECE {
-            self.seal(false)?;
+        if self.buffer.len() == CHUNK_BYTES {
+            self.encrypt_chunk(false)?;
         }
-        let taken = bytes.len().min(PIECE - self.waiting.len());
-        self.waiting.extend_from_slice(bytes.get(..taken).unwrap_or_default());
+        let taken = bytes.len().min(CHUNK_BYTES - self.buffer.len());
+        self.buffer.extend_from_slice(bytes.get(..taken).unwrap_or_default());
         Ok(taken)
     }
 
@@ -115,24 +119,24 @@ impl<W: Write> Write for Sealer<W> {
 }
 
 /// Decrypts a stream chunk by chunk.
-pub(crate) struct Opener<R> {
+pub(crate) struct Decryptor<R> {
     from: R,
-    pieces: Pieces,
+    chunks: ChunkCipher,
     last: bool,
 }
 
-impl<R: Read> Opener<R> {
-    pub(crate) fn new(mut from: R, passphrase: &str) -> Result<Opener<R>, OpenError> {
+impl<R: Read> Decryptor<R> {
+    pub(crate) fn new(mut from: R, passphrase: &str) -> Result<Decryptor<R>, DecryptError> {
         let (mut magic, mut salt) = ([0; 8], [0; 32]);
-        read_all(&mut from, &mut magic, OpenError::NoBackup)?;
-        read_all(&mut from, &mut salt, OpenError::NoBackup)?;
+        read_all(&mut from, &mut magic, DecryptError::NotABackup)?;
+        read_all(&mut from, &mut salt, DecryptError::NotABackup)?;
         if matches!(magic.strip_prefix(b"TANDEMB"), Some([b'2'..=b'9'])) {
-            return Err(OpenError::Newer);
+            return Err(DecryptError::Newer);
         }
         if &magic != MAGIC {
-            return Err(OpenError::NoBackup);
+            return Err(DecryptError::NotABackup);
         }
-        Ok(Opener { from, pieces: Pieces::new(passphrase, &salt)?, last: false })
+        Ok(Decryptor { from, chunks: ChunkCipher::new(passphrase, &salt)?, last: false })
     }
 
     /// Whether no data follows the last chunk.
@@ -141,34 +145,37 @@ impl<R: Read> Opener<R> {
     }
 
     /// The next chunk, or `None` after the last.
-    pub(crate) fn next(&mut self) -> Result<Option<Vec<u8>>, OpenError> {
+    pub(crate) fn next(&mut self) -> Result<Option<Vec<u8>>, DecryptError> {
         if self.last {
             return Ok(None);
         }
-        let number = self.pieces.number;
+        let number = self.chunks.number;
         let mut length = [0; 4];
-        read_all(&mut self.from, &mut length, OpenError::Short(number))?;
+        read_all(&mut self.from, &mut length, DecryptError::Truncated(number))?;
         let length = usize::try_from(u32::from_le_bytes(length)).unwrap_or(usize::MAX);
-        if length > PIECE + TAG {
-            return Err(OpenError::Changed(number));
+        if length > CHUNK_BYTES + TAG_BYTES {
+            return Err(DecryptError::Modified(number));
         }
-        let mut sealed = vec![0; length];
-        read_all(&mut self.from, &mut sealed, OpenError::Short(number))?;
-        let (more, last) = (self.pieces.nonce(false), {
-            self.pieces.number = number;
-            self.pieces.nonce(true)
+        let mut encrypted = vec![0; length];
+        read_all(&mut self.from, &mut encrypted, DecryptError::Truncated(number))?;
+        let (more, last) = (self.chunks.nonce(false), {
+            self.chunks.number = number;
+            self.chunks.nonce(true)
         });
-        if let Ok(opened) = self.pieces.cipher.decrypt(&more, sealed.as_slice()) {
-            return Ok(Some(opened));
+        if let Ok(decrypted) = self.chunks.cipher.decrypt(&more, encrypted.as_slice()) {
+            return Ok(Some(decrypted));
         }
-        let opened =
-            self.pieces.cipher.decrypt(&last, sealed.as_slice()).map_err(|_| OpenError::Changed(number))?;
+        let decrypted = self
+            .chunks
+            .cipher
+            .decrypt(&last, encrypted.as_slice())
+            .map_err(|_| DecryptError::Modified(number))?;
         self.last = true;
-        Ok(Some(opened))
+        Ok(Some(decrypted))
     }
 }
 
-fn read_all(from: &mut impl Read, into: &mut [u8], short: OpenError) -> Result<(), OpenError> {
+fn read_all(from: &mut impl Read, into: &mut [u8], short: DecryptError) -> Result<(), DecryptError> {
     match from.read_exact(into) {
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(short),
         done => Ok(done?),
@@ -179,42 +186,42 @@ fn read_all(from: &mut impl Read, into: &mut [u8], short: OpenError) -> Result<(
 mod tests {
     use super::*;
 
-    fn sealed(bytes: &[u8]) -> Vec<u8> {
-        let mut sealer = Sealer::new(Vec::new(), "open sesame").unwrap();
-        sealer.write_all(bytes).unwrap();
-        sealer.finish().unwrap()
+    fn encrypted(bytes: &[u8]) -> Vec<u8> {
+        let mut encryptor = Encryptor::new(Vec::new(), "open sesame").unwrap();
+        encryptor.write_all(bytes).unwrap();
+        encryptor.finish().unwrap()
     }
 
-    fn opened(sealed: &[u8], passphrase: &str) -> Result<Vec<u8>, OpenError> {
-        let mut opener = Opener::new(sealed, passphrase)?;
+    fn decrypted(encrypted: &[u8], passphrase: &str) -> Result<Vec<u8>, DecryptError> {
+        let mut decryptor = Decryptor::new(encrypted, passphrase)?;
         let mut bytes = Vec::new();
-        while let Some(piece) = opener.next()? {
-            bytes.extend(piece);
+        while let Some(chunk) = decryptor.next()? {
+            bytes.extend(chunk);
         }
         Ok(bytes)
     }
 
     #[test]
-    fn what_was_sealed_is_opened_by_its_passphrase_alone() {
-        let bytes: Vec<u8> = (0..PIECE + 100).map(|at| u8::try_from(at % 251).unwrap()).collect();
-        let file = sealed(&bytes);
-        assert_eq!(opened(&file, "open sesame").unwrap(), bytes);
-        assert!(matches!(opened(&file, "open barley"), Err(OpenError::Changed(0))));
-        assert_eq!(opened(&sealed(b""), "open sesame").unwrap(), b"");
+    fn only_the_right_passphrase_decrypts_a_stream() {
+        let bytes: Vec<u8> = (0..CHUNK_BYTES + 100).map(|at| u8::try_from(at % 251).unwrap()).collect();
+        let file = encrypted(&bytes);
+        assert_eq!(decrypted(&file, "open sesame").unwrap(), bytes);
+        assert!(matches!(decrypted(&file, "open barley"), Err(DecryptError::Modified(0))));
+        assert_eq!(decrypted(&encrypted(b""), "open sesame").unwrap(), b"");
     }
 
     #[test]
-    fn a_piece_that_was_changed_swapped_or_cut_off_is_noticed() {
-        let whole = PIECE + TAG + 4;
-        let file = sealed(&vec![7; 3 * PIECE]);
-        let (head, pieces) = file.split_at(8 + 32);
+    fn a_modified_reordered_or_missing_chunk_is_detected() {
+        let whole = CHUNK_BYTES + TAG_BYTES + 4;
+        let file = encrypted(&vec![7; 3 * CHUNK_BYTES]);
+        let (head, chunks) = file.split_at(8 + 32);
         let mut changed = file.clone();
         changed[100] ^= 1;
-        assert!(matches!(opened(&changed, "open sesame"), Err(OpenError::Changed(0))));
-        let swapped = [head, &pieces[whole..2 * whole], &pieces[..whole], &pieces[2 * whole..]].concat();
-        assert!(matches!(opened(&swapped, "open sesame"), Err(OpenError::Changed(0))));
-        let cut = [head, &pieces[..2 * whole]].concat();
-        assert!(matches!(opened(&cut, "open sesame"), Err(OpenError::Short(2))));
-        assert!(matches!(opened(b"TANDEMP1", "open sesame"), Err(OpenError::NoBackup)));
+        assert!(matches!(decrypted(&changed, "open sesame"), Err(DecryptError::Modified(0))));
+        let swapped = [head, &chunks[whole..2 * whole], &chunks[..whole], &chunks[2 * whole..]].concat();
+        assert!(matches!(decrypted(&swapped, "open sesame"), Err(DecryptError::Modified(0))));
+        let cut = [head, &chunks[..2 * whole]].concat();
+        assert!(matches!(decrypted(&cut, "open sesame"), Err(DecryptError::Truncated(2))));
+        assert!(matches!(decrypted(b"TANDEMP1", "open sesame"), Err(DecryptError::NotABackup)));
     }
 }

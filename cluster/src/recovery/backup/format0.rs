@@ -14,8 +14,8 @@ use tandem_state::State;
 use tandem_state::archive::{ArchiveRecord, Stream, StreamHead};
 
 use self::postcard::{Input, Malformed};
-use super::{BackupHead, Part};
-use crate::storage::archive::record::Stored;
+use super::{BackupHead, BackupPart};
+use crate::storage::archive::record::StoredRecord;
 
 /// Whether this first frame of a backup is of format 0. Later formats number their variants from 1.
 pub(super) fn is_first_frame(frame: &[u8]) -> bool {
@@ -31,29 +31,29 @@ pub(super) struct Migration {
 
 impl Migration {
     /// Converts a frame. Chunks of the state pass unchanged, for [`Migration::state`].
-    pub(super) fn part(&mut self, frame: &[u8]) -> Result<Part, Malformed> {
+    pub(super) fn part(&mut self, frame: &[u8]) -> Result<BackupPart, Malformed> {
         let mut from = Input::new(frame);
         let part = match from.variant()? {
-            0 => Part::Head(BackupHead {
+            0 => BackupPart::Head(BackupHead {
                 cluster_id: from.read()?,
                 position: from.read()?,
                 time: from.read()?,
                 records: vec![from.read()?, from.read()?, from.read()?, 0],
             }),
-            1 => Part::Keys(from.read()?),
-            2 => Part::State(from.read()?),
+            1 => BackupPart::Keys(from.read()?),
+            2 => BackupPart::State(from.read()?),
             3 => {
                 let (stream, records): (Stream, Vec<Vec<u8>>) = from.read()?;
-                let converted = records.into_iter().map(|record| self.record(stream, &Stored(record)));
-                Part::Records(stream, converted.collect::<Result<_, _>>()?)
+                let converted = records.into_iter().map(|record| self.record(stream, &StoredRecord(record)));
+                BackupPart::Records(stream, converted.collect::<Result<_, _>>()?)
             }
-            4 => Part::End(from.read()?),
+            4 => BackupPart::End(from.read()?),
             _ => return Err(Malformed::UNKNOWN_VARIANT),
         };
         from.finish(part)
     }
 
-    fn record(&mut self, stream: Stream, stored: &Stored) -> Result<Vec<u8>, Malformed> {
+    fn record(&mut self, stream: Stream, stored: &StoredRecord) -> Result<Vec<u8>, Malformed> {
         let old = self.old.entry(stream).or_default();
         *old = old.after(stored.record());
         if stored.chain() != Some(old.chain) {
@@ -64,7 +64,7 @@ impl Migration {
         let bytes = encode(&from.finish(record)?);
         let new = self.new.entry(stream).or_default();
         *new = new.after(&bytes);
-        Ok(Stored::new(new.chain, &bytes).0)
+        Ok(StoredRecord::new(new.chain, &bytes).0)
     }
 
     /// Converts the snapshot to the current format. Call it after the last archive record.
@@ -89,9 +89,10 @@ mod tests {
     #[test]
     fn a_record_is_converted_only_if_its_hash_chain_matches() {
         let chain = StreamHead::default().after(&AUDIT).chain;
-        let converted = Migration::default().record(Stream::Audit, &Stored::new(chain, &AUDIT)).unwrap();
-        assert_eq!(Stored(converted).decode().unwrap().position, 7);
-        assert!(Migration::default().record(Stream::Audit, &Stored::new([0; 32], &AUDIT)).is_err());
+        let converted =
+            Migration::default().record(Stream::Audit, &StoredRecord::new(chain, &AUDIT)).unwrap();
+        assert_eq!(StoredRecord(converted).decode().unwrap().position, 7);
+        assert!(Migration::default().record(Stream::Audit, &StoredRecord::new([0; 32], &AUDIT)).is_err());
     }
 
     /// These are the golden snapshots of e41f597.
@@ -101,7 +102,7 @@ mod tests {
             let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/data/released");
             let bytes = std::fs::read(format!("{folder}/format-0-snapshot-{layout}.bin")).unwrap();
             let converted = snapshot::decode(&bytes).unwrap().encode_snapshot();
-            let state = State::decode_snapshot(&converted, tandem_encoding::Rules(1)).unwrap();
+            let state = State::decode_snapshot(&converted, tandem_encoding::ApplyVersion(1)).unwrap();
             assert!(
                 !state.config.extensions.is_empty() && !state.nodes.records.is_empty(),
                 "layout {layout}"

@@ -9,10 +9,10 @@ use tokio::net::{TcpSocket, TcpStream};
 use super::*;
 use crate::membership::identity::Fork;
 use crate::rpc::Lane;
-use crate::rpc::handshake::{Client, Grant, Key, Refused, Start};
-use crate::rpc::unauthenticated::STRANGERS_MAX;
+use crate::rpc::handshake::{Client, Grant, Key, ProcessStart, Refused};
+use crate::rpc::unauthenticated::UNKNOWN_MAX;
 use crate::security::secrets::NodeSecrets;
-use crate::security::tls::{Authority, Request};
+use crate::security::tls::{Authority, CertificateRequest};
 
 const CLUSTER: ClusterId = ClusterId(7);
 const HERE: NodeId = NodeId(1);
@@ -22,9 +22,9 @@ const MEMBERS_HOST: [u8; 4] = [127, 0, 0, 1];
 /// Echoes each request.
 struct Echo;
 
-impl Gate for Echo {
-    fn me(&self) -> (ClusterId, NodeId, Start) {
-        (CLUSTER, HERE, Start::default())
+impl Admission for Echo {
+    fn me(&self) -> (ClusterId, NodeId, ProcessStart) {
+        (CLUSTER, HERE, ProcessStart::default())
     }
 
     fn fork(&self) -> Fork {
@@ -41,15 +41,15 @@ impl Gate for Echo {
 }
 
 impl Service for Echo {
-    fn is_of_member(&self, host: IpAddr) -> bool {
+    fn is_member_address(&self, host: IpAddr) -> bool {
         host == IpAddr::from(MEMBERS_HOST)
     }
 
-    fn request(self: Arc<Self>, _: NodeId, _: Method, payload: Bytes) -> Answer {
+    fn request(self: Arc<Self>, _: NodeId, _: Method, payload: Bytes) -> ResponseFuture {
         Box::pin(async move { Ok(payload) })
     }
 
-    fn expelled(self: Arc<Self>, _: NodeId) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+    fn until_removed(self: Arc<Self>, _: NodeId) -> Pin<Box<dyn Future<Output = ()> + Send>> {
         Box::pin(std::future::pending())
     }
 
@@ -58,13 +58,13 @@ impl Service for Echo {
 
 /// The secrets of both nodes.
 fn secrets(dir: &Path) -> [Arc<Secrets>; 2] {
-    let authority = Authority::make(CLUSTER).unwrap();
+    let authority = Authority::generate(CLUSTER).unwrap();
     [HERE, MEMBER].map(|node| {
         let data = dir.join(node.to_string());
         std::fs::create_dir(&data).unwrap();
-        let request = Request::make(CLUSTER, node).unwrap();
+        let request = CertificateRequest::generate(CLUSTER, node).unwrap();
         let issued = authority.issue(CLUSTER, node, &request.der, 4_000_000_000).unwrap();
-        let certificate = request.with(issued, 4_000_000_000).unwrap();
+        let certificate = request.with_certificate(issued, 4_000_000_000).unwrap();
         NodeSecrets { keys: vec![[1; 32]], authority: authority.clone(), certificate }.store(&data).unwrap();
         Arc::new(Secrets::open(&data, CLUSTER, node).unwrap())
     })
@@ -77,32 +77,32 @@ async fn connect(from: [u8; 4], to: SocketAddr) -> TcpStream {
 }
 
 /// Opens `count` connections from fifty loopback addresses. Every second one starts a TLS handshake and then stalls.
-async fn strangers(count: usize, to: SocketAddr) -> Vec<TcpStream> {
+async fn unauthenticated(count: usize, to: SocketAddr) -> Vec<TcpStream> {
     // The first bytes of a 512-byte TLS handshake record with a ClientHello.
-    const BEGUN: [u8; 9] = [22, 3, 1, 2, 0, 1, 0, 1, 252];
+    const PARTIAL_HELLO: [u8; 9] = [22, 3, 1, 2, 0, 1, 0, 1, 252];
     let mut all = Vec::new();
     for number in 0..count {
         let host = u8::try_from(number % 50).unwrap();
         let mut stream = connect([127, 0, 1, host + 1], to).await;
         if number % 2 == 0 {
-            let _ = stream.write_all(&BEGUN).await;
+            let _ = stream.write_all(&PARTIAL_HELLO).await;
         }
         all.push(stream);
     }
     all
 }
 
-async fn met_member(secrets: &Secrets, to: SocketAddr) -> Result<Box<dyn Link>, HandshakeError> {
+async fn connect_member(secrets: &Secrets, to: SocketAddr) -> Result<Box<dyn Link>, HandshakeError> {
     let stream = connect(MEMBERS_HOST, to).await;
-    let mut link = secrets.ends().connect(stream, CLUSTER, HERE).await?;
-    let start = Start { incarnation: Incarnation(1), ..Start::default() };
+    let mut link = secrets.tls().connect(stream, CLUSTER, HERE).await?;
+    let start = ProcessStart { incarnation: Incarnation(1), ..ProcessStart::default() };
     let (cluster, fork, address) = (CLUSTER, Fork::default(), String::new());
     let client = Client { cluster, generation: 1, fork, node: MEMBER, start, address, name: String::new() };
     client.open(&mut link, Lane::Application, HERE).await?;
     Ok(link)
 }
 
-async fn ask(link: &mut Box<dyn Link>, word: &'static str) -> Bytes {
+async fn call(link: &mut Box<dyn Link>, word: &'static str) -> Bytes {
     let mut buffer = BytesMut::new();
     let (kind, method) = (Kind::Request, Method::Call.byte());
     Frame { kind, id: 1, method, payload: Bytes::from(word) }.put(&mut buffer);
@@ -112,17 +112,17 @@ async fn ask(link: &mut Box<dyn Link>, word: &'static str) -> Bytes {
 }
 
 /// How many of the connections are still open.
-async fn left(strangers: &mut [TcpStream]) -> usize {
-    let mut left = 0;
-    for stream in strangers {
+async fn still_open(unauthenticated: &mut [TcpStream]) -> usize {
+    let mut still_open = 0;
+    for stream in unauthenticated {
         let asked = tokio::time::timeout(Duration::from_millis(1), stream.read_u8()).await;
-        left += usize::from(asked.is_err());
+        still_open += usize::from(asked.is_err());
     }
-    left
+    still_open
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn however_many_strangers_hold_on_a_member_comes_in_at_its_first_try() {
+async fn a_member_connects_at_once_despite_many_unauthenticated_connections() {
     let dir = tempfile::tempdir().unwrap();
     let [here, member] = secrets(dir.path());
     let listener = Listener::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
@@ -130,14 +130,14 @@ async fn however_many_strangers_hold_on_a_member_comes_in_at_its_first_try() {
     let stop = watch::Sender::new(false);
     let serving = tokio::spawn(serve(listener, Arc::new(Echo), here, stop.subscribe()));
 
-    let mut before = strangers(CONNECTIONS_MAX + 50, address).await;
-    let mut link = met_member(&member, address).await.unwrap();
-    assert_eq!(ask(&mut link, "hello").await, "hello");
-    assert!(left(&mut before).await <= STRANGERS_MAX);
+    let mut before = unauthenticated(CONNECTIONS_MAX + 50, address).await;
+    let mut link = connect_member(&member, address).await.unwrap();
+    assert_eq!(call(&mut link, "hello").await, "hello");
+    assert!(still_open(&mut before).await <= UNKNOWN_MAX);
     drop(before);
-    let _after = strangers(CONNECTIONS_MAX + 50, address).await;
-    assert_eq!(ask(&mut link, "still here").await, "still here");
-    met_member(&member, address).await.unwrap();
+    let _after = unauthenticated(CONNECTIONS_MAX + 50, address).await;
+    assert_eq!(call(&mut link, "still here").await, "still here");
+    connect_member(&member, address).await.unwrap();
     stop.send_replace(true);
     serving.await.unwrap();
 }

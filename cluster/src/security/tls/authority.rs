@@ -55,7 +55,7 @@ pub(crate) struct NodeCertificate {
 }
 
 /// A new key and its certificate signing request.
-pub(crate) struct Request {
+pub(crate) struct CertificateRequest {
     key: KeyPair,
     /// The certificate signing request (PKCS #10) in DER.
     pub(crate) der: Vec<u8>,
@@ -63,7 +63,7 @@ pub(crate) struct Request {
 
 impl Authority {
     /// Creates the CA of a new cluster. It never expires, because trust rests on the pin and on membership.
-    pub(crate) fn make(cluster: ClusterId) -> Result<Authority, CertificateError> {
+    pub(crate) fn generate(cluster: ClusterId) -> Result<Authority, CertificateError> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::default();
         params.distinguished_name.remove(DnType::CommonName);
@@ -104,7 +104,7 @@ impl Authority {
         let issuer = Issuer::from_ca_cert_der(&self.der(), key)?;
         let request =
             CertificateSigningRequestParams::from_der(&CertificateSigningRequestDer::from(request))?;
-        let mut params = wanted(cluster, node)?;
+        let mut params = node_params(cluster, node)?;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
@@ -116,16 +116,16 @@ impl Authority {
     }
 }
 
-impl Request {
+impl CertificateRequest {
     /// Generates a key and a request for a node.
-    pub(crate) fn make(cluster: ClusterId, node: NodeId) -> Result<Request, CertificateError> {
+    pub(crate) fn generate(cluster: ClusterId, node: NodeId) -> Result<CertificateRequest, CertificateError> {
         let key = KeyPair::generate()?;
-        let der = wanted(cluster, node)?.serialize_request(&key)?.der().to_vec();
-        Ok(Request { key, der })
+        let der = node_params(cluster, node)?.serialize_request(&key)?.der().to_vec();
+        Ok(CertificateRequest { key, der })
     }
 
     /// Pairs the key with the issued certificate. Fails if the certificate is for another key.
-    pub(crate) fn with(
+    pub(crate) fn with_certificate(
         self,
         certificate: Vec<u8>,
         until_s: u64,
@@ -147,7 +147,7 @@ pub(super) fn pin_of(certificate: &CertificateDer<'_>) -> Result<Pin, Certificat
     Ok(Sha256::digest(parsed.subject_public_key_info().as_ref()).into())
 }
 
-fn wanted(cluster: ClusterId, node: NodeId) -> Result<CertificateParams, CertificateError> {
+fn node_params(cluster: ClusterId, node: NodeId) -> Result<CertificateParams, CertificateError> {
     let mut params = CertificateParams::new([node_name(cluster, node), cluster_name(cluster)])?;
     params.distinguished_name.remove(DnType::CommonName);
     params.distinguished_name.push(DnType::CommonName, format!("tandem node {node}"));
@@ -170,19 +170,19 @@ mod tests {
     const CLUSTER: ClusterId = ClusterId(7);
 
     #[test]
-    fn a_request_is_answered_with_names_of_ours_whatever_it_wants() {
-        let authority = Authority::make(CLUSTER).unwrap();
-        let asks_for_another = Request::make(CLUSTER, NodeId(9)).unwrap();
-        let issued = authority.issue(CLUSTER, NodeId(2), &asks_for_another.der, 4_000_000_000).unwrap();
-        let presented = super::super::Presented::of(CertificateDer::from(issued));
-        assert!(presented.names(CLUSTER, NodeId(2)));
-        assert!(!presented.names(CLUSTER, NodeId(9)) && !presented.names(ClusterId(8), NodeId(2)));
+    fn the_ca_ignores_the_names_in_a_request() {
+        let authority = Authority::generate(CLUSTER).unwrap();
+        let other_nodes_request = CertificateRequest::generate(CLUSTER, NodeId(9)).unwrap();
+        let issued = authority.issue(CLUSTER, NodeId(2), &other_nodes_request.der, 4_000_000_000).unwrap();
+        let presented = super::super::PeerCertificate::new(CertificateDer::from(issued));
+        assert!(presented.identifies(CLUSTER, NodeId(2)));
+        assert!(!presented.identifies(CLUSTER, NodeId(9)) && !presented.identifies(ClusterId(8), NodeId(2)));
     }
 
     #[test]
-    fn a_request_that_was_changed_on_its_way_is_refused() {
-        let authority = Authority::make(CLUSTER).unwrap();
-        let mut request = Request::make(CLUSTER, NodeId(2)).unwrap().der;
+    fn a_modified_request_is_rejected() {
+        let authority = Authority::generate(CLUSTER).unwrap();
+        let mut request = CertificateRequest::generate(CLUSTER, NodeId(2)).unwrap().der;
         let middle = request.len() / 2;
         request[middle] ^= 1;
         assert!(authority.issue(CLUSTER, NodeId(2), &request, 4_000_000_000).is_err());
@@ -191,21 +191,21 @@ mod tests {
 
     #[test]
     fn without_the_key_nothing_is_issued_and_the_pin_stays() {
-        let authority = Authority::make(CLUSTER).unwrap();
-        let request = Request::make(CLUSTER, NodeId(2)).unwrap();
+        let authority = Authority::generate(CLUSTER).unwrap();
+        let request = CertificateRequest::generate(CLUSTER, NodeId(2)).unwrap();
         let keyless = authority.without_key();
         assert_eq!(keyless.pin().unwrap(), authority.pin().unwrap());
         let refused = keyless.issue(CLUSTER, NodeId(2), &request.der, 4_000_000_000);
         assert!(matches!(refused, Err(CertificateError::NoKey)));
-        assert_ne!(Authority::make(CLUSTER).unwrap().pin().unwrap(), authority.pin().unwrap());
+        assert_ne!(Authority::generate(CLUSTER).unwrap().pin().unwrap(), authority.pin().unwrap());
     }
 
     #[test]
-    fn a_certificate_of_another_key_is_not_taken() {
-        let authority = Authority::make(CLUSTER).unwrap();
-        let [mine, other] = [(), ()].map(|()| Request::make(CLUSTER, NodeId(2)).unwrap());
+    fn a_certificate_for_another_key_is_rejected() {
+        let authority = Authority::generate(CLUSTER).unwrap();
+        let [mine, other] = [(), ()].map(|()| CertificateRequest::generate(CLUSTER, NodeId(2)).unwrap());
         let issued = authority.issue(CLUSTER, NodeId(2), &other.der, 4_000_000_000).unwrap();
-        assert!(mine.with(issued.clone(), 4_000_000_000).is_err());
-        assert!(other.with(issued, 4_000_000_000).is_ok());
+        assert!(mine.with_certificate(issued.clone(), 4_000_000_000).is_err());
+        assert!(other.with_certificate(issued, 4_000_000_000).is_ok());
     }
 }

@@ -19,25 +19,25 @@ use super::{Authority, CertificateError, NodeCertificate, node_name, server_name
 use crate::rpc::Link;
 
 /// The TLS configuration for new connections. Replacing it does not affect established ones.
-pub(crate) struct Ends {
+pub(crate) struct TlsContext {
     connector: TlsConnector,
     acceptor: TlsAcceptor,
 }
 
 /// The client certificate that the TLS handshake verified. A joining node has none.
-pub(crate) struct Presented(Option<CertificateDer<'static>>);
+pub(crate) struct PeerCertificate(Option<CertificateDer<'static>>);
 
-impl Presented {
-    pub(crate) fn of(certificate: CertificateDer<'static>) -> Presented {
-        Presented(Some(certificate))
+impl PeerCertificate {
+    pub(crate) fn new(certificate: CertificateDer<'static>) -> PeerCertificate {
+        PeerCertificate(Some(certificate))
     }
 
-    pub(crate) fn nothing() -> Presented {
-        Presented(None)
+    pub(crate) fn none() -> PeerCertificate {
+        PeerCertificate(None)
     }
 
     /// Whether the certificate identifies this node of this cluster.
-    pub(crate) fn names(&self, cluster: ClusterId, node: NodeId) -> bool {
+    pub(crate) fn identifies(&self, cluster: ClusterId, node: NodeId) -> bool {
         let name = server_name(&node_name(cluster, node));
         let parsed = self.0.as_ref().map(ParsedCertificate::try_from);
         matches!(parsed, Some(Ok(parsed)) if verify_server_name(&parsed, &name).is_ok())
@@ -56,9 +56,9 @@ pub(super) fn roots(authority: CertificateDer<'_>) -> Result<Arc<RootCertStore>,
     Ok(Arc::new(roots))
 }
 
-impl Ends {
+impl TlsContext {
     /// Builds a node's client and server configuration.
-    pub(crate) fn new(authority: &Authority, own: &NodeCertificate) -> Result<Ends, CertificateError> {
+    pub(crate) fn new(authority: &Authority, own: &NodeCertificate) -> Result<TlsContext, CertificateError> {
         let roots = roots(authority.der())?;
         let chain = || vec![CertificateDer::from(own.certificate.clone()), authority.der()];
         let key = || PrivateKeyDer::from(PrivatePkcs8KeyDer::from(own.key.clone()));
@@ -78,7 +78,7 @@ impl Ends {
             .with_single_cert(chain(), key())?;
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
-        Ok(Ends { connector: Arc::new(client).into(), acceptor: Arc::new(server).into() })
+        Ok(TlsContext { connector: Arc::new(client).into(), acceptor: Arc::new(server).into() })
     }
 
     /// Connects to a member, whose certificate must name it.
@@ -93,7 +93,10 @@ impl Ends {
     }
 
     /// Accepts a connection, with or without a client certificate.
-    pub(crate) async fn accept(&self, stream: impl Link + 'static) -> io::Result<(Box<dyn Link>, Presented)> {
+    pub(crate) async fn accept(
+        &self,
+        stream: impl Link + 'static,
+    ) -> io::Result<(Box<dyn Link>, PeerCertificate)> {
         let stream = match self.acceptor.accept(stream).into_fallible().await {
             Ok(stream) => stream,
             Err((error, stream)) => {
@@ -101,9 +104,9 @@ impl Ends {
                 return Err(error);
             }
         };
-        let shown = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
-        let presented =
-            shown.map_or_else(Presented::nothing, |first| Presented::of(first.clone().into_owned()));
+        let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
+        let presented = certificate
+            .map_or_else(PeerCertificate::none, |first| PeerCertificate::new(first.clone().into_owned()));
         Ok((Box::new(stream), presented))
     }
 }
@@ -129,7 +132,7 @@ pub(crate) fn explain(error: &io::Error) -> String {
     let Some(error) = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()) else {
         return error.to_string();
     };
-    let said = match error {
+    let reason = match error {
         Error::InvalidCertificate(Invalid::Other(ours)) => return ours.0.to_string(),
         Error::InvalidCertificate(Invalid::UnknownIssuer | Invalid::BadSignature) => {
             "its certificate was issued by the CA of another cluster"
@@ -152,5 +155,5 @@ pub(crate) fn explain(error: &io::Error) -> String {
         Error::InvalidMessage(_) => "it does not speak TLS",
         other => return other.to_string(),
     };
-    format!("{said} ({error})")
+    format!("{reason} ({error})")
 }

@@ -25,7 +25,7 @@ pub(crate) async fn connect_pinned(
     pin: Pin,
 ) -> io::Result<Box<dyn Link>> {
     let provider = provider();
-    let verifier = Arc::new(Pinned { pin, provider: Arc::clone(&provider) });
+    let verifier = Arc::new(PinnedVerifier { pin, provider: Arc::clone(&provider) });
     let config = ClientConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&version::TLS13])
         .map_err(io::Error::other)?
@@ -49,21 +49,22 @@ impl fmt::Display for WrongPin {
 impl std::error::Error for WrongPin {}
 
 #[derive(Debug)]
-struct Pinned {
+struct PinnedVerifier {
     pin: Pin,
     provider: Arc<CryptoProvider>,
 }
 
-impl Pinned {
+impl PinnedVerifier {
     /// Finds the pinned CA in the presented chain.
     fn authority<'a>(&self, chain: &'a [CertificateDer<'a>]) -> Result<&'a CertificateDer<'a>, Error> {
-        let is_pinned = |shown: &&CertificateDer<'_>| pin_of(shown).is_ok_and(|pin| pin == self.pin);
+        let is_pinned =
+            |certificate: &&CertificateDer<'_>| pin_of(certificate).is_ok_and(|pin| pin == self.pin);
         let wrong = || CertificateError::Other(OtherError(Arc::new(WrongPin)));
         chain.iter().find(is_pinned).ok_or_else(|| Error::InvalidCertificate(wrong()))
     }
 }
 
-impl ServerCertVerifier for Pinned {
+impl ServerCertVerifier for PinnedVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,

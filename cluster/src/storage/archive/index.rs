@@ -1,6 +1,6 @@
 //! The interface of the archive's index. An index holds only derived data, and can be rebuilt from the segments.
 
-use tandem_state::archive::{ArchiveRecord, Fact, Stream};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
 use tandem_state::{CallId, ClusterTime, EventId, TenantId};
 
 use super::ArchiveError;
@@ -8,16 +8,16 @@ use crate::storage::segment::Location;
 
 /// A record that is on disk, to be indexed.
 #[derive(Debug)]
-pub(crate) struct Indexed {
+pub(crate) struct IndexEntry {
     pub(crate) stream: Stream,
     pub(crate) seq: u64,
     pub(crate) location: Location,
-    pub(crate) by: By,
+    pub(crate) key: IndexKey,
 }
 
 /// The keys by which a record is indexed, besides its sequence number.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum By {
+pub(crate) enum IndexKey {
     Cdr {
         tenant: TenantId,
         start: ClusterTime,
@@ -33,15 +33,15 @@ pub(crate) enum By {
     },
 }
 
-impl From<&ArchiveRecord> for By {
-    fn from(record: &ArchiveRecord) -> By {
-        match &record.fact {
-            Fact::Cdr(cdr) => {
-                By::Cdr { tenant: cdr.tenant, start: cdr.start, call: cdr.call, attempt: cdr.attempt }
+impl From<&ArchiveRecord> for IndexKey {
+    fn from(record: &ArchiveRecord) -> IndexKey {
+        match &record.payload {
+            ArchivePayload::Cdr(cdr) => {
+                IndexKey::Cdr { tenant: cdr.tenant, start: cdr.start, call: cdr.call, attempt: cdr.attempt }
             }
-            Fact::Event(event) => By::Event(event.id),
-            Fact::Audit(_) => By::Audit,
-            Fact::Entry(entry) => By::Entry { tenant: entry.tenant, number: entry.number },
+            ArchivePayload::Event(event) => IndexKey::Event(event.id),
+            ArchivePayload::Audit(_) => IndexKey::Audit,
+            ArchivePayload::Entry(entry) => IndexKey::Entry { tenant: entry.tenant, number: entry.number },
         }
     }
 }
@@ -59,7 +59,7 @@ pub(crate) struct CdrRange {
 /// An index over the archive's segments.
 pub(crate) trait Index: Send + Sync {
     /// Adds records in order.
-    fn put(&self, records: &[Indexed]) -> Result<(), ArchiveError>;
+    fn put(&self, records: &[IndexEntry]) -> Result<(), ArchiveError>;
     /// The oldest and the next sequence number of a stream in the index.
     fn range(&self, stream: Stream) -> Result<(u64, u64), ArchiveError>;
     /// The location of a record in the segments.

@@ -8,30 +8,30 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::store::Written;
+use super::store::PendingRecord;
 
 #[derive(Default)]
 pub(crate) struct Queue {
-    waiting: Mutex<Waiting>,
-    work: Condvar,
-    room: Condvar,
+    state: Mutex<QueueState>,
+    has_work: Condvar,
+    has_space: Condvar,
     /// The async equivalent of [`Queue::has_work`], for simulation.
     #[cfg(feature = "faults")]
-    hurried: tokio::sync::Notify,
+    wakeup: tokio::sync::Notify,
 }
 
 #[derive(Default)]
-struct Waiting {
-    round: Round,
+struct QueueState {
+    batch: WriteBatch,
     urgent: bool,
     closed: bool,
 }
 
 /// The work that the thread takes at once.
 #[derive(Default)]
-pub(crate) struct Round {
+pub(crate) struct WriteBatch {
     /// The records of each Raft log entry, in order.
-    pub(crate) appends: Vec<Vec<Written>>,
+    pub(crate) appends: Vec<Vec<PendingRecord>>,
     /// Callers waiting until these records are durable.
     pub(crate) syncs: Vec<oneshot::Sender<Result<(), String>>>,
     /// The caller waiting for the thread to exit.
@@ -43,111 +43,111 @@ pub(crate) struct Round {
 pub(crate) struct Closed;
 
 /// How long records collect before they are written.
-const GATHER: Duration = Duration::from_millis(200);
+const BATCH_DELAY: Duration = Duration::from_millis(200);
 /// A batch with the records of this many log entries is written at once.
-const ENOUGH: usize = 512;
+const BATCH_FULL: usize = 512;
 /// `apply` blocks when the records of this many log entries are queued.
-const WAITING_MAX: usize = 4096;
+const QUEUED_MAX: usize = 4096;
 
 impl Queue {
     /// Adds the records of one log entry. Blocks while the queue is full.
-    pub(crate) fn push(&self, written: Vec<Written>) -> Result<(), Closed> {
-        let full = |waiting: &mut Waiting| waiting.round.appends.len() >= WAITING_MAX && !waiting.closed;
-        let waiting = self.room.wait_while(self.lock(), full);
-        let mut waiting = waiting.unwrap_or_else(PoisonError::into_inner);
-        if waiting.closed {
+    pub(crate) fn push(&self, written: Vec<PendingRecord>) -> Result<(), Closed> {
+        let full = |state: &mut QueueState| state.batch.appends.len() >= QUEUED_MAX && !state.closed;
+        let state = self.has_space.wait_while(self.lock(), full);
+        let mut state = state.unwrap_or_else(PoisonError::into_inner);
+        if state.closed {
             return Err(Closed);
         }
-        let was_empty = waiting.round.is_empty();
-        waiting.round.appends.push(written);
-        waiting.urgent |= waiting.round.appends.len() >= ENOUGH;
-        if was_empty || waiting.urgent {
+        let was_empty = state.batch.is_empty();
+        state.batch.appends.push(written);
+        state.urgent |= state.batch.appends.len() >= BATCH_FULL;
+        if was_empty || state.urgent {
             self.wake();
         }
         Ok(())
     }
 
     /// Requests that everything queued so far be made durable.
-    pub(crate) fn sync(&self, tell: oneshot::Sender<Result<(), String>>) -> Result<(), Closed> {
-        self.ask(|round| round.syncs.push(tell))
+    pub(crate) fn sync(&self, reply: oneshot::Sender<Result<(), String>>) -> Result<(), Closed> {
+        self.request(|batch| batch.syncs.push(reply))
     }
 
     /// Requests that the thread exit.
-    pub(crate) fn stop(&self, tell: oneshot::Sender<()>) -> Result<(), Closed> {
-        self.ask(|round| round.stop = Some(tell))
+    pub(crate) fn stop(&self, reply: oneshot::Sender<()>) -> Result<(), Closed> {
+        self.request(|batch| batch.stop = Some(reply))
     }
 
-    fn ask(&self, ask: impl FnOnce(&mut Round)) -> Result<(), Closed> {
-        let mut waiting = self.lock();
-        if waiting.closed {
+    fn request(&self, request: impl FnOnce(&mut WriteBatch)) -> Result<(), Closed> {
+        let mut state = self.lock();
+        if state.closed {
             return Err(Closed);
         }
-        ask(&mut waiting.round);
-        waiting.urgent = true;
+        request(&mut state.batch);
+        state.urgent = true;
         self.wake();
         Ok(())
     }
 
     /// Wakes the thread early, because a reader waits for queued records.
-    pub(crate) fn hurry(&self) {
-        let mut waiting = self.lock();
-        if !waiting.round.is_empty() {
-            waiting.urgent = true;
+    pub(crate) fn expedite(&self) {
+        let mut state = self.lock();
+        if !state.batch.is_empty() {
+            state.urgent = true;
             self.wake();
         }
     }
 
     fn wake(&self) {
-        self.work.notify_one();
+        self.has_work.notify_one();
         #[cfg(feature = "faults")]
-        self.hurried.notify_one();
+        self.wakeup.notify_one();
     }
 
     /// For simulation: returns when a batch may be ready.
     #[cfg(feature = "faults")]
-    pub(crate) async fn gathered(&self) {
+    pub(crate) async fn batch_ready(&self) {
         let hurry = async {
             while !self.lock().urgent {
-                self.hurried.notified().await;
+                self.wakeup.notified().await;
             }
         };
-        let _ = tokio::time::timeout(GATHER, hurry).await;
+        let _ = tokio::time::timeout(BATCH_DELAY, hurry).await;
     }
 
     /// Blocks until a batch is ready, and takes it.
-    pub(crate) fn take(&self) -> Round {
-        let waiting = self.work.wait_while(self.lock(), |waiting| waiting.round.is_empty());
-        let waiting = waiting.unwrap_or_else(PoisonError::into_inner);
-        let gathered = self.work.wait_timeout_while(waiting, GATHER, |waiting| !waiting.urgent);
-        let (mut waiting, _) = gathered.unwrap_or_else(PoisonError::into_inner);
-        waiting.urgent = false;
-        self.room.notify_all();
-        std::mem::take(&mut waiting.round)
+    pub(crate) fn take(&self) -> WriteBatch {
+        let state = self.has_work.wait_while(self.lock(), |state| state.batch.is_empty());
+        let state = state.unwrap_or_else(PoisonError::into_inner);
+        let gathered = self.has_work.wait_timeout_while(state, BATCH_DELAY, |state| !state.urgent);
+        let (mut state, _) = gathered.unwrap_or_else(PoisonError::into_inner);
+        state.urgent = false;
+        self.has_space.notify_all();
+        std::mem::take(&mut state.batch)
     }
 
     /// Takes the queued work, waiting at most `timeout` for there to be any.
-    pub(crate) fn take_within(&self, patience: Duration) -> Round {
-        let waited = self.work.wait_timeout_while(self.lock(), patience, |waiting| waiting.round.is_empty());
-        let (mut waiting, _) = waited.unwrap_or_else(PoisonError::into_inner);
-        waiting.urgent = false;
-        self.room.notify_all();
-        std::mem::take(&mut waiting.round)
+    pub(crate) fn take_within(&self, timeout: Duration) -> WriteBatch {
+        let waited = self.has_work.wait_timeout_while(self.lock(), timeout, |state| state.batch.is_empty());
+        let (mut state, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        state.urgent = false;
+        self.has_space.notify_all();
+        std::mem::take(&mut state.batch)
     }
 
     /// Called when the thread exits: rejects further work, and releases all waiters.
     pub(crate) fn close(&self) {
-        let mut waiting = self.lock();
-        waiting.closed = true;
-        waiting.round = Round::default();
-        self.room.notify_all();
+        let mut state = self.lock();
+        state.closed = true;
+        state.batch = WriteBatch::default();
+        self.has_space.notify_all();
     }
 
-    fn lock(&self) -> MutexGuard<'_, Waiting> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, QueueState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Round {
+impl WriteBatch {
     fn is_empty(&self) -> bool {
         self.appends.is_empty() && self.syncs.is_empty() && self.stop.is_none()
     }
@@ -160,32 +160,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_asked_for_is_taken_at_once_with_everything_before_it() {
+    fn a_sync_request_is_taken_at_once_with_all_earlier_records() {
         let queue = Queue::default();
         queue.push(Vec::new()).unwrap();
         queue.push(Vec::new()).unwrap();
-        let (tell, _told) = oneshot::channel();
-        queue.sync(tell).unwrap();
-        let round = queue.take();
-        assert_eq!((round.appends.len(), round.syncs.len(), round.stop.is_some()), (2, 1, false));
+        let (reply, _response) = oneshot::channel();
+        queue.sync(reply).unwrap();
+        let batch = queue.take();
+        assert_eq!((batch.appends.len(), batch.syncs.len(), batch.stop.is_some()), (2, 1, false));
     }
 
     #[test]
     fn a_full_queue_makes_apply_wait_and_a_closed_one_refuses() {
         let queue = Arc::new(Queue::default());
-        for _ in 0..WAITING_MAX {
+        for _ in 0..QUEUED_MAX {
             queue.push(Vec::new()).unwrap();
         }
         let late = std::thread::spawn({
             let queue = Arc::clone(&queue);
             move || queue.push(Vec::new())
         });
-        assert_eq!(queue.take().appends.len(), WAITING_MAX);
+        assert_eq!(queue.take().appends.len(), QUEUED_MAX);
         assert_eq!(late.join().unwrap(), Ok(()));
         queue.close();
         assert_eq!(queue.push(Vec::new()), Err(Closed));
-        let (tell, told) = oneshot::channel();
-        assert_eq!(queue.sync(tell), Err(Closed));
-        assert!(told.blocking_recv().is_err());
+        let (reply, response) = oneshot::channel();
+        assert_eq!(queue.sync(reply), Err(Closed));
+        assert!(response.blocking_recv().is_err());
     }
 }

@@ -10,121 +10,124 @@ use tandem_state::archive::Stream;
 use tokio::time::Instant;
 
 use super::ArchiveError;
-use super::index::{By, Index, Indexed};
-use super::record::{Each, STREAMS, Stored};
+use super::index::{Index, IndexEntry, IndexKey};
+use super::record::{PerStream, STREAMS, StoredRecord};
 use super::sled_index::SledIndex;
-use crate::storage::segment::{Cursor, Passed, Segments};
+use crate::storage::segment::{Cursor, ScannedRecord, Segments};
 
 /// An index rebuild in progress.
 pub(crate) struct Rebuild {
     directory: PathBuf,
-    work: Work,
+    state: RebuildState,
 }
 
-enum Work {
+enum RebuildState {
     /// No index is available. Create one at this time.
     Wait(Instant),
     /// Indexing the records that `index` lacks.
-    Index { index: Arc<SledIndex>, cursors: Each<Cursor>, already: u64 },
+    Index { index: Arc<SledIndex>, cursors: PerStream<Cursor>, already: u64 },
 }
 
 /// The result of one step.
-pub(crate) enum Step {
+pub(crate) enum RebuildStep {
     /// The percentage done, and the delay before the next step.
-    On(u8, Duration),
+    InProgress(u8, Duration),
     /// The index is complete.
     Done(Arc<SledIndex>),
 }
 
 /// The delay before a new index is created, and between failed attempts.
-const AGAIN: Duration = Duration::from_secs(2);
+const RETRY_DELAY: Duration = Duration::from_secs(2);
 
 impl Rebuild {
     /// Catches up an index that is behind the segments.
-    pub(crate) fn of(
+    pub(crate) fn resume(
         index: Arc<SledIndex>,
         directory: &Path,
         stores: &[Segments],
     ) -> Result<Rebuild, ArchiveError> {
-        let work = Work::begin(index, stores)?;
-        Ok(Rebuild { directory: directory.to_owned(), work })
+        let state = RebuildState::begin(index, stores)?;
+        Ok(Rebuild { directory: directory.to_owned(), state })
     }
 
     /// Discards the index at once, and starts an empty one after a delay in which readers release the old one.
-    pub(crate) fn anew(directory: &Path) -> Rebuild {
-        if let Err(error) = SledIndex::set_aside(directory) {
+    pub(crate) fn from_scratch(directory: &Path) -> Rebuild {
+        if let Err(error) = SledIndex::discard(directory) {
             tracing::warn!(%error, "cannot move the unusable archive index out of the way");
         }
-        Rebuild { directory: directory.to_owned(), work: Work::Wait(Instant::now() + AGAIN) }
+        Rebuild { directory: directory.to_owned(), state: RebuildState::Wait(Instant::now() + RETRY_DELAY) }
     }
 
     /// Indexes one chunk of each stream.
-    pub(crate) fn step(&mut self, stores: &[Segments]) -> Step {
+    pub(crate) fn step(&mut self, stores: &[Segments]) -> RebuildStep {
         match self.try_step(stores) {
             Ok(step) => step,
             Err(error) => {
                 tracing::warn!(%error, "cannot rebuild the archive's index; retrying");
-                self.work = Work::Wait(Instant::now() + AGAIN);
-                Step::On(0, AGAIN)
+                self.state = RebuildState::Wait(Instant::now() + RETRY_DELAY);
+                RebuildStep::InProgress(0, RETRY_DELAY)
             }
         }
     }
 
-    fn try_step(&mut self, stores: &[Segments]) -> Result<Step, ArchiveError> {
-        match &mut self.work {
-            Work::Wait(until) => {
+    fn try_step(&mut self, stores: &[Segments]) -> Result<RebuildStep, ArchiveError> {
+        match &mut self.state {
+            RebuildState::Wait(until) => {
                 let left = until.saturating_duration_since(Instant::now());
                 if left.is_zero() {
-                    let index = Arc::new(SledIndex::anew(&self.directory)?);
-                    self.work = Work::begin(index, stores)?;
+                    let index = Arc::new(SledIndex::recreate(&self.directory)?);
+                    self.state = RebuildState::begin(index, stores)?;
                 }
-                Ok(Step::On(0, left))
+                Ok(RebuildStep::InProgress(0, left))
             }
-            Work::Index { index, cursors, already } => {
-                let mut some = false;
+            RebuildState::Index { index, cursors, already } => {
+                let mut progressed = false;
                 for ((stream, store), cursor) in STREAMS.into_iter().zip(stores).zip(cursors.iter_mut()) {
-                    let passed = store.reader().pass(cursor)?;
-                    some |= !passed.is_empty();
-                    index.put(&indexed(stream, passed)?)?;
+                    let records = store.reader().scan(cursor)?;
+                    progressed |= !records.is_empty();
+                    index.put(&index_entries(stream, records)?)?;
                 }
-                if !some {
-                    return Ok(Step::Done(Arc::clone(index)));
+                if !progressed {
+                    return Ok(RebuildStep::Done(Arc::clone(index)));
                 }
                 let done = cursors.iter().map(Cursor::number).sum::<u64>().saturating_sub(*already);
-                let whole = stores.iter().map(Segments::next).sum::<u64>().saturating_sub(*already);
-                let percent = done.saturating_mul(100).checked_div(whole).unwrap_or(100);
-                Ok(Step::On(u8::try_from(percent).unwrap_or(100), Duration::ZERO))
+                let total = stores.iter().map(Segments::next).sum::<u64>().saturating_sub(*already);
+                let percent = done.saturating_mul(100).checked_div(total).unwrap_or(100);
+                Ok(RebuildStep::InProgress(u8::try_from(percent).unwrap_or(100), Duration::ZERO))
             }
         }
     }
 }
 
-impl Work {
-    fn begin(index: Arc<SledIndex>, stores: &[Segments]) -> Result<Work, ArchiveError> {
+impl RebuildState {
+    fn begin(index: Arc<SledIndex>, stores: &[Segments]) -> Result<RebuildState, ArchiveError> {
         let mut cursors = [Cursor::at(0); STREAMS.len()];
         for ((stream, store), cursor) in STREAMS.into_iter().zip(stores).zip(&mut cursors) {
             let (_, next) = index.range(stream)?;
             *cursor = Cursor::at(next.max(store.oldest()));
         }
         let already = cursors.iter().map(Cursor::number).sum();
-        Ok(Work::Index { index, cursors, already })
+        Ok(RebuildState::Index { index, cursors, already })
     }
 }
 
 /// Builds the index entries of records.
-pub(crate) fn indexed(stream: Stream, passed: Vec<Passed>) -> Result<Vec<Indexed>, ArchiveError> {
-    let of = |record: Passed| {
-        let by = By::from(&Stored(record.payload).decode()?);
-        Ok(Indexed { stream, seq: record.number, location: record.location, by })
+pub(crate) fn index_entries(
+    stream: Stream,
+    records: Vec<ScannedRecord>,
+) -> Result<Vec<IndexEntry>, ArchiveError> {
+    let of = |record: ScannedRecord| {
+        let key = IndexKey::from(&StoredRecord(record.payload).decode()?);
+        Ok(IndexEntry { stream, seq: record.number, location: record.location, key })
     };
-    passed.into_iter().map(of).collect()
+    records.into_iter().map(of).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use std::time::{Duration, Instant};
 
-    use tandem_state::archive::{ArchiveRecord, AuditRecord, Fact};
+    use tandem_state::archive::{ArchivePayload, ArchiveRecord, AuditRecord};
     use tandem_state::{ClusterTime, NodeId, Principal};
 
     use super::*;
@@ -133,12 +136,12 @@ mod tests {
     use crate::storage::disk::system;
 
     fn audit(seq: u64) -> ArchiveRecord {
-        let fact = Fact::Audit(AuditRecord {
+        let payload = ArchivePayload::Audit(AuditRecord {
             at: ClusterTime(seq),
             principal: Principal::Node(NodeId(1)),
             action: format!("action {seq}"),
         });
-        ArchiveRecord { stream: Stream::Audit, seq, position: seq + 1, fact }
+        ArchiveRecord { stream: Stream::Audit, seq, position: seq + 1, payload }
     }
 
     fn open(dir: &Path) -> ArchiveStore {
@@ -158,13 +161,13 @@ mod tests {
     }
 
     /// Polls until the index is ready. Returns the number of `Rebuilding` errors, and the first page.
-    fn when_there(archive: &Archive) -> (usize, Page<AuditRecord>) {
-        let mut told = 0;
+    fn wait_for_index(archive: &Archive) -> (usize, Page<AuditRecord>) {
+        let mut reported = 0;
         let deadline = Instant::now() + Duration::from_secs(60);
         loop {
             match newest(archive) {
-                Ok(page) => return (told, page),
-                Err(ArchiveError::Rebuilding { percent }) if percent <= 100 => told += 1,
+                Ok(page) => return (reported, page),
+                Err(ArchiveError::Rebuilding { percent }) if percent <= 100 => reported += 1,
                 Err(error) => panic!("{error}"),
             }
             assert!(Instant::now() < deadline, "the rebuild timed out");
@@ -173,7 +176,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn a_damaged_index_is_made_anew_while_records_come_and_are_fetched() {
+    async fn a_corrupt_index_is_rebuilt_while_records_are_appended_and_fetched() {
         let dir = tempfile::tempdir().unwrap();
         filled(dir.path(), 1500).await;
         let index = dir.path().join("index");
@@ -185,8 +188,8 @@ mod tests {
         store.append(&[audit(1500).into()]).unwrap();
         let fetched = archive.shared.stored_from(Stream::Audit, 1499, 1000).unwrap();
         assert_eq!(fetched.len(), 2, "peers need no index");
-        let (told, page) = when_there(&archive);
-        assert!(told > 0);
+        let (reported, page) = wait_for_index(&archive);
+        assert!(reported > 0);
         assert_eq!(page.items[0].action, "action 1500");
         store.append(&[audit(1501).into()]).unwrap();
         assert_eq!(newest(&archive).unwrap().items[0].action, "action 1501");
@@ -194,7 +197,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn an_index_that_was_ahead_of_its_records_is_not_believed_by_the_next_start_either() {
+    async fn an_index_ahead_of_its_records_stays_discarded_after_a_restart() {
         let dir = tempfile::tempdir().unwrap();
         filled(dir.path(), 10).await;
         // A power cut lost the records but not the index. The same sequence numbers are reused at other locations.
@@ -215,7 +218,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn an_index_that_is_a_little_behind_is_made_up_for_before_the_start() {
+    async fn an_index_that_is_slightly_behind_catches_up_before_the_start() {
         let dir = tempfile::tempdir().unwrap();
         filled(dir.path(), 10).await;
         std::fs::remove_dir_all(dir.path().join("index")).unwrap();
@@ -225,18 +228,24 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn records_that_are_gone_are_missed_by_the_name_of_their_directory() {
+    async fn the_error_for_missing_records_names_their_directory() {
         let dir = tempfile::tempdir().unwrap();
         filled(dir.path(), 3000).await;
         let store = open(dir.path());
         store.check_reaches(Stream::Audit, 3000).unwrap();
-        let told = store.check_reaches(Stream::Audit, 3001).unwrap_err().to_string();
+        let reported = store.check_reaches(Stream::Audit, 3001).unwrap_err().to_string();
         let audit = dir.path().join("audit");
-        assert!(told.contains(&format!("{} lacks the records 3000 to 3000", audit.display())), "{told}");
+        assert!(
+            reported.contains(&format!("{} lacks the records 3000 to 3000", audit.display())),
+            "{reported}"
+        );
         store.sync_handle().close().await;
         std::fs::remove_file(audit.join("00000000000000000000.seg")).unwrap();
-        let told =
+        let reported =
             ArchiveStore::open(&system(), &Arc::default(), dir.path(), 64 * 1024).err().unwrap().to_string();
-        assert!(told.contains("lacks the records 0 to ") && told.contains("cluster remove"), "{told}");
+        assert!(
+            reported.contains("lacks the records 0 to ") && reported.contains("cluster remove"),
+            "{reported}"
+        );
     }
 }

@@ -9,7 +9,7 @@ use crate::version::read_stored;
 pub(crate) const STREAMS: [Stream; 4] = [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger];
 
 /// One value for each stream.
-pub(crate) type Each<T> = [T; STREAMS.len()];
+pub(crate) type PerStream<T> = [T; STREAMS.len()];
 
 /// A stream's index in a [`PerStream`] array.
 pub(crate) fn ordinal(stream: Stream) -> usize {
@@ -33,14 +33,14 @@ pub(crate) fn directory(stream: Stream) -> &'static str {
 
 /// The segment payload of one record: the 32-byte chain hash that includes the record, then the record.
 #[derive(Debug, Clone)]
-pub(crate) struct Stored(pub(crate) Vec<u8>);
+pub(crate) struct StoredRecord(pub(crate) Vec<u8>);
 
-impl Stored {
-    pub(crate) fn new(chain: [u8; 32], record: &[u8]) -> Stored {
+impl StoredRecord {
+    pub(crate) fn new(chain: [u8; 32], record: &[u8]) -> StoredRecord {
         let mut bytes = Vec::with_capacity(32 + record.len());
         bytes.extend_from_slice(&chain);
         bytes.extend_from_slice(record);
-        Stored(bytes)
+        StoredRecord(bytes)
     }
 
     pub(crate) fn chain(&self) -> Option<[u8; 32]> {

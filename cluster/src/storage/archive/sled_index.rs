@@ -12,7 +12,7 @@ use tandem_state::archive::Stream;
 use tandem_state::{CallId, ClusterTime, EventId, TenantId};
 
 use super::ArchiveError;
-use super::index::{By, CdrRange, Index, Indexed};
+use super::index::{CdrRange, Index, IndexEntry, IndexKey};
 use super::record::ordinal;
 use crate::storage::segment::Location;
 use crate::version::read_stored;
@@ -32,9 +32,9 @@ fn config(directory: &Path) -> sled::Config {
 }
 
 /// sled panics on some corruption and disk errors. The index can be rebuilt, so a panic is treated as an error.
-fn guarded<T>(work: impl FnOnce() -> sled::Result<T>) -> Result<T, ArchiveError> {
+fn catch_panic<T>(work: impl FnOnce() -> sled::Result<T>) -> Result<T, ArchiveError> {
     match std::panic::catch_unwind(std::panic::AssertUnwindSafe(work)) {
-        Ok(done) => done.map_err(failed),
+        Ok(done) => done.map_err(storage_error),
         Err(_) => Err(ArchiveError::Storage("the index database (sled) panicked".into())),
     }
 }
@@ -42,27 +42,27 @@ fn guarded<T>(work: impl FnOnce() -> sled::Result<T>) -> Result<T, ArchiveError>
 impl SledIndex {
     /// Opens or creates the index.
     pub(crate) fn open(directory: &Path) -> Result<SledIndex, ArchiveError> {
-        let mut opened = guarded(|| config(directory).open());
+        let mut opened = catch_panic(|| config(directory).open());
         for _ in 0..20 {
             // An index that this process has just closed releases its file lock with a delay.
             if opened.is_ok() || !directory.exists() {
                 break;
             }
             std::thread::sleep(Duration::from_millis(50));
-            opened = guarded(|| config(directory).open());
+            opened = catch_panic(|| config(directory).open());
         }
         Ok(SledIndex { db: opened? })
     }
 
     /// Deletes the index that [`SledIndex::discard`] moved away.
-    pub(crate) fn forget_aside(directory: &Path) -> std::io::Result<()> {
+    pub(crate) fn remove_discarded(directory: &Path) -> std::io::Result<()> {
         remove(&directory.with_extension("old"))
     }
 
     /// Durably renames an unusable index. The next start must not use it, because its locations may by then hold other
     /// records. Current readers can still use it.
-    pub(crate) fn set_aside(directory: &Path) -> std::io::Result<()> {
-        Self::forget_aside(directory)?;
+    pub(crate) fn discard(directory: &Path) -> std::io::Result<()> {
+        Self::remove_discarded(directory)?;
         if directory.exists() {
             std::fs::rename(directory, directory.with_extension("old"))?;
         }
@@ -70,7 +70,7 @@ impl SledIndex {
     }
 
     /// Deletes any existing index and creates an empty one.
-    pub(crate) fn anew(directory: &Path) -> Result<SledIndex, ArchiveError> {
+    pub(crate) fn recreate(directory: &Path) -> Result<SledIndex, ArchiveError> {
         let removed = remove(&directory.with_extension("old")).and_then(|()| remove(directory));
         removed.map_err(|e| ArchiveError::Storage(format!("{}: {e}", directory.display())))?;
         SledIndex::open(directory)
@@ -78,12 +78,12 @@ impl SledIndex {
 
     /// Whether the index is much larger than the records that it covers.
     pub(crate) fn is_bloated(&self, records_bytes: u64) -> bool {
-        let room = BLOATED_BYTES.saturating_add(records_bytes.saturating_mul(4));
-        self.db.size_on_disk().is_ok_and(|bytes| bytes > room)
+        let limit = BLOATED_BYTES.saturating_add(records_bytes.saturating_mul(4));
+        self.db.size_on_disk().is_ok_and(|bytes| bytes > limit)
     }
 
     fn get_u64(&self, key: &[u8]) -> Result<Option<u64>, ArchiveError> {
-        Ok(self.db.get(key).map_err(failed)?.and_then(|value| number(&value, 0)))
+        Ok(self.db.get(key).map_err(storage_error)?.and_then(|value| number(&value, 0)))
     }
 }
 
@@ -97,13 +97,13 @@ fn remove(path: &Path) -> std::io::Result<()> {
 }
 
 impl Index for SledIndex {
-    fn put(&self, records: &[Indexed]) -> Result<(), ArchiveError> {
+    fn put(&self, records: &[IndexEntry]) -> Result<(), ArchiveError> {
         let mut batch = sled::Batch::default();
         for record in records {
             batch.insert(location_key(record.stream, record.seq), encode(&record.location));
             batch.insert(next_key(record.stream), &(record.seq + 1).to_be_bytes());
-            match record.by {
-                By::Cdr { tenant, start, call, attempt } => {
+            match record.key {
+                IndexKey::Cdr { tenant, start, call, attempt } => {
                     batch.insert(join(b'T', &[&tenant.0.to_be_bytes(), &time(start), &seq(record.seq)]), &[]);
                     batch.insert(join(b'A', &[&time(start), &seq(record.seq)]), &[]);
                     batch.insert(
@@ -111,28 +111,28 @@ impl Index for SledIndex {
                         &[],
                     );
                 }
-                By::Event(id) => batch.insert(event_key(id), &seq(record.seq)),
-                By::Audit => {}
-                By::Entry { tenant, number } => {
+                IndexKey::Event(id) => batch.insert(event_key(id), &seq(record.seq)),
+                IndexKey::Audit => {}
+                IndexKey::Entry { tenant, number } => {
                     batch.insert(join(b'G', &[&tenant.0.to_be_bytes(), &seq(number)]), &seq(record.seq));
                 }
             }
         }
-        guarded(|| self.db.apply_batch(batch))
+        catch_panic(|| self.db.apply_batch(batch))
     }
 
     fn range(&self, stream: Stream) -> Result<(u64, u64), ArchiveError> {
         let next = self.get_u64(&next_key(stream))?.unwrap_or(0);
         let mut prefix = self.db.scan_prefix(stream_prefix(stream));
         let oldest = match prefix.next() {
-            Some(row) => number(&row.map_err(failed)?.0, 2).unwrap_or(next),
+            Some(row) => number(&row.map_err(storage_error)?.0, 2).unwrap_or(next),
             None => next,
         };
         Ok((oldest, next))
     }
 
     fn location(&self, stream: Stream, seq: u64) -> Result<Option<Location>, ArchiveError> {
-        let found = self.db.get(location_key(stream, seq)).map_err(failed)?;
+        let found = self.db.get(location_key(stream, seq)).map_err(storage_error)?;
         Ok(found.and_then(|bytes| read_stored(&bytes).ok()))
     }
 
@@ -151,7 +151,7 @@ impl Index for SledIndex {
         }
         let mut found = Vec::new();
         for row in self.db.range(from..to).rev().take(limit) {
-            let (key, _) = row.map_err(failed)?;
+            let (key, _) = row.map_err(storage_error)?;
             let start = number(&key, prefix.len()).zip(number(&key, prefix.len() + 8));
             found.extend(start.map(|(start, seq)| (ClusterTime(start), seq)));
         }
@@ -161,7 +161,7 @@ impl Index for SledIndex {
     fn cdrs_of_call(&self, call: CallId) -> Result<Vec<u64>, ArchiveError> {
         let mut found = Vec::new();
         for row in self.db.scan_prefix(join(b'C', &[&call.0.to_be_bytes()])) {
-            found.extend(number(&row.map_err(failed)?.0, 1 + 16 + 4));
+            found.extend(number(&row.map_err(storage_error)?.0, 1 + 16 + 4));
         }
         Ok(found)
     }
@@ -170,7 +170,7 @@ impl Index for SledIndex {
         let key = |entry| join(b'G', &[&tenant.0.to_be_bytes(), &seq(entry)]);
         let mut found = Vec::new();
         for row in self.db.range(key(0)..key(before)).rev().take(limit) {
-            found.extend(number(&row.map_err(failed)?.1, 0));
+            found.extend(number(&row.map_err(storage_error)?.1, 0));
         }
         Ok(found)
     }
@@ -186,7 +186,7 @@ impl Index for SledIndex {
         };
         let mut found = Vec::new();
         for row in self.db.range(from..vec![b'F']).take(limit) {
-            let (key, value) = row.map_err(failed)?;
+            let (key, value) = row.map_err(storage_error)?;
             found.extend(event_id(&key).zip(number(&value, 0)));
         }
         Ok(found)
@@ -197,7 +197,7 @@ impl Index for SledIndex {
     }
 }
 
-fn failed(error: sled::Error) -> ArchiveError {
+fn storage_error(error: sled::Error) -> ArchiveError {
     ArchiveError::Storage(error.to_string())
 }
 

@@ -7,12 +7,12 @@ use std::time::Duration;
 use tandem_state::archive::{Archived, Stream, StreamHead};
 use tokio::sync::oneshot;
 
-use super::index::{By, Index};
+use super::index::{Index, IndexKey};
 use super::queue::Queue;
-use super::rebuild::{Rebuild, Step};
-use super::record::{Each, STREAMS, Stored, directory, ordinal};
+use super::rebuild::{Rebuild, RebuildStep};
+use super::record::{PerStream, STREAMS, StoredRecord, directory, ordinal};
 use super::sled_index::SledIndex;
-use super::verify::Checked;
+use super::verify::VerifiedHeads;
 use super::writer::Writer;
 use super::{Archive, ArchiveError};
 use crate::membership::names::{self, Names};
@@ -24,11 +24,11 @@ use crate::storage::thread;
 /// The state that readers share with the writer thread.
 pub(crate) struct ArchiveShared {
     index: RwLock<IndexState>,
-    readers: Each<Reader>,
-    pub(super) checked: Checked,
+    readers: PerStream<Reader>,
+    pub(super) verified: VerifiedHeads,
     pub(super) queue: Queue,
     progress: Mutex<Progress>,
-    pub(super) moved: Condvar,
+    pub(super) progressed: Condvar,
 }
 
 /// Whether the index can be queried.
@@ -43,23 +43,23 @@ pub(super) enum IndexState {
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     /// The number of appends that `apply` has queued. `indexed` counts those completed.
-    handed: u64,
+    queued: u64,
     pub(super) indexed: u64,
     pub(super) failed: Option<String>,
 }
 
 /// The handle through which `apply` appends.
 pub(crate) struct ArchiveStore {
-    heads: Each<StreamHead>,
+    heads: PerStream<StreamHead>,
     fetched_names: Names,
     shared: Arc<ArchiveShared>,
 }
 
 /// A record that is queued for writing.
-pub(crate) struct Written {
+pub(crate) struct PendingRecord {
     pub(crate) stream: Stream,
-    pub(crate) by: By,
-    pub(crate) stored: Stored,
+    pub(crate) key: IndexKey,
+    pub(crate) stored: StoredRecord,
 }
 
 impl ArchiveStore {
@@ -70,30 +70,30 @@ impl ArchiveStore {
         path: &Path,
         segment_bytes: u64,
     ) -> Result<ArchiveStore, ArchiveError> {
-        let mut heads = Each::<StreamHead>::default();
+        let mut heads = PerStream::<StreamHead>::default();
         let mut stores = Vec::new();
         for (stream, head) in STREAMS.into_iter().zip(&mut heads) {
             let directory = path.join(directory(stream));
             let store = Segments::open(disk, &directory, segment_bytes, false, &mut |_, _, _| Ok(()))?;
             if store.oldest() > 0 {
-                return Err(lacking(&directory, 0, store.oldest()));
+                return Err(missing_records(&directory, 0, store.oldest()));
             }
             *head = last_head(&store)?;
             stores.push(store);
         }
-        let index_at = path.join("index");
-        let (index, rebuild) = open_index(&index_at, &stores);
+        let index_path = path.join("index");
+        let (index, rebuild) = open_index(&index_path, &stores);
         let readers = reader_array(&stores)?;
         let shared = Arc::new(ArchiveShared {
             index: RwLock::new(index),
             readers,
-            checked: Checked::default(),
+            verified: VerifiedHeads::default(),
             queue: Queue::default(),
             progress: Mutex::default(),
-            moved: Condvar::new(),
+            progressed: Condvar::new(),
         });
         let health = Arc::clone(health);
-        let writer = Writer { stores, shared: Arc::clone(&shared), health, index_at, rebuild };
+        let writer = Writer { stores, shared: Arc::clone(&shared), health, index_path, rebuild };
         thread::start(writer).map_err(|e| ArchiveError::Storage(e.to_string()))?;
         Ok(ArchiveStore { heads, fetched_names: Names::new(), shared })
     }
@@ -114,12 +114,12 @@ impl ArchiveStore {
         if found >= count {
             return Ok(());
         }
-        Err(lacking(self.shared.reader(stream)?.directory(), found, count))
+        Err(missing_records(self.shared.reader(stream)?.directory(), found, count))
     }
 
     /// Queues the records from `apply`. Skips records that are already stored, as after a restart. A gap is an error.
     pub(crate) fn append(&mut self, records: &[Archived]) -> Result<(), ArchiveError> {
-        let mut written = Vec::new();
+        let mut pending = Vec::new();
         for Archived { record, bytes } in records {
             let head = self.head_mut(record.stream);
             if record.seq < head.count {
@@ -131,19 +131,19 @@ impl ArchiveStore {
                 return Err(ArchiveError::Storage(why));
             }
             *head = head.after(bytes);
-            let stored = Stored::new(head.chain, bytes);
-            written.push(Written { stream: record.stream, by: By::from(record), stored });
+            let stored = StoredRecord::new(head.chain, bytes);
+            pending.push(PendingRecord { stream: record.stream, key: IndexKey::from(record), stored });
         }
-        self.hand_over(written)
+        self.enqueue(pending)
     }
 
     /// Appends records from a peer or a backup. Each must continue its stream's sequence and hash chain.
     pub(crate) fn append_fetched(
         &mut self,
         stream: Stream,
-        records: Vec<Stored>,
+        records: Vec<StoredRecord>,
     ) -> Result<(), ArchiveError> {
-        let mut written = Vec::new();
+        let mut pending = Vec::new();
         for stored in records {
             let record = stored.decode()?;
             let head = self.head_mut(stream);
@@ -153,9 +153,9 @@ impl ArchiveStore {
             }
             *head = next;
             self.fetched_names.extend(names::named_in(&record));
-            written.push(Written { stream, by: By::from(&record), stored });
+            pending.push(PendingRecord { stream, key: IndexKey::from(&record), stored });
         }
-        self.hand_over(written)
+        self.enqueue(pending)
     }
 
     /// The nodes that the fetched events name.
@@ -173,17 +173,17 @@ impl ArchiveStore {
         }
     }
 
-    fn hand_over(&self, written: Vec<Written>) -> Result<(), ArchiveError> {
-        if written.is_empty() {
+    fn enqueue(&self, pending: Vec<PendingRecord>) -> Result<(), ArchiveError> {
+        if pending.is_empty() {
             return Ok(());
         }
         let mut progress = self.shared.progress();
         if let Some(why) = &progress.failed {
             return Err(ArchiveError::Storage(why.clone()));
         }
-        progress.handed += 1;
+        progress.queued += 1;
         drop(progress);
-        self.shared.queue.push(written).map_err(|_| closed())
+        self.shared.queue.push(pending).map_err(|_| closed())
     }
 
     /// A handle that can make all queued records durable.
@@ -193,7 +193,7 @@ impl ArchiveStore {
 }
 
 /// The error for the missing records `from..end` of the stream in `directory`.
-fn lacking(directory: &Path, from: u64, end: u64) -> ArchiveError {
+fn missing_records(directory: &Path, from: u64, end: u64) -> ArchiveError {
     let what = format!("the records {from} to {}", end.saturating_sub(1));
     SegmentError::Missing { path: directory.to_owned(), what }.into()
 }
@@ -210,16 +210,16 @@ pub(crate) struct ArchiveSync {
 
 impl ArchiveSync {
     pub(crate) async fn sync(&self) -> Result<(), ArchiveError> {
-        let (tell, told) = oneshot::channel();
-        self.shared.queue.sync(tell).map_err(|_| closed())?;
-        told.await.map_err(|_| closed())?.map_err(ArchiveError::Storage)
+        let (reply, response) = oneshot::channel();
+        self.shared.queue.sync(reply).map_err(|_| closed())?;
+        response.await.map_err(|_| closed())?.map_err(ArchiveError::Storage)
     }
 
     /// Syncs and closes the files.
     pub(crate) async fn close(&self) {
-        let (tell, told) = oneshot::channel();
-        if self.shared.queue.stop(tell).is_ok() {
-            let _ = told.await;
+        let (reply, response) = oneshot::channel();
+        if self.shared.queue.stop(reply).is_ok() {
+            let _ = response.await;
         }
     }
 }
@@ -234,7 +234,7 @@ impl ArchiveShared {
     }
 
     /// The index, after waiting for it to include the records queued before this call.
-    pub(crate) fn index_now(&self) -> Result<Arc<dyn Index>, ArchiveError> {
+    pub(crate) fn current_index(&self) -> Result<Arc<dyn Index>, ArchiveError> {
         let index = self.index()?;
         self.wait_indexed();
         Ok(index)
@@ -259,9 +259,9 @@ impl ArchiveShared {
     }
 
     /// The stored record with this sequence number.
-    pub(crate) fn stored(&self, stream: Stream, seq: u64) -> Result<Stored, ArchiveError> {
+    pub(crate) fn stored(&self, stream: Stream, seq: u64) -> Result<StoredRecord, ArchiveError> {
         match self.index()?.location(stream, seq)? {
-            Some(location) => Ok(Stored(self.reader(stream)?.read(location)?)),
+            Some(location) => Ok(StoredRecord(self.reader(stream)?.read(location)?)),
             None => Err(ArchiveError::Storage(format!("{stream:?} {seq} is not in the index"))),
         }
     }
@@ -272,7 +272,7 @@ impl ArchiveShared {
         stream: Stream,
         seq: u64,
         bytes_max: usize,
-    ) -> Result<Vec<Stored>, ArchiveError> {
+    ) -> Result<Vec<StoredRecord>, ArchiveError> {
         self.wait_indexed();
         let mut cursor = match self.index().and_then(|index| index.location(stream, seq)) {
             Ok(Some(location)) => Cursor::from(seq, location),
@@ -281,23 +281,23 @@ impl ArchiveShared {
         let mut found = Vec::new();
         let mut bytes = 0;
         while bytes < bytes_max {
-            let passed = self.reader(stream)?.pass(&mut cursor)?;
-            if passed.first().is_none_or(|first| first.number != seq + found.len() as u64) {
+            let scanned = self.reader(stream)?.scan(&mut cursor)?;
+            if scanned.first().is_none_or(|first| first.number != seq + found.len() as u64) {
                 break;
             }
-            bytes += passed.iter().map(|record| record.payload.len()).sum::<usize>();
-            found.extend(passed.into_iter().map(|record| Stored(record.payload)));
+            bytes += scanned.iter().map(|record| record.payload.len()).sum::<usize>();
+            found.extend(scanned.into_iter().map(|record| StoredRecord(record.payload)));
         }
         Ok(found)
     }
 
     /// Waits, for at most 2 s, until the records queued before this call are indexed.
     pub(crate) fn wait_indexed(&self) {
-        self.queue.hurry();
+        self.queue.expedite();
         let progress = self.progress();
-        let target = progress.handed;
+        let target = progress.queued;
         let behind = |progress: &mut Progress| progress.indexed < target && progress.failed.is_none();
-        let waited = self.moved.wait_timeout_while(progress, Duration::from_secs(2), behind);
+        let waited = self.progressed.wait_timeout_while(progress, Duration::from_secs(2), behind);
         drop(waited);
     }
 
@@ -306,7 +306,7 @@ impl ArchiveShared {
     }
 }
 
-fn reader_array(stores: &[Segments]) -> Result<Each<Reader>, ArchiveError> {
+fn reader_array(stores: &[Segments]) -> Result<PerStream<Reader>, ArchiveError> {
     let readers: Vec<Reader> = stores.iter().map(Segments::reader).collect();
     readers.try_into().map_err(|_| ArchiveError::Storage("a stream is missing".into()))
 }
@@ -314,29 +314,29 @@ fn reader_array(stores: &[Segments]) -> Result<Each<Reader>, ArchiveError> {
 /// Derives a stream's head from its last record.
 fn last_head(store: &Segments) -> Result<StreamHead, ArchiveError> {
     let last = store.next().saturating_sub(1).max(store.oldest());
-    let passed = store.reader().pass(&mut Cursor::at(last))?.pop();
-    let chain = passed.and_then(|record| Stored(record.payload).chain());
+    let scanned = store.reader().scan(&mut Cursor::at(last))?.pop();
+    let chain = scanned.and_then(|record| StoredRecord(record.payload).chain());
     Ok(StreamHead { count: store.next(), chain: chain.unwrap_or_default() })
 }
 
 /// An index that lags by at most this many records catches up before the node starts.
-const STEP_AT_START: u64 = 20_000;
+const STARTUP_CATCH_UP_MAX: u64 = 20_000;
 
 /// Opens the index and catches it up if that is quick. Otherwise starts a background rebuild. A broken index never
 /// prevents the node from starting.
 fn open_index(path: &Path, stores: &[Segments]) -> (IndexState, Option<Rebuild>) {
     // An earlier process may have discarded an index and exited before deleting it.
-    if let Err(error) = SledIndex::forget_aside(path) {
+    if let Err(error) = SledIndex::remove_discarded(path) {
         tracing::warn!(%error, "cannot delete a discarded archive index");
     }
-    let opened = SledIndex::open(path).and_then(|index| fit(Arc::new(index), path, stores));
+    let opened = SledIndex::open(path).and_then(|index| check_and_catch_up(Arc::new(index), path, stores));
     opened.unwrap_or_else(|error| {
         tracing::warn!(%error, "the archive's index is unusable; rebuilding it");
-        (IndexState::Rebuilding(0), Some(Rebuild::anew(path)))
+        (IndexState::Rebuilding(0), Some(Rebuild::from_scratch(path)))
     })
 }
 
-fn fit(
+fn check_and_catch_up(
     index: Arc<SledIndex>,
     path: &Path,
     stores: &[Segments],
@@ -352,13 +352,13 @@ fn fit(
     if index.is_bloated(stores.iter().map(Segments::bytes).sum()) {
         return Err(ArchiveError::Storage("the index is much larger than the records".into()));
     }
-    let mut rebuild = Rebuild::of(Arc::clone(&index), path, stores)?;
-    if behind > STEP_AT_START {
+    let mut rebuild = Rebuild::resume(Arc::clone(&index), path, stores)?;
+    if behind > STARTUP_CATCH_UP_MAX {
         tracing::warn!(records = behind, "the archive's index is behind; updating it in the background");
         return Ok((IndexState::Rebuilding(0), Some(rebuild)));
     }
     // Each step consumes a chunk of a file, so the loop terminates.
-    while let Step::On(_, pause) = rebuild.step(stores) {
+    while let RebuildStep::InProgress(_, pause) = rebuild.step(stores) {
         if !pause.is_zero() {
             return Err(ArchiveError::Storage("cannot update the index".into()));
         }

@@ -7,12 +7,12 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::ArchiveError;
-use super::index::Indexed;
-use super::queue::Round;
-use super::rebuild::{Rebuild, Step, indexed};
+use super::index::IndexEntry;
+use super::queue::WriteBatch;
+use super::rebuild::{Rebuild, RebuildStep, index_entries};
 use super::record::{STREAMS, ordinal};
-use super::store::{ArchiveShared, IndexState, Written};
-use crate::storage::health::{Health, Part};
+use super::store::{ArchiveShared, IndexState, PendingRecord};
+use crate::storage::health::{Health, StoreKind};
 use crate::storage::segment::{Cursor, Segments};
 use crate::storage::thread::Worker;
 
@@ -21,7 +21,7 @@ pub(crate) struct Writer {
     pub(crate) stores: Vec<Segments>,
     pub(crate) shared: Arc<ArchiveShared>,
     pub(crate) health: Arc<Health>,
-    pub(crate) index_at: PathBuf,
+    pub(crate) index_path: PathBuf,
     /// Set while the index is behind or unusable.
     pub(crate) rebuild: Option<Rebuild>,
 }
@@ -34,14 +34,14 @@ impl Worker for Writer {
 
     /// Runs until it is stopped. During an index rebuild, it waits for records only until the next step is due.
     fn run(mut self) {
-        let mut patience = Duration::ZERO;
+        let mut timeout = Duration::ZERO;
         loop {
             let queue = &self.shared.queue;
-            let round = if self.rebuild.is_some() { queue.take_within(patience) } else { queue.take() };
-            if let Some(tell) = self.round(round) {
-                return self.close(tell);
+            let round = if self.rebuild.is_some() { queue.take_within(timeout) } else { queue.take() };
+            if let Some(reply) = self.write_batch(round) {
+                return self.close(reply);
             }
-            patience = self.rebuild_some();
+            timeout = self.rebuild_step();
         }
     }
 
@@ -49,50 +49,50 @@ impl Worker for Writer {
     async fn simulate(mut self) {
         let shared = Arc::clone(&self.shared);
         loop {
-            shared.queue.gathered().await;
-            if let Some(tell) = self.round(shared.queue.take_within(Duration::ZERO)) {
-                return self.close(tell);
+            shared.queue.batch_ready().await;
+            if let Some(reply) = self.write_batch(shared.queue.take_within(Duration::ZERO)) {
+                return self.close(reply);
             }
-            self.rebuild_some();
+            self.rebuild_step();
         }
     }
 }
 
 impl Writer {
-    fn close(self, tell: oneshot::Sender<()>) {
+    fn close(self, reply: oneshot::Sender<()>) {
         self.shared.set_index(IndexState::Closed);
         drop(self);
-        let _ = tell.send(());
+        let _ = reply.send(());
     }
 
-    fn round(&mut self, round: Round) -> Option<oneshot::Sender<()>> {
-        let Round { appends, syncs, stop } = round;
-        let handed = appends.len() as u64;
+    fn write_batch(&mut self, round: WriteBatch) -> Option<oneshot::Sender<()>> {
+        let WriteBatch { appends, syncs, stop } = round;
+        let count = appends.len() as u64;
         let result = self.write(appends, !syncs.is_empty() || stop.is_some()).map_err(|e| e.to_string());
         if let Err(why) = &result {
             tracing::error!(why, "cannot write the archive");
         }
         let mut progress = self.shared.progress();
-        progress.indexed += handed;
+        progress.indexed += count;
         progress.failed = progress.failed.take().or(result.err());
         let outcome = progress.failed.clone().map_or(Ok(()), Err);
         drop(progress);
-        self.shared.moved.notify_all();
-        for tell in syncs {
-            let _ = tell.send(outcome.clone());
+        self.shared.progressed.notify_all();
+        for reply in syncs {
+            let _ = reply.send(outcome.clone());
         }
         stop
     }
 
     /// Does one step of an index rebuild. Returns the delay before the next step.
-    fn rebuild_some(&mut self) -> Duration {
+    fn rebuild_step(&mut self) -> Duration {
         let Some(rebuild) = &mut self.rebuild else { return Duration::ZERO };
         match rebuild.step(&self.stores) {
-            Step::On(percent, pause) => {
+            RebuildStep::InProgress(percent, pause) => {
                 self.shared.set_index(IndexState::Rebuilding(percent));
                 pause
             }
-            Step::Done(index) => {
+            RebuildStep::Done(index) => {
                 tracing::warn!("the archive's index is rebuilt");
                 self.shared.set_index(IndexState::Ready(index));
                 self.rebuild = None;
@@ -102,7 +102,7 @@ impl Writer {
     }
 
     /// Adds records to the index. If that fails, discards the index and rebuilds it.
-    fn index(&mut self, records: &[Indexed]) {
+    fn index(&mut self, records: &[IndexEntry]) {
         if self.rebuild.is_some() || records.is_empty() {
             return;
         }
@@ -111,50 +111,50 @@ impl Writer {
             tracing::error!(%error, "the archive's index failed; rebuilding it in the background");
             metrics::counter!("tandem_archive_index_lost_total").increment(1);
             self.shared.set_index(IndexState::Rebuilding(0));
-            self.rebuild = Some(Rebuild::anew(&self.index_at));
+            self.rebuild = Some(Rebuild::from_scratch(&self.index_path));
         }
     }
 
-    fn write(&mut self, appends: Vec<Vec<Written>>, sync: bool) -> Result<(), ArchiveError> {
+    fn write(&mut self, appends: Vec<Vec<PendingRecord>>, sync: bool) -> Result<(), ArchiveError> {
         let health = &self.health;
-        for store in self.stores.iter_mut().filter(|store| store.full()) {
-            health.persist(Part::Archive, || store.roll())?;
+        for store in self.stores.iter_mut().filter(|store| store.is_full()) {
+            health.persist(StoreKind::Archive, || store.roll())?;
         }
         let mut records = Vec::new();
-        for written in appends.into_iter().flatten() {
-            let Some(store) = self.stores.get_mut(ordinal(written.stream)) else { continue };
+        for pending in appends.into_iter().flatten() {
+            let Some(store) = self.stores.get_mut(ordinal(pending.stream)) else { continue };
             let seq = store.next();
-            let location = store.append(&written.stored.0)?;
-            records.push(Indexed { stream: written.stream, seq, location, by: written.by });
+            let location = store.append(&pending.stored.0)?;
+            records.push(IndexEntry { stream: pending.stream, seq, location, key: pending.key });
         }
         for store in &mut self.stores {
             let sync = sync || store.unsynced() > UNSYNCED_MAX;
-            health.persist(Part::Archive, || {
+            health.persist(StoreKind::Archive, || {
                 if sync { store.sync().and_then(|()| store.mark()) } else { store.write() }
             })?;
         }
         metrics::counter!("tandem_archive_records_total").increment(records.len() as u64);
         self.index(&records);
-        self.follow_moves()
+        self.reindex_moved()
     }
 
     /// Reindexes records that moved to a new file after a failed sync, including those of earlier batches. A rebuild in
     /// progress may have indexed their old locations, so it restarts.
-    fn follow_moves(&mut self) -> Result<(), ArchiveError> {
-        let mut again = Vec::new();
+    fn reindex_moved(&mut self) -> Result<(), ArchiveError> {
+        let mut entries = Vec::new();
         for (stream, store) in STREAMS.into_iter().zip(&mut self.stores) {
             let first = store.take_moved().iter().map(|moved| moved.number).min();
             if let Some(first) = first {
                 let mut cursor = Cursor::at(first);
                 while cursor.number() < store.next() {
-                    again.extend(indexed(stream, store.reader().pass(&mut cursor)?)?);
+                    entries.extend(index_entries(stream, store.reader().scan(&mut cursor)?)?);
                 }
             }
         }
-        if self.rebuild.is_some() && !again.is_empty() {
-            self.rebuild = Some(Rebuild::anew(&self.index_at));
+        if self.rebuild.is_some() && !entries.is_empty() {
+            self.rebuild = Some(Rebuild::from_scratch(&self.index_path));
         }
-        self.index(&again);
+        self.index(&entries);
         Ok(())
     }
 }

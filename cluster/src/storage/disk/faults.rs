@@ -21,45 +21,45 @@ struct State {
     full: bool,
     sync_delay: Duration,
     failing_syncs: u32,
-    idle_syncs: bool,
+    ignore_syncs: bool,
     frozen: bool,
-    files: BTreeMap<PathBuf, Account>,
+    files: BTreeMap<PathBuf, SharedDurability>,
     /// Files whose directory entries are not synced yet.
-    unnamed: BTreeSet<PathBuf>,
+    unsynced_names: BTreeSet<PathBuf>,
 }
 
-type Account = Arc<Mutex<Kept>>;
+type SharedDurability = Arc<Mutex<Durability>>;
 
 /// How much of a file survives a power cut.
 #[derive(Debug, Clone, Copy, Default)]
-struct Kept {
+struct Durability {
     written: u64,
     synced: u64,
     /// A sync failed. Nothing beyond `synced` survives until it is rewritten.
-    spoilt: bool,
+    poisoned: bool,
 }
 
-impl Kept {
+impl Durability {
     fn wrote(&mut self, offset: u64, bytes: usize) {
-        self.spoilt &= offset > self.synced;
+        self.poisoned &= offset > self.synced;
         self.synced = self.synced.min(offset);
         self.written = self.written.max(offset.saturating_add(bytes as u64));
     }
 
-    fn cut(&mut self, length: u64) {
+    fn truncate(&mut self, length: u64) {
         self.written = length;
         self.synced = self.synced.min(length);
     }
 
     fn sync(&mut self, fails: bool) {
-        self.spoilt |= fails;
-        if !self.spoilt {
+        self.poisoned |= fails;
+        if !self.poisoned {
             self.synced = self.written;
         }
     }
 
-    fn left(&self, torn: u64) -> u64 {
-        let torn = if self.spoilt { 0 } else { torn };
+    fn surviving_bytes(&self, torn: u64) -> u64 {
+        let torn = if self.poisoned { 0 } else { torn };
         self.written.min(self.synced.saturating_add(torn))
     }
 }
@@ -89,7 +89,7 @@ impl Faults {
 
     /// While set, syncs report success without doing anything.
     pub fn ignore_syncs(&self, ignore: bool) {
-        self.state().idle_syncs = ignore;
+        self.state().ignore_syncs = ignore;
     }
 
     /// While set, nothing reaches the disk. This models a killed process, whose destructors do not run.
@@ -100,15 +100,15 @@ impl Faults {
     /// Simulates a power cut: drops unsynced data, except the first `torn` bytes of each file's unsynced tail. The
     /// caller must ensure that the files' owner does not touch them again.
     pub fn cut_power(&self, torn: u64) -> io::Result<()> {
-        let (files, unnamed) = {
+        let (files, unsynced_names) = {
             let mut state = self.state();
-            (std::mem::take(&mut state.files), std::mem::take(&mut state.unnamed))
+            (std::mem::take(&mut state.files), std::mem::take(&mut state.unsynced_names))
         };
-        for path in unnamed.iter().filter(|path| path.exists()) {
+        for path in unsynced_names.iter().filter(|path| path.exists()) {
             std::fs::remove_file(path)?;
         }
-        for (path, account) in files.iter().filter(|(path, _)| path.exists()) {
-            let left = lock(account).left(torn);
+        for (path, durability) in files.iter().filter(|(path, _)| path.exists()) {
+            let left = lock(durability).surviving_bytes(torn);
             std::fs::OpenOptions::new().write(true).open(path)?.set_len(left)?;
         }
         Ok(())
@@ -116,24 +116,24 @@ impl Faults {
 
     /// The real file system with these faults injected.
     pub(crate) fn disk(&self) -> Arc<dyn Disk> {
-        Arc::new(FaultyDisk { below: system(), faults: self.clone() })
+        Arc::new(FaultyDisk { inner: system(), faults: self.clone() })
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
         lock(&self.0)
     }
 
-    fn room(&self) -> io::Result<()> {
+    fn check_space(&self) -> io::Result<()> {
         if self.state().full { Err(io::Error::from_raw_os_error(ENOSPC)) } else { Ok(()) }
     }
 
-    fn alive(&self) -> io::Result<()> {
+    fn check_not_frozen(&self) -> io::Result<()> {
         if self.state().frozen { Err(io::Error::from_raw_os_error(EIO)) } else { Ok(()) }
     }
 
     /// Waits for the sync delay, then returns whether this sync fails.
     fn sync_fails(&self) -> bool {
-        // In simulation, virtual time passes instead ([`crate::sim::sync_takes_time`]).
+        // In simulation, virtual time passes instead ([`crate::sim::sleep_for_sync`]).
         if !crate::storage::thread::is_simulated() {
             std::thread::sleep(self.sync_delay());
         }
@@ -150,111 +150,111 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 #[derive(Debug)]
 struct FaultyDisk {
-    below: Arc<dyn Disk>,
+    inner: Arc<dyn Disk>,
     faults: Faults,
 }
 
 #[derive(Debug)]
 struct FaultyFile {
-    below: Box<dyn DiskFile>,
-    account: Account,
+    inner: Box<dyn DiskFile>,
+    durability: SharedDurability,
     faults: Faults,
 }
 
 impl FaultyDisk {
-    fn file(&self, below: Box<dyn DiskFile>, account: Account) -> Box<dyn DiskFile> {
-        Box::new(FaultyFile { below, account, faults: self.faults.clone() })
+    fn file(&self, inner: Box<dyn DiskFile>, durability: SharedDurability) -> Box<dyn DiskFile> {
+        Box::new(FaultyFile { inner, durability, faults: self.faults.clone() })
     }
 }
 
 impl Disk for FaultyDisk {
     fn make_directory(&self, path: &Path) -> io::Result<()> {
-        self.below.make_directory(path)
+        self.inner.make_directory(path)
     }
 
     fn names(&self, directory: &Path) -> io::Result<Vec<String>> {
-        self.below.names(directory)
+        self.inner.names(directory)
     }
 
     fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
-        self.below.read(path)
+        self.inner.read(path)
     }
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        let below = self.below.open(path)?;
+        let inner = self.inner.open(path)?;
         let length = std::fs::metadata(path)?.len();
-        let found = || Arc::new(Mutex::new(Kept { written: length, synced: length, spoilt: false }));
-        let account = Arc::clone(self.faults.state().files.entry(path.to_owned()).or_insert_with(found));
-        Ok(self.file(below, account))
+        let found = || Arc::new(Mutex::new(Durability { written: length, synced: length, poisoned: false }));
+        let durability = Arc::clone(self.faults.state().files.entry(path.to_owned()).or_insert_with(found));
+        Ok(self.file(inner, durability))
     }
 
     fn create(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        self.faults.alive()?;
-        self.faults.room()?;
-        let below = self.below.create(path)?;
-        let account = Account::default();
+        self.faults.check_not_frozen()?;
+        self.faults.check_space()?;
+        let inner = self.inner.create(path)?;
+        let durability = SharedDurability::default();
         let mut state = self.faults.state();
-        state.files.insert(path.to_owned(), Arc::clone(&account));
-        state.unnamed.insert(path.to_owned());
+        state.files.insert(path.to_owned(), Arc::clone(&durability));
+        state.unsynced_names.insert(path.to_owned());
         drop(state);
-        Ok(self.file(below, account))
+        Ok(self.file(inner, durability))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        self.faults.alive()?;
-        self.below.rename(from, to)?;
+        self.faults.check_not_frozen()?;
+        self.inner.rename(from, to)?;
         let mut state = self.faults.state();
-        let kept = state.files.remove(from).unwrap_or_default();
-        state.files.insert(to.to_owned(), kept);
-        state.unnamed.remove(from);
-        state.unnamed.insert(to.to_owned());
+        let durability = state.files.remove(from).unwrap_or_default();
+        state.files.insert(to.to_owned(), durability);
+        state.unsynced_names.remove(from);
+        state.unsynced_names.insert(to.to_owned());
         Ok(())
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
-        self.faults.alive()?;
-        self.below.remove(path)?;
+        self.faults.check_not_frozen()?;
+        self.inner.remove(path)?;
         let mut state = self.faults.state();
         state.files.remove(path);
-        state.unnamed.remove(path);
+        state.unsynced_names.remove(path);
         Ok(())
     }
 
     fn sync_directory(&self, path: &Path) -> io::Result<()> {
-        self.faults.alive()?;
-        self.below.sync_directory(path)?;
-        self.faults.state().unnamed.retain(|file| file.parent() != Some(path));
+        self.faults.check_not_frozen()?;
+        self.inner.sync_directory(path)?;
+        self.faults.state().unsynced_names.retain(|file| file.parent() != Some(path));
         Ok(())
     }
 }
 
 impl DiskFile for FaultyFile {
     fn write_at(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        self.faults.alive()?;
-        if let Err(full) = self.faults.room() {
+        self.faults.check_not_frozen()?;
+        if let Err(full) = self.faults.check_space() {
             // A full disk accepts part of the write.
-            self.below.write_at(offset, bytes.get(..bytes.len() / 2).unwrap_or_default())?;
+            self.inner.write_at(offset, bytes.get(..bytes.len() / 2).unwrap_or_default())?;
             return Err(full);
         }
-        self.below.write_at(offset, bytes)?;
-        lock(&self.account).wrote(offset, bytes.len());
+        self.inner.write_at(offset, bytes)?;
+        lock(&self.durability).wrote(offset, bytes.len());
         Ok(())
     }
 
     fn truncate(&mut self, length: u64) -> io::Result<()> {
-        self.faults.alive()?;
-        self.below.truncate(length)?;
-        lock(&self.account).cut(length);
+        self.faults.check_not_frozen()?;
+        self.inner.truncate(length)?;
+        lock(&self.durability).truncate(length);
         Ok(())
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        self.faults.alive()?;
-        if self.faults.state().idle_syncs {
+        self.faults.check_not_frozen()?;
+        if self.faults.state().ignore_syncs {
             return Ok(());
         }
         let fails = self.faults.sync_fails();
-        lock(&self.account).sync(fails);
-        if fails { Err(io::Error::from_raw_os_error(EIO)) } else { self.below.sync() }
+        lock(&self.durability).sync(fails);
+        if fails { Err(io::Error::from_raw_os_error(EIO)) } else { self.inner.sync() }
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// Counts consecutive flushes that contradict the current state.
 #[derive(Debug, Default)]
-pub(crate) struct Pace {
+pub(crate) struct FlushLatency {
     slow: bool,
     in_a_row: u32,
 }
@@ -16,13 +16,13 @@ const ALARM: u32 = 3;
 /// The consecutive fast flushes that clear it.
 const ALL_CLEAR: u32 = 20;
 
-impl Pace {
+impl FlushLatency {
     /// Records a flush's duration. Returns whether the disk now counts as slow.
-    pub(crate) fn measured(&mut self, took: Duration) -> bool {
-        let against = (took > LIMIT) != self.slow;
-        self.in_a_row = if against { self.in_a_row + 1 } else { 0 };
-        let enough = if self.slow { ALL_CLEAR } else { ALARM };
-        if self.in_a_row >= enough {
+    pub(crate) fn record(&mut self, took: Duration) -> bool {
+        let contradicts = (took > LIMIT) != self.slow;
+        self.in_a_row = if contradicts { self.in_a_row + 1 } else { 0 };
+        let threshold = if self.slow { ALL_CLEAR } else { ALARM };
+        if self.in_a_row >= threshold {
             self.slow = !self.slow;
             self.in_a_row = 0;
         }
@@ -49,18 +49,18 @@ mod tests {
 
     #[test]
     fn three_slow_flushes_in_a_row_raise_the_alarm_and_two_do_not() {
-        let mut pace = Pace::default();
-        let told: Vec<bool> = [SLOW, SLOW, FAST, SLOW, SLOW, SLOW].map(|took| pace.measured(took)).into();
-        assert_eq!(told, [false, false, false, false, false, true]);
+        let mut latency = FlushLatency::default();
+        let states: Vec<bool> = [SLOW, SLOW, FAST, SLOW, SLOW, SLOW].map(|took| latency.record(took)).into();
+        assert_eq!(states, [false, false, false, false, false, true]);
     }
 
     #[test]
-    fn twenty_fast_ones_in_a_row_end_it() {
-        let mut pace = Pace::default();
+    fn twenty_fast_flushes_in_a_row_clear_the_alarm() {
+        let mut latency = FlushLatency::default();
         for took in [SLOW; 3] {
-            pace.measured(took);
+            latency.record(took);
         }
-        let slow_after = (0..19).map(|_| pace.measured(FAST)).filter(|slow| *slow).count();
-        assert_eq!((slow_after, pace.measured(FAST), pace.is_slow()), (19, false, false));
+        let slow_after = (0..19).map(|_| latency.record(FAST)).filter(|slow| *slow).count();
+        assert_eq!((slow_after, latency.record(FAST), latency.is_slow()), (19, false, false));
     }
 }

@@ -10,14 +10,14 @@ use super::{Location, SegmentError, frame, scan};
 use crate::storage::disk::Disk;
 
 /// The files that a store's readers have open, by first record number.
-pub(crate) type Files = Arc<Mutex<BTreeMap<u64, Arc<File>>>>;
+pub(crate) type OpenFiles = Arc<Mutex<BTreeMap<u64, Arc<File>>>>;
 
 /// A read handle for a store.
 #[derive(Debug, Clone)]
 pub(crate) struct Reader {
     disk: Arc<dyn Disk>,
     directory: PathBuf,
-    files: Files,
+    files: OpenFiles,
 }
 
 /// The position of a sequential read.
@@ -50,7 +50,7 @@ impl Cursor {
 
 /// A record from a sequential read.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Passed {
+pub(crate) struct ScannedRecord {
     pub(crate) number: u64,
     pub(crate) location: Location,
     pub(crate) payload: Vec<u8>,
@@ -63,7 +63,7 @@ const CHUNK: usize = 1024 * 1024;
 const FILES_MAX: usize = 32;
 
 impl Reader {
-    pub(crate) fn new(disk: &Arc<dyn Disk>, directory: &Path, files: &Files) -> Reader {
+    pub(crate) fn new(disk: &Arc<dyn Disk>, directory: &Path, files: &OpenFiles) -> Reader {
         Reader { disk: Arc::clone(disk), directory: directory.to_owned(), files: Arc::clone(files) }
     }
 
@@ -73,10 +73,10 @@ impl Reader {
     }
 
     /// Reads about one chunk of records and advances the cursor. An empty result means the end of the store.
-    pub(crate) fn pass(&self, cursor: &mut Cursor) -> Result<Vec<Passed>, SegmentError> {
+    pub(crate) fn scan(&self, cursor: &mut Cursor) -> Result<Vec<ScannedRecord>, SegmentError> {
         let firsts = scan::list(&*self.disk, &self.directory)?;
-        let mut passed = Vec::new();
-        while passed.is_empty() {
+        let mut records = Vec::new();
+        while records.is_empty() {
             let Some(at) = firsts.iter().rposition(|first| *first <= cursor.number) else { break };
             let Some(segment) = firsts.get(at).copied() else { break };
             if cursor.segment != Some(segment) {
@@ -84,20 +84,20 @@ impl Reader {
                 *cursor = Cursor { number: cursor.number, segment: Some(segment), offset, reached: segment };
             }
             let limit = firsts.get(at + 1).copied();
-            if !self.pass_chunk(segment, limit, cursor, &mut passed)? {
+            if !self.scan_chunk(segment, limit, cursor, &mut records)? {
                 break;
             }
         }
-        Ok(passed)
+        Ok(records)
     }
 
     /// Returns false at the end of the last file.
-    fn pass_chunk(
+    fn scan_chunk(
         &self,
         segment: u64,
         limit: Option<u64>,
         cursor: &mut Cursor,
-        passed: &mut Vec<Passed>,
+        records: &mut Vec<ScannedRecord>,
     ) -> Result<bool, SegmentError> {
         let before = cursor.offset;
         let mut what = "the record is incomplete";
@@ -116,7 +116,7 @@ impl Reader {
                         break;
                     }
                 };
-                cursor.took(segment, &frame, passed);
+                cursor.advance(segment, &frame, records);
                 rest = rest.get(frame.size..).unwrap_or_default();
             }
             if cursor.offset > before {
@@ -129,7 +129,7 @@ impl Reader {
         match limit {
             None => Ok(false),
             Some(_) => {
-                Err(SegmentError::rot(&scan::file_path(&self.directory, segment), cursor.offset, what))
+                Err(SegmentError::corrupt(&scan::file_path(&self.directory, segment), cursor.offset, what))
             }
         }
     }
@@ -141,8 +141,8 @@ impl Reader {
         let mut length = 0;
         loop {
             let at = offset.saturating_add(length as u64);
-            let room = bytes.get_mut(length..).unwrap_or_default();
-            let read = file.read_at(room, at).map_err(|e| SegmentError::io(&path, e))?;
+            let unfilled = bytes.get_mut(length..).unwrap_or_default();
+            let read = file.read_at(unfilled, at).map_err(|e| SegmentError::io(&path, e))?;
             length += read;
             if read == 0 || length >= size {
                 break;
@@ -162,13 +162,15 @@ impl Reader {
         let size = usize::try_from(location.size)
             .ok()
             .filter(|size| *size <= frame::PAYLOAD_MAX + frame::HEADER)
-            .ok_or_else(|| SegmentError::rot(&path, location.offset, "its length is invalid"))?;
+            .ok_or_else(|| SegmentError::corrupt(&path, location.offset, "its length is invalid"))?;
         let mut bytes = vec![0; size];
         self.file(location.segment, &path)?.read_exact_at(&mut bytes, location.offset).map_err(io)?;
         match frame::read(&bytes) {
             Ok(found) if found.size == size && found.payload.is_some() => Ok(bytes.split_off(frame::HEADER)),
-            Ok(_) => Err(SegmentError::rot(&path, location.offset, "a different record is at this offset")),
-            Err(what) => Err(SegmentError::rot(&path, location.offset, what)),
+            Ok(_) => {
+                Err(SegmentError::corrupt(&path, location.offset, "a different record is at this offset"))
+            }
+            Err(what) => Err(SegmentError::corrupt(&path, location.offset, what)),
         }
     }
 
@@ -187,12 +189,12 @@ impl Reader {
 }
 
 impl Cursor {
-    fn took(&mut self, segment: u64, frame: &frame::Frame<'_>, passed: &mut Vec<Passed>) {
+    fn advance(&mut self, segment: u64, frame: &frame::Frame<'_>, records: &mut Vec<ScannedRecord>) {
         let location = Location { segment, offset: self.offset, size: frame.size as u64 };
         self.offset += frame.size as u64;
         let Some(payload) = frame.payload else { return };
         if self.reached >= self.number {
-            passed.push(Passed { number: self.reached, location, payload: payload.to_vec() });
+            records.push(ScannedRecord { number: self.reached, location, payload: payload.to_vec() });
             self.number = self.reached + 1;
         }
         self.reached += 1;
@@ -209,11 +211,11 @@ mod tests {
         let mut cursor = Cursor::at(from);
         let mut found = Vec::new();
         loop {
-            let passed = reader.pass(&mut cursor)?;
-            if passed.is_empty() {
+            let records = reader.scan(&mut cursor)?;
+            if records.is_empty() {
                 return Ok(found);
             }
-            for record in passed {
+            for record in records {
                 assert_eq!(reader.read(record.location).unwrap(), record.payload);
                 found.push((record.number, record.payload));
             }
@@ -226,7 +228,7 @@ mod tests {
 
     fn fill(store: &mut Segments, range: std::ops::Range<u64>) {
         for (_, payload) in numbered(range) {
-            if store.full() {
+            if store.is_full() {
                 store.roll().unwrap();
             }
             store.append(&payload).unwrap();
@@ -234,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn records_are_passed_in_order_over_files_and_from_the_middle_of_one() {
+    fn a_scan_crosses_files_and_can_start_in_the_middle_of_one() {
         let dir = tempfile::tempdir().unwrap();
         let disk = crate::storage::disk::system();
         let mut store = Segments::open(&disk, dir.path(), 200, true, &mut |_, _, _| Ok(())).unwrap();
@@ -267,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn a_longer_record_than_a_chunk_is_passed() {
+    fn a_scan_returns_a_record_longer_than_a_chunk() {
         let dir = tempfile::tempdir().unwrap();
         let disk = crate::storage::disk::system();
         let mut store = Segments::open(&disk, dir.path(), 200, true, &mut |_, _, _| Ok(())).unwrap();
@@ -278,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_in_a_closed_file_is_named() {
+    fn corruption_in_a_closed_file_is_reported_with_its_path() {
         let dir = tempfile::tempdir().unwrap();
         let disk = crate::storage::disk::system();
         let mut store = Segments::open(&disk, dir.path(), 200, true, &mut |_, _, _| Ok(())).unwrap();
@@ -289,7 +291,7 @@ mod tests {
         bytes[scan::FILE_HEADER + frame::HEADER] ^= 1;
         std::fs::write(&path, bytes).unwrap();
         assert!(
-            matches!(all(&store.reader(), 0), Err(SegmentError::Rot { path: found, .. }) if found == path)
+            matches!(all(&store.reader(), 0), Err(SegmentError::Corrupt { path: found, .. }) if found == path)
         );
     }
 }

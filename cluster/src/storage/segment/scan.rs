@@ -62,7 +62,7 @@ pub(crate) fn first_record(directory: &Path) -> Option<Vec<u8>> {
 }
 
 /// Scans a file that is not the last. Its records below `next_file` were acknowledged, and later ones are ignored.
-pub(crate) fn sealed(
+pub(crate) fn closed_file(
     disk: &dyn Disk,
     directory: &Path,
     first: u64,
@@ -72,19 +72,19 @@ pub(crate) fn sealed(
     let path = file_path(directory, first);
     let bytes = disk.read(&path).map_err(|e| SegmentError::io(&path, e))?;
     check_header(&path, &bytes, first)?;
-    let walked = walk(&bytes, first, next_file, visit)?;
-    if let Some(what) = walked.problem {
-        return Err(SegmentError::rot(&path, walked.offset, what));
+    let progress = walk(&bytes, first, next_file, visit)?;
+    if let Some(what) = progress.problem {
+        return Err(SegmentError::corrupt(&path, progress.offset, what));
     }
-    if walked.next != next_file {
-        let what = format!("records {} to {next_file} are missing", walked.next);
-        return Err(SegmentError::rot(&path, walked.offset, what));
+    if progress.next != next_file {
+        let what = format!("records {} to {next_file} are missing", progress.next);
+        return Err(SegmentError::corrupt(&path, progress.offset, what));
     }
     Ok(())
 }
 
 /// Scans the last file and truncates a torn tail. Returns `None`, and removes the file, if its header is torn.
-pub(crate) fn last(
+pub(crate) fn last_file(
     disk: &dyn Disk,
     directory: &Path,
     first: u64,
@@ -99,90 +99,90 @@ pub(crate) fn last(
         return Ok(None);
     }
     check_header(&path, &bytes, first)?;
-    let walked = walk(&bytes, first, u64::MAX, visit)?;
-    let end = usize::try_from(walked.offset).unwrap_or(bytes.len());
-    if let Some(what) = walked.problem {
+    let progress = walk(&bytes, first, u64::MAX, visit)?;
+    let end = usize::try_from(progress.offset).unwrap_or(bytes.len());
+    if let Some(what) = progress.problem {
         let rest = bytes.get(end..).unwrap_or_default();
-        if frame::greatest_mark(rest.get(1..).unwrap_or_default()).is_some_and(|mark| mark > walked.next) {
-            return Err(SegmentError::rot(&path, walked.offset, what));
+        if frame::greatest_mark(rest.get(1..).unwrap_or_default()).is_some_and(|mark| mark > progress.next) {
+            return Err(SegmentError::corrupt(&path, progress.offset, what));
         }
         let cut = rest.len();
         disk.open(&path)
-            .and_then(|mut file| file.truncate(walked.offset).and_then(|()| file.sync()))
+            .and_then(|mut file| file.truncate(progress.offset).and_then(|()| file.sync()))
             .map_err(io)?;
         tracing::warn!(file = %path.display(), offset = end, bytes = cut, "cut a torn tail that was never acknowledged");
     }
     bytes.truncate(end);
-    let vouched_end = walked.vouched_end;
-    let bytes = bytes.split_off(usize::try_from(vouched_end).unwrap_or(end).min(end));
-    let durable = walked.durable.clamp(first, walked.next);
-    Ok(Some(Tail { next: walked.next, durable, offset: vouched_end, bytes }))
+    let durable_end = progress.durable_end;
+    let bytes = bytes.split_off(usize::try_from(durable_end).unwrap_or(end).min(end));
+    let durable = progress.durable.clamp(first, progress.next);
+    Ok(Some(Tail { next: progress.next, durable, offset: durable_end, bytes }))
 }
 
 fn check_header(path: &Path, bytes: &[u8], first: u64) -> Result<(), SegmentError> {
     match bytes.get(..FILE_HEADER) {
         Some(header) if header == file_header(first) => Ok(()),
-        _ => Err(SegmentError::rot(path, 0, "the file header is invalid")),
+        _ => Err(SegmentError::corrupt(path, 0, "the file header is invalid")),
     }
 }
 
 /// How far a file's records are intact.
-struct Walked {
+struct ScanProgress {
     next: u64,
     offset: u64,
     problem: Option<&'static str>,
     durable: u64,
     /// The end offset of the last record that a mark covers.
-    vouched_end: u64,
+    durable_end: u64,
     /// The numbers and end offsets of records that no mark covers.
     unmarked: VecDeque<(u64, u64)>,
 }
 
-impl Walked {
-    fn vouched(&mut self, durable: u64) {
+impl ScanProgress {
+    fn mark_durable(&mut self, durable: u64) {
         self.durable = self.durable.max(durable);
         while let Some((_, end)) = self.unmarked.front().copied().filter(|(number, _)| *number < durable) {
-            self.vouched_end = end;
+            self.durable_end = end;
             self.unmarked.pop_front();
         }
     }
 }
 
 /// Visits intact records below `limit` in order.
-fn walk(bytes: &[u8], first: u64, limit: u64, visit: Visit<'_>) -> Result<Walked, SegmentError> {
-    let begins = FILE_HEADER as u64;
-    let mut walked = Walked {
+fn walk(bytes: &[u8], first: u64, limit: u64, visit: Visit<'_>) -> Result<ScanProgress, SegmentError> {
+    let start = FILE_HEADER as u64;
+    let mut progress = ScanProgress {
         next: first,
-        offset: begins,
+        offset: start,
         problem: None,
         durable: 0,
-        vouched_end: begins,
+        durable_end: start,
         unmarked: VecDeque::new(),
     };
     let mut at = FILE_HEADER;
     loop {
-        walked.offset = u64::try_from(at).unwrap_or(u64::MAX);
+        progress.offset = u64::try_from(at).unwrap_or(u64::MAX);
         let rest = bytes.get(at..).unwrap_or_default();
-        if rest.is_empty() || walked.next >= limit {
-            return Ok(walked);
+        if rest.is_empty() || progress.next >= limit {
+            return Ok(progress);
         }
         let found = match frame::read(rest) {
-            Ok(found) if found.number == walked.next => found,
+            Ok(found) if found.number == progress.next => found,
             Ok(_) => {
-                walked.problem = Some("the record has the wrong number");
-                return Ok(walked);
+                progress.problem = Some("the record has the wrong number");
+                return Ok(progress);
             }
             Err(what) => {
-                walked.problem = Some(what);
-                return Ok(walked);
+                progress.problem = Some(what);
+                return Ok(progress);
             }
         };
-        walked.vouched(found.durable);
+        progress.mark_durable(found.durable);
         if let Some(payload) = found.payload {
-            let location = Location { segment: first, offset: walked.offset, size: found.size as u64 };
-            visit(walked.next, location, payload)?;
-            walked.unmarked.push_back((walked.next, walked.offset + found.size as u64));
-            walked.next += 1;
+            let location = Location { segment: first, offset: progress.offset, size: found.size as u64 };
+            visit(progress.next, location, payload)?;
+            progress.unmarked.push_back((progress.next, progress.offset + found.size as u64));
+            progress.next += 1;
         }
         at += found.size;
     }

@@ -5,9 +5,9 @@ use std::sync::{Arc, PoisonError};
 
 use tandem_encoding::Record;
 
-use super::reader::{Files, Reader};
+use super::reader::{OpenFiles, Reader};
 use super::{SegmentError, frame, scan};
-use crate::storage::disk::{Disk, DiskFile, put_in_place};
+use crate::storage::disk::{Disk, DiskFile, rename_durably};
 
 /// Called with the number, location and payload of each record that a scan reads.
 pub(super) type Visit<'a> = &'a mut dyn FnMut(u64, Location, &[u8]) -> Result<(), SegmentError>;
@@ -63,9 +63,9 @@ pub(crate) struct Segments {
     pending_at: u64,
     written: usize,
     /// A sync of the file failed.
-    suspect: bool,
+    sync_failed: bool,
     moved: Vec<Moved>,
-    files: Files,
+    files: OpenFiles,
     next: u64,
     durable: u64,
     marked: u64,
@@ -83,21 +83,21 @@ impl Segments {
         disk: &Arc<dyn Disk>,
         directory: &Path,
         segment_bytes: u64,
-        all: bool,
+        scan_all: bool,
         visit: Visit<'_>,
     ) -> Result<Segments, SegmentError> {
         let made = disk.make_directory(directory);
         made.map_err(|e| SegmentError::io(directory, e))?;
         let mut firsts = scan::list(&**disk, directory)?;
-        if all {
+        if scan_all {
             for (first, next) in firsts.iter().zip(firsts.iter().skip(1)) {
                 // Even a last file with a torn header shows, by its name, where the previous file ends.
-                scan::sealed(&**disk, directory, *first, *next, visit)?;
+                scan::closed_file(&**disk, directory, *first, *next, visit)?;
             }
         }
         let newest = firsts.last().copied();
         let tail = match newest {
-            Some(first) => scan::last(&**disk, directory, first, visit)?,
+            Some(first) => scan::last_file(&**disk, directory, first, visit)?,
             None => None,
         };
         let (file, tail) = match tail {
@@ -121,9 +121,9 @@ impl Segments {
             pending: tail.bytes,
             pending_at: tail.offset,
             written: 0,
-            suspect: false,
+            sync_failed: false,
             moved: Vec::new(),
-            files: Files::default(),
+            files: OpenFiles::default(),
             next: tail.next,
             durable: tail.durable,
             marked: 0,
@@ -143,7 +143,7 @@ impl Segments {
     }
 
     /// Whether the current file has reached its size limit, so that [`Segments::roll`] is due.
-    pub(crate) fn full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.offset() >= self.segment_bytes && self.firsts.last().is_some_and(|first| *first < self.next)
     }
 
@@ -178,8 +178,8 @@ impl Segments {
 
     /// Writes the buffered frames without syncing.
     pub(crate) fn write(&mut self) -> Result<(), SegmentError> {
-        if self.suspect {
-            self.begin_anew()?;
+        if self.sync_failed {
+            self.switch_to_new_file()?;
         }
         let rest = self.pending.get(self.written..).unwrap_or_default();
         if !rest.is_empty() {
@@ -195,7 +195,7 @@ impl Segments {
         self.write()?;
         if self.durable < self.next {
             if let Err(error) = self.file.sync() {
-                self.suspect = true;
+                self.sync_failed = true;
                 return Err(SegmentError::io(&self.path(), error));
             }
             self.durable = self.next;
@@ -229,7 +229,7 @@ impl Segments {
     }
 
     /// After a failed sync: starts a new file for the unsynced frames, which supersedes the tail of the old file.
-    fn begin_anew(&mut self) -> Result<(), SegmentError> {
+    fn switch_to_new_file(&mut self) -> Result<(), SegmentError> {
         let (old, number) = (self.segment(), self.durable);
         self.file = create_file(&*self.disk, &self.directory, number)?;
         let begins = scan::FILE_HEADER as u64;
@@ -240,7 +240,7 @@ impl Segments {
         self.files.lock().unwrap_or_else(PoisonError::into_inner).remove(&number);
         self.pending_at = begins;
         self.written = 0;
-        self.suspect = false;
+        self.sync_failed = false;
         Ok(())
     }
 
@@ -292,12 +292,12 @@ fn open_file(disk: &dyn Disk, directory: &Path, first: u64) -> Result<Box<dyn Di
 /// Creates a file atomically, so that it never appears under its name without a complete header.
 fn create_file(disk: &dyn Disk, directory: &Path, first: u64) -> Result<Box<dyn DiskFile>, SegmentError> {
     let path = scan::file_path(directory, first);
-    let beside = path.with_extension("new");
+    let temporary = path.with_extension("new");
     let make = || {
-        let mut file = disk.create(&beside)?;
+        let mut file = disk.create(&temporary)?;
         file.write_at(0, &scan::file_header(first))?;
         file.sync()?;
-        put_in_place(disk, &beside, &path)?;
+        rename_durably(disk, &temporary, &path)?;
         Ok(file)
     };
     make().map_err(|e| SegmentError::io(&path, e))

@@ -15,8 +15,8 @@ use calcard::icalendar::{
 };
 use tandem_state::ClusterTime;
 
-use super::Busy;
-use super::zone::{OwnZones, ZONES_MAX, value};
+use super::BusyInterval;
+use super::zone::{CustomZones, ZONES_MAX, value};
 
 /// The most occurrences of one series.
 const OCCURRENCES_MAX: usize = 100_000;
@@ -46,14 +46,14 @@ impl Series {
     /// `left`.
     pub(super) fn busy(
         mut self,
-        (zone, zones): (Tz, &OwnZones<'_>),
+        (zone, zones): (Tz, &CustomZones<'_>),
         until: ClusterTime,
         left: &mut usize,
-    ) -> Vec<Busy> {
-        let first = self.0.components.iter().find(|event| repeats(event));
+    ) -> Vec<BusyInterval> {
+        let first = self.0.components.iter().find(|event| is_recurring(event));
         let start = first.and_then(|first| value(first, &ICalendarProperty::Dtstart)?.as_partial_date_time());
         let zone = if start.is_some_and(|start| start.tz_hour.is_some()) { Tz::UTC } else { zone };
-        let last_ms = end_rules(&mut self.0, until).map_or(i64::MAX, |last_s| last_s * 1_000);
+        let last_ms = bound_recurrence_rules(&mut self.0, until).map_or(i64::MAX, |last_s| last_s * 1_000);
         for event in &mut self.0.components {
             event.entries.retain(|entry| entry.name != ICalendarProperty::Sequence);
         }
@@ -68,7 +68,7 @@ impl Series {
             };
             let local_ms = one.start.naive_local().and_utc().timestamp_millis();
             let begins = zones.start_ms(event, local_ms).unwrap_or(one.start.timestamp_millis());
-            (begins <= last_ms || !repeats(event))
+            (begins <= last_ms || !is_recurring(event))
                 .then(|| (time(begins), time(begins.saturating_add(lasts.num_milliseconds()))))
         });
         spans.collect()
@@ -77,7 +77,7 @@ impl Series {
 
 /// Bounds each recurrence rule to a day after `until`, or a day after its own `UNTIL` if that is in UTC. Returns that
 /// `UNTIL` as Unix time in seconds.
-pub(super) fn end_rules(calendar: &mut ICalendar, until: ClusterTime) -> Option<i64> {
+pub(super) fn bound_recurrence_rules(calendar: &mut ICalendar, until: ClusterTime) -> Option<i64> {
     let (until_s, mut found_s) = ((until.0 / 1_000).cast_signed(), None);
     let entries = calendar.components.iter_mut().flat_map(|component| &mut component.entries);
     for value in entries.flat_map(|entry| &mut entry.values) {
@@ -94,7 +94,7 @@ pub(super) fn end_rules(calendar: &mut ICalendar, until: ClusterTime) -> Option<
     found_s
 }
 
-fn repeats(event: &ICalendarComponent) -> bool {
+fn is_recurring(event: &ICalendarComponent) -> bool {
     event.property(&ICalendarProperty::Rrule).is_some()
 }
 

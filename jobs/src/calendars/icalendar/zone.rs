@@ -9,7 +9,7 @@ use calcard::icalendar::{
 };
 use tandem_state::ClusterTime;
 
-use super::series::end_rules;
+use super::series::bound_recurrence_rules;
 
 /// The most time zones that are read from one calendar.
 pub(super) const ZONES_MAX: usize = 16;
@@ -17,14 +17,14 @@ pub(super) const ZONES_MAX: usize = 16;
 const CHANGES_MAX: usize = 2_000;
 
 /// For each zone with an unknown name, maps the local time of each change to the new UTC offset, both in milliseconds.
-pub(super) struct OwnZones<'a>(BTreeMap<&'a str, BTreeMap<i64, i64>>);
+pub(super) struct CustomZones<'a>(BTreeMap<&'a str, BTreeMap<i64, i64>>);
 
-impl<'a> OwnZones<'a> {
+impl<'a> CustomZones<'a> {
     pub(super) fn of(calendar: &'a ICalendar, until: ClusterTime) -> Self {
         let unknown = calendar.timezones().filter(|zone| zone.timezone().is_none()).take(ZONES_MAX);
         let named =
             |zone| Some((value(zone, &ICalendarProperty::Tzid)?.as_text()?, changes(calendar, zone, until)));
-        OwnZones(unknown.filter_map(named).collect())
+        CustomZones(unknown.filter_map(named).collect())
     }
 
     /// Converts an event's local start time to Unix time in milliseconds. `None` if the event uses none of these zones.
@@ -40,7 +40,7 @@ fn changes(calendar: &ICalendar, zone: &ICalendarComponent, until: ClusterTime) 
     let as_event =
         |observance| ICalendarComponent { component_type: ICalendarComponentType::VEvent, ..observance };
     let mut observances = ICalendar { components: observances.map(as_event).collect() };
-    end_rules(&mut observances, until);
+    bound_recurrence_rules(&mut observances, until);
     let onsets = observances.expand_dates(Tz::UTC, CHANGES_MAX).events.into_iter();
     let changes = onsets.filter_map(|onset| {
         Some((onset.start.timestamp_millis(), offset_ms(observances.component_by_id(onset.comp_id)?)?))

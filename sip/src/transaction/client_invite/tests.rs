@@ -6,7 +6,7 @@ fn invite() -> Message {
     request("INVITE", "z9hG4bK1")
 }
 
-fn begun(reliable: bool) -> ClientInvite {
+fn started(reliable: bool) -> ClientInvite {
     let mut machine = ClientInvite::new(0, invite(), reliable, Timers::default());
     assert_eq!(outputs(&mut machine), [Output::Send(invite())]);
     machine
@@ -26,8 +26,8 @@ fn answer(machine: &mut ClientInvite, now: u64, status: u16) -> Vec<Output> {
 }
 
 #[test]
-fn an_invite_without_answer_is_sent_at_doubling_intervals_until_timer_b() {
-    let mut machine = begun(false);
+fn an_invite_is_retransmitted_at_doubling_intervals_until_timer_b() {
+    let mut machine = started(false);
     let mut sent_at = Vec::new();
     loop {
         let now = machine.poll_timeout().unwrap();
@@ -45,24 +45,24 @@ fn an_invite_without_answer_is_sent_at_doubling_intervals_until_timer_b() {
 }
 
 #[test]
-fn over_a_reliable_transport_nothing_is_sent_twice() {
-    let mut machine = begun(true);
+fn a_reliable_transport_has_no_retransmissions() {
+    let mut machine = started(true);
     assert_eq!(machine.poll_timeout(), Some(32_000));
     assert_eq!(after(&mut machine, 31_999, ClientInput::Time), []);
     assert_eq!(after(&mut machine, 32_000, ClientInput::Time), [Output::Timeout, Output::Terminated]);
 }
 
 #[test]
-fn a_provisional_response_ends_retransmission_and_the_time_limit() {
-    let mut machine = begun(false);
+fn a_provisional_response_stops_timers_a_and_b() {
+    let mut machine = started(false);
     assert_eq!(answer(&mut machine, 100, 180), [Output::Deliver(response(&invite(), 180))]);
     assert_eq!(machine.poll_timeout(), None);
     assert_eq!(answer(&mut machine, 90_000, 183), [Output::Deliver(response(&invite(), 183))]);
 }
 
 #[test]
-fn a_refusal_is_acknowledged_each_time_and_delivered_once() {
-    let mut machine = begun(false);
+fn a_non_2xx_is_acknowledged_each_time_and_delivered_once() {
+    let mut machine = started(false);
     let busy = response(&invite(), 486);
     let ack = ack_for(&invite(), &busy).unwrap();
     assert_eq!(answer(&mut machine, 100, 486), [Output::Send(ack.clone()), Output::Deliver(busy)]);
@@ -73,8 +73,8 @@ fn a_refusal_is_acknowledged_each_time_and_delivered_once() {
 }
 
 #[test]
-fn over_a_reliable_transport_a_refusal_ends_it_at_once() {
-    let mut machine = begun(true);
+fn over_a_reliable_transport_a_non_2xx_terminates_the_transaction() {
+    let mut machine = started(true);
     let busy = response(&invite(), 486);
     let ack = ack_for(&invite(), &busy).unwrap();
     assert_eq!(
@@ -85,7 +85,7 @@ fn over_a_reliable_transport_a_refusal_ends_it_at_once() {
 
 #[test]
 fn every_2xx_is_delivered_until_timer_m() {
-    let mut machine = begun(false);
+    let mut machine = started(false);
     let ok = [Output::Deliver(response(&invite(), 200))];
     assert_eq!(answer(&mut machine, 100, 200), ok);
     assert_eq!(answer(&mut machine, 600, 200), ok);
@@ -97,7 +97,7 @@ fn every_2xx_is_delivered_until_timer_m() {
 
 #[test]
 fn a_cancel_waits_for_the_first_provisional_response() {
-    let mut machine = begun(false);
+    let mut machine = started(false);
     let cancel = cancel_for(&invite(), Some("SIP;cause=200")).unwrap();
     assert_eq!(after(&mut machine, 10, ClientInput::Cancel(cancel.clone())), []);
     assert_eq!(
@@ -111,15 +111,15 @@ fn a_cancel_waits_for_the_first_provisional_response() {
 
 #[test]
 fn a_cancel_after_a_final_response_is_ignored() {
-    let mut machine = begun(false);
+    let mut machine = started(false);
     answer(&mut machine, 100, 200);
     let cancel = cancel_for(&invite(), None).unwrap();
     assert_eq!(after(&mut machine, 110, ClientInput::Cancel(cancel)), []);
 }
 
 #[test]
-fn a_transport_error_ends_it() {
-    let mut machine = begun(false);
+fn a_transport_error_terminates_the_transaction() {
+    let mut machine = started(false);
     assert_eq!(
         after(&mut machine, 5, ClientInput::TransportError),
         [Output::TransportError, Output::Terminated]

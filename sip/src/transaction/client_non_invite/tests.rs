@@ -5,7 +5,7 @@ fn bye() -> Message {
     request("BYE", "z9hG4bK1")
 }
 
-fn begun(reliable: bool) -> ClientNonInvite {
+fn started(reliable: bool) -> ClientNonInvite {
     let mut machine = ClientNonInvite::new(0, bye(), reliable, Timers::default());
     assert_eq!(outputs(&mut machine), [Output::Send(bye())]);
     machine
@@ -26,7 +26,7 @@ fn answer(machine: &mut ClientNonInvite, now: u64, status: u16) -> Vec<Output> {
 
 /// Runs the timers until an output other than a retransmission. Returns the retransmission times, the end time and the
 /// last outputs.
-fn resends(machine: &mut ClientNonInvite) -> (Vec<u64>, u64, Vec<Output>) {
+fn retransmissions(machine: &mut ClientNonInvite) -> (Vec<u64>, u64, Vec<Output>) {
     let mut sent_at = Vec::new();
     loop {
         let now = machine.poll_timeout().unwrap();
@@ -39,24 +39,24 @@ fn resends(machine: &mut ClientNonInvite) -> (Vec<u64>, u64, Vec<Output>) {
 }
 
 #[test]
-fn a_request_without_answer_is_sent_at_intervals_up_to_t2_until_timer_f() {
-    let (sent_at, end, last) = resends(&mut begun(false));
+fn a_request_is_retransmitted_at_intervals_up_to_t2_until_timer_f() {
+    let (sent_at, end, last) = retransmissions(&mut started(false));
     assert_eq!(sent_at, [500, 1_500, 3_500, 7_500, 11_500, 15_500, 19_500, 23_500, 27_500, 31_500]);
     assert_eq!((end, last), (32_000, vec![Output::Timeout, Output::Terminated]));
 }
 
 #[test]
 fn after_a_provisional_response_the_interval_is_t2() {
-    let mut machine = begun(false);
+    let mut machine = started(false);
     assert_eq!(answer(&mut machine, 100, 100), [Output::Deliver(response(&bye(), 100))]);
-    let (sent_at, end, last) = resends(&mut machine);
+    let (sent_at, end, last) = retransmissions(&mut machine);
     assert_eq!(sent_at, [500, 4_500, 8_500, 12_500, 16_500, 20_500, 24_500, 28_500]);
     assert_eq!((end, last), (32_000, vec![Output::Timeout, Output::Terminated]));
 }
 
 #[test]
-fn a_final_response_is_delivered_once_and_copies_are_absorbed_for_timer_k() {
-    let mut machine = begun(false);
+fn a_final_response_is_delivered_once_and_retransmissions_are_absorbed_for_timer_k() {
+    let mut machine = started(false);
     assert_eq!(answer(&mut machine, 100, 200), [Output::Deliver(response(&bye(), 200))]);
     assert_eq!(answer(&mut machine, 200, 200), []);
     assert_eq!(machine.poll_timeout(), Some(5_100));
@@ -64,20 +64,20 @@ fn a_final_response_is_delivered_once_and_copies_are_absorbed_for_timer_k() {
 }
 
 #[test]
-fn over_a_reliable_transport_nothing_is_sent_twice_and_an_answer_ends_it() {
-    let mut machine = begun(true);
+fn a_reliable_transport_has_no_retransmissions_and_no_timer_k() {
+    let mut machine = started(true);
     assert_eq!(machine.poll_timeout(), Some(32_000));
     assert_eq!(answer(&mut machine, 9, 481), [Output::Deliver(response(&bye(), 481)), Output::Terminated]);
     assert_eq!(machine.poll_timeout(), None);
 }
 
 #[test]
-fn a_transport_error_ends_it_but_not_after_the_answer() {
+fn a_transport_error_counts_only_before_the_final_response() {
     assert_eq!(
-        after(&mut begun(false), 1, ClientInput::TransportError),
+        after(&mut started(false), 1, ClientInput::TransportError),
         [Output::TransportError, Output::Terminated]
     );
-    let mut answered = begun(false);
+    let mut answered = started(false);
     answer(&mut answered, 1, 200);
     assert_eq!(after(&mut answered, 2, ClientInput::TransportError), []);
 }

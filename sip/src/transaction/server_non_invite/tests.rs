@@ -5,7 +5,7 @@ fn register() -> Message {
     request("REGISTER", "z9hG4bK1")
 }
 
-fn begun(reliable: bool) -> ServerNonInvite {
+fn started(reliable: bool) -> ServerNonInvite {
     let mut machine = ServerNonInvite::new(register(), reliable, Timers::default());
     assert_eq!(outputs(&mut machine), [Output::Deliver(register())]);
     machine
@@ -29,8 +29,8 @@ fn send(status: u16) -> Vec<Output> {
 }
 
 #[test]
-fn copies_are_absorbed_until_there_is_an_answer_and_answered_with_it_until_timer_j() {
-    let mut machine = begun(false);
+fn retransmissions_are_absorbed_and_then_get_the_last_response_until_timer_j() {
+    let mut machine = started(false);
     assert_eq!(after(&mut machine, 10, ServerInput::Request(register())), []);
     assert_eq!(respond(&mut machine, 20, 100), send(100));
     assert_eq!(after(&mut machine, 30, ServerInput::Request(register())), send(100));
@@ -44,16 +44,16 @@ fn copies_are_absorbed_until_there_is_an_answer_and_answered_with_it_until_timer
 }
 
 #[test]
-fn over_a_reliable_transport_the_answer_ends_it() {
-    let mut machine = begun(true);
+fn over_a_reliable_transport_a_final_response_terminates_the_transaction() {
+    let mut machine = started(true);
     let mut expected = send(200);
     expected.push(Output::Terminated);
     assert_eq!(respond(&mut machine, 20, 200), expected);
 }
 
 #[test]
-fn a_transport_error_ends_it() {
-    let mut machine = begun(false);
+fn a_transport_error_terminates_the_transaction() {
+    let mut machine = started(false);
     assert_eq!(
         after(&mut machine, 1, ServerInput::TransportError),
         [Output::TransportError, Output::Terminated]

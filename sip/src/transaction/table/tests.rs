@@ -23,7 +23,7 @@ fn send(peer: Phone, message: &Message) -> Output<Phone> {
 }
 
 #[test]
-fn a_request_reaches_the_user_once_and_copies_get_the_last_response() {
+fn a_request_is_delivered_once_and_retransmissions_get_the_last_response() {
     let mut table = table();
     let register = request("REGISTER", "z9hG4bK1");
     let key = ServerKey::of(&register);
@@ -37,11 +37,11 @@ fn a_request_reaches_the_user_once_and_copies_get_the_last_response() {
     assert_eq!((table.len(), table.poll_timeout()), (1, Some(32_005)));
     table.handle_timeout(32_005);
     assert_eq!((table.len(), table.poll_timeout()), (0, None));
-    assert_eq!(table.respond(32_006, &key, ok), Err(Gone));
+    assert_eq!(table.respond(32_006, &key, ok), Err(NoTransaction));
 }
 
 #[test]
-fn an_ack_for_a_refusal_ends_here_and_one_for_a_2xx_reaches_the_user() {
+fn an_ack_for_a_non_2xx_is_absorbed_and_one_for_a_2xx_is_delivered() {
     let mut table = table();
     let invite = request("INVITE", "z9hG4bK1");
     received(&mut table, &invite);
@@ -53,7 +53,7 @@ fn an_ack_for_a_refusal_ends_here_and_one_for_a_2xx_reaches_the_user() {
 }
 
 #[test]
-fn a_cancel_is_answered_and_told_while_the_invite_has_no_final_response() {
+fn a_cancel_before_the_final_response_gets_200_and_is_delivered() {
     let mut table = table();
     let invite = request("INVITE", "z9hG4bK1");
     let key = ServerKey::of(&invite);
@@ -62,8 +62,8 @@ fn a_cancel_is_answered_and_told_while_the_invite_has_no_final_response() {
     outputs(&mut table);
     let cancel = request("CANCEL", "z9hG4bK1");
     let answer = send(ANN, &response(&cancel, 200));
-    let told = Output::Cancel { invite: key.clone(), message: cancel.clone() };
-    assert_eq!(received(&mut table, &cancel), [answer.clone(), told]);
+    let delivered = Output::Cancel { invite: key.clone(), message: cancel.clone() };
+    assert_eq!(received(&mut table, &cancel), [answer.clone(), delivered]);
     assert_eq!(received(&mut table, &cancel), [answer]);
     table.respond(1, &key, response(&invite, 487)).unwrap();
     assert_eq!(outputs(&mut table), [send(ANN, &response(&invite, 487))]);
@@ -81,7 +81,7 @@ fn a_cancel_after_answer_is_answered_and_ignored() {
 }
 
 #[test]
-fn a_cancel_of_nothing_is_answered_481() {
+fn a_cancel_without_an_invite_gets_481() {
     let mut table = table();
     let cancel = request("CANCEL", "z9hG4bK9");
     let [Output::Send { bytes, .. }] = &received(&mut table, &cancel)[..] else { panic!("one answer") };
@@ -89,7 +89,7 @@ fn a_cancel_of_nothing_is_answered_481() {
 }
 
 #[test]
-fn a_full_table_answers_503_without_keeping_anything_but_still_takes_acks() {
+fn a_full_table_sends_a_stateless_503_but_still_accepts_acks() {
     let mut table = table();
     for branch in ["z9hG4bK1", "z9hG4bK2", "z9hG4bK3"] {
         received(&mut table, &request("OPTIONS", branch));
@@ -103,7 +103,7 @@ fn a_full_table_answers_503_without_keeping_anything_but_still_takes_acks() {
     assert!(matches!(received(&mut table, &ack("z9hG4bK4"))[..], [Output::Ack { .. }]));
     table.send_request(0, request("BYE", "z9hG4bK5"), BOB).unwrap();
     table.send_request(0, request("BYE", "z9hG4bK6"), BOB).unwrap();
-    assert_eq!(table.send_request(0, request("BYE", "z9hG4bK7"), BOB), Err(Refusal::Full));
+    assert_eq!(table.send_request(0, request("BYE", "z9hG4bK7"), BOB), Err(SendError::Full));
 }
 
 #[test]
@@ -113,20 +113,20 @@ fn responses_find_their_request_by_branch_and_method() {
     let key = table.send_request(0, invite.clone(), BOB).unwrap();
     assert_eq!(outputs(&mut table), [send(BOB, &invite)]);
     let ringing = response(&invite, 180);
-    let told = Output::Response { key: key.clone(), message: ringing.clone() };
-    assert_eq!(received(&mut table, &ringing), [told]);
+    let delivered = Output::Response { key: key.clone(), message: ringing.clone() };
+    assert_eq!(received(&mut table, &ringing), [delivered]);
     let stray = response(&request("INVITE", "z9hG4bK2"), 200);
     assert_eq!(received(&mut table, &stray), [Output::Stray { message: stray.clone(), peer: ANN }]);
     let wrong = response(&request("BYE", "z9hG4bK1"), 200);
     assert_eq!(received(&mut table, &wrong), [Output::Stray { message: wrong.clone(), peer: ANN }]);
     let busy = response(&invite, 486);
     let ack = ack_for(&invite, &busy).unwrap();
-    let told = Output::Response { key, message: busy.clone() };
-    assert_eq!(received(&mut table, &busy), [send(BOB, &ack), told]);
+    let delivered = Output::Response { key, message: busy.clone() };
+    assert_eq!(received(&mut table, &busy), [send(BOB, &ack), delivered]);
 }
 
 #[test]
-fn an_invite_whose_cancel_is_answered_and_which_itself_is_not_is_given_up() {
+fn a_cancelled_invite_without_a_final_response_times_out() {
     let mut table = table();
     let invite = request("INVITE", "z9hG4bK1");
     let key = table.send_request(0, invite.clone(), BOB).unwrap();
@@ -152,26 +152,26 @@ fn our_cancel_goes_out_after_the_first_provisional_response_with_its_reason() {
     assert_eq!(outputs(&mut table), []);
     let trying = response(&invite, 100);
     let cancel = cancel_for(&invite, Some("SIP;cause=200;text=\"Call completed elsewhere\"")).unwrap();
-    let told = Output::Response { key: key.clone(), message: trying.clone() };
-    assert_eq!(received(&mut table, &trying), [told, send(BOB, &cancel)]);
+    let delivered = Output::Response { key: key.clone(), message: trying.clone() };
+    assert_eq!(received(&mut table, &trying), [delivered, send(BOB, &cancel)]);
     assert_eq!(table.len(), 2);
     table.cancel(2, &key, None).unwrap();
     assert_eq!(outputs(&mut table), []);
 }
 
 #[test]
-fn what_is_no_new_request_is_not_sent() {
+fn only_a_new_request_starts_a_client_transaction() {
     let mut table = table();
     let bye = request("BYE", "z9hG4bK1");
     table.send_request(0, bye.clone(), BOB).unwrap();
-    assert_eq!(table.send_request(0, bye.clone(), BOB), Err(Refusal::BranchInUse));
-    assert_eq!(table.send_request(0, response(&bye, 200), BOB), Err(Refusal::Unfit));
-    assert_eq!(table.send_request(0, request("ACK", "z9hG4bK2"), BOB), Err(Refusal::Unfit));
-    assert_eq!(table.send_request(0, request("BYE", "old"), BOB), Err(Refusal::Unfit));
+    assert_eq!(table.send_request(0, bye.clone(), BOB), Err(SendError::BranchInUse));
+    assert_eq!(table.send_request(0, response(&bye, 200), BOB), Err(SendError::InvalidRequest));
+    assert_eq!(table.send_request(0, request("ACK", "z9hG4bK2"), BOB), Err(SendError::InvalidRequest));
+    assert_eq!(table.send_request(0, request("BYE", "old"), BOB), Err(SendError::InvalidRequest));
 }
 
 #[test]
-fn a_lost_peer_ends_what_speaks_to_it_and_nothing_else() {
+fn a_transport_error_ends_only_the_transactions_of_its_peer() {
     let mut table = table();
     let lost = table.send_request(0, request("BYE", "z9hG4bK1"), BOB).unwrap();
     table.send_request(0, request("BYE", "z9hG4bK2"), ANN).unwrap();
@@ -182,7 +182,7 @@ fn a_lost_peer_ends_what_speaks_to_it_and_nothing_else() {
 }
 
 #[test]
-fn a_connection_that_closes_ends_what_is_still_open_on_it() {
+fn a_closed_connection_ends_its_open_transactions() {
     const CAROL: Phone = Phone("carol", true);
     let mut table = table();
     let done = request("REGISTER", "z9hG4bK1");
@@ -227,7 +227,7 @@ fn a_peer_without_magic_cookie_is_matched_by_its_headers() {
 }
 
 #[test]
-fn an_abandoned_branch_says_nothing_more_and_the_others_go_on() {
+fn an_abandoned_client_transaction_is_silent_and_the_others_continue() {
     let mut table = table();
     table.send_request(0, request("INVITE", "z9hG4bK1"), BOB).unwrap();
     table.send_request(0, request("OPTIONS", "z9hG4bK2"), BOB).unwrap();
@@ -240,7 +240,7 @@ fn an_abandoned_branch_says_nothing_more_and_the_others_go_on() {
 }
 
 #[test]
-fn a_refusal_under_an_abandoned_tag_is_not_repeated_and_the_others_are() {
+fn only_a_non_2xx_with_an_abandoned_tag_stops_being_retransmitted() {
     let mut table = table();
     let [gone, stays] = ["z9hG4bK1", "z9hG4bK2"].map(|branch| {
         let invite = request("INVITE", branch);
@@ -254,15 +254,15 @@ fn a_refusal_under_an_abandoned_tag_is_not_repeated_and_the_others_are() {
     assert_eq!(table.len(), 2);
     table.abandon_invites(|other| other == tag);
     table.handle_timeout(500);
-    let said = outputs(&mut table);
-    assert!(said.iter().all(|output| !format!("{output:?}").contains("z9hG4bK1")), "{said:?}");
+    let emitted = outputs(&mut table);
+    assert!(emitted.iter().all(|output| !format!("{output:?}").contains("z9hG4bK1")), "{emitted:?}");
     assert_eq!(table.len(), 1);
     table.respond(600, &ServerKey::of(&stays), response(&stays, 491)).unwrap();
     assert_eq!(outputs(&mut table), [send(ANN, &response(&stays, 491))]);
 }
 
 #[test]
-fn a_forgotten_invite_that_rang_says_nothing_more_and_its_copy_is_a_new_one() {
+fn a_forgotten_invite_is_silent_and_its_retransmission_is_a_new_request() {
     let mut table = table();
     let invite = request("INVITE", "z9hG4bK1");
     let key = ServerKey::of(&invite);
@@ -271,12 +271,12 @@ fn a_forgotten_invite_that_rang_says_nothing_more_and_its_copy_is_a_new_one() {
     outputs(&mut table);
     table.forget(&key);
     assert_eq!((outputs(&mut table), table.len(), table.poll_timeout()), (vec![], 0, None));
-    assert_eq!(table.respond(9, &key, response(&invite, 200)), Err(Gone));
+    assert_eq!(table.respond(9, &key, response(&invite, 200)), Err(NoTransaction));
     assert!(matches!(received(&mut table, &invite)[..], [Output::Request { .. }]));
 }
 
 #[test]
-fn what_is_answered_once_is_forgotten_and_said_no_second_time() {
+fn respond_once_drops_the_transaction_and_never_retransmits() {
     let mut table = table();
     let register = request("REGISTER", "z9hG4bK1");
     let key = ServerKey::of(&register);

@@ -1,10 +1,10 @@
 use crate::command::Command;
-use crate::event::Move;
+use crate::event::CallMove;
 use crate::fixture::*;
 use crate::*;
 
 /// Nodes 1 (east), 2 (east) and 3 (west) with leases.
-fn three() -> State {
+fn three_nodes() -> State {
     let mut state = leased();
     let west = NodeRecord { site: "west".into(), ..node(3) };
     run(&mut state, propose(3, 85, Command::NodeStarted { node: west }));
@@ -15,7 +15,7 @@ fn three() -> State {
 }
 
 /// Creates an answered call with two legs. Node 2 owns call 2, and node 1 owns all others.
-fn talking(state: &mut State, id: u64) {
+fn connect_call(state: &mut State, id: u64) {
     let node = if id == 2 { 2 } else { 1 };
     run(state, propose(node, 100 + 2 * id, create_call(id)));
     let (one, other) =
@@ -37,7 +37,7 @@ fn died(state: &mut State, node: u64) -> Applied {
     run(state, propose(by, 0, end_lease(node, 1, 1)))
 }
 
-fn moves(applied: &Applied) -> Vec<(u64, u64, Move)> {
+fn moves(applied: &Applied) -> Vec<(u64, u64, CallMove)> {
     let of = |event: &Event| match &event.kind {
         EventKind::CallMoved(facts, moved) => {
             Some((u64::try_from(facts.id.0).unwrap(), facts.node.0, *moved))
@@ -47,14 +47,14 @@ fn moves(applied: &Applied) -> Vec<(u64, u64, Move)> {
     applied.events.iter().filter_map(of).collect()
 }
 
-fn moved(epoch: u64, is_proven: bool) -> Move {
-    Move { from: NodeId(1), epoch: CallEpoch(epoch), is_proven }
+fn moved(epoch: u64, exit_confirmed: bool) -> CallMove {
+    CallMove { from: NodeId(1), epoch: CallEpoch(epoch), exit_confirmed }
 }
 
 #[test]
-fn an_answered_call_goes_on_at_a_node_of_the_same_site_and_one_that_rings_ends() {
-    let mut state = three();
-    talking(&mut state, 1);
+fn an_answered_call_fails_over_within_its_site_and_a_ringing_call_ends() {
+    let mut state = three_nodes();
+    connect_call(&mut state, 1);
     run(&mut state, propose(1, 90, create_call(4)));
     let applied = died(&mut state, 1);
     assert_eq!(moves(&applied), [(1, 2, moved(2, true))]);
@@ -66,25 +66,25 @@ fn an_answered_call_goes_on_at_a_node_of_the_same_site_and_one_that_rings_ends()
 }
 
 #[test]
-fn calls_are_spread_by_load_and_over_sites_only_when_their_own_has_nobody() {
-    let mut state = three();
+fn calls_are_spread_by_load_and_leave_their_site_only_if_it_has_no_node() {
+    let mut state = three_nodes();
     for id in [1, 3, 4] {
-        talking(&mut state, id);
+        connect_call(&mut state, id);
     }
     died(&mut state, 2);
     assert_eq!(moves(&died(&mut state, 1)).into_iter().map(|(_, to, _)| to).collect::<Vec<_>>(), [3, 3, 3]);
-    let mut state = three();
+    let mut state = three_nodes();
     for id in [1, 3, 4] {
-        talking(&mut state, id);
+        connect_call(&mut state, id);
     }
     state.nodes.records.get_mut(&NodeId(1)).unwrap().site = "north".into();
     assert_eq!(moves(&died(&mut state, 1)).into_iter().map(|(_, to, _)| to).collect::<Vec<_>>(), [2, 3, 2]);
 }
 
 #[test]
-fn nothing_that_the_former_owner_still_proposes_is_taken_and_the_successor_ends_the_call() {
-    let mut state = three();
-    talking(&mut state, 1);
+fn the_former_owner_is_fenced_and_the_successor_ends_the_call() {
+    let mut state = three_nodes();
+    connect_call(&mut state, 1);
     died(&mut state, 1);
     let stale = Refusal::StaleCallEpoch { owner: NodeId(2), epoch: CallEpoch(2) };
     for command in [checkpoint(1, CallChange::default()), end_call(1, CallChange::default())] {
@@ -97,9 +97,9 @@ fn nothing_that_the_former_owner_still_proposes_is_taken_and_the_successor_ends_
 }
 
 #[test]
-fn a_lease_that_only_expired_proves_nothing() {
-    let mut state = three();
-    talking(&mut state, 1);
+fn lease_expiry_does_not_confirm_process_exit() {
+    let mut state = three_nodes();
+    connect_call(&mut state, 1);
     let last_renewal = state.nodes.leases[&NodeId(1)].last_renewal;
     let applied = run(&mut state, propose(2, 0, expire(1, 1, last_renewal)));
     assert_eq!(moves(&applied), [(1, 2, moved(2, false))]);
@@ -107,8 +107,8 @@ fn a_lease_that_only_expired_proves_nothing() {
 
 #[test]
 fn a_witness_and_a_node_without_a_lease_take_no_call() {
-    let mut state = three();
-    talking(&mut state, 1);
+    let mut state = three_nodes();
+    connect_call(&mut state, 1);
     state.nodes.records.get_mut(&NodeId(2)).unwrap().role = Role::Witness;
     died(&mut state, 3);
     // The call waits for an eligible node.
@@ -117,11 +117,11 @@ fn a_witness_and_a_node_without_a_lease_take_no_call() {
 }
 
 #[test]
-fn a_call_survives_one_node_after_the_other() {
-    let mut state = three();
-    talking(&mut state, 1);
+fn a_call_survives_consecutive_node_failures() {
+    let mut state = three_nodes();
+    connect_call(&mut state, 1);
     died(&mut state, 1);
-    let twice = Move { from: NodeId(2), epoch: CallEpoch(3), is_proven: true };
+    let twice = CallMove { from: NodeId(2), epoch: CallEpoch(3), exit_confirmed: true };
     assert_eq!(moves(&died(&mut state, 2)), [(1, 3, twice)]);
 }
 
@@ -139,9 +139,9 @@ fn hand_over(call: u128, to: u64) -> Command {
 }
 
 #[test]
-fn an_owner_hands_a_call_that_talks_to_a_node_that_takes_calls_and_to_no_other() {
-    let mut state = three();
-    talking(&mut state, 1);
+fn an_owner_hands_a_connected_call_only_to_a_node_that_takes_calls() {
+    let mut state = three_nodes();
+    connect_call(&mut state, 1);
     run(&mut state, propose(1, 190, create_call(4)));
     let refused =
         |state: &mut State, seq, command| run(state, propose(1, seq, command)).outcomes.remove(0).is_err();
@@ -165,8 +165,8 @@ fn an_owner_hands_a_call_that_talks_to_a_node_that_takes_calls_and_to_no_other()
 }
 
 #[test]
-fn a_node_that_is_emptied_gets_no_calls_until_it_is_a_new_process_or_told_otherwise() {
-    let mut state = three();
+fn a_draining_node_gets_no_calls_until_it_restarts_or_is_undrained() {
+    let mut state = three_nodes();
     let drain = |on| drain(2, on);
     let names = |applied: Applied| applied.events.iter().map(|event| event.kind.name()).collect::<Vec<_>>();
     assert_eq!(names(run(&mut state, propose(1, 190, drain(true)))), ["node.draining"]);
@@ -176,15 +176,15 @@ fn a_node_that_is_emptied_gets_no_calls_until_it_is_a_new_process_or_told_otherw
     assert_eq!(state.successor(NodeId(1)), Some(NodeId(2)));
     run(&mut state, propose(1, 193, drain(true)));
     let record = NodeRecord { incarnation: Incarnation(2), ..node(2) };
-    let mut risen = propose(2, 1, Command::NodeStarted { node: record });
-    risen.origin.incarnation = Incarnation(2);
-    run(&mut state, risen);
+    let mut restarted = propose(2, 1, Command::NodeStarted { node: record });
+    restarted.origin.incarnation = Incarnation(2);
+    run(&mut state, restarted);
     assert!(!state.nodes.records[&NodeId(2)].draining);
 }
 
 #[test]
-fn what_began_a_call_is_kept_until_its_end_and_lets_it_ring_on_elsewhere() {
-    let mut state = three();
+fn the_stored_invite_lets_a_ringing_call_fail_over() {
+    let mut state = three_nodes();
     let Command::CreateCall { node_epoch, call, .. } = create_call(4) else { panic!("expected CreateCall") };
     let invite = Invite::from(&b"INVITE"[..]);
     let long = Invite::from(&[b'x'; bounds::INVITE_MAX + 1][..]);
@@ -202,9 +202,9 @@ fn what_began_a_call_is_kept_until_its_end_and_lets_it_ring_on_elsewhere() {
 /// Nodes 1 and 2 own calls 1 and 2, and all leases have ended. Node 2's lease ends last, by expiry, at the returned
 /// time.
 fn all_lost() -> (State, ClusterTime) {
-    let mut state = three();
-    talking(&mut state, 1);
-    talking(&mut state, 2);
+    let mut state = three_nodes();
+    connect_call(&mut state, 1);
+    connect_call(&mut state, 2);
     died(&mut state, 3);
     run(&mut state, propose(3, 0, end_lease(1, 1, 1)));
     let lease = state.nodes.leases[&NodeId(2)];
@@ -215,58 +215,59 @@ fn all_lost() -> (State, ClusterTime) {
 }
 
 #[test]
-fn calls_of_the_last_node_wait_for_the_first_that_acts_again_be_it_their_own() {
+fn calls_of_the_last_node_wait_for_the_first_node_that_regains_a_lease() {
     for (returns, from) in [(2, 2), (3, 2)] {
         let (mut state, lost) = all_lost();
         let applied = run_at(&mut state, lost.0 + 60_000, propose(returns, 0, renew(2, 10)));
         let names: Vec<_> = applied.events.iter().map(|event| event.kind.name()).collect();
         assert_eq!(names, ["node.up", "node.returned", "call.moved", "call.moved"]);
-        let moved = |epoch| Move { from: NodeId(from), epoch: CallEpoch(epoch), is_proven: false };
+        let moved = |epoch| CallMove { from: NodeId(from), epoch: CallEpoch(epoch), exit_confirmed: false };
         assert_eq!(moves(&applied), [(1, returns, moved(3)), (2, returns, moved(2))]);
         assert_eq!(state.calls.active[&CallId(1)].owner, NodeId(returns));
     }
 }
 
 #[test]
-fn that_the_former_process_is_gone_is_known_of_a_node_that_started_anew() {
+fn a_restart_confirms_the_exit_of_the_former_process() {
     let (mut state, lost) = all_lost();
     let record = NodeRecord { incarnation: Incarnation(2), ..node(2) };
     for (seq, command) in [(1, Command::NodeStarted { node: record }), (0, renew(2, 1))] {
         let mut proposal = propose(2, seq, command);
         proposal.origin.incarnation = Incarnation(2);
         let applied = run_at(&mut state, lost.0 + 1_000, proposal);
-        let proofs: Vec<bool> = moves(&applied).into_iter().map(|(_, _, moved)| moved.is_proven).collect();
-        assert_eq!(proofs, if seq == 0 { vec![true, true] } else { vec![] });
+        let confirmations: Vec<bool> =
+            moves(&applied).into_iter().map(|(_, _, moved)| moved.exit_confirmed).collect();
+        assert_eq!(confirmations, if seq == 0 { vec![true, true] } else { vec![] });
     }
 }
 
 #[test]
-fn a_call_that_waited_too_long_ends_when_its_owner_was_lost_and_a_witness_takes_none() {
+fn a_call_past_the_takeover_window_ends_as_of_its_owners_loss() {
     let (mut state, lost) = all_lost();
     state.nodes.records.get_mut(&NodeId(3)).unwrap().role = Role::Witness;
     assert!(moves(&run(&mut state, propose(3, 0, renew(2, 10)))).is_empty());
     let ended = cdrs(&run_at(&mut state, lost.0 + 60_001, propose(1, 0, renew(2, 10))));
-    let told: Vec<_> = ended.iter().map(|cdr| (cdr.call, cdr.cause, cdr.end)).collect();
-    assert_eq!(told, [(CallId(1), Cause::NodeLost, lost), (CallId(2), Cause::NodeLost, lost)]);
+    let summary: Vec<_> = ended.iter().map(|cdr| (cdr.call, cdr.cause, cdr.end)).collect();
+    assert_eq!(summary, [(CallId(1), Cause::NodeLost, lost), (CallId(2), Cause::NodeLost, lost)]);
 }
 
 #[test]
-fn calls_that_wait_end_when_their_node_is_taken_out() {
+fn waiting_calls_end_when_their_node_is_removed() {
     let (mut state, _) = all_lost();
     assert_eq!(cdrs(&run(&mut state, propose(3, 200, Command::NodeRemoved { node: NodeId(2) }))).len(), 2);
 }
 
 #[test]
-fn a_node_that_is_being_emptied_takes_a_call_rather_than_nobody() {
-    let mut state = three();
-    talking(&mut state, 1);
+fn a_draining_node_takes_over_a_call_as_a_last_resort() {
+    let mut state = three_nodes();
+    connect_call(&mut state, 1);
     died(&mut state, 2);
     run(&mut state, propose(3, 200, drain(3, true)));
     assert_eq!(moves(&died(&mut state, 1)), [(1, 3, moved(2, true))]);
 }
 
 /// Restarts node `id` as a new incarnation, which renews its lease at once.
-fn starts_anew(state: &mut State, now: u64, id: u64) -> Vec<Applied> {
+fn restart(state: &mut State, now: u64, id: u64) -> Vec<Applied> {
     let record = NodeRecord { incarnation: Incarnation(2), ..node(id) };
     let commands = [(1, Command::NodeStarted { node: record }), (0, renew(2, 1))];
     let proposed = commands.map(|(seq, command)| {
@@ -278,41 +279,44 @@ fn starts_anew(state: &mut State, now: u64, id: u64) -> Vec<Applied> {
 }
 
 #[test]
-fn after_a_long_power_cut_calls_end_when_their_nodes_were_lost_though_all_leases_stand_in_the_log() {
+fn after_a_long_power_cut_calls_end_as_of_their_nodes_loss() {
     for late in [true, false] {
-        let mut state = three();
-        talking(&mut state, 1);
-        talking(&mut state, 2);
+        let mut state = three_nodes();
+        connect_call(&mut state, 1);
+        connect_call(&mut state, 2);
         let lost = |node| state.nodes.leases[&NodeId(node)].end();
         let (first, second) = (lost(1), lost(2));
         let now = first.max(second).0 + if late { 60_001 } else { 30_000 };
-        let applied: Vec<Applied> =
-            [1, 2].into_iter().flat_map(|id| starts_anew(&mut state, now, id)).collect();
+        let applied: Vec<Applied> = [1, 2].into_iter().flat_map(|id| restart(&mut state, now, id)).collect();
         let ended: Vec<_> = applied.iter().flat_map(cdrs).map(|cdr| (cdr.call, cdr.end)).collect();
         let expected = if late { vec![(CallId(1), first), (CallId(2), second)] } else { vec![] };
         assert_eq!(ended, expected);
     }
     // A node that only failed to renew its lease may have carried its calls the whole time.
-    let mut state = three();
-    talking(&mut state, 1);
+    let mut state = three_nodes();
+    connect_call(&mut state, 1);
     let lease = state.nodes.leases[&NodeId(1)];
     let applied = run_at(&mut state, 3_600_000, propose(2, 0, expire(1, 1, lease.last_renewal)));
     assert_eq!((moves(&applied).len(), cdrs(&applied).len()), (1, 0));
 }
 
 #[test]
-fn who_meet_in_a_room_stay_together() {
-    let mut state = three();
+fn conference_participants_fail_over_to_the_same_node() {
+    let mut state = three_nodes();
     state.apply_version = 2;
     for id in [1, 3, 4, 5] {
         let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, CallChange::default())
         else {
             unreachable!()
         };
-        let stand = tandem_callflow::Stand::Meet(tandem_callflow::RoomStand::within("board", false));
-        let path = vec![Step { id: "board".into(), kind: StepKind::Named(stand) }];
-        let call =
-            NewCall { program: Program { flow: "(room)".into(), path, recorded: 0, payer: None }, ..call };
+        let step_state = tandem_callflow::StepState::ConferenceStep(
+            tandem_callflow::ConferenceStepState::joined("board", false),
+        );
+        let path = vec![ProgramStep { id: "board".into(), kind: StepKind::Named(step_state) }];
+        let call = NewCall {
+            program: Program { flow: "(room)".into(), path, recordings_done: 0, payer: None },
+            ..call
+        };
         run(&mut state, propose(1, 200 + 2 * id, Command::CreateCall { node_epoch, call, invite }));
         let own = leg(u128::from(id) + 1000, u128::from(id));
         let change = CallChange {

@@ -6,19 +6,22 @@ use crate::ids::CallId;
 use crate::outcome::Refusal;
 
 pub(super) fn program(program: &Program) -> Result<(), Refusal> {
-    at_most("program.flow", &program.flow, SHOWN_NAME_MAX)?;
-    if program.payer.as_deref().is_some_and(|payer| cut_party(payer) != *payer) {
+    check_len("program.flow", &program.flow, DISPLAY_NAME_MAX)?;
+    if program.payer.as_deref().is_some_and(|payer| truncate_party(payer) != *payer) {
         return Err(invalid("program.payer", "is longer than a party may be"));
     }
     if program.path.len() > STEPS_MAX {
         return Err(invalid("program.path", format!("has more than {STEPS_MAX} steps")));
     }
     for step in &program.path {
-        at_most("program.path", &step.id, SHOWN_NAME_MAX)?;
+        check_len("program.path", &step.id, DISPLAY_NAME_MAX)?;
         match &step.kind {
-            StepKind::Dial { number, .. } => at_most("program.path.dial", number, URI_MAX)?,
-            StepKind::Named(stand) if tandem_encoding::encode(stand).len() > STAND_MAX => {
-                return Err(invalid("program.path", format!("a step keeps more than {STAND_MAX} bytes")));
+            StepKind::Dial { number, .. } => check_len("program.path.dial", number, URI_MAX)?,
+            StepKind::Named(stand) if tandem_encoding::encode(stand).len() > STEP_STATE_MAX => {
+                return Err(invalid(
+                    "program.path",
+                    format!("a step keeps more than {STEP_STATE_MAX} bytes"),
+                ));
             }
             StepKind::Named(_) => {}
         }
@@ -38,19 +41,19 @@ pub(super) fn leg(leg: &LegRecord, call: CallId) -> Result<(), Refusal> {
         return Err(invalid("change.legs", "name another call"));
     }
     dialog(&leg.dialog)?;
-    at_most("leg.media.local_sdp", &leg.media.local_sdp, SDP_MAX)?;
-    at_most("leg.media.remote_sdp", &leg.media.remote_sdp, SDP_MAX)?;
-    at_most("leg.media.codec", &leg.media.codec, NAME_MAX)
+    check_len("leg.media.local_sdp", &leg.media.local_sdp, SDP_MAX)?;
+    check_len("leg.media.remote_sdp", &leg.media.remote_sdp, SDP_MAX)?;
+    check_len("leg.media.codec", &leg.media.codec, NAME_MAX)
 }
 
 fn dialog(dialog: &DialogRecord) -> Result<(), Refusal> {
-    at_most("leg.dialog.call_id", &dialog.call_id, CALL_ID_MAX)?;
-    at_most("leg.dialog.local", &dialog.local, URI_MAX)?;
-    at_most("leg.dialog.remote", &dialog.remote, URI_MAX)?;
-    at_most("leg.dialog.contact", &dialog.contact, URI_MAX)?;
-    at_most("leg.dialog.remote_target", &dialog.remote_target, URI_MAX)?;
+    check_len("leg.dialog.call_id", &dialog.call_id, CALL_ID_MAX)?;
+    check_len("leg.dialog.local", &dialog.local, URI_MAX)?;
+    check_len("leg.dialog.remote", &dialog.remote, URI_MAX)?;
+    check_len("leg.dialog.contact", &dialog.contact, URI_MAX)?;
+    check_len("leg.dialog.remote_target", &dialog.remote_target, URI_MAX)?;
     if dialog.route_set.len() > ROUTES_MAX {
         return Err(invalid("leg.dialog.route_set", format!("has more than {ROUTES_MAX} entries")));
     }
-    dialog.route_set.iter().try_for_each(|route| at_most("leg.dialog.route_set", route, URI_MAX))
+    dialog.route_set.iter().try_for_each(|route| check_len("leg.dialog.route_set", route, URI_MAX))
 }

@@ -29,7 +29,7 @@ fn a_created_call_is_in_the_table_with_its_legs_and_announced() {
 }
 
 #[test]
-fn a_start_after_the_stamp_is_moved_to_it() {
+fn a_start_after_the_entry_timestamp_is_clamped() {
     let mut state = started();
     let Command::CreateCall { node_epoch, mut call, invite } = create_call(1) else {
         panic!("expected CreateCall")
@@ -40,7 +40,7 @@ fn a_start_after_the_stamp_is_moved_to_it() {
 }
 
 #[test]
-fn the_limit_of_calls_refuses_and_is_an_event() {
+fn the_concurrent_call_limit_refuses_a_call_and_emits_an_event() {
     let mut state = started();
     run(&mut state, propose(1, 80, configure(vec![limited("acme", Some(1), None)])));
     assert!(outcome(&mut state, 90, create_call(1)).is_ok());
@@ -76,7 +76,7 @@ fn a_checkpoint_puts_legs_attempts_phase_and_bridge_in_place() {
         legs: vec![leg(8, 1)],
         attempts: vec![answered],
         bridge: Some(bridge.clone()),
-        note: Some(CallNote::Answered),
+        event: Some(CallEvent::Answered),
         ..CallChange::default()
     };
     let applied = run_at(&mut state, 9600, propose(1, 91, checkpoint(1, change)));
@@ -86,7 +86,7 @@ fn a_checkpoint_puts_legs_attempts_phase_and_bridge_in_place() {
     assert_eq!((call.phase, call.answer), (CallPhase::Answered, Some(ClusterTime(9500))));
     assert_eq!((&call.bridge, state.calls.legs.len()), (&bridge, 2));
 
-    let gone = CallChange { legs_gone: vec![LegId(8), LegId(99)], ..CallChange::default() };
+    let gone = CallChange { legs_removed: vec![LegId(8), LegId(99)], ..CallChange::default() };
     assert_eq!(outcome(&mut state, 92, checkpoint(1, gone)), Ok(Reply::Done));
     let call = &state.calls.active[&CallId(1)];
     assert_eq!(call.bridge.keys().collect::<Vec<_>>(), [&LegId(7)]);
@@ -141,7 +141,7 @@ fn an_ended_call_leaves_no_rows() {
     run(&mut state, propose(1, 90, create_call_with(1, with_legs(vec![leg(7, 1)]))));
     let change = CallChange {
         attempts: vec![attempt(1)],
-        note: Some(CallNote::Ringing),
+        event: Some(CallEvent::Ringing),
         ..with_legs(vec![leg(8, 1)])
     };
     let applied = run(&mut state, propose(1, 91, end_call(1, change)));
@@ -153,7 +153,7 @@ fn an_ended_call_leaves_no_rows() {
 }
 
 #[test]
-fn overlong_names_of_parties_are_cut_at_a_character() {
+fn overlong_party_names_are_truncated_at_a_character_boundary() {
     let mut state = started();
     let Command::CreateCall { node_epoch, mut call, invite } = create_call(1) else {
         panic!("expected CreateCall")
@@ -161,7 +161,7 @@ fn overlong_names_of_parties_are_cut_at_a_character() {
     call.from = Party { number: "é".repeat(100), name: "n".repeat(500) };
     assert!(outcome(&mut state, 90, Command::CreateCall { node_epoch, call, invite }).is_ok());
     let from = &state.calls.active[&CallId(1)].from;
-    assert_eq!((from.number.len(), from.name.len()), (PARTY_NUMBER_MAX, SHOWN_NAME_MAX));
+    assert_eq!((from.number.len(), from.name.len()), (PARTY_NUMBER_MAX, DISPLAY_NAME_MAX));
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn a_call_under_a_stale_node_epoch_or_for_another_owner_is_refused() {
     let foreign = NewCall { owner: NodeId(2), ..call.clone() };
     let foreign = Command::CreateCall { node_epoch: NodeEpoch(1), call: foreign, invite: None };
     assert!(matches!(outcome(&mut state, 91, foreign), Err(Refusal::Invalid { .. })));
-    let nobody = NewCall { tenant: TenantId(8), ..call };
-    let nobody = Command::CreateCall { node_epoch: NodeEpoch(1), call: nobody, invite: None };
-    assert_eq!(outcome(&mut state, 92, nobody), Err(Refusal::NoTenant("8".into())));
+    let no_tenant = NewCall { tenant: TenantId(8), ..call };
+    let no_tenant = Command::CreateCall { node_epoch: NodeEpoch(1), call: no_tenant, invite: None };
+    assert_eq!(outcome(&mut state, 92, no_tenant), Err(Refusal::NoTenant("8".into())));
 }

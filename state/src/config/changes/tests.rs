@@ -1,4 +1,4 @@
-use crate::archive::Fact;
+use crate::archive::ArchivePayload;
 use crate::config::*;
 use crate::fixture::*;
 use crate::*;
@@ -32,7 +32,7 @@ fn remove_tenant(name: &str) -> ConfigChange {
 }
 
 #[test]
-fn changes_are_named_audited_and_told_once_per_tenant() {
+fn changes_are_named_audited_and_notified_once_per_tenant() {
     let mut state = State::default();
     let changes = vec![
         ConfigChange::tenant(tenant("acme")),
@@ -47,9 +47,13 @@ fn changes_are_named_audited_and_told_once_per_tenant() {
     let audit: Vec<&str> = applied
         .archive
         .iter()
-        .filter_map(
-            |r| if let Fact::Audit(audit) = &r.record.fact { Some(audit.action.as_str()) } else { None },
-        )
+        .filter_map(|r| {
+            if let ArchivePayload::Audit(audit) = &r.record.payload {
+                Some(audit.action.as_str())
+            } else {
+                None
+            }
+        })
         .collect();
     assert_eq!(audit, ["put tenant acme", "put extension acme/101", "put number acme/+4420"]);
 
@@ -120,7 +124,7 @@ fn a_changed_domain_removes_the_bindings_and_frees_the_old_one() {
 }
 
 #[test]
-fn an_extension_to_which_a_number_leads_stays() {
+fn an_extension_that_a_number_routes_to_cannot_be_removed() {
     let mut state = started();
     state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
     outcome(&mut state, 90, vec![put_number("acme", "+4420", "101")]).unwrap();
@@ -137,7 +141,7 @@ fn an_extension_to_which_a_number_leads_stays() {
 }
 
 #[test]
-fn a_tenant_with_calls_stays_and_one_without_goes_with_all_it_has() {
+fn removing_a_tenant_removes_its_resources_and_is_refused_during_calls() {
     let mut state = started();
     run(&mut state, propose(1, 80, bind("101", 1)));
     outcome(&mut state, 81, vec![put_number("acme", "+4420", "101")]).unwrap();
@@ -178,7 +182,7 @@ fn a_token_put_again_changes_nothing_and_another_under_its_id_is_refused() {
 }
 
 #[test]
-fn what_only_tenants_have_is_refused_for_the_provider() {
+fn tenant_resources_are_refused_for_the_provider() {
     let mut state = started();
     assert_eq!(
         outcome(&mut state, 90, vec![put_extension("", "101")]),
@@ -187,12 +191,13 @@ fn what_only_tenants_have_is_refused_for_the_provider() {
 }
 
 #[test]
-fn messages_go_with_their_extension_and_files_are_needed_until_then() {
+fn voicemail_and_its_files_are_kept_until_the_extension_is_removed() {
     let mut state = started();
     state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
-    let message = Message { id: "1a".into(), extension: "101".into(), ..Message::default() };
+    let message =
+        VoicemailMessage { id: "1a".into(), extension: "101".into(), ..VoicemailMessage::default() };
     let put = |extension: &str| {
-        ConfigChange::put("acme", Message { extension: extension.into(), ..message.clone() })
+        ConfigChange::put("acme", VoicemailMessage { extension: extension.into(), ..message.clone() })
     };
     let refused = outcome(&mut state, 80, vec![put("999")]).unwrap_err();
     assert_eq!(refused.to_string(), "no extension acme/999, which message acme/1a names");

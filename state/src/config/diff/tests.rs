@@ -2,22 +2,22 @@ use super::*;
 use crate::fixture::*;
 use crate::{Reply, State};
 
-fn read(text: &str) -> WantedConfig {
+fn read(text: &str) -> ApplyFile {
     serde_json::from_str(text).unwrap()
 }
 
 fn planned(state: &State, text: &str) -> Vec<String> {
-    plan(&read(text), state, false, &Told).unwrap().lines
+    plan(&read(text), state, false, &FakeEnv).unwrap().lines
 }
 
 /// Applies a file, and checks that applying it again would change nothing.
-fn applied(state: &mut State, file: &WantedConfig, prune: bool) -> Vec<String> {
-    let plan_of = plan(file, state, prune, &Told).unwrap();
+fn applied(state: &mut State, file: &ApplyFile, prune: bool) -> Vec<String> {
+    let plan_of = plan(file, state, prune, &FakeEnv).unwrap();
     let changes = plan_of.changes.len();
     let outcome = run(state, propose(1, 500 + state.position, configure(plan_of.changes))).outcomes.remove(0);
     let Ok(Reply::Configured(names)) = outcome else { panic!("{outcome:?}") };
     assert_eq!(names.len(), changes);
-    assert_eq!(plan(file, state, prune, &Told), Ok(Difference::default()));
+    assert_eq!(plan(file, state, prune, &FakeEnv), Ok(ConfigDiff::default()));
     plan_of.lines
 }
 
@@ -30,7 +30,7 @@ const ACME: &str = r#"{"tenants": [{"name": "acme", "domain": "acme.example", "t
     "numbers": [{"number": "+442075866660", "to": {"extension": "103"}}]}]}"#;
 
 #[test]
-fn a_new_tenant_is_made_with_all_it_has() {
+fn a_new_tenant_is_created_with_its_resources() {
     let mut state = State::default();
     let lines = applied(&mut state, &read(ACME), false);
     let expected =
@@ -39,7 +39,7 @@ fn a_new_tenant_is_made_with_all_it_has() {
 }
 
 #[test]
-fn a_known_tenant_is_changed_where_it_differs_and_what_the_file_does_not_name_stays() {
+fn an_existing_tenant_is_updated_and_unlisted_resources_stay() {
     let mut state = started();
     let expected = [
         "~ tenant acme limits",
@@ -55,7 +55,7 @@ fn a_known_tenant_is_changed_where_it_differs_and_what_the_file_does_not_name_st
 }
 
 #[test]
-fn prune_removes_at_every_level_what_a_given_list_leaves_out_and_says_so_first() {
+fn prune_removes_unlisted_resources_at_every_level_and_lists_them_first() {
     let mut state = started();
     applied(&mut state, &read(ACME), false);
     applied(&mut state, &read(r#"{"tenants": [{"name": "globex", "domain": "globex.example"}]}"#), false);
@@ -72,11 +72,11 @@ fn prune_removes_at_every_level_what_a_given_list_leaves_out_and_says_so_first()
 }
 
 #[test]
-fn what_is_removed_while_it_has_calls_up_is_named() {
+fn the_plan_names_removed_resources_that_have_active_calls() {
     let mut state = started();
     applied(&mut state, &read(ACME), false);
     run(&mut state, propose(1, 400, create_call(1)));
-    let busy = |text: &str| plan(&read(text), &state, true, &Told).unwrap().busy;
+    let busy = |text: &str| plan(&read(text), &state, true, &FakeEnv).unwrap().busy;
     // A call from 101 to 102 is active.
     let of_extensions = |kept: &str| {
         busy(&format!(r#"{{"tenants": [{{"name": "acme", "extensions": [{kept}], "numbers": []}}]}}"#))
@@ -85,11 +85,11 @@ fn what_is_removed_while_it_has_calls_up_is_named() {
     assert_eq!(of_extensions(r#"{"number": "101"}"#), ["extension acme/102"]);
     assert_eq!(of_extensions(r#"{"number": "101"}, {"number": "102"}"#), [""; 0]);
     assert_eq!(busy(r#"{"tenants": []}"#), ["tenant acme"]);
-    assert_eq!(plan(&read(r#"{"tenants": []}"#), &state, false, &Told).unwrap(), Difference::default());
+    assert_eq!(plan(&read(r#"{"tenants": []}"#), &state, false, &FakeEnv).unwrap(), ConfigDiff::default());
 }
 
 #[test]
-fn what_is_left_out_is_untouched_and_a_limit_left_out_is_none() {
+fn omitted_fields_are_untouched_and_an_omitted_limit_is_unlimited() {
     let mut state = State::default();
     applied(&mut state, &read(ACME), false);
     assert_eq!(planned(&state, r#"{"tenants": [{"name": "acme"}]}"#), [""; 0]);
@@ -114,7 +114,7 @@ fn passwords_are_hashed_for_the_domain_that_the_tenant_will_have() {
         r#"{"tenants": [{"name": "acme", "extensions": [{"number": "101", "password": "pppppppp-1"}]},
             {"name": "new", "domain": "new.example", "extensions": [{"number": "1", "password": "qqqqqqqq-1"}]}]}"#,
     );
-    let changes = plan(&file, &started(), false, &Told).unwrap().changes;
+    let changes = plan(&file, &started(), false, &FakeEnv).unwrap().changes;
     let digests = changes.into_iter().filter_map(|change| match change {
         ConfigChange::Put { resource: AnyResource::Extension(extension), .. } => Some(extension.secret.md5),
         _ => None,
@@ -141,11 +141,11 @@ fn a_desk_phone_gets_a_password_for_a_new_domain_and_keeps_its_former_one_for_a_
 }
 
 #[test]
-fn a_new_domain_says_whose_passwords_are_void() {
+fn a_domain_change_reports_the_invalidated_passwords() {
     let file = read(
         r#"{"tenants": [{"name": "acme", "domain": "new.example", "extensions": [{"number": "101", "password": "pppppppp-1"}]}]}"#,
     );
-    let lines = plan(&file, &started(), false, &Told).unwrap().lines;
+    let lines = plan(&file, &started(), false, &FakeEnv).unwrap().lines;
     assert_eq!(lines[0], "~ tenant acme domain; extensions that need a new password: 1");
 }
 
@@ -170,7 +170,7 @@ fn a_number_moves_between_tenants_in_one_file() {
 }
 
 #[test]
-fn an_extension_goes_once_its_number_leads_elsewhere() {
+fn an_extension_is_removed_after_its_number_is_rerouted() {
     let mut state = State::default();
     applied(&mut state, &read(ACME), false);
     let file = read(
@@ -185,21 +185,21 @@ fn an_extension_goes_once_its_number_leads_elsewhere() {
 fn prune_removes_tenants_that_a_given_list_leaves_out() {
     let mut state = started();
     applied(&mut state, &read(r#"{"tenants": [{"name": "globex", "domain": "globex.example"}]}"#), false);
-    assert_eq!(plan(&read("{}"), &state, true, &Told), Ok(Difference::default()));
+    assert_eq!(plan(&read("{}"), &state, true, &FakeEnv), Ok(ConfigDiff::default()));
     let file = read(r#"{"tenants": [{"name": "globex"}]}"#);
     assert_eq!(applied(&mut state, &file, true), ["- tenant acme (2 extensions)"]);
 }
 
 #[test]
-fn what_can_not_be_applied_is_named() {
+fn a_plan_error_names_the_offending_path() {
     let state = started();
-    let error = |text: &str| plan(&read(text), &state, false, &Told).unwrap_err().to_string();
+    let error = |text: &str| plan(&read(text), &state, false, &FakeEnv).unwrap_err().to_string();
     assert_eq!(error(r#"{"tenants": [{"name": "a"}, {"name": "a"}]}"#), "tenants.a: is listed twice");
     let of_extensions =
         |fields: &str| format!(r#"{{"tenants": [{{"name": "acme", "extensions": [{fields}]}}]}}"#);
     let twice = of_extensions(r#"{"number": "101"}, {"number": "101"}"#);
     assert_eq!(error(&twice), "tenants.acme.extensions.101: is listed twice");
-    let unfit = plan(&read(&of_extensions(r#"{"number": "9"}"#)), &state, false, &Told).unwrap();
+    let unfit = plan(&read(&of_extensions(r#"{"number": "9"}"#)), &state, false, &FakeEnv).unwrap();
     let refused = state.check_changes(unfit.changes.iter()).unwrap_err().to_string();
     assert_eq!(refused, "extension acme/9 password: is missing");
     let nowhere = r#"{"tenants": [{"name": "acme", "timezone": "Europe/Nowhere"}]}"#;
@@ -209,7 +209,7 @@ fn what_can_not_be_applied_is_named() {
 }
 
 #[test]
-fn an_export_changes_nothing_where_it_comes_from_and_makes_the_same_elsewhere() {
+fn an_export_is_a_no_op_at_its_source_and_recreates_the_config_elsewhere() {
     let mut state = State::default();
     applied(&mut state, &read(ACME), false);
     let rules = r#"{"tenants": [{"name": "acme", "dial_rules": {"country": "44", "national": "0"}}]}"#;
@@ -217,7 +217,7 @@ fn an_export_changes_nothing_where_it_comes_from_and_makes_the_same_elsewhere() 
     let text = serde_json::to_string(&state.export_config(false)).unwrap();
     assert!(!text.contains("\"password\""));
     let file = read(&text);
-    assert_eq!(plan(&file, &state, true, &Told), Ok(Difference::default()));
+    assert_eq!(plan(&file, &state, true, &FakeEnv), Ok(ConfigDiff::default()));
     let mut copy = State::default();
     applied(&mut copy, &file, false);
     assert_eq!(&copy.config, &state.config);
@@ -226,7 +226,7 @@ fn an_export_changes_nothing_where_it_comes_from_and_makes_the_same_elsewhere() 
 }
 
 #[test]
-fn the_providers_own_stand_beside_the_tenants_and_are_pruned_like_them() {
+fn provider_resources_are_applied_and_pruned_like_tenants() {
     let mut state = started();
     let file =
         r#"{"trunks": [{"name": "a", "proxy": "sip:a.example"}, {"name": "b", "proxy": "sip:b.example"}]}"#;

@@ -4,11 +4,11 @@
 //! is refused, and so is ending a lease twice. The machines in [`crate::nodes::lease`] decide how long the holder
 //! trusts a lease, and when other nodes expire it.
 
-use crate::apply::Step;
+use crate::apply::ApplyStep;
 use crate::bounds::{LEASE_MS_MAX, invalid};
 use crate::event::EventKind;
 use crate::ids::*;
-use crate::nodes::{LeaseEnd, LeaseRecord, Mark, NodeRecord};
+use crate::nodes::{DiskProgress, LeaseEnd, LeaseRecord, NodeRecord};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::Flow;
 use crate::tables::State;
@@ -16,11 +16,11 @@ use crate::tables::State;
 impl State {
     pub(crate) fn renew(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         epoch: NodeEpoch,
         attempt: u64,
         lease_ms: u64,
-        said: Mark,
+        reported: DiskProgress,
     ) -> Outcome {
         let node = self.announced_node(step, epoch)?.clone();
         if !(1..=LEASE_MS_MAX).contains(&lease_ms) {
@@ -31,34 +31,34 @@ impl State {
             return Err(Refusal::StaleAttempt { last: former.attempt });
         }
         let (last_renewal, renewed) = (step.position, step.now);
-        let mark = marked(&former.mark, step, said);
-        let lease = LeaseRecord { stands: true, last_renewal, attempt, renewed, lease_ms, mark };
+        let mark = merge_mark(&former.mark, step, reported);
+        let lease = LeaseRecord { is_active: true, last_renewal, attempt, renewed, lease_ms, mark };
         self.nodes.leases.insert(node.id, lease);
-        if !former.stands {
-            self.holds_again(step, node, &former);
+        if !former.is_active {
+            self.on_lease_acquired(step, node, &former);
         }
         Ok(Reply::Done)
     }
 
     /// Handles a newly acquired lease. A node in epoch 1 has never lost one, so it emits no `node.returned`.
-    fn holds_again(&mut self, step: &mut Step<'_>, node: NodeRecord, former: &LeaseRecord) {
+    fn on_lease_acquired(&mut self, step: &mut ApplyStep<'_>, node: NodeRecord, former: &LeaseRecord) {
         step.event(None, EventKind::NodeUp(Box::new(node.clone())));
         if node.epoch > NodeEpoch(1) {
             let is_restarted = former.last_renewal == 0;
             step.event(None, EventKind::NodeReturned(Box::new(node.clone()), is_restarted));
         }
-        self.take_waiting_calls(step, &node, former);
+        self.take_over_waiting_calls(step, &node, former);
     }
 
     pub(crate) fn expire_lease(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         node: NodeId,
         epoch: NodeEpoch,
         last_renewal: u64,
     ) -> Outcome {
         self.proposing_node(step)?;
-        let lease = self.standing_lease(node, epoch)?;
+        let lease = self.active_lease(node, epoch)?;
         if lease.last_renewal != last_renewal {
             return Err(Refusal::LeaseRenewed { last_renewal: lease.last_renewal });
         }
@@ -68,13 +68,13 @@ impl State {
 
     pub(crate) fn end_lease(
         &mut self,
-        step: &mut Step<'_>,
+        step: &mut ApplyStep<'_>,
         node: NodeId,
         epoch: NodeEpoch,
         incarnation: Incarnation,
     ) -> Outcome {
         self.proposing_node(step)?;
-        self.standing_lease(node, epoch)?;
+        self.active_lease(node, epoch)?;
         if self.nodes.records.get(&node).is_none_or(|record| record.incarnation != incarnation) {
             return Err(Refusal::StaleIncarnation);
         }
@@ -84,8 +84,8 @@ impl State {
     }
 
     /// Handles a new process of the node: ends the former process's lease, and resets the attempt counter.
-    pub(crate) fn begin_anew(&mut self, step: &mut Step<'_>, node: NodeId) {
-        if self.lease_of(node).stands {
+    pub(crate) fn on_node_restarted(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
+        if self.lease_of(node).is_active {
             self.lease_ended(step, node, LeaseEnd::Restarted);
         }
         // Keep the time at which the former process was lost, for its calls that await a takeover.
@@ -94,8 +94,8 @@ impl State {
     }
 
     /// The time at which a node counts as lost: no later than the end of its lease, however late the loss is detected.
-    pub(crate) fn lost_at(&self, step: &Step<'_>, node: NodeId) -> ClusterTime {
-        let lease = self.nodes.leases.get(&node).filter(|lease| lease.stands);
+    pub(crate) fn lost_at(&self, step: &ApplyStep<'_>, node: NodeId) -> ClusterTime {
+        let lease = self.nodes.leases.get(&node).filter(|lease| lease.is_active);
         lease.map_or(step.now, |lease| lease.end().min(step.now))
     }
 
@@ -103,16 +103,21 @@ impl State {
         self.nodes.leases.get(&node).copied().unwrap_or_default()
     }
 
-    fn standing_lease(&self, node: NodeId, epoch: NodeEpoch) -> Result<LeaseRecord, Refusal> {
+    fn active_lease(&self, node: NodeId, epoch: NodeEpoch) -> Result<LeaseRecord, Refusal> {
         let current = self.nodes.records.get(&node).ok_or_else(|| invalid("node", "no such node"))?.epoch;
         if current != epoch {
             return Err(Refusal::StaleNodeEpoch { current });
         }
-        self.nodes.leases.get(&node).copied().filter(|lease| lease.stands).ok_or(Refusal::NoLease { epoch })
+        self.nodes
+            .leases
+            .get(&node)
+            .copied()
+            .filter(|lease| lease.is_active)
+            .ok_or(Refusal::NoLease { epoch })
     }
 
     /// Ends a lease and raises the epoch, so that anything the node proposed under that lease is refused.
-    fn lease_ended(&mut self, step: &mut Step<'_>, node: NodeId, why: LeaseEnd) {
+    fn lease_ended(&mut self, step: &mut ApplyStep<'_>, node: NodeId, why: LeaseEnd) {
         let at = self.lost_at(step, node);
         let Some(record) = self.nodes.records.get_mut(&node) else { return };
         if why == LeaseEnd::Expired {
@@ -121,19 +126,19 @@ impl State {
         record.epoch = NodeEpoch(record.epoch.0.saturating_add(1));
         step.event(None, EventKind::NodeDown(Box::new(record.clone()), why));
         if let Some(lease) = self.nodes.leases.get_mut(&node) {
-            lease.stands = false;
+            lease.is_active = false;
         }
-        self.lose(step, node, at, why != LeaseEnd::Expired, Flow::is_connection);
+        self.on_node_lost(step, node, at, why != LeaseEnd::Expired, Flow::is_connection);
     }
 }
 
 /// Merges a reported disk mark into the stored one. Term and position never decrease.
-fn marked(former: &Mark, step: &Step<'_>, said: Mark) -> Mark {
-    Mark {
+fn merge_mark(former: &DiskProgress, step: &ApplyStep<'_>, reported: DiskProgress) -> DiskProgress {
+    DiskProgress {
         incarnation: step.origin.incarnation,
-        process: said.process,
-        term: former.term.max(said.term),
-        position: former.position.max(said.position.min(step.position)),
+        process: reported.process,
+        term: former.term.max(reported.term),
+        position: former.position.max(reported.position.min(step.position)),
     }
 }
 

@@ -8,21 +8,21 @@ use crate::tables::State;
 
 /// A lease that has expired by this node's clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Expire {
+pub struct ExpiredLease {
     pub node: NodeId,
     pub epoch: NodeEpoch,
     /// The log position of the renewal from which the lease was counted.
     pub last_renewal: u64,
 }
 
-impl From<Expire> for Command {
-    fn from(Expire { node, epoch, last_renewal }: Expire) -> Command {
+impl From<ExpiredLease> for Command {
+    fn from(ExpiredLease { node, epoch, last_renewal }: ExpiredLease) -> Command {
         Command::ExpireLease { node, epoch, last_renewal }
     }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Watched {
+struct WatchedLease {
     epoch: NodeEpoch,
     last_renewal: u64,
     lease_ms: u64,
@@ -36,25 +36,25 @@ const RETRY_MS: u64 = 300;
 
 /// The machine that watches all other nodes' leases.
 #[derive(Debug, Clone)]
-pub struct Watcher {
+pub struct LeaseWatcher {
     me: NodeId,
     margin_ms: u64,
-    nodes: BTreeMap<NodeId, Watched>,
+    nodes: BTreeMap<NodeId, WatchedLease>,
     /// Whether this node's own lease is valid. A node that cannot renew its own lease does not expire others.
-    holds: bool,
+    has_lease: bool,
 }
 
-impl Watcher {
-    pub fn new(me: NodeId, margin_ms: u64) -> Watcher {
-        Watcher { me, margin_ms, nodes: BTreeMap::new(), holds: false }
+impl LeaseWatcher {
+    pub fn new(me: NodeId, margin_ms: u64) -> LeaseWatcher {
+        LeaseWatcher { me, margin_ms, nodes: BTreeMap::new(), has_lease: false }
     }
 
     /// Updates the watched leases after this node has applied an entry, at or before `now_ms`.
     pub fn applied(&mut self, now_ms: u64, state: &State) {
-        let stands = |node: &NodeId| state.nodes.leases.get(node).is_some_and(|lease| lease.stands);
+        let stands = |node: &NodeId| state.nodes.leases.get(node).is_some_and(|lease| lease.is_active);
         self.nodes.retain(|node, _| stands(node));
         for (node, lease) in
-            state.nodes.leases.iter().filter(|(node, lease)| **node != self.me && lease.stands)
+            state.nodes.leases.iter().filter(|(node, lease)| **node != self.me && lease.is_active)
         {
             let Some(epoch) = state.nodes.records.get(node).map(|record| record.epoch) else { continue };
             let known = self.nodes.get(node).map(|watched| (watched.epoch, watched.last_renewal));
@@ -63,39 +63,44 @@ impl Watcher {
             }
             let (last_renewal, lease_ms) = (lease.last_renewal, lease.lease_ms);
             let due_ms = self.due_from(now_ms, lease_ms);
-            self.nodes.insert(*node, Watched { epoch, last_renewal, lease_ms, since_ms: now_ms, due_ms });
+            self.nodes
+                .insert(*node, WatchedLease { epoch, last_renewal, lease_ms, since_ms: now_ms, due_ms });
         }
     }
 
     /// Sets whether this node's own lease is valid. When it becomes valid again, every other node gets a full lease and
     /// margin, because the same outage may have kept them from renewing.
-    pub fn own_lease(&mut self, now_ms: u64, holds: bool) {
-        if holds && !self.holds {
+    pub fn own_lease(&mut self, now_ms: u64, has_lease: bool) {
+        if has_lease && !self.has_lease {
             let margin_ms = self.margin_ms;
             for watched in self.nodes.values_mut() {
                 let span_ms = watched.lease_ms.saturating_add(margin_ms);
                 watched.due_ms = watched.due_ms.max(now_ms.saturating_add(span_ms));
             }
         }
-        self.holds = holds;
+        self.has_lease = has_lease;
     }
 
-    /// The time at which to call [`Watcher::handle_timeout`].
+    /// The time at which to call [`LeaseWatcher::handle_timeout`].
     pub fn poll_timeout(&self) -> Option<u64> {
-        self.nodes.values().map(|watched| watched.due_ms).min().filter(|_| self.holds)
+        self.nodes.values().map(|watched| watched.due_ms).min().filter(|_| self.has_lease)
     }
 
     /// Returns the leases that have expired.
-    pub fn handle_timeout(&mut self, now_ms: u64) -> Vec<Expire> {
-        if !self.holds {
+    pub fn handle_timeout(&mut self, now_ms: u64) -> Vec<ExpiredLease> {
+        if !self.has_lease {
             return Vec::new();
         }
-        let mut over = Vec::new();
+        let mut expired = Vec::new();
         for (node, watched) in self.nodes.iter_mut().filter(|(_, watched)| watched.due_ms <= now_ms) {
-            over.push(Expire { node: *node, epoch: watched.epoch, last_renewal: watched.last_renewal });
+            expired.push(ExpiredLease {
+                node: *node,
+                epoch: watched.epoch,
+                last_renewal: watched.last_renewal,
+            });
             watched.due_ms = now_ms.saturating_add(RETRY_MS);
         }
-        over
+        expired
     }
 
     /// An estimate of the time left on another node's lease, or `None` if it has none.
@@ -114,46 +119,46 @@ mod tests {
     use super::*;
     use crate::fixture::*;
 
-    fn over(last_renewal: u64) -> Vec<Expire> {
-        vec![Expire { node: NodeId(2), epoch: NodeEpoch(1), last_renewal }]
+    fn expired(last_renewal: u64) -> Vec<ExpiredLease> {
+        vec![ExpiredLease { node: NodeId(2), epoch: NodeEpoch(1), last_renewal }]
     }
 
     /// The watcher of node 1, which has a valid lease and applied both nodes' renewals at 1,000.
-    fn watching() -> (State, Watcher) {
+    fn watching() -> (State, LeaseWatcher) {
         let state = leased();
-        let mut watcher = Watcher::new(NodeId(1), 200);
+        let mut watcher = LeaseWatcher::new(NodeId(1), 200);
         watcher.own_lease(900, true);
         watcher.applied(1_000, &state);
         (state, watcher)
     }
 
     #[test]
-    fn a_lease_is_over_a_lease_and_a_margin_after_this_node_applied_its_renewal() {
+    fn a_lease_expires_its_length_plus_margin_after_its_renewal_is_applied() {
         let (_, mut watcher) = watching();
         assert_eq!(watcher.poll_timeout(), Some(3_000));
         assert_eq!(watcher.handle_timeout(2_999), []);
-        assert_eq!(watcher.handle_timeout(3_000), over(4));
+        assert_eq!(watcher.handle_timeout(3_000), expired(4));
         assert_eq!(watcher.poll_timeout(), Some(3_300), "the expiry is proposed again if it has no effect");
     }
 
     #[test]
-    fn a_renewal_begins_the_count_anew_and_anything_else_does_not() {
+    fn only_a_renewal_restarts_the_expiry_timer() {
         let (mut state, mut watcher) = watching();
         watcher.applied(2_000, &state);
         assert_eq!(watcher.poll_timeout(), Some(3_000));
         run(&mut state, propose(2, 0, renew(1, 2)));
         watcher.applied(2_500, &state);
-        assert_eq!((watcher.handle_timeout(4_499), watcher.handle_timeout(4_500)), (vec![], over(5)));
+        assert_eq!((watcher.handle_timeout(4_499), watcher.handle_timeout(4_500)), (vec![], expired(5)));
     }
 
     #[test]
-    fn the_length_of_a_lease_is_what_its_holder_said() {
+    fn the_lease_length_comes_from_the_holders_renewal() {
         let (mut state, mut watcher) = watching();
         let longer = Command::Renew {
             node_epoch: NodeEpoch(1),
             attempt: 2,
             lease_ms: 9_000,
-            mark: crate::Mark::default(),
+            mark: crate::DiskProgress::default(),
         };
         run(&mut state, propose(2, 0, longer));
         watcher.applied(2_000, &state);
@@ -170,18 +175,18 @@ mod tests {
     }
 
     #[test]
-    fn a_node_without_a_lease_judges_nobody_and_gives_them_their_time_again_once_it_has_one() {
+    fn a_node_without_a_lease_expires_no_others_and_restarts_their_timers_later() {
         let (_, mut watcher) = watching();
         watcher.own_lease(2_000, false);
         assert_eq!((watcher.poll_timeout(), watcher.handle_timeout(9_000)), (None, vec![]));
         watcher.own_lease(9_500, true);
         assert_eq!((watcher.poll_timeout(), watcher.handle_timeout(9_600)), (Some(11_500), vec![]));
-        assert_eq!(watcher.handle_timeout(11_500), over(4));
+        assert_eq!(watcher.handle_timeout(11_500), expired(4));
     }
 
     #[test]
     fn without_leases_there_is_nothing_to_watch() {
-        let mut watcher = Watcher::new(NodeId(1), 200);
+        let mut watcher = LeaseWatcher::new(NodeId(1), 200);
         watcher.own_lease(0, true);
         watcher.applied(1_000, &State::default());
         assert_eq!(watcher.poll_timeout(), None);

@@ -1,7 +1,7 @@
-use tandem_callflow::{QueueStand, Stand};
+use tandem_callflow::{QueueStepState, StepState};
 
-use crate::config::{Appointment, ConfigChange, Queue, QueueAgent};
-use crate::event::QueueStep;
+use crate::config::{ConfigChange, Queue, QueueAgent, ScheduledCall};
+use crate::event::QueueEventKind;
 use crate::fixture::*;
 use crate::*;
 
@@ -18,7 +18,7 @@ fn queue(agents: &[&str]) -> Queue {
 }
 
 /// A state in which tenant acme has this queue, with all its agents registered.
-fn served(queue: Queue) -> State {
+fn with_queue(queue: Queue) -> State {
     let mut state = started();
     state.apply_version = 2;
     for (seq, agent) in (20..).zip(&queue.agents) {
@@ -30,19 +30,24 @@ fn served(queue: Queue) -> State {
     state
 }
 
-fn waits(in_vain: u32) -> Program {
-    let kind = StepKind::Named(Stand::Wait(QueueStand::after("support", in_vain)));
+fn queue_program(unanswered: u32) -> Program {
+    let kind = StepKind::Named(StepState::QueueStep(QueueStepState::after_offers("support", unanswered)));
     Program {
         flow: "(queue)".into(),
-        path: vec![Step { id: "support".into(), kind }],
-        recorded: 0,
+        path: vec![ProgramStep { id: "support".into(), kind }],
+        recordings_done: 0,
         payer: None,
     }
 }
 
-fn dials() -> Program {
+fn dial_program() -> Program {
     let kind = StepKind::Dial { number: "102".into(), ring_until: ClusterTime(0) };
-    Program { flow: String::new(), path: vec![Step { id: "dial".into(), kind }], recorded: 0, payer: None }
+    Program {
+        flow: String::new(),
+        path: vec![ProgramStep { id: "dial".into(), kind }],
+        recordings_done: 0,
+        payer: None,
+    }
 }
 
 /// Creates an inbound call that joins the queue.
@@ -50,7 +55,8 @@ fn caller(id: u64) -> Command {
     let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, CallChange::default()) else {
         unreachable!()
     };
-    let call = NewCall { direction: CallDirection::Inbound, from: party("+441"), program: waits(0), ..call };
+    let call =
+        NewCall { direction: CallDirection::Inbound, from: party("+441"), program: queue_program(0), ..call };
     Command::CreateCall { node_epoch, call, invite }
 }
 
@@ -59,31 +65,31 @@ fn answered(id: u128, by: &str, now: u64) -> Command {
     let leg = LegRecord { party: party(by), ..leg(2_000 + id, id) };
     let attempt = Attempt { to: party(by), answer: Some(ClusterTime(now)), ..attempt(2) };
     let (legs, attempts) = (vec![leg], vec![attempt]);
-    checkpoint(id, CallChange { program: Some(dials()), legs, attempts, ..CallChange::default() })
+    checkpoint(id, CallChange { program: Some(dial_program()), legs, attempts, ..CallChange::default() })
 }
 
-fn in_vain(id: u128, count: u32) -> Command {
-    checkpoint(id, CallChange { program: Some(waits(count)), ..CallChange::default() })
+fn unanswered(id: u128, count: u32) -> Command {
+    checkpoint(id, CallChange { program: Some(queue_program(count)), ..CallChange::default() })
 }
 
 /// The queue events as text, such as `3 offered to 101`.
-fn told(applied: &Applied) -> Vec<String> {
+fn reported(applied: &Applied) -> Vec<String> {
     assert!(applied.outcomes.iter().all(Result::is_ok), "{applied:?}");
-    let told = applied.events.iter().filter_map(|event| match &event.kind {
-        EventKind::Queue(news) => Some((news.call.id.0, &news.what)),
+    let reported = applied.events.iter().filter_map(|event| match &event.kind {
+        EventKind::Queue(news) => Some((news.call.id.0, &news.kind)),
         _ => None,
     });
-    let shown = told.map(|(call, what)| match what {
-        QueueStep::Offered { to, .. } => format!("{call} offered to {}", to.join(", ")),
-        QueueStep::Missed(by) => format!("{call} missed by {}", by.join(", ")),
-        QueueStep::Answered { by, .. } => format!("{call} answered by {by}"),
-        QueueStep::Served { by, .. } => format!("{call} served by {by}"),
-        QueueStep::TurnedAway(why) => format!("{call} turned away: {why}"),
-        QueueStep::Joined
-        | QueueStep::Left
-        | QueueStep::Abandoned
-        | QueueStep::Postponed
-        | QueueStep::Returned => {
+    let shown = reported.map(|(call, what)| match what {
+        QueueEventKind::Offered { to, .. } => format!("{call} offered to {}", to.join(", ")),
+        QueueEventKind::Missed(by) => format!("{call} missed by {}", by.join(", ")),
+        QueueEventKind::Answered { by, .. } => format!("{call} answered by {by}"),
+        QueueEventKind::Served { by, .. } => format!("{call} served by {by}"),
+        QueueEventKind::TurnedAway(why) => format!("{call} turned away: {why}"),
+        QueueEventKind::Joined
+        | QueueEventKind::Left
+        | QueueEventKind::Abandoned
+        | QueueEventKind::CallbackRequested
+        | QueueEventKind::CallbackAnswered => {
             format!("{call} {}", what.name().trim_start_matches("queue."))
         }
     });
@@ -94,18 +100,18 @@ struct Run(State, u64);
 
 impl Run {
     fn of(queue: Queue) -> Run {
-        Run(served(queue), 100)
+        Run(with_queue(queue), 100)
     }
 
     fn at(&mut self, now: u64, command: Command) -> Vec<String> {
         self.1 += 1;
         let node = if command.call() == Some(CallId(2)) { 2 } else { 1 };
-        told(&run_at(&mut self.0, now, propose(node, self.1, command)))
+        reported(&run_at(&mut self.0, now, propose(node, self.1, command)))
     }
 }
 
 #[test]
-fn callers_are_served_in_order_by_whoever_is_idle_longest() {
+fn callers_are_offered_in_order_to_the_longest_idle_agent() {
     let mut run = Run::of(queue(&["101", "102"]));
     assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 101"]);
     assert_eq!(run.at(2_100, caller(12)), ["12 joined", "12 offered to 102"]);
@@ -124,26 +130,26 @@ fn callers_are_served_in_order_by_whoever_is_idle_longest() {
 }
 
 #[test]
-fn who_does_not_answer_is_left_alone_and_the_caller_keeps_his_place() {
+fn an_agent_who_misses_an_offer_is_skipped_and_the_caller_keeps_the_position() {
     let mut run = Run::of(queue(&["101", "102"]));
     run.at(2_000, caller(11));
     run.at(2_000, caller(12));
     run.at(2_000, caller(13));
-    assert_eq!(run.at(5_000, in_vain(11, 1)), ["11 missed by 101"]);
-    assert_eq!(run.at(6_000, in_vain(12, 1)), ["12 missed by 102"]);
+    assert_eq!(run.at(5_000, unanswered(11, 1)), ["11 missed by 101"]);
+    assert_eq!(run.at(6_000, unanswered(12, 1)), ["12 missed by 102"]);
     assert_eq!(
         run.at(15_000, Command::Tick),
         ["11 offered to 101"],
         "after 10 s, the first caller is offered again"
     );
-    assert_eq!(run.at(15_500, in_vain(11, 2)), ["11 missed by 101"]);
+    assert_eq!(run.at(15_500, unanswered(11, 2)), ["11 missed by 101"]);
     assert_eq!(run.at(16_000, Command::Tick), ["11 offered to 102"]);
     assert_eq!(run.at(35_000, Command::Tick), [] as [&str; 0], "the backoff doubles");
     assert_eq!(run.at(35_500, Command::Tick), ["12 offered to 101"]);
 }
 
 #[test]
-fn who_is_lost_with_his_node_holds_nobody_up() {
+fn a_caller_lost_with_its_node_does_not_block_the_queue() {
     let mut run = Run::of(queue(&["101"]));
     run.at(2_000, caller(2));
     assert_eq!(run.at(2_000, caller(13)), ["13 joined"]);
@@ -155,21 +161,24 @@ fn who_is_lost_with_his_node_holds_nobody_up() {
 }
 
 #[test]
-fn who_waits_too_long_or_finds_no_place_is_turned_away() {
+fn a_caller_is_turned_away_on_timeout_or_when_the_queue_is_full() {
     let mut run = Run::of(Queue { places: Some(1), longest_wait: "20s".parse().unwrap(), ..queue(&[]) });
     assert_eq!(run.at(2_000, caller(11)), ["11 joined"]);
     assert_eq!(run.at(2_000, caller(12)), ["12 joined", "12 turned away: full"]);
-    let goes_on = checkpoint(12, CallChange { program: Some(dials()), ..CallChange::default() });
-    assert_eq!(run.at(2_100, goes_on), ["12 left"]);
+    let continues = checkpoint(12, CallChange { program: Some(dial_program()), ..CallChange::default() });
+    assert_eq!(run.at(2_100, continues), ["12 left"]);
     assert_eq!(run.at(21_900, Command::Tick), [] as [&str; 0]);
     assert_eq!(run.at(22_000, Command::Tick), ["11 turned away: timeout"]);
 }
 
 #[test]
-fn who_pauses_or_talks_is_offered_nobody() {
+fn the_queue_skips_a_paused_or_busy_agent() {
     let mut run = Run::of(queue(&["101", "102"]));
-    let attend =
-        |number: &str, absence| Command::Attend { tenant: TenantId(1), number: number.into(), absence };
+    let attend = |number: &str, absence| Command::SetAgentStatus {
+        tenant: TenantId(1),
+        number: number.into(),
+        absence,
+    };
     assert_eq!(run.at(2_000, attend("101", Some(Absence::Paused("lunch".into())))), [] as [&str; 0]);
     // The other agent calls a colleague.
     let Command::CreateCall { node_epoch, mut call, invite } = create_call(5) else { unreachable!() };
@@ -183,7 +192,7 @@ fn who_pauses_or_talks_is_offered_nobody() {
 }
 
 #[test]
-fn all_ring_at_once_or_those_of_the_first_tier() {
+fn ring_all_rings_the_idle_agents_of_the_lowest_tier() {
     use crate::config::QueueStrategy::RingAll;
     let mut run = Run::of(Queue { strategy: RingAll, ..queue(&["101", "102"]) });
     assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 101, 102"]);
@@ -196,14 +205,14 @@ fn all_ring_at_once_or_those_of_the_first_tier() {
 }
 
 #[test]
-fn who_needs_a_skill_waits_for_it_and_lets_others_pass() {
+fn a_caller_waiting_for_a_skill_does_not_block_other_callers() {
     let german = QueueAgent { skills: [("german".to_owned(), 3)].into(), ..agent("102") };
     let mut run = Run::of(Queue { agents: vec![agent("101"), german], ..queue(&[]) });
     let needs = |id: u64, level| {
         let Command::CreateCall { node_epoch, mut call, invite } = caller(id) else { unreachable!() };
-        let mut stand = QueueStand::after("support", 0);
-        (stand.skill, stand.level) = ("german".into(), level);
-        call.program.path[0].kind = StepKind::Named(Stand::Wait(stand));
+        let mut step_state = QueueStepState::after_offers("support", 0);
+        (step_state.skill, step_state.level) = ("german".into(), level);
+        call.program.path[0].kind = StepKind::Named(StepState::QueueStep(step_state));
         Command::CreateCall { node_epoch, call, invite }
     };
     assert_eq!(run.at(2_000, needs(11, 4)), ["11 joined"], "no agent has that level");
@@ -214,54 +223,58 @@ fn who_needs_a_skill_waits_for_it_and_lets_others_pass() {
 }
 
 /// Originates the callback, and has the customer answer it.
-fn called_back(id: u64, appointment: &str, program: Program) -> Vec<Command> {
+fn called_back(id: u64, scheduled_call: &str, program: Program) -> Vec<Command> {
     let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, CallChange::default()) else {
         unreachable!()
     };
-    let kind = StepKind::Named(Stand::Dial(Default::default()));
-    let summons = Program {
-        flow: APPOINTMENT.into(),
-        path: vec![Step { id: appointment.into(), kind }],
-        recorded: 0,
+    let kind = StepKind::Named(StepState::Dial(Default::default()));
+    let originate = Program {
+        flow: ORIGINATE_FLOW.into(),
+        path: vec![ProgramStep { id: scheduled_call.into(), kind }],
+        recordings_done: 0,
         payer: None,
     };
-    let call = NewCall { direction: CallDirection::Outbound, program: summons, ..call };
+    let call = NewCall { direction: CallDirection::Outbound, program: originate, ..call };
     let change =
         CallChange { program: Some(program), phase: Some(CallPhase::Answered), ..CallChange::default() };
     vec![Command::CreateCall { node_epoch, call, invite }, checkpoint(id.into(), change)]
 }
 
 #[test]
-fn who_hangs_up_and_wants_to_be_called_back_keeps_his_place() {
+fn a_caller_who_requests_a_callback_keeps_the_position() {
     let mut run = Run::of(Queue { calls_back: true, ..queue(&["101"]) });
     assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 101"]);
     run.at(2_100, answered(11, "101", 2_100));
     assert_eq!(run.at(2_200, caller(12)), ["12 joined"]);
     assert_eq!(run.at(2_300, caller(13)), ["13 joined"]);
     let leaves = |id| {
-        let stand = QueueStand::called_back("support");
-        let path = vec![Step { id: "support".into(), kind: StepKind::Named(Stand::Wait(stand)) }];
-        let program = Some(Program { flow: "(queue)".into(), path, recorded: 0, payer: None });
+        let step_state = QueueStepState::awaiting_callback("support");
+        let path = vec![ProgramStep {
+            id: "support".into(),
+            kind: StepKind::Named(StepState::QueueStep(step_state)),
+        }];
+        let program = Some(Program { flow: "(queue)".into(), path, recordings_done: 0, payer: None });
         checkpoint(id, CallChange { program, ..CallChange::default() })
     };
     assert_eq!(run.at(3_000, leaves(12)), ["12 callback"]);
     assert_eq!(run.at(3_100, end_call(12, CallChange::default())), [""; 0]);
-    let id = Appointment::id_in_queue("support", 2);
-    let told =
-        |run: &Run| run.0.find::<Appointment>(TenantId(1), &id).map(|one| (one.told.is_some(), one.tries));
-    assert_eq!(told(&run), Some((false, 0)), "no agent is available");
+    let id = ScheduledCall::callback_id("support", 2);
+    let reported = |run: &Run| {
+        run.0.find::<ScheduledCall>(TenantId(1), &id).map(|one| (one.dispatched_at.is_some(), one.tries))
+    };
+    assert_eq!(reported(&run), Some((false, 0)), "no agent is available");
 
     // The agent is free again: the callback starts, and the next caller is served meanwhile.
     assert_eq!(run.at(4_000, end_call(11, CallChange::default())), ["11 served by 101"]);
     assert_eq!(run.at(15_000, Command::Tick), ["13 offered to 101"]);
-    assert_eq!(told(&run), Some((true, 0)));
-    for command in called_back(14, &id, waits(0)) {
+    assert_eq!(reported(&run), Some((true, 0)));
+    for command in called_back(14, &id, queue_program(0)) {
         run.at(16_000, command);
     }
-    assert_eq!(told(&run), None);
+    assert_eq!(reported(&run), None);
     let queued = run.0.calls.active[&CallId(14)].queued.clone().unwrap();
     assert_eq!(
-        (queued.place, queued.since),
+        (queued.position, queued.since),
         (2, ClusterTime(16_000)),
         "the position is kept, and the wait time restarts"
     );
@@ -271,41 +284,43 @@ fn who_hangs_up_and_wants_to_be_called_back_keeps_his_place() {
 }
 
 #[test]
-fn who_does_not_answer_is_called_again_and_then_no_more() {
+fn an_unanswered_callback_is_retried_and_then_dropped() {
     let mut run = Run::of(Queue { calls_back: true, ..queue(&["101"]) });
-    run.at(2_000, attend_as(Some(Absence::Away)));
+    run.at(2_000, set_status(Some(Absence::LoggedOut)));
     run.at(2_000, caller(11));
-    let stand = QueueStand::called_back("support");
-    let path = vec![Step { id: "support".into(), kind: StepKind::Named(Stand::Wait(stand)) }];
-    let program = Some(Program { flow: "(queue)".into(), path, recorded: 0, payer: None });
+    let step_state = QueueStepState::awaiting_callback("support");
+    let path =
+        vec![ProgramStep { id: "support".into(), kind: StepKind::Named(StepState::QueueStep(step_state)) }];
+    let program = Some(Program { flow: "(queue)".into(), path, recordings_done: 0, payer: None });
     run.at(2_100, checkpoint(11, CallChange { program, ..CallChange::default() }));
     run.at(2_200, end_call(11, CallChange::default()));
-    let id = Appointment::id_in_queue("support", 1);
-    let told = |run: &Run| run.0.find::<Appointment>(TenantId(1), &id).map(|one| (one.told, one.tries));
-    run.at(10_000, attend_as(None));
-    assert_eq!(told(&run), Some((Some(ClusterTime(10_000)), 0)));
+    let id = ScheduledCall::callback_id("support", 1);
+    let reported =
+        |run: &Run| run.0.find::<ScheduledCall>(TenantId(1), &id).map(|one| (one.dispatched_at, one.tries));
+    run.at(10_000, set_status(None));
+    assert_eq!(reported(&run), Some((Some(ClusterTime(10_000)), 0)));
     // The node that should place the call has died, so the callback is dispatched again.
     run.at(15_000, Command::Tick);
-    assert_eq!(told(&run), Some((Some(ClusterTime(10_000)), 0)));
+    assert_eq!(reported(&run), Some((Some(ClusterTime(10_000)), 0)));
     run.at(21_000, Command::Tick);
-    assert_eq!(told(&run), Some((Some(ClusterTime(21_000)), 0)));
+    assert_eq!(reported(&run), Some((Some(ClusterTime(21_000)), 0)));
     for nth in 0..3_u64 {
         let now = 22_000 + nth * 400_000;
         run.at(now, Command::Tick);
-        let [create, _] = &called_back(20 + nth, &id, waits(0))[..] else { unreachable!() };
+        let [create, _] = &called_back(20 + nth, &id, queue_program(0))[..] else { unreachable!() };
         assert_eq!(run.at(now, create.clone()), [""; 0]);
         assert!(
-            run_at(&mut run.0, now, propose(1, 900 + nth, called_back(30, &id, waits(0))[0].clone()))
+            run_at(&mut run.0, now, propose(1, 900 + nth, called_back(30, &id, queue_program(0))[0].clone()))
                 .outcomes[0]
                 .is_err(),
             "a callback has one call at a time"
         );
         let ended = run.at(now + 30_000, end_call((20 + nth).into(), CallChange::default()));
         assert_eq!(ended.is_empty(), nth < 2, "{ended:?}");
-        assert_eq!(told(&run), (nth < 2).then(|| (None, u32::try_from(nth).unwrap() + 1)));
+        assert_eq!(reported(&run), (nth < 2).then(|| (None, u32::try_from(nth).unwrap() + 1)));
     }
 }
 
-fn attend_as(absence: Option<Absence>) -> Command {
-    Command::Attend { tenant: TenantId(1), number: "101".into(), absence }
+fn set_status(absence: Option<Absence>) -> Command {
+    Command::SetAgentStatus { tenant: TenantId(1), number: "101".into(), absence }
 }

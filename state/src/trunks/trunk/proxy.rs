@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use super::Unfit;
+use super::ValidationError;
 use crate::registrations::Transport;
 
 /// A parsed proxy address.
@@ -16,26 +16,26 @@ pub struct Proxy<'a> {
 
 impl<'a> Proxy<'a> {
     /// Parses the value of the trunk field `field`, which errors name.
-    pub(super) fn read(field: &'static str, written: &'a str) -> Result<Proxy<'a>, Unfit> {
-        let unfit = |why: &str| Unfit::new(field, why);
+    pub(super) fn parse(field: &'static str, written: &'a str) -> Result<Proxy<'a>, ValidationError> {
+        let invalid = |why: &str| ValidationError::new(field, why);
         if written.is_empty() {
-            return Err(unfit("is missing"));
+            return Err(invalid("is missing"));
         }
         let secure = written.strip_prefix("sips:");
         let text = secure.or_else(|| written.strip_prefix("sip:")).unwrap_or(written);
-        let (place, parameters) = text.split_once(';').unwrap_or((text, ""));
+        let (host_port, parameters) = text.split_once(';').unwrap_or((text, ""));
         let transport = match parameters.to_ascii_lowercase().as_str() {
             "" | "transport=tcp" | "transport=tls" if secure.is_some() => Some(Transport::Tls),
             "" => None,
             "transport=udp" if secure.is_none() => Some(Transport::Udp),
             "transport=tcp" => Some(Transport::Tcp),
             "transport=tls" => Some(Transport::Tls),
-            _ if secure.is_some() => return Err(unfit("is sips:, which goes by TLS alone")),
-            _ => return Err(unfit("has a parameter that is none of transport=udp, tcp and tls")),
+            _ if secure.is_some() => return Err(invalid("is sips:, which goes by TLS alone")),
+            _ => return Err(invalid("has a parameter that is none of transport=udp, tcp and tls")),
         };
-        let (host, port) = match place.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+        let (host, port) = match host_port.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             Some((host, rest)) => (host, rest.strip_prefix(':').or((!rest.is_empty()).then_some(rest))),
-            None => place.split_once(':').map_or((place, None), |(host, port)| (host, Some(port))),
+            None => host_port.split_once(':').map_or((host_port, None), |(host, port)| (host, Some(port))),
         };
         let is_host = |b: u8| b.is_ascii_alphanumeric() || b"-._:".contains(&b);
         let is_address = host.parse::<IpAddr>().is_ok();
@@ -49,11 +49,11 @@ impl<'a> Proxy<'a> {
             || (host.contains(':') && !is_address)
             || is_odd_address
         {
-            return Err(unfit("is not sip:HOST, sip:HOST:PORT or the like"));
+            return Err(invalid("is not sip:HOST, sip:HOST:PORT or the like"));
         }
         let port = port.map(|port| port.parse().ok().filter(|port| *port > 0));
         match port {
-            Some(None) => Err(unfit("has a port that is not 1 to 65535")),
+            Some(None) => Err(invalid("has a port that is not 1 to 65535")),
             Some(Some(port)) => Ok(Proxy { host, port: Some(port), transport }),
             None => Ok(Proxy { host, port: None, transport }),
         }

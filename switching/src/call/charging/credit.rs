@@ -1,6 +1,6 @@
 //! A call's credit: which attempts still need a reservation, and until when the call is paid.
 
-use tandem_state::{Cause, ClusterTime, LegId, Refusal, Reply, STRETCH_S};
+use tandem_state::{Cause, ClusterTime, LegId, RESERVATION_S, Refusal, Reply};
 
 use crate::call::Output;
 use crate::machine::Now;
@@ -40,7 +40,7 @@ struct PaidTime {
 
 /// The action that the call must take when the credit timer fires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Due {
+pub(super) enum CreditAction {
     /// Propose to reserve this many more seconds.
     Extend(u32),
     /// End the call. `late_ms` is the time since the paid time ended, which matters if the node was stalled.
@@ -110,7 +110,7 @@ impl Credit {
     pub(super) fn set_paid_until(&mut self, now: Now, end: Option<ClusterTime>) {
         let Some(end) = end else { return self.paid = None };
         let until_ms = now.steady_ms.saturating_add(end.since_ms(now.cluster));
-        let first = PaidTime { until_ms, interval_s: STRETCH_S, lead_ms: LEAD_MS, is_requested: false };
+        let first = PaidTime { until_ms, interval_s: RESERVATION_S, lead_ms: LEAD_MS, is_requested: false };
         self.paid.get_or_insert(first).until_ms = until_ms;
     }
 
@@ -120,21 +120,21 @@ impl Credit {
         Some(until_ms.saturating_sub(lead_ms))
     }
 
-    pub(super) fn handle_timeout(&mut self, now: Now) -> Option<Due> {
+    pub(super) fn handle_timeout(&mut self, now: Now) -> Option<CreditAction> {
         let is_due = self.poll_timeout()? <= now.steady_ms;
         let paid = self.paid.as_mut()?;
         if let Some(late_ms) = now.steady_ms.checked_sub(paid.until_ms) {
-            return Some(Due::HangUp { cause: self.exhausted.unwrap_or(Cause::NodeLost), late_ms });
+            return Some(CreditAction::HangUp { cause: self.exhausted.unwrap_or(Cause::NodeLost), late_ms });
         }
         if !is_due || paid.is_requested {
             return None;
         }
         paid.is_requested = true;
-        Some(Due::Extend(paid.interval_s))
+        Some(CreditAction::Extend(paid.interval_s))
     }
 
     /// Handles the outcome of [`CreditAction::Extend`], and returns the seconds that were granted.
-    pub(super) fn extended(&mut self, outcome: Outcome) -> Option<u32> {
+    pub(super) fn on_extended(&mut self, outcome: Outcome) -> Option<u32> {
         let paid = self.paid.as_mut()?;
         paid.is_requested = false;
         let cause = match outcome? {
@@ -160,7 +160,7 @@ impl PaidTime {
     fn halve(&mut self) {
         self.interval_s /= 2;
         if self.interval_s == 0 && self.lead_ms == LEAD_MS {
-            (self.interval_s, self.lead_ms) = (STRETCH_S, LAST_LEAD_MS);
+            (self.interval_s, self.lead_ms) = (RESERVATION_S, LAST_LEAD_MS);
         }
     }
 }
@@ -184,18 +184,18 @@ mod tests {
     fn the_next_interval_is_requested_once_before_the_paid_time_ends() {
         let mut credit = paid_for_a_minute();
         assert_eq!(credit.handle_timeout(now(49_999)), None);
-        assert_eq!(credit.handle_timeout(now(50_000)), Some(Due::Extend(STRETCH_S)));
+        assert_eq!(credit.handle_timeout(now(50_000)), Some(CreditAction::Extend(RESERVATION_S)));
         assert_eq!(credit.handle_timeout(now(50_001)), None);
-        assert_eq!(credit.extended(Some(Ok(Reply::Done))), Some(STRETCH_S));
+        assert_eq!(credit.on_extended(Some(Ok(Reply::Done))), Some(RESERVATION_S));
     }
 
     #[test]
     fn a_refused_interval_is_halved_and_the_call_ends_with_the_cause_of_the_refusal() {
         let mut credit = paid_for_a_minute();
         credit.handle_timeout(now(50_000));
-        assert_eq!(credit.extended(Some(Err(Refusal::SpendLimit("daily".into())))), None);
-        assert_eq!(credit.handle_timeout(now(50_010)), Some(Due::Extend(STRETCH_S / 2)));
-        let end = Due::HangUp { cause: Cause::SpendLimit, late_ms: 500 };
+        assert_eq!(credit.on_extended(Some(Err(Refusal::SpendLimit("daily".into())))), None);
+        assert_eq!(credit.handle_timeout(now(50_010)), Some(CreditAction::Extend(RESERVATION_S / 2)));
+        let end = CreditAction::HangUp { cause: Cause::SpendLimit, late_ms: 500 };
         assert_eq!(credit.handle_timeout(now(60_500)), Some(end));
     }
 

@@ -5,90 +5,95 @@ use std::collections::BTreeMap;
 
 use tandem_state::bounds::INVITE_MAX;
 use tandem_state::{
-    AttemptEnd, BridgeRole, CallChange, CallNote, CallPhase, Cause, ClusterTime, Command, DialogRecord,
-    Invite, LegId, LegRecord, MediaRecord, NewCall, Program, Refusal, Reply, Step, StepKind,
+    AttemptEnd, BridgeRole, CallChange, CallEvent, CallPhase, Cause, ClusterTime, Command, DialogRecord,
+    Invite, LegId, LegRecord, MediaRecord, NewCall, Program, ProgramStep, Refusal, Reply, StepKind,
 };
 
 use crate::call::leg::{Hold, Leg, Stage};
-use crate::call::{Call, Chore, Phase, Proposal, Ringing};
+use crate::call::{Call, Effect, Phase, Proposal, Ringing};
 use crate::machine::Now;
 
 /// Whether a background checkpoint, one that no SIP message waits for, is in flight.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(in crate::call) enum Telling {
+pub(in crate::call) enum CheckpointState {
     #[default]
-    Nothing,
-    Once,
+    Idle,
+    InFlight,
     /// One is in flight and the call has changed since, so another must follow with this note.
-    Again(Option<CallNote>),
+    Outdated(Option<CallEvent>),
 }
 
-impl Telling {
+impl CheckpointState {
     /// Records that the checkpoint in flight, if any, misses a change.
-    pub(in crate::call) fn outdate(&mut self, note: Option<CallNote>) {
+    pub(in crate::call) fn mark_outdated(&mut self, note: Option<CallEvent>) {
         match *self {
-            Telling::Nothing => {}
-            Telling::Once => *self = Telling::Again(note),
-            Telling::Again(before) => *self = Telling::Again(note.or(before)),
+            CheckpointState::Idle => {}
+            CheckpointState::InFlight => *self = CheckpointState::Outdated(note),
+            CheckpointState::Outdated(before) => *self = CheckpointState::Outdated(note.or(before)),
         }
     }
 }
 
 impl Call {
     /// Handles the outcome of a proposal; `None` if it is unknown.
-    pub(in crate::call) fn proposed(
+    pub(in crate::call) fn on_proposal_outcome(
         &mut self,
         now: Now,
-        what: Proposal,
+        kind: Proposal,
         outcome: Option<Result<Reply, Refusal>>,
     ) {
         if matches!(outcome, Some(Err(Refusal::StaleCallEpoch { .. }))) {
             // Another node owns the call, and this node has not applied that entry yet.
-            return self.lost_by_outcome();
+            return self.on_ownership_lost_by_outcome();
         }
-        if outcome.is_none() && matches!(what, Proposal::Answer | Proposal::Shape) {
-            self.help_is_outdated(now);
+        if outcome.is_none() && matches!(kind, Proposal::Answer | Proposal::Checkpoint) {
+            self.schedule_emergency_retry(now);
         }
-        match what {
-            Proposal::Create => self.created(now, outcome),
-            Proposal::Note => {}
-            Proposal::Pay => self.pay_decided(now, outcome),
-            Proposal::Stretch => self.stretched(outcome),
-            Proposal::Shape => self.told(),
-            Proposal::Answer => self.answer_recorded(now, outcome),
-            Proposal::Exchange => self.exchange_recorded(now),
-            Proposal::Move => self.move_decided(now, outcome),
-            Proposal::End => self.end_recorded(now, outcome),
+        match kind {
+            Proposal::Create => self.on_create_outcome(now, outcome),
+            Proposal::Ringing => {}
+            Proposal::Reserve => self.on_reservation_outcome(now, outcome),
+            Proposal::Extend => self.on_reservation_extended(outcome),
+            Proposal::Checkpoint => self.on_checkpoint_done(),
+            Proposal::Answer => self.on_answer_outcome(now, outcome),
+            Proposal::Exchange => self.on_exchange_outcome(now),
+            Proposal::Move => self.on_move_outcome(now, outcome),
+            Proposal::End => self.on_end_outcome(now, outcome),
         }
     }
 
     /// Replicates the call's current state in the background. Only one checkpoint is in flight at a time, because an
     /// older one that commits after a newer one would undo it.
-    pub(in crate::call) fn checkpoint(&mut self, note: Option<CallNote>) {
-        if self.is_unlogged() {
+    pub(in crate::call) fn checkpoint(&mut self, note: Option<CallEvent>) {
+        if self.is_unreplicated_emergency() {
             return;
         }
-        if self.telling == Telling::Nothing {
-            self.telling = Telling::Once;
-            return self.propose_checkpoint(Proposal::Shape, self.change(note));
+        if self.checkpoint_state == CheckpointState::Idle {
+            self.checkpoint_state = CheckpointState::InFlight;
+            return self.propose_checkpoint(Proposal::Checkpoint, self.current_change(note));
         }
-        self.telling.outdate(note);
+        self.checkpoint_state.mark_outdated(note);
     }
 
     /// Proposes the answer or the next checkpoint, if either was waiting for the one that was in flight.
-    pub(in crate::call) fn told(&mut self) {
-        match (std::mem::take(&mut self.telling), &self.phase) {
-            (_, Phase::Answering { .. } | Phase::Greeting { is_told: false }) => self.propose_answer(),
-            (Telling::Again(note), Phase::Dialling { .. } | Phase::Served { .. } | Phase::Talking { .. }) => {
+    pub(in crate::call) fn on_checkpoint_done(&mut self) {
+        match (std::mem::take(&mut self.checkpoint_state), &self.phase) {
+            (_, Phase::Answering { .. } | Phase::AnsweringLocally { is_proposed: false }) => {
+                self.propose_answer()
+            }
+            (
+                CheckpointState::Outdated(note),
+                Phase::Dialling { .. } | Phase::InFlow { .. } | Phase::Bridged { .. },
+            ) => {
                 self.checkpoint(note);
             }
             _ => {}
         }
     }
 
-    pub(in crate::call) fn propose_checkpoint(&mut self, what: Proposal, change: CallChange) {
+    pub(in crate::call) fn propose_checkpoint(&mut self, kind: Proposal, change: CallChange) {
         let command = Command::Checkpoint { call: self.id, epoch: self.epoch, change };
-        self.put(Chore::Propose { what, command: Box::new(command) });
+        self.emit(Effect::Propose { kind, command: Box::new(command) });
     }
 
     /// The `CreateCall` command, which adds the call to the replicated state.
@@ -103,54 +108,54 @@ impl Call {
             to: self.to.clone(),
             start: self.start,
             program: self.program(),
-            change: self.begun(),
+            change: self.initial_change(),
         };
-        Command::CreateCall { node_epoch: self.node_epoch, call, invite: self.kept_invite() }
+        Command::CreateCall { node_epoch: self.node_epoch, call, invite: self.replicated_invite() }
     }
 
     /// The call's state for `CreateCall`. The ringing legs are included only if the INVITE is replicated too, because a
     /// successor cannot use them without it.
-    pub(in crate::call) fn begun(&self) -> CallChange {
+    pub(in crate::call) fn initial_change(&self) -> CallChange {
         // An emergency call may be answered before Raft can commit its creation.
-        if matches!(self.phase, Phase::Greeting { .. } | Phase::Talking { .. }) {
-            return self.change(Some(CallNote::Answered));
+        if matches!(self.phase, Phase::AnsweringLocally { .. } | Phase::Bridged { .. }) {
+            return self.current_change(Some(CallEvent::Answered));
         }
-        let ringing = self.callees.iter().filter(|leg| self.keeps_invite && leg.is_open_attempt());
+        let ringing = self.callees.iter().filter(|leg| self.replicates_invite && leg.is_open_attempt());
         CallChange {
             phase: Some(CallPhase::Trying),
             legs: std::iter::once(&self.caller).chain(ringing).map(|leg| self.leg_record(leg)).collect(),
-            legs_gone: self.gone.clone(),
+            legs_removed: self.discarded_legs.clone(),
             attempts: self.attempts().cloned().collect(),
             ..CallChange::default()
         }
     }
 
-    fn kept_invite(&self) -> Option<Invite> {
+    fn replicated_invite(&self) -> Option<Invite> {
         let Stage::Invited { invite, .. } = &self.caller.stage else { return None };
         let bytes = invite.bytes();
-        (self.keeps_invite && bytes.len() <= INVITE_MAX).then(|| Invite::from(bytes.as_ref()))
+        (self.replicates_invite && bytes.len() <= INVITE_MAX).then(|| Invite::from(bytes.as_ref()))
     }
 
     /// The call's current state, for a checkpoint.
-    pub(in crate::call) fn change(&self, note: Option<CallNote>) -> CallChange {
-        let talking = self.winner();
-        let ringing = self.callees.iter().filter(|leg| self.running.is_some() && leg.is_open_attempt());
-        let legs = std::iter::once(&self.caller).chain(talking).chain(ringing);
+    pub(in crate::call) fn current_change(&self, event: Option<CallEvent>) -> CallChange {
+        let bridged = self.winner();
+        let ringing = self.callees.iter().filter(|leg| self.flow_state.is_some() && leg.is_open_attempt());
+        let legs = std::iter::once(&self.caller).chain(bridged).chain(ringing);
         CallChange {
-            phase: Some(self.recorded_phase()),
+            phase: Some(self.replicated_phase()),
             legs: legs.map(|leg| self.leg_record(leg)).collect(),
-            legs_gone: self.losers(),
-            attempts: self.known_attempts().cloned().collect(),
+            legs_removed: self.losers(),
+            attempts: self.checkpoint_attempts().cloned().collect(),
             // The call flow ends when a phone answers.
-            program: (self.running.is_some() || !self.tries.is_empty()).then(|| self.program()),
+            program: (self.flow_state.is_some() || !self.other_attempts.is_empty()).then(|| self.program()),
             bridge: self.bridge(),
-            note,
+            event,
             ..CallChange::default()
         }
     }
 
     fn bridge(&self) -> Option<BTreeMap<LegId, BridgeRole>> {
-        let is_answered = self.is_served() || matches!(self.phase, Phase::Greeting { .. });
+        let is_answered = self.is_in_flow() || matches!(self.phase, Phase::AnsweringLocally { .. });
         let alone = || is_answered.then(|| [(self.caller.id, BridgeRole::Talk)].into());
         self.winner().map(|winner| bridge(&self.caller, winner)).or_else(alone)
     }
@@ -158,21 +163,25 @@ impl Call {
     /// The legs to remove from the replicated state, mostly those that lost to the winner. Removal is idempotent.
     fn losers(&self) -> Vec<LegId> {
         let winner = self.winner().map(|leg| leg.id);
-        if !self.keeps_invite || (winner.is_none() && self.running.is_none()) {
+        if !self.replicates_invite || (winner.is_none() && self.flow_state.is_none()) {
             return Vec::new();
         }
         let has_lost = |leg: &&Leg| {
             // The transferor's leg stays, because a successor has to signal to it too.
-            let waits = self.has_transferred(leg.id) && leg.stage == Stage::Confirmed;
+            let waits = self.is_transferor(leg.id) && leg.stage == Stage::Confirmed;
             Some(leg.id) != winner && (winner.is_some() || !leg.is_open_attempt()) && !waits
         };
         let others = self.callees.iter().filter(has_lost).map(|leg| leg.id);
-        others.chain(self.gone.iter().copied()).collect()
+        others.chain(self.discarded_legs.iter().copied()).collect()
     }
 
     /// A change that only sets the phase to ringing.
     pub(in crate::call) fn ringing_change(&self) -> CallChange {
-        CallChange { phase: Some(CallPhase::Ringing), note: Some(CallNote::Ringing), ..CallChange::default() }
+        CallChange {
+            phase: Some(CallPhase::Ringing),
+            event: Some(CallEvent::Ringing),
+            ..CallChange::default()
+        }
     }
 
     /// The last change: all attempts with their end times and causes.
@@ -186,22 +195,22 @@ impl Call {
     }
 
     pub(in crate::call) fn winner(&self) -> Option<&Leg> {
-        let (Phase::Answering { winner } | Phase::Talking { winner, .. }) = self.phase else { return None };
+        let (Phase::Answering { winner } | Phase::Bridged { winner, .. }) = self.phase else { return None };
         self.callees.iter().find(|leg| leg.id == winner)
     }
 
-    fn recorded_phase(&self) -> CallPhase {
+    fn replicated_phase(&self) -> CallPhase {
         match self.phase {
-            Phase::Dialling { .. } | Phase::Served { .. } if self.is_served() && self.is_held() => {
+            Phase::Dialling { .. } | Phase::InFlow { .. } if self.is_in_flow() && self.is_held() => {
                 CallPhase::Held
             }
-            Phase::Dialling { .. } if self.is_served() => CallPhase::Answered,
+            Phase::Dialling { .. } if self.is_in_flow() => CallPhase::Answered,
             Phase::Dialling { ringing: Ringing::No, .. } => CallPhase::Trying,
             Phase::Dialling { .. } => CallPhase::Ringing,
-            Phase::Greeting { .. }
-            | Phase::Served { .. }
+            Phase::AnsweringLocally { .. }
+            | Phase::InFlow { .. }
             | Phase::Answering { .. }
-            | Phase::Talking { .. }
+            | Phase::Bridged { .. }
             | Phase::Ending { .. }
             | Phase::Over => {
                 let held =
@@ -213,15 +222,15 @@ impl Call {
 
     fn program(&self) -> Program {
         let is_taken = self.winner().is_some();
-        if let Some(running) = self.running.as_ref().filter(|_| !is_taken) {
-            return running.record();
+        if let Some(running) = self.flow_state.as_ref().filter(|_| !is_taken) {
+            return running.to_program();
         }
         let ring_until = self.start.plus_ms(self.settings.ring_ms);
         let dial = StepKind::Dial { number: self.to.number.clone(), ring_until };
         Program {
             flow: String::new(),
-            path: vec![Step { id: "dial".into(), kind: dial }],
-            recorded: 0,
+            path: vec![ProgramStep { id: "dial".into(), kind: dial }],
+            recordings_done: 0,
             payer: None,
         }
     }
@@ -260,7 +269,7 @@ impl Call {
                 session_version: leg.media.version,
                 codec: leg.media.codec.clone(),
             },
-            trunk: leg.line.as_ref().map(|line| line.trunk.clone()).unwrap_or_default(),
+            trunk: leg.trunk_line.as_ref().map(|line| line.trunk.clone()).unwrap_or_default(),
         }
     }
 }

@@ -6,31 +6,31 @@ use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, Command, Flow, NodeId, Refusal, Reply};
 
-use crate::call::{Call, Chore, Input, Output, Phase, Proposal};
+use crate::call::{Call, Effect, Input, Output, Phase, Proposal};
 use crate::machine::{Machine, Now};
 
 /// The state of a call whose `MoveCall` proposal is undecided.
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Frozen {
     to: NodeId,
-    waiting: Vec<Input>,
+    queued: Vec<Input>,
     /// When to propose the move again after an unknown outcome.
-    again_ms: Option<u64>,
+    retry_ms: Option<u64>,
 }
 
 /// The most inputs that are queued while frozen. Further ones are dropped, as on a lossy link.
-const WAITING_MAX: usize = 64;
+const QUEUED_MAX: usize = 64;
 /// The delay before a move with an unknown outcome is proposed again.
-const AGAIN_MS: u64 = 1_000;
+const RETRY_MS: u64 = 1_000;
 
 impl Frozen {
-    pub(in crate::call) fn again_ms(&self) -> Option<u64> {
-        self.again_ms
+    pub(in crate::call) fn retry_ms(&self) -> Option<u64> {
+        self.retry_ms
     }
 
     /// The queued inputs that the new owner must handle: SIP requests, and the cause of a hang-up, if any.
-    fn into_legacy(self) -> (Vec<(ServerKey, Message, Flow)>, Option<Cause>) {
-        let hang_up = self.waiting.iter().find_map(|input| match input {
+    fn into_forwarded(self) -> (Vec<(ServerKey, Message, Flow)>, Option<Cause>) {
+        let hang_up = self.queued.iter().find_map(|input| match input {
             Input::HangUp(cause) => Some(*cause),
             _ => None,
         });
@@ -38,7 +38,7 @@ impl Frozen {
             Input::Request { key, message, flow, .. } => Some((key, message, flow)),
             _ => None,
         };
-        (self.waiting.into_iter().filter_map(request).collect(), hang_up)
+        (self.queued.into_iter().filter_map(request).collect(), hang_up)
     }
 }
 
@@ -46,35 +46,35 @@ impl Call {
     /// Starts the handover if the call is answered and has no pending transaction. Otherwise does nothing, and the
     /// requester must try again.
     pub(in crate::call) fn hand_over(&mut self, to: NodeId) {
-        let talks = matches!(self.phase, Phase::Talking { .. } | Phase::Served { .. });
+        let is_bridged = matches!(self.phase, Phase::Bridged { .. } | Phase::InFlow { .. });
         let settled = |leg: &crate::call::Leg| leg.unacknowledged.is_none() && leg.ack_due.is_none();
         let settled = settled(&self.caller) && self.winner().is_none_or(settled);
-        if !talks
-            || self.create != crate::call::Creation::Created
+        if !is_bridged
+            || self.creation != crate::call::Creation::Created
             || !settled
             || self.exchange.is_some()
             || !self.infos.is_empty()
             || self.is_moving()
-            || self.held_back.is_some()
+            || self.deferred_input.is_some()
         {
             return;
         }
-        self.frozen = Some(Frozen { to, waiting: Vec::new(), again_ms: None });
+        self.frozen = Some(Frozen { to, queued: Vec::new(), retry_ms: None });
         self.propose_move();
     }
 
     /// Notes the node that hosts the caller's conference.
-    pub(in crate::call) fn meets_at(&mut self, node: NodeId) {
-        let running = self.running.as_mut().filter(|running| running.seat.is_some());
+    pub(in crate::call) fn set_conference_node(&mut self, node: NodeId) {
+        let running = self.flow_state.as_mut().filter(|running| running.participant.is_some());
         running
             .into_iter()
-            .for_each(|running| running.meets_at = Some(node).filter(|node| *node != self.node));
+            .for_each(|running| running.conference_node = Some(node).filter(|node| *node != self.node));
     }
 
     /// Moves the call to its conference's node as soon as it has no pending transaction.
-    pub(in crate::call) fn goes_to_meet(&mut self) {
+    pub(in crate::call) fn move_to_conference_node(&mut self) {
         if let Some(to) =
-            self.running.as_ref().and_then(|running| running.meets_at).filter(|_| !self.is_frozen())
+            self.flow_state.as_ref().and_then(|running| running.conference_node).filter(|_| !self.is_frozen())
         {
             self.hand_over(to);
         }
@@ -87,73 +87,73 @@ impl Call {
 
     fn propose_move(&mut self) {
         let Some(frozen) = &mut self.frozen else { return };
-        frozen.again_ms = None;
+        frozen.retry_ms = None;
         let (call, epoch, to) = (self.id, self.epoch, frozen.to);
-        let command = Command::MoveCall { call, epoch, to, change: self.change(None) };
-        self.put(Chore::Propose { what: Proposal::Move, command: Box::new(command) });
+        let command = Command::MoveCall { call, epoch, to, change: self.current_change(None) };
+        self.emit(Effect::Propose { kind: Proposal::Move, command: Box::new(command) });
     }
 
     /// Queues an input while the call is frozen, since another node may already own it. Returns the input if it must be
     /// handled at once; for a frozen call, these are only the move's outcome and the loss of the call.
-    pub(in crate::call) fn unless_frozen(&mut self, input: Input) -> Option<Input> {
+    pub(in crate::call) fn queue_if_frozen(&mut self, input: Input) -> Option<Input> {
         let Some(frozen) = &mut self.frozen else { return Some(input) };
         match input {
-            Input::Lost | Input::Proposed { what: Proposal::Move, .. } => return Some(input),
+            Input::OwnershipLost | Input::Proposed { kind: Proposal::Move, .. } => return Some(input),
             Input::Move { .. } => {}
-            other if frozen.waiting.len() < WAITING_MAX => frozen.waiting.push(other),
+            other if frozen.queued.len() < QUEUED_MAX => frozen.queued.push(other),
             _ => {}
         }
         None
     }
 
     /// Handles the outcome of `MoveCall`.
-    pub(in crate::call) fn move_decided(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
+    pub(in crate::call) fn on_move_outcome(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
         match outcome {
-            Some(Ok(_)) => self.lost_by_outcome(),
+            Some(Ok(_)) => self.on_ownership_lost_by_outcome(),
             // The move was refused: the call stays at this node.
             Some(Err(_)) => {
-                self.running.iter_mut().for_each(|running| running.meets_at = None);
-                self.thaw(now);
+                self.flow_state.iter_mut().for_each(|running| running.conference_node = None);
+                self.unfreeze(now);
             }
             None => {
                 if let Some(frozen) = &mut self.frozen {
-                    frozen.again_ms = Some(now.steady_ms.saturating_add(AGAIN_MS));
+                    frozen.retry_ms = Some(now.steady_ms.saturating_add(RETRY_MS));
                 }
             }
         }
     }
 
-    fn thaw(&mut self, now: Now) {
+    fn unfreeze(&mut self, now: Now) {
         let Some(frozen) = self.frozen.take() else { return };
-        for input in frozen.waiting {
+        for input in frozen.queued {
             self.handle_input(now, input);
         }
     }
 
-    pub(in crate::call) fn move_is_due(&mut self, now: Now) {
-        if self.frozen.as_ref().and_then(Frozen::again_ms).is_some_and(|at| now.steady_ms >= at) {
+    pub(in crate::call) fn on_move_timer(&mut self, now: Now) {
+        if self.frozen.as_ref().and_then(Frozen::retry_ms).is_some_and(|at| now.steady_ms >= at) {
             self.propose_move();
         }
     }
 
     /// Releases the media of a call that this node no longer owns. After a planned handover, the relay keeps running
     /// until the phones have the new address, and queued requests are forwarded to the new owner.
-    pub(in crate::call) fn leave_to_successor(&mut self) {
+    pub(in crate::call) fn release_to_successor(&mut self) {
         match self.frozen.take() {
             Some(frozen) => {
                 // Stop locally generated audio, or the phone would hear two nodes at once.
-                if let Some(mut plan) = self.plan_of_flow() {
+                if let Some(mut plan) = self.flow_media_plan() {
                     plan.ends.iter_mut().for_each(|end| end.may_receive = false);
-                    self.put(Chore::SetMedia(plan));
+                    self.emit(Effect::SetMedia(plan));
                 }
-                self.put(Chore::LeaveMedia);
-                let (requests, hang_up) = frozen.into_legacy();
+                self.emit(Effect::CloseMediaAfterHandover);
+                let (requests, hang_up) = frozen.into_forwarded();
                 if !requests.is_empty() {
-                    self.put(Output::PassOn { requests });
+                    self.emit(Output::Forward { requests });
                 }
-                hang_up.into_iter().for_each(|cause| self.put(Chore::PassOnHangUp(cause)));
+                hang_up.into_iter().for_each(|cause| self.emit(Effect::ForwardHangUp(cause)));
             }
-            None => self.put(Chore::CloseMedia),
+            None => self.emit(Effect::CloseMedia),
         }
     }
 }

@@ -16,7 +16,7 @@ use crate::routing::Phone;
 
 /// A signalling path to a leg's phone: a flow and its local address.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Way {
+pub struct SignallingPath {
     pub flow: Flow,
     /// The `host:port` under which the phone knows the flow's node.
     pub sent_by: String,
@@ -24,7 +24,7 @@ pub struct Way {
 
 /// The state of a leg's target refresh: the re-INVITE that updates its Contact and SDP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(in crate::call) enum Refresh {
+pub(in crate::call) enum TargetRefresh {
     /// No re-INVITE is needed.
     #[default]
     Done,
@@ -33,7 +33,7 @@ pub(in crate::call) enum Refresh {
     /// The re-INVITE is sent at `at_ms`.
     Due { at_ms: u64, tries: u32 },
     /// The re-INVITE with this CSeq number awaits its final response.
-    Asked { cseq: u32, tries: u32 },
+    Sent { cseq: u32, tries: u32 },
 }
 
 /// The stages in which a leg's media moves to the call's new owner.
@@ -51,77 +51,78 @@ pub(in crate::call) enum MediaMove {
 }
 
 /// The first and the longest delay before a re-INVITE is retried.
-const AGAIN_MS: u64 = 1_000;
-const AGAIN_MAX_MS: u64 = 30_000;
+const RETRY_MS: u64 = 1_000;
+const RETRY_MAX_MS: u64 = 30_000;
 /// A phone on hold counts as gone after this many consecutive re-INVITEs have timed out, at 32 s each.
-const UNHEARD_MAX: u32 = 3;
+const REINVITE_TIMEOUTS_MAX: u32 = 3;
 /// How long the re-INVITE is deferred while another offer/answer exchange or an ACK is pending.
-const BUSY_MS: u64 = 250;
+const BUSY_DELAY_MS: u64 = 250;
 /// How long the re-INVITE is deferred after a 200 that the phone may not have received before.
-const ANSWERED_MS: u64 = 200;
+const AFTER_ANSWER_DELAY_MS: u64 = 200;
 /// A transport failure is treated as this status (RFC 3261 section 8.1.3.1).
 const UNAVAILABLE: u16 = 503;
 
 impl Call {
     /// Starts the re-INVITEs of a takeover. If the previous owner is known to be dead (`is_proven`), both legs get
     /// theirs at once. Otherwise it may still be relaying, so the leg that is harder to reach goes first.
-    pub(in crate::call) fn begin_refresh(&mut self, now: Now, is_proven: bool) {
-        let hard = |leg: &Leg| leg.ways.is_empty() || leg.flow.is_connection();
+    pub(in crate::call) fn begin_refresh(&mut self, now: Now, exit_confirmed: bool) {
+        let hard = |leg: &Leg| leg.paths.is_empty() || leg.flow.is_connection();
         let callee_first = self.callees.first().is_some_and(hard) && !hard(&self.caller);
-        let due = Refresh::Due { at_ms: now.steady_ms, tries: 0 };
-        let later = if is_proven { due } else { Refresh::Waiting };
-        self.caller.refresh = match (callee_first, is_proven) {
-            (true, false) => Refresh::Waiting,
-            (true, true) | (false, _) => self.caller_is_due(now),
+        let due = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        let later = if exit_confirmed { due } else { TargetRefresh::Waiting };
+        self.caller.refresh = match (callee_first, exit_confirmed) {
+            (true, false) => TargetRefresh::Waiting,
+            (true, true) | (false, _) => self.schedule_caller_refresh(now),
         };
         let callees = if callee_first { due } else { later };
         self.callees.iter_mut().for_each(|callee| callee.refresh = callees);
-        self.refresh_due(now);
+        self.send_due_refreshes(now);
     }
 
     /// Starts with the caller's re-INVITE, because the callee's ACK needs the caller's SDP answer.
-    pub(in crate::call) fn begin_refresh_by_caller(&mut self, now: Now) {
-        self.caller.refresh = self.caller_is_due(now);
-        self.callees.iter_mut().for_each(|callee| callee.refresh = Refresh::Waiting);
-        self.refresh_due(now);
+    pub(in crate::call) fn begin_refresh_with_caller(&mut self, now: Now) {
+        self.caller.refresh = self.schedule_caller_refresh(now);
+        self.callees.iter_mut().for_each(|callee| callee.refresh = TargetRefresh::Waiting);
+        self.send_due_refreshes(now);
     }
 
     /// Schedules the caller's re-INVITE, slightly later if its 200 has only just been sent.
-    fn caller_is_due(&self, now: Now) -> Refresh {
-        let wait_ms = if self.caller.unacknowledged.is_some() { ANSWERED_MS } else { 0 };
-        Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 }
+    fn schedule_caller_refresh(&self, now: Now) -> TargetRefresh {
+        let wait_ms = if self.caller.unacknowledged.is_some() { AFTER_ANSWER_DELAY_MS } else { 0 };
+        TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 }
     }
 
     /// Sends each re-INVITE that is due.
-    pub(in crate::call) fn refresh_due(&mut self, now: Now) {
+    pub(in crate::call) fn send_due_refreshes(&mut self, now: Now) {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
             let busy = self.is_busy(id);
-            let Some(leg) = self.leg(id) else { continue };
-            let Refresh::Due { at_ms, tries } = leg.refresh else { continue };
+            let Some(leg) = self.leg_mut(id) else { continue };
+            let TargetRefresh::Due { at_ms, tries } = leg.refresh else { continue };
             if at_ms > now.steady_ms {
                 continue;
             }
             if busy {
-                leg.refresh = Refresh::Due { at_ms: now.steady_ms + BUSY_MS, tries };
+                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms + BUSY_DELAY_MS, tries };
                 continue;
             }
             let offer = leg.switchover_offer().or_else(|| leg.renewed_offer());
             let body = offer.as_deref().map(|offer| ("application/sdp", offer));
-            match self.ask(id, &Method::Invite, body) {
-                Some(cseq) => self.set_refresh(id, Refresh::Asked { cseq, tries }),
-                None => self.refresh_later(now, id, tries, None),
+            match self.send_request(id, &Method::Invite, body) {
+                Some(cseq) => self.set_refresh(id, TargetRefresh::Sent { cseq, tries }),
+                None => self.schedule_refresh_retry(now, id, tries, None),
             }
         }
     }
 
     /// Repeats the offer under a new SDP version to a phone that accepted the new media address but sends no RTP to it.
-    pub(in crate::call) fn offer_again(&mut self, now: Now, end: EndId) {
-        if !self.is_up() {
+    pub(in crate::call) fn repeat_offer(&mut self, now: Now, end: EndId) {
+        if !self.is_answered() {
             return;
         }
         let mut legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
-        let is_settled = |leg: &Leg| leg.media_move == MediaMove::Accepted && leg.refresh == Refresh::Done;
+        let is_settled =
+            |leg: &Leg| leg.media_move == MediaMove::Accepted && leg.refresh == TargetRefresh::Done;
         let Some(leg) =
             legs.find(|leg| leg.media.end == end && leg.stage == Stage::Confirmed && is_settled(leg))
         else {
@@ -129,136 +130,142 @@ impl Call {
         };
         leg.media.version += 1;
         (leg.media_move, leg.refresh) =
-            (MediaMove::OfferedAgain, Refresh::Due { at_ms: now.steady_ms, tries: 0 });
-        self.refresh_due(now);
+            (MediaMove::OfferedAgain, TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 });
+        self.send_due_refreshes(now);
     }
 
     fn is_busy(&mut self, id: LegId) -> bool {
-        self.exchange.is_some() || self.leg(id).is_none_or(|leg| leg.awaits_ack())
+        self.exchange.is_some() || self.leg_mut(id).is_none_or(|leg| leg.awaits_ack())
     }
 
-    fn set_refresh(&mut self, id: LegId, refresh: Refresh) {
-        if let Some(leg) = self.leg(id) {
+    fn set_refresh(&mut self, id: LegId, refresh: TargetRefresh) {
+        if let Some(leg) = self.leg_mut(id) {
             leg.refresh = refresh;
         }
     }
 
     /// Whether this CSeq number is that of the leg's pending target refresh.
-    pub(in crate::call) fn is_refresh(&mut self, id: LegId, number: u32) -> bool {
-        self.leg(id).is_some_and(|leg| matches!(leg.refresh, Refresh::Asked { cseq, .. } if cseq == number))
+    pub(in crate::call) fn is_pending_refresh(&mut self, id: LegId, number: u32) -> bool {
+        self.leg_mut(id)
+            .is_some_and(|leg| matches!(leg.refresh, TargetRefresh::Sent { cseq, .. } if cseq == number))
     }
 
     /// Handles a response to a target refresh.
-    pub(in crate::call) fn refresh_response(&mut self, now: Now, id: LegId, message: &Message) {
-        let Some(leg) = self.leg(id) else { return };
-        let Refresh::Asked { tries, .. } = leg.refresh else { return };
-        leg.unheard = 0;
-        let may_refuse = leg.may_refuse;
-        leg.may_refuse &= message.status() < Some(200);
+    pub(in crate::call) fn on_refresh_response(&mut self, now: Now, id: LegId, message: &Message) {
+        let Some(leg) = self.leg_mut(id) else { return };
+        let TargetRefresh::Sent { tries, .. } = leg.refresh else { return };
+        leg.reinvite_timeouts = 0;
+        let is_optional = leg.reinvite_is_optional;
+        leg.reinvite_is_optional &= message.status() < Some(200);
         match message.status().unwrap_or(500) {
             0..=199 => {}
-            200..=299 => self.refreshed(now, id, message),
+            200..=299 => self.on_refresh_accepted(now, id, message),
             // The phone may not have received the 200 yet. It is retransmitted before the next re-INVITE.
-            481 if tries == 0 && self.leg(id).is_some_and(|leg| leg.unacknowledged.is_some()) => {
-                self.refresh_later(now, id, tries, None);
+            481 if tries == 0 && self.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) => {
+                self.schedule_refresh_retry(now, id, tries, None);
             }
             // The phone hung up during the outage.
             481 => {
-                if tries > 0 && self.leg(id).is_some_and(|leg| leg.unacknowledged.is_some()) {
+                if tries > 0 && self.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) {
                     // The time spent on retrying after the first 481 is not billed.
-                    self.outage_ms += ANSWERED_MS + AGAIN_MS;
+                    self.outage_ms += AFTER_ANSWER_DELAY_MS + RETRY_MS;
                 }
-                self.leg_over(id);
+                self.terminate_leg(id);
                 self.finish(now, Cause::NormalClearing);
             }
-            401 | 407 if self.leg(id).is_some_and(|leg| leg.takes_challenge(message)) => {
-                self.set_refresh(id, Refresh::Due { at_ms: now.steady_ms, tries });
-                self.refresh_due(now);
+            401 | 407 if self.leg_mut(id).is_some_and(|leg| leg.accept_challenge(message)) => {
+                self.set_refresh(id, TargetRefresh::Due { at_ms: now.steady_ms, tries });
+                self.send_due_refreshes(now);
             }
             491 => {
-                let wait_ms = self.leg(id).map_or(0, |leg| leg.glare_ms(tries));
-                self.set_refresh(id, Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries + 1 });
+                let wait_ms = self.leg_mut(id).map_or(0, |leg| leg.glare_ms(tries));
+                self.set_refresh(id, TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries + 1 });
             }
             // The re-INVITE only asked for another codec or for T.38. The phone already has the right target.
-            _ if may_refuse => {
-                self.leg(id).map(|leg| leg.settle_switchover(None));
-                self.set_refresh(id, Refresh::Done);
+            _ if is_optional => {
+                self.leg_mut(id).map(|leg| leg.settle_switchover(None));
+                self.set_refresh(id, TargetRefresh::Done);
                 self.set_media();
             }
             _ => {
                 let after_s = message.header(Header::RetryAfter).and_then(|text| text.trim().parse().ok());
-                self.refresh_later(now, id, tries, after_s);
+                self.schedule_refresh_retry(now, id, tries, after_s);
             }
         }
     }
 
     /// Handles a re-INVITE that got no final response: it is retried, over the next path if there is one.
-    pub(in crate::call) fn refresh_unanswered(&mut self, now: Now, id: LegId) {
-        let Some(Refresh::Asked { tries, .. }) = self.leg(id).map(|leg| leg.refresh) else { return };
-        if let Some(leg) = self.leg(id) {
-            leg.turn_to_next_way();
-            leg.unheard = leg.unheard.saturating_add(1);
+    pub(in crate::call) fn on_refresh_timeout(&mut self, now: Now, id: LegId) {
+        let Some(TargetRefresh::Sent { tries, .. }) = self.leg_mut(id).map(|leg| leg.refresh) else { return };
+        if let Some(leg) = self.leg_mut(id) {
+            leg.rotate_path();
+            leg.reinvite_timeouts = leg.reinvite_timeouts.saturating_add(1);
         }
-        self.refresh_later(now, id, tries, None);
-        self.give_up_unheard(now);
+        self.schedule_refresh_retry(now, id, tries, None);
+        self.end_if_all_unresponsive(now);
     }
 
     /// Ends a call whose phones have all stopped responding. On hold and in a call flow no media timeout does that, so
     /// the call would last until the maximum duration. If only one phone is gone, the leg that was waiting for it gets
     /// its re-INVITE, since there is no conversation to disturb.
-    fn give_up_unheard(&mut self, now: Now) {
-        let is_gone = |leg: &Leg| leg.refresh != Refresh::Done && leg.unheard >= UNHEARD_MAX;
-        if !(self.is_held() || self.is_served()) || !self.legs_adrift().any(is_gone) {
+    fn end_if_all_unresponsive(&mut self, now: Now) {
+        let is_gone =
+            |leg: &Leg| leg.refresh != TargetRefresh::Done && leg.reinvite_timeouts >= REINVITE_TIMEOUTS_MAX;
+        if !(self.is_held() || self.is_in_flow()) || !self.legs_awaiting_refresh().any(is_gone) {
             return;
         }
         let mut legs = std::iter::once(&self.caller).chain(&self.callees);
         if legs.all(|leg| leg.stage != Stage::Confirmed || is_gone(leg)) {
             return self.finish(now, Cause::Unreachable);
         }
-        self.others_are_due(now);
+        self.schedule_waiting_refreshes(now);
     }
 
-    fn refresh_later(&mut self, now: Now, id: LegId, tries: u32, after_s: Option<u64>) {
-        self.leg(id).map(|leg| leg.settle_switchover(None));
-        if let Some(leg) = self.leg(id).filter(|leg| leg.media_move == MediaMove::OfferedAgain) {
+    fn schedule_refresh_retry(&mut self, now: Now, id: LegId, tries: u32, after_s: Option<u64>) {
+        self.leg_mut(id).map(|leg| leg.settle_switchover(None));
+        if let Some(leg) = self.leg_mut(id).filter(|leg| leg.media_move == MediaMove::OfferedAgain) {
             // The media timeout detects whether the phone is gone.
-            (leg.media_move, leg.refresh) = (MediaMove::Accepted, Refresh::Done);
+            (leg.media_move, leg.refresh) = (MediaMove::Accepted, TargetRefresh::Done);
             return;
         }
-        let backoff_ms = AGAIN_MS.saturating_mul(1 << tries.min(8)).min(AGAIN_MAX_MS);
-        let wait_ms = after_s.map_or(backoff_ms, |s| s.saturating_mul(1_000).clamp(AGAIN_MS, AGAIN_MAX_MS));
-        self.set_refresh(id, Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries.saturating_add(1) });
+        let backoff_ms = RETRY_MS.saturating_mul(1 << tries.min(8)).min(RETRY_MAX_MS);
+        let wait_ms = after_s.map_or(backoff_ms, |s| s.saturating_mul(1_000).clamp(RETRY_MS, RETRY_MAX_MS));
+        self.set_refresh(
+            id,
+            TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries.saturating_add(1) },
+        );
     }
 
     /// Handles the loss of a leg's flow node: the phone gets a new Contact over another path. Its media is unchanged.
-    pub(in crate::call) fn flow_lost(&mut self, now: Now, id: LegId, ways: Vec<Way>) {
-        if self.leg(id).is_some_and(|leg| matches!(leg.stage, Stage::Inviting { cancel: None, .. })) {
-            return self.rung_by_lost_flow(now, id, ways);
+    pub(in crate::call) fn on_flow_lost(&mut self, now: Now, id: LegId, paths: Vec<SignallingPath>) {
+        if self.leg_mut(id).is_some_and(|leg| matches!(leg.stage, Stage::Inviting { cancel: None, .. })) {
+            return self.redial_after_flow_lost(now, id, paths);
         }
-        if !self.is_up() {
+        if !self.is_answered() {
             return;
         }
-        let Some(leg) = self.leg(id).filter(|leg| leg.stage == Stage::Confirmed) else { return };
-        leg.ways = ways.into();
-        leg.take_way();
-        (leg.refresh, leg.may_refuse) = (Refresh::Due { at_ms: now.steady_ms, tries: 0 }, false);
+        let Some(leg) = self.leg_mut(id).filter(|leg| leg.stage == Stage::Confirmed) else { return };
+        leg.paths = paths.into();
+        leg.apply_path();
+        (leg.refresh, leg.reinvite_is_optional) =
+            (TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 }, false);
         if leg.media_move == MediaMove::OfferedAgain {
             leg.media_move = MediaMove::Accepted;
         }
-        self.give_up_asking(now, id);
-        self.refresh_due(now);
+        self.fail_pending_requests(now, id);
+        self.send_due_refreshes(now);
     }
 
     /// Fails the requests that were pending on a lost flow with 503. Their timeout would say nothing about the phone,
     /// and must not end its dialog.
-    fn give_up_asking(&mut self, now: Now, id: LegId) {
-        if let Some(exchange) = self.asked_exchange(id) {
-            self.exchange_refused(now, exchange, UNAVAILABLE);
+    fn fail_pending_requests(&mut self, now: Now, id: LegId) {
+        if let Some(exchange) = self.exchange_awaiting(id) {
+            self.on_exchange_rejected(now, exchange, UNAVAILABLE);
         }
-        for cseq in self.asked_infos(id) {
-            self.info_answered(now, id, cseq, UNAVAILABLE);
+        for cseq in self.pending_info_cseqs(id) {
+            self.complete_info(now, id, cseq, UNAVAILABLE);
         }
-        self.leg(id).into_iter().for_each(|leg| leg.question = None);
+        self.leg_mut(id).into_iter().for_each(|leg| leg.pending_ping = None);
     }
 
     /// The legs that are confirmed or ringing.
@@ -267,57 +274,58 @@ impl Call {
         legs.filter(|leg| matches!(leg.stage, Stage::Confirmed | Stage::Inviting { cancel: None, .. }))
     }
 
-    pub fn legs_that_talk(&self) -> impl Iterator<Item = &Leg> {
+    pub fn confirmed_legs(&self) -> impl Iterator<Item = &Leg> {
         let legs = std::iter::once(&self.caller).chain(&self.callees);
         legs.filter(|leg| leg.stage == Stage::Confirmed)
     }
 
     /// The leg's phone has become reachable over this path. An outstanding target refresh is sent at once.
-    pub(in crate::call) fn reachable(&mut self, now: Now, id: LegId, way: Way) {
-        let Some(leg) = self.leg(id) else { return };
-        if matches!(leg.refresh, Refresh::Done | Refresh::Waiting) {
+    pub(in crate::call) fn on_reachable(&mut self, now: Now, id: LegId, path: SignallingPath) {
+        let Some(leg) = self.leg_mut(id) else { return };
+        if matches!(leg.refresh, TargetRefresh::Done | TargetRefresh::Waiting) {
             return;
         }
-        leg.ways.retain(|known| *known != way);
-        leg.ways.push_front(way);
-        leg.take_way();
-        leg.unheard = 0;
-        leg.refresh = Refresh::Due { at_ms: now.steady_ms, tries: 0 };
-        self.refresh_due(now);
+        leg.paths.retain(|known| *known != path);
+        leg.paths.push_front(path);
+        leg.apply_path();
+        leg.reinvite_timeouts = 0;
+        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        self.send_due_refreshes(now);
     }
 
     /// Handles the 2xx to a target refresh.
-    fn refreshed(&mut self, now: Now, id: LegId, message: &Message) {
-        let answer = crate::call::signalling::messages::description(message);
-        let Some(leg) = self.leg(id) else { return };
+    fn on_refresh_accepted(&mut self, now: Now, id: LegId, message: &Message) {
+        let answer = crate::call::signalling::messages::sdp_body(message);
+        let Some(leg) = self.leg_mut(id) else { return };
         leg.refresh_target(message);
-        leg.session_by_answer(now, message);
+        leg.update_session_from_2xx(now, message);
         if !leg.settle_switchover(answer.as_deref()) {
             // The phone declined the only media stream: offer it the previous SDP again.
-            leg.refresh = Refresh::Due { at_ms: now.steady_ms, tries: 0 };
-            return self.acknowledge(id, None);
+            leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+            return self.send_ack(id, None);
         }
         leg.media.remote = answer.clone().or(leg.media.remote.take());
-        leg.note_own_codec();
-        leg.refresh = Refresh::Done;
+        leg.store_negotiated_codec();
+        leg.refresh = TargetRefresh::Done;
         leg.unacknowledged = None;
         if leg.media_move != MediaMove::None {
             leg.media_move = MediaMove::Accepted;
         }
-        self.acknowledge(id, None);
-        let held = self.peer_of(id).filter(|peer| self.leg(*peer).is_some_and(|leg| leg.ack_due.is_some()));
+        self.send_ack(id, None);
+        let held =
+            self.peer_of(id).filter(|peer| self.leg_mut(*peer).is_some_and(|leg| leg.ack_due.is_some()));
         match held {
-            Some(peer) => self.answer_held_offer(now, id, peer, answer),
-            None if self.is_served() => {
+            Some(peer) => self.relay_answer_in_ack(now, id, peer, answer),
+            None if self.is_in_flow() => {
                 self.update_hold();
-                self.is_listening(now);
+                self.on_media_established(now);
             }
             None => {
                 self.update_hold();
                 self.set_media();
             }
         }
-        self.others_are_due(now);
+        self.schedule_waiting_refreshes(now);
         if !self.is_moving() {
             self.outage_ms = 0;
             self.checkpoint(None);
@@ -325,24 +333,24 @@ impl Call {
     }
 
     /// Sends the re-INVITEs that were waiting for the other leg's.
-    pub(in crate::call) fn others_are_due(&mut self, now: Now) {
+    pub(in crate::call) fn schedule_waiting_refreshes(&mut self, now: Now) {
         for leg in std::iter::once(&mut self.caller).chain(&mut self.callees) {
-            if leg.refresh == Refresh::Waiting {
-                leg.refresh = Refresh::Due { at_ms: now.steady_ms, tries: 0 };
+            if leg.refresh == TargetRefresh::Waiting {
+                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
             }
         }
-        self.refresh_due(now);
+        self.send_due_refreshes(now);
     }
 
     /// The legs whose target refresh has not succeeded yet.
-    pub fn legs_adrift(&self) -> impl Iterator<Item = &Leg> {
-        let talking = self.is_up();
+    pub fn legs_awaiting_refresh(&self) -> impl Iterator<Item = &Leg> {
+        let talking = self.is_answered();
         let legs = std::iter::once(&self.caller).chain(&self.callees).filter(move |_| talking);
-        legs.filter(|leg| leg.refresh != Refresh::Done)
+        legs.filter(|leg| leg.refresh != TargetRefresh::Done)
     }
 
     pub(in crate::call) fn is_moving(&self) -> bool {
-        self.legs_adrift().next().is_some()
+        self.legs_awaiting_refresh().next().is_some()
     }
 }
 
@@ -350,54 +358,54 @@ impl Leg {
     /// The remote party's number, Contact, flow and trunk.
     pub fn phone(&self) -> Phone<'_> {
         let (number, contact) = (&self.party.number, &self.dialog.remote_target);
-        let trunk = self.line.as_deref().map_or("", |line| line.trunk.as_str());
+        let trunk = self.trunk_line.as_deref().map_or("", |line| line.trunk.as_str());
         Phone { number, contact, flow: &self.flow, trunk }
     }
 
     /// The payload type of the RTP keep-alives that this leg is sent, if it gets any.
     pub(in crate::call) fn keepalive(&self) -> Option<PayloadType> {
         let has_moved = matches!(self.media_move, MediaMove::Accepted | MediaMove::OfferedAgain);
-        has_moved.then(|| self.agreed_payload().map(crate::call::media::payload)).flatten()
+        has_moved.then(|| self.negotiated_payload().map(crate::call::media::payload)).flatten()
     }
 
     /// When this leg's next target refresh is due.
     pub(in crate::call) fn refresh_at(&self) -> Option<u64> {
         match self.refresh {
-            Refresh::Due { at_ms, .. } => Some(at_ms),
-            Refresh::Done | Refresh::Waiting | Refresh::Asked { .. } => None,
+            TargetRefresh::Due { at_ms, .. } => Some(at_ms),
+            TargetRefresh::Done | TargetRefresh::Waiting | TargetRefresh::Sent { .. } => None,
         }
     }
 
-    fn turn_to_next_way(&mut self) {
-        self.ways.rotate_left(usize::from(self.ways.len() > 1));
-        self.take_way();
+    fn rotate_path(&mut self) {
+        self.paths.rotate_left(usize::from(self.paths.len() > 1));
+        self.apply_path();
     }
 
-    pub(in crate::call) fn take_way(&mut self) {
-        if let Some(way) = self.ways.front() {
-            (self.flow, self.sent_by) = (way.flow.clone(), way.sent_by.clone());
+    pub(in crate::call) fn apply_path(&mut self) {
+        if let Some(path) = self.paths.front() {
+            (self.flow, self.sent_by) = (path.flow.clone(), path.sent_by.clone());
         }
     }
 
     /// The delay after 491 glare (RFC 3261 section 14.1): 2.1 to 4 s for the owner of the Call-ID, up to 2 s for the
     /// other side. The leg ID supplies the randomness.
     fn glare_ms(&self, tries: u32) -> u64 {
-        let chance = u64::try_from((self.id.0 >> (8 * (tries % 8))) & 0xff).unwrap_or(0);
+        let random = u64::try_from((self.id.0 >> (8 * (tries % 8))) & 0xff).unwrap_or(0);
         match self.direction {
-            LegDirection::Out => 2_100 + chance * 1_900 / 255,
-            LegDirection::In => chance * 2_000 / 255,
+            LegDirection::Out => 2_100 + random * 1_900 / 255,
+            LegDirection::In => random * 2_000 / 255,
         }
     }
 
     /// The last SDP sent on this leg, rewritten as an offer with this node's address and the negotiated formats.
     pub(in crate::call) fn renewed_offer(&mut self) -> Option<std::sync::Arc<str>> {
         let last = Sdp::parse(self.media.local.as_deref()?).ok()?;
-        let theirs = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
+        let remote_sdp = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
         let version = self.media.version;
-        let mut sdp = self.said_from_here(&last, |ours| relay::renewed(&last, theirs.as_ref(), ours));
+        let mut sdp = self.with_local_ports(&last, |ours| relay::reoffer(&last, remote_sdp.as_ref(), ours));
         sdp.origin.address.clone_from(&last.origin.address);
         if let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at)) {
-            self.secure(line);
+            self.add_security_attributes(line);
         }
         if last.origin.version == version && sdp != last {
             self.media.version += 1;

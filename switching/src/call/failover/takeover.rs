@@ -18,15 +18,15 @@ use tandem_sip::uri::Uri;
 use tandem_state as state;
 use tandem_state::{Attempt, AttemptEnd, Cause, LegDirection, LegId, LegRecord, NodeEpoch, NodeId, State};
 
-use super::retarget::{MediaMove, Way};
-use crate::call::flow::Running;
-use crate::call::flow::position::Place;
+use super::retarget::{MediaMove, SignallingPath};
+use crate::call::flow::FlowState;
+use crate::call::flow::position::FlowPosition;
 use crate::call::leg::{Hold, Leg, LegMedia, Stage};
 use crate::call::setup::{CSEQ_BLOCK, VERSION_BLOCK, leg};
-use crate::call::{Call, Chore, Creation, Heard, Output, Phase, Settings, Telling};
+use crate::call::{Call, CheckpointState, Creation, Effect, Monitoring, Output, Phase, Settings};
 use crate::machine::Now;
 use crate::routing::caller_id;
-use crate::routing::trunks::Line;
+use crate::routing::trunks::TrunkLine;
 
 /// The inputs of [`Call::take_over`].
 #[derive(Debug, Clone)]
@@ -34,37 +34,37 @@ pub struct Takeover {
     /// The call's record, with the new epoch.
     pub call: state::Call,
     /// The bridged legs.
-    pub legs: Vec<TakenLeg>,
+    pub legs: Vec<TakeoverLeg>,
     /// The new owner.
     pub node: NodeId,
     /// The epoch of the new owner's lease.
     pub node_epoch: NodeEpoch,
     /// The previous owner's process is known to have exited. Otherwise it may still relay the media, so the phones are
     /// re-INVITEd one after the other to avoid breaking a working call.
-    pub is_proven: bool,
+    pub exit_confirmed: bool,
     pub settings: Settings,
     /// The initial INVITE, if it was replicated. It is needed to resend the caller's 200.
     pub invite: Option<Message>,
     /// The call flow position, with the tenant's domain.
-    pub place: Option<(Place, String)>,
+    pub position: Option<(FlowPosition, String)>,
     /// The legs that the previous owner rang for the call flow, each with a path to its phone.
-    pub rang: Vec<(LegRecord, Way)>,
+    pub ringing_legs: Vec<(LegRecord, SignallingPath)>,
     /// Set if a supervisor monitors the call.
-    pub heard: Option<Heard>,
+    pub monitoring: Option<Monitoring>,
     /// Further media ends, for [extra streams](crate::call::lines_beside) such as video.
-    pub spare: Vec<(EndId, SocketAddr)>,
+    pub spare_ends: Vec<(EndId, SocketAddr)>,
 }
 
 /// A leg that is taken over.
 #[derive(Debug, Clone)]
-pub struct TakenLeg {
+pub struct TakeoverLeg {
     pub record: LegRecord,
     /// The local RTP address for this leg.
     pub media: SocketAddr,
     /// The paths to the phone, best first.
-    pub ways: Vec<Way>,
+    pub paths: Vec<SignallingPath>,
     /// The trunk, if the peer is a carrier.
-    pub line: Option<Arc<Line>>,
+    pub trunk_line: Option<Arc<TrunkLine>>,
 }
 
 /// For this long after the answer, the 2xx or its ACK may still be missing (RFC 3261 section 13.3.1.4: 64*T1).
@@ -79,36 +79,36 @@ impl Call {
             legs,
             node,
             node_epoch,
-            is_proven,
+            exit_confirmed,
             settings,
             invite,
-            place,
-            rang,
-            heard,
-            spare,
+            position,
+            ringing_legs,
+            monitoring,
+            spare_ends,
         } = takeover;
-        let (caller, callee) = sides(legs)?;
-        if callee.is_none() && place.is_none() {
+        let (caller, callee) = split_caller_and_peer(legs)?;
+        if callee.is_none() && position.is_none() {
             return None;
         }
         let attempt = record.attempts.values().rev().find(|attempt| attempt.answer.is_some())?.clone();
         let epoch = record.epoch;
         let block = u32::try_from(epoch.0).unwrap_or(u32::MAX);
         let answered_cseq = callee.as_ref().map_or(0, |callee| callee.record.dialog.local_cseq);
-        let caller = taken(caller, EndId(0), block);
-        let callee = callee.map(|callee| taken(callee, EndId(1), block));
+        let caller = restore_leg(caller, EndId(0), block);
+        let callee = callee.map(|callee| restore_leg(callee, EndId(1), block));
         let (is_called, party) = (caller.direction == LegDirection::Out, caller.party.clone());
-        let shown = |domain: &str| match &invite {
+        let caller_identity = |domain: &str| match &invite {
             // The original caller has transferred this party.
             _ if is_called => caller_id::named(&party, domain),
             Some(invite) => caller_id::of_caller(&record.from, domain, invite),
             None => caller_id::named(&record.from, domain),
         };
-        let running = place
+        let flow_state = position
             .filter(|_| callee.is_none())
-            .map(|(place, domain)| Box::new(Running::new(place, shown(&domain), domain)));
-        let talked_ms = now.cluster.since_ms(record.answer.unwrap_or(record.start));
-        let until_ms = now.steady_ms + settings.talk_max_ms.saturating_sub(talked_ms);
+            .map(|(position, domain)| Box::new(FlowState::new(position, caller_identity(&domain), domain)));
+        let elapsed_ms = now.cluster.since_ms(record.answer.unwrap_or(record.start));
+        let until_ms = now.steady_ms + settings.duration_max_ms.saturating_sub(elapsed_ms);
         let mut call = Call {
             id: record.id,
             interaction: record.interaction,
@@ -122,85 +122,87 @@ impl Call {
             start: record.start,
             settings,
             phase: match &callee {
-                Some(callee) => Phase::Talking { winner: callee.id, until_ms },
-                None => Phase::Served { until_ms },
+                Some(callee) => Phase::Bridged { winner: callee.id, until_ms },
+                None => Phase::InFlow { until_ms },
             },
-            create: Creation::Created,
-            recorded: false,
+            creation: Creation::Created,
+            is_end_committed: false,
             best_cause: state::Cause::Unreachable,
             max_forwards: 70,
             caller,
             callees: callee.into_iter().collect(),
             attempt,
-            tries: Vec::new(),
+            other_attempts: Vec::new(),
             inbound: None,
-            outage_ms: record.lost.map_or(0, |lost| now.cluster.since_ms(lost)),
-            running,
-            early: None,
+            outage_ms: record.owner_lost_at.map_or(0, |lost| now.cluster.since_ms(lost)),
+            flow_state,
+            early_media_leg: None,
             exchange: None,
             infos: Vec::new(),
             outputs: VecDeque::new(),
-            gone: Vec::new(),
-            keeps_invite: true,
-            telling: Telling::Nothing,
+            discarded_legs: Vec::new(),
+            replicates_invite: true,
+            checkpoint_state: CheckpointState::Idle,
             frozen: None,
-            is_help: false,
-            help_ms: None,
-            spare,
-            held_back: None,
+            is_emergency: false,
+            emergency_timer_ms: None,
+            spare_ends,
+            deferred_input: None,
             transfer: None,
             credit: Default::default(),
-            verdict: None,
+            carrier_rejection: None,
             recorder: Default::default(),
-            heard,
-            summons: None,
+            monitoring,
+            originate_to: None,
         };
-        if record.tape.is_some_and(|tape| tape.since.is_some()) {
+        if record.recording.is_some_and(|recording| recording.since.is_some()) {
             call.recorder
                 .enable(record.queued.map(|queued| queued.queue).unwrap_or_default(), call.interaction);
         }
         let mut attempts = record.attempts;
-        for (leg, _) in rang.iter().filter(|(leg, _)| call.running.is_some() && leg.answered.is_some()) {
-            let is_his =
+        for (leg, _) in
+            ringing_legs.iter().filter(|(leg, _)| call.flow_state.is_some() && leg.answered.is_some())
+        {
+            let is_same_party =
                 |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == leg.party.number;
             let end = AttemptEnd { at: now.cluster, cause: Cause::NodeLost };
-            attempts.values_mut().filter(is_his).for_each(|attempt| attempt.end = Some(end.clone()));
+            attempts.values_mut().filter(is_same_party).for_each(|attempt| attempt.end = Some(end.clone()));
         }
-        call.take_attempts(attempts);
+        call.restore_attempts(attempts);
         let ids: Vec<LegId> = call.leg_ids().collect();
         for id in ids {
-            call.put(Output::Listen(id));
+            call.emit(Output::RegisterLeg(id));
             let settings = call.settings.clone();
-            if let Some(leg) = call.leg(id) {
-                leg.encrypt_as_before();
-                leg.meet_browser_again(&settings);
+            if let Some(leg) = call.leg_mut(id) {
+                leg.restore_srtp_key();
+                leg.restore_webrtc(&settings);
             }
-            let said = call.leg(id).and_then(|leg| leg.media.local.clone());
-            said.into_iter().for_each(|said| call.give_lines(id, &said));
+            let local_sdp = call.leg_mut(id).and_then(|leg| leg.media.local.clone());
+            local_sdp.into_iter().for_each(|local_sdp| call.assign_extra_streams(id, &local_sdp));
         }
         call.set_media();
-        let is_unanswered = call.hold_offer(answered_cseq);
-        if talked_ms < UNSETTLED_MS {
+        let is_unanswered = call.defer_ack_for_offer(answered_cseq);
+        if elapsed_ms < UNSETTLED_MS {
             if !is_unanswered {
-                call.acknowledge_again(answered_cseq);
+                call.resend_ack(answered_cseq);
             }
             // After a transfer, the INVITE may belong to the transferor, who has left.
             let is_callers = |invite: &Message| invite.call_id() == call.caller.dialog.call_id;
-            invite.filter(is_callers).into_iter().for_each(|invite| call.answer_again(now, invite));
+            invite.filter(is_callers).into_iter().for_each(|invite| call.resend_answer(now, invite));
         }
         match is_unanswered {
-            true => call.begin_refresh_by_caller(now),
-            false => call.begin_refresh(now, is_proven),
+            true => call.begin_refresh_with_caller(now),
+            false => call.begin_refresh(now, exit_confirmed),
         }
-        call.goes_on_transferring(&rang);
-        call.go_on_in_flow(now, rang);
-        call.watch_credit(now);
+        call.resume_transfer(&ringing_legs);
+        call.resume_flow(now, ringing_legs);
+        call.update_paid_time(now);
         Some(call)
     }
 
     /// Delayed offer: holds back the callee's ACK if its first 2xx has an offer that the caller has not answered,
     /// according to the replicated state. Returns true in that case.
-    fn hold_offer(&mut self, cseq: u32) -> bool {
+    fn defer_ack_for_offer(&mut self, cseq: u32) -> bool {
         let is_unanswered = self.caller.media.remote.is_none();
         let callee =
             self.callees.first_mut().filter(|leg| is_unanswered && leg.direction == LegDirection::Out);
@@ -213,64 +215,65 @@ impl Call {
     }
 
     /// Resends the ACK of the callee's first 2xx, which may be missing.
-    fn acknowledge_again(&mut self, cseq: u32) {
+    fn resend_ack(&mut self, cseq: u32) {
         let product = self.settings.product.clone();
         let Some(callee) = self.callees.first() else { return };
         let ack = callee.ack(cseq, None, &product);
         let flow = callee.flow.clone();
         if let Some(message) = ack.filter(|_| callee.direction == LegDirection::Out) {
-            self.put(Chore::Send { message, flow });
+            self.emit(Effect::Send { message, flow });
         }
     }
 
     /// Resends the caller's 200, which may be missing, with this node's Contact. It is retransmitted until the caller
     /// sends an ACK or accepts the re-INVITE.
-    fn answer_again(&mut self, now: Now, invite: Message) {
-        let (description, flow) = (self.caller.renewed_offer(), self.caller.flow.clone());
-        let response =
-            self.caller.response(&invite, 200, None, description.as_deref(), &self.settings.product);
+    fn resend_answer(&mut self, now: Now, invite: Message) {
+        let (sdp, flow) = (self.caller.renewed_offer(), self.caller.flow.clone());
+        let response = self.caller.response(&invite, 200, None, sdp.as_deref(), &self.settings.product);
         let Some(response) = response else { return };
         let (key, cseq) = (ServerKey::of(&invite), invite.cseq().number);
         self.caller.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
         if let Some(wait) = &mut self.caller.unacknowledged {
             wait.is_first = false;
         }
-        self.put(Output::Adopt { invite, flow });
-        self.put(Output::Respond { key, message: response });
+        self.emit(Output::Adopt { invite, flow });
+        self.emit(Output::Respond { key, message: response });
     }
 
     /// Cancels the legs that a previous owner rang, with the CANCEL that it would have sent. The response goes to the
     /// lost node, so the CANCEL is sent only once. If it is lost, the INVITE's `Expires` ends the ringing.
-    pub(in crate::call) fn stop_ringing(&mut self, rang: Vec<(LegRecord, Way)>) {
+    pub(in crate::call) fn cancel_previous_legs(&mut self, ringing_legs: Vec<(LegRecord, SignallingPath)>) {
         let product = self.settings.product.clone();
         let block = u32::try_from(self.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
-        for (record, way) in rang {
-            self.gone.push(record.id);
-            let (flow, sent_by) = (way.flow, host_port_of(&record.dialog.contact));
+        for (record, path) in ringing_legs {
+            self.discarded_legs.push(record.id);
+            let (flow, sent_by) = (path.flow, host_port_of(&record.dialog.contact));
             let Some(sent_by) = sent_by else { continue };
-            let (media, cseq) = (self.caller.media.here, record.dialog.local_cseq);
-            let mut leg = taken(TakenLeg { record, media, ways: Vec::new(), line: None }, EndId(0), 0);
+            let (media, cseq) = (self.caller.media.local_address, record.dialog.local_cseq);
+            let mut leg =
+                restore_leg(TakeoverLeg { record, media, paths: Vec::new(), trunk_line: None }, EndId(0), 0);
             (leg.sent_by, leg.dialog.local_cseq) = (sent_by, cseq.saturating_sub(1));
             if leg.answered.is_some() {
                 // The callee had answered and was in answer confirmation.
                 leg.dialog.local_cseq = block;
                 let reason = crate::call::signalling::messages::reason(Cause::NodeLost);
                 let bye = leg.request(&Method::Bye, None, Some(&reason), &product);
-                bye.into_iter().for_each(|message| self.put(Output::Request { message, flow: flow.clone() }));
+                bye.into_iter()
+                    .for_each(|message| self.emit(Output::Request { message, flow: flow.clone() }));
                 continue;
             }
             let invite = leg.invite(None, 0, &product, 70);
             let cancel =
                 invite.and_then(|invite| crate::call::signalling::messages::cancel(&invite, Cause::NodeLost));
             if let Some(message) = cancel {
-                self.put(Chore::Send { message, flow });
+                self.emit(Effect::Send { message, flow });
             }
         }
     }
 }
 
 /// Splits the legs into the caller and its peer, if any.
-fn sides(legs: Vec<TakenLeg>) -> Option<(TakenLeg, Option<TakenLeg>)> {
+fn split_caller_and_peer(legs: Vec<TakeoverLeg>) -> Option<(TakeoverLeg, Option<TakeoverLeg>)> {
     let mut legs = legs.into_iter();
     match (legs.next()?, legs.next(), legs.next()) {
         (mut one, Some(mut other), None) if other.record.direction == LegDirection::In => {
@@ -294,9 +297,10 @@ pub fn invite_of(call: &state::Call) -> Option<Message> {
 }
 
 /// Finds the replicated call that this INVITE started, or that this CANCEL refers to.
-pub fn begun_by<'a>(view: &'a State, request: &Message) -> Option<&'a state::Call> {
-    let is_it = |invite: &Message| ServerKey::of(invite) == ServerKey::of_invite(request);
-    view.calls_from(request.call_id()).find(|call| invite_of(call).as_ref().is_some_and(is_it))
+pub fn call_of_invite<'a>(view: &'a State, request: &Message) -> Option<&'a state::Call> {
+    let is_same_transaction = |invite: &Message| ServerKey::of(invite) == ServerKey::of_invite(request);
+    view.calls_by_sip_call_id(request.call_id())
+        .find(|call| invite_of(call).as_ref().is_some_and(is_same_transaction))
 }
 
 /// The `host:port` of a local Contact.
@@ -307,8 +311,8 @@ fn host_port_of(contact: &str) -> Option<String> {
 }
 
 /// Rebuilds a leg from its record, with the CSeq and SDP version blocks of this call epoch.
-fn taken(taken: TakenLeg, end: EndId, epoch: u32) -> Leg {
-    let TakenLeg { record, media, ways, line } = taken;
+fn restore_leg(restore_leg: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
+    let TakeoverLeg { record, media, paths, trunk_line } = restore_leg;
     let block = epoch.saturating_mul(CSEQ_BLOCK);
     let text = |text: String| (!text.is_empty()).then(|| text.into());
     let dialog = Dialog {
@@ -322,27 +326,27 @@ fn taken(taken: TakenLeg, end: EndId, epoch: u32) -> Leg {
     };
     let media = LegMedia {
         end,
-        here: media,
+        local_address: media,
         local: text(record.media.local_sdp),
         remote: text(record.media.remote_sdp),
         session_id: record.media.session_id,
         version: u64::from(epoch).saturating_mul(VERSION_BLOCK),
         codec: record.media.codec,
-        lines: Vec::new(),
+        extra_streams: Vec::new(),
         key: None,
-        browser: None,
+        webrtc: None,
     };
     let (flow, sent_by) = (record.flow, String::new());
     let mut leg = Leg {
-        ways: ways.into(),
-        line,
+        paths: paths.into(),
+        trunk_line,
         stage: Stage::Confirmed,
-        opened_cseq: block,
+        initial_cseq: block,
         media_move: MediaMove::Offered,
-        hold: if record.held { Hold::Held } else { Hold::Talking },
+        hold: if record.held { Hold::Held } else { Hold::Active },
         answered: record.answered,
         ..leg(record.id, record.direction, record.party, flow, sent_by, dialog, media)
     };
-    leg.take_way();
+    leg.apply_path();
     leg
 }

@@ -1,7 +1,7 @@
 //! Answer confirmation, as for follow-me: the callee hears who is calling and presses 1 to accept. Until then the leg
 //! is not bridged to the caller. A mobile's voicemail sends no DTMF, so it never gets the call.
 
-use tandem_media::plan::{Clip, EndId, EndPlan, NodePlan, Sound};
+use tandem_media::plan::{AudioSegment, Clip, EndId, EndPlan, ProcessorPlan};
 use tandem_state::{CallId, Cause, LegId};
 
 use crate::call::leg::{Leg, Stage};
@@ -11,37 +11,37 @@ use crate::refusal;
 
 /// The answer confirmation state of a leg.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(in crate::call) enum Asked {
+pub(in crate::call) enum AnswerConfirmation {
     /// Answering takes the call.
     #[default]
-    No,
+    NotRequired,
     /// The prompt starts when the callee answers.
-    Due,
+    Required,
     /// The callee has answered and must confirm by this time.
-    Until(u64),
+    PendingUntil(u64),
 }
 
 /// How long the callee has to confirm.
-const ASKED_MS: u64 = 20_000;
+const CONFIRM_TIMEOUT_MS: u64 = 20_000;
 /// The audio source name of the caller's recorded name in media plans.
-pub const NAME: &str = "the caller's name";
+pub const CALLER_NAME_SOURCE: &str = "the caller's name";
 /// The clip ID of the confirmation prompt, which nothing else uses.
 const CLIP: u32 = u32::MAX;
 
 /// The recording ID of the caller's spoken name.
-pub fn name_of(call: CallId) -> u128 {
+pub fn name_recording_id(call: CallId) -> u128 {
     call.0.wrapping_sub(1)
 }
 
 impl Leg {
     /// Whether the callee has answered and has yet to confirm.
-    pub(in crate::call) fn is_asked(&self) -> bool {
-        matches!(self.asked, Asked::Until(_)) && self.stage == Stage::Confirmed
+    pub(in crate::call) fn awaits_confirmation(&self) -> bool {
+        matches!(self.confirmation, AnswerConfirmation::PendingUntil(_)) && self.stage == Stage::Confirmed
     }
 
-    pub(in crate::call) fn asked_until_ms(&self) -> Option<u64> {
-        match self.asked {
-            Asked::Until(until_ms) if self.is_asked() => Some(until_ms),
+    pub(in crate::call) fn confirmation_deadline_ms(&self) -> Option<u64> {
+        match self.confirmation {
+            AnswerConfirmation::PendingUntil(until_ms) if self.awaits_confirmation() => Some(until_ms),
             _ => None,
         }
     }
@@ -49,76 +49,80 @@ impl Leg {
 
 impl Call {
     /// Starts the confirmation prompt on a leg that has answered. An originated call skips the prompt.
-    pub(in crate::call) fn ask_to_take(&mut self, now: Now, id: LegId) {
-        self.acknowledge(id, None);
-        if self.summons.is_some() {
-            return self.put_through_summoned(now);
+    pub(in crate::call) fn start_confirmation(&mut self, now: Now, id: LegId) {
+        self.send_ack(id, None);
+        if self.originate_to.is_some() {
+            return self.enter_originated_flow(now);
         }
-        let until_ms = now.steady_ms.saturating_add(ASKED_MS);
-        let Some(leg) = self.leg(id) else { return };
-        leg.asked = Asked::Until(until_ms);
+        let until_ms = now.steady_ms.saturating_add(CONFIRM_TIMEOUT_MS);
+        let Some(leg) = self.leg_mut(id) else { return };
+        leg.confirmation = AnswerConfirmation::PendingUntil(until_ms);
         let number = leg.party.number.clone();
         if leg.media.remote.is_none() {
-            return self.not_taken(now, id, Cause::MediaNotAcceptable);
+            return self.fail_confirmation(now, id, Cause::MediaNotAcceptable);
         }
-        self.answer_asked(now, &number);
+        self.answer_unconfirmed_attempt(now, &number);
         // The other targets keep ringing until the callee has decided.
         if let Phase::Dialling { ring_until_ms, .. } = &mut self.phase {
             *ring_until_ms = (*ring_until_ms).max(until_ms);
         }
-        self.running.iter_mut().for_each(|running| running.is_news = true);
+        self.flow_state.iter_mut().for_each(|running| running.needs_checkpoint = true);
         self.set_media();
-        self.tell_progress();
+        self.checkpoint_progress();
     }
 
     /// The leg at this media end, if it has yet to confirm.
-    pub(in crate::call) fn asked_at(&self, end: EndId) -> Option<LegId> {
-        self.callees.iter().find(|leg| leg.media.end == end && leg.is_asked()).map(|leg| leg.id)
+    pub(in crate::call) fn confirming_leg_at(&self, end: EndId) -> Option<LegId> {
+        self.callees.iter().find(|leg| leg.media.end == end && leg.awaits_confirmation()).map(|leg| leg.id)
     }
 
     /// Handles DTMF during confirmation: 1 accepts the call, any other digit declines it.
-    pub(in crate::call) fn asked_pressed(&mut self, now: Now, id: LegId, digit: char) {
+    pub(in crate::call) fn on_confirmation_dtmf(&mut self, now: Now, id: LegId, digit: char) {
         if digit != '1' {
-            return self.not_taken(now, id, Cause::Declined);
+            return self.fail_confirmation(now, id, Cause::Declined);
         }
-        self.leg(id).into_iter().for_each(|leg| leg.asked = Asked::No);
-        self.won(now, id);
+        self.leg_mut(id).into_iter().for_each(|leg| leg.confirmation = AnswerConfirmation::NotRequired);
+        self.select_winner(now, id);
     }
 
     /// Fails a leg whose callee did not accept the call or has hung up.
-    pub(in crate::call) fn not_taken(&mut self, now: Now, id: LegId, cause: Cause) {
-        self.leave(now, id, cause);
-        let Some(leg) = self.leg(id) else { return };
+    pub(in crate::call) fn fail_confirmation(&mut self, now: Now, id: LegId, cause: Cause) {
+        self.release_leg(now, id, cause);
+        let Some(leg) = self.leg_mut(id) else { return };
         leg.failed = Some(cause);
         if refusal::weight(cause) >= refusal::weight(self.best_cause) {
             self.best_cause = cause;
         }
-        self.end_try_of(now, id);
+        self.end_attempt_of_leg(now, id);
         if !self.callees.iter().any(Leg::is_open_attempt) {
-            return self.dial_over(now, self.best_cause);
+            return self.on_dial_failed(now, self.best_cause);
         }
         self.set_media();
     }
 
     /// Fails the legs whose confirmation has timed out.
-    pub(in crate::call) fn give_up_asked(&mut self, now: Now) {
-        let is_due = |leg: &&Leg| leg.asked_until_ms().is_some_and(|until_ms| until_ms <= now.steady_ms);
+    pub(in crate::call) fn expire_confirmations(&mut self, now: Now) {
+        let is_due =
+            |leg: &&Leg| leg.confirmation_deadline_ms().is_some_and(|until_ms| until_ms <= now.steady_ms);
         let due: Vec<LegId> = self.callees.iter().filter(is_due).map(|leg| leg.id).collect();
         for id in due {
-            self.not_taken(now, id, Cause::NoAnswer);
+            self.fail_confirmation(now, id, Cause::NoAnswer);
         }
     }
 
     /// The media ends, prompt players and DTMF detectors of the legs that have yet to confirm.
-    pub(in crate::call) fn plans_of_asked(&self) -> (Vec<EndPlan>, Vec<NodePlan>) {
-        let asked = self.callees.iter().filter(|leg| leg.is_asked());
+    pub(in crate::call) fn confirmation_plans(&self) -> (Vec<EndPlan>, Vec<ProcessorPlan>) {
+        let confirming = self.callees.iter().filter(|leg| leg.awaits_confirmation());
         let ends: Vec<EndPlan> =
-            asked.map(|leg| EndPlan { payloads: leg.payloads(), ..leg.end_plan() }).collect();
-        let sounds = ["call-from", NAME, "accept-call"];
-        let sounds = sounds.map(|name| Sound { name: name.to_owned(), samples: None }).to_vec();
-        let clip = Clip { id: CLIP, sounds, repeats: true };
+            confirming.map(|leg| EndPlan { payloads: leg.payloads(), ..leg.end_plan() }).collect();
+        let sources = ["call-from", CALLER_NAME_SOURCE, "accept-call"];
+        let sources = sources.map(|name| AudioSegment { name: name.to_owned(), samples: None }).to_vec();
+        let clip = Clip { id: CLIP, segments: sources, repeats: true };
         let nodes = ends.iter().flat_map(|end| {
-            [NodePlan::Player { to: end.end, clip: Some(clip.clone()) }, NodePlan::Digits { of: end.end }]
+            [
+                ProcessorPlan::Player { to: end.end, clip: Some(clip.clone()) },
+                ProcessorPlan::DtmfDetector { of: end.end },
+            ]
         });
         let nodes = nodes.collect();
         (ends, nodes)

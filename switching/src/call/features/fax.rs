@@ -7,17 +7,17 @@ use std::sync::Arc;
 
 use tandem_callflow::Fax;
 use tandem_media::external::T38;
-use tandem_sip::sdp::t38::Terms;
+use tandem_sip::sdp::t38::T38Params;
 use tandem_sip::sdp::{Media, Sdp, own, relay};
 
-use crate::call::failover::retarget::Refresh;
+use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Leg, Stage};
-use crate::call::{Call, Chore};
+use crate::call::{Call, Effect};
 use crate::machine::Now;
 
 /// Whether a fax in progress accepts or offers T.38.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::call) enum Faxing {
+pub(in crate::call) enum T38Policy {
     Refuses,
     Accepts,
     /// Accepts T.38, and has yet to send its single offer.
@@ -39,60 +39,60 @@ const OFFER_AFTER_MS: u64 = 1_000;
 impl Call {
     /// Starts sending or receiving a fax for a call flow step.
     pub(in crate::call) fn begin_fax(&mut self, now: Now, fax: Fax) {
-        let is_encrypted = self.caller.media.key.is_some() || self.caller.media.browser.is_some();
-        let faxing = match (fax.g711_only || is_encrypted, fax.sends.is_empty()) {
-            (true, _) => Faxing::Refuses,
-            (false, true) => Faxing::Offers,
-            (false, false) => Faxing::Accepts,
+        let is_encrypted = self.caller.media.key.is_some() || self.caller.media.webrtc.is_some();
+        let t38_policy = match (fax.g711_only || is_encrypted, fax.sends.is_empty()) {
+            (true, _) => T38Policy::Refuses,
+            (false, true) => T38Policy::Offers,
+            (false, false) => T38Policy::Accepts,
         };
-        let Some(running) = &mut self.running else { return };
-        (running.faxing, running.clip) = (Some(faxing), None);
-        self.answer_here(now);
-        self.put(Chore::Fax(fax));
+        let Some(running) = &mut self.flow_state else { return };
+        (running.t38_policy, running.clip) = (Some(t38_policy), None);
+        self.answer_locally(now);
+        self.emit(Effect::Fax(fax));
     }
 
     /// Offers T.38 for an incoming fax, or audio for the prompts that follow a fax.
     pub(in crate::call) fn offer_switchover(&mut self, now: Now) {
         let leg = &mut self.caller;
-        let Some(running) = self.running.as_mut().filter(|running| running.is_heard) else { return };
-        if leg.stage != Stage::Confirmed || leg.refresh != Refresh::Done {
+        let Some(running) = self.flow_state.as_mut().filter(|running| running.has_media) else { return };
+        if leg.stage != Stage::Confirmed || leg.refresh != TargetRefresh::Done {
             return;
         }
-        let (port, is_t38) = (leg.media.here.port(), leg.t38().is_some());
-        let faxing = running.faxing;
-        if faxing == Some(Faxing::Offers) {
-            running.faxing = Some(Faxing::Accepts);
+        let (port, is_t38) = (leg.media.local_address.port(), leg.t38().is_some());
+        let t38_policy = running.t38_policy;
+        if t38_policy == Some(T38Policy::Offers) {
+            running.t38_policy = Some(T38Policy::Accepts);
         }
-        let (line, wait_ms) = match faxing {
-            Some(Faxing::Offers) if !is_t38 => (Terms::OWN.line(port), OFFER_AFTER_MS),
+        let (line, wait_ms) = match t38_policy {
+            Some(T38Policy::Offers) if !is_t38 => (T38Params::OWN.line(port), OFFER_AFTER_MS),
             None if is_t38 => (own::line(port), 0),
             Some(_) | None => return,
         };
         leg.switchover = Some(Box::new(Switchover { line, offer: None }));
-        leg.may_refuse = true;
-        leg.refresh = Refresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 };
+        leg.reinvite_is_optional = true;
+        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 };
     }
 
     /// The fax terminals have negotiated a modem over audio. A later switch to T.38 would break the fax.
-    pub(in crate::call) fn fax_agreed(&mut self) {
+    pub(in crate::call) fn on_fax_negotiated(&mut self) {
         if self.accepts_t38() && self.caller.t38().is_none() {
-            self.running.iter_mut().for_each(|running| running.faxing = Some(Faxing::Refuses));
+            self.flow_state.iter_mut().for_each(|running| running.t38_policy = Some(T38Policy::Refuses));
             self.caller.withdraw_switchover();
         }
     }
 
     pub(in crate::call) fn accepts_t38(&self) -> bool {
-        let faxing = self.running.as_ref().and_then(|running| running.faxing);
-        matches!(faxing, Some(Faxing::Accepts | Faxing::Offers))
+        let t38_policy = self.flow_state.as_ref().and_then(|running| running.t38_policy);
+        matches!(t38_policy, Some(T38Policy::Accepts | T38Policy::Offers))
     }
 }
 
 impl Leg {
     /// The peer's T.38 parameters, if T.38 has replaced the leg's audio.
     pub(in crate::call) fn t38(&self) -> Option<T38> {
-        let said = self.media.remote.as_deref().filter(|said| said.contains("\nm=image"))?;
-        let Terms { bit_rate, datagram_max, is_redundant } =
-            Terms::of(&main_line(said).filter(Media::is_fax)?);
+        let sdp_text = self.media.remote.as_deref().filter(|sdp_text| sdp_text.contains("\nm=image"))?;
+        let T38Params { bit_rate, datagram_max, is_redundant } =
+            T38Params::of(&main_line(sdp_text).filter(Media::is_fax)?);
         Some(T38 { bit_rate, datagram_max: if is_redundant { datagram_max } else { 0 } })
     }
 
@@ -106,11 +106,12 @@ impl Leg {
             .enumerate()
             .filter(|(other, _)| *other != at)
             .for_each(|(_, line)| line.port = 0);
-        let mut answer = self.said_from_here(&offer, |ours| relay::rewrite(&offer, ours));
-        *answer.media.get_mut(at)? = Terms::of(offer.media.get(at)?).line(self.media.here.port());
+        let mut answer = self.with_local_ports(&offer, |ours| relay::rewrite(&offer, ours));
+        *answer.media.get_mut(at)? =
+            T38Params::of(offer.media.get(at)?).line(self.media.local_address.port());
         self.media.remote = Some(offer.to_string().into());
         self.withdraw_switchover();
-        Some(self.say(answer))
+        Some(self.set_local_sdp(answer))
     }
 
     /// The SDP offer for a pending switchover: the new `m=` line replaces the old one (RFC 3264 section 8.3.3).
@@ -120,7 +121,7 @@ impl Leg {
         let mut sdp = Sdp::parse(&agreed).ok()?;
         let at = relay::main_line(&sdp)?;
         *sdp.media.get_mut(at)? = line;
-        let offer = self.say(sdp);
+        let offer = self.set_local_sdp(sdp);
         self.media.local = Some(agreed);
         self.switchover.as_mut()?.offer = Some(Arc::clone(&offer));
         Some(offer)
@@ -147,16 +148,16 @@ impl Leg {
 
     /// Drops a switchover whose re-INVITE has not been sent yet.
     fn withdraw_switchover(&mut self) {
-        if matches!(self.refresh, Refresh::Due { .. }) && self.switchover.take().is_some() {
+        if matches!(self.refresh, TargetRefresh::Due { .. }) && self.switchover.take().is_some() {
             // A mandatory re-INVITE is still needed for the target refresh.
-            if std::mem::take(&mut self.may_refuse) {
-                self.refresh = Refresh::Done;
+            if std::mem::take(&mut self.reinvite_is_optional) {
+                self.refresh = TargetRefresh::Done;
             }
         }
     }
 }
 
-fn main_line(said: &str) -> Option<Media> {
-    let sdp = Sdp::parse(said).ok()?;
+fn main_line(sdp_text: &str) -> Option<Media> {
+    let sdp = Sdp::parse(sdp_text).ok()?;
     sdp.media.get(relay::main_line(&sdp)?).cloned()
 }

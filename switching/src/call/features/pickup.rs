@@ -9,17 +9,17 @@ use tandem_sip::sdp::{Direction, Sdp, relay};
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Attempt, Cause, Flow, LegDirection, LegId, Party};
 
-use crate::call::failover::retarget::Refresh;
+use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Leg, Stage};
 use crate::call::setup::{CSEQ_BLOCK, leg, leg_media};
 use crate::call::signalling::messages;
 use crate::call::{Call, Creation, Output, Phase, Settings};
-use crate::endpoint::nat::way_of_requests;
+use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
 
 /// The party that picks a call up, with its INVITE.
 #[derive(Debug, Clone)]
-pub struct Joiner {
+pub struct Pickup {
     pub leg: LegId,
     pub party: Party,
     pub invite: Message,
@@ -32,32 +32,32 @@ pub struct Joiner {
     /// The leg's media end and its local RTP address.
     pub media: (EndId, SocketAddr),
     /// The leg of a connected call that this one replaces.
-    pub instead_of: Option<LegId>,
+    pub replaces_leg: Option<LegId>,
 }
 
 impl Call {
     /// Connects the caller to the new leg, or rejects that leg if the call cannot be picked up any more.
-    pub(in crate::call) fn joined(&mut self, now: Now, joiner: Joiner) {
-        let id = joiner.leg;
-        if let Some(former) = joiner.instead_of {
-            return self.joined_instead(now, joiner, former);
+    pub(in crate::call) fn on_pickup(&mut self, now: Now, pickup: Pickup) {
+        let id = pickup.leg;
+        if let Some(former) = pickup.replaces_leg {
+            return self.replace_party(now, pickup, former);
         }
         let number = self.next_attempt();
-        let (to, start, trunk) = (joiner.party.clone(), now.cluster, self.attempt.trunk.clone());
-        let Some(mut leg) = leg_of(joiner, &self.settings) else { return };
-        leg.count_from(self.epoch);
+        let (to, start, trunk) = (pickup.party.clone(), now.cluster, self.attempt.trunk.clone());
+        let Some(mut leg) = pickup_leg(pickup, &self.settings) else { return };
+        leg.use_epoch_blocks(self.epoch);
         self.callees.push(leg);
-        let waits = matches!(self.phase, Phase::Dialling { .. } | Phase::Served { .. });
-        let can_be_had =
-            waits && self.create == Creation::Created && !self.is_moving() && self.transfer.is_none();
-        if !can_be_had {
-            return self.leave(now, id, Cause::UnknownNumber);
+        let waits = matches!(self.phase, Phase::Dialling { .. } | Phase::InFlow { .. });
+        let can_pick_up =
+            waits && self.creation == Creation::Created && !self.is_moving() && self.transfer.is_none();
+        if !can_pick_up {
+            return self.release_leg(now, id, Cause::UnknownNumber);
         }
-        if !self.agrees_with(id) {
-            return self.leave(now, id, Cause::MediaNotAcceptable);
+        if !self.negotiate_pickup(id) {
+            return self.release_leg(now, id, Cause::MediaNotAcceptable);
         }
         let (answer, end, quality, by) = (None, None, None, None);
-        self.tries.push(Attempt {
+        self.other_attempts.push(Attempt {
             number,
             to,
             start,
@@ -69,54 +69,54 @@ impl Call {
             charge: None,
             carriers: Vec::new(),
         });
-        self.take_from_flow(now, id);
+        self.promote_winning_attempt(now, id);
         self.answer_attempt(now);
         self.phase = Phase::Answering { winner: id };
-        self.leave_dial(now, Some(id), Cause::AnsweredElsewhere);
-        self.note_codec();
-        self.agreed();
+        self.release_callees(now, Some(id), Cause::AnsweredElsewhere);
+        self.store_codecs();
+        self.complete_pickup();
     }
 
-    fn agreed(&mut self) {
+    fn complete_pickup(&mut self) {
         self.update_hold();
         self.set_media();
-        if self.telling == crate::call::Telling::Nothing {
+        if self.checkpoint_state == crate::call::CheckpointState::Idle {
             self.propose_answer();
         }
     }
 
     /// Replaces one party of a connected call. The called party stays the same, so there is no new attempt.
-    fn joined_instead(&mut self, now: Now, joiner: Joiner, former: LegId) {
-        let id = joiner.leg;
-        let Some(mut leg) = leg_of(joiner, &self.settings) else { return };
-        leg.count_from(self.epoch);
+    fn replace_party(&mut self, now: Now, pickup: Pickup, former: LegId) {
+        let id = pickup.leg;
+        let Some(mut leg) = pickup_leg(pickup, &self.settings) else { return };
+        leg.use_epoch_blocks(self.epoch);
         self.callees.push(leg);
         // The replaced leg's pending target refresh does not matter.
-        let is_moving = self.legs_adrift().any(|leg| leg.id != former);
+        let is_moving = self.legs_awaiting_refresh().any(|leg| leg.id != former);
         let is_free = self.exchange.is_none() && self.transfer.is_none() && !is_moving;
         let winner = match self.phase {
-            Phase::Talking { winner, .. } if is_free && [winner, self.caller.id].contains(&former) => winner,
-            _ => return self.leave(now, id, Cause::Unreachable),
+            Phase::Bridged { winner, .. } if is_free && [winner, self.caller.id].contains(&former) => winner,
+            _ => return self.release_leg(now, id, Cause::Unreachable),
         };
         let has_called = former == self.caller.id;
         if has_called {
-            self.call_from(winner);
+            self.swap_with_caller(winner);
         }
-        if !self.agrees_with(id) {
+        if !self.negotiate_pickup(id) {
             if has_called {
-                self.call_from(former);
+                self.swap_with_caller(former);
             }
-            return self.leave(now, id, Cause::MediaNotAcceptable);
+            return self.release_leg(now, id, Cause::MediaNotAcceptable);
         }
         self.phase = Phase::Answering { winner: id };
-        self.leg(former).into_iter().for_each(|leg| leg.refresh = Refresh::Done);
-        self.leave_dial(now, Some(id), Cause::NormalClearing);
-        self.leg(id).into_iter().for_each(Leg::note_own_codec);
-        self.agreed();
+        self.leg_mut(former).into_iter().for_each(|leg| leg.refresh = TargetRefresh::Done);
+        self.release_callees(now, Some(id), Cause::NormalClearing);
+        self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
+        self.complete_pickup();
     }
 
     /// Swaps the roles of this callee and the caller.
-    pub(in crate::call) fn call_from(&mut self, id: LegId) {
+    pub(in crate::call) fn swap_with_caller(&mut self, id: LegId) {
         if let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) {
             std::mem::swap(&mut self.caller, leg);
         }
@@ -124,63 +124,65 @@ impl Call {
 
     /// Answers the new leg's offer, and the caller's if it is still open, with the codecs that both share. Returns
     /// false if there are none.
-    fn agrees_with(&mut self, id: LegId) -> bool {
+    fn negotiate_pickup(&mut self, id: LegId) -> bool {
         let is_answered = self.caller.stage == Stage::Confirmed;
         // On a leg that Tandem called, the remote SDP lists the party's codecs.
         let has_offered = !is_answered || self.caller.direction == LegDirection::Out;
-        let known = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
-        let Some(known) = known.clone() else { return false };
-        let Some(leg) = self.leg(id) else { return false };
-        if !leg.answer_with(&known) {
+        let caller_sdp = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
+        let Some(caller_sdp) = caller_sdp.clone() else { return false };
+        let Some(leg) = self.leg_mut(id) else { return false };
+        if !leg.answer_with(&caller_sdp) {
             return false;
         }
-        let theirs = leg.media.local.clone().unwrap_or_default();
-        is_answered || self.caller.answer_with(&theirs)
+        let other_sdp = leg.media.local.clone().unwrap_or_default();
+        is_answered || self.caller.answer_with(&other_sdp)
     }
 
     /// Sends the 200 to the INVITE that picked the call up.
-    pub(in crate::call) fn answer_joiner(&mut self, now: Now, id: LegId) {
+    pub(in crate::call) fn answer_pickup(&mut self, now: Now, id: LegId) {
         let product = self.settings.product.clone();
-        let Some(leg) = self.leg(id) else { return };
+        let Some(leg) = self.leg_mut(id) else { return };
         let Stage::Invited { key, invite } = leg.stage.clone() else { return };
-        let description = leg.media.local.clone();
-        let Some(message) = leg.response(&invite, 200, None, description.as_deref(), &product) else {
+        let offer_sdp = leg.media.local.clone();
+        let Some(message) = leg.response(&invite, 200, None, offer_sdp.as_deref(), &product) else {
             return self.finish(now, Cause::Internal);
         };
         leg.stage = Stage::Confirmed;
         leg.answered = Some(now.cluster);
         leg.await_ack(now.steady_ms, key.clone(), message.clone(), invite.cseq().number);
-        self.put(Output::Respond { key, message });
+        self.emit(Output::Respond { key, message });
     }
 }
 
 impl Leg {
     /// Answers the peer's offer with the codecs that are also in the SDP `theirs`. Returns false if there are none.
-    pub(in crate::call) fn answer_with(&mut self, theirs: &str) -> bool {
-        self.answer_by(theirs, Direction::SendRecv)
+    pub(in crate::call) fn answer_with(&mut self, other_sdp: &str) -> bool {
+        self.answer_with_direction(other_sdp, Direction::SendRecv)
     }
 
     /// Like [`Self::answer_with`], with the given media direction.
-    pub(in crate::call) fn answer_by(&mut self, theirs: &str, direction: Direction) -> bool {
+    pub(in crate::call) fn answer_with_direction(&mut self, other_sdp: &str, direction: Direction) -> bool {
         let offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
-        let Some((offer, theirs)) = offer.zip(Sdp::parse(theirs).ok()) else { return false };
-        let said = self.said_from_here(&offer, |ours| relay::in_common(&offer, &theirs, direction, ours));
-        let Some(sdp) = said else { return false };
-        self.say(sdp);
+        let Some((offer, other_sdp)) = offer.zip(Sdp::parse(other_sdp).ok()) else { return false };
+        let common = self.with_local_ports(&offer, |ours| {
+            relay::answer_with_common_codecs(&offer, &other_sdp, direction, ours)
+        });
+        let Some(sdp) = common else { return false };
+        self.set_local_sdp(sdp);
         true
     }
 }
 
 /// Builds the new leg. Returns `None` if the INVITE cannot form a dialog.
-fn leg_of(joiner: Joiner, settings: &Settings) -> Option<Leg> {
-    let Joiner { leg: id, party, invite, key, flow, sent_by, media: (end, here), .. } = joiner;
+fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
+    let Pickup { leg: id, party, invite, key, flow, sent_by, media: (end, here), .. } = pickup;
     let mut dialog = Dialog::uas(&invite, &id.to_string()).ok()?;
     dialog.local_cseq = CSEQ_BLOCK;
-    let flow = way_of_requests(&flow, &invite, &dialog.remote_target);
+    let flow = request_flow(&flow, &invite, &dialog.remote_target);
     let mut leg = leg(id, LegDirection::In, party, flow, sent_by, dialog, leg_media(id, end, here));
-    leg.media.remote = messages::description(&invite);
-    leg.encrypt_like_them(&settings.secret);
-    leg.meet_browser(settings);
+    leg.media.remote = messages::sdp_body(&invite);
+    leg.enable_srtp_if_offered(&settings.secret);
+    leg.init_webrtc(settings);
     leg.stage = Stage::Invited { key, invite };
     Some(leg)
 }

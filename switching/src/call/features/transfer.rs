@@ -13,9 +13,9 @@ use tandem_sip::transaction::ServerKey;
 use tandem_sip::uri::{Uri, unescape};
 use tandem_state::{Cause, LegId, LegRecord, Party};
 
-use crate::call::failover::retarget::Way;
-use crate::call::flow::Running;
-use crate::call::flow::position::Place;
+use crate::call::failover::retarget::SignallingPath;
+use crate::call::flow::FlowState;
+use crate::call::flow::position::FlowPosition;
 use crate::call::leg::Stage;
 use crate::call::{Call, Creation, Phase};
 use crate::machine::Now;
@@ -26,11 +26,11 @@ use crate::routing::caller_id;
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Transfer {
     /// The transferor's leg.
-    by: LegId,
+    transferor_leg: LegId,
     /// The transferor.
-    pub(in crate::call) party: Party,
+    pub(in crate::call) transferor: Party,
     /// The CSeq of the REFER; `None` for a transfer by DTMF.
-    refer: Option<u32>,
+    refer_cseq: Option<u32>,
     /// Attended transfer: the transferor's leg in the consultation call, whose peer is the target.
     pub(in crate::call) replaces: Option<LegId>,
     /// The target did not answer, and the transferor is being recalled.
@@ -39,195 +39,210 @@ pub(in crate::call) struct Transfer {
 
 impl Transfer {
     /// A transfer in which the caller replaces `leg` in another call. If it fails, the caller's own call ends.
-    pub(in crate::call) fn in_place_of(leg: LegId, party: Party) -> Transfer {
-        Transfer { by: leg, party, refer: None, replaces: Some(leg), is_recall: true }
+    pub(in crate::call) fn replacing(leg: LegId, transferor: Party) -> Transfer {
+        Transfer { transferor_leg: leg, transferor, refer_cseq: None, replaces: Some(leg), is_recall: true }
     }
 }
 
 /// The DTMF transfer code, which is followed by the number and `#`.
-const CODE: &str = "*2";
+const TRANSFER_CODE: &str = "*2";
 /// The DTMF code that starts or pauses call recording.
-const TAPE: &str = "*1";
+const RECORDING_CODE: &str = "*1";
 /// The inter-digit timeout of a code.
-const APART_MS: u64 = 5_000;
+const INTER_DIGIT_TIMEOUT_MS: u64 = 5_000;
 /// The most digits of a transfer target.
 const NUMBER_MAX: usize = 32;
 
 /// An in-call DTMF feature code.
-enum Code {
+enum InCallCode {
     /// Transfers the other party to this number.
     Transfer(String),
-    Tape,
+    ToggleRecording,
 }
 
 /// Collects a connected party's DTMF digits until they form a feature code.
 #[derive(Debug, Clone, Default)]
-pub(in crate::call) struct Keyed {
-    keys: String,
+pub(in crate::call) struct DtmfCollector {
+    digits: String,
     last_ms: u64,
 }
 
-impl Keyed {
+impl DtmfCollector {
     /// Adds a digit, and returns the code once it is complete.
-    fn press(&mut self, now: Now, key: char) -> Option<Code> {
-        if now.steady_ms.saturating_sub(self.last_ms) > APART_MS || key == '*' {
-            self.keys.clear();
+    fn push_digit(&mut self, now: Now, key: char) -> Option<InCallCode> {
+        if now.steady_ms.saturating_sub(self.last_ms) > INTER_DIGIT_TIMEOUT_MS || key == '*' {
+            self.digits.clear();
         }
         self.last_ms = now.steady_ms;
         if key == '#' {
-            let keys = std::mem::take(&mut self.keys);
-            let number = keys.strip_prefix(CODE).filter(|number| !number.is_empty());
-            return number.map(|number| Code::Transfer(number.to_owned()));
+            let digits = std::mem::take(&mut self.digits);
+            let number = digits.strip_prefix(TRANSFER_CODE).filter(|number| !number.is_empty());
+            return number.map(|number| InCallCode::Transfer(number.to_owned()));
         }
-        self.keys.push(key);
-        if self.keys == TAPE {
-            self.keys.clear();
-            return Some(Code::Tape);
+        self.digits.push(key);
+        if self.digits == RECORDING_CODE {
+            self.digits.clear();
+            return Some(InCallCode::ToggleRecording);
         }
-        let is_code = self.keys.starts_with(CODE) || CODE.starts_with(&self.keys);
-        if !is_code || self.keys.len() > CODE.len() + NUMBER_MAX {
-            self.keys.clear();
+        let is_code = self.digits.starts_with(TRANSFER_CODE) || TRANSFER_CODE.starts_with(&self.digits);
+        if !is_code || self.digits.len() > TRANSFER_CODE.len() + NUMBER_MAX {
+            self.digits.clear();
         }
         None
     }
 }
 
 /// The transfer target that a REFER names.
-struct Wanted {
+struct ReferTarget {
     number: String,
     replaces: Option<LegId>,
 }
 
 impl Call {
-    pub(in crate::call) fn referred(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
-        let Some(wanted) = wanted(request) else { return self.refuse(id, key, request, 400, None) };
-        let Some(leg) = self.leg(id) else { return };
-        if leg.line.is_some() {
+    pub(in crate::call) fn on_refer(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
+        let Some(refer_target) = refer_target(request) else {
+            return self.respond_without_body(id, key, request, 400, None);
+        };
+        let Some(leg) = self.leg_mut(id) else { return };
+        if leg.trunk_line.is_some() {
             // Carriers may not transfer calls.
-            return self.refuse(id, key, request, 403, None);
+            return self.respond_without_body(id, key, request, 403, None);
         }
-        let party = leg.party.clone();
-        let Phase::Talking { winner, .. } = self.phase else {
+        let transferor = leg.party.clone();
+        let Phase::Bridged { winner, .. } = self.phase else {
             // A caller in a call flow has no peer to transfer.
-            let (status, retry_after) = if self.is_served() { (403, None) } else { (500, Some(1)) };
-            return self.refuse(id, key, request, status, retry_after);
+            let (status, retry_after) = if self.is_in_flow() { (403, None) } else { (500, Some(1)) };
+            return self.respond_without_body(id, key, request, status, retry_after);
         };
-        let (Some(place), false) = (Place::put_through(&wanted.number), self.is_changing()) else {
-            return self.refuse(id, key, request, 500, Some(1));
+        let (Some(position), false) = (FlowPosition::transfer(&refer_target.number), self.is_unsettled())
+        else {
+            return self.respond_without_body(id, key, request, 500, Some(1));
         };
-        self.refuse(id, key, request, 202, None);
-        let (refer, replaces) = (Some(request.cseq().number), wanted.replaces);
-        self.transfer = Some(Transfer { by: id, party, refer, replaces, is_recall: false });
-        self.tell_of_transfer("100 Trying", false);
-        self.leave_to_others(now, id, winner, place);
+        self.respond_without_body(id, key, request, 202, None);
+        let (refer_cseq, replaces) = (Some(request.cseq().number), refer_target.replaces);
+        self.transfer =
+            Some(Transfer { transferor_leg: id, transferor, refer_cseq, replaces, is_recall: false });
+        self.notify_transfer_status("100 Trying", false);
+        self.start_transfer(now, id, winner, position);
     }
 
-    fn is_changing(&self) -> bool {
-        self.exchange.is_some() || self.is_moving() || self.create != Creation::Created
+    fn is_unsettled(&self) -> bool {
+        self.exchange.is_some() || self.is_moving() || self.creation != Creation::Created
     }
 
     /// Handles DTMF from a connected party.
-    pub(in crate::call) fn keyed(&mut self, now: Now, id: LegId, digit: char) {
-        let Some(leg) = self.leg(id).filter(|leg| leg.may_key()) else { return };
-        let number = match leg.keyed.press(now, digit) {
-            Some(Code::Transfer(number)) => number,
-            Some(Code::Tape) => return self.toggle_recording(id),
+    pub(in crate::call) fn on_in_call_dtmf(&mut self, now: Now, id: LegId, digit: char) {
+        let Some(leg) = self.leg_mut(id).filter(|leg| leg.may_use_feature_codes()) else { return };
+        let number = match leg.dtmf.push_digit(now, digit) {
+            Some(InCallCode::Transfer(number)) => number,
+            Some(InCallCode::ToggleRecording) => return self.toggle_recording(id),
             None => return,
         };
-        let party = leg.party.clone();
-        let Phase::Talking { winner, .. } = self.phase else { return };
-        if let Some(place) = Place::put_through(&number).filter(|_| !self.is_changing()) {
-            self.transfer = Some(Transfer { by: id, party, refer: None, replaces: None, is_recall: false });
-            self.leave_to_others(now, id, winner, place);
+        let transferor = leg.party.clone();
+        let Phase::Bridged { winner, .. } = self.phase else { return };
+        if let Some(position) = FlowPosition::transfer(&number).filter(|_| !self.is_unsettled()) {
+            self.transfer = Some(Transfer {
+                transferor_leg: id,
+                transferor,
+                refer_cseq: None,
+                replaces: None,
+                is_recall: false,
+            });
+            self.start_transfer(now, id, winner, position);
         }
     }
 
     /// Starts the transfer of the peer of leg `id`.
-    fn leave_to_others(&mut self, now: Now, id: LegId, winner: LegId, place: Place) {
-        let own = self.leg(id).and_then(|leg| {
+    fn start_transfer(&mut self, now: Now, id: LegId, winner: LegId, position: FlowPosition) {
+        let own = self.leg_mut(id).and_then(|leg| {
             Some(NameAddr::parse(&leg.dialog.remote).ok()?.parse_uri().ok()?.host.to_owned())
         });
         if id == self.caller.id {
-            self.call_from(winner);
+            self.swap_with_caller(winner);
         }
-        self.put_through(now, place, own.unwrap_or_default());
+        self.transfer_to_flow(now, position, own.unwrap_or_default());
     }
 
     /// Sends the answered caller into the call flow at `position`.
-    pub(in crate::call) fn put_through(&mut self, now: Now, place: Place, domain: String) {
-        let shown = caller_id::named(&self.caller.party, &domain);
-        self.phase = Phase::Served { until_ms: self.end_ms(now) };
-        self.running = Some(Box::new(Running::listening(place, shown, domain)));
-        self.run(now, Event::Began);
+    pub(in crate::call) fn transfer_to_flow(&mut self, now: Now, position: FlowPosition, domain: String) {
+        let caller_identity = caller_id::named(&self.caller.party, &domain);
+        self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) };
+        self.flow_state = Some(Box::new(FlowState::with_media(position, caller_identity, domain)));
+        self.run_step(now, Event::Started);
     }
 
     /// Whether this leg is the transferor of a transfer in progress.
-    pub(in crate::call) fn has_transferred(&self, id: LegId) -> bool {
-        self.transfer.as_ref().is_some_and(|transfer| transfer.by == id && !transfer.is_recall)
+    pub(in crate::call) fn is_transferor(&self, id: LegId) -> bool {
+        self.transfer.as_ref().is_some_and(|transfer| transfer.transferor_leg == id && !transfer.is_recall)
     }
 
     /// The transferor has hung up, and the call continues. If the transferor was the callee, its attempt ends.
-    pub(in crate::call) fn transferor_left(&mut self, now: Now, id: LegId) {
-        self.leg_over(id);
-        let party = self.transfer.as_ref().map(|transfer| transfer.party.clone()).unwrap_or_default();
-        self.end_talks(now.cluster, |to| to.number == party.number);
+    pub(in crate::call) fn on_transferor_hangup(&mut self, now: Now, id: LegId) {
+        self.terminate_leg(id);
+        let party = self.transfer.as_ref().map(|transfer| transfer.transferor.clone()).unwrap_or_default();
+        self.end_answered_attempts(now.cluster, |to| to.number == party.number);
     }
 
     /// Completes a transfer: sends the final NOTIFY and hangs up the transferor.
-    pub(in crate::call) fn transferred(&mut self, now: Now) {
+    pub(in crate::call) fn complete_transfer(&mut self, now: Now) {
         if let Some(transfer) = &self.transfer {
-            let by = transfer.by;
-            self.tell_of_transfer("200 OK", true);
+            let by = transfer.transferor_leg;
+            self.notify_transfer_status("200 OK", true);
             self.transfer = None;
-            self.leave(now, by, Cause::NormalClearing);
+            self.release_leg(now, by, Cause::NormalClearing);
         }
     }
 
     /// The target did not answer: reconnects the transferor, or recalls it once if it has hung up.
-    pub(in crate::call) fn transfer_failed(&mut self, now: Now, cause: Cause) {
-        let status = refusal::answer_in(self.direction, cause).status;
-        self.tell_of_transfer(&format!("{status} {}", reason_phrase(status)), true);
+    pub(in crate::call) fn on_transfer_failed(&mut self, now: Now, cause: Cause) {
+        let status = refusal::response_for_direction(self.direction, cause).status;
+        self.notify_transfer_status(&format!("{status} {}", reason_phrase(status)), true);
         let Some(transfer) = self.transfer.take() else { return };
-        let by = transfer.by;
-        if self.leg(by).is_some_and(|leg| leg.stage == Stage::Confirmed) {
-            self.running = None;
-            self.phase = Phase::Talking { winner: by, until_ms: self.end_ms(now) };
+        let by = transfer.transferor_leg;
+        if self.leg_mut(by).is_some_and(|leg| leg.stage == Stage::Confirmed) {
+            self.flow_state = None;
+            self.phase = Phase::Bridged { winner: by, until_ms: self.max_duration_deadline_ms(now) };
             self.update_hold();
             self.set_media();
             return self.checkpoint(None);
         }
-        let place = Place::put_through(&transfer.party.number).filter(|_| !transfer.is_recall);
-        let domain = self.running.take().map(|running| running.domain());
-        let (Some(place), Some(domain)) = (place, domain) else { return self.finish(now, cause) };
+        let position = FlowPosition::transfer(&transfer.transferor.number).filter(|_| !transfer.is_recall);
+        let domain = self.flow_state.take().map(|running| running.domain());
+        let (Some(position), Some(domain)) = (position, domain) else { return self.finish(now, cause) };
         self.transfer = Some(Transfer { replaces: None, is_recall: true, ..transfer });
-        self.put_through(now, place, domain);
+        self.transfer_to_flow(now, position, domain);
     }
 
     /// Resumes a transfer after a takeover. The transferor is hung up, and recalled if the target does not answer.
-    pub(in crate::call) fn goes_on_transferring(&mut self, rang: &[(LegRecord, Way)]) {
-        if self.running.as_ref().is_some_and(|running| running.place.is_put_through()) {
-            let by = rang.iter().find(|(leg, _)| leg.answered.is_some());
+    pub(in crate::call) fn resume_transfer(&mut self, ringing_legs: &[(LegRecord, SignallingPath)]) {
+        if self.flow_state.as_ref().is_some_and(|running| running.position.only_dials()) {
+            let by = ringing_legs.iter().find(|(leg, _)| leg.answered.is_some());
             self.transfer = by.map(|(leg, _)| {
-                let (by, party) = (leg.id, leg.party.clone());
-                Transfer { by, party, refer: None, replaces: None, is_recall: false }
+                let (transferor_leg, transferor) = (leg.id, leg.party.clone());
+                Transfer { transferor_leg, transferor, refer_cseq: None, replaces: None, is_recall: false }
             });
         }
     }
 
-    fn tell_of_transfer(&mut self, status: &str, is_last: bool) {
-        let Some(Transfer { by, refer: Some(refer), is_recall: false, .. }) = self.transfer else { return };
+    fn notify_transfer_status(&mut self, status: &str, is_last: bool) {
+        let Some(Transfer { transferor_leg, refer_cseq: Some(refer), is_recall: false, .. }) = self.transfer
+        else {
+            return;
+        };
         let product = self.settings.product.clone();
-        let Some(leg) = self.leg(by).filter(|leg| leg.stage == Stage::Confirmed) else { return };
+        let Some(leg) = self.leg_mut(transferor_leg).filter(|leg| leg.stage == Stage::Confirmed) else {
+            return;
+        };
         let (message, flow) = (leg.notify(refer, status, is_last, &product), leg.flow.clone());
         message
             .into_iter()
-            .for_each(|message| self.put(crate::call::Output::Request { message, flow: flow.clone() }));
+            .for_each(|message| self.emit(crate::call::Output::Request { message, flow: flow.clone() }));
     }
 }
 
 /// Parses `Refer-To: <sip:103@acme.example>`. With `?Replaces=`, the `to-tag` is the ID of the consultation leg, and
 /// that leg's peer is the target.
-fn wanted(refer: &Message) -> Option<Wanted> {
+fn refer_target(refer: &Message) -> Option<ReferTarget> {
     let to = NameAddr::parse(refer.header(Header::ReferTo)?).ok()?;
     let uri = Uri::parse(to.uri).ok()?;
     let value = |header: &str| {
@@ -243,33 +258,34 @@ fn wanted(refer: &Message) -> Option<Wanted> {
         Some(value) => Some(leg_of(value)?),
         None => None,
     };
-    Some(Wanted { number: uri.number()?.into_owned(), replaces })
+    Some(ReferTarget { number: uri.number()?.into_owned(), replaces })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn asked(refer_to: &str) -> Option<(String, Option<LegId>)> {
+    fn parse_target(refer_to: &str) -> Option<(String, Option<LegId>)> {
         let text = format!(
             "REFER sip:1@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:101@h>;tag=1\r\nTo: <sip:102@h>;tag=2\r\n\
              Call-ID: 1\r\nCSeq: 2 REFER\r\nRefer-To: {refer_to}\r\n\r\n"
         );
-        wanted(&Message::parse(text.into()).unwrap()).map(|wanted| (wanted.number, wanted.replaces))
+        refer_target(&Message::parse(text.into()).unwrap())
+            .map(|refer_target| (refer_target.number, refer_target.replaces))
     }
 
     #[test]
-    fn a_transfer_names_a_number_or_the_one_at_the_other_end_of_a_consultation() {
-        assert_eq!(asked("<sip:103@acme.example>"), Some(("103".into(), None)));
-        assert_eq!(asked("sip:%2B44207@acme.example;user=phone"), Some(("+44207".into(), None)));
+    fn refer_to_names_a_number_or_a_consultation_leg() {
+        assert_eq!(parse_target("<sip:103@acme.example>"), Some(("103".into(), None)));
+        assert_eq!(parse_target("sip:%2B44207@acme.example;user=phone"), Some(("+44207".into(), None)));
         let leg = LegId(0x1f);
         let replaced = format!("<sip:103@h?Replaces=abc%40h%3Bto-tag%3D{leg}%3Bfrom-tag%3D77>");
-        assert_eq!(asked(&replaced), Some(("103".into(), Some(leg))));
+        assert_eq!(parse_target(&replaced), Some(("103".into(), Some(leg))));
         assert_eq!(
-            asked("<sip:103@h?Replaces=abc%3Bto-tag%3Dsomebody%3Bfrom-tag%3D7>"),
+            parse_target("<sip:103@h?Replaces=abc%3Bto-tag%3Dsomebody%3Bfrom-tag%3D7>"),
             None,
             "not our dialog"
         );
-        assert_eq!(asked("<http://example.com>"), None);
+        assert_eq!(parse_target("<http://example.com>"), None);
     }
 }

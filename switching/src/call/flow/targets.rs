@@ -8,44 +8,44 @@ use tandem_media::plan::EndId;
 use tandem_state::bounds::ATTEMPTS_MAX;
 use tandem_state::{Attempt, AttemptEnd, CallDirection, CallId, Cause, LegDirection, LegId, Party};
 
-use super::position::Place;
-use super::{RINGING, UNNUMBERED};
-use crate::call::failover::retarget::Refresh;
-use crate::call::features::confirmation::Asked;
+use super::position::FlowPosition;
+use super::{RINGBACK, UNNUMBERED};
+use crate::call::failover::retarget::TargetRefresh;
+use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::leg::{Leg, Stage};
 use crate::call::setup::{SetupTarget, callee_leg};
-use crate::call::{Call, Chore, Phase, Ringing};
+use crate::call::{Call, Effect, Phase, Ringing};
 use crate::machine::Now;
 use crate::refusal;
 
 /// A request to resolve numbers to the targets that a call in progress rings.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wanted {
+pub struct ResolveRequest {
     /// The party on whose behalf the numbers are dialled.
     pub from: Party,
     /// The original caller, if `from` forwards or transfers that caller.
-    pub first: Option<Party>,
+    pub original_caller: Option<Party>,
     /// The numbers, as `from` would dial them.
     pub to: Vec<String>,
     /// The caller has entered the PIN that outbound calls require.
-    pub is_proved: bool,
+    pub is_pin_verified: bool,
     /// `from` made this call and it has no trunk leg yet, so it must not be counted twice against `from`'s call limit.
     pub is_own_call: bool,
     /// Attended transfer: this call's ID and a leg of another call. The target is that leg's peer, whose dialog the new
     /// one replaces.
-    pub instead_of: Option<(CallId, LegId)>,
+    pub replaces_leg: Option<(CallId, LegId)>,
     /// Free media ends for the targets, each with its local RTP address.
     pub ends: Vec<(EndId, SocketAddr)>,
 }
 
 /// The result of resolving one number.
 #[derive(Debug, Clone)]
-pub struct Sought {
+pub struct ResolvedTarget {
     pub to: Party,
     /// The targets to ring; empty if none is available.
     pub phones: Vec<SetupTarget>,
     /// The start of the call flow to which the number leads instead.
-    pub place: Option<Place>,
+    pub position: Option<FlowPosition>,
     /// The failure cause if `phones` is empty.
     pub cause: Cause,
 }
@@ -57,7 +57,7 @@ impl Call {
     }
 
     /// Asks the node to resolve these numbers, so that their phones can be rung.
-    pub(in crate::call) fn seek(&mut self, now: Now, to: Vec<String>, ring_ms: u64) {
+    pub(in crate::call) fn resolve_targets(&mut self, now: Now, to: Vec<String>, ring_ms: u64) {
         let until_ms = now.steady_ms.saturating_add(ring_ms);
         match &mut self.phase {
             // Other targets are already ringing.
@@ -66,69 +66,80 @@ impl Call {
             }
             _ => {
                 self.best_cause = Cause::Unreachable;
-                self.early = None;
+                self.early_media_leg = None;
                 self.wait_for_targets(now, ring_ms);
                 let is_up = self.caller.stage == Stage::Confirmed;
                 if let Some(running) =
-                    self.running.as_mut().filter(|running| is_up && running.is_ringing_heard)
+                    self.flow_state.as_mut().filter(|running| is_up && running.plays_ringback)
                 {
-                    running.play([RINGING.to_owned()].into_iter(), true);
+                    running.play([RINGBACK.to_owned()].into_iter(), true);
                 }
             }
         }
         let ends = self.free_ends();
-        let instead_of =
+        let replaces_leg =
             self.transfer.as_ref().and_then(|transfer| transfer.replaces).map(|leg| (self.id, leg));
         let payer = self.payer();
-        let first = payer.as_ref().map(|_| self.caller.party.clone());
+        let original_caller = payer.as_ref().map(|_| self.caller.party.clone());
         let from = payer.unwrap_or_else(|| self.from.clone());
-        let is_proved = self.running.as_ref().is_some_and(|running| running.place.is_guarded());
-        let is_inside =
-            self.direction == CallDirection::Internal && self.legs_in_use().all(|leg| leg.line.is_none());
-        let is_own_call = is_inside && from.number == self.from.number;
-        self.put(Chore::Seek(Box::new(Wanted { from, first, to, is_proved, is_own_call, instead_of, ends })));
+        let is_pin_verified =
+            self.flow_state.as_ref().is_some_and(|running| running.position.is_pin_protected());
+        let is_internal = self.direction == CallDirection::Internal
+            && self.legs_in_use().all(|leg| leg.trunk_line.is_none());
+        let is_own_call = is_internal && from.number == self.from.number;
+        self.emit(Effect::ResolveTargets(Box::new(ResolveRequest {
+            from,
+            original_caller,
+            to,
+            is_pin_verified,
+            is_own_call,
+            replaces_leg,
+            ends,
+        })));
     }
 
     /// The party that forwards or transfers the caller. Its permissions and limits apply to a resulting outbound call
     /// (decision 0044).
     fn payer(&self) -> Option<Party> {
-        let redirected = self.running.as_ref().and_then(|running| running.redirected.0.clone());
-        let transferred = || self.transfer.as_ref().map(|transfer| transfer.party.clone());
+        let redirected = self.flow_state.as_ref().and_then(|running| running.redirected.0.clone());
+        let transferred = || self.transfer.as_ref().map(|transfer| transfer.transferor.clone());
         let by_flow = || {
-            let place = &self.running.as_deref()?.place;
-            let is_callees = place.is_callees() || self.direction == CallDirection::Inbound;
-            let first = if is_callees { &self.to } else { &self.from };
-            (!place.is_put_through()).then(|| place.payer.as_ref().unwrap_or(first).clone())
+            let position = &self.flow_state.as_deref()?.position;
+            let is_paid_by_callee = position.is_paid_by_callee() || self.direction == CallDirection::Inbound;
+            let first = if is_paid_by_callee { &self.to } else { &self.from };
+            (!position.only_dials()).then(|| position.payer.as_ref().unwrap_or(first).clone())
         };
         // After a takeover, the payer is known only from earlier attempts.
-        let before = || self.tries.iter().rev().find_map(|attempt| attempt.by.clone());
+        let before = || self.other_attempts.iter().rev().find_map(|attempt| attempt.by.clone());
         redirected.or_else(transferred).or_else(by_flow).or_else(before)
     }
 
     /// Drops the legs that have ended, and returns their media ends for reuse.
     pub(in crate::call) fn free_ends(&mut self) -> Vec<(EndId, SocketAddr)> {
-        let is_done = |leg: &mut Leg| leg.is_over() && leg.parting.is_none();
+        let is_done = |leg: &mut Leg| leg.is_over() && leg.pending_bye.is_none();
         let done: Vec<Leg> = self.callees.extract_if(.., is_done).collect();
         for leg in &done {
-            self.gone.push(leg.id);
-            self.put(Chore::Forget(leg.id));
+            self.discarded_legs.push(leg.id);
+            self.emit(Effect::UnregisterLeg(leg.id));
         }
-        self.spare.extend(done.iter().flat_map(|leg| &leg.media.lines).map(|line| (line.end, line.here)));
-        done.into_iter().map(|leg| (leg.media.end, leg.media.here)).collect()
+        self.spare_ends.extend(
+            done.iter().flat_map(|leg| &leg.media.extra_streams).map(|line| (line.end, line.local_address)),
+        );
+        done.into_iter().map(|leg| (leg.media.end, leg.media.local_address)).collect()
     }
 
     /// Rings the resolved targets. Each number is a separate attempt.
-    pub(in crate::call) fn found(&mut self, now: Now, sought: Vec<Sought>) {
-        let (Some(running), Phase::Dialling { .. }) = (self.running.clone(), &self.phase) else { return };
-        if let [Sought { to, place: Some(place), .. }] = &sought[..] {
+    pub(in crate::call) fn on_targets_resolved(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
+        let (Some(running), Phase::Dialling { .. }) = (self.flow_state.clone(), &self.phase) else { return };
+        if let [ResolvedTarget { to, position: Some(position), .. }] = &resolved[..] {
             // If a tenant's flow is ringing other targets too, they keep ringing.
-            let is_alone = running.place.is_put_through();
+            let is_alone = running.position.only_dials();
             if is_alone || !self.callees.iter().any(Leg::is_open_attempt) {
-                return self.lead_into(now, to.clone(), place.clone());
+                return self.jump_to_flow(now, to.clone(), position.clone());
             }
         }
         let first = self.callees.len();
-        for Sought { to, phones, place, cause } in sought {
+        for ResolvedTarget { to, phones, position, cause } in resolved {
             let number = self.next_attempt();
             // Leave one attempt for a later local answer.
             if number >= ATTEMPTS_MAX {
@@ -139,52 +150,52 @@ impl Call {
             }
             let end = phones.is_empty().then_some(AttemptEnd { at: now.cluster, cause });
             let (start, answer, quality) = (now.cluster, None, None);
-            let line = phones.first().and_then(|phone| phone.target.line.as_ref());
+            let line = phones.first().and_then(|phone| phone.target.trunk_line.as_ref());
             // In an originated call, the party that Tandem called is responsible for the onward call.
             let is_called = self.caller.direction == LegDirection::Out;
             let maker = || self.payer().or_else(|| is_called.then(|| self.from.clone()));
-            let is_outside = line.is_some() || (to.number.starts_with('+') && place.is_none());
-            let by = is_outside.then(maker).flatten();
+            let is_external = line.is_some() || (to.number.starts_with('+') && position.is_none());
+            let by = is_external.then(maker).flatten();
             let charge = line.and_then(|line| line.charge.clone());
-            let brought = self.caller.line.as_ref().filter(|_| !is_called && !is_outside);
+            let brought = self.caller.trunk_line.as_ref().filter(|_| !is_called && !is_external);
             let trunk = line.or(brought).map(|line| line.trunk.clone()).unwrap_or_default();
             for phone in phones {
-                let mut leg = callee_leg(&running.shown, &running.domain, &to, &phone);
-                leg.count_from(self.epoch);
-                if running.is_asked(&leg) || self.summons.is_some() {
+                let mut leg = callee_leg(&running.caller_identity, &running.domain, &to, &phone);
+                leg.use_epoch_blocks(self.epoch);
+                if running.requires_confirmation(&leg) || self.originate_to.is_some() {
                     // The leg is first connected to Tandem, so it is offered Tandem's codecs.
-                    (leg.asked, leg.is_offered_ours) = (Asked::Due, true);
+                    (leg.confirmation, leg.offers_own_codecs) = (AnswerConfirmation::Required, true);
                 }
                 self.callees.push(leg);
             }
             let attempt =
                 Attempt { number, to, start, answer, end, quality, trunk, by, charge, carriers: Vec::new() };
-            self.owe(&attempt);
-            self.tries.push(attempt);
+            self.require_reservation(&attempt);
+            self.other_attempts.push(attempt);
         }
         for index in first..self.callees.len() {
-            self.ring(now, index);
+            self.send_invite(now, index);
         }
-        self.pay();
+        self.propose_reservations();
         if !self.callees.iter().any(Leg::is_open_attempt) {
-            return self.dial_over(now, self.best_cause);
+            return self.on_dial_failed(now, self.best_cause);
         }
-        self.running.iter_mut().for_each(|running| running.is_news = true);
-        self.tell_progress();
+        self.flow_state.iter_mut().for_each(|running| running.needs_checkpoint = true);
+        self.checkpoint_progress();
     }
 
     /// Sends the caller into another call flow. No phone has to answer for that.
-    fn lead_into(&mut self, now: Now, to: Party, place: Place) {
-        if !self.running.as_mut().is_some_and(|running| running.may_be_led_on(now)) {
+    fn jump_to_flow(&mut self, now: Now, to: Party, position: FlowPosition) {
+        if !self.flow_state.as_mut().is_some_and(|running| running.count_jump(now)) {
             return self.finish(now, Cause::Unreachable);
         }
-        let payer = if place.is_callees() { Some(to.clone()) } else { self.payer() };
-        let place = place.paid_by(payer.as_ref());
-        self.leave_dial(now, None, Cause::AnsweredElsewhere);
-        self.end_tries(now, Cause::AnsweredElsewhere);
+        let payer = if position.is_paid_by_callee() { Some(to.clone()) } else { self.payer() };
+        let position = position.paid_by(payer.as_ref());
+        self.release_callees(now, None, Cause::AnsweredElsewhere);
+        self.end_unanswered_attempts(now, Cause::AnsweredElsewhere);
         if let Some(transfer) = &self.transfer {
-            let number = transfer.party.number.clone();
-            self.end_talks(now.cluster, |to| to.number == number);
+            let number = transfer.transferor.number.clone();
+            self.end_answered_attempts(now.cluster, |to| to.number == number);
         }
         // An unanswered caller is answered when the flow first plays something.
         let was_answered = self.caller.stage == Stage::Confirmed;
@@ -207,37 +218,37 @@ impl Call {
         if former.answer.is_none() {
             former.end.get_or_insert(AttemptEnd { at: now.cluster, cause: Cause::AnsweredElsewhere });
         }
-        self.tries.extend(Some(former).filter(|former| former.number != UNNUMBERED));
+        self.other_attempts.extend(Some(former).filter(|former| former.number != UNNUMBERED));
         match was_answered {
-            true => self.phase = Phase::Served { until_ms: self.end_ms(now) },
+            true => self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) },
             false => self.wait_for_targets(now, self.settings.ring_ms),
         }
-        self.transferred(now);
-        if let Some(running) = &mut self.running {
-            (running.place, running.redirected.0, running.is_news) = (place, None, true);
+        self.complete_transfer(now);
+        if let Some(running) = &mut self.flow_state {
+            (running.position, running.redirected.0, running.needs_checkpoint) = (position, None, true);
         }
-        self.run(now, Event::Began);
+        self.run_step(now, Event::Started);
     }
 
     /// No target answered: a plain call ends, and a call flow continues.
-    pub(in crate::call) fn dial_over(&mut self, now: Now, cause: Cause) {
-        if self.running.is_none() {
+    pub(in crate::call) fn on_dial_failed(&mut self, now: Now, cause: Cause) {
+        if self.flow_state.is_none() {
             return self.finish(now, cause);
         }
-        self.leave_dial(now, None, cause);
-        self.end_tries(now, cause);
+        self.release_callees(now, None, cause);
+        self.end_unanswered_attempts(now, cause);
         if self.transfer.is_some() {
-            return self.transfer_failed(now, cause);
+            return self.on_transfer_failed(now, cause);
         }
         match self.caller.stage {
-            Stage::Confirmed => self.phase = Phase::Served { until_ms: self.end_ms(now) },
+            Stage::Confirmed => self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) },
             _ => self.wait_for_targets(now, self.settings.ring_ms),
         }
-        if let Some(running) = &mut self.running {
-            running.clip = running.clip.take().filter(|_| !running.is_ringing_heard);
+        if let Some(running) = &mut self.flow_state {
+            running.clip = running.clip.take().filter(|_| !running.plays_ringback);
             running.cause = Some(cause);
         }
-        let is_pbx = self.running.as_ref().is_some_and(|running| running.place.pbx().is_some());
+        let is_pbx = self.flow_state.as_ref().is_some_and(|running| running.position.pbx().is_some());
         let outcome = match cause {
             // A PBX that rejects the number is not down.
             Cause::UnknownNumber if is_pbx => "declined",
@@ -246,34 +257,34 @@ impl Call {
             Cause::Declined => "declined",
             _ => "unreachable",
         };
-        self.run(now, Event::Unanswered(outcome));
+        self.run_step(now, Event::Unanswered(outcome));
     }
 
     /// Bridges an already answered caller to the leg that took the call. If their codecs differ, the caller gets a
     /// re-INVITE.
-    pub(in crate::call) fn join(&mut self, now: Now, winner: LegId) {
-        self.acknowledge_if_due(winner);
-        self.phase = Phase::Talking { winner, until_ms: self.end_ms(now) };
-        self.running = None;
-        self.answer_joiner(now, winner);
+    pub(in crate::call) fn bridge_answered_caller(&mut self, now: Now, winner: LegId) {
+        self.send_ack_if_due(winner);
+        self.phase = Phase::Bridged { winner, until_ms: self.max_duration_deadline_ms(now) };
+        self.flow_state = None;
+        self.answer_pickup(now, winner);
         // A pickup leg was answered with the caller's codecs, but the caller may still be on hold.
-        let theirs = self.leg(winner).and_then(|leg| match leg.direction {
+        let other_sdp = self.leg_mut(winner).and_then(|leg| match leg.direction {
             LegDirection::Out => leg.media.remote.clone(),
             LegDirection::In => leg.media.local.clone(),
         });
-        let is_asked = self.leg(winner).is_some_and(|leg| leg.direction == LegDirection::Out);
-        let is_fine = |theirs: &str| match is_asked {
-            true => self.caller.speaks_like(theirs),
-            false => !self.caller.is_told_to_wait(),
+        let needs_confirmation = self.leg_mut(winner).is_some_and(|leg| leg.direction == LegDirection::Out);
+        let is_fine = |other_sdp: &str| match needs_confirmation {
+            true => self.caller.is_compatible_with(other_sdp),
+            false => !self.caller.is_put_on_hold(),
         };
-        if let Some(theirs) = theirs.filter(|theirs| !is_fine(theirs)) {
-            self.give_lines(self.caller.id, &theirs);
-            self.caller.local_description(&theirs);
-            self.caller.may_refuse = true;
-            self.caller.refresh = Refresh::Due { at_ms: now.steady_ms, tries: 0 };
-            self.refresh_due(now);
+        if let Some(other_sdp) = other_sdp.filter(|other_sdp| !is_fine(other_sdp)) {
+            self.assign_extra_streams(self.caller.id, &other_sdp);
+            self.caller.relay_sdp(&other_sdp);
+            self.caller.reinvite_is_optional = true;
+            self.caller.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+            self.send_due_refreshes(now);
         }
         self.set_media();
-        self.transferred(now);
+        self.complete_transfer(now);
     }
 }

@@ -9,7 +9,7 @@ use tandem_media::ice::Credentials;
 use tandem_media::plan::{EndId, EndPlan};
 use tandem_media::srtp::{Keys, MasterKey, Secret, Suite};
 use tandem_sip::sdp::crypto::Crypto;
-use tandem_sip::sdp::webrtc::Ours;
+use tandem_sip::sdp::webrtc::LocalWebRtc;
 use tandem_sip::sdp::{Attribute, Media, Sdp};
 use tandem_state::{LegDirection, Transport};
 
@@ -18,12 +18,12 @@ use crate::call::{Call, Settings};
 
 /// Our ICE and DTLS state for a WebRTC leg.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(in crate::call) struct Browser {
+pub(in crate::call) struct WebRtcState {
     ice: Credentials,
     /// The fingerprint of our certificate, in its SDP form.
     fingerprint: Arc<str>,
     /// The SRTP suite and the browser's key, after the handshake. Our key is `LegMedia::key`.
-    agreed: Option<(Suite, MasterKey)>,
+    remote_key: Option<(Suite, MasterKey)>,
 }
 
 /// The result of a DTLS handshake.
@@ -36,26 +36,26 @@ pub struct Handshake {
 }
 
 /// The tag of the `a=crypto` line that stores the browser's key, after ours.
-const THEIRS: u32 = 2;
+const REMOTE_KEY_TAG: u32 = 2;
 
-impl Browser {
+impl WebRtcState {
     pub(in crate::call) fn suite(&self) -> Suite {
-        self.agreed.map(|(suite, _)| suite).unwrap_or_default()
+        self.remote_key.map(|(suite, _)| suite).unwrap_or_default()
     }
 
-    fn new(secret: &Secret, name: &[u8], fingerprint: Arc<str>) -> Browser {
+    fn new(secret: &Secret, name: &[u8], fingerprint: Arc<str>) -> WebRtcState {
         let MasterKey(drawn) = secret.key(name);
         let (ufrag, password) = drawn.split_at(4);
         let text = |octets: &[u8]| octets.iter().map(|octet| format!("{octet:02x}")).collect();
-        Browser {
+        WebRtcState {
             ice: Credentials { ufrag: text(ufrag), password: text(password) },
             fingerprint,
-            agreed: None,
+            remote_key: None,
         }
     }
 
     fn plan(&self, plan: EndPlan, ours: Option<MasterKey>) -> EndPlan {
-        let keys = ours.zip(self.agreed).map(|(ours, (suite, theirs))| Keys { ours, theirs, suite });
+        let keys = ours.zip(self.remote_key).map(|(ours, (suite, theirs))| Keys { ours, theirs, suite });
         EndPlan {
             remote: None,
             remote_rtcp: None,
@@ -72,83 +72,96 @@ impl Browser {
 
 impl Leg {
     /// Whether the peer is a WebRTC client: its SDP has a fingerprint, or we are calling it over WebSocket (RFC 7118).
-    fn has_browser(&self) -> bool {
-        let said = self.media.remote.as_deref();
-        let is_called = self.direction == LegDirection::Out && said.is_none();
-        let by_web = matches!(self.flow.transport, Transport::Ws | Transport::Wss);
-        said.is_some_and(|said| said.contains("\na=fingerprint:")) || (is_called && by_web)
+    fn is_webrtc(&self) -> bool {
+        let sdp = self.media.remote.as_deref();
+        let is_called = self.direction == LegDirection::Out && sdp.is_none();
+        let is_websocket = matches!(self.flow.transport, Transport::Ws | Transport::Wss);
+        sdp.is_some_and(|sdp| sdp.contains("\na=fingerprint:")) || (is_called && is_websocket)
     }
 
     /// Generates fresh ICE credentials if the peer is a WebRTC client.
-    pub(in crate::call) fn meet_browser(&mut self, settings: &Settings) {
-        self.name_checks(settings, "");
+    pub(in crate::call) fn init_webrtc(&mut self, settings: &Settings) {
+        self.generate_ice_credentials(settings, "");
     }
 
-    fn name_checks(&mut self, settings: &Settings, of: &str) {
+    fn generate_ice_credentials(&mut self, settings: &Settings, of: &str) {
         let (id, version, cseq) = (self.id.0, self.media.version, self.dialog.local_cseq);
         let name =
             [b"ice", &id.to_be_bytes()[..], &version.to_be_bytes(), &cseq.to_be_bytes(), of.as_bytes()];
         let name = name.concat();
-        let browser = || Browser::new(&settings.secret, &name, Arc::clone(&settings.fingerprint));
-        self.media.browser = self.has_browser().then(browser).map(Box::new);
+        let browser = || WebRtcState::new(&settings.secret, &name, Arc::clone(&settings.fingerprint));
+        self.media.webrtc = self.is_webrtc().then(browser).map(Box::new);
     }
 
     /// Like `init_webrtc`, after a takeover: keeps the SRTP keys of the earlier handshake.
-    pub(in crate::call) fn meet_browser_again(&mut self, settings: &Settings) {
-        self.meet_browser(settings);
-        let said = self.media.local.as_deref().and_then(|said| Sdp::parse(said).ok());
-        let line = said.as_ref().and_then(Sdp::audio);
-        let theirs = line.and_then(|line| line.cryptos().find(|crypto| crypto.tag == THEIRS));
-        if let Some(browser) = &mut self.media.browser {
-            browser.agreed =
-                theirs.and_then(|crypto| Some((Suite::named(crypto.suite)?, MasterKey(crypto.key))));
+    pub(in crate::call) fn restore_webrtc(&mut self, settings: &Settings) {
+        self.init_webrtc(settings);
+        let sdp = self.media.local.as_deref().and_then(|sdp| Sdp::parse(sdp).ok());
+        let line = sdp.as_ref().and_then(Sdp::audio);
+        let theirs = line.and_then(|line| line.cryptos().find(|crypto| crypto.tag == REMOTE_KEY_TAG));
+        if let Some(browser) = &mut self.media.webrtc {
+            browser.remote_key =
+                theirs.and_then(|crypto| Some((Suite::from_name(crypto.suite)?, MasterKey(crypto.key))));
         }
     }
 
     /// Generates new ICE credentials if the offer is an ICE restart (RFC 8839 section 4.4.1.1.1).
-    pub(in crate::call) fn heeds_restart(&mut self, offer: Option<&str>, settings: &Settings) {
-        let ufrag = |said: &str| Some(Sdp::parse(said).ok()?.audio()?.ice_ufrag()?.to_owned());
-        let known = self.media.browser.as_ref().and(self.media.remote.as_deref()).and_then(ufrag);
-        let Some(new) = offer.and_then(ufrag).filter(|new| known.as_ref().is_some_and(|known| known != new))
+    pub(in crate::call) fn handle_ice_restart(&mut self, offer: Option<&str>, settings: &Settings) {
+        let ufrag = |sdp: &str| Some(Sdp::parse(sdp).ok()?.audio()?.ice_ufrag()?.to_owned());
+        let previous_ufrag = self.media.webrtc.as_ref().and(self.media.remote.as_deref()).and_then(ufrag);
+        let Some(new) = offer
+            .and_then(ufrag)
+            .filter(|new| previous_ufrag.as_ref().is_some_and(|previous_ufrag| previous_ufrag != new))
         else {
             return;
         };
-        let agreed = self.media.browser.as_ref().and_then(|browser| browser.agreed);
-        self.name_checks(settings, &new);
-        self.media.browser.iter_mut().for_each(|browser| browser.agreed = agreed);
+        let agreed = self.media.webrtc.as_ref().and_then(|browser| browser.remote_key);
+        self.generate_ice_credentials(settings, &new);
+        self.media.webrtc.iter_mut().for_each(|browser| browser.remote_key = agreed);
     }
 
     /// Adds the SDES or WebRTC security attributes to an `m=` line.
-    pub(in crate::call) fn secure(&self, line: &mut Media) {
+    pub(in crate::call) fn add_security_attributes(&self, line: &mut Media) {
         line.set_crypto(self.own_crypto());
-        let Some(browser) = &self.media.browser else { return };
-        let theirs = self.media.remote.as_deref().and_then(|said| Sdp::parse(said).ok());
+        let Some(browser) = &self.media.webrtc else { return };
+        let theirs = self.media.remote.as_deref().and_then(|sdp| Sdp::parse(sdp).ok());
         let Credentials { ufrag, password } = &browser.ice;
-        let ours = Ours { ufrag, password, fingerprint: &browser.fingerprint, here: self.media.here };
+        let ours = LocalWebRtc {
+            ufrag,
+            password,
+            fingerprint: &browser.fingerprint,
+            candidate: self.media.local_address,
+        };
         line.set_webrtc(theirs.as_ref().and_then(Sdp::audio), &ours);
-        let theirs =
-            browser.agreed.map(|(suite, MasterKey(key))| Crypto { tag: THEIRS, suite: suite.name(), key });
+        let theirs = browser.remote_key.map(|(suite, MasterKey(key))| Crypto {
+            tag: REMOTE_KEY_TAG,
+            suite: suite.name(),
+            key,
+        });
         line.attributes.extend(theirs.map(|theirs| Attribute::new("crypto", theirs.to_string())));
     }
 
     /// Extends `plan` with ICE and DTLS-SRTP if this is a WebRTC leg.
-    pub(in crate::call) fn browser_plan(&self, plan: &EndPlan) -> Option<EndPlan> {
-        Some(self.media.browser.as_ref()?.plan(plan.clone(), self.media.key))
+    pub(in crate::call) fn webrtc_plan(&self, plan: &EndPlan) -> Option<EndPlan> {
+        Some(self.media.webrtc.as_ref()?.plan(plan.clone(), self.media.key))
     }
 
     /// Accepts the keys of a handshake if the certificate matches the fingerprint in the peer's SDP.
-    fn takes_keys(&mut self, Handshake { certificate, keys }: Handshake) -> bool {
-        let theirs = self.media.remote.as_deref().and_then(|said| Sdp::parse(said).ok());
-        let is_his =
+    fn accept_handshake(&mut self, Handshake { certificate, keys }: Handshake) -> bool {
+        let theirs = self.media.remote.as_deref().and_then(|sdp| Sdp::parse(sdp).ok());
+        let matches_fingerprint =
             theirs.as_ref().and_then(Sdp::audio).is_some_and(|line| line.has_certificate(&certificate));
-        let Some(browser) = self.media.browser.as_mut().filter(|_| is_his) else { return false };
-        browser.agreed = Some((keys.suite, keys.theirs));
+        let Some(browser) = self.media.webrtc.as_mut().filter(|_| matches_fingerprint) else { return false };
+        browser.remote_key = Some((keys.suite, keys.theirs));
         self.media.key = Some(keys.ours);
         // Store the keys in the local SDP, where a successor finds them.
-        let said = self.media.local.as_deref().and_then(|said| Sdp::parse(said).ok());
-        if let Some(mut said) = said {
-            said.media.iter_mut().filter(|line| line.is_browsers()).for_each(|line| self.secure(line));
-            self.media.local = Some(said.to_string().into());
+        let sdp = self.media.local.as_deref().and_then(|sdp| Sdp::parse(sdp).ok());
+        if let Some(mut sdp) = sdp {
+            sdp.media
+                .iter_mut()
+                .filter(|line| line.is_webrtc())
+                .for_each(|line| self.add_security_attributes(line));
+            self.media.local = Some(sdp.to_string().into());
         }
         true
     }
@@ -156,10 +169,10 @@ impl Leg {
 
 impl Call {
     /// Applies and replicates the SRTP keys of a DTLS handshake.
-    pub(in crate::call) fn agreed_on_keys(&mut self, end: EndId, handshake: Handshake) {
+    pub(in crate::call) fn on_dtls_handshake(&mut self, end: EndId, handshake: Handshake) {
         let mut legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
         let leg = legs.find(|leg| leg.media.end == end);
-        if leg.is_some_and(|leg| leg.takes_keys(handshake)) {
+        if leg.is_some_and(|leg| leg.accept_handshake(handshake)) {
             self.set_media();
             self.checkpoint(None);
         }

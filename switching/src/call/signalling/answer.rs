@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use tandem_sip::message::Message;
-use tandem_state::{CallNote, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
+use tandem_state::{CallEvent, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
 
-use crate::call::features::confirmation::Asked;
+use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::leg::{Leg, Stage};
-use crate::call::{Call, Chore, Creation, Output, Phase, Proposal, Telling};
+use crate::call::{Call, CheckpointState, Creation, Effect, Output, Phase, Proposal};
 use crate::machine::Now;
 use crate::refusal;
 
@@ -16,87 +16,87 @@ const UNSETTLED_MS: u64 = 40_000;
 
 impl Call {
     /// Handles a 2xx to the initial INVITE of a callee leg.
-    pub(in crate::call) fn answered(&mut self, now: Now, id: LegId, message: &Message) {
-        let Some(leg) = self.leg(id) else { return };
+    pub(in crate::call) fn on_invite_2xx(&mut self, now: Now, id: LegId, message: &Message) {
+        let Some(leg) = self.leg_mut(id) else { return };
         match leg.stage {
             Stage::Inviting { cancel: None, .. } => {}
             Stage::Inviting { cancel: Some(cause), .. } | Stage::Cancelling { cause } => {
-                return self.refuse_late_answer(now, id, cause, message);
+                return self.reject_late_answer(now, id, cause, message);
             }
             Stage::Over if leg.answered.is_none() => {
-                return self.refuse_late_answer(now, id, Cause::Cancelled, message);
+                return self.reject_late_answer(now, id, Cause::Cancelled, message);
             }
-            Stage::Confirmed | Stage::Over | Stage::Leaving { .. } => {
-                return self.answered_again(id, message);
+            Stage::Confirmed | Stage::Over | Stage::ByeAfterAck { .. } => {
+                return self.on_repeated_2xx(id, message);
             }
             Stage::Invited { .. } => return,
         }
         leg.confirm(message);
-        leg.session_by_answer(now, message);
+        leg.update_session_from_2xx(now, message);
         leg.answered = Some(now.cluster);
         // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
-        let description = super::messages::description(message).or_else(|| leg.media.remote.clone());
-        leg.media.remote = description;
+        let sdp = super::messages::sdp_body(message).or_else(|| leg.media.remote.clone());
+        leg.media.remote = sdp;
         leg.ack_due = Some(leg.first_cseq());
-        if leg.is_answered_in_clear() || leg.is_answered_with_foreign_codec() {
+        if leg.is_answered_without_srtp() || leg.is_answered_without_offered_codec() {
             return self.finish(now, Cause::MediaNotAcceptable);
         }
-        match leg.asked {
-            Asked::Due => self.ask_to_take(now, id),
-            _ => self.won(now, id),
+        match leg.confirmation {
+            AnswerConfirmation::Required => self.start_confirmation(now, id),
+            _ => self.select_winner(now, id),
         }
     }
 
     /// Makes this leg the winner, releases the other callees and proposes the answer.
-    pub(in crate::call) fn won(&mut self, now: Now, id: LegId) {
-        if self.running.is_some() {
-            self.take_from_flow(now, id);
+    pub(in crate::call) fn select_winner(&mut self, now: Now, id: LegId) {
+        if self.flow_state.is_some() {
+            self.promote_winning_attempt(now, id);
         }
         self.answer_attempt(now);
         self.phase = Phase::Answering { winner: id };
-        self.leave_dial(now, Some(id), Cause::AnsweredElsewhere);
-        let Some(description) = self.leg(id).and_then(|leg| leg.media.remote.clone()) else {
+        self.release_callees(now, Some(id), Cause::AnsweredElsewhere);
+        let Some(sdp) = self.leg_mut(id).and_then(|leg| leg.media.remote.clone()) else {
             return self.finish(now, Cause::MediaNotAcceptable);
         };
-        let has_own_codecs = self.leg(id).is_some_and(|leg| leg.is_offered_ours);
-        let is_told = matches!(self.caller.stage, Stage::Invited { .. }) && !has_own_codecs;
-        let is_told = is_told && self.keeps_what_was_told(id);
+        let has_own_codecs = self.leg_mut(id).is_some_and(|leg| leg.offers_own_codecs);
+        let is_proposed = matches!(self.caller.stage, Stage::Invited { .. }) && !has_own_codecs;
+        let is_proposed = is_proposed && self.keeps_early_codec(id);
         match self.caller.stage {
             Stage::Invited { .. } if has_own_codecs => {
-                if !self.caller.answer_with(&description) && self.caller.speak().is_none() {
+                if !self.caller.answer_with(&sdp) && self.caller.own_sdp().is_none() {
                     return self.finish(now, Cause::MediaNotAcceptable);
                 }
-                self.caller.note_own_codec();
-                self.leg(id).into_iter().for_each(Leg::note_own_codec);
+                self.caller.store_negotiated_codec();
+                self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
             }
-            Stage::Invited { .. } if is_told => {}
+            Stage::Invited { .. } if is_proposed => {}
             Stage::Invited { .. } => {
-                if self.caller.local_answer(&description).is_none() {
+                if self.caller.relay_answer(&sdp).is_none() {
                     return self.finish(now, Cause::MediaNotAcceptable);
                 }
-                self.note_codec();
+                self.store_codecs();
             }
-            _ => self.leg(id).into_iter().for_each(Leg::note_own_codec),
+            _ => self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec),
         }
         self.update_hold();
         self.set_media();
-        if self.create == Creation::Created && self.telling == Telling::Nothing {
+        if self.creation == Creation::Created && self.checkpoint_state == CheckpointState::Idle {
             self.propose_answer();
         }
-        self.help_is_there(now);
+        self.on_emergency_answered(now);
     }
 
     /// Proposes the answer's checkpoint. The caller's 200 is sent after the commit.
     pub(in crate::call) fn propose_answer(&mut self) {
-        self.propose_checkpoint(Proposal::Answer, self.change(Some(CallNote::Answered)));
+        self.propose_checkpoint(Proposal::Answer, self.current_change(Some(CallEvent::Answered)));
     }
 
     /// Sends the callee's ACK and the caller's 200 once the answer is committed. A callee that got its ACK earlier
     /// would be left in an orphaned dialog if the commit never happened.
-    pub(in crate::call) fn answer_recorded(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
+    pub(in crate::call) fn on_answer_outcome(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
         let winner = match self.phase {
             Phase::Answering { winner } => Some(winner),
-            Phase::Greeting { .. } => None,
+            Phase::AnsweringLocally { .. } => None,
             _ => return,
         };
         match outcome {
@@ -104,98 +104,97 @@ impl Call {
             Some(Err(refused)) => return self.finish(now, refusal::cause_of_refusal(&refused)),
             None => return self.finish(now, Cause::Internal),
         }
-        self.help_ms = None;
+        self.emergency_timer_ms = None;
         let Stage::Invited { key, invite } = &self.caller.stage else {
-            return winner.into_iter().for_each(|winner| self.join(now, winner));
+            return winner.into_iter().for_each(|winner| self.bridge_answered_caller(now, winner));
         };
         let (key, invite) = (key.clone(), invite.clone());
-        if self.answer_waits() {
+        if self.defer_2xx_for_prack() {
             return;
         }
         if let Some(winner) = winner.filter(|_| self.caller.media.remote.is_some()) {
-            self.acknowledge_if_due(winner);
+            self.send_ack_if_due(winner);
         }
-        let description = self.caller.media.local.clone();
-        let response =
-            self.caller.response(&invite, 200, None, description.as_deref(), &self.settings.product);
+        let sdp = self.caller.media.local.clone();
+        let response = self.caller.response(&invite, 200, None, sdp.as_deref(), &self.settings.product);
         let Some(response) = response else { return self.finish(now, Cause::Internal) };
         self.caller.stage = Stage::Confirmed;
         self.caller.answered = Some(now.cluster);
         let cseq = invite.cseq().number;
         self.caller.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
-        let until_ms = now.steady_ms + self.settings.talk_max_ms;
+        let until_ms = now.steady_ms + self.settings.duration_max_ms;
         self.phase = match winner {
-            Some(winner) => Phase::Talking { winner, until_ms },
-            None => Phase::Served { until_ms },
+            Some(winner) => Phase::Bridged { winner, until_ms },
+            None => Phase::InFlow { until_ms },
         };
-        self.running = self.running.take().filter(|_| winner.is_none());
+        self.flow_state = self.flow_state.take().filter(|_| winner.is_none());
         self.set_media();
-        self.put(Output::Respond { key, message: response });
-        winner.into_iter().for_each(|winner| self.answer_joiner(now, winner));
-        self.turns_if_due(now);
+        self.emit(Output::Respond { key, message: response });
+        winner.into_iter().for_each(|winner| self.answer_pickup(now, winner));
+        self.deliver_pending_queue_event(now);
     }
 
     /// Sends ACK and BYE to a phone that answered after it was cancelled (RFC 3261 section 13.2.2.4).
-    fn refuse_late_answer(&mut self, now: Now, id: LegId, cause: Cause, message: &Message) {
-        if let Some(leg) = self.leg(id) {
+    fn reject_late_answer(&mut self, now: Now, id: LegId, cause: Cause, message: &Message) {
+        if let Some(leg) = self.leg_mut(id) {
             leg.confirm(message);
             leg.answered = Some(now.cluster);
             leg.ack_due = Some(leg.first_cseq());
         }
-        self.acknowledge(id, None);
-        self.bye(id, cause);
-        self.over_when_done();
+        self.send_ack(id, None);
+        self.send_bye(id, cause);
+        self.complete_if_done();
     }
 
     /// Acknowledges a 2xx whose ACK was lost or never sent. Does nothing while the ACK waits for the other leg's SDP
     /// answer.
     pub(in crate::call) fn repeat_ack(&mut self, id: LegId, message: &Message) {
         let product = self.settings.product.clone();
-        let Some(leg) = self.leg(id) else { return };
+        let Some(leg) = self.leg_mut(id) else { return };
         let cseq = message.cseq().number;
         if leg.ack_due == Some(cseq) {
             return;
         }
-        let sent = leg.ack.clone().filter(|(acknowledged, _)| *acknowledged == cseq).map(|(_, ack)| ack);
+        let sent = leg.ack.clone().filter(|(on_ack, _)| *on_ack == cseq).map(|(_, ack)| ack);
         let Some(message) = sent.or_else(|| leg.ack(cseq, None, &product)) else { return };
         let flow = leg.flow.clone();
-        self.put(Chore::Send { message, flow });
+        self.emit(Effect::Send { message, flow });
     }
 
     /// Sends the ACK unless it was already sent, as it is for answer confirmation.
-    pub(in crate::call) fn acknowledge_if_due(&mut self, id: LegId) {
-        if self.leg(id).is_some_and(|leg| leg.ack_due.is_some()) {
-            self.acknowledge(id, None);
+    pub(in crate::call) fn send_ack_if_due(&mut self, id: LegId) {
+        if self.leg_mut(id).is_some_and(|leg| leg.ack_due.is_some()) {
+            self.send_ack(id, None);
         }
     }
 
     /// Sends the ACK for the 2xx to the leg's last INVITE.
-    pub(in crate::call) fn acknowledge(&mut self, id: LegId, description: Option<&str>) {
+    pub(in crate::call) fn send_ack(&mut self, id: LegId, sdp: Option<&str>) {
         let product = self.settings.product.clone();
-        let Some(leg) = self.leg(id) else { return };
+        let Some(leg) = self.leg_mut(id) else { return };
         let cseq = leg.ack_due.take().unwrap_or(leg.dialog.local_cseq);
-        let Some(message) = leg.ack(cseq, description, &product) else { return };
+        let Some(message) = leg.ack(cseq, sdp, &product) else { return };
         leg.ack = Some((cseq, message.clone()));
         let flow = leg.flow.clone();
-        self.put(Chore::Send { message, flow });
+        self.emit(Effect::Send { message, flow });
     }
 
     /// Handles the ACK for our 2xx. With a delayed offer it carries the SDP answer that the other leg is waiting for.
-    pub(in crate::call) fn acknowledged(&mut self, now: Now, id: LegId, message: &Message) {
+    pub(in crate::call) fn on_ack(&mut self, now: Now, id: LegId, message: &Message) {
         let peer = self.peer_of(id);
-        let Some(leg) = self.leg(id).filter(|leg| leg.holds(message)) else { return };
+        let Some(leg) = self.leg_mut(id).filter(|leg| leg.matches_dialog(message)) else { return };
         let cseq = message.cseq().number;
         match &leg.unacknowledged {
             Some(wait) if wait.cseq == cseq => leg.unacknowledged = None,
             Some(_) | None => return,
         }
-        if let Stage::Leaving { cause } = leg.stage {
-            self.bye(id, cause);
-            return self.over_when_done();
+        if let Stage::ByeAfterAck { cause } = leg.stage {
+            self.send_bye(id, cause);
+            return self.complete_if_done();
         }
         self.end_exchange(id);
-        if id == self.caller.id && self.is_served() {
-            return self.greeted(now, super::messages::description(message));
+        if id == self.caller.id && self.is_in_flow() {
+            return self.on_local_answer_acked(now, super::messages::sdp_body(message));
         }
         if matches!(self.phase, Phase::Answering { .. }) {
             // Another party picked up the caller while our 200 was in flight, so this ACK answers no offer of that
@@ -203,15 +202,15 @@ impl Call {
             return;
         }
         let Some(peer) = peer else { return };
-        if self.leg(peer).is_none_or(|leg| leg.ack_due.is_none()) {
+        if self.leg_mut(peer).is_none_or(|leg| leg.ack_due.is_none()) {
             return;
         }
-        self.answer_held_offer(now, id, peer, super::messages::description(message));
+        self.relay_answer_in_ack(now, id, peer, super::messages::sdp_body(message));
     }
 
     /// Relays the SDP answer of `id` in the deferred ACK to `peer`, whose 2xx carried the offer. The result is
     /// replicated, because a successor needs both SDPs.
-    pub(in crate::call) fn answer_held_offer(
+    pub(in crate::call) fn relay_answer_in_ack(
         &mut self,
         now: Now,
         id: LegId,
@@ -221,55 +220,55 @@ impl Call {
         let Some(answer) = answer else {
             return self.finish(now, Cause::MediaNotAcceptable);
         };
-        if let Some(leg) = self.leg(id) {
+        if let Some(leg) = self.leg_mut(id) {
             leg.media.remote = Some(answer.clone());
         }
-        let local = self.leg(peer).and_then(|leg| leg.local_answer(&answer));
-        self.acknowledge(peer, local.as_deref());
-        self.note_codec();
+        let local = self.leg_mut(peer).and_then(|leg| leg.relay_answer(&answer));
+        self.send_ack(peer, local.as_deref());
+        self.store_codecs();
         let note = self.update_hold();
         self.set_media();
         self.checkpoint(note);
     }
 
     /// Retransmits each 2xx that is due. One that never gets its ACK ends the call (section 13.3.1.4).
-    pub(in crate::call) fn repeat_unacknowledged(&mut self, now: Now) {
+    pub(in crate::call) fn retransmit_2xx(&mut self, now: Now) {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
-            let Some(leg) = self.leg(id) else { continue };
+            let Some(leg) = self.leg_mut(id) else { continue };
             let Some(wait) = &mut leg.unacknowledged else { continue };
             if now.steady_ms >= wait.until_ms {
-                self.never_acknowledged(now, id);
+                self.on_ack_timeout(now, id);
             } else if now.steady_ms >= wait.next_ms {
                 wait.back_off(now.steady_ms);
                 let (key, message) = (wait.key.clone(), wait.response.clone());
-                self.put(Output::Respond { key, message });
+                self.emit(Output::Respond { key, message });
             }
         }
     }
 
-    fn never_acknowledged(&mut self, now: Now, id: LegId) {
-        let Some(leg) = self.leg(id) else { return };
+    fn on_ack_timeout(&mut self, now: Now, id: LegId) {
+        let Some(leg) = self.leg_mut(id) else { return };
         let is_first = leg.awaits_ack();
         leg.unacknowledged = None;
         if !is_first {
             return;
         }
-        if let Stage::Leaving { cause } = leg.stage {
-            self.bye(id, cause);
-            return self.over_when_done();
+        if let Stage::ByeAfterAck { cause } = leg.stage {
+            self.send_bye(id, cause);
+            return self.complete_if_done();
         }
-        if self.may_have_given_up(now) && !self.is_charged() {
-            self.forget_answer();
+        if self.may_have_cancelled(now) && !self.is_charged() {
+            self.undo_answer();
         }
         self.finish(now, Cause::Unreachable);
     }
 
     /// Whether the call was taken over and answered recently. A caller that sends no ACK may then have cancelled at the
     /// failed node.
-    fn may_have_given_up(&self, now: Now) -> bool {
-        let is_young = |answer: ClusterTime| now.cluster.since_ms(answer) < UNSETTLED_MS;
-        self.has_moved() && self.attempt.answer.is_some_and(is_young)
+    fn may_have_cancelled(&self, now: Now) -> bool {
+        let is_recent = |answer: ClusterTime| now.cluster.since_ms(answer) < UNSETTLED_MS;
+        self.has_moved() && self.attempt.answer.is_some_and(is_recent)
     }
 
     fn is_charged(&self) -> bool {
@@ -277,10 +276,10 @@ impl Call {
     }
 
     /// Undoes the answer of a charged call if the caller may have cancelled and sent no RTP.
-    pub(in crate::call) fn forget_unheard_answer(&mut self, now: Now, quality: Quality) {
+    pub(in crate::call) fn undo_answer_without_rtp(&mut self, now: Now, quality: Quality) {
         let is_unreached = self.attempt.end.as_ref().is_some_and(|end| end.cause == Cause::Unreachable);
-        if is_unreached && self.is_charged() && quality.caller_packets == 0 && self.may_have_given_up(now) {
-            self.forget_answer();
+        if is_unreached && self.is_charged() && quality.caller_packets == 0 && self.may_have_cancelled(now) {
+            self.undo_answer();
         }
     }
 }

@@ -10,19 +10,19 @@ use crate::refusal;
 /// A response such as 603 "Network Blocked" with its `Reason` (RFC 3326), 608 (RFC 8688), or 484, after which a phone
 /// waits for more digits.
 #[derive(Debug, Clone)]
-pub(in crate::call) struct Verdict {
+pub(in crate::call) struct CarrierRejection {
     status: u16,
     phrase: String,
     reason: Option<String>,
 }
 
-impl Verdict {
+impl CarrierRejection {
     /// Returns `None` for an ordinary failure response.
-    pub(in crate::call) fn of(message: &Message) -> Option<Verdict> {
+    pub(in crate::call) fn of(message: &Message) -> Option<CarrierRejection> {
         let status =
             message.status().filter(|status| matches!(status, 410 | 484 | 600 | 603 | 604 | 607 | 608))?;
         let reason = message.header(Header::Reason).map(str::to_owned);
-        Some(Verdict { status, phrase: message.reason().to_owned(), reason })
+        Some(CarrierRejection { status, phrase: message.reason().to_owned(), reason })
     }
 
     pub(in crate::call) fn cause(&self) -> Cause {
@@ -30,9 +30,14 @@ impl Verdict {
     }
 
     /// Builds the same response for the caller's INVITE.
-    pub(in crate::call) fn passed_on(&self, invite: &Message, leg: LegId, product: &str) -> Option<Message> {
+    pub(in crate::call) fn relayed_response(
+        &self,
+        invite: &Message,
+        leg: LegId,
+        product: &str,
+    ) -> Option<Message> {
         ResponseBuilder::with_reason(invite, self.status, &self.phrase, &leg.to_string())
-            .maybe(Header::Reason, self.reason.as_deref())
+            .optional_header(Header::Reason, self.reason.as_deref())
             .header(Header::Server, product)
             .build()
             .ok()

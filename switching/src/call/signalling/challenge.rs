@@ -1,6 +1,6 @@
 //! Digest authentication towards a carrier, with Tandem as the UAC (RFC 3261 section 22).
 
-use tandem_sip::digest::{Algorithm, ClientAnswer, ServerChallenge, ha1_md5, ha1_sha256};
+use tandem_sip::digest::{Algorithm, ClientCredentials, ServerChallenge, ha1_md5, ha1_sha256};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
@@ -20,20 +20,20 @@ pub(in crate::call) struct Challenge {
 impl Leg {
     /// Stores the challenge of a 401 or 407, and returns whether to retry the request with credentials. Credentials
     /// that were rejected at the first use of a nonce are wrong, unless the nonce was stale.
-    pub(in crate::call) fn takes_challenge(&mut self, message: &Message) -> bool {
+    pub(in crate::call) fn accept_challenge(&mut self, message: &Message) -> bool {
         let by_proxy = match message.status() {
             Some(401) => false,
             Some(407) => true,
             _ => return false,
         };
-        if self.line.as_ref().is_none_or(|line| line.auth.is_none()) {
+        if self.trunk_line.as_ref().is_none_or(|line| line.auth.is_none()) {
             return false;
         }
-        let asked = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };
+        let challenge_header = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };
         let read = |value| Some((value, ServerChallenge::parse(value).ok()?.stale));
-        let Some((value, is_stale)) = message.headers(asked).find_map(read) else { return false };
-        let refused = self.challenge.as_ref().filter(|known| known.uses == 1);
-        if refused.is_some_and(|known| known.is_renewed || !is_stale) {
+        let Some((value, is_stale)) = message.headers(challenge_header).find_map(read) else { return false };
+        let refused = self.challenge.as_ref().filter(|stored| stored.uses == 1);
+        if refused.is_some_and(|stored| stored.is_renewed || !is_stale) {
             return false;
         }
         let is_renewed = refused.is_some();
@@ -42,11 +42,11 @@ impl Leg {
     }
 
     /// The `Authorization` or `Proxy-Authorization` header for a request, once the peer has sent a challenge.
-    pub(in crate::call) fn proof(&mut self, method: &Method) -> Option<(Header<'static>, String)> {
-        let known = self.challenge.as_mut()?;
-        let auth = self.line.as_ref()?.auth.as_ref()?;
-        let challenge = ServerChallenge::parse(&known.value).ok()?;
-        known.uses = known.uses.saturating_add(1);
+    pub(in crate::call) fn authorization(&mut self, method: &Method) -> Option<(Header<'static>, String)> {
+        let stored = self.challenge.as_mut()?;
+        let auth = self.trunk_line.as_ref()?.auth.as_ref()?;
+        let challenge = ServerChallenge::parse(&stored.value).ok()?;
+        stored.uses = stored.uses.saturating_add(1);
         let ha1 = match challenge.algorithm {
             Algorithm::Md5 => ha1_md5,
             Algorithm::Sha256 => ha1_sha256,
@@ -54,8 +54,9 @@ impl Leg {
         let ha1 = ha1(&auth.username, challenge.realm, &auth.password.0);
         // The leg ID is random, and only the peer knows it.
         let cnonce = format!("{:016x}", self.id.0 & u128::from(u64::MAX));
-        let client = ClientAnswer { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc: known.uses };
-        let header = if known.by_proxy { Header::ProxyAuthorization } else { Header::Authorization };
-        Some((header, challenge.answer(client, method.as_str(), &self.dialog.remote_target)))
+        let client =
+            ClientCredentials { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc: stored.uses };
+        let header = if stored.by_proxy { Header::ProxyAuthorization } else { Header::Authorization };
+        Some((header, challenge.authorization(client, method.as_str(), &self.dialog.remote_target)))
     }
 }

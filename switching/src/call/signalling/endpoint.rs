@@ -2,26 +2,26 @@
 
 use tandem_state::{LegId, NodeEpoch};
 
-use crate::call::{Call, Chore, Input, Output};
+use crate::call::{Call, Effect, Input, Output};
 use crate::endpoint;
 use crate::endpoint::dialog::{DialogId, Event, OwnsDialogs};
-use crate::failover::authority::{Asked, is_held_back};
+use crate::failover::authority::{RequestOrigin, is_blocked_by_handover};
 
 impl OwnsDialogs for Call {
     fn input_of(dialog: DialogId, event: Event) -> Input {
         let leg = LegId::from(dialog);
         match event {
             Event::Request { key, message, flow } => Input::Request { leg, key, message, flow },
-            Event::Acknowledged(message) => Input::Acknowledged { leg, message },
+            Event::Ack(message) => Input::Ack { leg, message },
             Event::Response(message) => Input::Response { leg, message },
-            Event::Unanswered { method, cseq } => Input::Unanswered { leg, method, cseq },
+            Event::RequestTimeout { method, cseq } => Input::RequestTimeout { leg, method, cseq },
             Event::Cancelled => Input::Cancelled,
-            Event::AskerGone => Input::CallerGone,
+            Event::CallerGone => Input::CallerGone,
         }
     }
 
-    fn holds_back(&self, asked: &Asked) -> bool {
-        is_held_back(self, asked)
+    fn blocks_request(&self, origin: &RequestOrigin) -> bool {
+        is_blocked_by_handover(self, origin)
     }
 }
 
@@ -33,7 +33,11 @@ impl Call {
 
     /// Converts an output to endpoint inputs for the lease epoch `under`. Returns `Err` with the effect if the output
     /// is for the node instead.
-    pub fn sort(&self, under: NodeEpoch, output: Output) -> Result<Vec<endpoint::Input>, Chore> {
+    pub fn to_endpoint_inputs(
+        &self,
+        under: NodeEpoch,
+        output: Output,
+    ) -> Result<Vec<endpoint::Input>, Effect> {
         use endpoint::Input;
         Ok(match output {
             Output::Respond { key, message } => vec![Input::Respond { key, message, under: Some(under) }],
@@ -41,17 +45,17 @@ impl Call {
             Output::Adopt { invite, flow } => {
                 vec![Input::Adopt { dialog: self.caller.id.into(), invite, flow, under }]
             }
-            Output::PassOn { requests } => {
-                let pass_on = |(key, message, flow)| Input::PassOn { key, message, flow };
-                requests.into_iter().map(pass_on).collect()
+            Output::Forward { requests } => {
+                let forward = |(key, message, flow)| Input::Forward { key, message, flow };
+                requests.into_iter().map(forward).collect()
             }
             Output::Abandon => {
                 let (dialogs, requests) = (self.dialogs().collect(), Vec::new());
                 vec![Input::Abandon(endpoint::Abandoned { dialogs, requests })]
             }
             // The node routes all legs of a call to it for the call's whole life.
-            Output::Listen(_) => Vec::new(),
-            Output::Do(chore) => return Err(chore),
+            Output::RegisterLeg(_) => Vec::new(),
+            Output::Effect(chore) => return Err(chore),
         })
     }
 }

@@ -4,39 +4,39 @@
 use tandem_sip::message::Message;
 use tandem_state::{Cause, LegId};
 
-use crate::call::{Call, Chore, Output};
+use crate::call::{Call, Effect, Output};
 
 /// The maximum number of forks that get ACK and BYE. Further ones are left to time out.
 const FORKS_MAX: usize = 8;
 
 impl Call {
     /// Handles another 2xx to an answered INVITE: a retransmission or a fork.
-    pub(in crate::call) fn answered_again(&mut self, id: LegId, message: &Message) {
-        let Some(leg) = self.leg(id) else { return };
+    pub(in crate::call) fn on_repeated_2xx(&mut self, id: LegId, message: &Message) {
+        let Some(leg) = self.leg_mut(id) else { return };
         let tag = message.to().tag().unwrap_or_default();
         if tag == leg.dialog.remote_tag() {
             return self.repeat_ack(id, message);
         }
-        let known = leg.forks.iter().position(|fork| fork == tag);
-        if known.is_none() && leg.forks.len() >= FORKS_MAX {
+        let index = leg.forks.iter().position(|fork| fork == tag);
+        if index.is_none() && leg.forks.len() >= FORKS_MAX {
             return;
         }
-        let nth = known.unwrap_or(leg.forks.len());
-        if known.is_none() {
+        let nth = index.unwrap_or(leg.forks.len());
+        if index.is_none() {
             leg.forks.push(tag.to_owned());
         }
-        self.leave_fork(id, message, nth, known.is_none());
+        self.release_fork(id, message, nth, index.is_none());
     }
 
-    fn leave_fork(&mut self, id: LegId, message: &Message, nth: usize, first_time: bool) {
+    fn release_fork(&mut self, id: LegId, message: &Message, nth: usize, first_time: bool) {
         let product = self.settings.product.clone();
-        let Some(leg) = self.leg(id) else { return };
-        let (Some(invite), sent_by) = (leg.opened.clone(), leg.sent_by.clone()) else { return };
-        let left = leg.leave_fork(&invite, &sent_by, message, nth, Cause::AnsweredElsewhere, &product);
+        let Some(leg) = self.leg_mut(id) else { return };
+        let (Some(invite), sent_by) = (leg.initial_invite.clone(), leg.sent_by.clone()) else { return };
+        let left = leg.fork_ack_and_bye(&invite, &sent_by, message, nth, Cause::AnsweredElsewhere, &product);
         let (flow, Some((ack, bye))) = (leg.flow.clone(), left) else { return };
-        self.put(Chore::Send { message: ack, flow: flow.clone() });
+        self.emit(Effect::Send { message: ack, flow: flow.clone() });
         if first_time {
-            self.put(Output::Request { message: bye, flow });
+            self.emit(Output::Request { message: bye, flow });
         }
     }
 }

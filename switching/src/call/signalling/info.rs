@@ -16,7 +16,7 @@ const INFOS_MAX: usize = 8;
 
 /// A relayed INFO that is waiting for its response.
 #[derive(Debug, Clone)]
-pub(in crate::call) struct Passed {
+pub(in crate::call) struct RelayedInfo {
     from: LegId,
     to: LegId,
     key: ServerKey,
@@ -26,59 +26,66 @@ pub(in crate::call) struct Passed {
 }
 
 impl Call {
-    pub(in crate::call) fn pass_info(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
-        let is_asked = self.leg(id).is_some_and(|leg| leg.is_asked());
-        if is_asked || (id == self.caller.id && self.is_served()) {
-            self.refuse(id, key, &message, 200, None);
-            let end = self.leg(id).map(|leg| leg.media.end);
+    pub(in crate::call) fn relay_info(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
+        let is_match = self.leg_mut(id).is_some_and(|leg| leg.awaits_confirmation());
+        if is_match || (id == self.caller.id && self.is_in_flow()) {
+            self.respond_without_body(id, key, &message, 200, None);
+            let end = self.leg_mut(id).map(|leg| leg.media.end);
             return end
                 .zip(digit(&message))
                 .into_iter()
-                .for_each(|(end, digit)| self.pressed(now, end, digit));
+                .for_each(|(end, digit)| self.on_dtmf(now, end, digit));
         }
-        let peer = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Talking { .. }));
+        let peer = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Bridged { .. }));
         let (Some(peer), true) = (peer, self.infos.len() < INFOS_MAX) else {
-            return self.refuse(id, key, &message, 500, Some(1));
+            return self.respond_without_body(id, key, &message, 500, Some(1));
         };
         let body = std::str::from_utf8(message.body()).ok().filter(|body| !body.is_empty());
         let kind = message.header(Header::ContentType).unwrap_or("application/dtmf-relay").to_owned();
-        let Some(cseq) = self.ask(peer, &Method::Info, body.map(|body| (kind.as_str(), body))) else {
-            return self.refuse(id, key, &message, 500, None);
+        let Some(cseq) = self.send_request(peer, &Method::Info, body.map(|body| (kind.as_str(), body)))
+        else {
+            return self.respond_without_body(id, key, &message, 500, None);
         };
-        let pressed = digit(&message);
-        self.infos.push(Passed { from: id, to: peer, key, request: message, cseq });
-        pressed.into_iter().for_each(|digit| self.keyed(now, id, digit));
+        let dtmf = digit(&message);
+        self.infos.push(RelayedInfo { from: id, to: peer, key, request: message, cseq });
+        dtmf.into_iter().for_each(|digit| self.on_in_call_dtmf(now, id, digit));
     }
 
-    pub(in crate::call) fn info_response(&mut self, now: Now, id: LegId, cseq: u32, message: &Message) {
+    pub(in crate::call) fn on_info_response(&mut self, now: Now, id: LegId, cseq: u32, message: &Message) {
         match message.status().unwrap_or(500) {
             0..=199 => {}
-            status => self.info_answered(now, id, cseq, status),
+            status => self.complete_info(now, id, cseq, status),
         }
     }
 
-    pub(in crate::call) fn info_unanswered(&mut self, now: Now, id: LegId, cseq: u32) {
-        self.info_answered(now, id, cseq, 408);
+    pub(in crate::call) fn on_info_timeout(&mut self, now: Now, id: LegId, cseq: u32) {
+        self.complete_info(now, id, cseq, 408);
     }
 
     /// The CSeq numbers of the INFO requests that wait for this leg's response.
-    pub(in crate::call) fn asked_infos(&self, id: LegId) -> Vec<u32> {
-        self.infos.iter().filter(|passed| passed.to == id).map(|passed| passed.cseq).collect()
+    pub(in crate::call) fn pending_info_cseqs(&self, id: LegId) -> Vec<u32> {
+        self.infos.iter().filter(|relayed| relayed.to == id).map(|relayed| relayed.cseq).collect()
     }
 
-    pub(in crate::call) fn info_answered(&mut self, now: Now, id: LegId, cseq: u32, status: u16) {
-        let Some(at) = self.infos.iter().position(|passed| passed.to == id && passed.cseq == cseq) else {
+    pub(in crate::call) fn complete_info(&mut self, now: Now, id: LegId, cseq: u32, status: u16) {
+        let Some(at) = self.infos.iter().position(|relayed| relayed.to == id && relayed.cseq == cseq) else {
             return;
         };
-        let passed = self.infos.remove(at);
-        self.refuse(passed.from, passed.key, &passed.request, refusal::passed_on(status), None);
-        self.dialog_lost(now, id, status);
+        let relayed = self.infos.remove(at);
+        self.respond_without_body(
+            relayed.from,
+            relayed.key,
+            &relayed.request,
+            refusal::relayed_status(status),
+            None,
+        );
+        self.on_dialog_lost(now, id, status);
     }
 
     /// Removes and returns the INFO requests that wait for our response.
-    pub(in crate::call) fn open_infos(&mut self) -> Vec<(LegId, ServerKey, Message)> {
+    pub(in crate::call) fn take_pending_infos(&mut self) -> Vec<(LegId, ServerKey, Message)> {
         let open = std::mem::take(&mut self.infos);
-        open.into_iter().map(|passed| (passed.from, passed.key, passed.request)).collect()
+        open.into_iter().map(|relayed| (relayed.from, relayed.key, relayed.request)).collect()
     }
 }
 
@@ -102,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_read_as_phones_write_them() {
+    fn dtmf_is_parsed_from_the_info_bodies_that_phones_send() {
         let read = |kind: &str, body: &str| {
             let text = format!(
                 "INFO sip:1@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:1@h>;tag=1\r\nTo: <sip:2@h>;tag=2\r\n\

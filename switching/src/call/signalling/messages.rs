@@ -16,11 +16,11 @@ use tandem_sip::transport::Transport;
 use tandem_state::{CallEpoch, Cause, LegId};
 
 use super::prack::RELIABLE;
-use super::session_timer::{self, SESSION_MIN};
+use super::session_timer::{self, MIN_SE_S};
 use crate::call::leg::{Leg, Stage};
 use crate::call::setup::CSEQ_BLOCK;
 use crate::endpoint::dialog::DialogId;
-use crate::endpoint::transport::in_sip;
+use crate::endpoint::transport::to_sip;
 use crate::refusal;
 
 /// The methods that a call accepts in its dialogs.
@@ -33,8 +33,9 @@ const INTERCOM_INFO: &str = "<sip:localhost>;answer-after=0";
 const EXTENSIONS: [&str; 2] = [RELIABLE, "timer"];
 
 /// The option tags in the request's `Require` header that calls do not support.
-pub(crate) fn unknown_to_calls(request: &Message) -> Vec<&str> {
-    let is_known = |option: &&str| EXTENSIONS.iter().any(|known| known.eq_ignore_ascii_case(option));
+pub(crate) fn unsupported_option_tags(request: &Message) -> Vec<&str> {
+    let is_known =
+        |option: &&str| EXTENSIONS.iter().any(|remote_tag| remote_tag.eq_ignore_ascii_case(option));
     request.values(Header::Require).filter(|option| !is_known(option)).collect()
 }
 
@@ -71,7 +72,7 @@ pub(crate) fn last_cseq(number: u32) -> u32 {
 impl Leg {
     /// Our Contact: the leg ID at the node address that the peer knows.
     pub(in crate::call) fn contact(&self) -> String {
-        let (id, sent_by, transport) = (self.id, &self.sent_by, in_sip(self.flow.transport));
+        let (id, sent_by, transport) = (self.id, &self.sent_by, to_sip(self.flow.transport));
         match transport {
             Transport::Udp => format!("<sip:{id}@{sent_by}>"),
             other => format!("<sip:{id}@{sent_by};transport={}>", other.uri_name()),
@@ -84,14 +85,14 @@ impl Leg {
 
     /// The CSeq of the leg's initial INVITE.
     pub(in crate::call) fn first_cseq(&self) -> u32 {
-        self.opened_cseq
+        self.initial_cseq
     }
 
     /// Starts an in-dialog request, with credentials if the peer has sent a challenge.
-    fn proved(&mut self, method: Method) -> RequestBuilder {
-        let proof = self.proof(&method);
+    fn authorized_request(&mut self, method: Method) -> RequestBuilder {
+        let authorization = self.authorization(&method);
         let request = self.dialog.request(method);
-        match proof {
+        match authorization {
             Some((header, value)) => request.header(header, &value),
             None => request,
         }
@@ -100,15 +101,15 @@ impl Leg {
     /// Builds the leg's initial INVITE.
     pub(in crate::call) fn invite(
         &mut self,
-        description: Option<&str>,
+        sdp_body: Option<&str>,
         expires_s: u32,
         product: &str,
         max_forwards: u8,
     ) -> Option<Message> {
-        let request = self.proved(Method::Invite);
-        self.opened_cseq = self.dialog.local_cseq;
+        let request = self.authorized_request(Method::Invite);
+        self.initial_cseq = self.dialog.local_cseq;
         let request = request
-            .via(in_sip(self.flow.transport).name(), &self.sent_by, &self.branch(self.opened_cseq, ""))
+            .via(to_sip(self.flow.transport).name(), &self.sent_by, &self.branch(self.initial_cseq, ""))
             .max_forwards(max_forwards)
             .header(Header::Contact, &self.contact())
             .header(Header::Allow, ALLOW)
@@ -116,29 +117,36 @@ impl Leg {
             .header(Header::UserAgent, product);
         let session = self.session_offer();
         // Some carriers reject an INVITE that does not support 100rel.
-        let supported = if self.line.is_some() { "timer, 100rel" } else { "timer" };
+        let supported = if self.trunk_line.is_some() { "timer, 100rel" } else { "timer" };
         let request = request
-            .maybe(Header::Replaces, self.replaces.as_deref())
-            .maybe(Header::Require, self.replaces.as_ref().map(|_| "replaces"))
-            .maybe(Header::SessionExpires, session.as_deref())
-            .maybe(Header::Supported, session.as_ref().map(|_| supported));
+            .optional_header(Header::Replaces, self.replaces.as_deref())
+            .optional_header(Header::Require, self.replaces.as_ref().map(|_| "replaces"))
+            .optional_header(Header::SessionExpires, session.as_deref())
+            .optional_header(Header::Supported, session.as_ref().map(|_| supported));
         // Each phone vendor honours one of these two headers.
         let (alert, info) =
             (self.is_intercom.then_some(INTERCOM_ALERT), self.is_intercom.then_some(INTERCOM_INFO));
-        let request = request.maybe(Header::AlertInfo, alert).maybe(Header::CallInfo, info);
-        let shown = self.line.as_deref().map(|line| &line.shown);
-        let asserted = shown.and_then(|shown| shown.asserted.as_deref());
+        let request =
+            request.optional_header(Header::AlertInfo, alert).optional_header(Header::CallInfo, info);
+        let caller_id = self.trunk_line.as_deref().map(|line| &line.caller_id);
+        let asserted = caller_id.and_then(|caller_id| caller_id.asserted.as_deref());
         let request = request
-            .maybe(Header::PAssertedIdentity, asserted)
-            .maybe(
+            .optional_header(Header::PAssertedIdentity, asserted)
+            .optional_header(
                 Header::Privacy,
-                asserted.filter(|_| shown.is_some_and(|shown| shown.is_private)).map(|_| "id"),
+                asserted.filter(|_| caller_id.is_some_and(|caller_id| caller_id.is_private)).map(|_| "id"),
             )
-            .maybe(Header::Diversion, shown.and_then(|shown| shown.diversion.as_deref()))
-            .maybe(Header::HistoryInfo, shown.and_then(|shown| shown.history.as_deref()));
-        let more = self.line.iter().flat_map(|line| &line.headers);
+            .optional_header(
+                Header::Diversion,
+                caller_id.and_then(|caller_id| caller_id.diversion.as_deref()),
+            )
+            .optional_header(
+                Header::HistoryInfo,
+                caller_id.and_then(|caller_id| caller_id.history.as_deref()),
+            );
+        let more = self.trunk_line.iter().flat_map(|line| &line.headers);
         let request = more.fold(request, |request, (name, value)| request.header(name.as_str(), value));
-        with_description(request, description).build().ok()
+        with_sdp(request, sdp_body).build().ok()
     }
 
     /// Builds an in-dialog request.
@@ -149,21 +157,21 @@ impl Leg {
         reason: Option<&str>,
         product: &str,
     ) -> Option<Message> {
-        let request = self.proved(method.clone());
+        let request = self.authorized_request(method.clone());
         let branch = self.branch(self.dialog.local_cseq, "");
         let target_refresh = matches!(method, Method::Invite | Method::Update);
         let contact = target_refresh.then(|| self.contact());
-        let session = self.session_offer().filter(|_| target_refresh && self.session.is_some());
+        let session = self.session_offer().filter(|_| target_refresh && self.session_timer.is_some());
         let request = request
-            .via(in_sip(self.flow.transport).name(), &self.sent_by, &branch)
-            .maybe(Header::Contact, contact.as_deref())
-            .maybe(Header::Allow, target_refresh.then_some(ALLOW))
-            .maybe(Header::Reason, reason)
-            .maybe(Header::SessionExpires, session.as_deref())
-            .maybe(Header::Supported, session.as_ref().map(|_| "timer"))
+            .via(to_sip(self.flow.transport).name(), &self.sent_by, &branch)
+            .optional_header(Header::Contact, contact.as_deref())
+            .optional_header(Header::Allow, target_refresh.then_some(ALLOW))
+            .optional_header(Header::Reason, reason)
+            .optional_header(Header::SessionExpires, session.as_deref())
+            .optional_header(Header::Supported, session.as_ref().map(|_| "timer"))
             .header(Header::UserAgent, product);
         let request = match body {
-            Some((kind, text)) => request.body(kind, crypto::sealed(text).into_owned().into_bytes()),
+            Some((kind, text)) => request.body(kind, crypto::to_wire(text).into_owned().into_bytes()),
             None => request,
         };
         request.build().ok()
@@ -177,11 +185,11 @@ impl Leg {
         is_last: bool,
         product: &str,
     ) -> Option<Message> {
-        let request = self.proved(Method::Notify);
+        let request = self.authorized_request(Method::Notify);
         let branch = self.branch(self.dialog.local_cseq, "");
         let state = if is_last { "terminated;reason=noresource" } else { "active;expires=180" };
         let request = request
-            .via(in_sip(self.flow.transport).name(), &self.sent_by, &branch)
+            .via(to_sip(self.flow.transport).name(), &self.sent_by, &branch)
             .header(Header::Contact, &self.contact())
             .header(Header::Event, &format!("refer;id={refer}"))
             .header(Header::SubscriptionState, state)
@@ -192,30 +200,25 @@ impl Leg {
 
     /// Builds a PRACK (RFC 3262).
     pub(in crate::call) fn prack(&mut self, acknowledges: &str, product: &str) -> Option<Message> {
-        let request = self.proved(Method::Prack);
+        let request = self.authorized_request(Method::Prack);
         let branch = self.branch(self.dialog.local_cseq, "");
-        let request = request.via(in_sip(self.flow.transport).name(), &self.sent_by, &branch);
+        let request = request.via(to_sip(self.flow.transport).name(), &self.sent_by, &branch);
         request.header(Header::RAck, acknowledges).header(Header::UserAgent, product).build().ok()
     }
 
     /// Builds the ACK for a 2xx, which has its own branch.
-    pub(in crate::call) fn ack(
-        &self,
-        cseq: u32,
-        description: Option<&str>,
-        product: &str,
-    ) -> Option<Message> {
+    pub(in crate::call) fn ack(&self, cseq: u32, sdp_body: Option<&str>, product: &str) -> Option<Message> {
         let request = self
             .dialog
             .ack(cseq)
-            .via(in_sip(self.flow.transport).name(), &self.sent_by, &self.branch(cseq, "a"))
+            .via(to_sip(self.flow.transport).name(), &self.sent_by, &self.branch(cseq, "a"))
             .header(Header::UserAgent, product);
-        with_description(request, description).build().ok()
+        with_sdp(request, sdp_body).build().ok()
     }
 
     /// Builds the ACK and BYE for a dialog that a fork of our INVITE created (RFC 3261 section 13.2.2.4). `nth` makes
     /// the branches unique.
-    pub(in crate::call) fn leave_fork(
+    pub(in crate::call) fn fork_ack_and_bye(
         &mut self,
         invite: &Message,
         sent_by: &str,
@@ -232,7 +235,7 @@ impl Leg {
         let via = |request: RequestBuilder, name: &str| {
             let branch = self.branch(cseq, &format!("{name}{nth}"));
             request
-                .via(in_sip(self.flow.transport).name(), sent_by, &branch)
+                .via(to_sip(self.flow.transport).name(), sent_by, &branch)
                 .header(Header::UserAgent, product)
         };
         let ack = via(dialog.ack(cseq), "k").build().ok()?;
@@ -247,31 +250,34 @@ impl Leg {
         request: &Message,
         status: u16,
         retry_after_s: Option<u32>,
-        description: Option<&str>,
+        sdp_body: Option<&str>,
         product: &str,
     ) -> Option<Message> {
         let dialog_forming = *request.method() == Method::Invite && (101..300).contains(&status);
         let contact = (dialog_forming || *request.method() == Method::Update).then(|| self.contact());
         let retry_after = retry_after_s.map(|seconds| seconds.to_string());
         let allow = dialog_forming || matches!(status, 405 | 501) || *request.method() == Method::Options;
-        let required = (status == 420).then(|| unknown_to_calls(request).join(", "));
+        let required = (status == 420).then(|| unsupported_option_tags(request).join(", "));
         let is_session =
             matches!(request.method(), Method::Invite | Method::Update) && (200..300).contains(&status);
         let session = session_timer::answer(request).filter(|_| is_session);
         let rseq = self.rseq(request, status);
         let response = ResponseBuilder::to(request, status, &self.id.to_string())
-            .maybe(Header::Contact, contact.as_deref())
-            .maybe(Header::Allow, allow.then_some(ALLOW))
-            .maybe(Header::RetryAfter, retry_after.as_deref())
-            .maybe(Header::Unsupported, required.as_deref())
-            .maybe(Header::RSeq, rseq.as_deref())
-            .maybe(Header::Require, rseq.as_ref().map(|_| RELIABLE))
-            .maybe(Header::MinSe, (status == 422).then(|| SESSION_MIN.to_string()).as_deref())
-            .maybe(Header::SessionExpires, session.as_ref().map(|(value, _)| value.as_str()))
-            .maybe(Header::Require, session.as_ref().filter(|(_, is_theirs)| *is_theirs).map(|_| "timer"))
+            .optional_header(Header::Contact, contact.as_deref())
+            .optional_header(Header::Allow, allow.then_some(ALLOW))
+            .optional_header(Header::RetryAfter, retry_after.as_deref())
+            .optional_header(Header::Unsupported, required.as_deref())
+            .optional_header(Header::RSeq, rseq.as_deref())
+            .optional_header(Header::Require, rseq.as_ref().map(|_| RELIABLE))
+            .optional_header(Header::MinSe, (status == 422).then(|| MIN_SE_S.to_string()).as_deref())
+            .optional_header(Header::SessionExpires, session.as_ref().map(|(value, _)| value.as_str()))
+            .optional_header(
+                Header::Require,
+                session.as_ref().filter(|(_, is_theirs)| *is_theirs).map(|_| "timer"),
+            )
             .header(Header::Server, product);
-        let response = match description {
-            Some(text) => response.body("application/sdp", crypto::sealed(text).into_owned().into_bytes()),
+        let response = match sdp_body {
+            Some(text) => response.body("application/sdp", crypto::to_wire(text).into_owned().into_bytes()),
             None => response,
         };
         response.build().ok()
@@ -281,7 +287,7 @@ impl Leg {
     pub(in crate::call) fn confirm(&mut self, message: &Message) {
         let invite = match &self.stage {
             Stage::Inviting { invite, .. } => Some(invite.clone()),
-            _ => self.opened.clone(),
+            _ => self.initial_invite.clone(),
         };
         if let Some(dialog) = invite.and_then(|invite| Dialog::uac(&invite, message).ok()) {
             self.dialog =
@@ -299,9 +305,10 @@ impl Leg {
 
     /// Whether a request belongs to this dialog (RFC 3261 section 12.2.2). Our tag selected the leg; the Call-ID and
     /// the remote tag must match too. The remote tag is unknown until the peer has answered.
-    pub(in crate::call) fn holds(&self, message: &Message) -> bool {
-        let known = self.dialog.remote_tag();
-        message.call_id() == self.dialog.call_id && (known.is_empty() || message.from().tag() == Some(known))
+    pub(in crate::call) fn matches_dialog(&self, message: &Message) -> bool {
+        let remote_tag = self.dialog.remote_tag();
+        message.call_id() == self.dialog.call_id
+            && (remote_tag.is_empty() || message.from().tag() == Some(remote_tag))
     }
 
     /// Returns false for an out-of-order request.
@@ -314,9 +321,9 @@ impl Leg {
     }
 }
 
-fn with_description(request: RequestBuilder, description: Option<&str>) -> RequestBuilder {
-    match description {
-        Some(text) => request.body("application/sdp", crypto::sealed(text).into_owned().into_bytes()),
+fn with_sdp(request: RequestBuilder, sdp_body: Option<&str>) -> RequestBuilder {
+    match sdp_body {
+        Some(text) => request.body("application/sdp", crypto::to_wire(text).into_owned().into_bytes()),
         None => request,
     }
 }
@@ -334,9 +341,9 @@ pub(in crate::call) fn name_addr(name: &str, uri: &str, tag: Option<LegId>) -> S
 }
 
 /// The message's SDP body, if it has one.
-pub(in crate::call) fn description(message: &Message) -> Option<Arc<str>> {
+pub(in crate::call) fn sdp_body(message: &Message) -> Option<Arc<str>> {
     if !message.has_body_of("application/sdp") {
         return None;
     }
-    message.body_text().map(|text| Arc::from(crypto::opened(text)))
+    message.body_text().map(|text| Arc::from(crypto::to_internal(text)))
 }

@@ -7,10 +7,10 @@ use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
 use tandem_state::LegId;
 
-use crate::call::flow::Running;
-use crate::call::flow::position::Place;
+use crate::call::flow::FlowState;
+use crate::call::flow::position::FlowPosition;
 use crate::call::leg::{Leg, Stage};
-use crate::call::{Call, Chore, Phase, Wanted};
+use crate::call::{Call, Effect, Phase, ResolveRequest};
 use crate::machine::Now;
 use crate::routing::caller_id;
 
@@ -19,52 +19,53 @@ const REDIRECTS_MAX: u32 = 5;
 
 impl Call {
     /// Follows a 3xx. Returns false if it cannot be followed; the response then counts as an ordinary failure.
-    pub(in crate::call) fn is_redirected(&mut self, now: Now, id: LegId, message: &Message) -> bool {
+    pub(in crate::call) fn follow_redirect(&mut self, now: Now, id: LegId, message: &Message) -> bool {
         let is_dialling = matches!(self.phase, Phase::Dialling { .. });
         let Some(number) = message.contact().and_then(|contact| number_of(contact.uri)) else { return false };
-        let Some(leg) = self.leg(id).filter(|leg| leg.is_open_attempt() && leg.line.is_none()) else {
+        let Some(leg) = self.leg_mut(id).filter(|leg| leg.is_open_attempt() && leg.trunk_line.is_none())
+        else {
             return false;
         };
         let (party, called) = (leg.party.clone(), leg.dialog.remote.to_string());
-        if !is_dialling || !self.can_be_led_on(&number, &called) {
+        if !is_dialling || !self.prepare_redirect(&number, &called) {
             return false;
         }
-        self.leg_over(id);
-        if let Some(running) = &mut self.running {
+        self.terminate_leg(id);
+        if let Some(running) = &mut self.flow_state {
             running.redirected_by(party.clone());
         }
         let ends = self.free_ends();
         if !self.callees.iter().any(Leg::is_open_attempt) {
             self.wait_for_targets(now, self.settings.ring_ms);
         }
-        let first = Some(self.caller.party.clone());
-        let wanted = Wanted {
+        let original_caller = Some(self.caller.party.clone());
+        let resolve_request = ResolveRequest {
             from: party,
-            first,
+            original_caller,
             to: vec![number],
-            is_proved: false,
+            is_pin_verified: false,
             is_own_call: false,
-            instead_of: None,
+            replaces_leg: None,
             ends,
         };
-        self.put(Chore::Seek(Box::new(wanted)));
+        self.emit(Effect::ResolveTargets(Box::new(resolve_request)));
         true
     }
 
     /// Returns whether the redirect is allowed. Turns a plain call into a call flow that dials the new number, so that
     /// a successor can continue it.
-    fn can_be_led_on(&mut self, number: &str, called: &str) -> bool {
-        if let Some(running) = &self.running {
+    fn prepare_redirect(&mut self, number: &str, called: &str) -> bool {
+        if let Some(running) = &self.flow_state {
             return running.redirects() < REDIRECTS_MAX;
         }
         let Stage::Invited { invite, .. } = &self.caller.stage else { return false };
         let domain =
             NameAddr::parse(called).ok().and_then(|called| Some(called.parse_uri().ok()?.host.to_owned()));
-        let (Some(mut place), Some(domain)) = (Place::put_through(number), domain) else { return false };
+        let (Some(mut place), Some(domain)) = (FlowPosition::transfer(number), domain) else { return false };
         // Mark the only step as started, or it would dial the number again after a failure.
-        place.progress.take(&place.flow.steps, Event::Began);
-        let shown = caller_id::of_caller(&self.from, &domain, invite);
-        self.running = Some(Box::new(Running::new(place, shown, domain)));
+        place.progress.handle_event(&place.flow.steps, Event::Started);
+        let caller_identity = caller_id::of_caller(&self.from, &domain, invite);
+        self.flow_state = Some(Box::new(FlowState::new(place, caller_identity, domain)));
         true
     }
 }

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
-use tandem_state::{CallNote, Cause, Flow, LegId};
+use tandem_state::{CallEvent, Cause, Flow, LegId};
 
 use super::session_timer;
-use crate::call::failover::retarget::Refresh;
+use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Hold, Stage};
 use crate::call::setup::CSEQ_BLOCK;
 use crate::call::{Call, Output, Proposal};
@@ -29,32 +29,32 @@ pub(in crate::call) struct Exchange {
     /// The CSeq of our request to `to`.
     cseq: u32,
     /// Our previous SDP for `to`, which is restored if the offer is rejected.
-    before: Option<Arc<str>>,
+    previous_sdp: Option<Arc<str>>,
     /// The remote target and SDP of `from` and `to` before the exchange.
-    known: [Option<Place>; 2],
+    previous_remotes: [Option<RemoteState>; 2],
     stage: ExchangeStage,
 }
 
 /// A peer's remote target and SDP.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Place {
+struct RemoteState {
     target: String,
-    description: Option<Arc<str>>,
+    sdp_body: Option<Arc<str>>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
 enum ExchangeStage {
     /// Waiting for the other leg's response.
-    Asked,
+    Relayed,
     /// The other leg has accepted. Our response waits for the checkpoint.
-    Recording { response: Message },
+    Committing { response: Message },
     /// Our 2xx is waiting for its ACK.
     Answered,
 }
 
 impl Call {
     /// Handles an in-dialog request.
-    pub(in crate::call) fn request(
+    pub(in crate::call) fn on_request(
         &mut self,
         now: Now,
         id: LegId,
@@ -62,47 +62,48 @@ impl Call {
         message: Message,
         flow: Flow,
     ) {
-        let Some(leg) = self.leg(id) else { return };
+        let Some(leg) = self.leg_mut(id) else { return };
         if matches!(message.method(), Method::Ack | Method::Cancel) {
             // The transaction layer handles both; neither gets a response here.
             return;
         }
-        if !leg.holds(&message) {
-            return self.refuse(id, key, &message, 481, None);
+        if !leg.matches_dialog(&message) {
+            return self.respond_without_body(id, key, &message, 481, None);
         }
         if !leg.accept_cseq(&message) {
-            return self.refuse(id, key, &message, 500, None);
+            return self.respond_without_body(id, key, &message, 500, None);
         }
         if leg.sent_by.is_empty() {
             // No path to the phone was known at the takeover, so use the address on which its request arrived.
             leg.sent_by = flow.local.to_string();
         }
         leg.flow = flow;
-        if !super::messages::unknown_to_calls(&message).is_empty() && *message.method() != Method::Bye {
-            return self.refuse(id, key, &message, 420, None);
+        if !super::messages::unsupported_option_tags(&message).is_empty() && *message.method() != Method::Bye
+        {
+            return self.respond_without_body(id, key, &message, 420, None);
         }
         let lost = leg.is_over();
         if matches!(message.method(), Method::Invite | Method::Update) {
-            if session_timer::is_too_short(&message) {
-                return self.refuse(id, key, &message, 422, None);
+            if session_timer::is_session_interval_too_small(&message) {
+                return self.respond_without_body(id, key, &message, 422, None);
             }
-            leg.session_by_request(now, &message);
+            leg.update_session_from_request(now, &message);
         }
         match message.method() {
-            Method::Bye => self.bye_received(now, id, key, &message),
-            _ if lost => self.refuse(id, key, &message, 481, None),
-            Method::Invite | Method::Update => self.offer(now, id, key, message),
-            Method::Prack => self.acknowledged_early(now, id, key, &message),
-            Method::Info => self.pass_info(now, id, key, message),
-            Method::Refer => self.referred(now, id, key, &message),
-            Method::Options => self.refuse(id, key, &message, 200, None),
-            Method::Other(_) => self.refuse(id, key, &message, 501, None),
-            _ => self.refuse(id, key, &message, 405, None),
+            Method::Bye => self.on_bye(now, id, key, &message),
+            _ if lost => self.respond_without_body(id, key, &message, 481, None),
+            Method::Invite | Method::Update => self.on_offer(now, id, key, message),
+            Method::Prack => self.on_prack(now, id, key, &message),
+            Method::Info => self.relay_info(now, id, key, message),
+            Method::Refer => self.on_refer(now, id, key, &message),
+            Method::Options => self.respond_without_body(id, key, &message, 200, None),
+            Method::Other(_) => self.respond_without_body(id, key, &message, 501, None),
+            _ => self.respond_without_body(id, key, &message, 405, None),
         }
     }
 
     /// Responds to a request of leg `id` at once, without a body.
-    pub(in crate::call) fn refuse(
+    pub(in crate::call) fn respond_without_body(
         &mut self,
         id: LegId,
         key: ServerKey,
@@ -111,198 +112,207 @@ impl Call {
         retry_after_s: Option<u32>,
     ) {
         let product = self.settings.product.clone();
-        let Some(leg) = self.leg(id) else { return };
+        let Some(leg) = self.leg_mut(id) else { return };
         let Some(message) = leg.response(request, status, retry_after_s, None, &product) else { return };
-        self.put(Output::Respond { key, message });
+        self.emit(Output::Respond { key, message });
     }
 
     /// Handles a re-INVITE or UPDATE, with or without an SDP offer.
-    fn offer(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
-        let description = super::messages::description(&message);
-        if *message.method() == Method::Update && description.is_none() {
-            return self.refresh_target(id, key, &message);
+    fn on_offer(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
+        let sdp_body = super::messages::sdp_body(&message);
+        if *message.method() == Method::Update && sdp_body.is_none() {
+            return self.on_update_without_sdp(id, key, &message);
         }
-        if (id == self.caller.id && self.is_served()) || self.is_transcoded() {
-            return self.offered_here(now, id, key, &message);
+        if (id == self.caller.id && self.is_in_flow()) || self.is_transcoded() {
+            return self.answer_offer_locally(now, id, key, &message);
         }
-        if self.leg(id).is_some_and(|leg| leg.is_where_another_call_went(&message)) {
-            return self.another_call_went(now, id, key, &message);
+        if self.leg_mut(id).is_some_and(|leg| leg.is_link_retarget(&message)) {
+            return self.on_link_retarget(now, id, key, &message);
         }
-        let (Some(peer), None) = (self.peer_of(id), self.must_wait(id)) else {
-            let (status, retry) = self.must_wait(id).unwrap_or((491, None));
-            return self.refuse(id, key, &message, status, retry);
+        let (Some(peer), None) = (self.peer_of(id), self.glare_response(id)) else {
+            let (status, retry) = self.glare_response(id).unwrap_or((491, None));
+            return self.respond_without_body(id, key, &message, status, retry);
         };
-        let known = [self.place(id), self.place(peer)];
-        if let Some(leg) = self.leg(id) {
+        let previous_remotes = [self.remote_state(id), self.remote_state(peer)];
+        if let Some(leg) = self.leg_mut(id) {
             leg.refresh_target(&message);
         }
-        let before = self.leg(peer).and_then(|leg| leg.media.local.clone());
+        let previous_sdp = self.leg_mut(peer).and_then(|leg| leg.media.local.clone());
         for id in [id, peer] {
-            description.iter().for_each(|offer| self.give_lines(id, offer));
+            sdp_body.iter().for_each(|offer| self.assign_extra_streams(id, offer));
         }
-        let local = description.as_deref().and_then(|offer| self.leg(peer)?.local_description(offer));
-        if description.is_some() && local.is_none() {
-            return self.refuse(id, key, &message, 488, None);
+        let local = sdp_body.as_deref().and_then(|offer| self.leg_mut(peer)?.relay_sdp(offer));
+        if sdp_body.is_some() && local.is_none() {
+            return self.respond_without_body(id, key, &message, 488, None);
         }
         let method = message.method().clone();
         let body = local.as_deref().map(|sdp| ("application/sdp", sdp));
-        let Some(cseq) = self.ask(peer, &method, body) else {
-            return self.refuse(id, key, &message, 500, None);
+        let Some(cseq) = self.send_request(peer, &method, body) else {
+            return self.respond_without_body(id, key, &message, 500, None);
         };
-        let stage = ExchangeStage::Asked;
+        let stage = ExchangeStage::Relayed;
         let (from, to, request) = (id, peer, message);
-        self.exchange = Some(Exchange { from, to, key, request, method, cseq, before, known, stage });
+        self.exchange =
+            Some(Exchange { from, to, key, request, method, cseq, previous_sdp, previous_remotes, stage });
     }
 
     /// Handles an UPDATE without SDP, which only refreshes the remote target (RFC 3311 section 5.2).
-    fn refresh_target(&mut self, id: LegId, key: ServerKey, update: &Message) {
-        let known = self.place(id);
-        if let Some(leg) = self.leg(id) {
+    fn on_update_without_sdp(&mut self, id: LegId, key: ServerKey, update: &Message) {
+        let previous_remotes = self.remote_state(id);
+        if let Some(leg) = self.leg_mut(id) {
             leg.refresh_target(update);
         }
-        if self.place(id) != known && self.is_up() {
+        if self.remote_state(id) != previous_remotes && self.is_answered() {
             self.checkpoint(None);
         }
-        self.refuse(id, key, update, 200, None);
+        self.respond_without_body(id, key, update, 200, None);
     }
 
-    fn place(&mut self, id: LegId) -> Option<Place> {
-        let leg = self.leg(id)?;
-        Some(Place { target: leg.dialog.remote_target.clone(), description: leg.media.remote.clone() })
+    fn remote_state(&mut self, id: LegId) -> Option<RemoteState> {
+        let leg = self.leg_mut(id)?;
+        Some(RemoteState { target: leg.dialog.remote_target.clone(), sdp_body: leg.media.remote.clone() })
     }
 
     /// The status and `Retry-After` for an offer that cannot be relayed yet: 500 if the leg's own request is pending,
     /// 491 if ours or the other leg's is (RFC 3261 section 14.2, RFC 3311 section 5.2).
-    fn must_wait(&self, id: LegId) -> Option<(u16, Option<u32>)> {
-        const OWN_IS_OPEN: (u16, Option<u32>) = (500, Some(1));
-        const OTHER_IS_OPEN: (u16, Option<u32>) = (491, None);
+    fn glare_response(&self, id: LegId) -> Option<(u16, Option<u32>)> {
+        const OWN_REQUEST_PENDING: (u16, Option<u32>) = (500, Some(1));
+        const OTHER_REQUEST_PENDING: (u16, Option<u32>) = (491, None);
         if id == self.caller.id && matches!(self.caller.stage, Stage::Invited { .. }) {
-            return Some(OWN_IS_OPEN);
+            return Some(OWN_REQUEST_PENDING);
         }
         if let Some(busy) = &self.exchange {
-            return Some(if busy.from == id { OWN_IS_OPEN } else { OTHER_IS_OPEN });
+            return Some(if busy.from == id { OWN_REQUEST_PENDING } else { OTHER_REQUEST_PENDING });
         }
         let waits = |leg: &crate::call::Leg| {
-            let told = matches!(leg.refresh, Refresh::Asked { .. });
-            told || leg.awaits_ack() || leg.stage != Stage::Confirmed
+            let is_refreshing = matches!(leg.refresh, TargetRefresh::Sent { .. });
+            is_refreshing || leg.awaits_ack() || leg.stage != Stage::Confirmed
         };
         let winner = self.winner().is_none_or(waits);
-        (winner || waits(&self.caller)).then_some(OTHER_IS_OPEN)
+        (winner || waits(&self.caller)).then_some(OTHER_REQUEST_PENDING)
     }
 
     /// Sends an in-dialog request on leg `id`, and returns its CSeq number.
-    pub(in crate::call) fn ask(
+    pub(in crate::call) fn send_request(
         &mut self,
         id: LegId,
         method: &Method,
         body: Option<(&str, &str)>,
     ) -> Option<u32> {
         let product = self.settings.product.clone();
-        let leg = self.leg(id)?;
+        let leg = self.leg_mut(id)?;
         let message = leg.request(method, body, None, &product)?;
         let (cseq, flow) = (leg.dialog.local_cseq, leg.flow.clone());
-        self.put(Output::Request { message, flow });
+        self.emit(Output::Request { message, flow });
         Some(cseq)
     }
 
     /// Handles a response to a relayed re-INVITE or UPDATE.
-    pub(in crate::call) fn exchange_response(&mut self, now: Now, id: LegId, cseq: u32, message: &Message) {
+    pub(in crate::call) fn on_exchange_response(
+        &mut self,
+        now: Now,
+        id: LegId,
+        cseq: u32,
+        message: &Message,
+    ) {
         let current = self
             .exchange
             .as_ref()
-            .filter(|e| e.to == id && e.cseq == cseq && e.stage == ExchangeStage::Asked);
+            .filter(|e| e.to == id && e.cseq == cseq && e.stage == ExchangeStage::Relayed);
         let Some(exchange) = current.cloned() else {
             let agreed = message.status().is_some_and(|status| (200..300).contains(&status));
-            if agreed && *message.method() == Method::Invite && self.has_asked(id, cseq) {
+            if agreed && *message.method() == Method::Invite && self.has_sent_request(id, cseq) {
                 self.repeat_ack(id, message);
             }
             return;
         };
         match message.status().unwrap_or(500) {
             0..=199 => {}
-            200..=299 => self.exchange_agreed(now, exchange, message),
-            401 | 407 if self.leg(id).is_some_and(|leg| leg.takes_challenge(message)) => {
-                self.ask_with_proof(now, exchange);
+            200..=299 => self.on_exchange_accepted(now, exchange, message),
+            401 | 407 if self.leg_mut(id).is_some_and(|leg| leg.accept_challenge(message)) => {
+                self.resend_with_credentials(now, exchange);
             }
-            status => self.exchange_refused(now, exchange, status),
+            status => self.on_exchange_rejected(now, exchange, status),
         }
     }
 
     /// Resends the relayed request with credentials after a carrier's challenge.
-    fn ask_with_proof(&mut self, now: Now, exchange: Exchange) {
-        let is_offer = super::messages::description(&exchange.request).is_some();
-        let said = self.leg(exchange.to).and_then(|leg| leg.media.local.clone()).filter(|_| is_offer);
-        let body = said.as_deref().map(|sdp| ("application/sdp", sdp));
-        match self.ask(exchange.to, &exchange.method, body) {
+    fn resend_with_credentials(&mut self, now: Now, exchange: Exchange) {
+        let is_offer = super::messages::sdp_body(&exchange.request).is_some();
+        let local_sdp =
+            self.leg_mut(exchange.to).and_then(|leg| leg.media.local.clone()).filter(|_| is_offer);
+        let body = local_sdp.as_deref().map(|sdp| ("application/sdp", sdp));
+        match self.send_request(exchange.to, &exchange.method, body) {
             Some(cseq) => self.exchange = Some(Exchange { cseq, ..exchange }),
-            None => self.exchange_refused(now, exchange, 500),
+            None => self.on_exchange_rejected(now, exchange, 500),
         }
     }
 
     /// Whether this node or a previous owner sent the request with this CSeq. A previous owner may have failed before
     /// it acknowledged the 200.
-    fn has_asked(&mut self, id: LegId, cseq: u32) -> bool {
-        self.leg(id).is_some_and(|leg| cseq > CSEQ_BLOCK && cseq <= leg.dialog.local_cseq)
+    fn has_sent_request(&mut self, id: LegId, cseq: u32) -> bool {
+        self.leg_mut(id).is_some_and(|leg| cseq > CSEQ_BLOCK && cseq <= leg.dialog.local_cseq)
     }
 
     /// Handles the other leg's 2xx. Any change is committed before our response is sent.
-    fn exchange_agreed(&mut self, now: Now, exchange: Exchange, message: &Message) {
-        let offer = super::messages::description(&exchange.request);
-        let answer = super::messages::description(message);
-        if let Some(leg) = self.leg(exchange.to) {
+    fn on_exchange_accepted(&mut self, now: Now, exchange: Exchange, message: &Message) {
+        let offer = super::messages::sdp_body(&exchange.request);
+        let answer = super::messages::sdp_body(message);
+        if let Some(leg) = self.leg_mut(exchange.to) {
             leg.refresh_target(message);
             leg.media.remote = answer.clone().or(leg.media.remote.take());
             leg.ack_due = (exchange.method == Method::Invite).then_some(exchange.cseq);
         }
         if answer.is_none() {
             if exchange.method == Method::Invite {
-                self.acknowledge(exchange.to, None);
+                self.send_ack(exchange.to, None);
             }
-            return self.exchange_refused(now, exchange, 488);
+            return self.on_exchange_rejected(now, exchange, 488);
         }
         let settings = self.settings.clone();
-        if let Some(leg) = self.leg(exchange.from) {
-            leg.heeds_restart(offer.as_deref(), &settings);
+        if let Some(leg) = self.leg_mut(exchange.from) {
+            leg.handle_ice_restart(offer.as_deref(), &settings);
             leg.media.remote = offer.clone().or(leg.media.remote.take());
         }
         let local = answer.and_then(|answer| {
-            let leg = self.leg(exchange.from)?;
-            if offer.is_some() { leg.local_answer(&answer) } else { leg.local_description(&answer) }
+            let leg = self.leg_mut(exchange.from)?;
+            if offer.is_some() { leg.relay_answer(&answer) } else { leg.relay_sdp(&answer) }
         });
         if offer.is_some() && exchange.method == Method::Invite {
-            self.acknowledge(exchange.to, None);
+            self.send_ack(exchange.to, None);
         }
         let product = self.settings.product.clone();
-        let Some(leg) = self.leg(exchange.from) else { return };
+        let Some(leg) = self.leg_mut(exchange.from) else { return };
         let Some(response) = leg.response(&exchange.request, 200, None, local.as_deref(), &product) else {
-            return self.exchange_refused(now, exchange, 500);
+            return self.on_exchange_rejected(now, exchange, 500);
         };
-        self.note_codec();
+        self.store_codecs();
         let note = self.update_hold();
         self.set_media();
-        let is_same = exchange.known == [self.place(exchange.from), self.place(exchange.to)];
-        self.exchange = Some(Exchange { stage: ExchangeStage::Recording { response }, ..exchange });
-        if (is_same && note.is_none()) || self.is_unlogged() {
-            return self.exchange_recorded(now);
+        let is_same =
+            exchange.previous_remotes == [self.remote_state(exchange.from), self.remote_state(exchange.to)];
+        self.exchange = Some(Exchange { stage: ExchangeStage::Committing { response }, ..exchange });
+        if (is_same && note.is_none()) || self.is_unreplicated_emergency() {
+            return self.on_exchange_outcome(now);
         }
-        self.telling.outdate(None);
-        self.propose_checkpoint(Proposal::Exchange, self.change(note));
+        self.checkpoint_state.mark_outdated(None);
+        self.propose_checkpoint(Proposal::Exchange, self.current_change(note));
     }
 
     /// Sends the 200 after the checkpoint, even if its outcome is unknown: a slow Raft log must not cut off the audio.
-    pub(in crate::call) fn exchange_recorded(&mut self, now: Now) {
+    pub(in crate::call) fn on_exchange_outcome(&mut self, now: Now) {
         let Some(exchange) = self.exchange.take() else { return };
-        let ExchangeStage::Recording { response } = exchange.stage else {
+        let ExchangeStage::Committing { response } = exchange.stage else {
             self.exchange = Some(exchange);
             return;
         };
-        self.put(Output::Respond { key: exchange.key.clone(), message: response.clone() });
+        self.emit(Output::Respond { key: exchange.key.clone(), message: response.clone() });
         if exchange.method != Method::Invite {
             return;
         }
         let cseq = exchange.request.cseq().number;
         let key = exchange.key.clone();
-        if let Some(leg) = self.leg(exchange.from) {
+        if let Some(leg) = self.leg_mut(exchange.from) {
             leg.await_ack(now.steady_ms, key, response, cseq);
         }
         self.exchange = Some(Exchange { stage: ExchangeStage::Answered, ..exchange });
@@ -316,60 +326,66 @@ impl Call {
     }
 
     /// Ends the exchange, and returns its request if that still needs a response.
-    pub(in crate::call) fn open_exchange(&mut self) -> Option<(LegId, ServerKey, Message)> {
+    pub(in crate::call) fn take_pending_exchange(&mut self) -> Option<(LegId, ServerKey, Message)> {
         let exchange = self.exchange.take()?;
         let open = exchange.stage != ExchangeStage::Answered;
         open.then_some((exchange.from, exchange.key, exchange.request))
     }
 
     /// The exchange that is waiting for this leg's response.
-    pub(in crate::call) fn asked_exchange(&self, id: LegId) -> Option<Exchange> {
-        self.exchange.clone().filter(|exchange| exchange.to == id && exchange.stage == ExchangeStage::Asked)
+    pub(in crate::call) fn exchange_awaiting(&self, id: LegId) -> Option<Exchange> {
+        self.exchange.clone().filter(|exchange| exchange.to == id && exchange.stage == ExchangeStage::Relayed)
     }
 
     /// Restores the previous SDP and relays the other leg's rejection.
-    pub(in crate::call) fn exchange_refused(&mut self, now: Now, exchange: Exchange, status: u16) {
+    pub(in crate::call) fn on_exchange_rejected(&mut self, now: Now, exchange: Exchange, status: u16) {
         self.exchange = None;
-        if let Some(leg) = self.leg(exchange.to) {
-            leg.media.local = exchange.before;
+        if let Some(leg) = self.leg_mut(exchange.to) {
+            leg.media.local = exchange.previous_sdp;
         }
-        self.refuse(exchange.from, exchange.key, &exchange.request, refusal::passed_on(status), None);
-        self.dialog_lost(now, exchange.to, status);
+        self.respond_without_body(
+            exchange.from,
+            exchange.key,
+            &exchange.request,
+            refusal::relayed_status(status),
+            None,
+        );
+        self.on_dialog_lost(now, exchange.to, status);
     }
 
     /// Ends the call on 408 or 481 (RFC 3261 section 12.2.1.2). A phone that sent 481 needs no BYE.
-    pub(in crate::call) fn dialog_lost(&mut self, now: Now, id: LegId, status: u16) {
+    pub(in crate::call) fn on_dialog_lost(&mut self, now: Now, id: LegId, status: u16) {
         if !matches!(status, 408 | 481) {
             return;
         }
         if status == 481 {
-            self.leg_over(id);
+            self.terminate_leg(id);
         }
         self.finish(now, Cause::Unreachable);
     }
 
-    pub(in crate::call) fn exchange_unanswered(&mut self, now: Now, id: LegId, cseq: u32) {
+    pub(in crate::call) fn on_exchange_timeout(&mut self, now: Now, id: LegId, cseq: u32) {
         let Some(exchange) = self.exchange.take() else { return };
         if exchange.to == id && exchange.cseq == cseq {
-            self.exchange_refused(now, exchange, 408);
+            self.on_exchange_rejected(now, exchange, 408);
         } else {
             self.exchange = Some(exchange);
         }
     }
 
     /// Updates each leg's hold state from its remote SDP. Returns a note if the call was held or resumed.
-    pub(in crate::call) fn update_hold(&mut self) -> Option<CallNote> {
+    pub(in crate::call) fn update_hold(&mut self) -> Option<CallEvent> {
         let before = self.is_held();
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
-            if let Some(leg) = self.leg(id) {
+            if let Some(leg) = self.leg_mut(id) {
                 let held = leg.media.remote.as_deref().is_some_and(crate::call::media::is_hold);
-                leg.hold = if held { Hold::Held } else { Hold::Talking };
+                leg.hold = if held { Hold::Held } else { Hold::Active };
             }
         }
         match (before, self.is_held()) {
-            (false, true) => Some(CallNote::Held),
-            (true, false) => Some(CallNote::Resumed),
+            (false, true) => Some(CallEvent::Held),
+            (true, false) => Some(CallEvent::Resumed),
             (true, true) | (false, false) => None,
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tandem_media::plan::{EndId, MediaPlan, NodePlan};
+use tandem_media::plan::{EndId, MediaPlan, ProcessorPlan};
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
@@ -15,11 +15,13 @@ use tandem_state::{
 };
 
 use super::phone::{Phone, Words};
-use super::record::{Record, keep};
+use super::record::{Record, apply_to_record};
 use super::replica::Replica;
 use super::show;
-use super::trunks::{line, paid_line};
-use crate::call::{Call, Chore, Input, Output, Place, Proposal, Settings, Setup, SetupTarget, Way};
+use super::trunks::{charged_trunk_line, trunk_line};
+use crate::call::{
+    Call, Effect, FlowPosition, Input, Output, Proposal, Settings, Setup, SetupTarget, SignallingPath,
+};
 use crate::endpoint::dialog::DialogId;
 use crate::features::linked_calls;
 use crate::machine::{Machine, Now};
@@ -31,7 +33,7 @@ fn leg_of(message: &Message) -> Option<LegId> {
 }
 
 /// A call under test, with its phones and its replicated record.
-pub(super) struct Bench {
+pub(super) struct Harness {
     pub(super) call: Option<Call>,
     pub(super) phones: Vec<Phone>,
     pub(super) keys: BTreeMap<ServerKey, String>,
@@ -46,34 +48,34 @@ pub(super) struct Bench {
     /// The call as the replicated state would store it.
     pub(super) record: Option<Record>,
     /// The INVITE is replicated, so that a ringing call can be taken over.
-    pub(super) keeps_invite: bool,
+    pub(super) replicates_invite: bool,
     /// Phone names by the IDs of their earlier legs, such as those that a lost node rang.
-    pub(super) former: BTreeMap<LegId, String>,
+    pub(super) former_legs: BTreeMap<LegId, String>,
     pub(super) settings: Settings,
     pub(super) transport: Transport,
     /// The callee is another Tandem call, over a link leg.
-    is_joined: bool,
+    is_linked: bool,
     /// The ID of the clip that is playing.
     pub(super) clip: u32,
     /// How many times the call flow has dialled.
-    pub(super) rung: u128,
+    pub(super) dial_count: u128,
     /// The number of the last webhook request.
-    pub(super) asked: u32,
+    pub(super) last_webhook: u32,
     /// The number of media ends opened for extra streams.
     ends: u16,
     /// The real state machine of a `live` transcript.
     pub(super) replica: Option<Replica>,
     /// A second call on the same state.
-    pub(super) other: Option<Box<Bench>>,
+    pub(super) other: Option<Box<Harness>>,
     /// Inputs for the other of the two calls.
     pub(super) for_other: Vec<Input>,
     /// This harness runs the second call.
     is_second: bool,
 }
 
-impl Bench {
+impl Harness {
     pub(super) fn new() -> Self {
-        Bench {
+        Harness {
             call: None,
             phones: Vec::new(),
             keys: BTreeMap::new(),
@@ -84,14 +86,14 @@ impl Bench {
             proposed: Vec::new(),
             closing: false,
             record: None,
-            keeps_invite: false,
-            former: BTreeMap::new(),
+            replicates_invite: false,
+            former_legs: BTreeMap::new(),
             settings: Settings { product: "Tandem".into(), ..Settings::default() },
             transport: Transport::Udp,
-            is_joined: false,
+            is_linked: false,
             clip: 0,
-            rung: 0,
-            asked: 0,
+            dial_count: 0,
+            last_webhook: 0,
             ends: 0,
             replica: None,
             other: None,
@@ -101,7 +103,7 @@ impl Bench {
     }
 
     pub(super) fn second() -> Self {
-        Bench { is_second: true, ..Bench::new() }
+        Harness { is_second: true, ..Harness::new() }
     }
 
     pub(super) fn now(&self) -> Now {
@@ -113,11 +115,11 @@ impl Bench {
         let mut words = line.split_whitespace();
         let at: u64 = words.next().unwrap().parse().expect("a line begins with its time");
         let words: Vec<&str> = words.collect();
-        let mut shown = self.run_timers(at);
+        let mut rendered = self.run_timers(at);
         self.now_ms = at;
         self.act(&words, line);
-        shown.extend(self.show_outputs());
-        shown
+        rendered.extend(self.show_outputs());
+        rendered
     }
 
     pub(super) fn act(&mut self, words: &[&str], line: &str) {
@@ -128,38 +130,38 @@ impl Bench {
             ["commit"] => self.commit(),
             ["other", rest @ ..] => self.other(rest, line),
             [name, "registers"] => self.registers(name),
-            ["log", what, outcome] => self.log(what, outcome),
-            ["found", rest @ ..] => self.found(rest),
-            [name, "takes", "the", "call", rest @ ..] => self.takes(name, &owned(rest)),
-            ["pressed", digit] => self.pressed("101", digit),
-            ["pressed", digit, "by", name] => self.pressed(name, digit),
-            ["server", "says", outcome, values @ ..] => self.server_says(outcome, values),
+            ["log", what, outcome] => self.deliver_outcome(what, outcome),
+            ["found", rest @ ..] => self.resolve_targets(rest),
+            [name, "takes", "the", "call", rest @ ..] => self.pick_up(name, &owned(rest)),
+            ["pressed", digit] => self.send_dtmf("101", digit),
+            ["pressed", digit, "by", name] => self.send_dtmf(name, digit),
+            ["server", "says", outcome, values @ ..] => self.respond_to_webhook(outcome, values),
             ["mailbox", ids @ ..] => {
-                self.input(Input::Mailbox(ids.iter().map(|id| (*id).to_owned()).collect()));
+                self.input(Input::VoicemailList(ids.iter().map(|id| (*id).to_owned()).collect()));
             }
-            ["fax", "agreed"] => self.input(Input::FaxAgreed),
-            ["fax", "fails"] => self.input(Input::Told(tandem_callflow::Event::Faxed(false))),
+            ["fax", "agreed"] => self.input(Input::FaxNegotiated),
+            ["fax", "fails"] => self.input(Input::FlowEvent(tandem_callflow::Event::FaxFinished(false))),
             ["played"] => self.input(Input::Played(self.clip)),
-            ["media", "silent"] => self.input(Input::MediaSilent { since_ms: 0 }),
-            ["end", end, "unheard"] => self.input(Input::Unheard(EndId(end.parse().unwrap()))),
+            ["media", "silent"] => self.input(Input::MediaTimeout { since_ms: 0 }),
+            ["end", end, "unheard"] => self.input(Input::NoRtpAfterTakeover(EndId(end.parse().unwrap()))),
             ["end", end, "silent", "for", ms] => {
                 let (end, since_ms) = (EndId(end.parse().unwrap()), ms.parse().unwrap());
-                self.input(Input::EndSilent { end, since_ms });
+                self.input(Input::EndMediaTimeout { end, since_ms });
             }
-            ["media", "figures"] => self.input(Input::MediaFigures(Quality::default())),
+            ["media", "figures"] => self.input(Input::MediaStats(Quality::default())),
             ["media", "figures", "with", "sound"] => {
-                self.input(Input::MediaFigures(Quality { caller_packets: 50, ..Quality::default() }))
+                self.input(Input::MediaStats(Quality { caller_packets: 50, ..Quality::default() }))
             }
-            ["lost"] => self.input(Input::Lost),
-            ["leased", "anew"] => self.input(Input::Leased { epoch: NodeEpoch(2) }),
+            ["lost"] => self.input(Input::OwnershipLost),
+            ["leased", "anew"] => self.input(Input::NewLease { epoch: NodeEpoch(2) }),
             ["caller", "gone"] => self.input(Input::CallerGone),
             ["move"] => self.input(Input::Move { to: NodeId(2) }),
-            ["moved", how] => self.moved(*how == "proven"),
-            [name, "is", "back"] => self.is_back(name),
-            [name, "loses", "its", "flow"] => self.loses_flow(name),
+            ["moved", how] => self.take_over(*how == "proven"),
+            [name, "is", "back"] => self.register_again(name),
+            [name, "loses", "its", "flow"] => self.lose_flow(name),
             ["hangup", cause] => self.input(Input::HangUp(cause_of(cause))),
-            [name, "silent", method, rest @ ..] => self.silent(name, method, &owned(rest)),
-            [name, ">", what, rest @ ..] => self.phone_says(name, what, &owned(rest)),
+            [name, "silent", method, rest @ ..] => self.time_out_request(name, method, &owned(rest)),
+            [name, ">", what, rest @ ..] => self.phone_sends(name, what, &owned(rest)),
             _ => panic!("no such line: {line}"),
         }
     }
@@ -181,7 +183,7 @@ impl Bench {
     /// Returns false if the INVITE creates no call.
     pub(super) fn try_start(&mut self, words: &Words) -> bool {
         self.whole = words.has("whole");
-        self.keeps_invite = words.has("moves");
+        self.replicates_invite = words.has("moves");
         let names: Vec<&str> = words.value("targets").unwrap_or("102a").split(',').collect();
         self.phones = vec![Phone::new("101", LegId(0xa), 1, true)];
         for (name, number) in names.iter().filter(|n| !n.is_empty()).zip(2..) {
@@ -194,7 +196,7 @@ impl Bench {
             self.phones.iter_mut().for_each(|phone| phone.leg.0 += 0x1000);
         }
         if words.has("alone") {
-            let alone = |leg: LegId| DialogId(leg.0 << 64).alone().into();
+            let alone = |leg: LegId| DialogId(leg.0 << 64).unreplicated().into();
             self.phones.iter_mut().for_each(|phone| phone.leg = alone(phone.leg));
         }
         let Some(invite) = self.phones[0].try_request("INVITE", words) else { return false };
@@ -202,31 +204,32 @@ impl Bench {
         self.keys.insert(key.clone(), "101".into());
         let ms = |name: &str, usual: u64| words.value(name).map_or(usual, |ms| ms.parse().unwrap());
         self.settings.ring_ms = ms("ring", 60_000);
-        self.settings.talk_max_ms = ms("talk", self.settings.talk_max_ms);
+        self.settings.duration_max_ms = ms("talk", self.settings.duration_max_ms);
         if words.has("tcp") {
             self.transport = Transport::Tcp;
         }
-        self.is_joined = words.has("joined");
+        self.is_linked = words.has("joined");
         let flows = words.value("flows").map_or(1, |count| count.parse().unwrap());
-        let is_outside = words.has("carrier");
-        let unsayable = words.value("unsayable").map(|nth| nth.parse().unwrap());
-        let count = (names.len() + 1) * crate::call::lines_beside(&invite);
+        let is_external = words.has("carrier");
+        let invalid_path = words.value("unsayable").map(|nth| nth.parse().unwrap());
+        let count = (names.len() + 1) * crate::call::count_extra_streams(&invite);
         let mut setup = self.setup(invite, key, flows);
-        setup.spare = self.more_ends(count);
-        setup.is_help = words.has("help");
+        setup.spare_ends = self.more_ends(count);
+        setup.is_emergency = words.has("help");
         if ["flow", "mailbox", "parked"].iter().any(|kind| words.has(kind)) {
-            let parked = words.has("parked").then(|| Place::parked("*51", "102"));
-            let place = if words.has("flow") { first() } else { parked.unwrap_or_else(Place::mailbox) };
-            (setup.place, setup.targets) = (place, Vec::new());
+            let parked = words.has("parked").then(|| FlowPosition::parked("*51", "102"));
+            let position =
+                if words.has("flow") { first() } else { parked.unwrap_or_else(FlowPosition::mailbox) };
+            (setup.position, setup.targets) = (position, Vec::new());
             setup.to = Party { number: "600".into(), name: "reception".into() };
         }
-        let place = [
-            ("room", Place::room as fn(&str) -> _),
-            ("queue", Place::queue),
-            ("supervise", Place::supervise),
+        let position = [
+            ("room", FlowPosition::conference as fn(&str) -> _),
+            ("queue", FlowPosition::queue),
+            ("supervise", FlowPosition::monitor),
         ];
-        if let Some(place) = place.iter().find_map(|(word, place)| place(words.value(word)?)) {
-            (setup.place, setup.targets) = (Some(place), Vec::new());
+        if let Some(position) = position.iter().find_map(|(word, position)| position(words.value(word)?)) {
+            (setup.position, setup.targets) = (Some(position), Vec::new());
             setup.to = Party { number: "600".into(), name: String::new() };
         }
         if self.is_second {
@@ -234,19 +237,23 @@ impl Bench {
             setup.from = Party { number: "103".into(), name: "Cat".into() };
         }
         if words.has("summons") {
-            (setup.place, setup.targets) = (Place::appointment("early", "102"), Vec::new());
-            setup.summons = Place::called_back("support", "", 0);
+            (setup.position, setup.targets) = (FlowPosition::scheduled_call("early", "102"), Vec::new());
+            setup.originate_to = FlowPosition::callback("support", "", 0);
         }
-        for (next, nth) in setup.targets.iter_mut().flat_map(|one| one.target.next.iter_mut().zip(2u16..)) {
-            if Some(nth) == unsayable {
+        for (next, nth) in
+            setup.targets.iter_mut().flat_map(|one| one.target.fallbacks.iter_mut().zip(2u16..))
+        {
+            if Some(nth) == invalid_path {
                 next.path = vec!["<sip:edge.example;lr>\r\nX: 1".into()];
             }
         }
-        for target in setup.targets.iter_mut().filter(|_| is_outside) {
-            target.target.line = Some(if words.has("paid") { paid_line() } else { line("first") });
-            target.target.is_counted = words.has("channels");
-            for next in &mut target.target.next {
-                (next.line, next.is_counted) = (Some(line("second")), words.has("channels"));
+        for target in setup.targets.iter_mut().filter(|_| is_external) {
+            target.target.trunk_line =
+                Some(if words.has("paid") { charged_trunk_line() } else { trunk_line("first") });
+            target.target.has_channel_limit = words.has("channels");
+            for next in &mut target.target.fallbacks {
+                (next.trunk_line, next.has_channel_limit) =
+                    (Some(trunk_line("second")), words.has("channels"));
             }
         }
         let beside = words.value("beside").into_iter().flat_map(|names| names.split(','));
@@ -266,8 +273,8 @@ impl Bench {
             end: EndId(index.into()),
             media: ([198, 51, 100, 1], 40_000 + 2 * index).into(),
             target: Target {
-                next: self.next_flows(phone, flows),
-                ..Target::by(self.flow(phone), "198.51.100.1:5060".into(), phone.contact())
+                fallbacks: self.next_flows(phone, flows),
+                ..Target::new(self.flow(phone), "198.51.100.1:5060".into(), phone.contact())
             },
         };
         Setup {
@@ -283,17 +290,17 @@ impl Bench {
             invite,
             key,
             flow: self.flow(&self.phones[0]),
-            line: None,
+            trunk_line: None,
             sent_by: "198.51.100.1:5060".into(),
             leg: self.phones[0].leg,
             media: ([198, 51, 100, 1], 40_000).into(),
             targets: targets.map(target).collect(),
-            spare: Vec::new(),
-            place: None,
+            spare_ends: Vec::new(),
+            position: None,
             settings: self.settings.clone(),
-            is_help: false,
-            keeps_invite: self.keeps_invite,
-            summons: None,
+            is_emergency: false,
+            replicates_invite: self.replicates_invite,
+            originate_to: None,
         }
     }
 
@@ -304,16 +311,16 @@ impl Bench {
         self.collect();
     }
 
-    pub(super) fn log(&mut self, what: &str, outcome: &str) {
-        let what = match what {
+    pub(super) fn deliver_outcome(&mut self, what: &str, outcome: &str) {
+        let kind = match what {
             "create" => Proposal::Create,
-            "note" => Proposal::Note,
-            "shape" => Proposal::Shape,
+            "note" => Proposal::Ringing,
+            "shape" => Proposal::Checkpoint,
             "answer" => Proposal::Answer,
             "exchange" => Proposal::Exchange,
             "move" => Proposal::Move,
-            "pay" => Proposal::Pay,
-            "stretch" => Proposal::Stretch,
+            "pay" => Proposal::Reserve,
+            "stretch" => Proposal::Extend,
             "end" => Proposal::End,
             other => panic!("no such proposal: {other}"),
         };
@@ -331,8 +338,8 @@ impl Bench {
             "stale" => Some(Err(Refusal::StaleCallEpoch { owner: NodeId(2), epoch: CallEpoch(2) })),
             other => panic!("no such outcome: {other}"),
         };
-        self.proposed.retain(|proposal| *proposal != what);
-        self.input(Input::Proposed { what, outcome });
+        self.proposed.retain(|proposal| *proposal != kind);
+        self.input(Input::Proposed { kind, outcome });
     }
 
     pub(super) fn phone_at(&self, name: &str) -> usize {
@@ -340,27 +347,27 @@ impl Bench {
     }
 
     /// Times out a request from Tandem to this phone.
-    pub(super) fn silent(&mut self, name: &str, method: &str, words: &Words) {
+    pub(super) fn time_out_request(&mut self, name: &str, method: &str, words: &Words) {
         let phone = &self.phones[self.phone_at(name)];
         let cseq = words.value("cseq").map_or(0, |cseq| cseq.parse().unwrap());
         let cseq =
             if cseq == 0 { phone.response(200, &of(method)).map_or(0, |m| m.cseq().number) } else { cseq };
         let leg = phone.leg;
-        self.input(Input::Unanswered { leg, method: Method::parse(method), cseq });
+        self.input(Input::RequestTimeout { leg, method: Method::parse(method), cseq });
     }
 
-    pub(super) fn phone_says(&mut self, name: &str, what: &str, words: &Words) {
+    pub(super) fn phone_sends(&mut self, name: &str, what: &str, words: &Words) {
         let at = self.phone_at(name);
         if let Ok(status) = what.parse() {
             let leg = self.phones[at].leg;
             let message = self.phones[at].response(status, words).expect("a valid response");
             return self.input(Input::Response { leg, message });
         }
-        assert!(self.try_phone_says(name, what, words), "the request must be valid");
+        assert!(self.try_phone_sends(name, what, words), "the request must be valid");
     }
 
     /// Sends a request from a phone. Returns false if it does not parse.
-    pub(super) fn try_phone_says(&mut self, name: &str, method: &str, words: &Words) -> bool {
+    pub(super) fn try_phone_sends(&mut self, name: &str, method: &str, words: &Words) -> bool {
         let at = self.phone_at(name);
         let leg = self.phones[at].leg;
         if method == "CANCEL" {
@@ -369,11 +376,11 @@ impl Bench {
         }
         let Some(message) = self.phones[at].try_request(method, words) else { return false };
         if method == "ACK" && !words.has("transaction") {
-            self.input(Input::Acknowledged { leg, message });
+            self.input(Input::Ack { leg, message });
             return true;
         }
         let (key, flow) = (ServerKey::of(&message), self.flow(&self.phones[at]));
-        self.knows_key(&key, name);
+        self.register_key(&key, name);
         self.input(Input::Request { leg, key, message, flow });
         true
     }
@@ -383,18 +390,18 @@ impl Bench {
         self.phones[at].try_request(method, words).expect("a valid request")
     }
 
-    pub(super) fn knows_key(&mut self, key: &ServerKey, name: &str) {
+    pub(super) fn register_key(&mut self, key: &ServerKey, name: &str) {
         self.keys.insert(key.clone(), name.to_owned());
     }
 
     pub(super) fn flow(&self, phone: &Phone) -> Flow {
         let local = "198.51.100.1:5060".parse().unwrap();
-        let is_joined = self.is_joined && phone.name != "101";
+        let is_linked = self.is_linked && phone.name != "101";
         Flow {
             node: NodeId(1),
             transport: self.transport,
             local,
-            remote: if is_joined { local } else { phone.address().parse().unwrap() },
+            remote: if is_linked { local } else { phone.address().parse().unwrap() },
             connection: u64::from(self.transport != Transport::Udp),
         }
     }
@@ -404,7 +411,7 @@ impl Bench {
         let next = (2..=flows).map(|nth| {
             let flow = Flow { node: NodeId(nth.into()), ..self.flow(phone) };
             let path = vec![format!("<sip:edge{nth}.example;lr>")];
-            Target { path, ..Target::by(flow, format!("198.51.100.{nth}:5060"), phone.contact()) }
+            Target { path, ..Target::new(flow, format!("198.51.100.{nth}:5060"), phone.contact()) }
         });
         next.collect()
     }
@@ -419,35 +426,35 @@ impl Bench {
             match &output {
                 Output::Respond { key, message } => {
                     let name = self.keys.get(key).expect("a response belongs to a known transaction");
-                    self.phones.iter_mut().filter(|p| p.name == *name).for_each(|p| p.hears(message));
+                    self.phones.iter_mut().filter(|p| p.name == *name).for_each(|p| p.receive(message));
                 }
-                Output::Request { message, .. } | Output::Do(Chore::Send { message, .. }) => {
+                Output::Request { message, .. } | Output::Effect(Effect::Send { message, .. }) => {
                     let leg = leg_of(message).expect("branches name their leg");
-                    let name = self.former.get(&leg).cloned().unwrap_or_default();
+                    let name = self.former_legs.get(&leg).cloned().unwrap_or_default();
                     let of_leg = |p: &&mut Phone| p.leg == leg || p.name == name;
-                    self.phones.iter_mut().filter(of_leg).for_each(|p| p.hears(message));
+                    self.phones.iter_mut().filter(of_leg).for_each(|p| p.receive(message));
                 }
-                Output::Do(Chore::Propose { what, command }) => {
-                    self.proposed.push(*what);
-                    keep(&mut self.record, command);
+                Output::Effect(Effect::Propose { kind, command }) => {
+                    self.proposed.push(*kind);
+                    apply_to_record(&mut self.record, command);
                     self.replica
                         .iter_mut()
-                        .for_each(|replica| replica.propose(*what, Command::clone(command)));
+                        .for_each(|replica| replica.propose(*kind, Command::clone(command)));
                 }
-                Output::Do(Chore::Feature(request)) => requests.push(request.clone()),
-                Output::Do(Chore::CloseMedia) => self.closing = true,
+                Output::Effect(Effect::Feature(request)) => requests.push(request.clone()),
+                Output::Effect(Effect::CloseMedia) => self.closing = true,
                 Output::Adopt { invite, .. } => drop(self.keys.insert(ServerKey::of(invite), "101".into())),
-                Output::Do(Chore::SetMedia(plan)) => self.clip = clip_of(plan).unwrap_or(self.clip),
-                Output::Do(Chore::Question { number, .. }) => self.asked = *number,
-                Output::Do(Chore::OpenEnds(count)) => wanted = *count,
-                Output::Do(_) | Output::Abandon | Output::PassOn { .. } | Output::Listen(_) => {}
+                Output::Effect(Effect::SetMedia(plan)) => self.clip = clip_of(plan).unwrap_or(self.clip),
+                Output::Effect(Effect::Webhook { number, .. }) => self.last_webhook = *number,
+                Output::Effect(Effect::OpenEnds(count)) => wanted = *count,
+                Output::Effect(_) | Output::Abandon | Output::Forward { .. } | Output::RegisterLeg(_) => {}
             }
             self.outputs.push(output);
         }
         requests.into_iter().for_each(|request| self.serve(request));
         if wanted > 0 {
             let ends = self.more_ends(wanted);
-            self.input(Input::Ends(ends));
+            self.input(Input::EndsOpened(ends));
         }
     }
 
@@ -461,18 +468,18 @@ impl Bench {
     }
 
     fn show_outputs(&mut self) -> Vec<String> {
-        let mut shown: Vec<String> = Vec::new();
+        let mut rendered: Vec<String> = Vec::new();
         for output in std::mem::take(&mut self.outputs) {
-            shown.extend(self.show(&output));
+            rendered.extend(self.show(&output));
         }
         if !self.over && self.call.as_ref().is_some_and(Machine::is_finished) {
             self.over = true;
-            shown.push("over".into());
+            rendered.push("over".into());
         }
         let named = |line: String| {
             self.phones.iter().fold(line, |l, p| l.replace(&p.leg.to_string(), &format!("<{}>", p.name)))
         };
-        shown.into_iter().map(named).collect()
+        rendered.into_iter().map(named).collect()
     }
 
     fn show(&self, output: &Output) -> Vec<String> {
@@ -484,21 +491,21 @@ impl Bench {
         match output {
             Output::Respond { key, message } => sent(&self.keys[key], "<", message),
             Output::Request { message, .. } => sent(&self.name_of(message), "<", message),
-            Output::Do(Chore::Send { message, .. }) => sent(&self.name_of(message), "<", message),
-            Output::Do(chore) => vec![show::chore(chore)],
+            Output::Effect(Effect::Send { message, .. }) => sent(&self.name_of(message), "<", message),
+            Output::Effect(chore) => vec![show::effect(chore)],
             Output::Adopt { .. } => vec!["adopt the INVITE".into()],
             Output::Abandon => vec!["abandon".into()],
-            Output::PassOn { requests } => requests
+            Output::Forward { requests } => requests
                 .iter()
                 .map(|(_, message, _)| format!("pass on {}", message.method().as_str()))
                 .collect(),
-            Output::Listen(leg) => vec![format!("listen {leg}")],
+            Output::RegisterLeg(leg) => vec![format!("listen {leg}")],
         }
     }
 
     pub(super) fn name_of(&self, message: &Message) -> String {
         let leg = leg_of(message).unwrap();
-        let former = self.former.get(&leg).cloned();
+        let former = self.former_legs.get(&leg).cloned();
         former.or_else(|| self.phones.iter().find(|p| p.leg == leg).map(|p| p.name.clone())).unwrap()
     }
 
@@ -506,17 +513,17 @@ impl Bench {
 
     /// Fires all timers that are due before `at`.
     pub(super) fn run_timers(&mut self, at: u64) -> Vec<String> {
-        let mut shown = Vec::new();
+        let mut rendered = Vec::new();
         while let Some(due) = self.call.as_ref().and_then(Machine::poll_timeout).filter(|due| *due < at) {
             self.now_ms = due.max(self.now_ms);
             self.timeout();
             let outputs = self.show_outputs();
             if !outputs.is_empty() {
-                shown.push(format!("at {}", self.now_ms));
-                shown.extend(outputs);
+                rendered.push(format!("at {}", self.now_ms));
+                rendered.extend(outputs);
             }
         }
-        shown
+        rendered
     }
 
     pub(super) fn timeout(&mut self) {
@@ -547,17 +554,17 @@ fn flow() -> Arc<Callflow> {
     Arc::new(serde_json::from_str(FLOW).unwrap())
 }
 
-pub(super) fn first() -> Option<Place> {
-    Place::first(flow(), "Europe/London")
+pub(super) fn first() -> Option<FlowPosition> {
+    FlowPosition::first(flow(), "Europe/London")
 }
 
-pub(super) fn recorded(call: &tandem_state::Call) -> Place {
-    Place::recorded(Some(flow()), "Europe/London", &call.program).unwrap()
+pub(super) fn restored_position(call: &tandem_state::Call) -> FlowPosition {
+    FlowPosition::recordings_done(Some(flow()), "Europe/London", &call.program).unwrap()
 }
 
 fn clip_of(plan: &MediaPlan) -> Option<u32> {
-    plan.nodes.iter().find_map(|node| match node {
-        NodePlan::Player { clip, .. } => clip.as_ref().map(|clip| clip.id),
+    plan.processors.iter().find_map(|node| match node {
+        ProcessorPlan::Player { clip, .. } => clip.as_ref().map(|clip| clip.id),
         _ => None,
     })
 }
@@ -570,11 +577,11 @@ fn of(method: &str) -> Words {
     Words(vec![format!("of={method}")])
 }
 
-pub(super) fn way(node: NodeId, old: &Flow) -> Way {
+pub(super) fn signalling_path(node: NodeId, old: &Flow) -> SignallingPath {
     let sent_by = format!("198.51.100.{}:5060", node.0);
     let local = sent_by.parse().unwrap();
-    let remote = if linked_calls::is_to_itself(old) { local } else { old.remote };
-    Way { flow: Flow { node, local, remote, ..old.clone() }, sent_by }
+    let remote = if linked_calls::is_loopback_flow(old) { local } else { old.remote };
+    SignallingPath { flow: Flow { node, local, remote, ..old.clone() }, sent_by }
 }
 
 fn cause_of(name: &str) -> Cause {

@@ -19,9 +19,9 @@ pub(super) struct Phone {
     /// Tandem's To tag, once known (caller only).
     switch_tag: Option<String>,
     /// The last request of each method that Tandem sent.
-    asked: BTreeMap<Method, Message>,
+    last_requests: BTreeMap<Method, Message>,
     /// Tandem's first INVITE.
-    opened: Option<Message>,
+    initial_invite: Option<Message>,
     /// CSeq of the phone's last INVITE.
     invite_cseq: u32,
     requests: u32,
@@ -56,21 +56,21 @@ impl Phone {
             is_caller,
             cseq: 0,
             switch_tag: None,
-            asked: BTreeMap::new(),
-            opened: None,
+            last_requests: BTreeMap::new(),
+            initial_invite: None,
             invite_cseq: 0,
             requests: 0,
         }
     }
 
     /// Resets the phone so that it can ring on a new leg.
-    pub(super) fn rung_anew(&mut self, leg: LegId) {
-        (self.leg, self.opened) = (leg, None);
+    pub(super) fn reset_for_leg(&mut self, leg: LegId) {
+        (self.leg, self.initial_invite) = (leg, None);
     }
 
     /// Turns the phone into a caller, so that it can pick the call up with its own INVITE.
-    pub(super) fn calls_itself(&mut self) {
-        (self.is_caller, self.opened, self.switch_tag) = (true, None, None);
+    pub(super) fn become_caller(&mut self) {
+        (self.is_caller, self.initial_invite, self.switch_tag) = (true, None, None);
     }
 
     pub(super) fn address(&self) -> String {
@@ -86,10 +86,10 @@ impl Phone {
     }
 
     /// Receives a request or response from Tandem.
-    pub(super) fn hears(&mut self, message: &Message) {
+    pub(super) fn receive(&mut self, message: &Message) {
         if message.is_request() {
-            self.opened.get_or_insert_with(|| message.clone());
-            self.asked.insert(message.method().clone(), message.clone());
+            self.initial_invite.get_or_insert_with(|| message.clone());
+            self.last_requests.insert(message.method().clone(), message.clone());
         } else if let Some(tag) = message.to().tag().filter(|_| self.is_caller) {
             self.switch_tag = Some(tag.to_owned());
         }
@@ -98,8 +98,8 @@ impl Phone {
     /// A response to the last request of a method, or to the first INVITE (`of=first`).
     pub(super) fn response(&self, status: u16, words: &Words) -> Option<Message> {
         let request = match words.value("of").unwrap_or("INVITE") {
-            "first" => self.opened.as_ref()?,
-            method => self.asked.get(&Method::parse(method))?,
+            "first" => self.initial_invite.as_ref()?,
+            method => self.last_requests.get(&Method::parse(method))?,
         };
         let tag = words.value("tag").map_or_else(|| format!("t{}", self.name), str::to_owned);
         let to = request.header(Header::To).unwrap_or_default();
@@ -113,7 +113,7 @@ impl Phone {
             "SIP/2.0 {status} {}\r\nVia: {}\r\nFrom: {}\r\nTo: {to}\r\nCall-ID: {}\r\nCSeq: {}\r\n{contact}{}{}",
             words
                 .value("phrase")
-                .map_or_else(|| reason_phrase(status).to_owned(), |said| said.replace('_', " ")),
+                .map_or_else(|| reason_phrase(status).to_owned(), |word_value| word_value.replace('_', " ")),
             request.via_top_text(),
             request.header(Header::From).unwrap_or_default(),
             request.call_id(),
@@ -155,7 +155,7 @@ impl Phone {
     }
 
     fn dialog(&self) -> (String, String, String, String) {
-        if let Some(invite) = self.opened.as_ref().filter(|_| !self.is_caller) {
+        if let Some(invite) = self.initial_invite.as_ref().filter(|_| !self.is_caller) {
             let own = format!("{};tag=t{}", invite.header(Header::To).unwrap(), self.name);
             let far = invite.header(Header::From).unwrap().to_owned();
             let uri = invite.contact().unwrap().uri.to_owned();
@@ -176,13 +176,13 @@ impl Phone {
             None if words.has("sdp") => "sendrecv",
             None => return "Content-Length: 0\r\n\r\n".to_owned(),
         };
-        let text = self.description(kind);
+        let text = self.sdp(kind);
         format!("Content-Type: application/sdp\r\nContent-Length: {}\r\n\r\n{text}", text.len())
     }
 
     /// Builds SDP of a kind: `sendrecv`, `sendonly`, `recvonly`, `inactive`, `nowhere` (RFC 2543 hold), `pcmu`, `g722`,
     /// `g729`, `video` or `fax`.
-    fn description(&self, kind: &str) -> String {
+    fn sdp(&self, kind: &str) -> String {
         if kind == "fax" {
             return format!(
                 "v=0\r\no=phone 7 1 IN IP4 192.0.2.{0}\r\ns=-\r\nc=IN IP4 192.0.2.{0}\r\nt=0 0\r\n\

@@ -13,17 +13,17 @@ pub(super) struct Record {
 }
 
 /// Applies a command to the record, as the state machine would.
-pub(super) fn keep(record: &mut Option<Record>, command: &Command) {
+pub(super) fn apply_to_record(record: &mut Option<Record>, command: &Command) {
     let change = match command {
         Command::CreateCall { call: new, .. } => {
             let call = tandem_state::Call {
                 queued: None,
-                seat: None,
-                tape: None,
-                observes: None,
-                is_led_on: false,
-                lost: None,
-                appointment: String::new(),
+                participant: None,
+                recording: None,
+                monitor: None,
+                is_forwarded: false,
+                owner_lost_at: None,
+                scheduled_call: String::new(),
                 id: new.id,
                 interaction: new.interaction,
                 tenant: new.tenant,
@@ -54,7 +54,7 @@ pub(super) fn keep(record: &mut Option<Record>, command: &Command) {
         _ => return,
     };
     let Some(Record { call, legs, .. }) = record else { return };
-    legs.retain(|id, _| !change.legs_gone.contains(id));
+    legs.retain(|id, _| !change.legs_removed.contains(id));
     legs.extend(change.legs.iter().map(|leg| (leg.id, leg.clone())));
     call.attempts.extend(change.attempts.iter().map(|attempt| (attempt.number, attempt.clone())));
     for (number, paid_s) in &change.paid_s {

@@ -2,12 +2,12 @@
 //! feature requests go through [`features::handle`], and the resulting events come back through the follower.
 
 use serde_json::json;
-use tandem_state::config::{ConfigChange, Extension, Queue, Room, Tenant, User};
+use tandem_state::config::{Conference, ConfigChange, Extension, Queue, Tenant, User};
 use tandem_state::{
     Batch, ClusterTime, Command, EventKind, Incarnation, NodeId, Origin, Outcome, Principal, State, TenantId,
 };
 
-use super::harness::Bench;
+use super::harness::Harness;
 use crate::call::{Input, Proposal};
 use crate::failover::follower;
 use crate::features::{self, Commit, Request};
@@ -31,14 +31,14 @@ impl Replica {
         let mut state = fixture::state();
         state.apply_version = 2;
         let queue = json!({"name": "support", "agents": ["102"]});
-        let room = json!({"name": "board", "pin": "4711", "moderator_pin": "0815"});
+        let conference = json!({"name": "board", "pin": "4711", "moderator_pin": "0815"});
         let user = |number| json!({"email": format!("{number}@acme.example"), "role": "supervisor", "extension": number});
         let tenant = state.tenant(TenantId(1)).unwrap().clone();
         let like = state.extension(TenantId(1), "102").unwrap().clone();
         let changes = vec![
             ConfigChange::put("acme", Extension { number: "103".into(), ..like }),
             ConfigChange::put("acme", serde_json::from_value::<Queue>(queue).unwrap()),
-            ConfigChange::put("acme", serde_json::from_value::<Room>(room).unwrap()),
+            ConfigChange::put("acme", serde_json::from_value::<Conference>(conference).unwrap()),
             ConfigChange::put("acme", serde_json::from_value::<User>(user("101")).unwrap()),
             ConfigChange::put("acme", serde_json::from_value::<User>(user("103")).unwrap()),
             ConfigChange::tenant(Tenant { recording: Some(Default::default()), ..tenant }),
@@ -67,11 +67,11 @@ impl Replica {
     }
 }
 
-impl Bench {
+impl Harness {
     /// Answers a feature request at once, as the call's actor does. Without a replica the transcript answers it.
     pub(super) fn serve(&mut self, request: Request) {
         let (Some(replica), Some(call)) = (&mut self.replica, &self.call) else { return };
-        let response = features::handle(&node().known(&replica.state, self.now_ms), call, request);
+        let response = features::handle(&node().context(&replica.state, self.now_ms), call, request);
         replica.pending.extend(response.commit.map(|commit| Pending::Feature(Box::new(commit))));
         response.input.into_iter().for_each(|input| self.input(input));
     }
@@ -80,8 +80,8 @@ impl Bench {
     pub(super) fn commit(&mut self) {
         while !self.replica().pending.is_empty() {
             match self.replica().pending.remove(0) {
-                Pending::Call(what, command) => {
-                    self.apply(*command, |outcome| Some(Input::Proposed { what, outcome: Some(outcome) }))
+                Pending::Call(kind, command) => {
+                    self.apply(*command, |outcome| Some(Input::Proposed { kind, outcome: Some(outcome) }))
                 }
                 Pending::Feature(commit) => {
                     let Commit { command, on_success, on_failure } = *commit;
@@ -105,7 +105,7 @@ impl Bench {
 
     /// `other ...`: a line for a second call on the same state, from 103. Its outputs are not shown.
     pub(super) fn other(&mut self, words: &[&str], line: &str) {
-        let mut other = self.other.take().unwrap_or_else(|| Box::new(Bench::second()));
+        let mut other = self.other.take().unwrap_or_else(|| Box::new(Harness::second()));
         (other.now_ms, other.replica) = (self.now_ms, self.replica.take());
         let own = std::mem::take(&mut other.replica().pending);
         other.act(words, line);
@@ -122,7 +122,7 @@ impl Bench {
         let (outcome, events) = self.replica().apply(now_ms, command);
         let state = self.replica().state.clone();
         answer(outcome).into_iter().for_each(|input| self.input(input));
-        for order in follower::follow(node().known(&state, now_ms), events.iter()) {
+        for order in follower::follow(node().context(&state, now_ms), events.iter()) {
             let Some((call, input)) = order.into_input() else { continue };
             if self.call.as_ref().is_some_and(|own| own.id() == call) {
                 self.input(input);

@@ -1,12 +1,12 @@
 //! Renders a call's outputs as transcript lines.
 
-use tandem_media::plan::{Carries, EndPlan, MediaPlan, NodePlan};
+use tandem_media::plan::{EndPlan, MediaKind, MediaPlan, ProcessorPlan};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
-use tandem_state::config::Taken;
+use tandem_state::config::StoredAudio;
 use tandem_state::{Attempt, CallChange, Command, LegRecord};
 
-use crate::call::Chore;
+use crate::call::Effect;
 use crate::features::Request;
 
 /// Headers that a transcript shows, in this order.
@@ -44,16 +44,16 @@ pub(super) fn message(message: &Message, whole: bool) -> Vec<String> {
                 | Header::RetryAfter
                 | Header::Unsupported
         );
-        let dull = matches!(header, Header::Allow | Header::ContentType | Header::MaxForwards);
-        for value in message.headers(header).filter(|_| always || (whole && !dull)) {
+        let is_irrelevant = matches!(header, Header::Allow | Header::ContentType | Header::MaxForwards);
+        for value in message.headers(header).filter(|_| always || (whole && !is_irrelevant)) {
             lines.push(format!("  {}: {value}", header.as_str()));
         }
     }
     let body = message.body_text().unwrap_or_default();
     let sdp = message.has_body_of("application/sdp");
-    let telling =
+    let significant =
         |line: &&str| !sdp || ["o=", "c=", "m="].iter().any(|p| line.starts_with(p)) || is_direction(line);
-    lines.extend(body.lines().filter(telling).map(|line| format!("  | {line}")));
+    lines.extend(body.lines().filter(significant).map(|line| format!("  | {line}")));
     lines
 }
 
@@ -63,39 +63,41 @@ fn is_direction(line: &str) -> bool {
 
 pub(super) fn plan(plan: &MediaPlan) -> String {
     let ends: Vec<String> = plan.ends.iter().map(end).collect();
-    let watched = if plan.watch_silence { ", silence is watched" } else { "" };
-    let nodes: String = plan.nodes.iter().map(node).collect();
+    let watched = if plan.detect_media_timeout { ", silence is watched" } else { "" };
+    let nodes: String = plan.processors.iter().map(node).collect();
     let pairs: Vec<String> = ends.chunks(2).map(|pair| pair.join(" <> ")).collect();
     format!("media {}{nodes}{watched}", pairs.join(" and "))
 }
 
-fn node(node: &NodePlan) -> String {
+fn node(node: &ProcessorPlan) -> String {
     match node {
-        NodePlan::Player { clip: Some(clip), .. } => {
-            let names: Vec<&str> = clip.sounds.iter().map(|sound| sound.name.as_str()).collect();
+        ProcessorPlan::Player { clip: Some(clip), .. } => {
+            let names: Vec<&str> = clip.segments.iter().map(|source| source.name.as_str()).collect();
             format!(", plays {}{}", names.join(" and "), if clip.repeats { " again and again" } else { "" })
         }
-        NodePlan::Player { clip: None, .. } => ", plays silence".to_owned(),
-        NodePlan::Wired { t38: Some(_), .. } => ", faxes by T.38".to_owned(),
-        NodePlan::Digits { .. } => String::new(),
-        NodePlan::Recorder { .. } | NodePlan::Conversation { .. } => ", records".to_owned(),
-        NodePlan::Transcoder { from, to } => format!(", transcodes {} to {}", from.0, to.0),
-        NodePlan::Wired { .. } => ", speaks to a machine".to_owned(),
-        NodePlan::Seat { room, says, .. } => format!(", sits in {}, says {says:?}", room.0),
+        ProcessorPlan::Player { clip: None, .. } => ", plays silence".to_owned(),
+        ProcessorPlan::External { t38: Some(_), .. } => ", faxes by T.38".to_owned(),
+        ProcessorPlan::DtmfDetector { .. } => String::new(),
+        ProcessorPlan::Recorder { .. } | ProcessorPlan::CallRecorder { .. } => ", records".to_owned(),
+        ProcessorPlan::Transcoder { from, to } => format!(", transcodes {} to {}", from.0, to.0),
+        ProcessorPlan::External { .. } => ", speaks to a machine".to_owned(),
+        ProcessorPlan::Participant { conference, says, .. } => {
+            format!(", sits in {}, says {says:?}", conference.0)
+        }
     }
 }
 
 fn end(end: &EndPlan) -> String {
     let remote = end.remote.map_or("?".to_owned(), |remote| remote.to_string());
-    let way = match (end.may_send, end.may_receive) {
+    let direction = match (end.may_send, end.may_receive) {
         (true, true) => "",
         (true, false) => " only sends",
         (false, true) => " only receives",
         (false, false) => " is silent",
     };
-    let what = if end.carries == Carries::Datagrams { " fax" } else { "" };
+    let what = if end.carries == MediaKind::Datagrams { " fax" } else { "" };
     let keepalive = if end.keepalive.is_some() { " with keep-alives" } else { "" };
-    format!("{}={remote}{what}{way}{keepalive}", end.end.0)
+    format!("{}={remote}{what}{direction}{keepalive}", end.end.0)
 }
 
 pub(super) fn command(command: &Command) -> String {
@@ -116,7 +118,7 @@ pub(super) fn command(command: &Command) -> String {
 
 fn change(change: &CallChange) -> String {
     let phase = change.phase.map(|phase| format!("{phase:?}"));
-    let note = change.note.map(|note| format!("note {note:?}"));
+    let note = change.event.map(|note| format!("note {note:?}"));
     let legs = change.legs.iter().map(leg);
     let attempts = change.attempts.iter().map(attempt);
     let step = change.program.as_ref().map(|program| match (&*program.flow, program.path.last()) {
@@ -146,40 +148,40 @@ fn attempt(attempt: &Attempt) -> String {
 }
 
 /// Renders an effect that a call requests from its node.
-pub(super) fn chore(chore: &Chore) -> String {
-    match chore {
-        Chore::Propose { what, command } => {
-            format!("propose {what:?}: {}", self::command(command))
+pub(super) fn effect(effect: &Effect) -> String {
+    match effect {
+        Effect::Propose { kind, command } => {
+            format!("propose {kind:?}: {}", self::command(command))
         }
-        Chore::Seek(wanted) => match wanted.instead_of {
+        Effect::ResolveTargets(wanted) => match wanted.replaces_leg {
             None => format!("seek {}", wanted.to.join(", ")),
             Some((_, leg)) => format!("seek who talks to {leg}"),
         },
-        Chore::OpenEnds(count) => format!("open {count} ends"),
-        Chore::SetMedia(of) => plan(of),
-        Chore::Record { taken, .. } => match &**taken {
-            Taken::Message(message) => {
+        Effect::OpenEnds(count) => format!("open {count} ends"),
+        Effect::SetMedia(of) => plan(of),
+        Effect::Record { metadata, .. } => match &**metadata {
+            StoredAudio::Message(message) => {
                 format!("record for {}: message of {}", message.extension, message.from)
             }
-            Taken::Call(recording) => {
+            StoredAudio::Call(recording) => {
                 let parties: Vec<&str> = recording.parties.iter().map(|one| one.number.as_str()).collect();
                 format!("record {}", parties.join(" and "))
             }
         },
-        Chore::Recorded(_) => "recorded".into(),
-        Chore::RecordName => "record the caller's name".into(),
-        Chore::Question { question, .. } => {
-            format!("ask {} with {:?}", question.url, question.values)
+        Effect::RecordingEnded(_) => "recorded".into(),
+        Effect::RecordName => "record the caller's name".into(),
+        Effect::Webhook { webhook, .. } => {
+            format!("ask {} with {:?}", webhook.url, webhook.values)
         }
-        Chore::Feature(request) => feature(request),
-        Chore::Fax(fax) if fax.sends.is_empty() => format!("take a fax for {}", fax.of),
-        Chore::Fax(fax) => format!("fax {}", fax.sends),
-        Chore::CloseMedia => "close media".into(),
-        Chore::LeaveMedia => "leave media".into(),
-        Chore::PassOnHangUp(cause) => format!("pass on the hang-up: {cause:?}"),
-        Chore::Avoid(address) => format!("avoid: {address}"),
-        Chore::Forget(leg) => format!("forget {leg}"),
-        Chore::Send { message, .. } => message.method().as_str().to_owned(),
+        Effect::Feature(request) => feature(request),
+        Effect::Fax(fax) if fax.sends.is_empty() => format!("take a fax for {}", fax.of),
+        Effect::Fax(fax) => format!("fax {}", fax.sends),
+        Effect::CloseMedia => "close media".into(),
+        Effect::CloseMediaAfterHandover => "leave media".into(),
+        Effect::ForwardHangUp(cause) => format!("pass on the hang-up: {cause:?}"),
+        Effect::AvoidAddress(address) => format!("avoid: {address}"),
+        Effect::UnregisterLeg(leg) => format!("forget {leg}"),
+        Effect::Send { message, .. } => message.method().as_str().to_owned(),
     }
 }
 
@@ -190,7 +192,9 @@ fn feature(request: &Request) -> String {
         Request::UpdateVoicemail { id, is_deleted: false } => format!("message {id} was heard"),
         Request::QueueStatus(name) => format!("look up the position in queue {name}"),
         Request::ChangeSetting(setting) => format!("change the setting {setting:?}"),
-        Request::JoinConference { room, pin, .. } => format!("ask for admission to {room} with PIN {pin:?}"),
+        Request::JoinConference { conference, pin, .. } => {
+            format!("ask for admission to {conference} with PIN {pin:?}")
+        }
         Request::ControlConference(order) => format!("control the conference: {order:?}"),
         Request::Monitor { target, .. } => format!("find the call of {target} to monitor"),
         Request::ToggleRecording { extension } => format!("{extension} toggles the recording"),

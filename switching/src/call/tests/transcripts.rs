@@ -6,7 +6,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::harness::Bench;
+use super::harness::Harness;
 
 fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../tests/data/flows")
@@ -14,14 +14,14 @@ fn folder() -> PathBuf {
 
 /// Plays a transcript and returns it with the actual outputs.
 fn play(text: &str) -> String {
-    let (mut bench, mut played) = (Bench::new(), String::new());
+    let (mut harness, mut played) = (Harness::new(), String::new());
     for line in text.lines().filter(|line| !line.starts_with("  ")) {
         played.push_str(line);
         played.push('\n');
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        for shown in bench.line(line) {
+        for shown in harness.line(line) {
             played.push_str(&format!("  {shown}\n"));
         }
     }
@@ -35,25 +35,25 @@ fn transcripts() -> Vec<PathBuf> {
     files
 }
 
-fn difference(path: &Path, wanted: &str, played: &str) -> String {
-    let at = wanted.lines().zip(played.lines()).take_while(|(a, b)| a == b).count();
+fn difference(path: &Path, expected: &str, played: &str) -> String {
+    let at = expected.lines().zip(played.lines()).take_while(|(a, b)| a == b).count();
     let line = |text: &str| text.lines().nth(at).unwrap_or("(the end)").to_owned();
-    format!("{}:{}:\n  wanted {}\n  played {}", path.display(), at + 1, line(wanted), line(played))
+    format!("{}:{}:\n  wanted {}\n  played {}", path.display(), at + 1, line(expected), line(played))
 }
 
 #[test]
-fn every_transcript_of_a_call_is_played_to_the_letter() {
+fn every_call_transcript_matches_its_golden_file() {
     let rewrite = std::env::var_os("TANDEM_REWRITE").is_some();
     let files = transcripts();
     assert!(files.len() >= 20, "only {} transcripts", files.len());
     let mut wrong = Vec::new();
     for path in files {
-        let wanted = fs::read_to_string(&path).unwrap();
-        let played = play(&wanted);
+        let expected = fs::read_to_string(&path).unwrap();
+        let played = play(&expected);
         if rewrite {
             fs::write(&path, &played).unwrap();
-        } else if wanted != played {
-            wrong.push(difference(&path, &wanted, &played));
+        } else if expected != played {
+            wrong.push(difference(&path, &expected, &played));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -103,7 +103,7 @@ named! {
 }
 
 #[test]
-fn every_transcript_says_what_it_shows_and_ends_its_call() {
+fn every_transcript_has_a_comment_and_ends_its_call() {
     for path in transcripts() {
         let text = fs::read_to_string(&path).unwrap();
         assert!(text.starts_with("# "), "{}", path.display());

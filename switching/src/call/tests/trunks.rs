@@ -3,29 +3,29 @@
 use std::sync::Arc;
 
 use tandem_state::billing::money::{Increments, Money, Tariff};
-use tandem_state::config::{Login, Secret, Shows};
+use tandem_state::config::{ForwardedCallerId, Login, Secret};
 use tandem_state::{Charge, ClusterTime, NumberClass, Party};
 
 use crate::routing::caller_id::{self, Caller};
-use crate::routing::trunks::Line;
+use crate::routing::trunks::TrunkLine;
 
 /// A trunk with credentials, on which the parties have E.164 numbers.
-pub(super) fn line(trunk: &str) -> Arc<Line> {
+pub(super) fn trunk_line(trunk: &str) -> Arc<TrunkLine> {
     let own = Party { number: "+44101".into(), name: String::new() };
     let caller = Caller { own: Some(&own), ..Caller::default() };
     let auth = Login { username: "us".into(), password: Secret("trunk-secret".into()), register: false };
-    Arc::new(Line {
+    Arc::new(TrunkLine {
         trunk: trunk.into(),
         auth: Some(auth),
-        shown: caller_id::to_outside(&format!("{trunk}.example"), "+44102", Shows::Own, caller),
+        caller_id: caller_id::outbound(&format!("{trunk}.example"), "+44102", ForwardedCallerId::Own, caller),
         called: format!("sip:+44102@{trunk}.example"),
-        ..Line::of_nobody()
+        ..TrunkLine::empty()
     })
 }
 
 /// The trunk `first`, with a rate of 0.10 per minute.
-pub(super) fn paid_line() -> Arc<Line> {
-    let increments = Increments { first_s: 1, then_s: 1 };
+pub(super) fn charged_trunk_line() -> Arc<TrunkLine> {
+    let increments = Increments { first_s: 1, subsequent_s: 1 };
     let tariff = Tariff { per_minute: Money(100_000), increments, ..Tariff::default() };
     let (deck, prefix, class) = ("retail".into(), "+44".into(), NumberClass::Domestic);
     let charge = Charge {
@@ -35,9 +35,9 @@ pub(super) fn paid_line() -> Arc<Line> {
         paid_s: 60,
         class,
         since: ClusterTime(0),
-        turns: Vec::new(),
+        price_steps: Vec::new(),
         free_s: 0,
-        resold: None,
+        reseller_charge: None,
     };
-    Arc::new(Line { charge: Some(charge), ..Line::clone(&line("first")) })
+    Arc::new(TrunkLine { charge: Some(charge), ..TrunkLine::clone(&trunk_line("first")) })
 }

@@ -2,42 +2,45 @@
 
 use std::borrow::Cow;
 
-use tandem_state::config::Message as VoiceMessage;
+use tandem_state::config::VoicemailMessage as VoiceMessage;
 use tandem_state::{LegDirection, LegRecord, State, TenantId};
 
 use crate::features::voicemail;
 
 /// The full dialog-info of an extension. An idle extension gets one terminated dialog, because some phones need that.
 /// DND is shown as a confirmed dialog, which lights the BLF key.
-pub(super) fn dialogs<'a>(
+pub(super) fn dialog_info<'a>(
     state: &State,
     domain: &str,
-    (number, is_quiet): (&str, bool),
+    (number, is_dnd): (&str, bool),
     version: u32,
     legs: impl Iterator<Item = &'a LegRecord>,
 ) -> String {
-    let entity = xml(&format!("sip:{number}@{domain}")).into_owned();
-    let mut dialogs: String = legs.map(|leg| dialog(state, domain, leg)).collect();
-    if dialogs.is_empty() {
-        let state = if is_quiet { "confirmed" } else { "terminated" };
-        dialogs = format!("<dialog id=\"{}\"><state>{state}</state></dialog>", xml(number));
+    let entity = xml_escape(&format!("sip:{number}@{domain}")).into_owned();
+    let mut dialog_info: String = legs.map(|leg| dialog(state, domain, leg)).collect();
+    if dialog_info.is_empty() {
+        let state = if is_dnd { "confirmed" } else { "terminated" };
+        dialog_info = format!("<dialog id=\"{}\"><state>{state}</state></dialog>", xml_escape(number));
     }
     format!(
         "<?xml version=\"1.0\"?>\r\n<dialog-info xmlns=\"urn:ietf:params:xml:ns:dialog-info\" version=\"{version}\" state=\"full\" \
-         entity=\"{entity}\">{dialogs}</dialog-info>\r\n"
+         entity=\"{entity}\">{dialog_info}</dialog-info>\r\n"
     )
 }
 
 fn dialog(state: &State, domain: &str, leg: &LegRecord) -> String {
-    let stage = if super::talks(state, leg) { "confirmed" } else { "early" };
+    let stage = if super::is_connected(state, leg) { "confirmed" } else { "early" };
     // The direction is from the phone's point of view.
     let direction = if leg.direction == LegDirection::In { "initiator" } else { "recipient" };
     let call = state.calls.active.get(&leg.call);
     let other = call.map(|call| if leg.direction == LegDirection::In { &call.to } else { &call.from });
     let remote = other.map(|other| {
-        let uri = xml(&format!("sip:{}@{domain}", other.number)).into_owned();
-        let name =
-            if other.name.is_empty() { String::new() } else { format!(" display=\"{}\"", xml(&other.name)) };
+        let uri = xml_escape(&format!("sip:{}@{domain}", other.number)).into_owned();
+        let name = if other.name.is_empty() {
+            String::new()
+        } else {
+            format!(" display=\"{}\"", xml_escape(&other.name))
+        };
         format!("<remote><identity{name}>{uri}</identity><target uri=\"{uri}\"/></remote>")
     });
     let remote = remote.unwrap_or_default();
@@ -45,10 +48,10 @@ fn dialog(state: &State, domain: &str, leg: &LegRecord) -> String {
 }
 
 /// PIDF (RFC 3863): whether the extension is available, and whether it is on a call.
-pub(super) fn presence(domain: &str, number: &str, is_there: bool, talks: bool) -> String {
-    let entity = xml(&format!("sip:{number}@{domain}")).into_owned();
-    let basic = if is_there { "open" } else { "closed" };
-    let note = match (is_there, talks) {
+pub(super) fn pidf(domain: &str, number: &str, is_available: bool, is_on_call: bool) -> String {
+    let entity = xml_escape(&format!("sip:{number}@{domain}")).into_owned();
+    let basic = if is_available { "open" } else { "closed" };
+    let note = match (is_available, is_on_call) {
         (_, true) => "On the phone",
         (true, false) => "Available",
         (false, false) => "Away",
@@ -56,7 +59,7 @@ pub(super) fn presence(domain: &str, number: &str, is_there: bool, talks: bool) 
     format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\r\n<presence xmlns=\"urn:ietf:params:xml:ns:pidf\" entity=\"{entity}\">\
          <tuple id=\"t{}\"><status><basic>{basic}</basic></status><note>{note}</note></tuple></presence>\r\n",
-        xml(number)
+        xml_escape(number)
     )
 }
 
@@ -72,7 +75,7 @@ pub(crate) fn messages(state: &State, tenant: TenantId, domain: &str, extension:
     )
 }
 
-fn xml(text: &str) -> Cow<'_, str> {
+fn xml_escape(text: &str) -> Cow<'_, str> {
     if !text.contains(['<', '>', '&', '"', '\'']) {
         return Cow::Borrowed(text);
     }
@@ -92,11 +95,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_adds_no_element() {
-        assert_eq!(xml("Ann"), "Ann");
-        assert_eq!(xml("<b>\"&'"), "&lt;b&gt;&quot;&amp;&apos;");
+    fn a_display_name_cannot_inject_xml() {
+        assert_eq!(xml_escape("Ann"), "Ann");
+        assert_eq!(xml_escape("<b>\"&'"), "&lt;b&gt;&quot;&amp;&apos;");
         assert!(
-            presence("a.example", "101", true, true)
+            pidf("a.example", "101", true, true)
                 .contains("<basic>open</basic></status><note>On the phone</note>")
         );
     }

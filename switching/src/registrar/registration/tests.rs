@@ -1,10 +1,10 @@
 use super::*;
 
 /// The ping interval of a phone that is not behind NAT.
-const ASK_MS: u64 = 24_000;
-const ASK_SPREAD_MS: u64 = 12_000;
-const TAKEN_UP_MS: u64 = 30_000;
-const ANSWER_MS: u64 = 2_000;
+const PING_INTERVAL_MS: u64 = 24_000;
+const PING_JITTER_MS: u64 = 12_000;
+const FIRST_PING_WINDOW_MS: u64 = 30_000;
+const PING_TIMEOUT_MS: u64 = 2_000;
 
 fn registration() -> Registration {
     let id = BindingId {
@@ -19,7 +19,7 @@ fn registration() -> Registration {
 fn proposed(binding: &mut Registration) -> Option<Command> {
     match binding.poll_output() {
         Some(Output::Propose(command)) => Some(*command),
-        Some(Output::Ask | Output::Unanswered) | None => None,
+        Some(Output::Ping | Output::PingTimeout) | None => None,
     }
 }
 
@@ -61,7 +61,7 @@ fn an_unbind_with_an_unknown_outcome_is_proposed_again() {
 }
 
 #[test]
-fn a_refusal_because_the_phone_moved_on_ends_this_actor_alone() {
+fn a_refusal_because_the_binding_has_changed_ends_only_this_actor() {
     let mut binding = registration();
     binding.handle_timeout(at(60_000));
     let moved = Refusal::StaleRevision { current: Revision(9) };
@@ -88,7 +88,7 @@ fn a_closed_connection_unbinds_at_once_under_the_newest_revision() {
         revision: Revision(9),
         expires_s: Some(60),
         coarse_ms: 480_000,
-        reach: Reach::Connection,
+        connectivity: Connectivity::Connection,
     };
     binding.handle_input(at(1_000), bound);
     binding.handle_input(at(2_000), Input::ConnectionClosed);
@@ -100,7 +100,7 @@ fn a_closed_connection_unbinds_at_once_under_the_newest_revision() {
 }
 
 #[test]
-fn a_phone_that_is_bound_anew_while_it_is_unbound_lives_on() {
+fn a_phone_that_registers_during_an_unbind_stays_bound() {
     let mut binding = registration();
     binding.handle_timeout(at(60_000));
     assert!(binding.poll_output().is_some());
@@ -108,7 +108,7 @@ fn a_phone_that_is_bound_anew_while_it_is_unbound_lives_on() {
         revision: Revision(9),
         expires_s: Some(60),
         coarse_ms: 540_000,
-        reach: Reach::Connection,
+        connectivity: Connectivity::Connection,
     };
     binding.handle_input(at(60_005), bound);
     let moved = Refusal::StaleRevision { current: Revision(9) };
@@ -117,31 +117,35 @@ fn a_phone_that_is_bound_anew_while_it_is_unbound_lives_on() {
 }
 
 #[test]
-fn a_binding_that_left_the_table_ends_without_a_word() {
+fn a_removed_binding_ends_without_output() {
     let mut binding = registration();
     binding.handle_input(at(1_000), Input::Gone);
     assert_eq!((binding.is_finished(), binding.poll_output(), binding.poll_timeout()), (true, None, None));
 }
 
 #[test]
-fn a_node_that_takes_up_a_binding_keeps_it_until_the_logs_expiry() {
+fn a_loaded_binding_lasts_until_its_replicated_expiry() {
     let mut binding = registration();
     binding.handle_timeout(at(60_000));
     assert!(binding.poll_output().is_some());
-    let again =
-        Input::Bound { revision: Revision(9), expires_s: None, coarse_ms: 480_000, reach: Reach::Connection };
+    let again = Input::Bound {
+        revision: Revision(9),
+        expires_s: None,
+        coarse_ms: 480_000,
+        connectivity: Connectivity::Connection,
+    };
     binding.handle_input(at(60_005), again);
     assert_eq!(binding.poll_timeout(), Some(480_000));
 }
 
 /// A UDP phone that registered at 1 s for an hour.
-fn asked() -> Registration {
+fn udp_registration() -> Registration {
     let mut binding = registration();
     let bound = Input::Bound {
         revision: Revision(9),
         expires_s: Some(3_600),
         coarse_ms: 9_000_000,
-        reach: Reach::Open,
+        connectivity: Connectivity::Direct,
     };
     binding.handle_input(at(1_000), bound);
     binding
@@ -155,47 +159,50 @@ fn next(binding: &mut Registration) -> (u64, Option<Output>) {
 }
 
 #[test]
-fn a_phone_that_is_reached_by_datagrams_is_asked_half_a_minute_after_it_was_last_heard() {
-    let mut binding = asked();
-    for heard_ms in [1_000, 40_000, 90_000] {
-        binding.handle_input(at(heard_ms), Input::Refreshed { expires_s: 3_600 });
+fn a_udp_phone_is_pinged_half_a_minute_after_its_last_message() {
+    let mut binding = udp_registration();
+    for seen_ms in [1_000, 40_000, 90_000] {
+        binding.handle_input(at(seen_ms), Input::Refreshed { expires_s: 3_600 });
         let due = binding.poll_timeout().unwrap();
-        assert!((heard_ms + ASK_MS..heard_ms + ASK_MS + ASK_SPREAD_MS).contains(&due), "{due}");
+        assert!(
+            (seen_ms + PING_INTERVAL_MS..seen_ms + PING_INTERVAL_MS + PING_JITTER_MS).contains(&due),
+            "{due}"
+        );
     }
     let (due, output) = next(&mut binding);
-    assert_eq!((output, binding.poll_timeout()), (Some(Output::Ask), Some(due + ANSWER_MS)));
-    binding.handle_input(at(due + 10), Input::Heard);
-    assert!(binding.poll_timeout().unwrap() >= due + 10 + ASK_MS);
+    assert_eq!((output, binding.poll_timeout()), (Some(Output::Ping), Some(due + PING_TIMEOUT_MS)));
+    binding.handle_input(at(due + 10), Input::PingAnswered);
+    assert!(binding.poll_timeout().unwrap() >= due + 10 + PING_INTERVAL_MS);
     assert!(!binding.is_unreachable());
 }
 
 #[test]
-fn a_phone_on_a_connection_is_never_asked() {
-    let mut binding = asked();
+fn a_phone_on_a_connection_is_never_pinged() {
+    let mut binding = udp_registration();
     let moved = Input::Bound {
         revision: Revision(10),
         expires_s: Some(60),
         coarse_ms: 480_000,
-        reach: Reach::Connection,
+        connectivity: Connectivity::Connection,
     };
     binding.handle_input(at(2_000), moved);
     assert_eq!(binding.poll_timeout(), Some(62_000));
 }
 
 #[test]
-fn a_phone_that_does_not_answer_three_times_is_unreachable_until_it_is_heard_and_stays_to_its_expiry() {
-    let mut binding = asked();
-    let (asked_ms, first) = next(&mut binding);
+fn a_phone_that_misses_three_pings_stays_bound_but_is_unreachable_until_it_responds() {
+    let mut binding = udp_registration();
+    let (pinged_ms, first) = next(&mut binding);
     let answers = [first, next(&mut binding).1, next(&mut binding).1];
-    assert_eq!(answers, [Some(Output::Ask), Some(Output::Ask), Some(Output::Ask)]);
+    assert_eq!(answers, [Some(Output::Ping), Some(Output::Ping), Some(Output::Ping)]);
     assert!(!binding.is_unreachable());
-    assert_eq!(next(&mut binding), (asked_ms + 3 * ANSWER_MS, Some(Output::Unanswered)));
+    assert_eq!(next(&mut binding), (pinged_ms + 3 * PING_TIMEOUT_MS, Some(Output::PingTimeout)));
     assert!(binding.is_unreachable());
     // An unreachable phone gets one ping per round.
     let again: Vec<Option<Output>> = (0..4).map(|_| next(&mut binding).1).collect();
-    let (ask, none) = (Some(Output::Ask), Some(Output::Unanswered));
+    let (ask, none) = (Some(Output::Ping), Some(Output::PingTimeout));
     assert_eq!(again, [ask.clone(), none.clone(), ask, none]);
-    binding.handle_input(at(300_000), Input::Heard);
+    binding.handle_input(at(300_000), Input::PingAnswered);
     assert!(!binding.is_unreachable());
     binding.handle_timeout(at(3_600_999));
     assert_eq!(proposed(&mut binding), None, "a millisecond before its expiry");
@@ -204,63 +211,67 @@ fn a_phone_that_does_not_answer_three_times_is_unreachable_until_it_is_heard_and
 }
 
 #[test]
-fn what_was_taken_up_from_the_log_is_asked_within_half_a_minute_and_an_echo_changes_nothing() {
+fn a_loaded_binding_is_pinged_within_half_a_minute_and_a_repeated_event_is_ignored() {
     let mut binding = registration();
-    let bound =
-        Input::Bound { revision: Revision(7), expires_s: None, coarse_ms: 480_000, reach: Reach::Open };
+    let bound = Input::Bound {
+        revision: Revision(7),
+        expires_s: None,
+        coarse_ms: 480_000,
+        connectivity: Connectivity::Direct,
+    };
     binding.handle_input(at(1_000), bound.clone());
     let due = binding.poll_timeout().unwrap();
-    assert!((1_000..1_000 + TAKEN_UP_MS).contains(&due), "{due}");
+    assert!((1_000..1_000 + FIRST_PING_WINDOW_MS).contains(&due), "{due}");
     binding.handle_input(at(1_100), bound);
     assert_eq!(binding.poll_timeout(), Some(due));
 }
 
 #[test]
-fn what_was_not_asked_says_nothing_about_the_phone() {
-    let mut binding = asked();
+fn a_skipped_ping_does_not_count_as_a_timeout() {
+    let mut binding = udp_registration();
     let (due, _) = next(&mut binding);
-    binding.handle_input(at(due), Input::NotAsked);
-    assert!(binding.poll_timeout().unwrap() >= due + ASK_MS);
+    binding.handle_input(at(due), Input::PingSkipped);
+    assert!(binding.poll_timeout().unwrap() >= due + PING_INTERVAL_MS);
     assert!(!binding.is_unreachable());
 }
 
 #[test]
-fn a_phone_behind_a_translator_is_asked_before_that_forgets_it() {
+fn a_phone_behind_nat_is_pinged_before_its_mapping_expires() {
     let mut binding = registration();
-    let (revision, reach) = (Revision(7), Reach::Translated);
-    let taken_up = Input::Bound { revision, expires_s: None, coarse_ms: 480_000, reach };
-    binding.handle_input(at(0), taken_up);
+    let (revision, connectivity) = (Revision(7), Connectivity::BehindNat);
+    let loaded = Input::Bound { revision, expires_s: None, coarse_ms: 480_000, connectivity };
+    binding.handle_input(at(0), loaded);
     let mut now_ms = 0;
     for heard in 0..100 {
-        let asked_ms = binding.poll_timeout().expect("a ping is scheduled");
-        assert!(asked_ms - now_ms <= 25_000, "{heard}: after {} ms", asked_ms - now_ms);
-        binding.handle_timeout(at(asked_ms));
-        assert_eq!(binding.poll_output(), Some(Output::Ask));
-        binding.handle_input(at(asked_ms), Input::Refreshed { expires_s: 3_600 });
-        now_ms = asked_ms;
+        let pinged_ms = binding.poll_timeout().expect("a ping is scheduled");
+        assert!(pinged_ms - now_ms <= 25_000, "{heard}: after {} ms", pinged_ms - now_ms);
+        binding.handle_timeout(at(pinged_ms));
+        assert_eq!(binding.poll_output(), Some(Output::Ping));
+        binding.handle_input(at(pinged_ms), Input::Refreshed { expires_s: 3_600 });
+        now_ms = pinged_ms;
     }
 }
 
 #[test]
-fn a_page_that_is_frozen_is_noticed_within_five_seconds_and_back_when_it_answers() {
+fn a_frozen_web_page_is_unreachable_within_five_seconds_and_recovers_on_a_response() {
     let mut binding = registration();
-    let (revision, reach) = (Revision(7), Reach::Page);
-    binding.handle_input(at(0), Input::Bound { revision, expires_s: None, coarse_ms: 480_000, reach });
+    let (revision, connectivity) = (Revision(7), Connectivity::WebSocket);
+    binding.handle_input(at(0), Input::Bound { revision, expires_s: None, coarse_ms: 480_000, connectivity });
     for _ in 0..100 {
-        let (heard_ms, output) = next(&mut binding);
-        assert_eq!(output, Some(Output::Ask));
-        binding.handle_input(at(heard_ms), Input::Refreshed { expires_s: 3_600 });
-        assert_eq!(next(&mut binding).1, Some(Output::Ask));
+        let (seen_ms, output) = next(&mut binding);
+        assert_eq!(output, Some(Output::Ping));
+        binding.handle_input(at(seen_ms), Input::Refreshed { expires_s: 3_600 });
+        assert_eq!(next(&mut binding).1, Some(Output::Ping));
         let (noticed_ms, output) = next(&mut binding);
-        assert_eq!((output, binding.is_unreachable()), (Some(Output::Unanswered), true));
-        assert!(noticed_ms - heard_ms < 5_000, "{} ms", noticed_ms - heard_ms);
+        assert_eq!((output, binding.is_unreachable()), (Some(Output::PingTimeout), true));
+        assert!(noticed_ms - seen_ms < 5_000, "{} ms", noticed_ms - seen_ms);
     }
 }
 
 #[test]
-fn a_translator_is_known_by_a_contact_that_is_elsewhere() {
+fn nat_is_detected_by_a_contact_that_differs_from_the_source_address() {
     use crate::fixture::flow;
-    let reach = |contact: &str, connection: u64| {
+    let connectivity = |contact: &str, connection: u64| {
         let spec = tandem_state::NewBinding {
             tenant: TenantId(1),
             number: "101".into(),
@@ -274,11 +285,11 @@ fn a_translator_is_known_by_a_contact_that_is_elsewhere() {
             user_agent: String::new(),
             expires: tandem_state::ClusterTime(0),
         };
-        Reach::of(&Binding { spec, revision: Revision(1), since: tandem_state::ClusterTime(0) })
+        Connectivity::of(&Binding { spec, revision: Revision(1), since: tandem_state::ClusterTime(0) })
     };
-    assert_eq!(reach("sip:101@192.0.2.1", 0), Reach::Open);
-    assert_eq!(reach("sip:101@192.168.1.7:5060", 0), Reach::Translated);
-    assert_eq!(reach("sip:101@192.0.2.1:5062", 0), Reach::Translated);
-    assert_eq!(reach("sip:101@phone.local", 0), Reach::Translated);
-    assert_eq!(reach("sip:101@192.168.1.7", 1), Reach::Connection);
+    assert_eq!(connectivity("sip:101@192.0.2.1", 0), Connectivity::Direct);
+    assert_eq!(connectivity("sip:101@192.168.1.7:5060", 0), Connectivity::BehindNat);
+    assert_eq!(connectivity("sip:101@192.0.2.1:5062", 0), Connectivity::BehindNat);
+    assert_eq!(connectivity("sip:101@phone.local", 0), Connectivity::BehindNat);
+    assert_eq!(connectivity("sip:101@192.168.1.7", 1), Connectivity::Connection);
 }

@@ -3,11 +3,11 @@
 
 use tandem_state::{CallId, Command, NodeEpoch, Outcome, Refusal, RefusedCall};
 
-use super::{Errand, Input, Output};
-use crate::context::Known;
+use super::{Input, Output, RequestTask};
+use crate::context::NodeContext;
 use crate::refusal;
 
-const AGAIN_MS: u64 = 2_000;
+const RETRY_MS: u64 = 2_000;
 /// The maximum number of proposals for a refused call.
 const REFUSED_TRIES_MAX: u32 = 30;
 /// The maximum number of proposals to end a call, which stays in the replicated state until one succeeds.
@@ -16,14 +16,14 @@ const END_TRIES_MAX: u32 = 1_000;
 /// The task that writes the CDR.
 #[derive(Debug)]
 pub struct WriteCdr {
-    of: Of,
+    subject: CdrSubject,
     stage: Stage,
     tries_left: u32,
     output: Option<Output>,
 }
 
 #[derive(Debug)]
-enum Of {
+enum CdrSubject {
     Refused { refused: Box<RefusedCall>, node_epoch: NodeEpoch },
     Ended(CallId),
 }
@@ -31,43 +31,43 @@ enum Of {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Stage {
     Proposed,
-    Again { at_ms: u64 },
+    Retry { at_ms: u64 },
     Over,
 }
 
 impl WriteCdr {
     /// For a call that has just been refused.
-    pub fn of_refused(known: &Known<'_>, refused: RefusedCall) -> WriteCdr {
-        let of = Of::Refused { refused: Box::new(refused), node_epoch: known.epoch() };
-        WriteCdr::new(known, of, REFUSED_TRIES_MAX)
+    pub fn of_refused(ctx: &NodeContext<'_>, refused: RefusedCall) -> WriteCdr {
+        let subject = CdrSubject::Refused { refused: Box::new(refused), node_epoch: ctx.epoch() };
+        WriteCdr::new(ctx, subject, REFUSED_TRIES_MAX)
     }
 
     /// For a replicated call that has no state machine on this node.
-    pub fn of_ended(known: &Known<'_>, call: CallId) -> WriteCdr {
-        WriteCdr::new(known, Of::Ended(call), END_TRIES_MAX)
+    pub fn of_ended(ctx: &NodeContext<'_>, call: CallId) -> WriteCdr {
+        WriteCdr::new(ctx, CdrSubject::Ended(call), END_TRIES_MAX)
     }
 
-    fn new(known: &Known<'_>, of: Of, tries_left: u32) -> WriteCdr {
-        let mut errand = WriteCdr { of, stage: Stage::Over, tries_left, output: None };
-        errand.propose(known);
-        errand
+    fn new(ctx: &NodeContext<'_>, subject: CdrSubject, tries_left: u32) -> WriteCdr {
+        let mut task = WriteCdr { subject, stage: Stage::Over, tries_left, output: None };
+        task.propose(ctx);
+        task
     }
 
-    fn propose(&mut self, known: &Known<'_>) {
-        let command = self.command(known).filter(|_| self.tries_left > 0);
+    fn propose(&mut self, ctx: &NodeContext<'_>) {
+        let command = self.command(ctx).filter(|_| self.tries_left > 0);
         self.tries_left = self.tries_left.saturating_sub(1);
         self.stage = if command.is_some() { Stage::Proposed } else { Stage::Over };
         self.output = command.map(|command| Output::Propose(Box::new(command)));
     }
 
     /// `None` if the call is already gone from the replicated state.
-    fn command(&self, known: &Known<'_>) -> Option<Command> {
-        match &self.of {
-            Of::Refused { refused, node_epoch } => {
+    fn command(&self, ctx: &NodeContext<'_>) -> Option<Command> {
+        match &self.subject {
+            CdrSubject::Refused { refused, node_epoch } => {
                 Some(Command::RefuseCall { node_epoch: *node_epoch, refused: RefusedCall::clone(refused) })
             }
-            Of::Ended(call) => {
-                let epoch = known.view.calls.active.get(call)?.epoch;
+            CdrSubject::Ended(call) => {
+                let epoch = ctx.view.calls.active.get(call)?.epoch;
                 Some(Command::EndCall { call: *call, epoch, change: Default::default() })
             }
         }
@@ -76,23 +76,23 @@ impl WriteCdr {
     fn proposed(&mut self, now_ms: u64, outcome: Option<Outcome>) {
         let is_known = !matches!(outcome, None | Some(Err(Refusal::OutcomeForgotten)));
         let next = outcome.and_then(Result::err).as_ref().and_then(refusal::next_epoch);
-        self.stage = match (&mut self.of, next) {
+        self.stage = match (&mut self.subject, next) {
             // The command was refused only because the lease had ended.
-            (Of::Refused { node_epoch, .. }, Some(next)) => {
+            (CdrSubject::Refused { node_epoch, .. }, Some(next)) => {
                 *node_epoch = next;
-                Stage::Again { at_ms: now_ms + AGAIN_MS }
+                Stage::Retry { at_ms: now_ms + RETRY_MS }
             }
             _ if is_known => Stage::Over,
-            _ => Stage::Again { at_ms: now_ms + AGAIN_MS },
+            _ => Stage::Retry { at_ms: now_ms + RETRY_MS },
         };
     }
 }
 
-impl Errand for WriteCdr {
-    fn handle_input(&mut self, known: &Known<'_>, input: Input) {
+impl RequestTask for WriteCdr {
+    fn handle_input(&mut self, ctx: &NodeContext<'_>, input: Input) {
         match input {
-            Input::Proposed(outcome) => self.proposed(known.now.steady_ms, outcome),
-            Input::Turn | Input::CaughtUp(_) | Input::Phones(_) => {}
+            Input::Proposed(outcome) => self.proposed(ctx.now.steady_ms, outcome),
+            Input::Start | Input::CaughtUp(_) | Input::Phones(_) => {}
         }
     }
 
@@ -102,14 +102,14 @@ impl Errand for WriteCdr {
 
     fn poll_timeout(&self) -> Option<u64> {
         match self.stage {
-            Stage::Again { at_ms } => Some(at_ms),
+            Stage::Retry { at_ms } => Some(at_ms),
             Stage::Proposed | Stage::Over => None,
         }
     }
 
-    fn handle_timeout(&mut self, known: &Known<'_>) {
-        if self.poll_timeout().is_some_and(|at_ms| known.now.steady_ms >= at_ms) {
-            self.propose(known);
+    fn handle_timeout(&mut self, ctx: &NodeContext<'_>) {
+        if self.poll_timeout().is_some_and(|at_ms| ctx.now.steady_ms >= at_ms) {
+            self.propose(ctx);
         }
     }
 
@@ -131,24 +131,24 @@ mod tests {
     #[test]
     fn a_refused_call_is_proposed_again_while_its_outcome_is_unknown_and_under_the_next_lease() {
         let (node, state) = (Node::default(), fixture::state());
-        let mut errand = WriteCdr::of_refused(&node.known(&state, 0), refused_call(1));
-        assert_eq!(errand.poll_output(), proposal(1));
-        errand.handle_input(&node.known(&state, 10), Input::Proposed(None));
-        assert_eq!((errand.poll_timeout(), errand.is_finished()), (Some(2_010), false));
-        errand.handle_timeout(&node.known(&state, 2_010));
-        assert_eq!(errand.poll_output(), proposal(1));
+        let mut task = WriteCdr::of_refused(&node.context(&state, 0), refused_call(1));
+        assert_eq!(task.poll_output(), proposal(1));
+        task.handle_input(&node.context(&state, 10), Input::Proposed(None));
+        assert_eq!((task.poll_timeout(), task.is_finished()), (Some(2_010), false));
+        task.handle_timeout(&node.context(&state, 2_010));
+        assert_eq!(task.poll_output(), proposal(1));
         let stale = Refusal::StaleNodeEpoch { current: NodeEpoch(2) };
-        errand.handle_input(&node.known(&state, 3_000), Input::Proposed(Some(Err(stale))));
-        errand.handle_timeout(&node.known(&state, 5_000));
-        assert_eq!(errand.poll_output(), proposal(2));
-        errand.handle_input(&node.known(&state, 5_010), Input::Proposed(Some(Err(Refusal::NoCall))));
-        assert!(errand.is_finished());
+        task.handle_input(&node.context(&state, 3_000), Input::Proposed(Some(Err(stale))));
+        task.handle_timeout(&node.context(&state, 5_000));
+        assert_eq!(task.poll_output(), proposal(2));
+        task.handle_input(&node.context(&state, 5_010), Input::Proposed(Some(Err(Refusal::NoCall))));
+        assert!(task.is_finished());
     }
 
     #[test]
-    fn a_call_that_the_log_has_no_more_needs_no_end() {
+    fn a_call_that_is_no_longer_replicated_needs_no_end() {
         let (node, state) = (Node::default(), fixture::state());
-        let mut errand = WriteCdr::of_ended(&node.known(&state, 0), CallId(1));
-        assert_eq!((errand.poll_output(), errand.is_finished()), (None, true));
+        let mut task = WriteCdr::of_ended(&node.context(&state, 0), CallId(1));
+        assert_eq!((task.poll_output(), task.is_finished()), (None, true));
     }
 }

@@ -1,7 +1,7 @@
 //! Checks that `explain` predicts what happens to a real call.
 
 use proptest::prelude::*;
-use tandem_state::config::{RateDeck, SpendLimits, Terms};
+use tandem_state::config::{AccountSettings, RateDeck, SpendLimits};
 use tandem_state::*;
 
 use super::*;
@@ -47,18 +47,18 @@ fn deck(name: &str, prefix: &str, per_minute: i64, below_cost: bool) -> ConfigCh
     ConfigChange::put("", RateDeck { name: name.into(), currency, rates, below_cost, ..RateDeck::default() })
 }
 
-fn bench(world: &World) -> Bench {
-    let mut bench = Bench::with_a_carrier();
-    bench.state.apply_version = tables::NEWEST_APPLY_VERSION;
+fn harness(world: &World) -> Harness {
+    let mut harness = Harness::with_a_carrier();
+    harness.state.apply_version = tables::NEWEST_APPLY_VERSION;
     let limits = SpendLimits { daily: world.daily.map(billing::money::Money), ..SpendLimits::default() };
-    let terms = Terms {
+    let terms = AccountSettings {
         balance: billing::money::Money(world.balance),
         rate_deck: "retail".into(),
         allow: world.allow.clone(),
         spend_limits: limits,
-        ..Terms::default()
+        ..AccountSettings::default()
     };
-    let acme = bench.state.tenant(TenantId(1)).unwrap().clone();
+    let acme = harness.state.tenant(TenantId(1)).unwrap().clone();
     let mut changes = vec![deck("retail", "+4", world.retail, world.is_below_cost)];
     changes.push(ConfigChange::tenant(Tenant {
         currency: "USD".into(),
@@ -74,14 +74,14 @@ fn bench(world: &World) -> Bench {
         let trunk = Trunk { name: name.into(), proxy, prefixes, channels, rate_deck, ..Trunk::default() };
         changes.push(ConfigChange::put("", trunk));
     }
-    apply(&mut bench.state, 2_000, Command::Configure { changes });
-    bench
+    apply(&mut harness.state, 2_000, Command::Configure { changes });
+    harness
 }
 
 /// Applies `CreateCall` for an admitted call, and returns the outcome.
-fn created(bench: &mut Bench, call: &crate::requests::NewCall) -> Fate {
+fn created(harness: &mut Harness, call: &crate::requests::NewCall) -> Fate {
     let target = &call.route.targets[0];
-    let line = target.line.as_ref().unwrap();
+    let line = target.trunk_line.as_ref().unwrap();
     let start = ClusterTime(2_000);
     let attempt = Attempt {
         number: 1,
@@ -95,7 +95,7 @@ fn created(bench: &mut Bench, call: &crate::requests::NewCall) -> Fate {
         charge: line.charge.clone(),
         carriers: Vec::new(),
     };
-    let asked = tandem_state::NewCall {
+    let new_call = tandem_state::NewCall {
         id: CallId(1),
         interaction: InteractionId(1),
         tenant: TenantId(1),
@@ -104,60 +104,60 @@ fn created(bench: &mut Bench, call: &crate::requests::NewCall) -> Fate {
         from: call.user.party.clone(),
         to: call.route.to.clone(),
         start,
-        program: Program { flow: String::new(), path: vec![], recorded: 0, payer: None },
+        program: Program { flow: String::new(), path: vec![], recordings_done: 0, payer: None },
         change: CallChange { attempts: vec![attempt], ..CallChange::default() },
     };
-    let create = Command::CreateCall { node_epoch: NodeEpoch(1), call: asked, invite: None };
+    let create = Command::CreateCall { node_epoch: NodeEpoch(1), call: new_call, invite: None };
     let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 9_999, low_water: 0 };
     let proposal =
         Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command: create };
     let batch = Batch { stamp: ClusterTime(2_000), proposals: vec![proposal] };
-    let applied = bench.state.apply_unchecked(bench.state.position + 1, &batch);
+    let applied = harness.state.apply_unchecked(harness.state.position + 1, &batch);
     match &applied.outcomes[0] {
         Ok(_) => Fate::Trunk(line.trunk.clone()),
         Err(refusal) => {
             let cause = crate::refusal::cause_of_refusal(refusal);
-            Fate::Refused(cause, crate::refusal::answer_for(cause).status)
+            Fate::Refused(cause, crate::refusal::response_for(cause).status)
         }
     }
 }
 
 #[test]
-fn a_node_without_a_lease_says_that_it_takes_no_call() {
-    let mut bench = Bench::with_a_carrier();
-    bench.node.lease.holds = false;
-    let said = |dialled| {
-        explain::explain(&bench.node.known(&bench.state, 2_000), TenantId(1), "101", dialled).outcome
+fn explain_reports_that_a_node_without_a_lease_rejects_calls() {
+    let mut harness = Harness::with_a_carrier();
+    harness.node.lease.is_valid = false;
+    let predicted = |dialled| {
+        explain::explain(&harness.node.context(&harness.state, 2_000), TenantId(1), "101", dialled).outcome
     };
-    assert_eq!(said("+4930123456"), Fate::Refused(Cause::NodeLost, 503));
-    assert!(matches!(said("999"), Fate::Trunk(_)));
+    assert_eq!(predicted("+4930123456"), Fate::Refused(Cause::NodeLost, 503));
+    assert!(matches!(predicted("999"), Fate::Trunk(_)));
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_call_does_what_was_said_of_it(
+    fn a_real_call_has_the_outcome_that_explain_predicts(
         world in world(),
         dialled in prop_oneof![
             Just("+4930123456"), Just("+442079460123"), Just("+449012345678"), Just("+33123456"), Just("999"), Just("102"),
         ],
     ) {
-        let mut bench = bench(&world);
-        let said = {
-            let known = bench.node.known(&bench.state, 2_000);
-            explain::explain(&known, TenantId(1), "101", dialled)
+        let mut harness = harness(&world);
+        let predicted = {
+            let ctx = harness.node.context(&harness.state, 2_000);
+            explain::explain(&ctx, TenantId(1), "101", dialled)
         };
-        let outputs = bench.calls(dialled);
+        let outputs = harness.calls(dialled);
         let begun = outputs.iter().find_map(|output| if let Output::Begin(call) = output { Some(call) } else { None });
-        let became = match begun {
-            Some(call) => created(&mut bench, call),
+        let actual = match begun {
+            Some(call) => created(&mut harness, call),
             None => Fate::Refused(Cause::Internal, status(&outputs).unwrap()),
         };
-        let same = match (&said.outcome, &became) {
-            (Fate::Refused(_, said), Fate::Refused(_, heard)) => said == heard,
-            (said, became) => said == became,
+        let same = match (&predicted.outcome, &actual) {
+            (Fate::Refused(_, predicted), Fate::Refused(_, heard)) => predicted == heard,
+            (predicted, actual) => predicted == actual,
         };
-        prop_assert!(same, "{:?} and {:?}", said, became);
+        prop_assert!(same, "{:?} and {:?}", predicted, actual);
     }
 }

@@ -4,7 +4,7 @@
 use std::net::SocketAddr;
 
 use tandem_sip::build::RequestBuilder;
-use tandem_sip::digest::{Algorithm, ClientAnswer, ServerChallenge, ha1_md5, ha1_sha256};
+use tandem_sip::digest::{Algorithm, ClientCredentials, ServerChallenge, ha1_md5, ha1_sha256};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
@@ -13,31 +13,31 @@ use tandem_state::Flow;
 use tandem_state::config::{Login, Trunk};
 
 use super::{flow, hops};
-use crate::context::Known;
+use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
-use crate::endpoint::transport::in_sip;
+use crate::endpoint::transport::to_sip;
 use crate::routing;
 
 /// The client state of a registration at one carrier.
 #[derive(Debug, Clone)]
-pub struct SignUp {
+pub struct TrunkRegistration {
     /// Identifies the responses.
     pub dialog: DialogId,
     cseq: u32,
     challenge: Option<(String, bool)>,
     /// Challenges answered since the last response that was not a challenge.
-    proofs: u32,
+    auth_attempts: u32,
     /// Addresses that have not responded or have returned 5xx, most recent last. Other addresses are tried first.
-    in_vain: Vec<SocketAddr>,
+    failed_addresses: Vec<SocketAddr>,
     /// The address of the last request. The registration stays there while it responds.
-    asked: Option<SocketAddr>,
+    last_address: Option<SocketAddr>,
 }
 
 /// The carrier's final response to a REGISTER.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Said {
+pub enum RegisterResult {
     /// Send the request again with credentials.
-    Prove,
+    Authenticate,
     /// The granted expiry in seconds.
     Registered(u64),
     /// The SIP status.
@@ -47,50 +47,57 @@ pub enum Said {
 /// The requested expiry. If the registering node fails, another node takes over before it ends.
 const EXPIRES_S: u64 = 300;
 
-impl SignUp {
-    pub fn begin(known: &Known<'_>) -> SignUp {
-        SignUp {
-            dialog: DialogId::from(known.draw_leg()),
+impl TrunkRegistration {
+    pub fn begin(known: &NodeContext<'_>) -> TrunkRegistration {
+        TrunkRegistration {
+            dialog: DialogId::from(known.generate_leg_id()),
             cseq: 0,
             challenge: None,
-            proofs: 0,
-            in_vain: Vec::new(),
-            asked: None,
+            auth_attempts: 0,
+            failed_addresses: Vec::new(),
+            last_address: None,
         }
     }
 
     /// Builds the next REGISTER. `is_end` unregisters.
     pub fn request(
         &mut self,
-        known: &Known<'_>,
+        known: &NodeContext<'_>,
         trunk: &Trunk,
         is_end: bool,
         product: &str,
     ) -> Option<(Message, Flow)> {
-        let (auth, mut ways) = (trunk.auth.as_ref()?, hops(known, trunk));
-        let failed = |address| self.in_vain.iter().position(|one| *one == address);
-        ways.sort_by_key(|(_, hop)| {
-            (failed(hop.address), self.asked != Some(hop.address), known.around.is_avoided(hop.address))
+        let (auth, mut addresses) = (trunk.auth.as_ref()?, hops(known, trunk));
+        let failed = |address| self.failed_addresses.iter().position(|one| *one == address);
+        addresses.sort_by_key(|(_, hop)| {
+            (failed(hop.address), self.last_address != Some(hop.address), known.local.is_avoided(hop.address))
         });
-        let (host, flow) =
-            ways.iter().find_map(|(proxy, hop)| Some((proxy.uri_host(), flow(known, *hop, proxy.host)?)))?;
-        self.in_vain.retain(|one| *one != flow.remote && ways.iter().any(|(_, hop)| hop.address == *one));
-        self.in_vain.push(flow.remote);
-        self.asked = Some(flow.remote);
+        let (host, flow) = addresses
+            .iter()
+            .find_map(|(proxy, hop)| Some((proxy.uri_host(), flow(known, *hop, proxy.host)?)))?;
+        self.failed_addresses
+            .retain(|one| *one != flow.remote && addresses.iter().any(|(_, hop)| hop.address == *one));
+        self.failed_addresses.push(flow.remote);
+        self.last_address = Some(flow.remote);
         let (sent_by, uri, user) =
             (routing::sent_by(known.view, &flow), format!("sip:{host}"), &auth.username);
         self.cseq += 1;
-        let who = format!("<sip:{user}@{host}>");
-        let proof = self.proof(auth, &uri);
+        let address_of_record = format!("<sip:{user}@{host}>");
+        let authorization = self.authorization(auth, &uri);
         let expires_s = if is_end { 0 } else { EXPIRES_S };
         let message = RequestBuilder::new(Method::Register, &uri)
-            .via(in_sip(flow.transport).name(), &sent_by, &self.dialog.branch(self.cseq, ""))
+            .via(to_sip(flow.transport).name(), &sent_by, &self.dialog.branch(self.cseq, ""))
             .max_forwards(70)
-            .dialog_headers(&format!("{who};tag={}", self.dialog), &who, &self.dialog.to_string(), self.cseq)
+            .dialog_headers(
+                &format!("{address_of_record};tag={}", self.dialog),
+                &address_of_record,
+                &self.dialog.to_string(),
+                self.cseq,
+            )
             .header(Header::Contact, &format!("<sip:{user}@{sent_by}>"))
             .header(Header::Expires, &expires_s.to_string())
             .header(Header::UserAgent, product);
-        let message = match &proof {
+        let message = match &authorization {
             Some((header, value)) => message.header(*header, value),
             None => message,
         };
@@ -99,12 +106,12 @@ impl SignUp {
 
     /// Whether the last address has not responded successfully and another has not failed yet, so that a retry can come
     /// soon.
-    pub fn has_backup(&self, known: &Known<'_>, trunk: &Trunk) -> bool {
-        let is_open = self.asked.is_some_and(|asked| self.in_vain.contains(&asked));
-        is_open && hops(known, trunk).iter().any(|(_, hop)| !self.in_vain.contains(&hop.address))
+    pub fn has_backup(&self, known: &NodeContext<'_>, trunk: &Trunk) -> bool {
+        let is_open = self.last_address.is_some_and(|asked| self.failed_addresses.contains(&asked));
+        is_open && hops(known, trunk).iter().any(|(_, hop)| !self.failed_addresses.contains(&hop.address))
     }
 
-    fn proof(&mut self, auth: &Login, uri: &str) -> Option<(Header<'static>, String)> {
+    fn authorization(&mut self, auth: &Login, uri: &str) -> Option<(Header<'static>, String)> {
         let (value, by_proxy) = self.challenge.as_ref()?;
         let challenge = ServerChallenge::parse(value).ok()?;
         let ha1 = match challenge.algorithm {
@@ -113,40 +120,40 @@ impl SignUp {
         };
         let ha1 = ha1(&auth.username, challenge.realm, &auth.password.0);
         let (cnonce, nc) = (format!("{:08x}", self.cseq), 1);
-        let client = ClientAnswer { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc };
+        let client = ClientCredentials { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc };
         let header = if *by_proxy { Header::ProxyAuthorization } else { Header::Authorization };
-        let answer = challenge.answer(client, Method::Register.as_str(), uri);
+        let answer = challenge.authorization(client, Method::Register.as_str(), uri);
         // Each nonce is used once; the next request is challenged again.
         self.challenge = None;
         Some((header, answer))
     }
 
     /// Handles a response. `None` if it is provisional or belongs to an earlier request.
-    pub fn answered(&mut self, answer: &Message) -> Option<Said> {
+    pub fn on_response(&mut self, answer: &Message) -> Option<RegisterResult> {
         let status = answer.status().filter(|status| *status >= 200)?;
         if answer.cseq().number != self.cseq {
             return None;
         }
         if status < 500 {
-            self.in_vain.retain(|one| Some(*one) != self.asked);
+            self.failed_addresses.retain(|one| Some(*one) != self.last_address);
         }
         let by_proxy = status == 407;
         let asked = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };
         let known = |value: &&str| ServerChallenge::parse(value).is_ok();
         let challenge = answer.headers(asked).find(known).filter(|_| matches!(status, 401 | 407));
-        if let Some(challenge) = challenge.filter(|_| self.proofs == 0) {
+        if let Some(challenge) = challenge.filter(|_| self.auth_attempts == 0) {
             self.challenge = Some((challenge.to_owned(), by_proxy));
-            self.proofs = 1;
-            return Some(Said::Prove);
+            self.auth_attempts = 1;
+            return Some(RegisterResult::Authenticate);
         }
-        self.proofs = 0;
+        self.auth_attempts = 0;
         if status >= 300 {
-            return Some(Said::Refused(status));
+            return Some(RegisterResult::Refused(status));
         }
-        let said = answer.header(Header::Expires).and_then(|said| said.trim().parse().ok());
+        let expires = answer.header(Header::Expires).and_then(|expires| expires.trim().parse().ok());
         let of_contact = answer
             .headers(Header::Contact)
             .filter_map(|contact| NameAddr::parse(contact).ok()?.param("expires")?.parse::<u64>().ok());
-        Some(Said::Registered(of_contact.min().or(said).unwrap_or(EXPIRES_S)))
+        Some(RegisterResult::Registered(of_contact.min().or(expires).unwrap_or(EXPIRES_S)))
     }
 }

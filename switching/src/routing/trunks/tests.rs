@@ -45,26 +45,27 @@ fn invite(to: &str, more: &str) -> Message {
     Message::parse(text.into()).unwrap()
 }
 
-fn placed(state: &State, dialled: &str) -> Result<Route, Cause> {
-    placed_at(&Node::default(), state, dialled)
+fn route_dialled(state: &State, dialled: &str) -> Result<Route, Cause> {
+    route_dialled_at(&Node::default(), state, dialled)
 }
 
-fn placed_at(node: &Node, state: &State, dialled: &str) -> Result<Route, Cause> {
+fn route_dialled_at(node: &Node, state: &State, dialled: &str) -> Result<Route, Cause> {
     let from = Party { number: "101".into(), name: "Ann".into() };
-    let known = node.known(state, 3_000);
-    let routed = place(&known, TenantId(1), &from, dialled, false);
+    let known = node.context(state, 3_000);
+    let routed = route_call(&known, TenantId(1), &from, dialled, false);
     routed.map_err(|refused| refused.cause)
 }
 
 #[test]
-fn a_number_of_nobody_here_goes_to_the_trunk_with_the_longest_prefix_and_then_to_the_others() {
+fn an_external_number_tries_the_trunk_with_the_longest_prefix_first() {
     let state = state();
-    let route = placed(&state, "02071234567").unwrap();
+    let route = route_dialled(&state, "02071234567").unwrap();
     assert_eq!((route.direction, route.to.number.as_str()), (CallDirection::Outbound, "+442071234567"));
     let [first] = &route.targets[..] else { panic!("{:?}", route.targets) };
-    let tried = std::iter::once(first).chain(&first.next);
-    let tried: Vec<(&str, String)> =
-        tried.map(|one| (one.line.as_ref().unwrap().trunk.as_str(), one.flow.remote.to_string())).collect();
+    let tried = std::iter::once(first).chain(&first.fallbacks);
+    let tried: Vec<(&str, String)> = tried
+        .map(|one| (one.trunk_line.as_ref().unwrap().trunk.as_str(), one.flow.remote.to_string()))
+        .collect();
     let at = |trunk, address: &str| (trunk, address.to_owned());
     assert_eq!(
         tried,
@@ -76,36 +77,39 @@ fn a_number_of_nobody_here_goes_to_the_trunk_with_the_longest_prefix_and_then_to
         ]
     );
     assert_eq!(first.contact, "sip:+442071234567@carrier.example:5062");
-    let line = first.line.as_ref().unwrap();
+    let line = first.trunk_line.as_ref().unwrap();
     assert_eq!(
-        line.shown.caller.uri, "sip:+442075866660@carrier.example",
+        line.caller_id.caller.uri, "sip:+442075866660@carrier.example",
         "the caller ID is the extension's DID"
     );
 
     let dead = ["203.0.113.2:5060", "203.0.113.2:5061"].map(|address| address.parse().unwrap());
     let node = Node { avoided: dead.into(), ..Node::default() };
-    let route = placed_at(&node, &state, "02071234567").unwrap();
+    let route = route_dialled_at(&node, &state, "02071234567").unwrap();
     assert_eq!(route.targets[0].flow.remote.to_string(), "203.0.113.1:5060", "the other trunk comes first");
-    assert_eq!(route.targets[0].next.len(), 3);
+    assert_eq!(route.targets[0].fallbacks.len(), 3);
 }
 
 #[test]
-fn what_is_hosted_here_never_goes_out_and_what_no_trunk_takes_goes_nowhere() {
+fn a_hosted_did_never_uses_a_trunk_and_a_number_without_a_trunk_is_rejected() {
     let mut state = state();
-    assert_eq!(placed(&state, "+442075866660").map(|route| route.direction), Err(Cause::NotRegistered));
-    let theirs = placed(&state, "+4930123").unwrap();
-    let line = theirs.targets[0].line.as_ref().unwrap();
+    assert_eq!(
+        route_dialled(&state, "+442075866660").map(|route| route.direction),
+        Err(Cause::NotRegistered)
+    );
+    let theirs = route_dialled(&state, "+4930123").unwrap();
+    let line = theirs.targets[0].trunk_line.as_ref().unwrap();
     assert_eq!((theirs.direction, &*line.trunk), (CallDirection::Outbound, ""));
-    assert!(linked_calls::is_to_itself(&theirs.targets[0].flow));
-    assert!(line.shown.caller.uri.starts_with("sip:+442075866660@"), "{}", line.shown.caller.uri);
-    assert_eq!(placed(&state, "555").unwrap_err(), Cause::UnknownNumber);
+    assert!(linked_calls::is_loopback_flow(&theirs.targets[0].flow));
+    assert!(line.caller_id.caller.uri.starts_with("sip:+442075866660@"), "{}", line.caller_id.caller.uri);
+    assert_eq!(route_dialled(&state, "555").unwrap_err(), Cause::UnknownNumber);
     let changes = vec![ConfigChange::remove::<Trunk>("", "world")];
     fixture::apply(&mut state, 3_000, Command::Configure { changes });
-    assert_eq!(placed(&state, "+33123456789").unwrap_err(), Cause::UnknownNumber);
+    assert_eq!(route_dialled(&state, "+33123456789").unwrap_err(), Cause::UnknownNumber);
 }
 
 #[test]
-fn an_emergency_number_goes_where_calls_to_the_country_go_whatever_else_has_that_number() {
+fn an_emergency_number_overrides_local_numbers_and_uses_the_countrys_trunks() {
     let mut state = state();
     let shadow = Extension { number: "999".into(), ..state.extension(TenantId(1), "101").unwrap().clone() };
     fixture::apply(
@@ -113,62 +117,65 @@ fn an_emergency_number_goes_where_calls_to_the_country_go_whatever_else_has_that
         3_000,
         Command::Configure { changes: vec![ConfigChange::put("acme", shadow)] },
     );
-    let route = placed(&state, "999").unwrap();
+    let route = route_dialled(&state, "999").unwrap();
     assert_eq!(route.targets[0].contact, "sip:999@carrier.example:5061");
 
     let changes = vec![ConfigChange::remove::<Trunk>("", "world")];
     fixture::apply(&mut state, 4_000, Command::Configure { changes });
-    let route = placed(&state, "999").unwrap();
+    let route = route_dialled(&state, "999").unwrap();
     assert_eq!(route.targets[0].contact, "sip:999@carrier.example:5062", "any trunk is the last resort");
 }
 
 #[test]
-fn an_extension_is_shown_by_its_caller_id_where_it_has_one() {
+fn an_extension_presents_its_own_caller_id_if_it_has_one() {
     let mut state = state();
     let known = state.extension(TenantId(1), "101").unwrap().clone();
     let ann = Extension { caller_id: "+44800123".into(), ..known.clone() };
     fixture::apply(&mut state, 3_000, Command::Configure { changes: vec![ConfigChange::put("acme", ann)] });
-    let route = placed(&state, "+33123456789").unwrap();
-    assert_eq!(route.targets[0].line.as_ref().unwrap().shown.caller.uri, "sip:+44800123@carrier.example");
+    let route = route_dialled(&state, "+33123456789").unwrap();
+    assert_eq!(
+        route.targets[0].trunk_line.as_ref().unwrap().caller_id.caller.uri,
+        "sip:+44800123@carrier.example"
+    );
 
     let changes = vec![
         ConfigChange::put("acme", Extension { caller_id: String::new(), ..known }),
         ConfigChange::remove::<Number>("acme", "+442075866660"),
     ];
     fixture::apply(&mut state, 4_000, Command::Configure { changes });
-    let route = placed(&state, "+33123456789").unwrap();
-    let caller = &route.targets[0].line.as_ref().unwrap().shown.caller;
+    let route = route_dialled(&state, "+33123456789").unwrap();
+    let caller = &route.targets[0].trunk_line.as_ref().unwrap().caller_id.caller;
     assert_eq!(caller.uri, "sip:anonymous@anonymous.invalid", "extension numbers are not presented");
 }
 
 #[test]
-fn a_call_from_a_trunks_address_is_for_who_has_the_number() {
+fn an_inbound_call_goes_to_the_tenant_that_owns_the_did() {
     let state = state();
-    let brought = |source: &str, to: &str, more: &str| {
-        let brought = brought(&state, source.parse().unwrap(), &invite(to, more))?;
-        let call = brought.call.as_ref();
+    let inbound = |source: &str, to: &str, more: &str| {
+        let inbound = identify_inbound(&state, source.parse().unwrap(), &invite(to, more))?;
+        let call = inbound.call.as_ref();
         let call = call.map(|(user, called)| (user.tenant.0, user.party.number.clone(), called.clone()));
-        Some((brought.line.trunk.clone(), call))
+        Some((inbound.trunk_line.trunk.clone(), call))
     };
     let for_ann = |from: &str| Some((1, from.to_owned(), "101".to_owned()));
     for spelled in ["+442075866660", "442075866660", "00442075866660"] {
         let to = format!("sip:{spelled}@192.0.2.1");
-        assert_eq!(brought("203.0.113.2", &to, ""), Some(("london".into(), for_ann("+49301"))), "{spelled}");
+        assert_eq!(inbound("203.0.113.2", &to, ""), Some(("london".into(), for_ann("+49301"))), "{spelled}");
     }
-    let withheld = brought("203.0.113.9", "sip:+442075866660@192.0.2.1", "Privacy: id\r\n");
+    let withheld = inbound("203.0.113.9", "sip:+442075866660@192.0.2.1", "Privacy: id\r\n");
     assert_eq!(withheld, Some(("world".into(), for_ann("anonymous"))));
     let bare = "P-Asserted-Identity: <sip:447700900123@c.example>\r\n";
-    let shown = brought("203.0.113.9", "sip:+442075866660@192.0.2.1", bare);
-    assert_eq!(shown, Some(("world".into(), for_ann("+447700900123"))));
-    let vouched = "P-Asserted-Identity: <sip:+33999@c.example>\r\n";
+    let presented = inbound("203.0.113.9", "sip:+442075866660@192.0.2.1", bare);
+    assert_eq!(presented, Some(("world".into(), for_ann("+447700900123"))));
+    let asserted = "P-Asserted-Identity: <sip:+33999@c.example>\r\n";
     let to = "sip:+442075866660@192.0.2.1";
-    assert_eq!(brought("203.0.113.9", to, vouched), Some(("world".into(), for_ann("+33999"))));
-    assert_eq!(brought("203.0.113.9", "sip:+1@192.0.2.1", ""), Some(("world".into(), None)));
-    assert_eq!(brought("198.51.100.1", to, ""), None);
+    assert_eq!(inbound("203.0.113.9", to, asserted), Some(("world".into(), for_ann("+33999"))));
+    assert_eq!(inbound("203.0.113.9", "sip:+1@192.0.2.1", ""), Some(("world".into(), None)));
+    assert_eq!(inbound("198.51.100.1", to, ""), None);
 }
 
 #[test]
-fn trunks_of_one_address_are_told_apart_by_the_number_that_is_called() {
+fn trunks_that_share_an_address_are_distinguished_by_the_called_did() {
     let mut state = state();
     state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
     let trunk = |name: &str, brings: &[&str]| {
@@ -182,15 +189,18 @@ fn trunks_of_one_address_are_told_apart_by_the_number_that_is_called() {
     let changes = vec![trunk("a", &[]), trunk("b", &["+44"]), trunk("c", &["+4420"]), trunk("d", &["+49"])];
     fixture::apply(&mut state, 3_000, Command::Configure { changes });
     let by = |number: &str| {
-        let brought =
-            brought(&state, "203.0.113.2".parse().unwrap(), &invite(&format!("sip:{number}@here"), ""));
-        brought.unwrap().line.trunk.clone()
+        let inbound = identify_inbound(
+            &state,
+            "203.0.113.2".parse().unwrap(),
+            &invite(&format!("sip:{number}@here"), ""),
+        );
+        inbound.unwrap().trunk_line.trunk.clone()
     };
     assert_eq!(["+442075866660", "+4930123", "+1"].map(by), ["c", "d", "a"]);
 }
 
 #[test]
-fn a_price_is_that_of_the_carrier_with_a_markup_unless_the_deck_has_its_own() {
+fn a_price_is_the_carriers_plus_markup_unless_the_deck_has_its_own_rate() {
     let mut state = state();
     state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
     let deck = |text: &str| ConfigChange::put("", serde_json::from_str::<RateDeck>(text).unwrap());
@@ -204,8 +214,8 @@ fn a_price_is_that_of_the_carrier_with_a_markup_unless_the_deck_has_its_own() {
     let changes = vec![deck(carrier), deck(retail), ConfigChange::tenant(acme)];
     fixture::apply(&mut state, 2_000, Command::Configure { changes });
     let price = |dialled: &str| {
-        let route = placed(&state, dialled).unwrap();
-        let line = route.targets[0].line.clone().unwrap();
+        let route = route_dialled(&state, dialled).unwrap();
+        let line = route.targets[0].trunk_line.clone().unwrap();
         line.charge.as_ref().unwrap().tariff.per_minute.to_string()
     };
     assert_eq!(["004989123", "004930123999", "0041123456"].map(price), ["0.025", "0.03", "1.00"]);
@@ -232,19 +242,20 @@ fn priced(rates: [&str; 2]) -> State {
 }
 
 #[test]
-fn the_cheapest_carrier_comes_first_though_another_one_is_named_for_a_longer_prefix() {
-    let route = placed(&priced([r#""per_minute":"0.02""#, r#""per_minute":"0.01""#]), "02071234567").unwrap();
-    assert_eq!(route.targets[0].line.as_ref().unwrap().trunk, "world");
+fn lcr_prefers_the_cheapest_carrier_to_the_longest_prefix() {
+    let route =
+        route_dialled(&priced([r#""per_minute":"0.02""#, r#""per_minute":"0.01""#]), "02071234567").unwrap();
+    assert_eq!(route.targets[0].trunk_line.as_ref().unwrap().trunk, "world");
 }
 
 #[test]
-fn a_carrier_by_which_a_short_or_a_long_call_is_a_loss_is_not_tried() {
+fn lcr_skips_a_carrier_that_makes_a_loss_on_a_short_or_a_long_call() {
     let state = priced([r#""per_minute":"0.01","connect":"0.25""#, r#""per_minute":"0.11""#]);
-    assert_eq!(placed(&state, "02071234567").unwrap_err(), Cause::BelowCost);
+    assert_eq!(route_dialled(&state, "02071234567").unwrap_err(), Cause::BelowCost);
 }
 
 #[test]
-fn calls_pings_and_the_registration_go_on_to_backup_proxies() {
+fn calls_pings_and_trunk_registration_fail_over_to_backup_proxies() {
     let mut state = state();
     state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
     let text = r#"{"name":"world","proxy":"192.0.2.7","backup_proxies":["192.0.2.8:5070"],"prefixes":["+"],
@@ -255,22 +266,22 @@ fn calls_pings_and_the_registration_go_on_to_backup_proxies() {
         2_000,
         Command::Configure { changes: vec![ConfigChange::put("", trunk.clone())] },
     );
-    let first = placed(&state, "+33123").unwrap().targets.remove(0);
+    let first = route_dialled(&state, "+33123").unwrap().targets.remove(0);
     assert_eq!(
-        [&first.contact, &first.next[0].contact],
+        [&first.contact, &first.fallbacks[0].contact],
         ["sip:+33123@192.0.2.7", "sip:+33123@192.0.2.8:5070"]
     );
     let node = Node::default();
-    let known = node.known(&state, 3_000);
+    let known = node.context(&state, 3_000);
     assert_eq!(pings(&known, &trunk, "Tandem").len(), 2);
-    let mut sign_up = SignUp::begin(&known);
+    let mut registration = TrunkRegistration::begin(&known);
     let unanswered = [(); 3].map(|()| {
-        let (_, flow) = sign_up.request(&known, &trunk, false, "Tandem").unwrap();
-        (flow.remote.port(), sign_up.has_backup(&known, &trunk))
+        let (_, flow) = registration.request(&known, &trunk, false, "Tandem").unwrap();
+        (flow.remote.port(), registration.has_backup(&known, &trunk))
     });
     assert_eq!(unanswered, [(5060, true), (5070, false), (5060, false)]);
     for _ in 0..3 {
-        let (request, flow) = sign_up.request(&known, &trunk, false, "Tandem").unwrap();
+        let (request, flow) = registration.request(&known, &trunk, false, "Tandem").unwrap();
         assert_eq!(flow.remote.port(), 5070, "it stays with the proxy that responds");
         let ok = format!(
             "SIP/2.0 200 OK\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <sip:u@h>\r\nFrom: <sip:u@h>;tag=1\r\n\
@@ -278,13 +289,13 @@ fn calls_pings_and_the_registration_go_on_to_backup_proxies() {
             request.cseq().number
         );
         let ok = Message::parse(ok.into()).unwrap();
-        assert!([&ok, &ok].map(|repeated| sign_up.answered(repeated))[0].is_some());
+        assert!([&ok, &ok].map(|repeated| registration.on_response(repeated))[0].is_some());
     }
 }
 
 #[test]
-fn an_american_prefix_behind_the_country_code_hides_no_dear_number() {
+fn a_nanp_prefix_after_the_country_code_cannot_hide_an_expensive_number() {
     for number in ["+119005550000", "+101188163100000"] {
-        assert_eq!(placed(&state(), number), Err(Cause::UnknownNumber), "{number}");
+        assert_eq!(route_dialled(&state(), number), Err(Cause::UnknownNumber), "{number}");
     }
 }

@@ -7,13 +7,13 @@ use std::sync::mpsc::Sender;
 
 use rustix::event::epoll::{self, EventData, EventFlags};
 use rustix::fd::OwnedFd;
-use tandem_media::conference::Said;
-use tandem_media::plan::{EndId, MediaPlan, RoomId};
+use tandem_media::conference::MixedFrame;
+use tandem_media::plan::{ConferenceId, EndId, MediaPlan};
 use tandem_media::relay::Relay;
 use tandem_media::stream::StreamSeed;
 use tokio::sync::oneshot;
 
-use super::{Live, Socket, Worker};
+use super::{Socket, Worker, WorkerSession};
 use crate::rtp::lock;
 use crate::rtp::ports::EndSockets;
 use crate::rtp::session::{SessionCounters, SessionId, Shared};
@@ -52,12 +52,12 @@ pub(in crate::rtp) enum Control {
         reply: oneshot::Sender<SessionCounters>,
     },
     /// The handles of all workers, indexed by worker number.
-    Meet(Vec<WorkerHandle>),
+    SetPeers(Vec<WorkerHandle>),
     /// A conference's summed audio from another worker.
-    Said {
-        room: RoomId,
+    ConferenceAudio {
+        conference: ConferenceId,
         worker: usize,
-        said: Box<Said>,
+        audio: Box<MixedFrame>,
     },
     Stop,
 }
@@ -79,12 +79,12 @@ impl WorkerHandle {
         Arc::clone(&self.pending)
     }
 
-    pub(in crate::rtp) fn has_room(&self) -> bool {
+    pub(in crate::rtp) fn has_capacity(&self) -> bool {
         self.pending.load(Ordering::Relaxed) < PENDING_MAX
     }
 
     /// Queues a command. `Open` does not wake the worker: a new session is idle until its first plan, which does.
-    pub(in crate::rtp) fn tell(&self, control: Control) {
+    pub(in crate::rtp) fn send(&self, control: Control) {
         let can_wait = matches!(control, Control::Open { .. });
         self.pending.fetch_add(1, Ordering::Relaxed);
         if self.sender.send(control).is_ok() && !can_wait {
@@ -95,17 +95,17 @@ impl WorkerHandle {
 }
 
 impl Worker {
-    pub(super) fn take_orders(&mut self) {
+    pub(super) fn drain_commands(&mut self) {
         self.current = None;
         let mut count = [0; 8];
         let _ = rustix::io::read(&self.wake, &mut count);
-        while let Ok(control) = self.orders.try_recv() {
+        while let Ok(control) = self.commands.try_recv() {
             self.pending.fetch_sub(1, Ordering::Relaxed);
-            self.carry_out(control);
+            self.execute(control);
         }
     }
 
-    fn carry_out(&mut self, control: Control) {
+    fn execute(&mut self, control: Control) {
         match control {
             Control::Open { session, ends, cname } => self.open(session, ends, cname),
             Control::AddEnd { session, sockets, seed } => self.add_end(session, sockets, seed),
@@ -113,27 +113,29 @@ impl Worker {
             Control::Send { session, end, packet, to } => self.send(session, end, &packet, to),
             Control::Count { session, reply } => self.count(session, reply),
             Control::Close { session, reply } => self.close(session, reply),
-            Control::Meet(workers) => self.mixing.meet(workers),
-            Control::Said { room, worker, said } => self.mixing.hear_of(&room, worker, *said),
+            Control::SetPeers(workers) => self.mixing.set_peers(workers),
+            Control::ConferenceAudio { conference, worker, audio } => {
+                self.mixing.receive_remote(&conference, worker, *audio)
+            }
             Control::Stop => self.stopped = true,
         }
     }
 
     fn open(&mut self, session: Arc<Shared>, ends: Vec<(EndSockets, StreamSeed)>, cname: u64) {
         let id = session.id;
-        let live = Live {
+        let live = WorkerSession {
             shared: session,
             relay: Relay::new(cname),
             ends: Vec::new(),
-            silence_told: false,
-            periods_told: Vec::new(),
+            is_timeout_reported: false,
+            periods_reported: Vec::new(),
         };
         let slot = self.free_slots.pop().unwrap_or_else(|| {
             self.slots.push(None);
             self.slots.len() - 1
         });
-        if let Some(place) = self.slots.get_mut(slot) {
-            *place = Some(live);
+        if let Some(entry) = self.slots.get_mut(slot) {
+            *entry = Some(live);
         }
         self.by_id.insert(id, slot);
         for (sockets, seed) in ends {
@@ -142,15 +144,15 @@ impl Worker {
     }
 
     fn add_end(&mut self, session: SessionId, sockets: EndSockets, seed: StreamSeed) {
-        let now_us = self.around.clock.monotonic_us();
+        let now_us = self.context.clock.monotonic_us();
         let slot = self.by_id.get(&session).copied();
         let live = slot.and_then(|slot| Some((slot, self.slots.get_mut(slot)?.as_mut()?)));
         let Some((slot, live)) = live else {
             // The session was closed in the meantime.
-            return lock(&self.around.ports).give_back(now_us, sockets.port());
+            return lock(&self.context.ports).release(now_us, sockets.port());
         };
         let Some(EndId(end)) = live.relay.add_end(seed) else {
-            return lock(&self.around.ports).give_back(now_us, sockets.port());
+            return lock(&self.context.ports).release(now_us, sockets.port());
         };
         for (socket, rtcp) in [(&sockets.rtp, false), (&sockets.rtcp, true)] {
             let token = EventData::new_u64(Socket { slot, end, rtcp }.token());
@@ -162,26 +164,26 @@ impl Worker {
     }
 
     fn apply(&mut self, session: SessionId, plan: &MediaPlan) {
-        let now_us = self.around.clock.monotonic_us();
+        let now_us = self.context.clock.monotonic_us();
         self.current = self.by_id.get(&session).copied();
         let Some(slot) = self.current else { return };
         let Some(live) = self.slots.get_mut(slot).and_then(Option::as_mut) else { return };
         live.relay.apply(now_us, plan);
-        live.silence_told = false;
-        self.around.report(live);
-        self.speaking.retain(|known| *known != slot);
-        self.speaking.extend(live.relay.needs_clock().then_some(slot));
+        live.is_timeout_reported = false;
+        self.context.forward_events(live);
+        self.clocked.retain(|known| *known != slot);
+        self.clocked.extend(live.relay.needs_clock().then_some(slot));
     }
 
     /// Sends a DTLS handshake datagram.
     fn send(&mut self, session: SessionId, end: EndId, packet: &[u8], to: SocketAddr) {
         let slot = self.by_id.get(&session).copied();
         let Some(live) = slot.and_then(|slot| self.slots.get(slot)?.as_ref()) else { return };
-        live.send_plain(&mut self.hands.io, &mut self.hands.tally, end, packet, to);
+        live.send_plain(&mut self.resources.io, &mut self.resources.tally, end, packet, to);
     }
 
     fn count(&mut self, session: SessionId, reply: oneshot::Sender<SessionCounters>) {
-        let now_us = self.around.clock.monotonic_us();
+        let now_us = self.context.clock.monotonic_us();
         if let Some(live) = self.live(session) {
             // The requester may be gone, which is harmless.
             let _ = reply.send(live.counters(now_us));
@@ -189,11 +191,11 @@ impl Worker {
     }
 
     fn close(&mut self, session: SessionId, reply: oneshot::Sender<SessionCounters>) {
-        let now_us = self.around.clock.monotonic_us();
+        let now_us = self.context.clock.monotonic_us();
         let Some(slot) = self.by_id.get(&session).copied() else { return };
         let counters = self.slots.get_mut(slot).and_then(Option::as_mut).map(|live| {
-            live.relay.end_nodes();
-            self.around.report(live);
+            live.relay.finish_processors();
+            self.context.forward_events(live);
             live.publish(now_us);
             live.counters(now_us)
         });
@@ -208,17 +210,17 @@ impl Worker {
     pub(super) fn remove(&mut self, slot: usize) {
         let Some(live) = self.slots.get_mut(slot).and_then(Option::take) else { return };
         self.by_id.remove(&live.shared.id);
-        self.speaking.retain(|known| *known != slot);
+        self.clocked.retain(|known| *known != slot);
         self.free_slots.push(slot);
         let ports: Vec<u16> = live.ends.iter().map(EndSockets::port).collect();
         drop(live);
-        let now_us = self.around.clock.monotonic_us();
-        let mut pool = lock(&self.around.ports);
-        ports.into_iter().for_each(|port| pool.give_back(now_us, port));
-        self.around.counters.sessions.fetch_sub(1, Ordering::Relaxed);
+        let now_us = self.context.clock.monotonic_us();
+        let mut pool = lock(&self.context.ports);
+        ports.into_iter().for_each(|port| pool.release(now_us, port));
+        self.context.counters.sessions.fetch_sub(1, Ordering::Relaxed);
     }
 
-    fn live(&mut self, session: SessionId) -> Option<&mut Live> {
+    fn live(&mut self, session: SessionId) -> Option<&mut WorkerSession> {
         let slot = *self.by_id.get(&session)?;
         self.slots.get_mut(slot)?.as_mut()
     }

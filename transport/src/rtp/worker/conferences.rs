@@ -1,11 +1,11 @@
 //! Mixes conferences whose participants may be on several workers. Each worker sums its own participants' audio and
 //! sends the sum to the others: one message per conference and 20 ms frame with audio.
 
-use tandem_media::conference::{Rooms, Said};
-use tandem_media::plan::RoomId;
+use tandem_media::conference::{ConferenceMixers, MixedFrame};
+use tandem_media::plan::ConferenceId;
 use tandem_media::processor::FRAME_US;
 
-use super::{Control, Live, Worker, WorkerHandle, live};
+use super::{Control, Worker, WorkerHandle, WorkerSession, live};
 
 /// Maximum number of frames mixed at once to catch up. Older ones are skipped.
 const LATE_MAX: u64 = 5;
@@ -14,23 +14,23 @@ const LATE_MAX: u64 = 5;
 pub(super) struct Mixing {
     worker: usize,
     others: Vec<WorkerHandle>,
-    rooms: Rooms,
+    mixers: ConferenceMixers,
     /// The time up to which audio has been mixed; `None` if there are no conferences.
     mixed_us: Option<u64>,
 }
 
 impl Mixing {
-    pub(super) fn of(worker: usize) -> Mixing {
-        Mixing { worker, others: Vec::new(), rooms: Rooms::default(), mixed_us: None }
+    pub(super) fn new(worker: usize) -> Mixing {
+        Mixing { worker, others: Vec::new(), mixers: ConferenceMixers::default(), mixed_us: None }
     }
 
-    pub(super) fn meet(&mut self, workers: Vec<WorkerHandle>) {
+    pub(super) fn set_peers(&mut self, workers: Vec<WorkerHandle>) {
         self.others =
             (0..).zip(workers).filter(|(number, _)| *number != self.worker).map(|(_, one)| one).collect();
     }
 
-    pub(super) fn hear_of(&mut self, room: &RoomId, worker: usize, said: Said) {
-        self.rooms.hear_of(room, worker, said);
+    pub(super) fn receive_remote(&mut self, conference: &ConferenceId, worker: usize, audio: MixedFrame) {
+        self.mixers.receive_remote(conference, worker, audio);
     }
 
     /// The number of frames due. Rounds are never exactly on time, so each frame falls due half a frame before its
@@ -45,38 +45,48 @@ impl Mixing {
 
 impl Worker {
     /// Collects 20 ms from every participant, mixes it, and sends each participant the result.
-    pub(super) fn mix_rooms(&mut self, now_us: u64) {
+    pub(super) fn mix_conferences(&mut self, now_us: u64) {
         for _ in 0..self.mixing.due(now_us) {
-            for at in 0..self.speaking.len() {
-                self.current = self.speaking.get(at).copied();
+            for at in 0..self.clocked.len() {
+                self.current = self.clocked.get(at).copied();
                 let live = self.current.and_then(|slot| self.slots.get_mut(slot)).and_then(Option::as_mut);
-                live.into_iter().for_each(|live| live.relay.say(&mut self.mixing.rooms));
+                live.into_iter().for_each(|live| live.relay.feed_conferences(&mut self.mixing.mixers));
             }
             self.current = None;
-            let Mixing { worker, others, rooms, .. } = &mut self.mixing;
-            if rooms.is_empty() {
+            let Mixing { worker, others, mixers, .. } = &mut self.mixing;
+            if mixers.is_empty() {
                 self.mixing.mixed_us = None;
                 return;
             }
-            rooms.add_up(|room, said| {
-                let said = || Control::Said { room: room.clone(), worker: *worker, said: Box::new(*said) };
-                others.iter().for_each(|other| other.tell(said()));
+            mixers.mix(|conference, audio| {
+                let audio = || Control::ConferenceAudio {
+                    conference: conference.clone(),
+                    worker: *worker,
+                    audio: Box::new(*audio),
+                };
+                others.iter().for_each(|other| other.send(audio()));
             });
-            for at in 0..self.speaking.len() {
-                self.current = self.speaking.get(at).copied();
+            for at in 0..self.clocked.len() {
+                self.current = self.clocked.get(at).copied();
                 let live = self.current.and_then(|slot| self.slots.get_mut(slot)).and_then(Option::as_mut);
                 let Some(live) = live else { continue };
-                live.hear(&mut self.hands, now_us, &mut self.mixing.rooms);
+                live.send_conference_audio(&mut self.resources, now_us, &mut self.mixing.mixers);
             }
-            self.mixing.rooms.go_on();
+            self.mixing.mixers.next_frame();
         }
     }
 }
 
-impl Live {
-    fn hear<I: super::PacketIo>(&mut self, hands: &mut live::Hands<I>, now_us: u64, rooms: &mut Rooms) {
-        while let Some((forward, len)) = self.relay.hear(now_us, rooms, &mut hands.out) {
-            self.send_spoken(hands, forward, len);
+impl WorkerSession {
+    fn send_conference_audio<I: super::PacketIo>(
+        &mut self,
+        resources: &mut live::WorkerResources<I>,
+        now_us: u64,
+        mixers: &mut ConferenceMixers,
+    ) {
+        while let Some((forward, len)) = self.relay.poll_conference_packet(now_us, mixers, &mut resources.out)
+        {
+            self.send_output(resources, forward, len);
         }
     }
 }

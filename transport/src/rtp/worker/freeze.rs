@@ -14,15 +14,15 @@ const STALL_US: u64 = 500_000;
 ///
 /// Each check is compared with the previous one, so no stall goes unnoticed. One stale datagram can still be sent if
 /// the process stops in the few instructions between the comparison and the system call.
-pub(super) struct Watched<I> {
+pub(super) struct StallDetector<I> {
     io: I,
     clock: Arc<dyn Clock>,
     awake_us: u64,
 }
 
-impl<I> Watched<I> {
+impl<I> StallDetector<I> {
     pub(super) fn new(io: I, clock: Arc<dyn Clock>) -> Self {
-        Watched { io, awake_us: clock.monotonic_us(), clock }
+        StallDetector { io, awake_us: clock.monotonic_us(), clock }
     }
 
     /// The time of the last check.
@@ -31,14 +31,14 @@ impl<I> Watched<I> {
     }
 
     /// Reads the clock. After a stall, returns the delay in microseconds. A sleep until `asleep_until_us` was intended.
-    pub(super) fn look(&mut self, asleep_until_us: u64) -> Option<u64> {
+    pub(super) fn check(&mut self, asleep_until_us: u64) -> Option<u64> {
         let due_us = self.awake_us.max(asleep_until_us);
         self.awake_us = self.clock.monotonic_us();
         Some(self.awake_us.saturating_sub(due_us)).filter(|late_us| *late_us >= STALL_US)
     }
 }
 
-impl<I: PacketIo> PacketIo for Watched<I> {
+impl<I: PacketIo> PacketIo for StallDetector<I> {
     fn receive(&mut self, socket: &UdpSocket, buffer: &mut [u8]) -> io::Result<Option<(usize, SocketAddr)>> {
         self.io.receive(socket, buffer)
     }
@@ -59,24 +59,24 @@ mod tests {
     use crate::rtp::io::OneByOne;
 
     #[test]
-    fn the_datagram_in_hand_is_not_sent_after_a_stall() {
+    fn the_current_datagram_is_not_sent_after_a_stall() {
         let clock = Arc::new(ManualClock::default());
-        let mut watched = Watched::new(OneByOne, clock.clone());
+        let mut detector = StallDetector::new(OneByOne, clock.clone());
         let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
         let to = socket.local_addr().unwrap();
         clock.advance_us(STALL_US - 1);
-        assert!(watched.send(&socket, b"late", to));
+        assert!(detector.send(&socket, b"late", to));
         clock.advance_us(1);
-        assert!(!watched.send(&socket, b"old", to));
-        assert_eq!(watched.look(0), Some(STALL_US));
-        assert!(watched.send(&socket, b"new", to));
+        assert!(!detector.send(&socket, b"old", to));
+        assert_eq!(detector.check(0), Some(STALL_US));
+        assert!(detector.send(&socket, b"new", to));
     }
 
     #[test]
-    fn a_sleep_that_was_meant_is_no_stall() {
+    fn an_intended_sleep_is_not_a_stall() {
         let clock = Arc::new(ManualClock::default());
-        let mut watched = Watched::new(OneByOne, clock.clone());
+        let mut detector = StallDetector::new(OneByOne, clock.clone());
         clock.advance_us(10 * STALL_US);
-        assert_eq!([watched.look(10 * STALL_US), watched.look(0)], [None, None]);
+        assert_eq!([detector.check(10 * STALL_US), detector.check(0)], [None, None]);
     }
 }

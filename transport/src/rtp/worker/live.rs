@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tandem_media::ice;
 use tandem_media::packet::{is_media, is_rtcp};
 use tandem_media::plan::EndId;
-use tandem_media::relay::{Forward, Passed, Relay, Rtcp};
+use tandem_media::relay::{DatagramRoute, Forward, Relay, Rtcp};
 
 use super::super::counters::Tally;
 use super::super::io::PacketIo;
@@ -14,31 +14,31 @@ use super::super::ports::EndSockets;
 use super::super::session::{SessionCounters, Shared};
 use super::super::{Event, lock};
 use crate::clock::Clock;
-use crate::rtp::dtls::Handshakes;
+use crate::rtp::dtls::DtlsQueue;
 
 /// One open session.
-pub(super) struct Live {
+pub(super) struct WorkerSession {
     pub(super) shared: Arc<Shared>,
     pub(super) relay: Relay,
     pub(super) ends: Vec<EndSockets>,
     /// The current media timeout has been reported.
-    pub(super) silence_told: bool,
+    pub(super) is_timeout_reported: bool,
     /// For each end, the number of periods of its current silence that have been reported.
-    pub(super) periods_told: Vec<u64>,
+    pub(super) periods_reported: Vec<u64>,
 }
 
 /// An end's silence is reported this many times per media timeout.
 const PERIODS: u64 = 3;
 
 /// The I/O, buffers and counters that a worker's sessions share.
-pub(super) struct Hands<I> {
+pub(super) struct WorkerResources<I> {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) io: I,
     pub(super) out: Vec<u8>,
     /// The output buffer for SRTP packets.
-    pub(super) sealed: Vec<u8>,
+    pub(super) encrypted: Vec<u8>,
     pub(super) tally: Tally,
-    pub(super) handshakes: Handshakes,
+    pub(super) handshakes: DtlsQueue,
 }
 
 /// Identifies one of a worker's sockets. It is packed into an `epoll` token.
@@ -61,7 +61,7 @@ impl Socket {
     }
 }
 
-impl Live {
+impl WorkerSession {
     pub(super) fn socket(&self, at: Socket) -> Option<&UdpSocket> {
         let end = self.ends.get(usize::try_from(at.end).ok()?)?;
         Some(if at.rtcp { &end.rtcp } else { &end.rtp })
@@ -74,59 +74,66 @@ impl Live {
     /// Handles one datagram that arrived from `from` at one of the session's sockets.
     pub(super) fn relay<I: PacketIo>(
         &mut self,
-        hands: &mut Hands<I>,
+        resources: &mut WorkerResources<I>,
         now_us: u64,
         (at, from): (Socket, SocketAddr),
         packet: &mut [u8],
     ) {
         let end = EndId(at.end);
-        if self.relay.has_checks(end) && !is_media(packet) {
-            return self.secure(hands, end, from, packet);
+        if self.relay.uses_ice(end) && !is_media(packet) {
+            return self.handle_stun_or_dtls(resources, end, from, packet);
         }
         let Some(packet) = self.relay.unprotect(end, packet).and_then(|len| packet.get_mut(..len)) else {
-            hands.tally.dropped += 1;
+            resources.tally.dropped += 1;
             return;
         };
         if !at.rtcp && self.relay.carries_datagrams(end) {
-            match self.relay.pass(now_us, end, from, packet) {
-                Some(Passed::On(forward)) => self.forward(hands, forward, packet),
-                Some(Passed::ToWire) => {}
-                None => hands.tally.dropped += 1,
+            match self.relay.handle_datagram(now_us, end, from, packet) {
+                Some(DatagramRoute::Forward(forward)) => self.forward(resources, forward, packet),
+                Some(DatagramRoute::External) => {}
+                None => resources.tally.dropped += 1,
             }
             return;
         }
         if at.rtcp || is_rtcp(packet) {
-            let ntp = hands.clock.ntp();
-            if let Some(rtcp) = self.relay.handle_rtcp(now_us, ntp, end, from, packet, &mut hands.out) {
-                self.send_rtcp(hands, rtcp);
+            let ntp = resources.clock.ntp();
+            if let Some(rtcp) = self.relay.handle_rtcp(now_us, ntp, end, from, packet, &mut resources.out) {
+                self.send_rtcp(resources, rtcp);
             }
             return;
         }
-        let Some(mut fan) = self.relay.handle_rtp(now_us, end, from, packet) else {
-            hands.tally.dropped += 1;
+        let Some(mut fan_out) = self.relay.handle_rtp(now_us, end, from, packet) else {
+            resources.tally.dropped += 1;
             return;
         };
-        while let Some(forward) = self.relay.forward(&mut fan, packet) {
-            self.forward(hands, forward, packet);
+        while let Some(forward) = self.relay.forward(&mut fan_out, packet) {
+            self.forward(resources, forward, packet);
         }
-        if self.relay.has_nodes() {
-            self.speak(hands, now_us);
+        if self.relay.has_processors() {
+            self.send_generated(resources, now_us);
         }
     }
 
     /// Handles STUN and DTLS on a WebRTC port (RFC 7983). ICE checks are answered here; DTLS goes to the handshake
     /// thread.
-    fn secure<I: PacketIo>(&mut self, hands: &mut Hands<I>, end: EndId, from: SocketAddr, datagram: &[u8]) {
-        let now_us = hands.clock.monotonic_us();
-        if ice::is_check(datagram) {
-            let len = self.relay.answer_check(now_us, end, from, datagram, &mut hands.out);
-            match len.and_then(|len| hands.out.get(..len)) {
-                Some(answer) => self.send_plain(&mut hands.io, &mut hands.tally, end, answer, from),
-                None => hands.tally.dropped += 1,
+    fn handle_stun_or_dtls<I: PacketIo>(
+        &mut self,
+        resources: &mut WorkerResources<I>,
+        end: EndId,
+        from: SocketAddr,
+        datagram: &[u8],
+    ) {
+        let now_us = resources.clock.monotonic_us();
+        if ice::is_stun(datagram) {
+            let len = self.relay.answer_check(now_us, end, from, datagram, &mut resources.out);
+            match len.and_then(|len| resources.out.get(..len)) {
+                Some(answer) => self.send_plain(&mut resources.io, &mut resources.tally, end, answer, from),
+                None => resources.tally.dropped += 1,
             }
-        } else if !self.relay.is_at(end, from) || !hands.handshakes.take(self.shared.id, end, from, datagram)
+        } else if !self.relay.is_latched_to(end, from)
+            || !resources.handshakes.push(self.shared.id, end, from, datagram)
         {
-            hands.tally.dropped += 1;
+            resources.tally.dropped += 1;
         }
     }
 
@@ -145,25 +152,30 @@ impl Live {
     }
 
     /// Sends the generated packets that are due.
-    pub(super) fn speak<I: PacketIo>(&mut self, hands: &mut Hands<I>, now_us: u64) {
-        while let Some((forward, len)) = self.relay.speak(now_us, &mut hands.out) {
-            self.send_spoken(hands, forward, len);
+    pub(super) fn send_generated<I: PacketIo>(&mut self, resources: &mut WorkerResources<I>, now_us: u64) {
+        while let Some((forward, len)) = self.relay.poll_packet(now_us, &mut resources.out) {
+            self.send_output(resources, forward, len);
         }
     }
 
     /// Sends the packet in the output buffer.
-    pub(super) fn send_spoken<I: PacketIo>(&mut self, hands: &mut Hands<I>, forward: Forward, len: usize) {
-        let Hands { io, out, tally, sealed, .. } = hands;
+    pub(super) fn send_output<I: PacketIo>(
+        &mut self,
+        resources: &mut WorkerResources<I>,
+        forward: Forward,
+        len: usize,
+    ) {
+        let WorkerResources { io, out, tally, encrypted, .. } = resources;
         if let Some(packet) = out.get(..len) {
-            self.send(io, tally, sealed, (forward.end, false), packet, forward.to);
+            self.send(io, tally, encrypted, (forward.end, false), packet, forward.to);
         }
     }
 
-    fn forward<I: PacketIo>(&mut self, hands: &mut Hands<I>, forward: Forward, packet: &[u8]) {
+    fn forward<I: PacketIo>(&mut self, resources: &mut WorkerResources<I>, forward: Forward, packet: &[u8]) {
         self.send(
-            &mut hands.io,
-            &mut hands.tally,
-            &mut hands.sealed,
+            &mut resources.io,
+            &mut resources.tally,
+            &mut resources.encrypted,
             (forward.end, false),
             packet,
             forward.to,
@@ -175,14 +187,14 @@ impl Live {
         &mut self,
         io: &mut I,
         tally: &mut Tally,
-        sealed: &mut [u8],
+        encrypted: &mut [u8],
         (end, rtcp): (EndId, bool),
         packet: &[u8],
         to: SocketAddr,
     ) {
         let packet = match self.relay.is_encrypted(end) {
             false => Some(packet),
-            true => self.relay.protect(end, packet, sealed).and_then(|len| sealed.get(..len)),
+            true => self.relay.protect(end, packet, encrypted).and_then(|len| encrypted.get(..len)),
         };
         let socket = self.socket(Socket { slot: 0, end: end.0, rtcp });
         if let Some((packet, socket)) = packet.zip(socket) {
@@ -190,34 +202,35 @@ impl Live {
         }
     }
 
-    pub(super) fn send_reports<I: PacketIo>(&mut self, hands: &mut Hands<I>, now_us: u64) {
-        let ntp = hands.clock.ntp();
+    pub(super) fn send_reports<I: PacketIo>(&mut self, resources: &mut WorkerResources<I>, now_us: u64) {
+        let ntp = resources.clock.ntp();
         for end in (0..).map(EndId).take(self.ends.len()) {
-            if let Some(rtcp) = self.relay.poll_rtcp(now_us, ntp, end, &mut hands.out) {
-                self.send_rtcp(hands, rtcp);
+            if let Some(rtcp) = self.relay.poll_rtcp(now_us, ntp, end, &mut resources.out) {
+                self.send_rtcp(resources, rtcp);
             }
         }
     }
 
     /// Returns the media timeout event if it is due and has not been reported.
-    pub(super) fn silence(&mut self, now_us: u64, limit_us: u64) -> Option<Event> {
+    pub(super) fn poll_media_timeout(&mut self, now_us: u64, limit_us: u64) -> Option<Event> {
         let since_us = self.relay.silent_since_us().map_or(0, |since| now_us.saturating_sub(since));
         if since_us < limit_us || self.relay.silent_since_us().is_none() {
-            self.silence_told = false;
+            self.is_timeout_reported = false;
             return None;
         }
-        (!self.silence_told).then_some(Event::Silent { session: self.shared.id, since_ms: since_us / 1000 })
+        (!self.is_timeout_reported)
+            .then_some(Event::Silent { session: self.shared.id, since_ms: since_us / 1000 })
     }
 
     /// Returns the event for an end that has been silent for another period.
-    pub(super) fn end_silence(&mut self, now_us: u64, limit_us: u64) -> Option<Event> {
-        self.periods_told.resize(self.ends.len(), 0);
+    pub(super) fn poll_end_silence(&mut self, now_us: u64, limit_us: u64) -> Option<Event> {
+        self.periods_reported.resize(self.ends.len(), 0);
         let (relay, session) = (&self.relay, self.shared.id);
-        (0..).map(EndId).zip(&mut self.periods_told).find_map(|(end, told)| {
+        (0..).map(EndId).zip(&mut self.periods_reported).find_map(|(end, reported)| {
             let since_us = relay.end_silent_since_us(end).map_or(0, |since| now_us.saturating_sub(since));
             let periods = since_us / (limit_us / PERIODS).max(1);
-            let is_news = periods > std::mem::replace(told, periods);
-            is_news.then_some(Event::EndSilent { session, end, since_ms: since_us / 1000 })
+            let is_new_period = periods > std::mem::replace(reported, periods);
+            is_new_period.then_some(Event::EndSilent { session, end, since_ms: since_us / 1000 })
         })
     }
 
@@ -230,10 +243,10 @@ impl Live {
         *lock(&self.shared.published) = self.counters(now_us);
     }
 
-    fn send_rtcp<I: PacketIo>(&mut self, hands: &mut Hands<I>, rtcp: Rtcp) {
-        let Hands { io, out, tally, sealed, .. } = hands;
+    fn send_rtcp<I: PacketIo>(&mut self, resources: &mut WorkerResources<I>, rtcp: Rtcp) {
+        let WorkerResources { io, out, tally, encrypted, .. } = resources;
         if let Some(packet) = out.get(..rtcp.len) {
-            self.send(io, tally, sealed, (rtcp.end, !rtcp.muxed), packet, rtcp.to);
+            self.send(io, tally, encrypted, (rtcp.end, !rtcp.muxed), packet, rtcp.to);
         }
     }
 }
@@ -252,7 +265,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_names_its_socket() {
+    fn an_epoll_token_identifies_its_socket() {
         let socket = Socket { slot: 70_000, end: 63, rtcp: true };
         assert_eq!(Socket::from_token(socket.token()), socket);
         let other = Socket { slot: 0, end: 0, rtcp: false };

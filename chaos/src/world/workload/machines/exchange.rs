@@ -6,7 +6,7 @@ use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::*;
-use tandem_switching::call::{Call, Chore, EndId, Input, Output, Settings, Setup, SetupTarget};
+use tandem_switching::call::{Call, Effect, EndId, Input, Output, Settings, Setup, SetupTarget};
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::routing::Route;
 use tandem_switching::{Machine, Now};
@@ -25,11 +25,11 @@ enum Event {
 
 /// A call machine and its simulated environment.
 #[derive(Debug)]
-pub(super) struct Exchange {
+pub(super) struct SimulatedCall {
     machine: Call,
     phones: BTreeMap<LegId, Phone>,
-    asked: BTreeMap<ServerKey, LegId>,
-    on_the_way: BTreeMap<(u64, u64), Event>,
+    server_transactions: BTreeMap<ServerKey, LegId>,
+    in_flight: BTreeMap<(u64, u64), Event>,
     sent: u64,
     flow: Flow,
     /// The call machine has sent a 200 for the caller's INVITE.
@@ -37,7 +37,7 @@ pub(super) struct Exchange {
     pub(super) proposals: Vec<Command>,
 }
 
-impl Exchange {
+impl SimulatedCall {
     pub(super) fn begin(
         id: CallId,
         view: super::View<'_>,
@@ -49,8 +49,11 @@ impl Exchange {
         let mut caller = Phone::caller(LegId(random.id()), &from.number);
         let invite = caller.first_invite()?;
         let (key, flow) = (ServerKey::of(&invite), flow(view.node));
-        let targets: Vec<SetupTarget> =
-            (1..).map(EndId).zip(route.targets).map(|(end, target)| drawn(end, target, random)).collect();
+        let targets: Vec<SetupTarget> = (1..)
+            .map(EndId)
+            .zip(route.targets)
+            .map(|(end, target)| setup_target(end, target, random))
+            .collect();
         let callees = targets.iter().map(|target| Phone::callee(target.leg, &route.to.number));
         let phones: Vec<Phone> = std::iter::once(caller.clone()).chain(callees).collect();
         let setup = Setup {
@@ -66,52 +69,52 @@ impl Exchange {
             invite,
             key: key.clone(),
             flow: flow.clone(),
-            line: None,
+            trunk_line: None,
             sent_by: "127.0.0.1:5060".to_owned(),
             leg: caller.leg,
             media: ([127, 0, 0, 1], 40_000).into(),
             targets,
-            spare: Vec::new(),
-            place: None,
+            spare_ends: Vec::new(),
+            position: None,
             settings: Settings {
                 ring_ms: 1_500,
-                talk_max_ms: 3_000,
+                duration_max_ms: 3_000,
                 product: "Tandem".to_owned(),
                 ..Settings::default()
             },
-            is_help: false,
-            keeps_invite: false,
-            summons: None,
+            is_emergency: false,
+            replicates_invite: false,
+            originate_to: None,
         };
         let machine = Call::new(now, setup).ok()?;
-        let mut exchange = Exchange {
+        let mut exchange = SimulatedCall {
             machine,
             phones: phones.into_iter().map(|phone| (phone.leg, phone)).collect(),
-            asked: [(key, caller.leg)].into(),
-            on_the_way: BTreeMap::new(),
+            server_transactions: [(key, caller.leg)].into(),
+            in_flight: BTreeMap::new(),
             sent: 0,
             flow,
             answered_by_switch: false,
             proposals: Vec::new(),
         };
-        exchange.draw_fate(now, random);
-        exchange.carry_out(now, random);
+        exchange.schedule_early_end(now, random);
+        exchange.execute_outputs(now, random);
         Some(exchange)
     }
 
     /// Sometimes schedules an early end: a CANCEL, an administrator's hangup or a media timeout.
-    fn draw_fate(&mut self, now: Now, random: &mut Random) {
+    fn schedule_early_end(&mut self, now: Now, random: &mut Random) {
         let at = now.steady_ms + random.between(50, 1_500);
         let input = match random.between(0, 19) {
             0..=2 => Input::Cancelled,
             3 => Input::HangUp(Cause::AdminHangup),
-            4 => Input::MediaSilent { since_ms: 0 },
+            4 => Input::MediaTimeout { since_ms: 0 },
             _ => return,
         };
-        self.put(at, Event::ToCall(Box::new(input)));
+        self.schedule(at, Event::ToCall(Box::new(input)));
     }
 
-    pub(super) fn is_over(&self) -> bool {
+    pub(super) fn is_finished(&self) -> bool {
         self.machine.is_finished() && self.proposals.is_empty()
     }
 
@@ -120,22 +123,22 @@ impl Exchange {
         self.answered_by_switch
     }
 
-    fn put(&mut self, at: u64, event: Event) {
+    fn schedule(&mut self, at: u64, event: Event) {
         self.sent += 1;
-        self.on_the_way.insert((at, self.sent), event);
+        self.in_flight.insert((at, self.sent), event);
     }
 
     /// Delivers a proposal's outcome. The outcome of `EndCall` is sometimes lost, which makes the machine retry.
     pub(super) fn answered(&mut self, now: Now, command: &Command, outcome: Outcome, random: &mut Random) {
-        let unheard = matches!(command, Command::EndCall { .. }) && random.chance(200);
-        let outcome = (!unheard).then_some(outcome);
-        self.machine.handle_input(now, Input::Proposed { what: kind_of(command), outcome });
-        self.carry_out(now, random);
+        let is_lost = matches!(command, Command::EndCall { .. }) && random.chance(200);
+        let outcome = (!is_lost).then_some(outcome);
+        self.machine.handle_input(now, Input::Proposed { kind: kind_of(command), outcome });
+        self.execute_outputs(now, random);
     }
 
     /// Delivers all events that are due.
     pub(super) fn run(&mut self, now: Now, random: &mut Random) {
-        while let Some(entry) = self.on_the_way.first_entry() {
+        while let Some(entry) = self.in_flight.first_entry() {
             let at = entry.key().0;
             if at > now.steady_ms {
                 break;
@@ -143,15 +146,15 @@ impl Exchange {
             match entry.remove() {
                 Event::ToCall(input) => self.machine.handle_input(now, *input),
                 Event::ToPhone(leg, message) => {
-                    self.phone(leg, at, random, |phone, r| phone.hears(&message, r))
+                    self.phone(leg, at, random, |phone, r| phone.on_message(&message, r))
                 }
-                Event::Wake(leg) => self.phone(leg, at, random, Phone::wakes),
+                Event::Wake(leg) => self.phone(leg, at, random, Phone::on_timer),
             }
-            self.carry_out(now, random);
+            self.execute_outputs(now, random);
         }
         if self.machine.poll_timeout().is_some_and(|due| due <= now.steady_ms) {
             self.machine.handle_timeout(now);
-            self.carry_out(now, random);
+            self.execute_outputs(now, random);
         }
     }
 
@@ -164,60 +167,60 @@ impl Exchange {
     ) {
         let Some(phone) = self.phones.get_mut(&leg) else { return };
         let acts = act(phone, random);
-        let cseq = phone.rung_cseq();
+        let cseq = phone.initial_invite_cseq();
         for next in acts {
             let (wait, event) = match next {
                 Next::Respond(wait, message) => (wait, to_call(Input::Response { leg, message })),
-                Next::Acknowledge(wait, message) => (wait, to_call(Input::Acknowledged { leg, message })),
-                Next::Ask(wait, message) => (wait, self.request(leg, message)),
+                Next::Acknowledge(wait, message) => (wait, to_call(Input::Ack { leg, message })),
+                Next::Request(wait, message) => (wait, self.request(leg, message)),
                 Next::Wake(wait) => (wait, Event::Wake(leg)),
                 Next::Silent(wait) => {
-                    (wait, to_call(Input::Unanswered { leg, method: Method::Invite, cseq }))
+                    (wait, to_call(Input::RequestTimeout { leg, method: Method::Invite, cseq }))
                 }
             };
-            self.put(at + wait, event);
+            self.schedule(at + wait, event);
         }
     }
 
     fn request(&mut self, leg: LegId, message: Message) -> Event {
         let (key, flow) = (ServerKey::of(&message), self.flow.clone());
-        self.asked.insert(key.clone(), leg);
+        self.server_transactions.insert(key.clone(), leg);
         to_call(Input::Request { leg, key, message, flow })
     }
 
-    fn carry_out(&mut self, now: Now, random: &mut Random) {
+    fn execute_outputs(&mut self, now: Now, random: &mut Random) {
         while let Some(output) = self.machine.poll_output() {
             let at = now.steady_ms + delay(random);
             match output {
                 Output::Respond { key, message } => {
-                    let Some(leg) = self.asked.get(&key).copied() else { continue };
+                    let Some(leg) = self.server_transactions.get(&key).copied() else { continue };
                     let first = message.cseq().number == 1 && *message.method() == Method::Invite;
-                    let agreed = message.status().is_some_and(|status| (200..300).contains(&status));
+                    let is_2xx = message.status().is_some_and(|status| (200..300).contains(&status));
                     let is_caller = self.machine.leg_ids().next() == Some(leg);
-                    self.answered_by_switch |= first && agreed && is_caller;
-                    if !(agreed && *message.method() == Method::Invite && random.chance(100)) {
-                        self.put(at, Event::ToPhone(leg, message));
+                    self.answered_by_switch |= first && is_2xx && is_caller;
+                    if !(is_2xx && *message.method() == Method::Invite && random.chance(100)) {
+                        self.schedule(at, Event::ToPhone(leg, message));
                     }
                 }
-                Output::Request { message, .. } | Output::Do(Chore::Send { message, .. }) => {
+                Output::Request { message, .. } | Output::Effect(Effect::Send { message, .. }) => {
                     let leg = message.via_top().branch.and_then(DialogId::of_branch).map(LegId::from);
                     let lost = *message.method() == Method::Ack && random.chance(100);
                     if let Some(leg) = leg.filter(|_| !lost) {
-                        self.put(at, Event::ToPhone(leg, message));
+                        self.schedule(at, Event::ToPhone(leg, message));
                     }
                 }
-                Output::Do(Chore::Propose { command, .. }) => self.proposals.push(*command),
-                Output::Do(Chore::CloseMedia) => {
+                Output::Effect(Effect::Propose { command, .. }) => self.proposals.push(*command),
+                Output::Effect(Effect::CloseMedia) => {
                     if random.chance(900) {
-                        self.put(at, to_call(Input::MediaFigures(Quality::default())));
+                        self.schedule(at, to_call(Input::MediaStats(Quality::default())));
                     }
                 }
                 // This workload has no takeovers and no call flows.
-                Output::Do(_)
+                Output::Effect(_)
                 | Output::Adopt { .. }
                 | Output::Abandon
-                | Output::PassOn { .. }
-                | Output::Listen(_) => {}
+                | Output::Forward { .. }
+                | Output::RegisterLeg(_) => {}
             }
         }
     }
@@ -227,7 +230,7 @@ fn to_call(input: Input) -> Event {
     Event::ToCall(Box::new(input))
 }
 
-fn drawn(end: EndId, target: tandem_switching::routing::Target, random: &mut Random) -> SetupTarget {
+fn setup_target(end: EndId, target: tandem_switching::routing::Target, random: &mut Random) -> SetupTarget {
     SetupTarget { leg: LegId(random.id()), end, media: ([127, 0, 0, 1], 40_002).into(), target }
 }
 

@@ -20,7 +20,7 @@ pub(super) struct Phone {
     /// The initial INVITE from Tandem, if the phone is the callee.
     invite: Option<Message>,
     /// The To header of the caller's dialog, with Tandem's tag.
-    far: String,
+    remote: String,
     state: State,
 }
 
@@ -31,15 +31,15 @@ enum State {
     /// The phone has sent 200 and waits for the ACK.
     Answered,
     /// The dialog is confirmed.
-    Talking,
-    Over,
+    Confirmed,
+    Terminated,
 }
 
 /// A phone's next action, and its delay in milliseconds.
 #[derive(Debug, Clone)]
 pub(super) enum Next {
     Respond(u64, Message),
-    Ask(u64, Message),
+    Request(u64, Message),
     Acknowledge(u64, Message),
     /// The phone's timer fires.
     Wake(u64),
@@ -65,7 +65,7 @@ impl Phone {
             invite_cseq: 0,
             requests: 0,
             invite: None,
-            far: "<sip:x@acme.example>".to_owned(),
+            remote: "<sip:x@acme.example>".to_owned(),
             state: State::Early,
         }
     }
@@ -75,16 +75,16 @@ impl Phone {
     }
 
     /// Handles a message from Tandem.
-    pub(super) fn hears(&mut self, message: &Message, random: &mut Random) -> Vec<Next> {
+    pub(super) fn on_message(&mut self, message: &Message, random: &mut Random) -> Vec<Next> {
         match (message.status(), message.method()) {
-            (Some(status), Method::Invite) => self.invite_answered(status, message, random),
+            (Some(status), Method::Invite) => self.on_invite_response(status, message, random),
             (Some(_), _) => Vec::new(),
-            (None, Method::Invite) if self.invite.is_none() => self.is_called(message, random),
-            (None, Method::Invite) => self.offered(message, random),
-            (None, Method::Cancel) => self.is_cancelled(random),
-            (None, Method::Ack) => self.talks(random),
+            (None, Method::Invite) if self.invite.is_none() => self.on_invite(message, random),
+            (None, Method::Invite) => self.on_reinvite(message, random),
+            (None, Method::Cancel) => self.on_cancel(random),
+            (None, Method::Ack) => self.on_ack(random),
             (None, Method::Bye) => {
-                self.state = State::Over;
+                self.state = State::Terminated;
                 Vec::new()
             }
             (None, _) => self
@@ -95,11 +95,11 @@ impl Phone {
         }
     }
 
-    fn is_called(&mut self, invite: &Message, random: &mut Random) -> Vec<Next> {
+    fn on_invite(&mut self, invite: &Message, random: &mut Random) -> Vec<Next> {
         self.invite = Some(invite.clone());
         let mut next = Vec::new();
-        let is_heard = random.chance(700);
-        if is_heard {
+        let sends_provisional = random.chance(700);
+        if sends_provisional {
             let early = random.chance(300);
             let status = if early { 183 } else { 180 };
             next.extend(self.response(invite, status, early).map(|m| Next::Respond(delay(random), m)));
@@ -108,7 +108,7 @@ impl Phone {
             0 => next.push(Next::Silent(random.between(600, 900))),
             1 => next.extend(self.final_response(486, random)),
             2 => next.extend(self.final_response(603, random)),
-            3 if is_heard => {}
+            3 if sends_provisional => {}
             3 => next.push(Next::Silent(random.between(600, 900))),
             _ => next.push(Next::Wake(random.between(20, 900))),
         }
@@ -116,17 +116,17 @@ impl Phone {
     }
 
     /// The CSeq of the INVITE that rang this phone.
-    pub(super) fn rung_cseq(&self) -> u32 {
+    pub(super) fn initial_invite_cseq(&self) -> u32 {
         self.invite.as_ref().map_or(0, |invite| invite.cseq().number)
     }
 
     fn final_response(&mut self, status: u16, random: &mut Random) -> Option<Next> {
         let invite = self.invite.clone()?;
-        self.state = State::Over;
+        self.state = State::Terminated;
         self.response(&invite, status, false).map(|m| Next::Respond(random.between(100, 500), m))
     }
 
-    fn is_cancelled(&mut self, random: &mut Random) -> Vec<Next> {
+    fn on_cancel(&mut self, random: &mut Random) -> Vec<Next> {
         if self.state != State::Early {
             return Vec::new();
         }
@@ -134,26 +134,27 @@ impl Phone {
     }
 
     /// Handles the timer: answers, retransmits the 200 until the ACK arrives, or sends a re-INVITE, INFO or BYE.
-    pub(super) fn wakes(&mut self, random: &mut Random) -> Vec<Next> {
+    pub(super) fn on_timer(&mut self, random: &mut Random) -> Vec<Next> {
         match self.state {
             State::Early if !self.is_caller => {
                 self.state = State::Answered;
                 self.answer(random)
             }
             State::Answered => self.answer(random),
-            State::Talking => {
+            State::Confirmed => {
                 let method = match random.between(0, 5) {
                     0 => "INVITE",
                     1 => "INFO",
                     _ => "BYE",
                 };
                 if method == "BYE" {
-                    self.state = State::Over;
+                    self.state = State::Terminated;
                 }
-                let asked = self.request(method, method == "INVITE").map(|m| Next::Ask(delay(random), m));
-                asked.into_iter().chain([Next::Wake(random.between(100, 900))]).collect()
+                let request =
+                    self.request(method, method == "INVITE").map(|m| Next::Request(delay(random), m));
+                request.into_iter().chain([Next::Wake(random.between(100, 900))]).collect()
             }
-            State::Early | State::Over => Vec::new(),
+            State::Early | State::Terminated => Vec::new(),
         }
     }
 
@@ -164,18 +165,18 @@ impl Phone {
         answer.into_iter().chain([Next::Wake(500)]).collect()
     }
 
-    fn talks(&mut self, random: &mut Random) -> Vec<Next> {
+    fn on_ack(&mut self, random: &mut Random) -> Vec<Next> {
         if self.state != State::Answered {
             return Vec::new();
         }
-        self.state = State::Talking;
+        self.state = State::Confirmed;
         vec![Next::Wake(random.between(100, 1_500))]
     }
 
     /// Handles a re-INVITE from Tandem.
-    fn offered(&mut self, message: &Message, random: &mut Random) -> Vec<Next> {
+    fn on_reinvite(&mut self, message: &Message, random: &mut Random) -> Vec<Next> {
         let status = match random.between(0, 9) {
-            _ if self.state == State::Over => 481,
+            _ if self.state == State::Terminated => 481,
             0 => 488,
             1 => 491,
             _ => 200,
@@ -187,15 +188,15 @@ impl Phone {
     }
 
     /// Handles a response to the phone's INVITE or re-INVITE.
-    fn invite_answered(&mut self, status: u16, message: &Message, random: &mut Random) -> Vec<Next> {
+    fn on_invite_response(&mut self, status: u16, message: &Message, random: &mut Random) -> Vec<Next> {
         let first = self.is_caller && message.cseq().number == 1;
         match status {
             0..=199 => Vec::new(),
             200..=299 => {
                 let mut next = Vec::new();
                 if first && self.state == State::Early {
-                    self.far = message.header(Header::To).unwrap_or_default().to_owned();
-                    self.state = State::Talking;
+                    self.remote = message.header(Header::To).unwrap_or_default().to_owned();
+                    self.state = State::Confirmed;
                     next.push(Next::Wake(random.between(100, 1_500)));
                 }
                 self.invite_cseq = message.cseq().number;
@@ -205,14 +206,14 @@ impl Phone {
             }
             _ => {
                 if first && self.state == State::Early {
-                    self.state = State::Over;
+                    self.state = State::Terminated;
                 }
                 Vec::new()
             }
         }
     }
 
-    fn response(&self, request: &Message, status: u16, description: bool) -> Option<Message> {
+    fn response(&self, request: &Message, status: u16, with_sdp: bool) -> Option<Message> {
         let to = request.header(Header::To).unwrap_or_default();
         let tag = if request.to().tag().is_some() { String::new() } else { format!(";tag=p{}", self.leg) };
         let text = format!(
@@ -224,12 +225,12 @@ impl Phone {
             request.call_id(),
             request.header(Header::CSeq).unwrap_or_default(),
             self.number,
-            body(description, self.requests),
+            body(with_sdp, self.requests),
         );
         Message::parse(text.into()).ok()
     }
 
-    fn request(&mut self, method: &str, description: bool) -> Option<Message> {
+    fn request(&mut self, method: &str, with_sdp: bool) -> Option<Message> {
         if method != "ACK" {
             self.cseq += 1;
         }
@@ -243,7 +244,7 @@ impl Phone {
             }
             None => {
                 let own = format!("<sip:{}@acme.example>;tag=p{}", self.number, self.leg);
-                (own, self.far.clone(), format!("c{}", self.leg))
+                (own, self.remote.clone(), format!("c{}", self.leg))
             }
         };
         let text = format!(
@@ -253,7 +254,7 @@ impl Phone {
             self.leg,
             self.requests,
             self.number,
-            body(description, self.requests),
+            body(with_sdp, self.requests),
         );
         Message::parse(text.into()).ok()
     }
@@ -264,8 +265,8 @@ pub(super) fn delay(random: &mut Random) -> u64 {
 }
 
 /// A message body with or without SDP. Every second SDP puts the call on hold.
-fn body(description: bool, nth: u32) -> String {
-    if !description {
+fn body(with_sdp: bool, nth: u32) -> String {
+    if !with_sdp {
         return "Content-Length: 0\r\n\r\n".to_owned();
     }
     let direction = if nth % 2 == 1 { "sendrecv" } else { "sendonly" };

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use tandem_sip::message::Message;
 use tandem_state::*;
-use tandem_switching::registrar::registration::{BindingId, Input, Output, Reach};
-use tandem_switching::registrar::{Bounds, Change, Plan, Source, plan};
+use tandem_switching::registrar::registration::{BindingId, Connectivity, Input, Output};
+use tandem_switching::registrar::{Change, Plan, RegistrarLimits, Source, plan};
 use tandem_switching::requests::authentication::User;
 use tandem_switching::{Machine, Now, Registration};
 
@@ -21,7 +21,7 @@ pub(super) struct Registrations {
     machines: BTreeMap<BindingId, Registration>,
     /// The expiry granted to each `Bind` that is in flight.
     granted: BTreeMap<(BindingId, u32), u32>,
-    follows: bool,
+    has_adopted: bool,
 }
 
 impl Registrations {
@@ -42,7 +42,8 @@ impl Registrations {
         let Some(request) = request(extension, phone, *cseq, random) else { return Vec::new() };
         let party = Party { number: (100 + extension).to_string(), name: String::new() };
         let user = User { tenant: TenantId(1), domain: "acme.example".to_owned(), party };
-        let (flow, bounds) = (flow(view.node), Bounds { expires_min_s: 1, ..Bounds::default() });
+        let (flow, bounds) =
+            (flow(view.node), RegistrarLimits { expires_min_s: 1, ..RegistrarLimits::default() });
         let source = Source { user: &user, flow: &flow, node_epoch: view.epoch() };
         let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
         match plan(view.state, now, &bounds, &source, &request) {
@@ -88,25 +89,25 @@ impl Registrations {
         let coarse_ms = now.steady_ms + spec.expires.since_ms(now.cluster);
         let made = || Registration::new(Arc::new(id.clone()), view.epoch(), *revision, coarse_ms, 0);
         let machine = self.machines.entry(id.clone()).or_insert_with(made);
-        let (revision, expires_s, reach) = (*revision, Some(expires_s), Reach::Open);
-        machine.handle_input(now, Input::Bound { revision, expires_s, coarse_ms, reach });
+        let (revision, expires_s, connectivity) = (*revision, Some(expires_s), Connectivity::Direct);
+        machine.handle_input(now, Input::Bound { revision, expires_s, coarse_ms, connectivity });
     }
 
     /// On the first call after a start, adopts the bindings whose flows are on this node.
     pub(super) fn adopt(&mut self, view: View<'_>, now: Now) {
-        if std::mem::replace(&mut self.follows, true) {
+        if std::mem::replace(&mut self.has_adopted, true) {
             return;
         }
         for binding in view.state.registrations.bindings.values() {
-            self.holds(view, now, binding);
+            self.sync_binding(view, now, binding);
         }
     }
 
     /// Handles an applied event.
-    pub(super) fn told(&mut self, view: View<'_>, now: Now, event: &EventKind) {
+    pub(super) fn on_event(&mut self, view: View<'_>, now: Now, event: &EventKind) {
         match event {
             EventKind::RegistrationAdded(binding) | EventKind::RegistrationChanged(binding) => {
-                self.holds(view, now, binding);
+                self.sync_binding(view, now, binding);
             }
             EventKind::RegistrationRemoved(binding, _) => {
                 let id = id_of(&binding.spec);
@@ -120,7 +121,7 @@ impl Registrations {
     }
 
     /// Keeps a machine for a binding only on the node that holds its flow.
-    fn holds(&mut self, view: View<'_>, now: Now, binding: &Binding) {
+    fn sync_binding(&mut self, view: View<'_>, now: Now, binding: &Binding) {
         let id = id_of(&binding.spec);
         if binding.spec.flow.node != view.node {
             return self.gone(now, &id);
@@ -128,8 +129,8 @@ impl Registrations {
         let coarse_ms = now.steady_ms + binding.spec.expires.since_ms(now.cluster);
         let made = || Registration::new(Arc::new(id.clone()), view.epoch(), binding.revision, coarse_ms, 0);
         let machine = self.machines.entry(id.clone()).or_insert_with(made);
-        let (revision, expires_s, reach) = (binding.revision, None, Reach::Open);
-        machine.handle_input(now, Input::Bound { revision, expires_s, coarse_ms, reach });
+        let (revision, expires_s, connectivity) = (binding.revision, None, Connectivity::Direct);
+        machine.handle_input(now, Input::Bound { revision, expires_s, coarse_ms, connectivity });
     }
 
     fn gone(&mut self, now: Now, id: &BindingId) {
@@ -149,7 +150,7 @@ impl Registrations {
                 match output {
                     Output::Propose(command) => commands.push(*command),
                     // The simulated phones do not answer OPTIONS pings.
-                    Output::Ask | Output::Unanswered => {}
+                    Output::Ping | Output::PingTimeout => {}
                 }
             }
         }

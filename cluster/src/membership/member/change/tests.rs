@@ -32,16 +32,16 @@ fn voters(node: &Cluster) -> Vec<BTreeSet<u64>> {
     node.node().metrics().membership_config.membership().get_joint_config().clone()
 }
 
-async fn until(what: &str, met: impl Fn() -> bool) {
+async fn until(what: &str, condition: impl Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(20);
-    while !met() {
+    while !condition() {
         assert!(Instant::now() < deadline, "timed out waiting for {what}");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_change_of_voters_that_was_left_half_done_is_finished() {
+async fn the_leader_finishes_an_interrupted_joint_consensus() {
     let dir = tempfile::tempdir().unwrap();
     let first = node(&dir, "n1", None).await;
     let second = node(&dir, "n2", Some(&first)).await;

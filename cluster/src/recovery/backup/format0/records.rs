@@ -1,9 +1,9 @@
 //! The field and variant order of format 0, for the types that still exist. These lists are frozen.
 
-use tandem_state::archive::{ArchiveRecord, AuditRecord, Fact, Stream, StreamHead};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord, AuditRecord, Stream, StreamHead};
 use tandem_state::billing::money::Money;
 use tandem_state::config::{DialRules, Digests, Extension, Limits, NumberTarget, Tenant};
-use tandem_state::event::{CallFacts, Move};
+use tandem_state::event::{CallInfo, CallMove};
 use tandem_state::*;
 
 use super::postcard::{Decode, Input, Malformed};
@@ -49,7 +49,7 @@ newtypes! { ClusterId, NodeId, KeyId, CallId, LegId, InteractionId, TenantId }
 newtypes! { Incarnation, NodeEpoch, CallEpoch, Revision, ClusterTime, Money }
 
 structs! {
-    ArchiveRecord { stream, seq, position, fact }
+    ArchiveRecord { stream, seq, position, payload }
     StreamHead { count, chain }
     AuditRecord { at, principal, action }
     Cdr {
@@ -62,8 +62,8 @@ structs! {
     AttemptEnd { at, cause }
     Event { id, at, tenant, kind }
     EventId { position, index }
-    CallFacts { id, interaction, node, from, to }
-    Move { from, epoch, is_proven }
+    CallInfo { id, interaction, node, from, to }
+    CallMove { from, epoch, exit_confirmed }
     NodeRecord {
         id, name, site, role, incarnation, epoch, cluster_address, sip_advertise, api_url, version, apply_version;
         draining, drain_reason
@@ -79,7 +79,7 @@ structs! {
 
 enums! {
     Stream { 0 Cdrs, 1 Events, 2 Audit }
-    Fact { 0 Cdr(cdr), 1 Event(event), 2 Audit(audit) }
+    ArchivePayload { 0 Cdr(cdr), 1 Event(event), 2 Audit(audit) }
     Principal { 0 Node(id), 1 Token(id) }
     CallDirection { 0 Internal, 1 Inbound, 2 Outbound }
     CallPhase { 0 Trying, 1 Ringing, 2 Answered, 3 Held }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use sha2::{Digest, Sha256};
 use tandem_state::config::{Extension, Number, NumberTarget, Tenant, Token};
-use tandem_state::nodes::KeptReply;
+use tandem_state::nodes::CachedOutcome;
 use tandem_state::registrations::BindingRow;
 use tandem_state::*;
 
@@ -68,7 +68,7 @@ fn read_replies(from: &mut Input<'_>, state: &mut State) -> Result<(), Malformed
     for _ in 0..from.read::<usize>()? {
         let (key, body_hash, Success(reply), expires) = from.read()?;
         if let Some(reply) = reply {
-            state.nodes.idempotency.insert(key, KeptReply { body_hash, outcome: Ok(reply), expires });
+            state.nodes.idempotency.insert(key, CachedOutcome { body_hash, outcome: Ok(reply), expires });
         }
     }
     Ok(())
@@ -115,17 +115,17 @@ impl Decode for Call {
             answer,
             phase,
             attempts: from.read::<Vec<(u32, Attempt)>>()?.into_iter().collect(),
-            program: Program { flow: String::new(), path: Vec::new(), recorded: 0, payer: None },
+            program: Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None },
             legs: Default::default(),
             bridge: Default::default(),
             invite: None,
             queued: None,
-            seat: None,
-            tape: None,
-            observes: None,
-            appointment: String::new(),
-            is_led_on: false,
-            lost: None,
+            participant: None,
+            recording: None,
+            monitor: None,
+            scheduled_call: String::new(),
+            is_forwarded: false,
+            owner_lost_at: None,
         })
     }
 }

@@ -23,7 +23,7 @@ fn filled(dir: &Path, batches: &[&[&[u8]]]) {
             store.append(payload).unwrap();
         }
         store.sync().unwrap();
-        if store.full() {
+        if store.is_full() {
             store.roll().unwrap();
         }
     }
@@ -41,13 +41,13 @@ fn damage(path: &Path, at: usize) {
 }
 
 #[test]
-fn records_survive_reopening_and_can_be_read_by_place() {
+fn records_survive_reopening_and_can_be_read_by_location() {
     let dir = tempfile::tempdir().unwrap();
     let (mut store, _) = open(dir.path()).unwrap();
-    let place = store.append(b"one").unwrap();
+    let location = store.append(b"one").unwrap();
     store.append(b"two").unwrap();
     store.sync().unwrap();
-    assert_eq!(store.reader().read(place).unwrap(), b"one");
+    assert_eq!(store.reader().read(location).unwrap(), b"one");
     drop(store);
     let (store, found) = open(dir.path()).unwrap();
     assert_eq!(found, vec![b"one".to_vec(), b"two".to_vec()]);
@@ -83,7 +83,7 @@ fn damage_below_a_later_durable_mark_stops_with_file_and_offset() {
     let path = last_file(dir.path());
     damage(&path, scan::FILE_HEADER + frame::HEADER);
     match open(dir.path()) {
-        Err(SegmentError::Rot { path: found, offset, .. }) => {
+        Err(SegmentError::Corrupt { path: found, offset, .. }) => {
             assert_eq!((found, offset), (path, scan::FILE_HEADER as u64));
         }
         other => panic!("the corruption was not detected: {other:?}"),
@@ -91,17 +91,17 @@ fn damage_below_a_later_durable_mark_stops_with_file_and_offset() {
 }
 
 #[test]
-fn damage_in_the_last_record_is_rot_once_the_store_was_closed() {
+fn damage_in_the_last_record_is_corruption_after_a_clean_close() {
     let dir = tempfile::tempdir().unwrap();
     let (mut store, _) = open(dir.path()).unwrap();
     store.append(b"one").unwrap();
     drop(store);
     damage(&last_file(dir.path()), scan::FILE_HEADER + frame::HEADER);
-    assert!(matches!(open(dir.path()), Err(SegmentError::Rot { .. })));
+    assert!(matches!(open(dir.path()), Err(SegmentError::Corrupt { .. })));
 }
 
 #[test]
-fn damage_or_loss_in_a_closed_file_is_rot() {
+fn a_truncated_or_missing_closed_file_is_corruption() {
     let dir = tempfile::tempdir().unwrap();
     let long = [7u8; 300];
     filled(dir.path(), &[&[&long], &[&long], &[b"end"]]);
@@ -110,13 +110,13 @@ fn damage_or_loss_in_a_closed_file_is_rot() {
     let middle = scan::file_path(dir.path(), 1);
     let whole = std::fs::read(&middle).unwrap();
     std::fs::write(&middle, &whole[..whole.len() - 1]).unwrap();
-    assert!(matches!(open(dir.path()), Err(SegmentError::Rot { .. })));
+    assert!(matches!(open(dir.path()), Err(SegmentError::Corrupt { .. })));
     std::fs::remove_file(&middle).unwrap();
-    assert!(matches!(open(dir.path()), Err(SegmentError::Rot { .. })));
+    assert!(matches!(open(dir.path()), Err(SegmentError::Corrupt { .. })));
 }
 
 #[test]
-fn a_file_torn_while_it_was_made_is_made_again() {
+fn a_file_with_a_torn_header_is_recreated() {
     let dir = tempfile::tempdir().unwrap();
     filled(dir.path(), &[&[&[7; 300]]]);
     std::fs::write(last_file(dir.path()), b"TAN").unwrap();
@@ -139,7 +139,7 @@ fn only_whole_files_below_the_number_are_removed() {
 }
 
 /// A store on a disk with fault injection, with one synced record.
-fn begun(dir: &Path) -> (Faults, Segments) {
+fn faulty_store(dir: &Path) -> (Faults, Segments) {
     let faults = Faults::default();
     let mut store = Segments::open(&faults.disk(), dir, 200, true, &mut |_, _, _| Ok(())).unwrap();
     store.append(b"one").unwrap();
@@ -148,11 +148,11 @@ fn begun(dir: &Path) -> (Faults, Segments) {
 }
 
 #[test]
-fn what_a_full_disk_refused_is_written_when_there_is_room_again() {
+fn a_write_to_a_full_disk_succeeds_once_space_is_freed() {
     let dir = tempfile::tempdir().unwrap();
-    let (faults, mut store) = begun(dir.path());
+    let (faults, mut store) = faulty_store(dir.path());
     faults.full(true);
-    let place = store.append(b"two").unwrap();
+    let location = store.append(b"two").unwrap();
     for _ in 0..2 {
         assert!(matches!(store.sync(), Err(SegmentError::Io { .. })));
         assert_eq!(store.durable, 1);
@@ -160,20 +160,20 @@ fn what_a_full_disk_refused_is_written_when_there_is_room_again() {
     faults.full(false);
     store.sync().unwrap();
     assert_eq!((store.durable, store.take_moved()), (2, vec![]));
-    assert_eq!(store.reader().read(place).unwrap(), b"two");
+    assert_eq!(store.reader().read(location).unwrap(), b"two");
     std::mem::forget(store);
     faults.cut_power(0).unwrap();
     assert_eq!(open(dir.path()).unwrap().1, vec![b"one".to_vec(), b"two".to_vec()]);
 }
 
 #[test]
-fn a_full_disk_can_keep_a_file_from_being_closed_and_it_is_closed_later() {
+fn a_roll_that_failed_on_a_full_disk_can_be_retried() {
     let dir = tempfile::tempdir().unwrap();
-    let (faults, mut store) = begun(dir.path());
+    let (faults, mut store) = faulty_store(dir.path());
     store.append(&[7; 300]).unwrap();
     store.sync().unwrap();
     faults.full(true);
-    assert!(store.full() && store.roll().is_err());
+    assert!(store.is_full() && store.roll().is_err());
     faults.full(false);
     store.roll().unwrap();
     store.append(b"three").unwrap();
@@ -184,16 +184,17 @@ fn a_full_disk_can_keep_a_file_from_being_closed_and_it_is_closed_later() {
 #[test]
 fn after_a_failed_sync_the_unacknowledged_records_go_to_a_new_file() {
     let dir = tempfile::tempdir().unwrap();
-    let (faults, mut store) = begun(dir.path());
+    let (faults, mut store) = faulty_store(dir.path());
     let reader = store.reader();
     faults.fail_syncs(1);
-    let place = store.append(b"two").unwrap();
+    let location = store.append(b"two").unwrap();
     assert!(store.sync().is_err());
     let later = store.append(b"three").unwrap();
     store.sync().unwrap();
     assert_eq!(scan::list(&*system(), dir.path()).unwrap(), vec![0, 1]);
     let moved = store.take_moved();
-    let now: Vec<Location> = [place, later].map(|at| moved.iter().fold(at, |at, one| one.follow(at))).into();
+    let now: Vec<Location> =
+        [location, later].map(|at| moved.iter().fold(at, |at, one| one.follow(at))).into();
     assert_eq!(now.iter().map(|at| at.segment).collect::<Vec<_>>(), [1, 1]);
     assert_eq!(now.iter().map(|at| reader.read(*at).unwrap()).collect::<Vec<_>>(), [&b"two"[..], b"three"]);
     std::mem::forget(store);
@@ -202,9 +203,9 @@ fn after_a_failed_sync_the_unacknowledged_records_go_to_a_new_file() {
 }
 
 #[test]
-fn a_sync_that_fails_again_and_again_loses_nothing_of_what_is_acknowledged_in_the_end() {
+fn repeated_sync_failures_lose_no_acknowledged_record() {
     let dir = tempfile::tempdir().unwrap();
-    let (faults, mut store) = begun(dir.path());
+    let (faults, mut store) = faulty_store(dir.path());
     store.append(b"two").unwrap();
     faults.fail_syncs(3);
     // One failure hits the header of a new file, which is therefore never renamed into place.
@@ -219,7 +220,7 @@ fn a_sync_that_fails_again_and_again_loses_nothing_of_what_is_acknowledged_in_th
 #[test]
 fn records_whose_sync_an_earlier_process_saw_fail_are_written_again_at_the_start() {
     let dir = tempfile::tempdir().unwrap();
-    let (faults, mut store) = begun(dir.path());
+    let (faults, mut store) = faulty_store(dir.path());
     store.append(b"two").unwrap();
     faults.fail_syncs(1);
     assert!(store.sync().is_err());
@@ -234,7 +235,7 @@ fn records_whose_sync_an_earlier_process_saw_fail_are_written_again_at_the_start
 #[test]
 fn a_mark_before_records_that_are_written_again_is_written_again_too() {
     let dir = tempfile::tempdir().unwrap();
-    let (faults, mut store) = begun(dir.path());
+    let (faults, mut store) = faulty_store(dir.path());
     store.mark().unwrap();
     store.append(b"not synced").unwrap();
     faults.fail_syncs(1);
@@ -249,7 +250,7 @@ fn a_mark_before_records_that_are_written_again_is_written_again_too() {
 #[test]
 fn a_power_cut_leaves_what_was_synced_and_a_torn_tail_that_is_cut() {
     let dir = tempfile::tempdir().unwrap();
-    let (faults, mut store) = begun(dir.path());
+    let (faults, mut store) = faulty_store(dir.path());
     store.append(b"never synced").unwrap();
     store.write().unwrap();
     std::mem::forget(store);

@@ -2,7 +2,7 @@ use crate::command::{Command, Proposal};
 use crate::fixture::*;
 use crate::*;
 
-fn risen(id: u64, incarnation: u64) -> Proposal {
+fn restarted(id: u64, incarnation: u64) -> Proposal {
     let node = NodeRecord { incarnation: Incarnation(incarnation), ..node(id) };
     as_incarnation(incarnation, propose(id, 1, Command::NodeStarted { node }))
 }
@@ -21,18 +21,19 @@ fn lease(state: &State, node: u64) -> LeaseRecord {
 }
 
 #[test]
-fn a_renewal_is_kept_with_its_place_and_says_nothing() {
+fn a_renewal_is_stored_with_its_log_position_and_emits_no_event() {
     let mut state = leased();
     let applied = run_at(&mut state, 2_400, propose(1, 0, renew(1, 2)));
     assert_eq!(applied, Applied { outcomes: vec![Ok(Reply::Done)], ..Applied::default() });
     let renewed = ClusterTime(2_400);
-    let mark = Mark { incarnation: Incarnation(1), ..Mark::default() };
-    let expected = LeaseRecord { stands: true, last_renewal: 5, attempt: 2, renewed, lease_ms: 1_800, mark };
+    let mark = DiskProgress { incarnation: Incarnation(1), ..DiskProgress::default() };
+    let expected =
+        LeaseRecord { is_active: true, last_renewal: 5, attempt: 2, renewed, lease_ms: 1_800, mark };
     assert_eq!(lease(&state, 1), expected);
 }
 
 #[test]
-fn renewals_leave_the_window_of_outcomes_alone() {
+fn renewals_bypass_the_deduplication_window() {
     let mut state = leased();
     let before = state.nodes.windows.clone();
     for attempt in 2..5 {
@@ -42,7 +43,7 @@ fn renewals_leave_the_window_of_outcomes_alone() {
 }
 
 #[test]
-fn an_attempt_that_comes_again_or_late_renews_nothing() {
+fn a_duplicate_or_late_attempt_does_not_renew() {
     let mut state = leased();
     run(&mut state, propose(1, 0, renew(1, 3)));
     let kept = lease(&state, 1);
@@ -54,7 +55,7 @@ fn an_attempt_that_comes_again_or_late_renews_nothing() {
 }
 
 #[test]
-fn only_the_present_process_renews_under_the_present_epoch_and_within_bounds() {
+fn only_the_current_incarnation_renews_under_the_current_epoch_and_within_bounds() {
     let mut state = leased();
     let stale = Refusal::StaleNodeEpoch { current: NodeEpoch(1) };
     assert_eq!(run(&mut state, propose(1, 0, renew(2, 2))).outcomes, [Err(stale)]);
@@ -64,7 +65,7 @@ fn only_the_present_process_renews_under_the_present_epoch_and_within_bounds() {
     }
     for lease_ms in [0, 60_001] {
         let command =
-            Command::Renew { node_epoch: NodeEpoch(1), attempt: 2, lease_ms, mark: Mark::default() };
+            Command::Renew { node_epoch: NodeEpoch(1), attempt: 2, lease_ms, mark: DiskProgress::default() };
         let outcome = run(&mut state, propose(1, 0, command)).outcomes;
         assert!(matches!(outcome[0], Err(Refusal::Invalid { .. })));
     }
@@ -92,7 +93,7 @@ fn an_expired_node_is_down_its_calls_end_with_its_lease_and_its_connections_are_
         state.registrations.bindings.values().map(|b| b.spec.number.as_str()).collect::<Vec<_>>(),
         ["101"]
     );
-    assert!(!lease(&state, 1).stands && lease(&state, 2).stands);
+    assert!(!lease(&state, 1).is_active && lease(&state, 2).is_active);
 }
 
 #[test]
@@ -101,7 +102,7 @@ fn a_lease_that_was_renewed_meanwhile_does_not_expire() {
     run(&mut state, propose(1, 0, renew(1, 2)));
     let refused = Refusal::LeaseRenewed { last_renewal: 5 };
     assert_eq!(run(&mut state, propose(2, 0, expire(1, 1, 4))).outcomes, [Err(refused)]);
-    assert!(lease(&state, 1).stands);
+    assert!(lease(&state, 1).is_active);
 }
 
 #[test]
@@ -126,19 +127,19 @@ fn a_fenced_node_does_nothing_until_it_holds_a_lease_under_its_new_epoch() {
     let stale = Refusal::StaleNodeEpoch { current: NodeEpoch(2) };
     assert_eq!(run(&mut state, propose(1, 81, bind("101", 1))).outcomes, [Err(stale)]);
     let Command::Bind { binding, replaces, .. } = bind("101", 1) else { panic!() };
-    let anew = Command::Bind { node_epoch: NodeEpoch(2), binding, replaces };
+    let rebind = Command::Bind { node_epoch: NodeEpoch(2), binding, replaces };
     let none = Refusal::NoLease { epoch: NodeEpoch(2) };
-    assert_eq!(run(&mut state, propose(1, 82, anew.clone())).outcomes, [Err(none)]);
+    assert_eq!(run(&mut state, propose(1, 82, rebind.clone())).outcomes, [Err(none)]);
     let applied = run(&mut state, propose(1, 0, renew(2, 2)));
     assert_eq!(
         (applied.outcomes.as_slice(), names(&applied)),
         (&[Ok(Reply::Done)][..], vec!["node.up", "node.returned"])
     );
-    assert!(run(&mut state, propose(1, 83, anew)).outcomes[0].is_ok());
+    assert!(run(&mut state, propose(1, 83, rebind)).outcomes[0].is_ok());
 }
 
 #[test]
-fn a_goodbye_or_a_proof_of_death_ends_a_lease_whatever_was_renewed() {
+fn shutdown_or_confirmed_exit_ends_a_lease_despite_renewals() {
     for (by, why) in [(1, LeaseEnd::Goodbye), (2, LeaseEnd::Died)] {
         let mut state = leased();
         run(&mut state, propose(1, 0, renew(1, 2)));
@@ -149,22 +150,22 @@ fn a_goodbye_or_a_proof_of_death_ends_a_lease_whatever_was_renewed() {
 }
 
 #[test]
-fn proof_that_another_incarnation_ended_ends_nothing() {
+fn the_exit_of_another_incarnation_does_not_end_the_lease() {
     let mut state = leased();
     let outcome = run(&mut state, propose(2, 0, end_lease(1, 1, 2))).outcomes;
     assert_eq!(outcome, [Err(Refusal::StaleIncarnation)]);
-    assert!(lease(&state, 1).stands);
+    assert!(lease(&state, 1).is_active);
 }
 
 #[test]
-fn nobody_who_is_no_member_ends_a_lease() {
+fn a_non_member_cannot_end_a_lease() {
     let mut state = leased();
     for command in [expire(1, 1, 4), end_lease(1, 1, 1)] {
         assert!(run(&mut state, propose(9, 0, command)).outcomes[0].is_err());
     }
-    let of_nobody = run(&mut state, propose(1, 0, expire(9, 1, 4))).outcomes;
-    assert!(matches!(of_nobody[0], Err(Refusal::Invalid { .. })));
-    assert!(lease(&state, 1).stands);
+    let unknown_node = run(&mut state, propose(1, 0, expire(9, 1, 4))).outcomes;
+    assert!(matches!(unknown_node[0], Err(Refusal::Invalid { .. })));
+    assert!(lease(&state, 1).is_active);
 }
 
 #[test]
@@ -172,12 +173,12 @@ fn a_higher_incarnation_ends_the_former_lease_and_is_up_with_its_first_renewal()
     let mut state = leased();
     run_at(&mut state, 2_100, propose(1, 80, create_call(1)));
     let former = lease(&state, 1);
-    let applied = run_at(&mut state, 2_500, risen(1, 2));
+    let applied = run_at(&mut state, 2_500, restarted(1, 2));
     assert_eq!(names(&applied), ["node.down", "call.ended"]);
     assert!(matches!(applied.events[0].kind, EventKind::NodeDown(_, LeaseEnd::Restarted)));
     assert_eq!(state.nodes.records[&NodeId(1)].epoch, NodeEpoch(2));
-    let begun_anew = LeaseRecord { stands: false, last_renewal: 0, attempt: 0, ..former };
-    assert_eq!(lease(&state, 1), begun_anew, "the time of the loss is kept");
+    let after_restart = LeaseRecord { is_active: false, last_renewal: 0, attempt: 0, ..former };
+    assert_eq!(lease(&state, 1), after_restart, "the time of the loss is kept");
     let applied = run(&mut state, as_incarnation(2, propose(1, 0, renew(2, 1))));
     assert_eq!(names(&applied), ["node.up", "node.returned"]);
 }
@@ -186,15 +187,15 @@ fn a_higher_incarnation_ends_the_former_lease_and_is_up_with_its_first_renewal()
 fn a_node_that_starts_after_its_lease_ended_loses_nothing_twice() {
     let mut state = leased();
     run(&mut state, propose(1, 0, end_lease(1, 1, 1)));
-    let applied = run(&mut state, risen(1, 2));
+    let applied = run(&mut state, restarted(1, 2));
     assert_eq!((names(&applied), state.nodes.records[&NodeId(1)].epoch), (vec![], NodeEpoch(2)));
 }
 
 #[test]
-fn the_same_incarnation_said_again_keeps_its_lease() {
+fn a_repeated_announcement_keeps_the_lease() {
     let mut state = leased();
     let kept = lease(&state, 1);
-    assert_eq!(names(&run(&mut state, risen(1, 1))), Vec::<&str>::new());
+    assert_eq!(names(&run(&mut state, restarted(1, 1))), Vec::<&str>::new());
     assert_eq!((lease(&state, 1), state.nodes.records[&NodeId(1)].epoch), (kept, NodeEpoch(1)));
 }
 
@@ -205,28 +206,28 @@ fn a_removed_node_has_no_lease() {
     assert_eq!(state.nodes.leases.keys().collect::<Vec<_>>(), [&NodeId(2)]);
 }
 
-fn marked_renewal(attempt: u64, mark: Mark) -> Command {
+fn marked_renewal(attempt: u64, mark: DiskProgress) -> Command {
     Command::Renew { node_epoch: NodeEpoch(1), attempt, lease_ms: 1_800, mark }
 }
 
 #[test]
-fn a_renewal_says_how_far_the_disk_is_and_what_was_said_is_never_taken_back() {
+fn a_renewal_reports_disk_progress_that_never_decreases() {
     let mut state = leased();
-    let said = |term, position| Mark { incarnation: Incarnation(9), process: 2, term, position };
-    let kept = |term, position| Mark { incarnation: Incarnation(1), ..said(term, position) };
+    let reported = |term, position| DiskProgress { incarnation: Incarnation(9), process: 2, term, position };
+    let kept = |term, position| DiskProgress { incarnation: Incarnation(1), ..reported(term, position) };
     let position = state.position;
     let steps = [
-        (2, said(3, 5), kept(3, 5)),
-        (3, said(4, 6), kept(4, 6)),
-        (4, said(1, 2), kept(4, 6)),
-        (5, said(4, 1_000), kept(4, position + 4)),
+        (2, reported(3, 5), kept(3, 5)),
+        (3, reported(4, 6), kept(4, 6)),
+        (4, reported(1, 2), kept(4, 6)),
+        (5, reported(4, 1_000), kept(4, position + 4)),
     ];
-    for (attempt, said, kept) in steps {
-        let applied = run(&mut state, propose(1, 0, marked_renewal(attempt, said)));
+    for (attempt, reported, kept) in steps {
+        let applied = run(&mut state, propose(1, 0, marked_renewal(attempt, reported)));
         assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
         assert_eq!((lease(&state, 1).mark, lease(&state, 1).attempt), (kept, attempt));
     }
-    let late = run(&mut state, propose(1, 0, marked_renewal(5, said(9, 9))));
+    let late = run(&mut state, propose(1, 0, marked_renewal(5, reported(9, 9))));
     assert_eq!(late.outcomes, [Err(Refusal::StaleAttempt { last: 5 })]);
     assert_eq!(lease(&state, 1).mark, kept(4, position + 4));
     run(&mut state, propose(2, 90, Command::NodeRemoved { node: NodeId(1) }));
@@ -249,11 +250,11 @@ fn a_node_whose_lease_ran_out_is_fenced_and_returns_as_the_same_process() {
 
 #[test]
 fn a_node_whose_process_is_known_to_have_ended_is_not_fenced_and_returns_as_another() {
-    let ends = [propose(1, 0, end_lease(1, 1, 1)), propose(2, 0, end_lease(1, 1, 1)), risen(1, 2)];
+    let ends = [propose(1, 0, end_lease(1, 1, 1)), propose(2, 0, end_lease(1, 1, 1)), restarted(1, 2)];
     for end in ends {
         let mut state = leased();
         assert_eq!(names(&run(&mut state, end)), ["node.down"]);
-        run(&mut state, risen(1, 3));
+        run(&mut state, restarted(1, 3));
         let applied = run(&mut state, as_incarnation(3, propose(1, 0, renew(2, 1))));
         assert_eq!(names(&applied), ["node.up", "node.returned"]);
         assert!(matches!(applied.events[1].kind, EventKind::NodeReturned(_, true)));
@@ -261,10 +262,10 @@ fn a_node_whose_process_is_known_to_have_ended_is_not_fenced_and_returns_as_anot
 }
 
 #[test]
-fn a_fenced_node_that_starts_anew_returns_as_another_process() {
+fn a_fenced_node_that_restarts_returns_as_a_new_incarnation() {
     let mut state = leased();
     run(&mut state, propose(2, 0, expire(1, 1, 4)));
-    run(&mut state, risen(1, 2));
+    run(&mut state, restarted(1, 2));
     let applied = run(&mut state, as_incarnation(2, propose(1, 0, renew(2, 1))));
     assert!(matches!(applied.events[1].kind, EventKind::NodeReturned(_, true)));
 }
@@ -272,6 +273,6 @@ fn a_fenced_node_that_starts_anew_returns_as_another_process() {
 #[test]
 fn a_node_that_holds_its_first_lease_has_not_returned() {
     let mut state = leased();
-    run(&mut state, risen(3, 1));
+    run(&mut state, restarted(3, 1));
     assert_eq!(names(&run(&mut state, propose(3, 0, renew(1, 1)))), ["node.up"]);
 }

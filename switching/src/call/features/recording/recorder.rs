@@ -1,7 +1,7 @@
 //! The recording state of one call at this node.
 
-use tandem_media::plan::{Clip, Sound};
-use tandem_state::event::TapeStep;
+use tandem_media::plan::{AudioSegment, Clip};
+use tandem_state::event::RecordingEventKind;
 use tandem_state::{CallId, InteractionId, LegId};
 
 use crate::machine::Now;
@@ -44,17 +44,17 @@ pub(super) struct NewPart {
 
 impl Recorder {
     /// Applies the state machine's decision. True if an announcement begins, which changes the media plan.
-    pub(super) fn decided(&mut self, decision: TapeStep) -> bool {
+    pub(super) fn apply_decision(&mut self, decision: RecordingEventKind) -> bool {
         let prompt = match decision {
-            TapeStep::Started { queue, interaction } => {
+            RecordingEventKind::Started { queue, interaction } => {
                 self.enable(queue, interaction);
                 "recording-on"
             }
-            TapeStep::Stopped => {
+            RecordingEventKind::Stopped => {
                 self.enabled = None;
                 "recording-off"
             }
-            TapeStep::Refused(_) => "recording-refused",
+            RecordingEventKind::Refused(_) => "recording-refused",
         };
         self.requester.take().map(|leg| self.announce(leg, prompt)).is_some()
     }
@@ -79,12 +79,12 @@ impl Recorder {
 
     pub(super) fn announcement(&self) -> Option<(LegId, Clip)> {
         let (leg, name) = self.announcement?;
-        let sounds = vec![Sound { name: name.to_owned(), samples: None }];
-        Some((leg, Clip { id: CLIP, sounds, repeats: false }))
+        let sources = vec![AudioSegment { name: name.to_owned(), samples: None }];
+        Some((leg, Clip { id: CLIP, segments: sources, repeats: false }))
     }
 
     /// True if the clip that ended was the announcement.
-    pub(super) fn played(&mut self, clip: u32) -> bool {
+    pub(super) fn on_played(&mut self, clip: u32) -> bool {
         clip == CLIP && self.announcement.take().is_some()
     }
 
