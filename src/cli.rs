@@ -199,7 +199,8 @@ pub(crate) enum Command {
     /// Restore a backup, offline, as the first node of a new cluster, and print the new cluster's ID. The passphrase
     /// comes from TANDEM_PASSPHRASE or standard input
     #[command(
-        after_help = "Example:\n  TANDEM_PASSPHRASE=... tandem restore /mnt/backup/tandem-2026-11-25 --config /etc/tandem/tandem.toml"
+        after_help = "Example:\n  TANDEM_PASSPHRASE=... tandem restore /mnt/backup/tandem-2026-11-25 --config \
+            /etc/tandem/tandem.toml"
     )]
     Restore {
         /// A file that `tandem backup` wrote
@@ -374,7 +375,8 @@ pub(crate) struct TokenScope {
 pub(crate) enum TokenCommand {
     /// Create a token; its secret is printed only once
     #[command(
-        after_help = "Example:\n  tandem token create --tenant acme --id acme-admin\n  tandem token create --role operator\n  tandem token create --user ann@acme.example\n  tandem token create --device 00:15:65:aa:bb:cc"
+        after_help = "Example:\n  tandem token create --tenant acme --id acme-admin\n  tandem token create --role \
+            operator\n  tandem token create --user ann@acme.example\n  tandem token create --device 00:15:65:aa:bb:cc"
     )]
     Create {
         #[command(flatten)]
@@ -403,7 +405,8 @@ pub(crate) enum TokenCommand {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Examples:\n  tandem demo\n  tandem demo --dir /tmp/demo --file acme.yaml\n  tandem demo --public 192.0.2.10"
+    after_help = "Examples:\n  tandem demo\n  tandem demo --dir /tmp/demo --file acme.yaml\n  tandem demo --public \
+        192.0.2.10"
 )]
 pub(crate) struct DemoArgs {
     /// The directory for configuration files, data, logs and credentials. A demo that is restarted on it keeps its

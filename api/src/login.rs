@@ -284,17 +284,17 @@ mod tests {
     #[test]
     fn backoff_delays_an_unknown_client_but_not_a_trusted_browser() {
         let (throttle, now) = (LoginThrottle::default(), Instant::now());
-        let [stranger, elsewhere] =
+        let [attacker, elsewhere] =
             [1, 2].map(|last| ThrottleKey::for_unknown_browser([192, 0, 2, last].into(), "ann"));
         let colleague = ThrottleKey::for_unknown_browser([192, 0, 2, 1].into(), "ben");
         let trusted_cookie = [ThrottleKey::TrustedBrowser("ann".into())];
         for _ in 0..FREE_FAILURES {
-            assert_eq!(throttle.backoff(&stranger, now), Duration::ZERO);
-            throttle.record_failure(&stranger, now);
+            assert_eq!(throttle.backoff(&attacker, now), Duration::ZERO);
+            throttle.record_failure(&attacker, now);
         }
-        assert_eq!(throttle.backoff(&stranger, now), Duration::from_secs(1));
-        (0..20).for_each(|_| throttle.record_failure(&stranger, now));
-        assert_eq!(throttle.backoff(&stranger, now), BACKOFF_MAX);
+        assert_eq!(throttle.backoff(&attacker, now), Duration::from_secs(1));
+        (0..20).for_each(|_| throttle.record_failure(&attacker, now));
+        assert_eq!(throttle.backoff(&attacker, now), BACKOFF_MAX);
         for others in [&elsewhere[..], &colleague, &trusted_cookie] {
             assert_eq!(throttle.backoff(others, now), Duration::ZERO, "{others:?}");
         }
@@ -304,6 +304,6 @@ mod tests {
             "distributed failures delay the whole account"
         );
         assert_eq!(throttle.backoff(&trusted_cookie, now), Duration::ZERO);
-        assert_eq!(throttle.backoff(&stranger, now + 2 * BACKOFF_MAX), Duration::ZERO);
+        assert_eq!(throttle.backoff(&attacker, now + 2 * BACKOFF_MAX), Duration::ZERO);
     }
 }

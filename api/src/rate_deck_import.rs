@@ -299,7 +299,8 @@ fn rate(
         ));
     }
     if !text(Column::EffectiveFrom)?.is_empty() {
-        let why = "per-row dates are not supported; import each date's rows separately, with --since and --map ignore=HEADER";
+        let why = "per-row dates are not supported; import each date's rows separately, with --since and --map \
+            ignore=HEADER";
         return Err((Column::EffectiveFrom, why.to_owned()));
     }
     let prefix = match text(Column::Prefix)? {
@@ -401,7 +402,8 @@ mod tests {
 
     #[test]
     fn split_columns_are_joined_and_ambiguous_values_are_rejected() {
-        let text = "Country code,Area code,Rate,First increment,Next increment,Currency\n44,20,0.9,60,30,gbp\n49,,0.1,,6,\n";
+        let text = "Country code,Area code,Rate,First increment,Next increment,Currency\n44,20,0.9,60,30,gbp\n\
+            49,,0.1,,6,\n";
         let rates = read(text.as_bytes(), &[], "GBP").unwrap().rates;
         let of = |rate: &Rate| (rate.prefix.clone(), rate.increments.to_string());
         assert_eq!(of(&rates[0]), pair("+4420", "60/30"));

@@ -36,11 +36,11 @@ async fn a_stream_resumes_without_gaps_or_duplicates() {
         rest.push(resumed.next().await.unwrap());
     }
     assert_eq!(rest[..7], all[3..]);
-    let place = |sent: &SseEvent| {
+    let event_position = |sent: &SseEvent| {
         let (position, index) = sent.id.split_once('.').unwrap();
         (position.parse::<u64>().unwrap(), index.parse::<u32>().unwrap())
     };
-    assert!(rest.is_sorted_by(|a, b| place(a) < place(b)));
+    assert!(rest.is_sorted_by(|a, b| event_position(a) < event_position(b)));
     let by_query = format!("/v1/events?last_event_id={}", all[8].id);
     let mut by_query = node.stream(&by_query, &node.operator, None).await;
     assert_eq!(by_query.next().await.unwrap(), all[9]);

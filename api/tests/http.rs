@@ -79,7 +79,8 @@ async fn a_file_is_applied_once_and_exported_without_passwords() {
     let node = Node::with_tenants().await;
     let operator = node.operator.clone();
     let file = json!({"tenants": [{"name": "acme", "extensions": [
-        {"number": "101", "name": "Ann", "password": "very-secret"}, {"number": "102", "password": "a-long-one-please"}]}]});
+        {"number": "101", "name": "Ann", "password": "very-secret"},
+            {"number": "102", "password": "a-long-one-please"}]}]});
     let dry = node.request("POST", "/v1/config?dry_run=true", &operator, Some(&file), &[]).await;
     assert_eq!(dry.body, json!({"changes": ["+ extension acme/102"], "dry_run": true}));
     let done = node.request("POST", "/v1/config", &operator, Some(&file), &[]).await;
@@ -134,9 +135,9 @@ async fn tenants_extensions_and_numbers_are_created_updated_and_deleted() {
     assert_eq!(put(path, json!({"name": "Pete"})).await.body["name"], "Pete");
     assert_eq!(secret(&node), before, "an omitted password is kept");
     assert_eq!(put(path, json!({"number": "8"})).await.status, 422);
-    for place in [path, "/v1/tenants/initech"] {
+    for target in [path, "/v1/tenants/initech"] {
         assert_eq!(
-            put(place, node.get(place).await.body).await.status,
+            put(target, node.get(target).await.body).await.status,
             200,
             "a GET response is a valid PUT body"
         );
@@ -203,9 +204,12 @@ async fn only_the_export_shows_a_device_secret_and_a_device_keeps_its_extension_
 async fn a_trunk_belongs_to_the_provider_and_hides_its_password() {
     let node = Node::with_tenants().await;
     let operator = node.operator.clone();
-    let trunk = json!({"proxy": "sip:carrier.example", "auth": {"username": "us", "password": "topsecret"}, "from": ["192.0.2.7"]});
-    let shown = json!({"name": "carrier-a", "proxy": "sip:carrier.example", "auth": {"username": "us"}, "from": ["192.0.2.7/32"], "prefixes": [], "shows": "own"});
-    let stats = json!({"calls": 0, "taken_percent": 100, "answered_percent": 100, "rings_after_ms": 0, "mos_x100": 0, "demoted": 0});
+    let trunk = json!({"proxy": "sip:carrier.example", "auth": {"username": "us", "password": "topsecret"},
+        "from": ["192.0.2.7"]});
+    let shown = json!({"name": "carrier-a", "proxy": "sip:carrier.example", "auth": {"username": "us"},
+        "from": ["192.0.2.7/32"], "prefixes": [], "shows": "own"});
+    let stats = json!({"calls": 0, "taken_percent": 100, "answered_percent": 100, "rings_after_ms": 0, "mos_x100": 0,
+        "demoted": 0});
     let shown: serde_json::Map<_, _> =
         [shown, stats].iter().flat_map(|part| part.as_object().unwrap().clone()).collect();
     let created = node.request("PUT", "/v1/trunks/carrier-a", &operator, Some(&trunk), &[]).await;

@@ -48,12 +48,13 @@ fn protected_operations(document: &Value) -> Vec<(String, String)> {
 }
 
 async fn status(node: &Node, method: &str, path: &str, tenant: &str, token: &str) -> (u16, String) {
-    let asked = path.replace("{tenant}", tenant).replace("{number}", "101").replace("{id}", &"0".repeat(32));
+    let concrete_path =
+        path.replace("{tenant}", tenant).replace("{number}", "101").replace("{id}", &"0".repeat(32));
     let body = body_for(path);
     let body = if method == "get" || method == "delete" { None } else { Some(&body) };
     // An invalid event ID makes a stream request return at once.
     let headers: &[(&str, &str)] = if path.ends_with("/events") { &[("last-event-id", "none")] } else { &[] };
-    let reply = node.request(&method.to_uppercase(), &asked, token, body, headers).await;
+    let reply = node.request(&method.to_uppercase(), &concrete_path, token, body, headers).await;
     (reply.status, reply.text)
 }
 
@@ -109,7 +110,8 @@ async fn a_supervisor_sees_only_the_assigned_queues() {
     let sue = json!({"email": "sue@acme.example", "role": "supervisor", "queues": ["sales"]});
     let secret = "a-long-one-please";
     let expected = json!({"tenants": [{"name": "acme", "queues": [queue("sales", "101"), queue("support", "102")],
-        "extensions": [{"number": "101", "password": secret}, {"number": "102", "password": secret}], "users": [sue]}]});
+        "extensions": [{"number": "101", "password": secret}, {"number": "102", "password": secret}],
+            "users": [sue]}]});
     let created = node.request("POST", "/v1/config", &node.operator, Some(&expected), &[]).await;
     assert_eq!(created.status, 200, "{}", created.text);
     let user = json!({"user": "sue@acme.example"});

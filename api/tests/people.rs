@@ -120,10 +120,14 @@ async fn login_requires_a_totp_code_once_it_is_enabled() {
 async fn a_password_hash_with_excessive_memory_cost_is_rejected() {
     let node = with_ann().await;
     let token = node.tenant_token("acme").await;
-    let greedy = json!({"role": "user", "password_hash": "$argon2id$v=19$m=4294967295,t=1,p=1$c2FsdHNhbHQ$aGFzaGhhc2g"});
-    let asked =
+    let greedy = json!({"role": "user", "password_hash": "$argon2id$v=19$m=4294967295,t=1,\
+        p=1$c2FsdHNhbHQ$aGFzaGhhc2g"});
+    let requested =
         node.request("PUT", "/v1/tenants/acme/users/greedy@acme.example", &token, Some(&greedy), &[]).await;
-    assert_eq!((asked.status, &asked.body["field"]), (422, &"user greedy@acme.example password_hash".into()));
+    assert_eq!(
+        (requested.status, &requested.body["field"]),
+        (422, &"user greedy@acme.example password_hash".into())
+    );
     // A conflict does not reveal which tenant has the user.
     let globex = node.tenant_token("globex").await;
     let body = json!({"role": "user"});

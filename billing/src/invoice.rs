@@ -164,7 +164,7 @@ impl Document {
 
     /// The labelled correction lines, which follow the calls and plans.
     pub fn corrections(&self) -> impl Iterator<Item = (&'static str, Money)> {
-        let all = [("Earlier calls, rated anew", self.rated_anew), ("Refunds", self.refunds)];
+        let all = [("Re-rating of earlier calls", self.rated_anew), ("Refunds", self.refunds)];
         all.into_iter().filter(|(_, amount)| !is_zero(amount))
     }
 

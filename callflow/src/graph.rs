@@ -164,9 +164,11 @@ impl Progress {
             Action::Say(text) => {
                 text.render(&self.variables).map_or_else(|| Action::End("failed".to_owned()), Action::Play)
             }
-            Action::PrepareWebhook(url, told, timeout) => {
-                Action::SendWebhook(WebhookRequest { url, values: self.variables.subset(&told), timeout })
-            }
+            Action::PrepareWebhook(url, sent_names, timeout) => Action::SendWebhook(WebhookRequest {
+                url,
+                values: self.variables.subset(&sent_names),
+                timeout,
+            }),
             other => other,
         })
     }

@@ -255,7 +255,8 @@ mod tests {
     fn a_webhook_is_not_called_and_returns_the_scripted_outcome() {
         let exams = r#"{
             "number": {"collect": {"prompt": "enter-number", "as": "number"}, "then": {"done": "ask"}},
-            "ask": {"http": {"url": "https://exams.example", "sends": ["number"], "returns": ["mark"]}, "then": {"passed": "read"}},
+            "ask": {"http": {"url": "https://exams.example", "sends": ["number"], "returns": ["mark"]},
+                "then": {"passed": "read"}},
             "read": {"say": {"text": "the-answer-is {mark:number}"}}}"#;
         let transcript = walk(exams, "number", &caller("42#"));
         assert!(

@@ -418,7 +418,8 @@ macro_rules! table {
                     *state = self.initial_state();
                 }
                 match (&self.settings, state) {
-                    $((StepSettings::$type(step), StepState::$type(state)) => step.handle_event(state, event, &self.then),)*
+                    $((StepSettings::$type(step), StepState::$type(state)) =>
+                        step.handle_event(state, event, &self.then),)*
                     _ => Vec::new(),
                 }
             }

@@ -33,7 +33,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let worst = latencies_us.last().copied().unwrap_or(0);
     let offers = queue.counts().1 - offered;
     println!(
-        "{{\"waiting\":{waiting},\"agents\":{agents},\"kb_each\":{:.1},\"offers\":{offers},\"median_us\":{median},\"worst_us\":{worst}}}",
+        "{{\"waiting\":{waiting},\"agents\":{agents},\"kb_each\":{:.1},\"offers\":{offers},\"median_us\":{median},\
+         \"worst_us\":{worst}}}",
         grown as f64 / f64::from(callers.max(1))
     );
     Ok(())

@@ -85,7 +85,8 @@ async fn restart(data: &Path, commands: u64) -> Result<String, Failed> {
     let took = started.elapsed().as_secs_f64();
     node.shutdown().await;
     Ok(format!(
-        "{{\"measure\":\"restart\",\"commands\":{commands},\"entries\":{entries},\"log_mb\":{:.1},\"snapshots_mb\":{:.1},\"start_s\":{took:.2}}}",
+        "{{\"measure\":\"restart\",\"commands\":{commands},\"entries\":{entries},\"log_mb\":{:.1},\
+         \"snapshots_mb\":{:.1},\"start_s\":{took:.2}}}",
         log as f64 / 1e6,
         snapshots as f64 / 1e6,
     ))
@@ -119,7 +120,8 @@ async fn cdrs(data: &Path, calls: u64) -> Result<String, Failed> {
     let made = (calls / LINES * LINES).max(1);
     let per_1000 = |part: &str| Ok::<_, Failed>(bytes_in(&data.join("archive").join(part))? * 1000 / made);
     Ok(format!(
-        "{{\"measure\":\"cdrs\",\"calls\":{made},\"cdrs_bytes_per_1000\":{},\"events_bytes_per_1000\":{},\"index_bytes_per_1000\":{}}}",
+        "{{\"measure\":\"cdrs\",\"calls\":{made},\"cdrs_bytes_per_1000\":{},\"events_bytes_per_1000\":{},\
+         \"index_bytes_per_1000\":{}}}",
         per_1000("cdrs")?,
         per_1000("events")?,
         per_1000("index")?,
@@ -197,7 +199,8 @@ fn snapshot(directory: &Path) -> Result<String, Failed> {
         return Err("the decoded snapshot differs from the state".into());
     }
     Ok(format!(
-        "{{\"measure\":\"snapshot\",\"registrations\":{},\"mb\":{:.1},\"state_mb\":{},\"write_s\":{written_s:.2},\"write_extra_kb\":{},\"read_s\":{read_s:.2}}}",
+        "{{\"measure\":\"snapshot\",\"registrations\":{},\"mb\":{:.1},\"state_mb\":{},\"write_s\":{written_s:.2},\
+         \"write_extra_kb\":{},\"read_s\":{read_s:.2}}}",
         state.registrations.bindings.len(),
         std::fs::metadata(&path)?.len() as f64 / 1e6,
         held_kb.saturating_sub(before_kb) / 1000,

@@ -87,11 +87,11 @@ impl<'a> Reader<'a> {
         let mut number = 0_u64;
         for (at, byte) in self.bytes.iter().enumerate().take(10) {
             let low = u64::from(byte & 0x7f);
-            let place = 7 * at;
-            if low << place >> place != low || (*byte == 0 && at > 0) {
+            let shift = 7 * at;
+            if low << shift >> shift != low || (*byte == 0 && at > 0) {
                 return Err(DecodeError::Malformed("a number is not in its shortest form"));
             }
-            number |= low << place;
+            number |= low << shift;
             if byte & 0x80 == 0 {
                 self.bytes = self.bytes.get(at + 1..).unwrap_or_default();
                 return Ok(number);

@@ -76,12 +76,12 @@ impl Writer {
         self.bytes.resize(self.bytes.len() + more, 0);
         self.bytes.copy_within(body, at + 1 + more);
         let (mut left, last) = (length, at + more);
-        for place in self.bytes.iter_mut().take(last).skip(at) {
-            *place = left as u8 | 0x80;
+        for slot in self.bytes.iter_mut().take(last).skip(at) {
+            *slot = left as u8 | 0x80;
             left >>= 7;
         }
-        if let Some(place) = self.bytes.get_mut(last) {
-            *place = left as u8;
+        if let Some(slot) = self.bytes.get_mut(last) {
+            *slot = left as u8;
         }
     }
 

@@ -126,7 +126,8 @@ impl Job for Fetch {
 
     fn log_failure(&self, source: &Source, failure: &Failure, _: bool) {
         metrics::counter!("tandem_calendars_failed_total").increment(1);
-        tracing::warn!(tenant = %source.tenant, number = source.number, error = failure.error, "cannot read a calendar");
+        tracing::warn!(tenant = %source.tenant, number = source.number, error = failure.error,
+            "cannot read a calendar");
     }
 }
 

@@ -139,7 +139,8 @@ fn main() {
         .to_vec();
     let hundred = |minute: f64| minute * 100.0;
     println!(
-        "{{\"menu_100\":{:.3},\"recording_100\":{:.3},\"g722_100\":{:.3},\"opus_100\":{:.3},\"room_10\":{:.3},\"room_50\":{:.3},\"room_100\":{:.3},\"room_opus_10\":{:.3},\"room_opus_50\":{:.3},\"room_opus_100\":{:.3}}}",
+        "{{\"menu_100\":{:.3},\"recording_100\":{:.3},\"g722_100\":{:.3},\"opus_100\":{:.3},\"room_10\":{:.3},\
+         \"room_50\":{:.3},\"room_100\":{:.3},\"room_opus_10\":{:.3},\"room_opus_50\":{:.3},\"room_opus_100\":{:.3}}}",
         hundred(minute(&["PCMA"], menu)),
         hundred(minute(&["PCMA"], recording)),
         hundred(minute(&["PCMA", "G722"], both.clone())),

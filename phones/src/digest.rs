@@ -84,7 +84,8 @@ impl Challenge {
         };
         let name = if self.algorithm == Algorithm::Sha256 { "SHA-256" } else { "MD5" };
         let mut value = format!(
-            "Digest username=\"{}\", realm=\"{}\", nonce=\"{nonce}\", uri=\"{uri}\", response=\"{response}\", algorithm={name}",
+            "Digest username=\"{}\", realm=\"{}\", nonce=\"{nonce}\", uri=\"{uri}\", response=\"{response}\", \
+             algorithm={name}",
             credentials.user, self.realm
         );
         if self.qop {

@@ -19,12 +19,14 @@ struct Cli {
 enum Command {
     /// Register many phones at a fixed rate
     #[command(
-        after_help = "Example: tandem-phones register --target 127.0.0.1:5060 --domain acme.example --first 1000 --count 500"
+        after_help = "Example: tandem-phones register --target 127.0.0.1:5060 --domain acme.example --first 1000 \
+            --count 500"
     )]
     Register(RegisterArgs),
     /// Place calls between registered phones
     #[command(
-        after_help = "Example: tandem-phones calls --target 127.0.0.1:5060 --callee-target 127.0.0.2:5060 --domain acme.example \
+        after_help = "Example: tandem-phones calls --target 127.0.0.1:5060 --callee-target 127.0.0.2:5060 --domain \
+            acme.example \
                             --first 1000 --count 100 --calls 100 --plateau --rtp --hold 30"
     )]
     Calls(CallArgs),

@@ -23,7 +23,8 @@ const INVITE: &str = "INVITE sip:102@acme.example SIP/2.0\r\n\
     CSeq: 2 INVITE\r\nContact: <sip:101@10.0.0.1:5062>\r\nUser-Agent: Phone 1.0\r\nAllow: INVITE, ACK, BYE, CANCEL\r\n\
     Supported: replaces, timer\r\nSession-Expires: 1800\r\nContent-Type: application/sdp\r\nContent-Length: 196\r\n\r\n\
     v=0\r\no=- 1 1 IN IP4 10.0.0.1\r\ns=-\r\nc=IN IP4 10.0.0.1\r\nt=0 0\r\nm=audio 40000 RTP/AVP 8 0 101\r\n\
-    a=rtpmap:8 PCMA/8000\r\na=rtpmap:0 PCMU/8000\r\na=rtpmap:101 telephone-event/8000\r\na=fmtp:101 0-16\r\na=ptime:20\r\n";
+    a=rtpmap:8 PCMA/8000\r\na=rtpmap:0 PCMU/8000\r\na=rtpmap:101 telephone-event/8000\r\na=fmtp:101 0-16\r\n\
+    a=ptime:20\r\n";
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Phone(u64);

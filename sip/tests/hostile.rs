@@ -203,7 +203,8 @@ proptest! {
     }
 
     #[test]
-    fn mutated_values_are_refused_or_usable(bytes in mutated("\"A, \\\"n\" <sip:1;x@[::1]:5060;lr>;tag=a;q=0.5;expires=60")) {
+    fn mutated_values_are_refused_or_usable(bytes in mutated("\"A, \\\"n\" \
+        <sip:1;x@[::1]:5060;lr>;tag=a;q=0.5;expires=60")) {
         let text = lossy(&bytes);
         let _ = Via::parse(&text);
         if let Ok(addr) = NameAddr::parse(&text) {

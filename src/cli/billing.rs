@@ -13,9 +13,8 @@ pub(crate) enum AccountCommand {
     #[command(after_help = "Example:\n  tandem account top-up acme 25.00 --reason 'transfer 4711'")]
     TopUp(EntryArgs),
     /// Credit a refund to a tenant's balance
-    #[command(
-        after_help = "Example:\n  tandem account refund acme 0.40 --reason 'one-way audio' --cdr 0123456789abcdef0123456789abcdef-1"
-    )]
+    #[command(after_help = "Example:\n  tandem account refund acme 0.40 --reason 'one-way audio' --cdr \
+            0123456789abcdef0123456789abcdef-1")]
     Refund(EntryArgs),
     /// Correct a tenant's balance by a positive or negative amount
     #[command(after_help = "Example:\n  tandem account adjust acme -3.50 --reason 'entered twice'")]
@@ -78,7 +77,8 @@ pub(crate) enum RatesCommand {
     /// Import a CSV file as a new version of a rate deck. Columns may be in any order. An invalid row rejects the whole
     /// file
     #[command(
-        after_help = "Example:\n  tandem rates import january.csv --deck carrier-a --map per_minute='Rate USD' --since 2027-01-01T00:00:00Z"
+        after_help = "Example:\n  tandem rates import january.csv --deck carrier-a --map per_minute='Rate USD' \
+            --since 2027-01-01T00:00:00Z"
     )]
     Import(ImportArgs),
     /// List a rate deck's imported versions and show which is in force

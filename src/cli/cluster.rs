@@ -81,7 +81,8 @@ pub(crate) enum ClusterCommand {
     },
     /// Check that a node name is free, and print a join token for that name
     #[command(
-        after_help = "Example:\n  TOKEN=$(tandem cluster add n4)    # then, on n4: tandem cluster join $TOKEN --config FILE"
+        after_help = "Example:\n  TOKEN=$(tandem cluster add n4)    # then, on n4: tandem cluster join $TOKEN \
+            --config FILE"
     )]
     Add {
         /// The new node's name, which must match `node.name` in its configuration file
@@ -124,7 +125,8 @@ pub(crate) enum ClusterCommand {
     },
     /// Remove a node permanently. It can rejoin only as a new node, with an empty data directory
     #[command(
-        after_help = "Example, to replace a lost machine:\n  tandem cluster remove n3\n  tandem cluster invite    # then run `cluster join` on the new machine, with an empty data directory"
+        after_help = "Example, to replace a lost machine:\n  tandem cluster remove n3\n  tandem cluster invite    # \
+            then run `cluster join` on the new machine, with an empty data directory"
     )]
     Remove {
         /// The node's name or ID
@@ -143,7 +145,8 @@ pub(crate) enum ClusterCommand {
     /// Make this stopped node the only voter. This is an offline last resort for when all other voters are permanently
     /// lost
     #[command(
-        after_help = "Example, on the surviving node (`tandem runbook quorum-lost` has the full procedure):\n  tandem cluster force-quorum --config /etc/tandem/tandem.toml --lost n1 --lost n2"
+        after_help = "Example, on the surviving node (`tandem runbook quorum-lost` has the full procedure):\n  tandem \
+            cluster force-quorum --config /etc/tandem/tandem.toml --lost n1 --lost n2"
     )]
     ForceQuorum {
         /// The node's configuration file

@@ -72,8 +72,8 @@ fn ensure_not_running(config: &Config) -> anyhow::Result<()> {
     }
 }
 
-fn warn_if_copies_undetectable(config: &Config, tells_copies: bool) {
-    if !tells_copies {
+fn warn_if_copies_undetectable(config: &Config, detects_copies: bool) {
+    if !detects_copies {
         progress(&format!(
             "the file system of {} reports neither creation times nor file identities: Tandem cannot detect a \
              copy of this directory, so never start a node on one",

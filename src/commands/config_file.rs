@@ -101,14 +101,16 @@ mod tests {
     use tandem_state::config::submitted::Submitted;
     use tandem_state::config::{Digests, Extension};
 
-    const FILE: &str = "tenants:\n  - name: acme\n    domain: acme.example\n    limits: {calls: 100}\n    extensions:\n      \
+    const FILE: &str = "tenants:\n  - name: acme\n    domain: acme.example\n    limits: {calls: 100}\n    \
+        extensions:\n      \
                         - {number: \"101\", name: John Doe, password: \"hush\"}\n    numbers:\n      \
                         - {number: \"+442075866660\", to: {extension: \"101\"}}\n";
 
     #[test]
     fn a_file_is_sent_with_its_passwords_and_without_omitted_fields() {
         let sent = serde_json::to_value(parse(FILE).unwrap()).unwrap();
-        let expected = serde_json::json!({"tenants": [{"name": "acme", "domain": "acme.example", "limits": {"calls": 100},
+        let expected = serde_json::json!({"tenants": [{"name": "acme", "domain": "acme.example",
+            "limits": {"calls": 100},
             "extensions": [{"number": "101", "name": "John Doe", "password": "hush"}],
             "numbers": [{"number": "+442075866660", "to": {"extension": "101"}}]}]});
         assert_eq!(sent, expected);

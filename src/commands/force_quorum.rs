@@ -30,7 +30,8 @@ pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Resu
     let (name, generation, fork) = (&survivor.name, forced.generation, forced.fork);
     print(&format!("{name} is the only voter of generation {generation}, fork {fork}\n"))?;
     progress(&format!(
-        "next: tandem node run --config {}; then `tandem cluster invite` for two new nodes with empty data directories.\n\
+        "next: tandem node run --config {}; then `tandem cluster invite` for two new nodes with empty data \
+         directories.\n\
          Never start a lost node again. If you recover its data directory, `tandem salvage DIR` imports its CDRs.",
         config.path.display()
     ));

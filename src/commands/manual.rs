@@ -24,7 +24,7 @@ const PAGES: [(&str, &str); 7] = [
 
 const STYLE: &str = include_str!("manual/style.css");
 
-/// What replaces the product's name and the demo's API address in the text.
+/// The replacements for the product name and the demo API address.
 struct Brand<'a> {
     name: &'a str,
     url: Option<&'a str>,

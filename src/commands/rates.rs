@@ -55,7 +55,8 @@ pub(super) async fn import(client: Client, args: &ImportArgs) -> anyhow::Result<
         };
         let done = if args.dry_run { "would apply" } else { "apply" };
         format!(
-            "{changes}{more}{unread}{rows} prefixes {done} from {since} on: {new} new, {ending} ending, {dearer} dearer, {cheaper} cheaper\n"
+            "{changes}{more}{unread}{rows} prefixes {done} from {since} on: {new} new, {ending} ending, {dearer} \
+             dearer, {cheaper} cheaper\n"
         )
     })
 }

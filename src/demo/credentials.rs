@@ -89,7 +89,8 @@ mod tests {
     #[test]
     fn logins_take_passwords_from_the_apply_file_and_keep_known_ones() {
         let file = serde_json::json!({"tenants": [{"name": "acme", "domain": "acme.example", "extensions": [
-            {"number": "1", "password": "new"}, {"number": "2"}, {"number": "3", "password_digest": {"md5": "d", "sha256": ""}}]}]});
+            {"number": "1", "password": "new"}, {"number": "2"},
+                {"number": "3", "password_digest": {"md5": "d", "sha256": ""}}]}]});
         let wanted: ApplyFile = serde_json::from_value(file).unwrap();
         let login = |tenant: &str, number: &str, password: &str| Login {
             tenant: tenant.into(),

@@ -195,7 +195,8 @@ impl Node {
         format!(
             "[node]\nname = \"{name}\"\nsite = \"{site}\"\ndata = \"data\"\n\
              [cluster]\nlisten = \"{loopback}:{CLUSTER}\"\n\
-             [sip]\nudp = [\"{address}:{sip}\"]\ntcp = [\"{address}:{sip}\"]\ntls = [\"{address}:{}\"]\nadvertise = \"{address}\"\n\
+             [sip]\nudp = [\"{address}:{sip}\"]\ntcp = [\"{address}:{sip}\"]\ntls = [\"{address}:{}\"]\n\
+             advertise = \"{address}\"\n\
              [rtp]\nlisten = \"{address}\"\nports = \"{first}-{last}\"\n\
              [api]\nlisten = \"{address}:{api}\"\n{tls}",
             sip + 1

@@ -112,7 +112,8 @@ impl ScenarioRunner {
         if known.is_err() {
             let flow = json!({"name": RESULTS, "start": "number", "steps": {
                 "number": {"collect": {"prompt": "enter-number", "as": "number"}, "then": {"done": "ask"}},
-                "ask": {"http": {"url": format!("http://{}/school", self.school), "sends": ["number"], "returns": ["mark"]},
+                "ask": {"http": {"url": format!("http://{}/school", self.school), "sends": ["number"],
+                    "returns": ["mark"]},
                         "then": {"passed": "read", "failed": "sorry"}},
                 "read": {"say": {"text": "the-answer-is {mark:number}"}, "then": {"done": "bye"}},
                 "sorry": {"play": {"prompt": "not-available"}, "then": {"done": "bye"}},
@@ -129,13 +130,17 @@ impl ScenarioRunner {
 
     /// Creates or updates the prepaid tenant and sets its balance.
     async fn reset_account(&self, client: &Client, balance: &str) -> anyhow::Result<Money> {
-        let rate = |prefix: &str, per_minute: &str| json!({"prefix": prefix, "per_minute": per_minute, "increments": "60/60"});
+        let rate = |prefix: &str, per_minute: &str| {
+            json!({"prefix": prefix, "per_minute": per_minute,
+            "increments": "60/60"})
+        };
         let people: Vec<Value> = (FIRST..).take(PEOPLE).map(|number| {
             json!({"number": number.to_string(), "name": format!("Caller {number}"), "password": self.password})
         }).collect();
         let config = json!({
             "rate_decks": [{"name": "demo", "currency": "GBP", "rates": [rate("+49", "0.10"), rate("+870", "9.00")]}],
-            "trunks": [{"name": "demo-carrier", "proxy": format!("sip:{}", self.local), "prefixes": ["+49", "+870"], "number_prefix": "1"}],
+            "trunks": [{"name": "demo-carrier", "proxy": format!("sip:{}", self.local), "prefixes": ["+49", "+870"],
+                "number_prefix": "1"}],
             "tenants": [{"name": PREPAID, "domain": DOMAIN, "currency": "GBP", "extensions": people,
                          "dial_rules": {"country": "44", "international": "1", "national": "0"},
                          "account": {"balance": "0.00", "rate_deck": "demo"}}],

@@ -38,7 +38,8 @@ pub(super) async fn link(
     let body = if uses_examples {
         // The demo's user is an operator and has an extension.
         let (tenant, extension) = (&guest.tenant, &guest.number);
-        let user = json!({"email": USER_EMAIL, "name": "You", "role": "operator", "tenant": tenant, "extension": extension});
+        let user = json!({"email": USER_EMAIL, "name": "You", "role": "operator", "tenant": tenant,
+            "extension": extension});
         let _: Value = client.post("/v1/config", &[], &json!({"users": [user]})).await?;
         json!({"user": USER_EMAIL, "once": true})
     } else {

@@ -27,7 +27,8 @@ impl PidFile {
         match write(&path) {
             Ok(()) => Some(PidFile { path }),
             Err(error) => {
-                tracing::warn!(%error, path = %path.display(), "no pid file: set RUNTIME_DIRECTORY to a writable directory");
+                tracing::warn!(%error, path = %path.display(),
+                    "no pid file: set RUNTIME_DIRECTORY to a writable directory");
                 None
             }
         }

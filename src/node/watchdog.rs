@@ -74,8 +74,8 @@ async fn supervise(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus
     addresses.leave_all().await;
     read_messages(&own_end, &mut exit_notice);
     if let Some(exit_notice) = exit_notice.filter(|_| !status.success()) {
-        let told = send_exit_notice(&config.data, exit_notice, NOTICE_TIMEOUT).await;
-        tracing::error!(%status, told, "the node's worker has ended; sent the exit notice to the other members");
+        let notified = send_exit_notice(&config.data, exit_notice, NOTICE_TIMEOUT).await;
+        tracing::error!(%status, notified, "the node's worker has ended; sent the exit notice to the other members");
     }
     addresses.finish().await;
     Ok(status)

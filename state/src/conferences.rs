@@ -22,6 +22,8 @@ pub struct ConferenceTables {
 impl State {
     /// The call's key in [`ConferenceTables::participants`], if it is in a conference.
     pub(crate) fn participant_key(call: &Call) -> Option<(TenantId, String, ClusterTime, CallId)> {
-        call.participant.as_ref().map(|seat| (call.tenant, seat.room.clone(), seat.since, call.id))
+        call.participant
+            .as_ref()
+            .map(|participant| (call.tenant, participant.room.clone(), participant.since, call.id))
     }
 }

@@ -1,9 +1,9 @@
 //! Encodes, decodes and hashes snapshots of the state.
 //!
 //! A snapshot consists of the magic, the layout number (2 bytes, big endian), the SHA-256 of the body (which is also
-//! [`State::hash`]) and the body. The body is the [`SnapshotHead`], then the rows, each prefixed with its table's number. An
-//! empty table writes nothing, and fields of versions above the active state machine version have their defaults. So
-//! until the version is raised, an older release can read the snapshot and computes the same hash.
+//! [`State::hash`]) and the body. The body is the [`SnapshotHead`], then the rows, each prefixed with its table's
+//! number. An empty table writes nothing, and fields of versions above the active state machine version have their
+//! defaults. So until the version is raised, an older release can read the snapshot and computes the same hash.
 
 use std::io::{BufWriter, Write};
 

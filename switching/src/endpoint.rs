@@ -332,26 +332,34 @@ impl Endpoint {
     }
 
     fn on_table_output(&mut self, ctx: &NodeContext<'_>, output: transaction::Output<FlowPeer>) {
-        use transaction::Output as Asked;
+        use transaction::Output as TransactionOutput;
         match output {
-            Asked::Send { peer, bytes } => self.emit(Output::Send { flow: peer.0, bytes }),
-            Asked::Request { key, message, peer } => self.on_new_request(ctx, key, message, peer.0),
-            Asked::Response { message, .. } => {
+            TransactionOutput::Send { peer, bytes } => self.emit(Output::Send { flow: peer.0, bytes }),
+            TransactionOutput::Request { key, message, peer } => {
+                self.on_new_request(ctx, key, message, peer.0)
+            }
+            TransactionOutput::Response { message, .. } => {
                 self.deliver_to_dialog(&message, Event::Response(message.clone()))
             }
-            Asked::Ack { message, .. } => self.deliver_to_dialog(&message, Event::Ack(message.clone())),
-            Asked::Cancel { invite, .. } => self.deliver_to_invite_dialog(&invite, Event::Cancelled),
-            Asked::Timeout { key: Key::Client(key) }
-            | Asked::TransportError { key: Key::Client(key), .. } => self.on_request_timeout(&key),
+            TransactionOutput::Ack { message, .. } => {
+                self.deliver_to_dialog(&message, Event::Ack(message.clone()))
+            }
+            TransactionOutput::Cancel { invite, .. } => {
+                self.deliver_to_invite_dialog(&invite, Event::Cancelled)
+            }
+            TransactionOutput::Timeout { key: Key::Client(key) }
+            | TransactionOutput::TransportError { key: Key::Client(key), .. } => {
+                self.on_request_timeout(&key)
+            }
             // The response cannot be sent. On a connection the client has given up; over UDP it will retransmit.
-            Asked::TransportError { key: Key::Server(key), peer } => {
+            TransactionOutput::TransportError { key: Key::Server(key), peer } => {
                 if peer.is_reliable() {
                     self.deliver_to_invite_dialog(&key, Event::CallerGone);
                 }
             }
             // Our error response was never ACKed, and nothing waits for that.
-            Asked::Timeout { key: Key::Server(_) } => {}
-            Asked::Stray { message, .. } => self.emit(Output::Stray(message)),
+            TransactionOutput::Timeout { key: Key::Server(_) } => {}
+            TransactionOutput::Stray { message, .. } => self.emit(Output::Stray(message)),
         }
     }
 

@@ -55,8 +55,8 @@ pub fn response_for(cause: Cause) -> CauseResponse {
     }
 }
 
-/// Like [`response_for`], adjusted for the call's direction. An outbound call that no carrier accepted gets 503, because
-/// that says nothing about the callee.
+/// Like [`response_for`], adjusted for the call's direction. An outbound call that no carrier accepted gets 503,
+/// because that says nothing about the callee.
 pub fn response_for_direction(direction: CallDirection, cause: Cause) -> CauseResponse {
     match (direction, cause) {
         (CallDirection::Outbound, Cause::Unreachable) => answer(503, "Service Unavailable", "unreachable"),

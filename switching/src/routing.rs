@@ -165,8 +165,8 @@ pub fn route(
     let own = match feature_codes::parse(dialled) {
         Some(FeatureCode::Voicemail) => Some(("Voicemail", FlowPosition::mailbox())),
         Some(FeatureCode::Set(setting)) => Some(("Settings", FlowPosition::change_setting(setting))),
-        Some(FeatureCode::HotDesk(as_whom)) => {
-            Some(("Hot desk", FlowPosition::hot_desk(state, tenant, as_whom)))
+        Some(FeatureCode::HotDesk(hot_desk_user)) => {
+            Some(("Hot desk", FlowPosition::hot_desk(state, tenant, hot_desk_user)))
         }
         Some(FeatureCode::Monitor(of)) => Some(("Supervision", FlowPosition::monitor(of))),
         Some(FeatureCode::Intercom(to)) => return intercom(state, here, tenant, from, to),

@@ -312,7 +312,10 @@ fn an_emergency_call_connects_without_a_quorum_and_gets_its_cdr_later() {
 fn a_trunk_that_rejects_most_calls_is_demoted_on_all_nodes() {
     let demo = Demo::start();
     let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, host), 5060));
-    let trunk = |name: &str, at: SocketAddrV4| serde_json::json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": ["+"]});
+    let trunk = |name: &str, at: SocketAddrV4| {
+        serde_json::json!({"name": name, "proxy": format!("sip:{at}"),
+        "prefixes": ["+"]})
+    };
     let config = serde_json::json!({
         "trunks": [trunk("a", carriers[0]), trunk("b", carriers[1])],
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"}}],

@@ -160,8 +160,12 @@ fn each_role_gets_at_least_the_pages_of_the_role_below() {
 fn walk_the_pages_of(roles: &[&str]) {
     let demo = Demo::start();
     let tenant = &demo.accounts()[0].tenant;
-    let user = |role: &str| json!({"email": format!("{role}@{tenant}.example"), "name": role, "role": role, "extension": "101"});
-    let people = json!({"tenants": [{"name": tenant, "users": [user("user"), user("supervisor"), user("tenant_admin")]}],
+    let user = |role: &str| {
+        json!({"email": format!("{role}@{tenant}.example"), "name": role, "role": role,
+        "extension": "101"})
+    };
+    let people = json!({"tenants": [{"name": tenant,
+        "users": [user("user"), user("supervisor"), user("tenant_admin")]}],
         "users": [{"email": "ops@example.net", "name": "Ops", "role": "operator"}]});
     let (code, text) = demo.request(1, "POST", "/v1/config", &people.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");

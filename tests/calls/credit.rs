@@ -254,7 +254,8 @@ fn rerating_after_a_wrong_rate_deck_refunds_the_difference_once() {
     pstn.await_bye(&inc);
     eventually(SOON, "the call is paid", || (balance(&demo, 2) == amounts("9.90", "0.00")).then_some(()));
 
-    let deck = json!({"rate_decks": [{"name": "retail", "currency": "USD", "rates": [{"prefix": "+49", "per_minute": "0.04", "increments": "60/60"}]}]});
+    let deck = json!({"rate_decks": [{"name": "retail", "currency": "USD",
+        "rates": [{"prefix": "+49", "per_minute": "0.04", "increments": "60/60"}]}]});
     let (code, text) = demo.request(1, "POST", "/v1/config", &deck.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
     let rerate = |more: &[&str]| {

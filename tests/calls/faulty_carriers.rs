@@ -38,7 +38,8 @@ fn send_step(text: &str) -> String {
 fn cases() -> Vec<(&'static str, String, &'static str)> {
     let rejects = |start: &str| response(start, "", "") + ACK;
     let answers = |headers: &str, body: &str| response("200 OK", headers, body) + ACK;
-    let bye = "BYE sip:x@[remote_ip] SIP/2.0\nVia: SIP/2.0/UDP [local_ip]:[local_port];branch=[branch]\nMax-Forwards: 70\n\
+    let bye = "BYE sip:x@[remote_ip] SIP/2.0\nVia: SIP/2.0/UDP [local_ip]:[local_port];branch=[branch]\n\
+        Max-Forwards: 70\n\
                From: <sip:c@[local_ip]>;tag=c[pid]\n[last_From:]\n[last_Call-ID:]\nCSeq: 1 BYE\nContent-Length: 0\n";
     let elsewhere = |of: &str, with: &str| response("404 Not Found", "", "").replace(of, with);
     let dtmf_only = SDP.replace("AVP 0", "AVP 101\na=rtpmap:101 telephone-event/8000");
@@ -83,7 +84,10 @@ fn the_caller_gets_an_accurate_response_from_every_faulty_carrier() {
     let address = |host: usize| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, 100 + host as u8), 5060);
     let good = address(0);
     let cases = cases();
-    let trunk = |name: &str, at: SocketAddrV4, prefix: &str| json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": [prefix]});
+    let trunk = |name: &str, at: SocketAddrV4, prefix: &str| {
+        let proxy = format!("sip:{at}");
+        json!({"name": name, "proxy": proxy, "prefixes": [prefix]})
+    };
     let trunks =
         cases.iter().zip(1..).map(|((name, ..), nth)| trunk(name, address(nth), &format!("+493{nth:02}")));
     let config = json!({
@@ -142,7 +146,10 @@ fn audio_works_when_a_second_carrier_changes_the_codec_after_early_media() {
     let demo = Demo::start();
     let at = |host| SocketAddrV4::new(Ipv4Addr::new(127, 0, 116, host), 5060);
     let (first, second, number) = (at(91), at(92), "+442071234567");
-    let trunk = |name: &str, at: SocketAddrV4, prefix: &str| json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": [prefix]});
+    let trunk = |name: &str, at: SocketAddrV4, prefix: &str| {
+        let proxy = format!("sip:{at}");
+        json!({"name": name, "proxy": proxy, "prefixes": [prefix]})
+    };
     let config = json!({"trunks": [trunk("first", first, "+44"), trunk("second", second, "+")]});
     let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");

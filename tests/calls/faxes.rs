@@ -85,12 +85,14 @@ fn between_tenants(demo: &Demo, by: &str) {
     let (desk, office) = (demo.account(), demo.account_of("globex", "101"));
     let server = MailServer::start(&format!("faxes-{by}"));
     let config = json!({
-        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port), "from": "fax@provider.example"}],
+        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port),
+            "from": "fax@provider.example"}],
         "tenants": [
             {"name": "acme", "numbers": [{"number": "+442075866660", "to": {"extension": desk.number}}]},
             {"name": "globex", "numbers": [{"number": "+442079460000", "to": {"flow": "fax"}}],
              "extensions": [{"number": office.number, "email": "office@globex.example"}],
-             "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": {"of": office.number, "g711_only": by == "G.711"}}}}]},
+             "flows": [{"name": "fax", "start": "take",
+                 "steps": {"take": {"fax": {"of": office.number, "g711_only": by == "G.711"}}}}]},
         ],
     });
     put(demo, "POST", "/v1/config", &config.to_string());

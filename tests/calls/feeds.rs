@@ -27,7 +27,8 @@ fn every_cdr_is_posted_with_a_signature_despite_server_and_node_outages() {
         }
     };
     calls(&[1]);
-    let feed = json!({"cdr_feeds": [{"name": "billing", "url": format!("http://{at}/cdrs"), "secret": "a-secret-of-the-provider"}]});
+    let feed = json!({"cdr_feeds": [{"name": "billing", "url": format!("http://{at}/cdrs"),
+        "secret": "a-secret-of-the-provider"}]});
     let (code, text) = demo.request(1, "POST", "/v1/config", &feed.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 

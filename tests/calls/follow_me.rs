@@ -9,7 +9,8 @@ use std::time::Duration;
 fn the_callee_hears_the_callers_name_before_accepting() {
     let demo = Demo::start();
     let (a, b, c) = (demo.account(), demo.account(), demo.account());
-    let flow = serde_json::json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "find"}}], "flows": [
+    let flow = serde_json::json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "find"}}],
+        "flows": [
         {"name": "find", "start": "find", "steps": {
             "find": {"follow": {"to": [b.number, c.number], "ring": "30s"}, "then": {"no_answer": "bye"}},
             "bye": {"play": {"prompt": "goodbye"}}}}]}]});

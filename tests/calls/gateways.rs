@@ -7,7 +7,8 @@ use std::net::SocketAddrV4;
 
 /// The columns of Kamailio's `uacreg` table, and that table's version.
 const COLUMNS: &str = "id(int,auto) l_uuid(string) l_username(string) l_domain(string) r_username(string) \
-    r_domain(string) realm(string) auth_username(string) auth_password(string) auth_ha1(string,null) auth_proxy(string) \
+    r_domain(string) realm(string) auth_username(string) auth_password(string) auth_ha1(string,null) \
+    auth_proxy(string) \
     expires(int) flags(int) reg_delay(int) contact_addr(string,null) socket(string,null)\n";
 const VERSIONS: &str = "id(int,auto) table_name(string) table_version(int)\n1:uacreg:5\n";
 

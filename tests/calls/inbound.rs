@@ -13,11 +13,14 @@ const TOLL_FREE: &str = "sip:+44800123456@127.0.0.1";
 fn config(balance: &str, per_minute: &str, increments: &str) -> Value {
     let number = |number| json!({"number": number, "to": {"extension": "101"}});
     json!({
-        "rate_decks": [deck("out", "+49", "0.10", "60/60"), deck("in", "+44800", per_minute, increments), deck("bought", "+44800", "0.01", "60/60")],
+        "rate_decks": [deck("out", "+49", "0.10", "60/60"), deck("in", "+44800", per_minute, increments),
+            deck("bought", "+44800", "0.01", "60/60")],
         "tenants": [
-            {"name": "globex", "currency": "USD", "account": {"balance": "1.00", "rate_deck": "out", "inbound_rate_deck": "bought"}},
+            {"name": "globex", "currency": "USD",
+                "account": {"balance": "1.00", "rate_deck": "out", "inbound_rate_deck": "bought"}},
             {"name": "acme", "reseller": "globex", "numbers": [number("+44800123456"), number("+442075866660")],
-             "account": {"balance": balance, "rate_deck": "out", "inbound_rate_deck": "in", "guard": {"cost_per_hour": "0.12"}}},
+             "account": {"balance": balance, "rate_deck": "out", "inbound_rate_deck": "in",
+                 "guard": {"cost_per_hour": "0.12"}}},
         ],
     })
 }

@@ -33,14 +33,17 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     let demo = Demo::start_new_with_env(net, &demo::clock_offset(&format!("{ahead:+}s")));
     let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, net, 91), 5060);
     let config = json!({
-        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port), "from": "books@provider.example"}],
-        "rate_decks": [{"name": "retail", "currency": "USD", "rates": [{"prefix": "+44", "per_minute": "0.60", "connect": "0.05"}]}],
+        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port),
+            "from": "books@provider.example"}],
+        "rate_decks": [{"name": "retail", "currency": "USD",
+            "rates": [{"prefix": "+44", "per_minute": "0.60", "connect": "0.05"}]}],
         "plans": [{"name": "basic", "currency": "USD", "monthly": "1000.00"}],
         "issuers": [{"name": "us", "address": ["Provider Ltd.", "1 Exchange Street"], "foot": "VAT 123"}],
         "trunks": [{"name": "carrier", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}],
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"},
                      "account": {"balance": "50.00", "rate_deck": "retail", "plans": ["basic"],
-                                 "invoices": {"issuer": "us", "address": ["Acme Ltd."], "email": "ann@acme.example", "tax_percent": "20"}}}],
+                                 "invoices": {"issuer": "us", "address": ["Acme Ltd."], "email": "ann@acme.example",
+                                     "tax_percent": "20"}}}],
     });
     let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");

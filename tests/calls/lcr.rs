@@ -40,7 +40,10 @@ fn await_decision(demo: &Demo, nodes: &[u8], expected: &str) {
 fn lcr_picks_the_cheapest_carrier_from_the_imported_rate_decks() {
     let demo = Demo::start();
     let carriers = [91, 92].map(|host| SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, host), 5060));
-    let trunk = |name: &str, at: SocketAddrV4| json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": ["+"], "rate_deck": name});
+    let trunk = |name: &str, at: SocketAddrV4| {
+        json!({"name": name, "proxy": format!("sip:{at}"), "prefixes": ["+"],
+        "rate_deck": name})
+    };
     let deck = |name: &str| json!({"name": name, "currency": "USD"});
     let config = json!({
         "rate_decks": [deck("retail"), deck("first"), deck("second")],

@@ -21,7 +21,8 @@ fn voicemail_is_emailed_despite_smtp_rejections_and_a_node_failure() {
     std::fs::write(folder.join("refuse"), "").expect("a file");
 
     let config = serde_json::json!({
-        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{port}"), "from": "voicemail@provider.example"}],
+        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{port}"),
+            "from": "voicemail@provider.example"}],
         "tenants": [{"name": "acme", "extensions": [{"number": desk.number, "email": "ann@acme.example"}]}],
     });
     let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
@@ -72,7 +73,10 @@ fn an_unresponsive_relay_is_skipped_and_then_tried_last() {
     let (desk, a) = (demo.account(), demo.account());
     let (silent, server) =
         (TcpListener::bind("127.0.0.1:0").expect("a port"), MailServer::start("second-relay"));
-    let relay = |name, port| json!({"name": name, "server": format!("smtp://127.0.0.1:{port}"), "from": "vm@provider.example"});
+    let relay = |name, port| {
+        json!({"name": name, "server": format!("smtp://127.0.0.1:{port}"),
+        "from": "vm@provider.example"})
+    };
     demo.apply(&json!({
         "mail_relays": [relay("first", silent.local_addr().expect("an address").port()), relay("second", server.port)],
         "tenants": [{"name": "acme", "extensions": [{"number": desk.number, "email": "ann@acme.example"}],

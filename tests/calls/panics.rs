@@ -148,7 +148,8 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         eventually(SOON, &restarts, || demo.metric(node, &restarts).filter(|count| *count == 1.0));
     }
     let (at, posted) = crate::support::web::serve(|_| (200, "{}".to_owned()));
-    demo.apply(&serde_json::json!({"cdr_feeds": [{"name": "billing", "url": format!("http://{at}/"), "secret": "a-secret-of-the-provider"}]}));
+    demo.apply(&serde_json::json!({"cdr_feeds": [{"name": "billing", "url": format!("http://{at}/"),
+        "secret": "a-secret-of-the-provider"}]}));
     before.hang_up();
     ConnectedCall::begin(&demo, (3, 1)).hang_up();
     assert!(posted.recv_timeout(SOON).expect("the feed posts").body.contains(&before.caller.account.number));

@@ -114,7 +114,8 @@ fn calls_within_the_limits_are_not_refused() {
     let demo = Demo::start();
     let mut config = config();
     let acme = &mut config["tenants"][0];
-    acme["extensions"] = json!([{"number": "101", "calls": 1}, {"number": "103", "pin": "4711", "asks_pin": true, "calls": 1}]);
+    acme["extensions"] = json!([{"number": "101", "calls": 1},
+        {"number": "103", "pin": "4711", "asks_pin": true, "calls": 1}]);
     acme["flows"][1]["steps"] = json!({"menu": {"follow": {"to": [MOBILE, "+4917099999999"]}}});
     let mut pstn = add_carrier(&demo, config);
     let [mut ann, mut ben, mut carla] =

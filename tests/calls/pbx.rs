@@ -14,10 +14,12 @@ fn a_pbx_with_a_static_address_acts_as_a_trunk_and_fails_over_when_down() {
     let (carrier, system) = (at(91), at(92));
     let pbx = json!({"address": system.to_string(), "channels": 10, "when_down": "+447700900123"});
     let config = json!({
-        "trunks": [{"name": "carrier", "proxy": format!("sip:{carrier}"), "from": [carrier.ip().to_string()], "prefixes": ["+"]}],
+        "trunks": [{"name": "carrier", "proxy": format!("sip:{carrier}"), "from": [carrier.ip().to_string()],
+            "prefixes": ["+"]}],
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"},
             "extensions": [{"number": "900", "name": "Office", "password": "a-system-of-theirs", "pbx": pbx}],
-            "numbers": [{"number": "+442075866661", "to": {"extension": "900"}}, {"number": "+442075866662", "to": {"extension": "900"}}]}],
+            "numbers": [{"number": "+442075866661", "to": {"extension": "900"}},
+                {"number": "+442075866662", "to": {"extension": "900"}}]}],
     });
     let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");

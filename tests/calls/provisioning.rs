@@ -26,7 +26,10 @@ fn fetch_password(demo: &Demo, node: u8, url: &str) -> String {
 fn a_new_secret_triggers_check_sync_and_the_old_one_works_until_it_is_fetched() {
     let demo = Demo::start();
     let ann = demo.account();
-    let device = |secret: &str| json!({"vendor": "yealink", "model": "t54w", "extension": ann.number, "secret": secret});
+    let device = |secret: &str| {
+        json!({"vendor": "yealink", "model": "t54w", "extension": ann.number,
+        "secret": secret})
+    };
     let path = format!("/v1/tenants/{}/devices/{MAC}", ann.tenant);
     let (one, two) = ("a".repeat(32), "b".repeat(32));
     api_request(&demo, "PUT", &path, &device(&one));

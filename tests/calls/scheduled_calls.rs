@@ -118,7 +118,8 @@ fn paged_phones_auto_answer_muted_until_the_speaker_hangs_up() {
     let [mut ann, mut ben, mut carla] =
         [(a, 1), (b, 2), (c, 3)].map(|(account, node)| Phone::registered(&demo, account, node));
     (1..=3).for_each(|node| accounts.iter().for_each(|account| demo.await_registrations(node, account, 1)));
-    let conference = json!({"name": "hall", "pages": true, "calls": accounts.iter().map(|one| &one.number).collect::<Vec<_>>()});
+    let conference = json!({"name": "hall", "pages": true,
+        "calls": accounts.iter().map(|one| &one.number).collect::<Vec<_>>()});
     let body = json!({"tenants": [{"name": "acme", "rooms": [conference],
         "numbers": [{"number": "802", "to": {"room": "hall"}}]}]});
     assert_eq!(demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers").0, 200);

@@ -11,7 +11,8 @@ use std::time::Duration;
 
 /// The subject and alternative names of the certificate that a node presents.
 fn presented_names(at: SocketAddrV4) -> Option<String> {
-    let script = "openssl s_client -connect \"$0\" </dev/null 2>/dev/null | openssl x509 -noout -subject -ext subjectAltName";
+    let script = "openssl s_client -connect \"$0\" </dev/null 2>/dev/null | openssl x509 -noout -subject -ext \
+        subjectAltName";
     let output = Command::new("sh").args(["-c", script, &at.to_string()]).output().ok()?;
     let output = String::from_utf8_lossy(&output.stdout).into_owned();
     (!output.is_empty()).then_some(output)
@@ -59,7 +60,8 @@ fn a_trunk_call_over_tls_and_srtp_survives_a_takeover() {
     std::fs::write(&whole, read("cert.pem") + &read("key.pem")).expect("a file");
     let trusted = format!("SSL_CERT_FILE={}", dir.join("cert.pem").display());
     let demo = Demo::start_new_with_env(net, &vec![trusted]);
-    let trunk = serde_json::json!({"trunks": [{"name": "carrier", "proxy": format!("sips:{}", at.ip()), "prefixes": ["+"],
+    let trunk = serde_json::json!({"trunks": [{"name": "carrier", "proxy": format!("sips:{}", at.ip()),
+        "prefixes": ["+"],
         "srtp": true, "codecs": ["PCMA"], "headers": {"X-Account": "4711"}}]});
     let (code, text) = demo.request(1, "POST", "/v1/config", &trunk.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");

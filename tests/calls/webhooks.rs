@@ -33,8 +33,10 @@ fn serve(demo: &Demo, school: SocketAddr) {
     let body = json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "results"}}], "flows": [
         {"name": "results", "start": "greet", "steps": {
             "greet": {"menu": {"prompt": "welcome", "timeout": "20s"}, "then": {"1": "number"}},
-            "number": {"collect": {"prompt": "enter-number", "as": "number", "timeout": "10s"}, "then": {"done": "pin"}},
-            "pin": {"collect": {"prompt": "enter-pin", "as": "pin", "least": 4, "most": 8, "timeout": "10s"}, "then": {"done": "ask"}},
+            "number": {"collect": {"prompt": "enter-number", "as": "number", "timeout": "10s"},
+                "then": {"done": "pin"}},
+            "pin": {"collect": {"prompt": "enter-pin", "as": "pin", "least": 4, "most": 8, "timeout": "10s"},
+                "then": {"done": "ask"}},
             "ask": {"http": {"url": format!("http://{school}/result"), "sends": ["number", "pin"], "returns": ["mark"]},
                     "then": {"passed": "read", "unknown": "greet", "failed": "sorry"}},
             "read": {"say": {"text": "the-answer-is {mark:number}"}, "then": {"done": "greet"}},

@@ -28,13 +28,13 @@ fn assert_prompt_503(demo: &Demo, node: u8, account: &Account, since: Instant) {
     assert!(elapsed < timing::limit(DETECTION_LIMIT), "quorum loss detected after {elapsed:?}");
     println!("n{node}: quorum loss detected after {elapsed:?}");
     assert!(refusal.get("Retry-After").is_some(), "{refusal:?}");
-    let asked = Instant::now();
+    let requested_at = Instant::now();
     let mut call = phone.call("101");
     let refusal = phone.expect(&mut call, 503);
     assert!(
-        asked.elapsed() < timing::limit(Duration::from_secs(1)),
+        requested_at.elapsed() < timing::limit(Duration::from_secs(1)),
         "INVITE was refused after {:?}",
-        asked.elapsed()
+        requested_at.elapsed()
     );
     assert!(refusal.get("Retry-After").is_some(), "{refusal:?}");
 }
@@ -105,17 +105,17 @@ fn a_node_without_quorum_rejects_new_requests_keeps_its_calls_and_recovers() {
 fn a_node_partitioned_from_the_leader_does_not_report_healthy_nodes_as_down() {
     let demo = Demo::start();
     let leader = eventually(SOON, "a leader", || demo.leader(1));
-    let (asked, third) = (leader % 3 + 1, (leader + 1) % 3 + 1);
-    demo.fault(asked, &format!("cut n{leader}"));
-    demo.fault(leader, &format!("cut n{asked}"));
-    let is_down = |node| demo.member(asked, node).is_some_and(|member| member["state"] == "down");
+    let (requested_at, third) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+    demo.fault(requested_at, &format!("cut n{leader}"));
+    demo.fault(leader, &format!("cut n{requested_at}"));
+    let is_down = |node| demo.member(requested_at, node).is_some_and(|member| member["state"] == "down");
     eventually(SOON, "the node shows itself as down after its lease expires", || {
-        is_down(asked).then_some(())
+        is_down(requested_at).then_some(())
     });
     // Wait until its own timers for the other nodes' leases have expired too.
     std::thread::sleep(Duration::from_secs(2));
-    let status = demo.status(asked).expect("a status");
-    let member_status = |node| demo.member(asked, node).expect("a member");
+    let status = demo.status(requested_at).expect("a status");
+    let member_status = |node| demo.member(requested_at, node).expect("a member");
     assert_eq!(member_status(third)["state"], "up", "{status}");
     assert_eq!(
         (&status["quorum"], &status["leader"]),

@@ -93,7 +93,8 @@ impl Baresip {
             audio_format.next().and_then(|channels| channels.try_into().ok()).unwrap_or(1),
         );
         let account_line = format!(
-            "<sip:{number}@{domain}>;auth_user={number};auth_pass={password};outbound=\"sip:{server};transport={transport}\";\
+            "<sip:{number}@{domain}>;auth_user={number};auth_pass={password};outbound=\"sip:{server};\
+             transport={transport}\";\
              regint=60;answermode=auto;audio_codecs={codec}\n",
             number = account.number,
             domain = account.domain,
@@ -193,8 +194,10 @@ fn config(at: SocketAddr, control: SocketAddr, dir: &Path) -> String {
         "poll_method\t\tepoll\nsip_listen\t\t{at}\nnet_interface\t\t{host}\n\
          audio_source\t\taufile,{dir}/tone.wav\naudio_player\t\taubridge,unheard\naudio_alert\t\taubridge,unheard\n\
          audio_buffer\t\t20-160\nrtp_ports\t\t{first}-{last}\nrtp_stats\t\tno\njitter_buffer_type\tfixed\n\
-         module_path\t\t{modules}\nmodule\t\t\tg711.so\nmodule\t\t\tg722.so\nmodule\t\t\topus.so\nmodule\t\t\taufile.so\nmodule\t\t\taubridge.so\nmodule\t\t\tsndfile.so\n\
-         snd_path\t\t{dir}\nmodule_tmp\t\tuuid.so\nmodule_tmp\t\taccount.so\nmodule_app\t\tmenu.so\nmodule_app\t\tctrl_tcp.so\n\
+         module_path\t\t{modules}\nmodule\t\t\tg711.so\nmodule\t\t\tg722.so\nmodule\t\t\topus.so\n\
+         module\t\t\taufile.so\nmodule\t\t\taubridge.so\nmodule\t\t\tsndfile.so\n\
+         snd_path\t\t{dir}\nmodule_tmp\t\tuuid.so\nmodule_tmp\t\taccount.so\nmodule_app\t\tmenu.so\n\
+         module_app\t\tctrl_tcp.so\n\
          ctrl_tcp_listen\t\t{control}\n"
     )
 }

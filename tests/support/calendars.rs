@@ -24,7 +24,8 @@ impl Radicale {
         write(calendar_dir.join(".Radicale.props"), r#"{"tag": "VCALENDAR"}"#);
         write(folder.join("users"), "ann:secret\n");
         let config = format!(
-            "[server]\nhosts = {at}\n[auth]\ntype = htpasswd\nhtpasswd_filename = {0}/users\nhtpasswd_encryption = plain\n\
+            "[server]\nhosts = {at}\n[auth]\ntype = htpasswd\nhtpasswd_filename = {0}/users\n\
+             htpasswd_encryption = plain\n\
              [storage]\nfilesystem_folder = {0}\n",
             folder.display()
         );
@@ -52,8 +53,10 @@ impl Radicale {
             Command::new("date").args(["-u", "-d", &before, "+%Y%m%dT%H%M%SZ"]).output().expect("date");
         let begins = String::from_utf8_lossy(&date.stdout).trim().to_owned();
         let event = format!(
-            "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//test//test//EN\r\nBEGIN:VEVENT\r\nUID:1\r\nDTSTAMP:{begins}\r\n\
-             DTSTART:{begins}\r\nDURATION:PT{minutes}M\r\nRRULE:FREQ=DAILY\r\nSUMMARY:Board\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
+            "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//test//test//EN\r\nBEGIN:VEVENT\r\nUID:1\r\n\
+             DTSTAMP:{begins}\r\n\
+             DTSTART:{begins}\r\nDURATION:PT{minutes}M\r\nRRULE:FREQ=DAILY\r\nSUMMARY:Board\r\nEND:VEVENT\r\n\
+             END:VCALENDAR\r\n"
         );
         std::fs::write(self.calendar_dir.join("1.ics"), event).expect("the file is written");
     }

@@ -17,7 +17,8 @@ pub fn add_carrier(demo: &Demo, mut config: Value) -> Phone {
 
 /// A rate deck in USD with one rate.
 pub fn deck(name: &str, prefix: &str, per_minute: &str, increments: &str) -> Value {
-    json!({"name": name, "currency": "USD", "rates": [{"prefix": prefix, "per_minute": per_minute, "increments": increments}]})
+    json!({"name": name, "currency": "USD",
+        "rates": [{"prefix": prefix, "per_minute": per_minute, "increments": increments}]})
 }
 
 /// Waits for the next call and answers it with 180 and 200.

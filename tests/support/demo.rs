@@ -265,7 +265,8 @@ impl Demo {
             length => format!("Content-Type: application/json\r\nContent-Length: {length}\r\n"),
         };
         let request = format!(
-            "{method} {path} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\n{content}Connection: close\r\n\r\n{body}",
+            "{method} {path} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\n{content}Connection: close\r\n\
+             \r\n{body}",
             self.token
         );
         stream.write_all(request.as_bytes())?;

@@ -7,9 +7,11 @@ use std::time::{Duration, Instant};
 
 /// Applies the menu: DTMF 1 rings the extension, 2 goes to its voicemail, and a timeout plays a goodbye prompt.
 pub fn apply_menu(demo: &Demo, extension: &str) {
-    let body = serde_json::json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "reception"}}], "flows": [
+    let body = serde_json::json!({"tenants": [{"name": "acme",
+        "numbers": [{"number": "600", "to": {"flow": "reception"}}], "flows": [
         {"name": "reception", "start": "greet", "steps": {
-            "greet": {"menu": {"prompt": "welcome", "tries": 1, "timeout": "12s"}, "then": {"1": "desk", "2": "box", "timeout": "bye"}},
+            "greet": {"menu": {"prompt": "welcome", "tries": 1, "timeout": "12s"},
+                "then": {"1": "desk", "2": "box", "timeout": "bye"}},
             "desk": {"dial": {"to": [extension], "ring": "30s"}, "then": {"busy": "bye", "no_answer": "bye"}},
             "box": {"voicemail": {"of": extension}, "then": {"done": "bye"}},
             "bye": {"play": {"prompt": "goodbye"}},

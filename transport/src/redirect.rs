@@ -1,7 +1,7 @@
 //! The policy for HTTP redirects.
 //!
-//! After 301, 302 or 303 a client repeats a POST as a GET without its body. If the new location answered 200, the sender
-//! would take its data for delivered. So a request that carries data follows only 307 and 308.
+//! After 301, 302 or 303 a client repeats a POST as a GET without its body. If the new location answered 200, the
+//! sender would take its data for delivered. So a request that carries data follows only 307 and 308.
 
 use reqwest::redirect::Policy;
 use reqwest::{Response, StatusCode, Url, header};

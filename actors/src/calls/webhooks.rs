@@ -51,7 +51,8 @@ pub(crate) async fn send(
         Err(error) => {
             metrics::counter!("tandem_flow_http_failed_total").increment(1);
             let url = webhook.url.split(['?', '#']).next().unwrap_or_default();
-            tracing::warn!(call = %call_info.call, tenant = %call_info.tenant, url, %error, "a flow's server does not answer");
+            tracing::warn!(call = %call_info.call, tenant = %call_info.tenant, url, %error,
+                "a flow's server does not answer");
             WebhookReply::default()
         }
     }

@@ -174,13 +174,13 @@ async fn run_process(
         .env_clear();
     let missing = |error: io::Error| io::Error::new(error.kind(), format!("{PROGRAM}: {error}"));
     let mut program = program.spawn().map_err(missing)?;
-    let said = relay_frames(faxes, fax_call.call, wire, &mut program).await?;
-    let pages = said.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0);
-    let is_complete = said.starts_with("ok ");
+    let report = relay_frames(faxes, fax_call.call, wire, &mut program).await?;
+    let pages = report.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0);
+    let is_complete = report.starts_with("ok ");
     if !is_sending && pages > 0 {
         store_received(faxes, fax_call, &fax.of, (pages, is_complete), folder).await?;
     }
-    if is_complete { Ok(()) } else { Err(io::Error::other(said)) }
+    if is_complete { Ok(()) } else { Err(io::Error::other(report)) }
 }
 
 /// Whether `tandem-fax` is next to this program or in `PATH`.
@@ -234,9 +234,9 @@ async fn relay_frames(
     let mut report = Vec::new();
     timeout(PROCESS_TIMEOUT, errors.take(REPORT_MAX).read_to_end(&mut report)).await??;
     let report = String::from_utf8_lossy(&report);
-    let said = report.lines().last().unwrap_or("failed 0 no report from the fax process");
-    tracing::info!(%call, said, by, "a fax is over");
-    Ok(said.to_owned())
+    let report = report.lines().last().unwrap_or("failed 0 no report from the fax process");
+    tracing::info!(%call, report, by, "a fax is over");
+    Ok(report.to_owned())
 }
 
 /// Stores the received pages as a message, even if the call dropped before the last page.

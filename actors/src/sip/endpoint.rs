@@ -120,8 +120,9 @@ impl EndpointState {
                 }
             }
             Output::Forward { owner, flow, message } => {
-                let tell = CallPeerMessage::Received { flow, bytes: message.bytes().to_vec() };
-                if let Err(error) = self.dispatch.client.node.cluster.send_to_peer(owner, encode(&tell)) {
+                let forwarded = CallPeerMessage::Received { flow, bytes: message.bytes().to_vec() };
+                if let Err(error) = self.dispatch.client.node.cluster.send_to_peer(owner, encode(&forwarded))
+                {
                     tracing::debug!(%error, %owner, "cannot relay a SIP message to the call's owner");
                 }
             }

@@ -240,7 +240,8 @@ mod tests {
 
     fn message(call_id: &str, from: &str, tag: &str, credentials: &str) -> Bytes {
         format!(
-            "INVITE sip:102@a.example SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK{call_id}\r\nFrom: <sip:{from}@a.example>;tag={tag}\r\n\
+            "INVITE sip:102@a.example SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK{call_id}\r\n\
+             From: <sip:{from}@a.example>;tag={tag}\r\n\
              To: <sip:102@a.example>\r\nCall-ID: {call_id}\r\nCSeq: 1 INVITE\r\n{credentials}Content-Length: 0\r\n\r\n"
         )
         .into()

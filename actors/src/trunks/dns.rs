@@ -53,7 +53,8 @@ impl Hops {
         let mut avoided = self.avoided.write().unwrap_or_else(PoisonError::into_inner);
         avoided.retain(|_, since| since.elapsed() < AVOID_TIME);
         if avoided.insert(address, Instant::now()).is_none() {
-            tracing::warn!(%address, "a carrier takes no calls there: its other addresses and other trunks come first for a minute");
+            tracing::warn!(%address, "a carrier takes no calls there: its other addresses and other trunks come first \
+                for a minute");
         }
     }
 

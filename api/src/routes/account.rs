@@ -55,7 +55,8 @@ pub(crate) async fn list(
 ///
 /// Returns every change of the balance, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/ledger", tag = "money",
-    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<LedgerEntryView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+        responses((status = 200, body = List<LedgerEntryView>)))]
 pub(crate) async fn ledger(
     api: Shared,
     session: Session,
@@ -182,7 +183,8 @@ pub(crate) async fn list_all_blocks(session: Session, Query(page): Query<PageQue
 ///
 /// Returns the extensions whose outbound calls fraud detection has blocked.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/blocks", tag = "money",
-    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<FraudBlockView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+        responses((status = 200, body = List<FraudBlockView>)))]
 pub(crate) async fn blocks(
     session: Session,
     Path(tenant): Path<String>,

@@ -31,7 +31,8 @@ pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) ->
 ///
 /// Returns the tenant's phones that were refused in the last day.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations/refused", tag = "registrations",
-    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<AuthFailureView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+        responses((status = 200, body = List<AuthFailureView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,

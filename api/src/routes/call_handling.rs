@@ -65,7 +65,8 @@ fn find_extension<'a>(session: &'a Session, tenant: &str, number: &str) -> Resul
 /// Returns settings such as DND, call forwarding and speed dials. Users and supervisors can read only those of their
 /// own extension.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/reach/{extension}", tag = "extensions",
-    params(("tenant" = String, Path), ("extension" = String, Path), ReadConsistency), responses((status = 200, body = CallHandling)))]
+    params(("tenant" = String, Path), ("extension" = String, Path), ReadConsistency),
+        responses((status = 200, body = CallHandling)))]
 pub(crate) async fn show(
     session: Session,
     Path((tenant, number)): Path<(String, String)>,

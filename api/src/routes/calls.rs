@@ -49,7 +49,8 @@ pub(crate) async fn list(
 ///
 /// Returns the extensions that are ringing or on a call, as for a BLF panel. Every user of the tenant may read this. It
 /// does not reveal the other party.
-#[utoipa::path(get, path = "/v1/tenants/{tenant}/busy", tag = "calls", params(("tenant" = String, Path), ReadConsistency),
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/busy", tag = "calls",
+    params(("tenant" = String, Path), ReadConsistency),
     responses((status = 200, body = List<BusyView>)))]
 pub(crate) async fn busy(
     session: Session,
@@ -86,7 +87,8 @@ pub(crate) async fn show_any(
 ///
 /// Returns 404 once the call has ended. Its CDRs are then available.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/calls/{id}", tag = "calls",
-    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency), responses((status = 200, body = CallView)))]
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
+        responses((status = 200, body = CallView)))]
 pub(crate) async fn show(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,

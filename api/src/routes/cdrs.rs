@@ -50,7 +50,8 @@ pub(crate) async fn list_all(
 /// Returns call detail records, newest first. Users see only those of their own extension. Their pages can be short or
 /// empty although more follow, so continue until `next_cursor` is `null`.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/cdrs", tag = "cdrs",
-    params(("tenant" = String, Path), CdrFilter, PageQuery, ReadConsistency), responses((status = 200, body = List<CdrView>)))]
+    params(("tenant" = String, Path), CdrFilter, PageQuery, ReadConsistency),
+        responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list(
     api: Shared,
     session: Session,

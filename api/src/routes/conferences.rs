@@ -33,7 +33,8 @@ pub(crate) struct MuteBody {
 ///
 /// The conference must have at least one participant.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/rooms/{room}/lock", tag = "rooms",
-    params(("tenant" = String, Path), ("room" = String, Path)), request_body = LockBody, responses((status = 200, body = LockBody)))]
+    params(("tenant" = String, Path), ("room" = String, Path)), request_body = LockBody,
+        responses((status = 200, body = LockBody)))]
 pub(crate) async fn lock(
     api: Shared,
     Path((tenant, conference)): Path<(String, String)>,

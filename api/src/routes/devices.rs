@@ -46,7 +46,8 @@ const REPORTED_ROWS_MAX: usize = 20;
 /// Creates or updates one device for each row. The columns are `mac`, `vendor`, `model` and `extension`. Only `mac` is
 /// required if the query gives `vendor` and `model`. An existing device keeps the values that the file omits. One
 /// invalid row rejects the whole file.
-#[utoipa::path(post, path = "/v1/tenants/{tenant}/devices", tag = "devices", params(("tenant" = String, Path), DeviceDefaults),
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/devices", tag = "devices",
+    params(("tenant" = String, Path), DeviceDefaults),
     request_body(content = String, content_type = "text/csv"), responses((status = 200, body = DeviceImportView)))]
 pub(crate) async fn import(
     api: Shared,

@@ -31,7 +31,8 @@ pub(crate) struct ExplainQuery {
 /// Shows how Tandem would route and rate the call now, step by step, without placing it. Only operators see the steps
 /// about carriers, spend caps and resellers.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/explain", tag = "calls",
-    params(("tenant" = String, Path), ExplainQuery, ReadConsistency), responses((status = 200, body = ExplanationView)))]
+    params(("tenant" = String, Path), ExplainQuery, ReadConsistency),
+        responses((status = 200, body = ExplanationView)))]
 pub(crate) async fn explain(
     api: Shared,
     session: Session,

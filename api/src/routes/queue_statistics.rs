@@ -234,7 +234,8 @@ fn midnight(now: ClusterTime, zone: &str) -> ClusterTime {
 /// Renders one row per hour for each queue and agent.
 fn csv(rows: &[(ClusterTime, StatsSubject, QueueStats)]) -> Response {
     let mut text = String::from(
-        "start,queue,agent,offered,answered,abandoned,overflowed,service_level_percent,answer_speed_s,longest_wait_s,talk_s,\
+        "start,queue,agent,offered,answered,abandoned,overflowed,service_level_percent,answer_speed_s,longest_wait_s,\
+         talk_s,\
          wrap_up_s,occupancy_percent\r\n",
     );
     for (hour, subject, one) in rows {

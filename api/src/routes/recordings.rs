@@ -30,7 +30,8 @@ pub(crate) struct RecordingStateBody {
 ///
 /// Returns call recordings, oldest first. Users see their own, and supervisors those of their queues.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings", tag = "recordings",
-    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<RecordingView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+        responses((status = 200, body = List<RecordingView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
@@ -85,7 +86,8 @@ pub(crate) async fn remove(
 ///
 /// The call must be connected. The response has the resulting state.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/calls/{id}/recording", tag = "recordings",
-    params(("tenant" = String, Path), ("id" = String, Path)), request_body = RecordingStateBody, responses((status = 200, body = RecordingStateBody)))]
+    params(("tenant" = String, Path), ("id" = String, Path)), request_body = RecordingStateBody,
+        responses((status = 200, body = RecordingStateBody)))]
 pub(crate) async fn recording(
     api: Shared,
     Path((tenant, id)): Path<(String, String)>,

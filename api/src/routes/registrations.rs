@@ -31,7 +31,8 @@ pub(crate) async fn list_all(api: Shared, session: Session, Query(page): Query<P
 ///
 /// Returns the registered SIP contacts, with their expiry and reachability.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations", tag = "registrations",
-    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<RegistrationView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+        responses((status = 200, body = List<RegistrationView>)))]
 pub(crate) async fn list(
     api: Shared,
     session: Session,

@@ -53,7 +53,8 @@ macro_rules! paths {
                 }
 
                 #[utoipa::path(put, path = concat!("/v1/tenants/{tenant}/", stringify!($list), "/{key}"),
-                    tag = stringify!($list), summary = concat!("Create or replace one of the ", stringify!($list), " of a tenant"),
+                    tag = stringify!($list),
+                        summary = concat!("Create or replace one of the ", stringify!($list), " of a tenant"),
                     description = "The body may omit the key, which is in the path. Read-only fields are ignored.",
                     params(("tenant" = String, Path), ("key" = String, Path)), request_body = $type,
                     responses((status = 200, body = $type)))]
@@ -91,7 +92,8 @@ macro_rules! paths {
         /// The read-only fields of each resource type, by schema name: counters and live state.
         pub(crate) fn read_only_fields() -> impl Iterator<Item = (String, &'static [StatField], &'static [LiveField])> {
             let tenant = (<Tenant as utoipa::ToSchema>::name().into_owned(), Tenant::STATS, Tenant::LIVE_FIELDS);
-            [tenant, $((<$type as utoipa::ToSchema>::name().into_owned(), $type::STATS, $type::LIVE_FIELDS)),*].into_iter()
+            [tenant, $((<$type as utoipa::ToSchema>::name().into_owned(), $type::STATS,
+                $type::LIVE_FIELDS)),*].into_iter()
         }
     };
 }
@@ -129,7 +131,8 @@ macro_rules! paths_of_provider {
                 const ONE: &str = dashed!(concat!("/v1/", stringify!($list), "/{key}"));
 
                 #[utoipa::path(get, path = LIST, tag = stringify!($list),
-                    summary = concat!("List the ", stringify!($list), " of the provider"), params(PageQuery, ReadConsistency),
+                    summary = concat!("List the ", stringify!($list), " of the provider"),
+                        params(PageQuery, ReadConsistency),
                     responses((status = 200, body = List<$type>)))]
                 pub(super) async fn list(
                     session: Session,

@@ -18,7 +18,8 @@ use crate::session::Session;
 /// Returns the pending calls, including wake-up calls and queue callbacks. A completed call leaves the list and has a
 /// CDR.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/appointments", tag = "appointments",
-    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<ScheduledCall>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+        responses((status = 200, body = List<ScheduledCall>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,
@@ -29,7 +30,8 @@ pub(crate) async fn list(
 
 /// Get a scheduled call
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/appointments/{id}", tag = "appointments",
-    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency), responses((status = 200, body = ScheduledCall)))]
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
+        responses((status = 200, body = ScheduledCall)))]
 pub(crate) async fn show(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
@@ -66,7 +68,8 @@ pub(crate) async fn put(
 ///
 /// Also cancels a queue callback, or stops the ringing of a call that has started.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/appointments/{id}", tag = "appointments",
-    params(("tenant" = String, Path), ("id" = String, Path)), responses((status = 204, description = "The call is cancelled")))]
+    params(("tenant" = String, Path), ("id" = String, Path)),
+        responses((status = 204, description = "The call is cancelled")))]
 pub(crate) async fn remove(
     api: Shared,
     Path(path): Path<(String, String)>,

@@ -29,7 +29,8 @@ pub(crate) struct VoicemailUpdate {
 ///
 /// Returns the voicemail messages and received faxes of all extensions, oldest first. Users see only their own.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages", tag = "messages",
-    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<VoicemailView>)))]
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+        responses((status = 200, body = List<VoicemailView>)))]
 pub(crate) async fn list(
     session: Session,
     Path(tenant): Path<String>,

@@ -50,19 +50,19 @@ fn summary(result: &RunResult) -> Vec<String> {
     }
     lines.push(String::new());
     for (invariant, judgement) in &result.results {
-        let (verdict, figures) = match (judgement.holds(), judgement.is_conclusive()) {
+        let (verdict, details) = match (judgement.holds(), judgement.is_conclusive()) {
             (false, _) => ("NO", judgement.stats.as_str()),
             (true, true) => ("yes", judgement.stats.as_str()),
             (true, false) => ("-", "nothing to check"),
         };
-        lines.push(format!("{verdict:<4}{} ({figures})", invariant.summary));
+        lines.push(format!("{verdict:<4}{} ({details})", invariant.summary));
         lines.extend(judgement.violations.iter().map(|what| format!("      {what}")));
     }
     lines
 }
 
 fn describe(history: &History, phones: &PhoneGroup, call: &Call) -> String {
-    let who = format!("{} to {} ({})", call.from, call.to, phones.tenant);
+    let parties = format!("{} to {} ({})", call.from, call.to, phones.tenant);
     let nodes = nodes(history, phones, call);
     let gap = |caller: bool| {
         let silence = history.longest_silence(phones, call, caller);
@@ -74,7 +74,7 @@ fn describe(history: &History, phones: &PhoneGroup, call: &Call) -> String {
         (None, None) => "did not end".to_owned(),
     };
     format!(
-        "{who:<22} {nodes:<14} {:>17} {:>17}  {end:<22} {}",
+        "{parties:<22} {nodes:<14} {:>17} {:>17}  {end:<22} {}",
         gap(true),
         gap(false),
         cdr(history, phones, call)

@@ -174,8 +174,8 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
 fn drain(world: &World, node: usize, what: &str) -> anyhow::Result<()> {
     let path = format!("/v1/cluster/nodes/{}/{what}", world.name(node));
     let order = ApiRequest { method: "POST", path: &path, body: "", idempotency_key: "" };
-    let (status, told) = world.api(node).request(order, EXIT_TIMEOUT)?;
-    anyhow::ensure!(status < 300, "{what}: {status} {told}");
+    let (status, reply) = world.api(node).request(order, EXIT_TIMEOUT)?;
+    anyhow::ensure!(status < 300, "{what}: {status} {reply}");
     Ok(())
 }
 

@@ -129,7 +129,8 @@ mod tests {
     #[test]
     fn a_status_is_read_and_events_are_in_the_order_of_the_log() {
         let status = serde_json::json!({"leader": "n2", "nodes": [
-            {"name": "n1", "state": "down", "term": 0, "calls": 0}, {"name": "n2", "state": "up", "term": 7, "calls": 3}]});
+            {"name": "n1", "state": "down", "term": 0, "calls": 0},
+                {"name": "n2", "state": "up", "term": 7, "calls": 3}]});
         let seen = view(&status, 1, 5);
         assert_eq!((seen.leader.as_deref(), seen.term), (Some("n2"), 7));
         assert_eq!(seen.nodes, [("n1".into(), "down".into(), 0), ("n2".into(), "up".into(), 3)]);

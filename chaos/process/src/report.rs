@@ -10,9 +10,12 @@ use std::fmt::Write as _;
 const SHOWN_MAX: usize = 12;
 
 const STYLE: &str = "body{font:15px/1.45 system-ui,sans-serif;max-width:1080px;margin:2em auto;padding:0 1em;color:#1b1f24}\
-h2{margin:2.2em 0 .3em}table{border-collapse:collapse;width:100%}td,th{text-align:left;padding:.25em .6em;border-bottom:1px \
-solid #e3e6ea;vertical-align:top}.good{color:#1a7f37}.bad{color:#c62828;font-weight:600}.none{color:#8a6d00}.note{color:#57606a}\
-svg{width:100%;height:auto;background:#fbfcfd;border:1px solid #e3e6ea;margin:.6em 0}svg text{font:11px system-ui,sans-serif;\
+h2{margin:2.2em 0 .3em}table{border-collapse:collapse;width:100%}td,\
+th{text-align:left;padding:.25em .6em;border-bottom:1px \
+solid #e3e6ea;vertical-align:top}.good{color:#1a7f37}.bad{color:#c62828;font-weight:600}.none{color:#8a6d00}\
+.note{color:#57606a}\
+svg{width:100%;height:auto;background:#fbfcfd;border:1px solid #e3e6ea;margin:.6em 0}svg \
+text{font:11px system-ui,sans-serif;\
 fill:#57606a}pre{white-space:pre-wrap;margin:.2em 0;font-size:13px}";
 
 /// The summary line of one script.
@@ -52,7 +55,8 @@ pub(crate) fn page(ran: &[RunResult]) -> String {
     let good = ran.iter().filter(|one| one.passed()).count();
     let mut page = format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Tandem: chaos</title><style>{STYLE}</style>\
-         <h1>Chaos</h1><p>{good} of {} scripts passed. Each ran against three node processes; time 0 is when all standing \
+         <h1>Chaos</h1><p>{good} of {} scripts passed. Each ran against three node processes; time 0 is when all \
+         standing \
          calls were up.</p><table><tr><th>Script<th>Verdict<th>Took<th>Longest silence, calls, times back</tr>",
         ran.len()
     );

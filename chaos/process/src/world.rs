@@ -175,8 +175,8 @@ impl World {
         if output.status.success() {
             return Ok(output);
         }
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        bail!("tandem {}: {}", arguments.join(" "), said.trim())
+        let stderr_text = String::from_utf8_lossy(&output.stderr).into_owned();
+        bail!("tandem {}: {}", arguments.join(" "), stderr_text.trim())
     }
 
     /// Starts a node.
@@ -263,8 +263,8 @@ impl World {
             (_, "done") => Ok(()),
             // This command kills the process before it can answer.
             _ if order.starts_with("power") => Ok(()),
-            (read, said) => {
-                bail!("{order}: {said} {}", read.err().map(|e| e.to_string()).unwrap_or_default())
+            (read, stderr_text) => {
+                bail!("{order}: {stderr_text} {}", read.err().map(|e| e.to_string()).unwrap_or_default())
             }
         }
     }
@@ -282,9 +282,9 @@ impl World {
         let deadline = Instant::now() + wait;
         while !self.is_healthy() {
             if Instant::now() > deadline {
-                let said: Vec<String> =
+                let stderr_text: Vec<String> =
                     (0..3).filter_map(|index| Some(self.status(index)?.to_string())).collect();
-                bail!("the nodes are not all up within {wait:?}: {}", said.join("\n"));
+                bail!("the nodes are not all up within {wait:?}: {}", stderr_text.join("\n"));
             }
             std::thread::sleep(POLL_INTERVAL * 2);
         }

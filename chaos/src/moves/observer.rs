@@ -73,13 +73,13 @@ impl Observer {
     pub(super) fn on_sent(
         &mut self,
         arrival_ms: u64,
-        by_way_of: NodeId,
+        via_node: NodeId,
         packet: &Packet,
         acts: bool,
     ) -> Result<(), String> {
-        let (message, by, asked_ms) = (&packet.message, packet.origin, packet.checked_ms);
+        let (message, by, checked_at_ms) = (&packet.message, packet.origin, packet.checked_ms);
         if increments_cseq(message) {
-            self.check_cseq(packet, by_way_of)?;
+            self.check_cseq(packet, via_node)?;
         }
         // A retransmitted request gets the cached response.
         let made = self.response_counts.get(&(message.via_top_text().to_owned(), by));
@@ -89,19 +89,20 @@ impl Observer {
         let spoke = self.acted.entry(call).or_default();
         let rival = spoke.get(&epoch).filter(|(node, _)| *node != by).map(|spoke| (epoch, *spoke));
         let later = spoke.iter().rev().map(|(epoch, spoke)| (*epoch, *spoke));
-        let later =
-            later.take_while(|(other, _)| *other > epoch).find(|(_, (_, since_ms))| *since_ms < asked_ms);
+        let later = later
+            .take_while(|(other, _)| *other > epoch)
+            .find(|(_, (_, since_ms))| *since_ms < checked_at_ms);
         if let Some((other, (node, since_ms))) = rival.or(later) {
             return Err(format!(
-                "at {asked_ms} ms n{by} acts for call {call} under epoch {epoch} ({}, via n{by_way_of}), \
+                "at {checked_at_ms} ms n{by} acts for call {call} under epoch {epoch} ({}, via n{via_node}), \
                  but n{node} has acted under epoch {other} since {since_ms} ms",
                 name_of(message)
             ));
         }
-        spoke.entry(epoch).or_insert((by, asked_ms));
+        spoke.entry(epoch).or_insert((by, checked_at_ms));
         let op = OwnershipOp::Act(by, epoch);
         let response = Some((arrival_ms, OwnershipResponse::Done));
-        self.histories.entry(call).or_default().push(Operation { invoked_at: asked_ms, response, op });
+        self.histories.entry(call).or_default().push(Operation { invoked_at: checked_at_ms, response, op });
         Ok(())
     }
 
@@ -124,14 +125,14 @@ impl Observer {
     }
 
     /// Checks that only retransmissions repeat a CSeq, and that no former owner's CSeq follows a later owner's.
-    fn check_cseq(&mut self, packet: &Packet, by_way_of: NodeId) -> Result<(), String> {
+    fn check_cseq(&mut self, packet: &Packet, via_node: NodeId) -> Result<(), String> {
         let (message, now_ms) = (&packet.message, packet.checked_ms);
         if let Some(fell) = self.cseq_violation.take() {
             return Err(fell);
         }
         let number = message.cseq().number;
-        let asked = self.sent_requests.entry(message.call_id().to_owned()).or_default();
-        let copied = asked.get(&number);
+        let earlier_requests = self.sent_requests.entry(message.call_id().to_owned()).or_default();
+        let copied = earlier_requests.get(&number);
         if let Some(before) = copied.filter(|before| before.bytes() != message.bytes()) {
             let (before, now) = (name_of(before), name_of(message));
             return Err(format!(
@@ -139,13 +140,13 @@ impl Observer {
                 message.call_id()
             ));
         }
-        if let Some((last, _)) = asked.last_key_value()
-            && by_way_of == packet.origin
+        if let Some((last, _)) = earlier_requests.last_key_value()
+            && via_node == packet.origin
             && epoch_of_cseq(*last) > epoch_of_cseq(number)
         {
             return Err(format!("at {now_ms} ms CSeq {number} comes after {last} in {}", message.call_id()));
         }
-        asked.insert(number, message.clone());
+        earlier_requests.insert(number, message.clone());
         Ok(())
     }
 }

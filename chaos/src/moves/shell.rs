@@ -33,7 +33,7 @@ impl Sim {
                 }
             }
             endpoint::Output::Forward { owner, flow, message } => {
-                self.tell(id, owner, PeerMessage::Received(flow, message));
+                self.send_to_peer(id, owner, PeerMessage::Received(flow, message));
             }
             endpoint::Output::Deliver { dialog, event } => {
                 match self.process(id).dialogs.get(&dialog).copied() {
@@ -178,7 +178,7 @@ impl Sim {
             Err(Effect::ForwardHangUp(cause)) => {
                 let owner = self.state(id).calls.active.get(&call).map(|call| call.owner);
                 if let Some(owner) = owner.filter(|owner| *owner != id) {
-                    self.tell(id, owner, PeerMessage::HangUp(call, cause));
+                    self.send_to_peer(id, owner, PeerMessage::HangUp(call, cause));
                 }
             }
             Err(Effect::UnregisterLeg(leg)) => drop(self.process(id).dialogs.remove(&leg.into())),

@@ -58,7 +58,7 @@ impl Sim {
         if packet.flow.node == id {
             self.queue(id, packet);
         } else if self.may_send(id, &packet) {
-            self.tell(id, packet.flow.node, PeerMessage::Send(packet));
+            self.send_to_peer(id, packet.flow.node, PeerMessage::Send(packet));
         } else {
             self.work.report.fenced += 1;
         }
@@ -149,7 +149,7 @@ impl Sim {
 
     // ---- between nodes ----
 
-    pub(super) fn tell(&mut self, from: NodeId, to: NodeId, tell: PeerMessage) {
+    pub(super) fn send_to_peer(&mut self, from: NodeId, to: NodeId, send_to_peer: PeerMessage) {
         let now_ms = self.scheduler.now_ms();
         let is_cut = self.node(from).partitioned_until_ms.max(self.node(to).partitioned_until_ms) > now_ms;
         if !self.node(to).up || is_cut {
@@ -159,11 +159,15 @@ impl Sim {
         let last_ms = self.process(from).last_peer_send_ms.entry(to).or_default();
         *last_ms = (*last_ms).max(earliest_ms);
         let (wait_ms, incarnation) = (*last_ms - now_ms, Some(self.node(to).incarnation));
-        self.happens(wait_ms, wait_ms, CallEvent::Node(to, incarnation, Box::new(NodeEvent::Peer(tell))));
+        self.happens(
+            wait_ms,
+            wait_ms,
+            CallEvent::Node(to, incarnation, Box::new(NodeEvent::Peer(send_to_peer))),
+        );
     }
 
-    pub(super) fn on_peer_message(&mut self, id: NodeId, tell: PeerMessage) {
-        match tell {
+    pub(super) fn on_peer_message(&mut self, id: NodeId, send_to_peer: PeerMessage) {
+        match send_to_peer {
             PeerMessage::Send(packet) if packet.flow.node != id => {}
             PeerMessage::Send(packet) => {
                 let allowed = self.has_authority(id, &packet);

@@ -55,7 +55,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::EndCall { .. } => "EndCall",
         Command::RefuseCall { .. } => "RefuseCall",
         Command::Moderate { .. } => "Moderate",
-        Command::SetRecording { .. } => "Tape",
+        Command::SetRecording { .. } => "SetRecording",
         Command::Audit { .. } => "Audit",
         Command::Renew { .. } => "Renew",
         Command::ExpireLease { .. } => "ExpireLease",

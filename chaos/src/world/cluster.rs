@@ -273,12 +273,14 @@ impl<W: Workload> World<W> {
         }
         // A refused renewal is a duplicate, so its first copy was accepted.
         node.has_lease |= matches!(proposal.command, Command::Renew { .. });
-        let said = match &outcome {
+        let summary = match &outcome {
             Ok(reply) => format!("{reply:?}"),
             Err(refusal) => format!("refused, {refusal}"),
         };
-        self.trace
-            .line(self.scheduler.now_ms(), format_args!("n{} is answered {incarnation}/{seq}: {said}", id.0));
+        self.trace.line(
+            self.scheduler.now_ms(),
+            format_args!("n{} is answered {incarnation}/{seq}: {summary}", id.0),
+        );
         self.workload.answered(id, &proposal.command, &outcome);
         self.history.acknowledged.insert(request(&proposal), outcome);
         Ok(())

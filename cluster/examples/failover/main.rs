@@ -40,7 +40,8 @@ fn main() -> Result<(), Failed> {
         outages.get(at).map_or(0.0, |outage| outage.as_secs_f64() * 1000.0)
     };
     let line = format!(
-        "{{\"bench\":\"failover\",\"kills\":{kills},\"delay_ms\":{},\"median_ms\":{:.1},\"p99_ms\":{:.1},\"max_ms\":{:.1}}}",
+        "{{\"bench\":\"failover\",\"kills\":{kills},\"delay_ms\":{},\"median_ms\":{:.1},\"p99_ms\":{:.1},\
+         \"max_ms\":{:.1}}}",
         delay.as_millis(),
         at(50),
         at(99),

@@ -148,7 +148,8 @@ async fn next_entry(
     tokio::select! {
         biased;
         Some(first) = lanes.leases.recv() => Some((None, EntryBuilder::of_leases(first, &mut lanes.leases))),
-        permit = await_permit(group_limit, waiting, &mut lanes.submissions) => Some((Some(permit?), std::mem::take(waiting))),
+        permit = await_permit(group_limit, waiting, &mut lanes.submissions) =>
+            Some((Some(permit?), std::mem::take(waiting))),
     }
 }
 

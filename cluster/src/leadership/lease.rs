@@ -186,9 +186,9 @@ impl Leases {
 impl Node {
     /// On the leader, submits a lease command to the batcher, ahead of all other proposals.
     pub(crate) async fn submit_lease(&self, proposal: Proposal) -> Result<(), NotLeader> {
-        let (tell, result) = oneshot::channel();
+        let (result_sender, result) = oneshot::channel();
         let no_leader = NotLeader { leader: None };
-        let submission = Submission { proposals: vec![proposal], reply_to: tell };
+        let submission = Submission { proposals: vec![proposal], reply_to: result_sender };
         self.lease_lane.try_send(submission).map_err(|_| {
             metrics::counter!("tandem_proposals_refused_total").increment(1);
             no_leader

@@ -64,7 +64,7 @@ impl Completion {
         let result = || failed.map_or(Ok(()), |why| Err(io::Error::other(why.to_owned())));
         match self {
             Completion::Flushed(callback) => callback.io_completed(result()),
-            Completion::Reply(tell) => drop(tell.send(result())),
+            Completion::Reply(reply_sender) => drop(reply_sender.send(result())),
         }
     }
 }

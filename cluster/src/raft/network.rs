@@ -29,8 +29,8 @@ pub(crate) struct Network {
     pub(crate) peers: Arc<Peers>,
     /// The maximum chunk size of a snapshot transfer.
     pub(crate) part_bytes: usize,
-    /// The timeout of appends and votes, which are answered after a flush. openraft's own timeouts are a heartbeat and an
-    /// election timeout; with those, nothing would count as written behind a long link or on a slow disk.
+    /// The timeout of appends and votes, which are answered after a flush. openraft's own timeouts are a heartbeat and
+    /// an election timeout; with those, nothing would count as written behind a long link or on a slow disk.
     pub(crate) disk_wait: Duration,
 }
 

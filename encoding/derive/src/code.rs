@@ -34,7 +34,8 @@ pub(crate) fn transparent(name: &Ident, fields: &Punctuated<SynField, Token![,]>
                 #inner::is_absent(&self.0)
             }
 
-            fn downgrade(&mut self, version: ::tandem_encoding::ApplyVersion) -> Result<(), ::tandem_encoding::ApplyVersion> {
+            fn downgrade(&mut self, version: ::tandem_encoding::ApplyVersion) -> Result<(),
+                ::tandem_encoding::ApplyVersion> {
                 #inner::downgrade(&mut self.0, version)
             }
 
@@ -81,7 +82,8 @@ pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream
                 true #(&& ::tandem_encoding::Record::is_absent(#variables))*
             }
 
-            fn downgrade(&mut self, version: ::tandem_encoding::ApplyVersion) -> Result<(), ::tandem_encoding::ApplyVersion> {
+            fn downgrade(&mut self, version: ::tandem_encoding::ApplyVersion) -> Result<(),
+                ::tandem_encoding::ApplyVersion> {
                 let Self { #(#members: #variables),* } = self;
                 #downgrades
                 Ok(())
@@ -134,7 +136,8 @@ pub(crate) fn of_enum(name: &Ident, variants: &[Numbered<Variant>]) -> TokenStre
                 }
             }
 
-            fn downgrade(&mut self, version: ::tandem_encoding::ApplyVersion) -> Result<(), ::tandem_encoding::ApplyVersion> {
+            fn downgrade(&mut self, version: ::tandem_encoding::ApplyVersion) -> Result<(),
+                ::tandem_encoding::ApplyVersion> {
                 match self { #(#downgrades)* }
                 Ok(())
             }

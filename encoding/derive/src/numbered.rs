@@ -29,8 +29,9 @@ pub(crate) fn has_number(fields: &FieldsUnnamed) -> bool {
 
 pub(crate) fn fields(fields: &Fields) -> syn::Result<Vec<Numbered<Field>>> {
     let of = |(at, field): (usize, &syn::Field)| {
-        let place = syn::Index::from(at);
-        let member = field.ident.as_ref().map_or_else(|| place.to_token_stream(), ToTokens::to_token_stream);
+        let tuple_index = syn::Index::from(at);
+        let member =
+            field.ident.as_ref().map_or_else(|| tuple_index.to_token_stream(), ToTokens::to_token_stream);
         let field_of = Field { member, variable: format_ident!("field_{at}") };
         numbered(&field.attrs, field, field_of)
     };

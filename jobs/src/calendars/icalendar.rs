@@ -76,8 +76,10 @@ pub(super) fn query((from, until): BusyInterval) -> String {
     };
     format!(
         "<?xml version=\"1.0\" encoding=\"utf-8\"?>\
-         <c:calendar-query xmlns:d=\"DAV:\" xmlns:c=\"urn:ietf:params:xml:ns:caldav\"><d:prop><c:calendar-data/></d:prop>\
-         <c:filter><c:comp-filter name=\"VCALENDAR\"><c:comp-filter name=\"VEVENT\"><c:time-range start=\"{}\" end=\"{}\"/>\
+         <c:calendar-query xmlns:d=\"DAV:\" xmlns:c=\"urn:ietf:params:xml:ns:caldav\"><d:prop><c:calendar-data/>\
+         </d:prop>\
+         <c:filter><c:comp-filter name=\"VCALENDAR\"><c:comp-filter name=\"VEVENT\"><c:time-range start=\"{}\" \
+         end=\"{}\"/>\
          </c:comp-filter></c:comp-filter></c:filter></c:calendar-query>",
         written(from),
         written(until)
@@ -168,7 +170,8 @@ mod tests {
     #[test]
     fn calendars_are_extracted_from_a_caldav_response() {
         assert!(query(day()).contains("start=\"20261224T000000Z\" end=\"20261225T000000Z\""));
-        let xml = "<?xml version=\"1.0\"?><D:multistatus xmlns:D=\"DAV:\"><D:response><C:calendar-data xmlns:C=\"x\">A&amp;B&#13;\n\
+        let xml = "<?xml version=\"1.0\"?><D:multistatus xmlns:D=\"DAV:\"><D:response><C:calendar-data \
+            xmlns:C=\"x\">A&amp;B&#13;\n\
                    </C:calendar-data></D:response></D:multistatus>";
         assert_eq!(calendars_in_response(xml).as_deref(), Some("A&B\r\n\r\n"));
         assert_eq!(calendars_in_response("<html></html>"), None);
@@ -187,8 +190,10 @@ mod tests {
     #[test]
     fn a_custom_vtimezone_applies_in_summer_and_winter() {
         let zone = "BEGIN:VTIMEZONE TZID:Customized \
-            BEGIN:STANDARD DTSTART:16010101T020000 TZOFFSETFROM:-0230 TZOFFSETTO:-0330 RRULE:FREQ=YEARLY;BYDAY=1SU;BYMONTH=11 END:STANDARD \
-            BEGIN:DAYLIGHT DTSTART:16010101T020000 TZOFFSETFROM:-0330 TZOFFSETTO:-0230 RRULE:FREQ=YEARLY;BYDAY=2SU;BYMONTH=3 END:DAYLIGHT \
+            BEGIN:STANDARD DTSTART:16010101T020000 TZOFFSETFROM:-0230 TZOFFSETTO:-0330 \
+            RRULE:FREQ=YEARLY;BYDAY=1SU;BYMONTH=11 END:STANDARD \
+            BEGIN:DAYLIGHT DTSTART:16010101T020000 TZOFFSETFROM:-0330 TZOFFSETTO:-0230 \
+            RRULE:FREQ=YEARLY;BYDAY=2SU;BYMONTH=3 END:DAYLIGHT \
             END:VTIMEZONE BEGIN:VEVENT";
         let text = calendar(&["DTSTART;TZID=Customized:20260105T090000 DURATION:PT1H RRULE:FREQ=DAILY"]);
         let text = text.replace("BEGIN:VEVENT", &zone.replace(' ', "\r\n"));

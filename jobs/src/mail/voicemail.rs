@@ -52,7 +52,8 @@ pub(super) fn compose(state: &State, tenant: TenantId, message: &VoicemailMessag
         sender: "Voicemail".to_owned(),
         subject: format!("Message from {caller} ({minutes}:{seconds:02})"),
         text: format!(
-            "{caller} left a message for {} on {}.\nIt is {minutes}:{seconds:02} long, and attached. By telephone: *97.\n{gap}",
+            "{caller} left a message for {} on {}.\nIt is {minutes}:{seconds:02} long, and attached. By telephone: \
+             *97.\n{gap}",
             message.extension,
             at.strftime("%A, %-d %B %Y, %H:%M"),
         ),

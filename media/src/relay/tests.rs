@@ -296,7 +296,8 @@ proptest! {
             relay.handle_rtcp(now_us, now_us, EndId(end), from, &bytes, &mut out);
             relay.poll_rtcp(now_us, now_us, EndId(end), &mut out);
         }
-        let counted: u64 = [A, B].iter().filter_map(|end| relay.counters(now_us, *end)).map(|c| c.received.packets).sum();
+        let counted: u64 = [A, B].iter().filter_map(|end| relay.counters(now_us,
+            *end)).map(|c| c.received.packets).sum();
         prop_assert_eq!(counted, taken);
     }
 

@@ -62,8 +62,10 @@ pub fn webrtc_sdp(local: SocketAddrV4, version: u32, is_answer: bool) -> String 
     let digest: Vec<String> =
         Sha256::digest(&identity().certificate).iter().map(|octet| format!("{octet:02X}")).collect();
     format!(
-        "v=0\r\no=- 3 {version} IN IP4 {ip}\r\ns=-\r\nt=0 0\r\na=group:BUNDLE 0\r\nm=audio {port} UDP/TLS/RTP/SAVPF 0\r\n\
-         c=IN IP4 {ip}\r\na=ice-ufrag:{UFRAG}\r\na=ice-pwd:{PASSWORD}\r\na=fingerprint:sha-256 {}\r\na=setup:{setup}\r\n\
+        "v=0\r\no=- 3 {version} IN IP4 {ip}\r\ns=-\r\nt=0 0\r\na=group:BUNDLE 0\r\n\
+         m=audio {port} UDP/TLS/RTP/SAVPF 0\r\n\
+         c=IN IP4 {ip}\r\na=ice-ufrag:{UFRAG}\r\na=ice-pwd:{PASSWORD}\r\na=fingerprint:sha-256 {}\r\n\
+         a=setup:{setup}\r\n\
          a=mid:0\r\na=rtcp-mux\r\na=rtpmap:0 PCMU/8000\r\na=sendrecv\r\n",
         digest.join(":")
     )

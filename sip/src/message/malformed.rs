@@ -139,7 +139,8 @@ mod tests {
         assert_eq!(answer(&request("INVITE sip:b@b SIP/2.0", "1 ACK", "")), None);
         assert_eq!(answer(&request("SIP/2.0 99 Odd", "1 INVITE", "")), None);
         assert_eq!(answer(&request("GET /index.html HTTP/1.1", "1 INVITE", "")), None);
-        let no_via = "INVITE sip:b@b SIP/2.0\r\nFrom: <sip:a@b>\r\nTo: <sip:b@b>\r\nCall-ID: c\r\nCSeq: 1 INVITE\r\n\r\n";
+        let no_via = "INVITE sip:b@b SIP/2.0\r\nFrom: <sip:a@b>\r\nTo: <sip:b@b>\r\nCall-ID: c\r\nCSeq: 1 INVITE\r\n\
+            \r\n";
         assert_eq!(answer(no_via), None);
         assert_eq!(answer("INVITE sip:b@b SIP/2.0\r\nVia: SIP/2.0/UDP a\r\n\r\n"), None);
         assert_eq!(answer("\r\n\r\n"), None);

@@ -126,7 +126,8 @@ mod tests {
 
     fn sdp_text(protocol: &str, attributes: &str) -> String {
         format!(
-            "v=0\r\no=- 1 1 IN IP4 192.0.2.1\r\ns=-\r\nc=IN IP4 192.0.2.1\r\nt=0 0\r\nm=audio 4000 {protocol} 8\r\n{attributes}"
+            "v=0\r\no=- 1 1 IN IP4 192.0.2.1\r\ns=-\r\nc=IN IP4 192.0.2.1\r\nt=0 0\r\nm=audio 4000 {protocol} 8\r\n\
+             {attributes}"
         )
     }
 

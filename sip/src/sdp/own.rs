@@ -84,12 +84,14 @@ mod tests {
 
     #[test]
     fn the_answer_has_the_first_supported_codec_and_dtmf() {
-        let phone = "m=audio 5004 RTP/AVP 96 0 8 97 101\r\na=rtpmap:96 opus/48000/2\r\na=rtpmap:97 telephone-event/48000\r\n\
+        let phone = "m=audio 5004 RTP/AVP 96 0 8 97 101\r\na=rtpmap:96 opus/48000/2\r\n\
+            a=rtpmap:97 telephone-event/48000\r\n\
             a=rtpmap:101 telephone-event/8000\r\na=fmtp:101 0-16\r\na=sendonly\r\n";
         let expected =
             "audio 4000 RTP/AVP 0 101|a=rtpmap:101 telephone-event/8000|a=fmtp:101 0-16|a=recvonly|";
         assert_eq!(answered(phone).as_deref(), Some(expected));
-        let browser = "m=audio 5004 RTP/AVP 96 97 98\r\na=rtpmap:96 opus/48000/2\r\na=rtpmap:97 telephone-event/8000\r\n\
+        let browser = "m=audio 5004 RTP/AVP 96 97 98\r\na=rtpmap:96 opus/48000/2\r\n\
+            a=rtpmap:97 telephone-event/8000\r\n\
             a=rtpmap:98 telephone-event/48000\r\n";
         assert!(answered(browser).is_some_and(|answer| answer.starts_with("audio 4000 RTP/AVP 96 98|")));
         assert_eq!(answered("m=audio 5004 RTP/AVP 18 101\r\na=rtpmap:18 G729/8000\r\n"), None);

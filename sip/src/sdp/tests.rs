@@ -96,7 +96,8 @@ fn hold_by_address_is_hold_and_is_relayed_as_sendonly() {
 
 #[test]
 fn t38_replaces_audio_as_the_main_line() {
-    let fax = "m=audio 0 RTP/AVP 8\r\nm=image 4002 udptl t38\r\na=T38FaxVersion:0\r\na=T38FaxUdpEC:t38UDPRedundancy\r\n";
+    let fax = "m=audio 0 RTP/AVP 8\r\nm=image 4002 udptl t38\r\na=T38FaxVersion:0\r\n\
+        a=T38FaxUdpEC:t38UDPRedundancy\r\n";
     let sdp =
         Sdp::parse(&format!("v=0\r\no=- 1 1 IN IP4 10.0.0.1\r\ns=-\r\nc=IN IP4 10.0.0.1\r\nt=0 0\r\n{fax}"))
             .unwrap();
@@ -147,7 +148,8 @@ fn generated_sdp_is_complete() {
 #[test]
 fn codecs_are_filtered_and_ordered_by_preference() {
     let mut sdp = Sdp::parse(
-        "v=0\r\no=- 1 1 IN IP4 192.0.2.1\r\ns=-\r\nt=0 0\r\nm=audio 4000 RTP/AVP 9 0 8 101\r\na=rtpmap:101 telephone-event/8000\r\n",
+        "v=0\r\no=- 1 1 IN IP4 192.0.2.1\r\ns=-\r\nt=0 0\r\nm=audio 4000 RTP/AVP 9 0 8 101\r\n\
+         a=rtpmap:101 telephone-event/8000\r\n",
     )
     .unwrap();
     let line = &mut sdp.media[0];

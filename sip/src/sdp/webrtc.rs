@@ -138,10 +138,13 @@ mod tests {
     use super::*;
 
     /// A shortened offer from Chromium.
-    const OFFER: &str = "v=0\r\no=- 7 2 IN IP4 127.0.0.1\r\ns=-\r\nt=0 0\r\na=group:BUNDLE 0\r\na=extmap-allow-mixed\r\n\
+    const OFFER: &str = "v=0\r\no=- 7 2 IN IP4 127.0.0.1\r\ns=-\r\nt=0 0\r\na=group:BUNDLE 0\r\n\
+        a=extmap-allow-mixed\r\n\
         m=audio 9 UDP/TLS/RTP/SAVPF 111 8 110\r\nc=IN IP4 0.0.0.0\r\na=rtcp:9 IN IP4 0.0.0.0\r\na=ice-ufrag:theirs\r\n\
-        a=ice-pwd:a password of 22 octets\r\na=fingerprint:sha-256 0A:0B\r\na=setup:actpass\r\na=mid:a1\r\na=extmap:1 urn:x\r\n\
-        a=sendrecv\r\na=msid:- x\r\na=rtcp-mux\r\na=rtpmap:111 opus/48000/2\r\na=rtcp-fb:111 transport-cc\r\na=rtpmap:8 PCMA/8000\r\n\
+        a=ice-pwd:a password of 22 octets\r\na=fingerprint:sha-256 0A:0B\r\na=setup:actpass\r\na=mid:a1\r\n\
+        a=extmap:1 urn:x\r\n\
+        a=sendrecv\r\na=msid:- x\r\na=rtcp-mux\r\na=rtpmap:111 opus/48000/2\r\na=rtcp-fb:111 transport-cc\r\n\
+        a=rtpmap:8 PCMA/8000\r\n\
         a=rtpmap:110 telephone-event/48000\r\na=ssrc:1 cname:x\r\n";
 
     #[test]
@@ -158,7 +161,8 @@ mod tests {
 
     #[test]
     fn session_attributes_apply_to_each_line() {
-        let of_session = "a=ice-ufrag:theirs\r\na=ice-pwd:a password of 22 octets\r\na=fingerprint:sha-256 0A:0B\r\na=setup:actpass\r\n";
+        let of_session = "a=ice-ufrag:theirs\r\na=ice-pwd:a password of 22 octets\r\na=fingerprint:sha-256 0A:0B\r\n\
+            a=setup:actpass\r\n";
         let actual = OFFER.replace(of_session, "").replace("t=0 0\r\n", &format!("t=0 0\r\n{of_session}"));
         let sdp = Sdp::parse(&to_internal(&actual)).unwrap();
         assert!(sdp.audio().unwrap().is_webrtc());

@@ -1,4 +1,5 @@
-//! Duplicate address detection, by ARP probes (RFC 5227 section 2.1) and neighbour solicitations (RFC 4862 section 5.4).
+//! Duplicate address detection, by ARP probes (RFC 5227 section 2.1) and neighbour solicitations (RFC 4862 section
+//! 5.4).
 //!
 //! A node without a quorum cannot tell from the cluster whether its site's other node is dead or has taken over its
 //! service address. The link can tell. Probes have no sender address, so they change no neighbour's cache.

@@ -67,7 +67,8 @@ impl State {
         let gets_invoices = self.tenant(tenant)?.account.as_ref()?.invoices.is_some();
         let is_used =
             account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
-        let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take `invoices` away";
+        let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
+            `invoices` away";
         (gets_invoices && (is_used || !account.closed_months.is_empty())).then(|| why.to_owned())
     }
 

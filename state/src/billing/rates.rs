@@ -63,7 +63,7 @@ impl FromIterator<Rate> for Rates {
             rows.insert(key, *prices.entry(price).or_insert(next));
         }
         let mut in_order: Vec<(Price, u32)> = prices.into_iter().collect();
-        in_order.sort_by_key(|(_, place)| *place);
+        in_order.sort_by_key(|(_, rank)| *rank);
         Rates {
             prices: in_order.into_iter().map(|(price, _)| price).collect(),
             rows: rows.into_iter().map(|(key, price)| Row { key, price }).collect(),

@@ -31,7 +31,7 @@ impl State {
             self.calls.active.get(&id).map_or_else(String::new, |call| self.inbound_trunk(call));
         let Some(mut call) = self.take_call(id) else { return 0 };
         self.leave_queue(step, &mut call);
-        let room = call.participant.as_ref().map(|seat| seat.room.clone());
+        let room = call.participant.as_ref().map(|participant| participant.room.clone());
         self.leave_conference(step, &mut call);
         room.iter().for_each(|room| self.start_conference_recording(step, call.tenant, room));
         self.end_recording(step, &mut call);

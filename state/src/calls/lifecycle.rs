@@ -210,7 +210,7 @@ impl State {
         event: Option<CallEvent>,
     ) {
         let tenant = changed.call.tenant;
-        let room = |call: &Call| call.participant.as_ref().map(|seat| seat.room.clone());
+        let room = |call: &Call| call.participant.as_ref().map(|participant| participant.room.clone());
         let left = self.calls.active.get(&changed.call.id).and_then(room);
         for id in changed.removed_legs {
             self.take_leg(tenant, id);

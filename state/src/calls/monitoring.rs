@@ -14,10 +14,10 @@ impl Call {
     /// The monitor session that the current call-flow step describes, if any.
     fn requested_monitor(&self) -> Option<MonitorSession> {
         let step = self.program.path.last()?;
-        let StepKind::Named(StepState::Supervise(stand)) = &step.kind else { return None };
-        let call = CallId(stand.target?.call);
+        let StepKind::Named(StepState::Supervise(step_state)) = &step.kind else { return None };
+        let call = CallId(step_state.target?.call);
         let (took_over, queue) = (false, String::new());
-        Some(MonitorSession { call, agent: step.id.clone(), mode: stand.mode, took_over, queue })
+        Some(MonitorSession { call, agent: step.id.clone(), mode: step_state.mode, took_over, queue })
     }
 }
 

@@ -39,7 +39,7 @@ impl ScheduledCall {
     fn is_due(&self, now: ClusterTime) -> bool {
         self.at <= now
             && self.call.is_none()
-            && self.dispatched_at.is_none_or(|told| now.since_ms(told) > DISPATCH_TIMEOUT_MS)
+            && self.dispatched_at.is_none_or(|dispatched| now.since_ms(dispatched) > DISPATCH_TIMEOUT_MS)
     }
 
     /// Whether `call` has fulfilled this scheduled call, so that no further try is needed.

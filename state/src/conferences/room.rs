@@ -112,7 +112,8 @@ impl Resource for Conference {
     const LIVE_FIELDS: &'static [LiveField] = &[
         LiveField {
             name: "present",
-            description: "Participants. In join order, each with `call`, `from`, `from_name`, `since`, `moderates` and `muted`. Example: `[]`.",
+            description: "Participants. In join order, each with `call`, `from`, `from_name`, `since`, `moderates` \
+                and `muted`. Example: `[]`.",
             value: present,
         },
         LiveField {
@@ -123,7 +124,8 @@ impl Resource for Conference {
         },
         LiveField {
             name: "pins_refused",
-            description: "PIN lockout. Callers locked out by wrong PINs: `inside` (extensions), `outside` (PSTN). Example: `[\"outside\"]`.",
+            description: "PIN lockout. Callers locked out by wrong PINs: `inside` (extensions), `outside` (PSTN). \
+                Example: `[\"outside\"]`.",
             value: pins_refused,
         },
     ];

@@ -31,10 +31,10 @@ macro_rules! by_kind {
                 &mut self,
                 step: &mut ApplyStep<'_>,
                 tenant: &str,
-                asked: &AnyResource,
+                requested: &AnyResource,
             ) -> Result<Change, Refusal> {
-                match asked {
-                    $(AnyResource::$type(asked) => self.put_one(step, tenant, asked),)*
+                match requested {
+                    $(AnyResource::$type(requested) => self.put_one(step, tenant, requested),)*
                 }
             }
 

@@ -36,7 +36,8 @@ impl Login {
                 Err(ValidationError::new("auth", "has no username of 1 to 128 bytes without quotes"))
             }
             (true, false) => {
-                let why = "has no password of 1 to 128 bytes without quotes (an export has passwords with --with-secrets)";
+                let why = "has no password of 1 to 128 bytes without quotes (an export has passwords with \
+                    --with-secrets)";
                 Err(ValidationError::new("auth", why))
             }
         }

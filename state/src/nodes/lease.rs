@@ -1,9 +1,9 @@
 //! Node leases, for fencing: how long a node may act, and when the others may declare it down.
 //!
-//! The two pure machines need no synchronised clocks. [`LeaseHolder`] counts its lease from the instant *before* it sent the
-//! renewal that committed. [`LeaseWatcher`] counts the same lease plus a margin from when it applied that renewal, which is
-//! always later. So if clock drift stays within [`DRIFT_PER_MILLE`], the holder stops before any node may propose the
-//! expiry. `lease/LIFECYCLE.md` lists the inputs, outputs, timers and bounds.
+//! The two pure machines need no synchronised clocks. [`LeaseHolder`] counts its lease from the instant *before* it
+//! sent the renewal that committed. [`LeaseWatcher`] counts the same lease plus a margin from when it applied that
+//! renewal, which is always later. So if clock drift stays within [`DRIFT_PER_MILLE`], the holder stops before any node
+//! may propose the expiry. `lease/LIFECYCLE.md` lists the inputs, outputs, timers and bounds.
 //!
 //! Times are milliseconds of the boot-time clock, which keeps running while a process is stopped or the host is
 //! suspended.

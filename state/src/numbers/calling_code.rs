@@ -1,12 +1,14 @@
 //! Country calling codes (ITU-T E.164), and the normalisation of the digits that follow the code.
 
 /// The calling codes of one and two digits. All others have three.
-const SHORT_CODES: &str = "+1 +7 +20 +27 +30 +31 +32 +33 +34 +36 +39 +40 +41 +43 +44 +45 +46 +47 +48 +49 +51 +52 +53 +54 +55 +56 \
+const SHORT_CODES: &str = "+1 +7 +20 +27 +30 +31 +32 +33 +34 +36 +39 +40 +41 +43 +44 +45 +46 +47 +48 +49 +51 +52 +53 \
+    +54 +55 +56 \
     +57 +58 +60 +61 +62 +63 +64 +65 +66 +81 +82 +84 +86 +90 +91 +92 +93 +94 +95 +98";
 
 /// Codes after which a leading zero is kept: countries without a national prefix, whose numbers may start with zero,
 /// and +1, after which routing refuses any prefix.
-const KEEP_ZERO: &str = "+1 +39 +47 +225 +226 +227 +229 +241 +242 +247 +267 +268 +378 +501 +507 +676 +679 +687 +800 +853 +881 +888 +974 +992";
+const KEEP_ZERO: &str = "+1 +39 +47 +225 +226 +227 +229 +241 +242 +247 +267 +268 +378 +501 +507 +676 +679 +687 +800 \
+    +853 +881 +888 +974 +992";
 
 /// National prefixes other than `0`: the calling code, the prefix, and the minimum number of digits after it. In a
 /// shorter number, such as +7 812, these digits are part of the number.

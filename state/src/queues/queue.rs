@@ -205,12 +205,14 @@ impl Resource for Queue {
     const LIVE_FIELDS: &'static [LiveField] = &[
         LiveField {
             name: "waiting",
-            description: "Waiting callers. In queue order, each with `call`, `from`, `from_name`, `since` and `position`. Example: `[]`.",
+            description: "Waiting callers. In queue order, each with `call`, `from`, `from_name`, `since` and \
+                `position`. Example: `[]`.",
             value: waiting,
         },
         LiveField {
             name: "callbacks",
-            description: "Pending callbacks. In queue order, each with `id`, `from`, `from_name`, `since`, `tries` and `call`. Example: `[]`.",
+            description: "Pending callbacks. In queue order, each with `id`, `from`, `from_name`, `since`, `tries` \
+                and `call`. Example: `[]`.",
             value: callbacks,
         },
         LiveField {
@@ -268,11 +270,13 @@ impl Resource for Queue {
 }
 
 fn waiting(state: &State, tenant: TenantId, queue: &str) -> Value {
-    let waiting = state.waiting_in(tenant, queue).into_iter().zip(1_u32..).map(|((call, queued), position)| {
-        let from = state.party_in_flow(call);
-        json!({"call": call.id.to_string(), "from": from.number, "from_name": from.name, "since": queued.since.rfc3339(),
+    let waiting =
+        state.waiting_in(tenant, queue).into_iter().zip(1_u32..).map(|((call, queued), position)| {
+            let from = state.party_in_flow(call);
+            json!({"call": call.id.to_string(), "from": from.number, "from_name": from.name,
+            "since": queued.since.rfc3339(),
             "position": position})
-    });
+        });
     waiting.collect()
 }
 

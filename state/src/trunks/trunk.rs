@@ -237,12 +237,14 @@ impl Resource for Trunk {
         },
         StatField {
             name: "taken_percent",
-            description: "Acceptance rate. The percentage of the last 20 calls that the carrier accepted. Example: `95`.",
+            description: "Acceptance rate. The percentage of the last 20 calls that the carrier accepted. Example: \
+                `95`.",
             count: |state, _, name| state.trunk_health(name).accepted.percent(),
         },
         StatField {
             name: "answered_percent",
-            description: "Answer rate. The ASR of the last 20 accepted calls, in percent; 100 before any. Example: `60`.",
+            description: "Answer rate. The ASR of the last 20 accepted calls, in percent; 100 before any. Example: \
+                `60`.",
             count: |state, _, name| state.trunk_health(name).answered.percent(),
         },
         StatField {

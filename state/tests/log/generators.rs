@@ -276,8 +276,9 @@ pub(super) fn program() -> impl Strategy<Value = Program> {
     });
     let conference = any::<bool>()
         .prop_map(|moderates| StepState::ConferenceStep(ConferenceStepState::joined("board", moderates)));
-    prop_oneof![Just(None), waits.prop_map(Some), conference.prop_map(Some)].prop_map(|stand| {
-        let step = stand.map(|stand| ProgramStep { id: "support".into(), kind: StepKind::Named(stand) });
+    prop_oneof![Just(None), waits.prop_map(Some), conference.prop_map(Some)].prop_map(|step_state| {
+        let step = step_state
+            .map(|step_state| ProgramStep { id: "support".into(), kind: StepKind::Named(step_state) });
         let flow = if step.is_some() { "(queue)".to_owned() } else { String::new() };
         Program { flow, path: step.into_iter().collect(), recordings_done: 0, payer: None }
     })
@@ -365,7 +366,8 @@ pub(super) fn command() -> impl Strategy<Value = Command> {
         }),
         2 => (node_epoch(), 0u8..3, text(), 1u32..40).prop_map(|(node_epoch, host, user, count)| {
             let (from, why) = (IpAddr::from([192, 0, 2, host]), AuthFailureReason::WrongPassword);
-            let phone = AuthFailureReport { from, user, tenant: Some(TenantId(1)), why, user_agent: String::new(), count };
+            let phone = AuthFailureReport { from, user, tenant: Some(TenantId(1)), why, user_agent: String::new(),
+                count };
             Command::ReportAuthFailures { node_epoch, phones: vec![phone] }
         }),
         1 => (0u8..3).prop_map(|host| Command::LiftBan { address: IpAddr::from([192, 0, 2, host]) }),

@@ -41,7 +41,8 @@ impl Call {
         is_caller_unpaid || self.attempts().any(is_unreserved)
     }
 
-    /// The attempts for an ordinary checkpoint. A reservation has its own proposal, because a refused one is not stored.
+    /// The attempts for an ordinary checkpoint. A reservation has its own proposal, because a refused one is not
+    /// stored.
     pub(super) fn checkpoint_attempts(&self) -> impl Iterator<Item = &Attempt> {
         self.attempts().filter(|attempt| attempt.end.is_some() || !self.credit.is_unreserved(attempt.number))
     }

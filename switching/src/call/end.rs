@@ -254,8 +254,8 @@ impl Call {
 
     /// Stores the media statistics, which are the last thing that the CDR waits for.
     pub(super) fn on_media_stats(&mut self, now: Now, quality: Quality) {
-        let Phase::Ending { awaits_stats: figures @ false, retry_ms } = &mut self.phase else { return };
-        (*figures, *retry_ms) = (true, None);
+        let Phase::Ending { awaits_stats: awaits_stats @ false, retry_ms } = &mut self.phase else { return };
+        (*awaits_stats, *retry_ms) = (true, None);
         self.undo_answer_without_rtp(now, quality);
         if self.attempt.answer.is_some() {
             self.attempt.quality = Some(quality);

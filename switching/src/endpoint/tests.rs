@@ -175,7 +175,8 @@ fn an_unknown_method_is_rejected_before_the_dialog_lookup() {
 fn a_phone_that_answers_an_orphaned_call_gets_ack_and_bye() {
     let answer = |leg: LegId| {
         let text = format!(
-            "SIP/2.0 200 OK\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK{leg}-10001\r\nFrom: <sip:101@acme.example>;tag={leg}\r\n\
+            "SIP/2.0 200 OK\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK{leg}-10001\r\n\
+             From: <sip:101@acme.example>;tag={leg}\r\n\
              To: <sip:102@acme.example>;tag=b\r\nCall-ID: c1\r\nCSeq: 65537 INVITE\r\nContact: <sip:102@192.0.2.7>\r\n\
              Content-Length: 0\r\n\r\n"
         );

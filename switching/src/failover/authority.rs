@@ -122,11 +122,16 @@ mod tests {
     use tandem_state::{CallId, LeaseRecord, NodeRecord};
 
     fn response(status: &str, method: &str) -> Vec<u8> {
-        format!("SIP/2.0 {status} X\r\nVia: SIP/2.0/UDP a;branch=z9hG4bK1\r\nCSeq: 7 {method}\r\n\r\nCSeq: 1 BYE\r\n").into()
+        format!(
+            "SIP/2.0 {status} X\r\nVia: SIP/2.0/UDP a;branch=z9hG4bK1\r\nCSeq: 7 {method}\r\n\r\n\
+            CSeq: 1 BYE\r\n"
+        )
+        .into()
     }
 
     fn request(method: &str, branch: &str, cseq: u32) -> Vec<u8> {
-        format!("{method} sip:101@192.0.2.1 SIP/2.0\r\nVia: SIP/2.0/UDP 198.51.100.1:5060;branch={branch};rport\r\nCSeq: {cseq} {method}\r\n\r\n").into()
+        format!("{method} sip:101@192.0.2.1 SIP/2.0\r\nVia: SIP/2.0/UDP 198.51.100.1:5060;branch={branch};rport\r\n\
+            CSeq: {cseq} {method}\r\n\r\n").into()
     }
 
     #[test]

@@ -281,9 +281,9 @@ mod tests {
     fn a_rejected_phone_is_reported_at_once_and_then_at_intervals() {
         let mut failed_logins = FailedLogins::default();
         let mut refused = |ms, host: u32| {
-            let who = (IpAddr::from(host.to_be_bytes()), "101@pbx".to_owned());
+            let source = (IpAddr::from(host.to_be_bytes()), "101@pbx".to_owned());
             failed_logins
-                .refused(ms, who, None, AuthFailureReason::UnknownDomain, "")
+                .refused(ms, source, None, AuthFailureReason::UnknownDomain, "")
                 .map(|phone| phone.count)
         };
         assert_eq!([0, 1, 2, 3, 4, 5].map(|ms| refused(ms, 1)), [Some(1), None, None, None, None, Some(5)]);

@@ -10,7 +10,7 @@ use tandem_state::bounds::INSTANT_MESSAGE_BYTES_MAX;
 use tandem_state::config::{ConfigChange, InstantMessage};
 use tandem_state::{Command, TenantId};
 
-use super::{Output as Asked, RequestHandler};
+use super::{Output as HandlerOutput, RequestHandler};
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::requests::authentication::User;
@@ -33,7 +33,7 @@ impl RequestHandler {
                     text,
                     outputs: VecDeque::new(),
                 };
-                self.emit(Asked::QueueTask(Box::new(task)));
+                self.emit(HandlerOutput::QueueTask(Box::new(task)));
             }
             Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),
         }

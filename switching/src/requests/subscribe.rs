@@ -9,7 +9,7 @@ use tandem_sip::uri::Uri;
 use tandem_state::config::{ConfigChange, EventPackage, Subscription};
 use tandem_state::{Command, TenantId};
 
-use super::{Output as Asked, RequestHandler};
+use super::{Output as HandlerOutput, RequestHandler};
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::features::settings;
@@ -45,7 +45,9 @@ impl RequestHandler {
             Err(answer) => return self.answer(request, answer),
         };
         match self.ask_pacer(|intake| intake.acquire(known.now.steady_ms, known.local.random())) {
-            Ok(()) => self.emit(Asked::QueueTask(Box::new(SubscribeTask::new(&user, request, planned)))),
+            Ok(()) => {
+                self.emit(HandlerOutput::QueueTask(Box::new(SubscribeTask::new(&user, request, planned))))
+            }
             Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),
         }
     }
@@ -179,7 +181,8 @@ mod tests {
 
     fn planned(line: &str, headers: &str) -> Result<PlannedSubscription, u16> {
         let text = format!(
-            "SUBSCRIBE {line} SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK1\r\nFrom: <sip:101@acme.example>;tag=p\r\n\
+            "SUBSCRIBE {line} SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK1\r\n\
+             From: <sip:101@acme.example>;tag=p\r\n\
              To: <{line}>\r\nCall-ID: s1\r\nCSeq: 1 SUBSCRIBE\r\nContact: <sip:101@192.0.2.1>\r\n{headers}\r\n"
         );
         let (state, node) = (fixture::state(), fixture::Node::default());

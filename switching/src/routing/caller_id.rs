@@ -111,7 +111,8 @@ mod tests {
 
     fn presented(headers: &str) -> String {
         let invite = format!(
-            "INVITE sip:102@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <sip:102@acme.example>\r\n\
+            "INVITE sip:102@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\n\
+             To: <sip:102@acme.example>\r\n\
              Call-ID: 1\r\nCSeq: 1 INVITE\r\n{headers}\r\n\r\n"
         );
         let party = Party { number: "101".into(), name: "Ann".into() };

@@ -133,8 +133,11 @@ mod tests {
             remote: remote.parse().unwrap(),
             connection: 0,
         };
-        let who = |remote: &str| caller(&state, &from(remote)).map(|user| user.party.number);
-        assert_eq!([who("203.0.113.7:5060"), who("203.0.113.7:5062")], [Some("102".to_owned()), None]);
+        let caller_number = |remote: &str| caller(&state, &from(remote)).map(|user| user.party.number);
+        assert_eq!(
+            [caller_number("203.0.113.7:5060"), caller_number("203.0.113.7:5062")],
+            [Some("102".to_owned()), None]
+        );
         assert_eq!(with_user("sip:x@a;line=1", "7"), "sip:7@a;line=1");
     }
 

@@ -17,11 +17,11 @@ pub(super) fn check(history: &History) -> CheckResult {
                 longest.push(gap_ms);
                 if gap_ms > history.bounds.audio_gap_ms {
                     let from = history.format_time(silence.map_or(0, |silence| silence.from_ms));
-                    let who = if caller { &call.from } else { &call.to };
+                    let party = if caller { &call.from } else { &call.to };
                     let tenant = &phones.tenant;
                     result
                         .violations
-                        .push(format!("{tenant}: {who} heard nothing for {gap_ms} ms from {from}"));
+                        .push(format!("{tenant}: {party} heard nothing for {gap_ms} ms from {from}"));
                 }
             }
         }

@@ -20,13 +20,14 @@ pub(super) fn check(history: &History) -> CheckResult {
         .rev()
         .map(|entry| (text(entry, "reason"), micros(&text(entry, "balance"))))
         .collect();
-    let mut told: Vec<&BalanceOp> = history.balance_ops.iter().filter(|op| op.response.is_some()).collect();
-    told.sort_by_key(|op| op.response);
+    let mut answered_ops: Vec<&BalanceOp> =
+        history.balance_ops.iter().filter(|op| op.response.is_some()).collect();
+    answered_ops.sort_by_key(|op| op.response);
     // Each operation's request time, response time and ledger position.
     let mut placed: Vec<(u64, u64, usize)> = Vec::new();
-    for op in &told {
+    for op in &answered_ops {
         let Some((response_ms, balance)) = op.response else { continue };
-        let earliest = placed.iter().filter(|(_, told, _)| *told < op.requested_ms);
+        let earliest = placed.iter().filter(|(_, answered_ops, _)| *answered_ops < op.requested_ms);
         let earliest = earliest.map(|(.., position)| *position).max().unwrap_or(0);
         let fits = |(position, (reason, after)): (usize, &(String, Option<i64>))| {
             let reason_matches = op.reason.is_empty() || *reason == op.reason;
@@ -46,22 +47,25 @@ pub(super) fn check(history: &History) -> CheckResult {
     // Detect reads that saw a top-up before it was requested.
     for op in history.balance_ops.iter().filter(|op| !op.reason.is_empty()) {
         let Some(own) = entries.iter().position(|(reason, _)| *reason == op.reason) else { continue };
-        if placed.iter().any(|(_, told, position)| *told < op.requested_ms && *position >= own) {
+        if placed
+            .iter()
+            .any(|(_, answered_ops, position)| *answered_ops < op.requested_ms && *position >= own)
+        {
             result.violations.push(format!("{} was visible before its request", describe(history, op)));
         }
     }
-    result.checked = told.len();
-    let open = history.balance_ops.len() - told.len();
+    result.checked = answered_ops.len();
+    let open = history.balance_ops.len() - answered_ops.len();
     result.stats = format!("{} top-ups and reads, {open} unanswered", history.balance_ops.len());
     result
 }
 
 fn describe(history: &History, op: &BalanceOp) -> String {
     let what = if op.reason.is_empty() { "a read of the balance" } else { &op.reason };
-    let told = op.response.map_or_else(String::new, |(at_ms, balance)| {
+    let answered_ops = op.response.map_or_else(String::new, |(at_ms, balance)| {
         format!(", returned {balance} millionths at {}", history.format_time(at_ms))
     });
-    format!("{what}, requested at {}{told}", history.format_time(op.requested_ms))
+    format!("{what}, requested at {}{answered_ops}", history.format_time(op.requested_ms))
 }
 
 #[cfg(test)]

@@ -20,14 +20,14 @@ pub(super) fn check(history: &History) -> CheckResult {
             let requests = requests(phones, call);
             result.checked += requests.len();
             moved += usize::from(requests.iter().any(|message| epoch(message) > 1));
-            let who = format!("{}, {} to {}", phones.tenant, call.from, call.to);
+            let parties = format!("{}, {} to {}", phones.tenant, call.from, call.to);
             // Each conference participant has a separate call.
             let (own, others): (Vec<&ReceivedMessage>, Vec<&ReceivedMessage>) = requests
                 .into_iter()
                 .partition(|message| phones.by != RouteBy::Room || message.call_id == call.caller_id);
             for requests in [own, others] {
-                result.violations.extend(two_owners(history, &requests, &who));
-                result.violations.extend(old_after_new(history, &requests, &who));
+                result.violations.extend(two_owners(history, &requests, &parties));
+                result.violations.extend(old_after_new(history, &requests, &parties));
             }
         }
     }
@@ -49,7 +49,7 @@ fn requests<'a>(phones: &'a PhoneGroup, call: &Call) -> Vec<&'a ReceivedMessage>
         .collect()
 }
 
-fn two_owners(history: &History, requests: &[&ReceivedMessage], who: &str) -> Vec<String> {
+fn two_owners(history: &History, requests: &[&ReceivedMessage], parties: &str) -> Vec<String> {
     let mut owners: BTreeMap<u32, Ipv4Addr> = BTreeMap::new();
     let mut violations = Vec::new();
     for message in requests {
@@ -58,7 +58,7 @@ fn two_owners(history: &History, requests: &[&ReceivedMessage], who: &str) -> Ve
         if first != host {
             let when = history.format_time(message.at_ms);
             violations.push(format!(
-                "{who}: in epoch {} both {first} and, at {when}, {host} acted",
+                "{parties}: in epoch {} both {first} and, at {when}, {host} acted",
                 epoch(message)
             ));
         }
@@ -66,7 +66,7 @@ fn two_owners(history: &History, requests: &[&ReceivedMessage], who: &str) -> Ve
     violations
 }
 
-fn old_after_new(history: &History, requests: &[&ReceivedMessage], who: &str) -> Vec<String> {
+fn old_after_new(history: &History, requests: &[&ReceivedMessage], parties: &str) -> Vec<String> {
     let mut newest: BTreeMap<&str, u32> = BTreeMap::new();
     let mut violations = Vec::new();
     for message in requests {
@@ -74,7 +74,7 @@ fn old_after_new(history: &History, requests: &[&ReceivedMessage], who: &str) ->
         if epoch(message) < *newest && message.method != "ACK" {
             let (when, method, from) = (history.format_time(message.at_ms), &message.method, message.from);
             violations.push(format!(
-                "{who}: {method} of epoch {} from {from} at {when}, after epoch {newest} was seen",
+                "{parties}: {method} of epoch {} from {from} at {when}, after epoch {newest} was seen",
                 epoch(message)
             ));
         }

@@ -62,7 +62,8 @@ impl Timeline<'_> {
         let (left, right) = (self.x(ms(from)), self.x(ms(until.min(u64::MAX / 2))));
         let _ = write!(
             self.body,
-            "<rect x=\"{left:.1}\" y=\"{y:.1}\" width=\"{:.1}\" height=\"{height:.1}\" {style}><title>{}</title></rect>",
+            "<rect x=\"{left:.1}\" y=\"{y:.1}\" width=\"{:.1}\" height=\"{height:.1}\" \
+             {style}><title>{}</title></rect>",
             (right - left).max(1.5),
             escaped(title)
         );
@@ -91,8 +92,13 @@ impl Timeline<'_> {
         for (view, next) in views.iter().zip(views.iter().skip(1)) {
             let colour = view.leader.as_deref().and_then(node_of).and_then(|index| COLOURS.get(index));
             if let Some(colour) = colour {
-                let who = view.leader.clone().unwrap_or_default();
-                self.bar((view.at_ms, next.at_ms), (self.y + 3.0, 9.0), &format!("fill=\"{colour}\""), &who);
+                let leader_name = view.leader.clone().unwrap_or_default();
+                self.bar(
+                    (view.at_ms, next.at_ms),
+                    (self.y + 3.0, 9.0),
+                    &format!("fill=\"{colour}\""),
+                    &leader_name,
+                );
             }
             if view.term > term && term > 0 {
                 let (x, y) = (self.x(ms(view.at_ms)), self.y);
@@ -116,7 +122,8 @@ impl Timeline<'_> {
         }
         let _ = write!(
             self.body,
-            "<polyline points=\"{path}\" fill=\"none\" stroke=\"{colour}\" stroke-width=\"1.5\"><title>{name}</title></polyline>"
+            "<polyline points=\"{path}\" fill=\"none\" stroke=\"{colour}\" \
+             stroke-width=\"1.5\"><title>{name}</title></polyline>"
         );
     }
 
@@ -178,9 +185,9 @@ impl Timeline<'_> {
         for phones in self.history.long_call_groups() {
             let silences = phones.observed.silences.iter();
             for silence in silences.filter(|silence| silence.until_ms >= self.history.from_ms) {
-                let who = if silence.caller { "caller" } else { "callee" };
+                let leader_name = if silence.caller { "caller" } else { "callee" };
                 let gap = silence.length_ms();
-                let title = format!("{} {} of pair {}: {gap} ms", phones.tenant, who, silence.pair);
+                let title = format!("{} {} of pair {}: {gap} ms", phones.tenant, leader_name, silence.pair);
                 let y = self.y + 2.0 + number(rows % ROWS) * 2.0;
                 self.bar((silence.from_ms, silence.until_ms), (y, 1.6), "fill=\"#c62828\"", &title);
                 rows += 1;

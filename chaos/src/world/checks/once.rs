@@ -8,12 +8,14 @@ use crate::world::history::{History, request};
 
 pub(super) fn applied_once(history: &History) -> CheckResult {
     let first = history.first_outcomes();
-    for (request, told) in &history.acknowledged {
+    for (request, acknowledged_outcome) in &history.acknowledged {
         let found = first.get(request).ok_or_else(|| format!("{request:?} is not in the log"))?;
         let (_, proposal, outcome) = found;
         // Renewals use compare-and-set, so a duplicate is refused.
-        if *outcome != told && !proposal.command.is_lease_command() {
-            return Err(format!("{request:?} had the outcome {outcome:?} but was answered {told:?}"));
+        if *outcome != acknowledged_outcome && !proposal.command.is_lease_command() {
+            return Err(format!(
+                "{request:?} had the outcome {outcome:?} but was answered {acknowledged_outcome:?}"
+            ));
         }
     }
     for (position, proposal, outcome) in history.outcomes() {
@@ -25,8 +27,13 @@ pub(super) fn applied_once(history: &History) -> CheckResult {
     }
     let made = |(_, proposal, outcome): &(u64, &_, &Outcome)| is_new_call(proposal) && outcome.is_ok();
     let made = first.values().filter(|first| made(first)).count();
-    let told = history.events().filter(|event| matches!(event.kind, EventKind::CallCreated(_))).count();
-    if made == told { Ok(()) } else { Err(format!("{made} calls were created, with {told} events")) }
+    let acknowledged_outcome =
+        history.events().filter(|event| matches!(event.kind, EventKind::CallCreated(_))).count();
+    if made == acknowledged_outcome {
+        Ok(())
+    } else {
+        Err(format!("{made} calls were created, with {acknowledged_outcome} events"))
+    }
 }
 
 fn is_valid_duplicate(before: &Outcome, again: &Outcome) -> bool {

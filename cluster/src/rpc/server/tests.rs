@@ -115,8 +115,8 @@ async fn call(link: &mut Box<dyn Link>, word: &'static str) -> Bytes {
 async fn still_open(unauthenticated: &mut [TcpStream]) -> usize {
     let mut still_open = 0;
     for stream in unauthenticated {
-        let asked = tokio::time::timeout(Duration::from_millis(1), stream.read_u8()).await;
-        still_open += usize::from(asked.is_err());
+        let first_byte = tokio::time::timeout(Duration::from_millis(1), stream.read_u8()).await;
+        still_open += usize::from(first_byte.is_err());
     }
     still_open
 }

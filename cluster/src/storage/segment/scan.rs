@@ -110,7 +110,8 @@ pub(crate) fn last_file(
         disk.open(&path)
             .and_then(|mut file| file.truncate(progress.offset).and_then(|()| file.sync()))
             .map_err(io)?;
-        tracing::warn!(file = %path.display(), offset = end, bytes = cut, "cut a torn tail that was never acknowledged");
+        tracing::warn!(file = %path.display(), offset = end, bytes = cut,
+            "cut a torn tail that was never acknowledged");
     }
     bytes.truncate(end);
     let durable_end = progress.durable_end;

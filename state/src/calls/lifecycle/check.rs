@@ -17,7 +17,7 @@ pub(super) fn program(program: &Program) -> Result<(), Refusal> {
         check_len("program.path", &step.id, DISPLAY_NAME_MAX)?;
         match &step.kind {
             StepKind::Dial { number, .. } => check_len("program.path.dial", number, URI_MAX)?,
-            StepKind::Named(stand) if tandem_encoding::encode(stand).len() > STEP_STATE_MAX => {
+            StepKind::Named(step_state) if tandem_encoding::encode(step_state).len() > STEP_STATE_MAX => {
                 return Err(invalid(
                     "program.path",
                     format!("a step keeps more than {STEP_STATE_MAX} bytes"),

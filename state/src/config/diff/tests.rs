@@ -112,7 +112,8 @@ fn an_extension_without_a_password_keeps_its_own() {
 fn passwords_are_hashed_for_the_domain_that_the_tenant_will_have() {
     let file = read(
         r#"{"tenants": [{"name": "acme", "extensions": [{"number": "101", "password": "pppppppp-1"}]},
-            {"name": "new", "domain": "new.example", "extensions": [{"number": "1", "password": "qqqqqqqq-1"}]}]}"#,
+            {"name": "new", "domain": "new.example",
+            "extensions": [{"number": "1", "password": "qqqqqqqq-1"}]}]}"#,
     );
     let changes = plan(&file, &started(), false, &FakeEnv).unwrap().changes;
     let digests = changes.into_iter().filter_map(|change| match change {
@@ -126,7 +127,8 @@ fn passwords_are_hashed_for_the_domain_that_the_tenant_will_have() {
 fn a_desk_phone_gets_a_password_for_a_new_domain_and_keeps_its_former_one_for_a_while() {
     let mut state = started();
     state.apply_version = 2;
-    let phone = r#"{"tenants": [{"name": "acme", "devices": [{"mac": "001565aabbcc", "vendor": "yealink", "model": "t54w"}]}]}"#;
+    let phone = r#"{"tenants": [{"name": "acme", "devices": [{"mac": "001565aabbcc", "vendor": "yealink",
+        "model": "t54w"}]}]}"#;
     applied(&mut state, &read(phone), false);
     let (acme, _) = state.tenant_by_name("acme").unwrap();
     let before = state.find::<Device>(acme, "001565aabbcc").unwrap().phone.clone();
@@ -143,7 +145,8 @@ fn a_desk_phone_gets_a_password_for_a_new_domain_and_keeps_its_former_one_for_a_
 #[test]
 fn a_domain_change_reports_the_invalidated_passwords() {
     let file = read(
-        r#"{"tenants": [{"name": "acme", "domain": "new.example", "extensions": [{"number": "101", "password": "pppppppp-1"}]}]}"#,
+        r#"{"tenants": [{"name": "acme", "domain": "new.example",
+            "extensions": [{"number": "101", "password": "pppppppp-1"}]}]}"#,
     );
     let lines = plan(&file, &started(), false, &FakeEnv).unwrap().lines;
     assert_eq!(lines[0], "~ tenant acme domain; extensions that need a new password: 1");

@@ -51,8 +51,8 @@ impl LeaseWatcher {
 
     /// Updates the watched leases after this node has applied an entry, at or before `now_ms`.
     pub fn applied(&mut self, now_ms: u64, state: &State) {
-        let stands = |node: &NodeId| state.nodes.leases.get(node).is_some_and(|lease| lease.is_active);
-        self.nodes.retain(|node, _| stands(node));
+        let has_lease = |node: &NodeId| state.nodes.leases.get(node).is_some_and(|lease| lease.is_active);
+        self.nodes.retain(|node, _| has_lease(node));
         for (node, lease) in
             state.nodes.leases.iter().filter(|(node, lease)| **node != self.me && lease.is_active)
         {

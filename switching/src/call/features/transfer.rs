@@ -267,7 +267,8 @@ mod tests {
 
     fn parse_target(refer_to: &str) -> Option<(String, Option<LegId>)> {
         let text = format!(
-            "REFER sip:1@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:101@h>;tag=1\r\nTo: <sip:102@h>;tag=2\r\n\
+            "REFER sip:1@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:101@h>;tag=1\r\n\
+             To: <sip:102@h>;tag=2\r\n\
              Call-ID: 1\r\nCSeq: 2 REFER\r\nRefer-To: {refer_to}\r\n\r\n"
         );
         refer_target(&Message::parse(text.into()).unwrap())

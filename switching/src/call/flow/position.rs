@@ -120,7 +120,7 @@ impl FlowPosition {
         program: &state::Program,
     ) -> Option<FlowPosition> {
         let own = state.extension(tenant, program.pin_extension()?).filter(|own| !own.pin().is_empty())?;
-        let place = match program.flow.as_str() {
+        let position = match program.flow.as_str() {
             PIN_PROTECTED => FlowPosition::pin_protected(
                 &own.number,
                 own.pin(),
@@ -128,7 +128,7 @@ impl FlowPosition {
             ),
             _ => FlowPosition::hot_desk(state, tenant, &own.number),
         };
-        place.map(|place| place.at_step_of(program))
+        position.map(|position| position.at_step_of(program))
     }
 
     /// Whether this flow dials only after a PIN check.
@@ -225,7 +225,7 @@ impl FlowPosition {
     /// This flow at the replicated step. The position is unchanged if the flow no longer has that step.
     pub(crate) fn at_step_of(self, program: &state::Program) -> FlowPosition {
         let step = program.path.last().and_then(|step| match &step.kind {
-            StepKind::Named(stand) => Progress::at(&self.flow.steps, &step.id, Some(stand.clone())),
+            StepKind::Named(step_state) => Progress::at(&self.flow.steps, &step.id, Some(step_state.clone())),
             StepKind::Dial { .. } => None,
         });
         FlowPosition {
@@ -279,10 +279,10 @@ impl FlowPosition {
         FlowPosition::built_in(CONFERENCE, name, ConferenceStep(name.to_owned()).into())
     }
 
-    /// A flow that parks the caller in the slot `place` until it is retrieved, and periodically recalls the extension
+    /// A flow that parks the caller in the slot `slot` until it is retrieved, and periodically recalls the extension
     /// `by`.
-    pub(crate) fn parked(place: &str, by: &str) -> Option<FlowPosition> {
-        let (waits, back) = (format!("{place}/{by}"), format!("{by}/{place}"));
+    pub(crate) fn parked(slot: &str, by: &str) -> Option<FlowPosition> {
+        let (waits, back) = (format!("{slot}/{by}"), format!("{by}/{slot}"));
         let (mut hold, dial) =
             (Step::from(Hold::default()), Dial { to: vec![by.to_owned()], ..Dial::default() });
         let mut dial = Step::from(Dial { ring: Some(Span::seconds(20)), ..dial });
@@ -314,8 +314,8 @@ impl FlowPosition {
     }
 
     /// Whether a replicated call is parked in this slot.
-    pub(crate) fn is_parked_at(program: &state::Program, place: &str) -> bool {
-        let is_there = |step: &state::ProgramStep| step.id.split('/').any(|part| part == place);
+    pub(crate) fn is_parked_at(program: &state::Program, slot: &str) -> bool {
+        let is_there = |step: &state::ProgramStep| step.id.split('/').any(|part| part == slot);
         program.flow == PARKED && program.path.last().is_some_and(is_there)
     }
 
@@ -336,18 +336,19 @@ impl FlowPosition {
             return FlowPosition::transfer(&step.id);
         }
         if program.flow == WAKE_UP {
-            return FlowPosition::wake_up().map(|place| place.at_step_of(program));
+            return FlowPosition::wake_up().map(|position| position.at_step_of(program));
         }
         if program.flow == FAX {
-            return FlowPosition::fax(&step.id).map(|place| place.at_step_of(program));
+            return FlowPosition::fax(&step.id).map(|position| position.at_step_of(program));
         }
         if program.flow == PIN_PROTECTED && program.pin_extension().is_none() {
-            return FlowPosition::pin_protected("", "", &step.id).map(|place| place.at_step_of(program));
+            return FlowPosition::pin_protected("", "", &step.id)
+                .map(|position| position.at_step_of(program));
         }
         if program.flow == CALLBACK {
             let mut parts = step.id.trim_start_matches("accept/").split('/');
             let (queue, skill, level) = (parts.next()?, parts.next()?, parts.next()?.parse().ok()?);
-            return FlowPosition::callback(queue, skill, level).map(|place| place.at_step_of(program));
+            return FlowPosition::callback(queue, skill, level).map(|position| position.at_step_of(program));
         }
         if program.flow == PARKED {
             let (one, other) = step.id.split_once('/')?;
@@ -365,24 +366,24 @@ impl FlowPosition {
             return FlowPosition::built_in(SET, SET, Hangup {}.into());
         }
         if program.flow == QUEUE {
-            return FlowPosition::queue(&step.id).map(|place| place.at_step_of(program));
+            return FlowPosition::queue(&step.id).map(|position| position.at_step_of(program));
         }
         if program.flow == MONITOR {
-            return FlowPosition::monitor(&step.id).map(|place| place.at_step_of(program));
+            return FlowPosition::monitor(&step.id).map(|position| position.at_step_of(program));
         }
         if program.flow == CONFERENCE {
-            return FlowPosition::conference(&step.id).map(|place| place.at_step_of(program));
+            return FlowPosition::conference(&step.id).map(|position| position.at_step_of(program));
         }
         if program.flow == PBX {
             let (one, other) = step.id.split_once('/')?;
             let is_down = one.starts_with('+');
-            let place = if is_down {
+            let position = if is_down {
                 FlowPosition::pbx_failover(other, one)?
             } else {
                 FlowPosition::pbx_failover(one, other)?
             };
-            let progress = Progress::at(&place.flow.steps, &step.id, None)?;
-            return Some(FlowPosition { progress, ..place });
+            let progress = Progress::at(&position.flow.steps, &step.id, None)?;
+            return Some(FlowPosition { progress, ..position });
         }
         FlowPosition::first(flow?, zone).map(|first| first.at_step_of(program))
     }
@@ -421,7 +422,7 @@ mod tests {
         let dial = Step::from(Dial { to: vec!["101".to_owned()], ..Dial::default() });
         let flow =
             Callflow { name: "x".to_owned(), start: "x".to_owned(), steps: [("x".to_owned(), dial)].into() };
-        let place = FlowPosition::first(Arc::new(flow), "Europe/London").unwrap();
+        let position = FlowPosition::first(Arc::new(flow), "Europe/London").unwrap();
         for (at, shown) in [
             ("2026-03-29T00:59:00Z", "2026-03-29T00:59:00"),
             ("2026-03-29T01:00:00Z", "2026-03-29T02:00:00"),
@@ -431,7 +432,7 @@ mod tests {
         ] {
             let ms = at.parse::<Timestamp>().unwrap().as_millisecond();
             let now = Now { steady_ms: 0, cluster: ClusterTime(ms.try_into().unwrap()), stalled_ms: 0 };
-            assert_eq!(place.local_time(now), shown.parse().unwrap(), "{at}");
+            assert_eq!(position.local_time(now), shown.parse().unwrap(), "{at}");
         }
     }
 }

@@ -44,8 +44,8 @@ impl WebRtcState {
     }
 
     fn new(secret: &Secret, name: &[u8], fingerprint: Arc<str>) -> WebRtcState {
-        let MasterKey(drawn) = secret.key(name);
-        let (ufrag, password) = drawn.split_at(4);
+        let MasterKey(derived) = secret.key(name);
+        let (ufrag, password) = derived.split_at(4);
         let text = |octets: &[u8]| octets.iter().map(|octet| format!("{octet:02x}")).collect();
         WebRtcState {
             ice: Credentials { ufrag: text(ufrag), password: text(password) },

@@ -55,7 +55,7 @@ impl Call {
             }
             // The node routes all legs of a call to it for the call's whole life.
             Output::RegisterLeg(_) => Vec::new(),
-            Output::Effect(chore) => return Err(chore),
+            Output::Effect(effect) => return Err(effect),
         })
     }
 }

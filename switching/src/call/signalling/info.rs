@@ -112,7 +112,8 @@ mod tests {
     fn dtmf_is_parsed_from_the_info_bodies_that_phones_send() {
         let read = |kind: &str, body: &str| {
             let text = format!(
-                "INFO sip:1@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:1@h>;tag=1\r\nTo: <sip:2@h>;tag=2\r\n\
+                "INFO sip:1@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:1@h>;tag=1\r\n\
+                 To: <sip:2@h>;tag=2\r\n\
                  Call-ID: 1\r\nCSeq: 1 INFO\r\nContent-Type: application/{kind}\r\nContent-Length: {}\r\n\r\n{body}",
                 body.len()
             );

@@ -61,11 +61,13 @@ impl Call {
         let Stage::Invited { invite, .. } = &self.caller.stage else { return false };
         let domain =
             NameAddr::parse(called).ok().and_then(|called| Some(called.parse_uri().ok()?.host.to_owned()));
-        let (Some(mut place), Some(domain)) = (FlowPosition::transfer(number), domain) else { return false };
+        let (Some(mut position), Some(domain)) = (FlowPosition::transfer(number), domain) else {
+            return false;
+        };
         // Mark the only step as started, or it would dial the number again after a failure.
-        place.progress.handle_event(&place.flow.steps, Event::Started);
+        position.progress.handle_event(&position.flow.steps, Event::Started);
         let caller_identity = caller_id::of_caller(&self.from, &domain, invite);
-        self.flow_state = Some(Box::new(FlowState::new(place, caller_identity, domain)));
+        self.flow_state = Some(Box::new(FlowState::new(position, caller_identity, domain)));
         true
     }
 }

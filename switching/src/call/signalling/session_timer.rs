@@ -142,7 +142,8 @@ mod tests {
 
     fn request(headers: &str) -> Message {
         let text = format!(
-            "INVITE sip:1@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:101@h>;tag=1\r\nTo: <sip:102@h>\r\n\
+            "INVITE sip:1@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:101@h>;tag=1\r\n\
+             To: <sip:102@h>\r\n\
              Call-ID: 1\r\nCSeq: 2 INVITE\r\n{headers}\r\n"
         );
         Message::parse(text.into()).unwrap()

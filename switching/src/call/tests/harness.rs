@@ -492,7 +492,7 @@ impl Harness {
             Output::Respond { key, message } => sent(&self.keys[key], "<", message),
             Output::Request { message, .. } => sent(&self.name_of(message), "<", message),
             Output::Effect(Effect::Send { message, .. }) => sent(&self.name_of(message), "<", message),
-            Output::Effect(chore) => vec![show::effect(chore)],
+            Output::Effect(effect) => vec![show::effect(effect)],
             Output::Adopt { .. } => vec!["adopt the INVITE".into()],
             Output::Abandon => vec!["abandon".into()],
             Output::Forward { requests } => requests
@@ -537,9 +537,12 @@ impl Harness {
 
 /// The call flow for `start flow`. Transcripts begin on a Thursday at 01:00 in the tenant's time zone.
 const FLOW: &str = r#"{"name": "reception", "start": "greet", "steps": {
-    "greet": {"menu": {"prompt": "welcome", "tries": 2}, "then": {"1": "desk", "2": "bye", "3": "box", "4": "hours", "5": "number", "6": "find", "7": "turns", "8": "slowly", "0": "fax", "timeout": "desk"}},
+    "greet": {"menu": {"prompt": "welcome", "tries": 2},
+                "then": {"1": "desk", "2": "bye", "3": "box", "4": "hours", "5": "number",
+                "6": "find", "7": "turns", "8": "slowly", "0": "fax", "timeout": "desk"}},
     "number": {"collect": {"prompt": "enter-number", "as": "number"}, "then": {"done": "ask"}},
-    "ask": {"http": {"url": "https://exams.example", "sends": ["number"], "returns": ["mark"]}, "then": {"passed": "read", "failed": "bye"}},
+    "ask": {"http": {"url": "https://exams.example", "sends": ["number"], "returns": ["mark"]},
+                "then": {"passed": "read", "failed": "bye"}},
     "read": {"say": {"text": "the-answer-is {mark:number}"}, "then": {"done": "bye"}},
     "find": {"follow": {"to": ["+447700900123", "103"], "ring": "20s"}, "then": {"no_answer": "bye"}},
     "turns": {"dial": {"to": ["102", "103"], "ring": "5s", "in_turn": true}, "then": {"no_answer": "bye"}},

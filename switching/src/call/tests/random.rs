@@ -116,7 +116,8 @@ fn act() -> impl Strategy<Value = Act> {
     prop_oneof![
         8 => (phone.clone(), status, words()).prop_map(|(phone, status, words)| Act::Respond { phone, status, words }),
         6 => (phone.clone(), method, words()).prop_map(|(phone, method, words)| Act::Request { phone, method, words }),
-        2 => (phone.clone(), any::<usize>(), any::<u8>()).prop_map(|(phone, at, byte)| Act::Corrupt { phone, at, byte }),
+        2 => (phone.clone(), any::<usize>(),
+            any::<u8>()).prop_map(|(phone, at, byte)| Act::Corrupt { phone, at, byte }),
         1 => (phone, ours).prop_map(|(phone, method)| Act::Timeout { phone, method }),
         6 => fate.prop_map(Act::Outcome),
         1 => Just(Act::MediaTimeout),

@@ -32,7 +32,10 @@ impl Replica {
         state.apply_version = 2;
         let queue = json!({"name": "support", "agents": ["102"]});
         let conference = json!({"name": "board", "pin": "4711", "moderator_pin": "0815"});
-        let user = |number| json!({"email": format!("{number}@acme.example"), "role": "supervisor", "extension": number});
+        let user = |number| {
+            json!({"email": format!("{number}@acme.example"), "role": "supervisor",
+            "extension": number})
+        };
         let tenant = state.tenant(TenantId(1)).unwrap().clone();
         let like = state.extension(TenantId(1), "102").unwrap().clone();
         let changes = vec![

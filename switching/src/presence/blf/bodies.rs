@@ -23,7 +23,8 @@ pub(super) fn dialog_info<'a>(
         dialog_info = format!("<dialog id=\"{}\"><state>{state}</state></dialog>", xml_escape(number));
     }
     format!(
-        "<?xml version=\"1.0\"?>\r\n<dialog-info xmlns=\"urn:ietf:params:xml:ns:dialog-info\" version=\"{version}\" state=\"full\" \
+        "<?xml version=\"1.0\"?>\r\n<dialog-info xmlns=\"urn:ietf:params:xml:ns:dialog-info\" version=\"{version}\" \
+         state=\"full\" \
          entity=\"{entity}\">{dialog_info}</dialog-info>\r\n"
     )
 }
@@ -57,7 +58,8 @@ pub(super) fn pidf(domain: &str, number: &str, is_available: bool, is_on_call: b
         (false, false) => "Away",
     };
     format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\r\n<presence xmlns=\"urn:ietf:params:xml:ns:pidf\" entity=\"{entity}\">\
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\r\n<presence xmlns=\"urn:ietf:params:xml:ns:pidf\" \
+         entity=\"{entity}\">\
          <tuple id=\"t{}\"><status><basic>{basic}</basic></status><note>{note}</note></tuple></presence>\r\n",
         xml_escape(number)
     )

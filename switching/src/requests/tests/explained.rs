@@ -140,7 +140,8 @@ proptest! {
     fn a_real_call_has_the_outcome_that_explain_predicts(
         world in world(),
         dialled in prop_oneof![
-            Just("+4930123456"), Just("+442079460123"), Just("+449012345678"), Just("+33123456"), Just("999"), Just("102"),
+            Just("+4930123456"), Just("+442079460123"), Just("+449012345678"), Just("+33123456"), Just("999"),
+                Just("102"),
         ],
     ) {
         let mut harness = harness(&world);

@@ -107,7 +107,7 @@ impl TrunkRegistration {
     /// Whether the last address has not responded successfully and another has not failed yet, so that a retry can come
     /// soon.
     pub fn has_backup(&self, known: &NodeContext<'_>, trunk: &Trunk) -> bool {
-        let is_open = self.last_address.is_some_and(|asked| self.failed_addresses.contains(&asked));
+        let is_open = self.last_address.is_some_and(|last_tried| self.failed_addresses.contains(&last_tried));
         is_open && hops(known, trunk).iter().any(|(_, hop)| !self.failed_addresses.contains(&hop.address))
     }
 
@@ -138,9 +138,9 @@ impl TrunkRegistration {
             self.failed_addresses.retain(|one| Some(*one) != self.last_address);
         }
         let by_proxy = status == 407;
-        let asked = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };
+        let last_tried = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };
         let known = |value: &&str| ServerChallenge::parse(value).is_ok();
-        let challenge = answer.headers(asked).find(known).filter(|_| matches!(status, 401 | 407));
+        let challenge = answer.headers(last_tried).find(known).filter(|_| matches!(status, 401 | 407));
         if let Some(challenge) = challenge.filter(|_| self.auth_attempts == 0) {
             self.challenge = Some((challenge.to_owned(), by_proxy));
             self.auth_attempts = 1;

@@ -39,7 +39,8 @@ fn state() -> State {
 
 fn invite(to: &str, more: &str) -> Message {
     let text = format!(
-        "INVITE {to} SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <{to}>\r\nFrom: \"Eve\" <sip:+49301@c.example>;tag=1\r\n\
+        "INVITE {to} SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <{to}>\r\n\
+         From: \"Eve\" <sip:+49301@c.example>;tag=1\r\n\
          Call-ID: 1\r\nCSeq: 1 INVITE\r\n{more}\r\n"
     );
     Message::parse(text.into()).unwrap()
