@@ -96,7 +96,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
         Ok(()) => tracing::info!(
             "stopping: calls move to other nodes, or end if none takes them; a second signal stops at once"
         ),
-        Err(error) => tracing::error!(%error, "this node can't go on"),
+        Err(error) => tracing::error!(%error, "this node stops after a fatal error"),
     }
     notify::stopping();
     tokio::spawn(signals.exit_on_next());

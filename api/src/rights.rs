@@ -41,8 +41,7 @@ const OPERATOR_ONLY: [(Method, &str); 4] = [
 
 /// The minimum role for a method and route.
 pub(crate) fn required_role(method: &Method, route: &str) -> UserRole {
-    if OPERATOR_ONLY.iter().any(|(given, allowed_operations)| given == method && *allowed_operations == route)
-    {
+    if OPERATOR_ONLY.iter().any(|(verb, path)| verb == method && *path == route) {
         return Operator;
     }
     let matches_route =

@@ -1,7 +1,7 @@
 //! Call flows: a tenant's IVR, auto attendant or dialplan, which handles a call until it connects. A call flow is a
 //! graph of named [steps](Step). Each step has settings and ends with an *outcome*, which selects the next step.
 //!
-//! To add a kind of step, add a file in `step/` and a row in [`for_each_kind`]. The file defines the step's settings
+//! To add a kind of step, add a file in `step/` and a row in `for_each_kind`. The file defines the step's settings
 //! for the apply file and the API, its replicated state, and a function that turns events into [`Action`]s.
 //!
 //! This crate never knows legs, SIP, media, clocks or the caller's identity. The code that runs a step executes its

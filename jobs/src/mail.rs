@@ -117,8 +117,8 @@ async fn send(
         (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), timed_out.names());
     relays.sort_by_key(|relay| demoted.contains(&relay.name));
     for relay in relays {
-        let Some((server, voicemail_email)) = server_of(relay).zip(written(relay)) else { continue };
-        match smtp::send(&server, voicemail_email, timeout).await {
+        let Some((server, email)) = server_of(relay).zip(written(relay)) else { continue };
+        match smtp::send(&server, email, timeout).await {
             Ok(()) => {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 tracing::info!(%tenant, message = id, relay = relay.name, "an e-mail was sent");

@@ -104,7 +104,7 @@ enum Phase {
     /// The call has ended, and its CDR is not committed yet. `retry_ms` first limits the wait for media statistics, and
     /// after that schedules the next proposal.
     Ending {
-        awaits_stats: bool,
+        has_stats: bool,
         retry_ms: Option<u64>,
     },
     Over,

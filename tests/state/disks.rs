@@ -154,7 +154,7 @@ fn a_leader_with_a_slow_disk_steps_down_and_only_persistent_io_errors_stop_a_nod
     assert_eq!(demo.fault(2, "disk eio 1000000"), "done");
     demo.await_exit(pid);
     let log = fs::read_to_string(demo.dir.join("n2/by-hand.log")).expect("its log");
-    assert!(log.contains("can't go on"), "{log}");
+    assert!(log.contains("after a fatal error"), "{log}");
     demo.restart(2);
     await_recovered(&demo);
 }

@@ -124,6 +124,7 @@ fn inherit(name: &str, field: &mut Value, schemas: &Map<String, Value>) {
 }
 
 fn title_of(name: &str) -> String {
+    let name = name.replace("cdr", "CDR").replace("http", "HTTP");
     let mut letters = name.chars().map(|letter| if letter == '_' { ' ' } else { letter });
     letters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(letters).collect()
 }
@@ -164,8 +165,11 @@ pub(super) fn example(schema: &Value, schemas: &Map<String, Value>, depth: usize
     }
 }
 
-/// An object with its required fields, or else with its first field.
+/// A map with one entry, or an object with its required fields, or else with its first field.
 fn object_example(schema: &Value, schemas: &Map<String, Value>, depth: usize) -> Option<Value> {
+    if let Some(values) = schema.get("additionalProperties").filter(|values| values.is_object()) {
+        return Some(json!({"name": example(values, schemas, depth)?}));
+    }
     let fields = schema.get("properties")?.as_object()?;
     let names: Vec<&str> = match schema.get("required").and_then(Value::as_array) {
         Some(required) => required.iter().filter_map(Value::as_str).collect(),

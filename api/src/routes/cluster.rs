@@ -68,8 +68,8 @@ pub(crate) async fn doctor(api: Shared, session: Session) -> Result<JsonResponse
         Ok(()) => Finding::ok("phones", "this node accepts calls"),
         Err(why) => Finding::bad("phones", Level::Warning, why, ""),
     });
-    let doctor = DoctorView::of(&session.view, api.cluster.node_id(), findings);
-    Ok(session.respond(doctor))
+    let report = DoctorView::of(&session.view, api.cluster.node_id(), findings);
+    Ok(session.respond(report))
 }
 
 /// Create a join token

@@ -172,7 +172,7 @@ pub(crate) async fn log_in(
         LoginBody { token: None, email: Some(email), password: Some(password), code } => {
             let email = User::normalize_key(&email);
             let is_trusted = cookie(&headers, BROWSER_COOKIE)
-                .is_some_and(|session_view| login::is_trusted_cookie(&api.cluster, &email, session_view));
+                .is_some_and(|value| login::is_trusted_cookie(&api.cluster, &email, value));
             let (throttle_keys, from) = match is_trusted {
                 true => (vec![ThrottleKey::TrustedBrowser(email.clone())], None),
                 false => {

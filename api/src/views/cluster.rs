@@ -152,7 +152,7 @@ pub struct MemberView {
     #[serde(default)]
     pub joining: Option<JoiningView>,
     /// Refusal reason. Why the cluster refuses the node, as the node itself reports it. Normally `null`.
-    /// Example: `null`.
+    /// Example: `"its certificate has expired"`.
     #[serde(default)]
     pub refused: Option<String>,
     /// Drain reason. The text that the operator gave when draining the node, or empty.
@@ -204,8 +204,7 @@ pub struct NodeHashView {
     /// Hash. The SHA-256 hash of the state and the archive. `null` if it is unavailable.
     /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     pub hash: Option<String>,
-    /// Error. Why the hash is unavailable, and otherwise `null`.
-    /// Example: `null`.
+    /// Error. Why the hash is unavailable, and otherwise `null`. Example: `"timed out"`.
     pub error: Option<String>,
 }
 

@@ -77,7 +77,11 @@ impl PartialSchema for QueueStep {
     }
 }
 
-impl ToSchema for QueueStep {}
+impl ToSchema for QueueStep {
+    fn name() -> std::borrow::Cow<'static, str> {
+        "Wait".into()
+    }
+}
 
 impl QueueStep {
     /// Waits for any agent, without a required skill.

@@ -1,8 +1,8 @@
 //! Slots for connections that have not authenticated yet, with a separate pool for members' addresses.
 //!
 //! Any host can connect and stay silent, so a slot is held only briefly, and a new connection always gets one by
-//! evicting another ([`tandem_places`]). A flood from other addresses cannot evict a member's connection, because it
-//! uses the other pool.
+//! evicting another ([`tandem_fair_slots`]). A flood from other addresses cannot evict a member's connection, because
+//! it uses the other pool.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

@@ -131,9 +131,9 @@ fn restrict_to_owner(path: &Path) -> Result<(), SecretsError> {
     if mode & 0o077 == 0 {
         return Ok(());
     }
-    let restrict_to_owner = std::fs::Permissions::from_mode(mode & 0o700);
+    let permissions = std::fs::Permissions::from_mode(mode & 0o700);
     let open = |source| SecretsError::Exposed { path: path.to_owned(), mode, source };
-    std::fs::set_permissions(path, restrict_to_owner).map_err(open)?;
+    std::fs::set_permissions(path, permissions).map_err(open)?;
     tracing::warn!(
         path = %path.display(), mode = format!("{mode:04o}"),
         "restricted this file to its owner; if untrusted users could have read it, rotate the \

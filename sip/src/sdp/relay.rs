@@ -157,13 +157,13 @@ fn match_lines(lines: Vec<Media>, shape: &[Media]) -> (Vec<Media>, Vec<Media>) {
         lines.get_mut(at).and_then(|line| line.take_if(|line| line.kind == expected.kind))
     });
     let at_position: Vec<Option<Media>> = at_position.collect();
-    let match_lines = at_position.into_iter().zip(shape).map(|(line, expected)| {
+    let matched = at_position.into_iter().zip(shape).map(|(line, expected)| {
         let mut other_lines = lines.iter_mut();
         let other =
             || other_lines.find_map(|line| line.take_if(|line| line.kind == expected.kind && line.port != 0));
         line.or_else(other).unwrap_or_else(|| rejected(expected))
     });
-    (match_lines.collect(), lines.into_iter().flatten().collect())
+    (matched.collect(), lines.into_iter().flatten().collect())
 }
 
 /// Repeats our last SDP as a new offer from another address. Each relayed line keeps only the formats that the peer has

@@ -73,7 +73,7 @@ pub struct Conference {
 const PIN_FAILURES_MAX: u32 = 20;
 
 impl Conference {
-    /// Whether PIN entry is locked out for external (`is_outside`) or internal callers.
+    /// Whether PIN entry is locked out for external (`is_external`) or internal callers.
     pub fn is_pin_locked(&self, is_external: bool, now: ClusterTime) -> bool {
         let failures = if is_external { self.external_pin_failures } else { self.internal_pin_failures };
         failures.at(now) >= PIN_FAILURES_MAX

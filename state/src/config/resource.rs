@@ -1,7 +1,7 @@
 //! The resource types of the configuration, and the [`Resource`] trait that defines their behaviour.
 //!
-//! To add a resource type, define the type and add a row to [`for_each_tenant_resource`] or
-//! [`for_each_provider_resource`]. The same type is stored, read from the apply file, and accepted, returned and
+//! To add a resource type, define the type and add a row to `for_each_tenant_resource` or
+//! `for_each_provider_resource`. The same type is stored, read from the apply file, and accepted, returned and
 //! described by the API. Its table, snapshot section, change handling, diff, reference checks, access rights and API
 //! routes are generated from the row.
 
@@ -72,7 +72,7 @@ macro_rules! for_each_tenant_resource {
     };
 }
 
-/// Like [`for_each_tenant_resource`], for the provider's top-level resource types. Users appear in both lists.
+/// Like `for_each_tenant_resource`, for the provider's top-level resource types. Users appear in both lists.
 #[macro_export]
 macro_rules! for_each_provider_resource {
     ($then:ident) => {
@@ -340,7 +340,7 @@ pub struct Reference {
 /// A resource table, keyed by tenant and resource key.
 pub type Rows<T> = OrdMap<(TenantId, String), Arc<T>>;
 
-/// The items that are generated for each resource type from its row in [`for_each_resource`].
+/// The items that are generated for each resource type from its row in `for_each_resource`.
 pub trait ResourceTable: Resource + Into<AnyResource> {
     const KIND: Kind;
 

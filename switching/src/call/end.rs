@@ -108,7 +108,7 @@ impl Call {
             self.release_leg(now, id, cause);
         }
         let retry_ms = Some(now.steady_ms.saturating_add(STATS_TIMEOUT_MS));
-        self.phase = Phase::Ending { awaits_stats: false, retry_ms };
+        self.phase = Phase::Ending { has_stats: false, retry_ms };
         self.stop_voicemail_recording();
         self.end_recording_part();
         self.emit(Effect::CloseMedia);
@@ -254,8 +254,8 @@ impl Call {
 
     /// Stores the media statistics, which are the last thing that the CDR waits for.
     pub(super) fn on_media_stats(&mut self, now: Now, quality: Quality) {
-        let Phase::Ending { awaits_stats: awaits_stats @ false, retry_ms } = &mut self.phase else { return };
-        (*awaits_stats, *retry_ms) = (true, None);
+        let Phase::Ending { has_stats: has_stats @ false, retry_ms } = &mut self.phase else { return };
+        (*has_stats, *retry_ms) = (true, None);
         self.undo_answer_without_rtp(now, quality);
         if self.attempt.answer.is_some() {
             self.attempt.quality = Some(quality);
@@ -265,21 +265,19 @@ impl Call {
 
     /// Proposes the end once the creation is decided, so that the end never precedes it in the Raft log.
     pub(super) fn propose_end_when_ready(&mut self) {
-        if self.creation != Creation::Pending
-            && matches!(self.phase, Phase::Ending { awaits_stats: true, .. })
-        {
+        if self.creation != Creation::Pending && matches!(self.phase, Phase::Ending { has_stats: true, .. }) {
             self.propose_end();
         }
     }
 
     /// Handles the timeout for media statistics, or the retry timer of the end proposal.
     pub(super) fn on_end_timer(&mut self) {
-        self.phase = Phase::Ending { awaits_stats: true, retry_ms: None };
+        self.phase = Phase::Ending { has_stats: true, retry_ms: None };
         self.propose_end_when_ready();
     }
 
     fn propose_end(&mut self) {
-        self.phase = Phase::Ending { awaits_stats: true, retry_ms: None };
+        self.phase = Phase::Ending { has_stats: true, retry_ms: None };
         let command = match self.creation {
             Creation::Created => {
                 Command::EndCall { call: self.id, epoch: self.epoch, change: self.final_change() }
@@ -308,7 +306,7 @@ impl Call {
     /// Handles the outcome of the end proposal. An unknown outcome is retried, as is a refusal for an expired lease
     /// (under the next one), so no CDR is dropped.
     pub(super) fn on_end_outcome(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
-        let Phase::Ending { awaits_stats: true, retry_ms } = &mut self.phase else { return };
+        let Phase::Ending { has_stats: true, retry_ms } = &mut self.phase else { return };
         let again_ms = Some(now.steady_ms.saturating_add(RETRY_MS));
         if let Some(Err(refused)) = &outcome
             && let Some(epoch) = refusal::next_epoch(refused)

@@ -211,8 +211,8 @@ impl Call {
         let command = self.create_command();
         let propose = Effect::Propose { kind: super::Proposal::Create, command: Box::new(command) };
         self.outputs.insert(output_count, propose.into());
-        if let Phase::AnsweringLocally { is_proposed: mark_progress_proposed } = &mut self.phase {
-            *mark_progress_proposed = true;
+        if let Phase::AnsweringLocally { is_proposed } = &mut self.phase {
+            *is_proposed = true;
         }
         self.mark_progress_proposed();
     }

@@ -74,7 +74,7 @@ pub enum Input {
     },
     /// A WebRTC client has completed the DTLS handshake.
     Handshake { end: EndId, handshake: Handshake },
-    /// The webhook response for [`Effect::Question`].
+    /// The webhook response for [`Effect::Webhook`].
     WebhookResponse {
         /// The request's sequence number.
         number: u32,
@@ -184,7 +184,7 @@ pub enum Effect {
         /// The metadata that is known before the recording ends.
         metadata: Box<StoredAudio>,
     },
-    /// The next media plan starts to record the caller's spoken name, under the ID that [`name_of`] returns.
+    /// The next media plan starts to record the caller's spoken name, under the ID that [`name_recording_id`] returns.
     RecordName,
     /// Send a webhook request, and reply with [`Input::WebhookResponse`].
     Webhook {

@@ -226,8 +226,8 @@ fn lost_call(node: NodeId, event: &EventKind) -> Option<CallId> {
 
 /// A conference event goes to the participant's call, and may change the node that hosts the conference.
 fn conference_orders(ctx: &NodeContext<'_>, news: &ConferenceEvent) -> Vec<Order> {
-    let orders_for = conference::flow_event(news).filter(|_| news.call.node == ctx.node());
-    orders_for
+    let orders = conference::flow_event(news).filter(|_| news.call.node == ctx.node());
+    orders
         .map(|event| Order::FlowEvent(news.call.id, event))
         .into_iter()
         .chain(gather_conference(ctx, news.call.id))

@@ -25,7 +25,7 @@ pub enum Request {
     ControlConference(ConferenceCommand),
     /// Finds the call of `target` for a supervisor; answered with [`Event::MonitorTarget`].
     Monitor { target: String, extension: Option<String> },
-    /// Starts or stops the recording. The result arrives from the Raft log, as [`Input::Taped`].
+    /// Starts or stops the recording. The result arrives from the Raft log, as [`Input::RecordingDecision`].
     ToggleRecording { extension: String },
 }
 

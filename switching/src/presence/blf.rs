@@ -359,8 +359,8 @@ mod tests {
                 subscribe_flow: None,
                 cseq: 5,
             };
-            let build_notify = build_notify(&ctx, busy, params, "Tandem").unwrap();
-            build_notify.message.body_text().unwrap().to_owned()
+            let notify = build_notify(&ctx, busy, params, "Tandem").unwrap();
+            notify.message.body_text().unwrap().to_owned()
         };
         let affected = BTreeSet::from([(TenantId(1), "w1".to_owned())]);
         assert_eq!(busy.follow(&talking), affected);

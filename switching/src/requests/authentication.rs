@@ -120,7 +120,7 @@ pub fn claimed_account(state: &State, request: &Message) -> Option<(TenantId, St
     let by_aor = || Some(Uri::parse(address_of_record(request)).ok()?.number()?.into_owned());
     let user = credentials.map(|credentials| credentials.username.to_owned());
     let number = |user: String| {
-        lookup_username(state, tenant, &user).0.map_or(user, |non_empty| non_empty.number.clone())
+        lookup_username(state, tenant, &user).0.map_or(user, |extension| extension.number.clone())
     };
     Some((tenant, user.map(number).or_else(by_aor)?))
 }

@@ -6,7 +6,8 @@
 //! | extension | external | the carrier's `P-Asserted-Identity`, or else the caller's `From` | |
 //! | external | extension | its outbound caller ID | the same in `P-Asserted-Identity` |
 //! | external | forwarded | the number of the forwarding extension or call flow | the same in `P-Asserted-Identity` |
-//! | external | forwarded, [passed through](Shows) | the original caller | forwarder in `Diversion`, `History-Info` |
+//! | external | forwarded, [passed through](ForwardedCallerId) | the original caller | forwarder in `Diversion`,
+//! `History-Info` |
 //! | any | withheld (`Privacy`) | anonymous | to a carrier, `P-Asserted-Identity` with `Privacy: id` |
 //!
 //! Extension numbers are never presented externally. A phone's own `P-Asserted-Identity`, `Diversion` and

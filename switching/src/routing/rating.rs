@@ -224,10 +224,10 @@ fn price_at(
     };
     // With prefixes of equal length, the deck's own rate wins over the marked-up one.
     let both = [sold, own.map(|(rate, since)| (rate, since, config))].into_iter().flatten();
-    let Some((mut rate, since, current_price)) = both.max_by_key(|(rate, ..)| rate.prefix.len()) else {
+    let Some((mut rate, since, rated_by)) = both.max_by_key(|(rate, ..)| rate.prefix.len()) else {
         return Ok(None);
     };
-    let hours = current_price.peak.as_ref().zip(rate.off_peak);
+    let hours = rated_by.peak.as_ref().zip(rate.off_peak);
     let price_changes =
         hours.map(|(peak, off_peak)| apply_peak_hours(begins, tenant, peak, &mut rate, off_peak));
     let currency = config.currency.clone();

@@ -83,8 +83,8 @@ pub(crate) fn route_for_caller(
 ) -> Result<Route, NoRoute> {
     let placeholder = Party::default();
     let from = caller.own.unwrap_or(&placeholder);
-    if let Some(FeatureCode::Park(route_call)) = feature_codes::parse(dialled) {
-        return feature_codes::park(ctx.view, tenant, from, route_call);
+    if let Some(FeatureCode::Park(slot)) = feature_codes::parse(dialled) {
+        return feature_codes::park(ctx.view, tenant, from, slot);
     }
     match routing::external_number(ctx.view, tenant, dialled) {
         Some(number) => route_outbound(ctx, tenant, caller, number),

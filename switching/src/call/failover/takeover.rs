@@ -51,7 +51,7 @@ pub struct Takeover {
     pub ringing_legs: Vec<(LegRecord, SignallingPath)>,
     /// Set if a supervisor monitors the call.
     pub monitoring: Option<Monitoring>,
-    /// Further media ends, for [extra streams](crate::call::lines_beside) such as video.
+    /// Further media ends, for [extra streams](crate::call::count_extra_streams) such as video.
     pub spare_ends: Vec<(EndId, SocketAddr)>,
 }
 
@@ -311,8 +311,8 @@ fn host_port_of(contact: &str) -> Option<String> {
 }
 
 /// Rebuilds a leg from its record, with the CSeq and SDP version blocks of this call epoch.
-fn restore_leg(restore_leg: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
-    let TakeoverLeg { record, media, paths, trunk_line } = restore_leg;
+fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
+    let TakeoverLeg { record, media, paths, trunk_line } = taken;
     let block = epoch.saturating_mul(CSEQ_BLOCK);
     let text = |text: String| (!text.is_empty()).then(|| text.into());
     let dialog = Dialog {

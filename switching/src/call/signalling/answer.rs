@@ -155,7 +155,7 @@ impl Call {
         if leg.ack_due == Some(cseq) {
             return;
         }
-        let sent = leg.ack.clone().filter(|(on_ack, _)| *on_ack == cseq).map(|(_, ack)| ack);
+        let sent = leg.ack.clone().filter(|(acked, _)| *acked == cseq).map(|(_, ack)| ack);
         let Some(message) = sent.or_else(|| leg.ack(cseq, None, &product)) else { return };
         let flow = leg.flow.clone();
         self.emit(Effect::Send { message, flow });
