@@ -216,10 +216,10 @@ fn columns(headers: &[String], mappings: &[String]) -> Result<BTreeMap<Column, u
     };
     let header_list = headers.join(", ");
     let (mut columns, mut taken) = (BTreeMap::new(), Vec::new());
-    for mappings in mappings {
-        let (field, header) = mappings
+    for mapping in mappings {
+        let (field, header) = mapping
             .split_once('=')
-            .ok_or_else(|| format!("{mappings:?} is not a column mapping such as per_minute=Rate"))?;
+            .ok_or_else(|| format!("{mapping:?} is not a column mapping such as per_minute=Rate"))?;
         if field == IGNORED {
             taken.extend(headers.iter().position(|name| name.eq_ignore_ascii_case(header.trim())));
             continue;
@@ -395,9 +395,9 @@ mod tests {
         ] {
             assert_eq!(prices(text), Ok(all.clone()), "{text}");
         }
-        let mappings =
+        let mapped_rates =
             read(b"A,B\n44,0.5\n", &["per_minute=b".to_owned(), "prefix=A".to_owned()], "GBP").unwrap().rates;
-        assert_eq!((mappings.len(), mappings[0].per_minute), (1, Money(500_000)));
+        assert_eq!((mapped_rates.len(), mapped_rates[0].per_minute), (1, Money(500_000)));
     }
 
     #[test]

@@ -112,8 +112,8 @@ async fn a_supervisor_sees_only_the_assigned_queues() {
     let expected = json!({"tenants": [{"name": "acme", "queues": [queue("sales", "101"), queue("support", "102")],
         "extensions": [{"number": "101", "password": secret}, {"number": "102", "password": secret}],
             "users": [sue]}]});
-    let created = node.request("POST", "/v1/config", &node.operator, Some(&expected), &[]).await;
-    assert_eq!(created.status, 200, "{}", created.text);
+    let applied = node.request("POST", "/v1/config", &node.operator, Some(&expected), &[]).await;
+    assert_eq!(applied.status, 200, "{}", applied.text);
     let user = json!({"user": "sue@acme.example"});
     let token = node.request("POST", "/v1/tokens", &node.operator, Some(&user), &[]).await;
     let token = token.body["token"].as_str().unwrap_or_default().to_owned();

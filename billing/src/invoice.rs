@@ -137,7 +137,7 @@ impl Document {
             seconds: *seconds,
             cost: Money(*cost),
         };
-        let plan_line = month.subscriptions.iter().map(|one| PlanLine {
+        let plan_lines = month.subscriptions.iter().map(|one| PlanLine {
             plan: one.plan.clone(),
             from: first(one.since.max(month.from)),
             until: last(one.until.unwrap_or(month.until).min(month.until)),
@@ -155,7 +155,7 @@ impl Document {
             usage: calls.by_class.iter().map(usage).collect(),
             rated_anew: Money(calls.rerated),
             refunds: Money(calls.refunds),
-            plans: plan_line.collect(),
+            plans: plan_lines.collect(),
             total,
             tax_percent: *tax_percent,
             tax: included_tax(total, *tax_percent),

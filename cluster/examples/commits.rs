@@ -141,8 +141,14 @@ async fn write(node: Cluster, writer: usize, stop: Arc<AtomicBool>) -> Result<Ve
 }
 
 fn bind(node: &Cluster, number: &str, cseq: u32, replaces: Option<tandem_state::Revision>) -> Command {
-    let principal = (node.node_id(), node.node_epoch());
-    support::bind(principal, (TenantId(1), number), cseq, ClusterTime(node.now().0 + 3_600_000), replaces)
+    let node_and_epoch = (node.node_id(), node.node_epoch());
+    support::bind(
+        node_and_epoch,
+        (TenantId(1), number),
+        cseq,
+        ClusterTime(node.now().0 + 3_600_000),
+        replaces,
+    )
 }
 
 /// Removes the binding, so that the next step starts without any.

@@ -31,8 +31,8 @@ impl<P: Ord + Clone, T> FairSlots<P, T> {
         self.next += 1;
         self.change(&source, |numbers| numbers.insert(number));
         self.occupied.insert(number, (source, with));
-        let evictions = (self.occupied.len() > self.slots).then(|| self.evict()).flatten();
-        (number, evictions)
+        let evicted = (self.occupied.len() > self.slots).then(|| self.evict()).flatten();
+        (number, evicted)
     }
 
     /// Evicts the oldest connection of the source with the most slots, counting the new one. Among equal sources, the

@@ -178,8 +178,8 @@ impl ConferenceMixer {
     /// The mix minus a participant's own audio.
     pub(crate) fn mix_minus(&self, own: &[i16; FRAME], hears_whispers: bool) -> [i16; FRAME] {
         let mut output = self.full_mix(hears_whispers);
-        let audio = self.audio.public.iter().zip(&self.audio.whisper).zip(own);
-        output.iter_mut().zip(audio).for_each(|(output, ((public, whisper), own))| {
+        let samples = self.audio.public.iter().zip(&self.audio.whisper).zip(own);
+        output.iter_mut().zip(samples).for_each(|(output, ((public, whisper), own))| {
             let whisper = if hears_whispers { *whisper } else { 0 };
             *output = clamped(public.saturating_add(whisper).saturating_sub(i32::from(*own)));
         });

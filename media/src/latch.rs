@@ -272,13 +272,13 @@ mod tests {
 
     #[test]
     fn an_unknown_host_is_accepted_late_and_only_until_a_known_host_sends() {
-        let probation: Vec<u16> = (1..=12).collect();
+        let sequences: Vec<u16> = (1..=12).collect();
         let mut latch = symmetric("10.0.0.1:4000");
-        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US - 240_000, 20_000, &probation), None);
+        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US - 240_000, 20_000, &sequences), None);
         latch.note_known_host(1_000_000);
-        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 20_000, &probation), None, "a known host sent RTCP");
+        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 20_000, &sequences), None, "a known host sent RTCP");
         let late_us = UNKNOWN_HOST_US + 1_000_000;
-        assert_eq!(accepted(&mut latch, late_us, 20_000, &probation), Some(11));
+        assert_eq!(accepted(&mut latch, late_us, 20_000, &sequences), Some(11));
         assert!(latch.accept(late_us + 300_000, address("192.0.2.7:61000"), packet(2, 1), || false));
         assert!(!latch.accept(late_us + 300_001, address("192.0.2.66:5"), packet(1, 13), || false));
         assert_eq!(latch.target(), Some(address("192.0.2.7:61000")));
@@ -303,11 +303,11 @@ mod tests {
     #[test]
     fn probation_tolerates_slow_lost_duplicate_and_reordered_packets() {
         let mut latch = symmetric("10.0.0.1:4000");
-        let probation: Vec<u16> = (1..=12).collect();
-        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 60_000, &probation), Some(11));
+        let sequences: Vec<u16> = (1..=12).collect();
+        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 60_000, &sequences), Some(11));
         let mut latch = symmetric("10.0.0.1:4000");
-        let probation = [65_533, 65_534, 65_534, 0, 65_535, 1, 4, 5, 6, 7, 8, 9, 10, 11, 12];
-        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 20_000, &probation), Some(13));
+        let sequences = [65_533, 65_534, 65_534, 0, 65_535, 1, 4, 5, 6, 7, 8, 9, 10, 11, 12];
+        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 20_000, &sequences), Some(13));
     }
 
     #[test]

@@ -116,9 +116,9 @@ fn outbound_and_inbound_trunk_calls_work_across_a_node_failure() {
     // The other node at the same site takes over.
     ann.set_server(demo.sip(2));
     for (phone, call) in [(&mut ann, &mut out), (&mut pstn, &mut inc)] {
-        let received = phone.accept_takeover_reinvite(call);
-        assert_ne!(Call::rtp_address_of(&received).ip(), demo.sip(1).ip());
-        call.leg.refresh(&received);
+        let reinvite = phone.accept_takeover_reinvite(call);
+        assert_ne!(Call::rtp_address_of(&reinvite).ip(), demo.sip(1).ip());
+        call.leg.refresh(&reinvite);
     }
     assert_eq!(pstn.bye(&mut inc).status(), Some(200));
     assert!(ann.receives("BYE", SOON));
@@ -340,8 +340,8 @@ fn a_trunk_that_rejects_most_calls_is_demoted_on_all_nodes() {
         ann.expect(&mut out, 486);
     }
     let matches = |event: &Value| event["event"] == "trunk.demoted";
-    let received = eventually(SOON, "an event", || events.received().into_iter().find(matches));
-    assert_eq!((&received["trunk"], &received["cause"]), (&"a".into(), &"few_taken".into()), "{received}");
+    let demotion = eventually(SOON, "an event", || events.received().into_iter().find(matches));
+    assert_eq!((&demotion["trunk"], &demotion["cause"]), (&"a".into(), &"few_taken".into()), "{demotion}");
     (1..=3).for_each(|node| {
         eventually(SOON, "the second trunk is preferred", || (chosen_trunk(node) == "b").then_some(()));
     });

@@ -80,10 +80,10 @@ fn fifty_concurrent_calls_on_three_nodes_spend_exactly_the_balance() {
     (1..=3).for_each(|node| {
         eventually(SOON, "the balance", || (balance(&demo, node) == amounts("0.00", "0.00")).then_some(()));
     });
-    let received =
+    let all_cdrs =
         eventually(SOON, "a CDR for each call", || Some(cdrs(&demo)).filter(|cdrs| cdrs.len() == 50));
     let (paid, refused): (Vec<&Value>, Vec<&Value>) =
-        received.iter().partition(|cdr| cdr["status"] == "answered");
+        all_cdrs.iter().partition(|cdr| cdr["status"] == "answered");
     assert!(paid.len() == 10 && paid.iter().all(|cdr| cdr["cost"] == "0.10"), "{paid:?}");
     assert!(
         refused.iter().all(|cdr| cdr["cause"] == "no_credit" && cdr["cost"] == Value::Null),
@@ -192,8 +192,8 @@ fn a_call_ends_when_its_credit_runs_out_even_after_a_takeover() {
     demo.kill(1);
     for (phone, call) in [(&mut ann, &mut out), (&mut pstn, &mut inc)] {
         phone.set_server(demo.sip(2));
-        let received = phone.accept_takeover_reinvite(call);
-        call.leg.refresh(&received);
+        let reinvite = phone.accept_takeover_reinvite(call);
+        call.leg.refresh(&reinvite);
     }
     assert!(ann.receives("BYE", Duration::from_secs(30)) && pstn.receives("BYE", SOON));
     assert!(answered.elapsed() >= Duration::from_secs(11), "{:?}", answered.elapsed());

@@ -110,7 +110,7 @@ fn the_caller_gets_an_accurate_response_from_every_faulty_carrier() {
     let called: Vec<_> = (1..=cases.len())
         .map(|nth| (nth % 5, phones[nth % 5].call(&format!("00493{nth:02}1234567"))))
         .collect();
-    let received: Vec<u16> = called
+    let statuses: Vec<u16> = called
         .into_iter()
         .map(|(nth, mut call)| {
             let status = phones[nth].await_response(&mut call, 200).status().expect("a response");
@@ -128,12 +128,12 @@ fn the_caller_gets_an_accurate_response_from_every_faulty_carrier() {
     let cdrs = demo.items(1, "/v1/tenants/acme/cdrs");
     let cdr = |nth: usize| cdrs.iter().find(|cdr| cdr["to"] == format!("+493{nth:02}1234567").as_str());
     let trunk = |nth: usize| cdr(nth).map_or("no CDR", |cdr| cdr["trunk"].as_str().expect("a name"));
-    let found = received.iter().zip(1..).map(|(status, nth)| format!("{status} {}", trunk(nth)));
+    let found = statuses.iter().zip(1..).map(|(status, nth)| format!("{status} {}", trunk(nth)));
     let found: Vec<_> = cases.iter().zip(found).map(|((name, ..), found)| (*name, found)).collect();
     let expected: Vec<_> = cases.iter().map(|(name, _, expected)| (*name, (*expected).to_owned())).collect();
     assert_eq!(found, expected);
     assert!(cdrs.iter().any(|cdr| cdr["cost"] == "0.10"), "an answered call is charged: {cdrs:?}");
-    for cdr in received.iter().zip(1..).filter(|(status, _)| **status != 200).filter_map(|(_, nth)| cdr(nth))
+    for cdr in statuses.iter().zip(1..).filter(|(status, _)| **status != 200).filter_map(|(_, nth)| cdr(nth))
     {
         assert!(cdr["cost"].is_null() || cdr["cost"] == "0.00", "a failed call is free: {cdr}");
     }

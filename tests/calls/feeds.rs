@@ -66,8 +66,8 @@ fn every_cdr_is_posted_with_a_signature_despite_server_and_node_outages() {
     };
     take(&first.body);
     eventually(6 * SOON, "all CDRs are delivered", || {
-        let requests = requests.recv_timeout(SOON).ok()?;
-        (take(&requests.body) == expected_ids()).then_some(())
+        let delivery = requests.recv_timeout(SOON).ok()?;
+        (take(&delivery.body) == expected_ids()).then_some(())
     });
 }
 

@@ -141,8 +141,8 @@ fn a_plan_feature_is_unreachable_by_code_forward_or_number_without_the_plan() {
         assert_eq!(status, 200, "{response}");
     };
     configure(&[]);
-    for plan_feature in ["*97", "700"] {
-        let mut out = ann.call(plan_feature);
+    for dialled in ["*97", "700"] {
+        let mut out = ann.call(dialled);
         ann.expect(&mut out, 403);
     }
     let mut out = ann.call(&b.number);
@@ -151,8 +151,8 @@ fn a_plan_feature_is_unreachable_by_code_forward_or_number_without_the_plan() {
     ann.expect(&mut out, 486);
 
     configure(&["plus"]);
-    for plan_feature in ["*97", "700", &b.number] {
-        let mut out = ann.call(plan_feature);
+    for dialled in ["*97", "700", &b.number] {
+        let mut out = ann.call(dialled);
         ann.expect(&mut out, 200);
         ann.hang_up(&mut out);
     }

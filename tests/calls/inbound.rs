@@ -53,8 +53,8 @@ fn a_forwarded_call_is_charged_for_both_legs_at_each_level_after_a_takeover() {
     demo.kill(1);
     pstn.set_server(demo.sip(2));
     pstn.accept_takeover_reinvite(&inc);
-    let received = pstn.accept_takeover_reinvite(&out);
-    out.leg.refresh(&received);
+    let reinvite = pstn.accept_takeover_reinvite(&out);
+    out.leg.refresh(&reinvite);
     pstn.hang_up(&mut out);
     pstn.await_bye(&inc);
     assert_eq!(
@@ -105,6 +105,6 @@ fn a_forward_shares_the_remaining_credit_and_fraud_limits_ignore_inbound_calls()
     assert_eq!(cdrs_and_balances(&demo)[2..], ["outbound +4930123 null busy", "0.50", "1.00"]);
 
     let account = json!({"tenants": [{"name": "acme", "account": {"rate_deck": "out"}}]}).to_string();
-    let (_, received) = demo.request(1, "POST", "/v1/config", &account).expect("the node answers");
-    assert!(received.contains("account (removes guard, inbound_rate_deck)"), "{received}");
+    let (_, response) = demo.request(1, "POST", "/v1/config", &account).expect("the node answers");
+    assert!(response.contains("account (removes guard, inbound_rate_deck)"), "{response}");
 }

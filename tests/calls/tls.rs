@@ -147,8 +147,8 @@ fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile(
 
     let (code, ladder, error) = demo.cli(2, &["sip", "trace", "--number", &a.number, "--full"]);
     assert_eq!(code, 0, "{error}");
-    for output in ["Tandem", "REGISTER", "INVITE", "200 OK", "BYE", " n1 ", " n3 ", "response=\"***\""] {
-        assert!(ladder.contains(output), "no {output} in:\n{ladder}");
+    for expected in ["Tandem", "REGISTER", "INVITE", "200 OK", "BYE", " n1 ", " n3 ", "response=\"***\""] {
+        assert!(ladder.contains(expected), "no {expected} in:\n{ladder}");
     }
     assert_eq!(ladder.matches("response=\"").count(), ladder.matches("response=\"***\"").count());
 }

@@ -13,10 +13,10 @@ use tandem_phones::message::tag_of;
 
 /// The caller, callee and status of each CDR, sorted.
 fn observed(demo: &Demo, count: usize) -> Vec<String> {
-    let observed = |cdr: &serde_json::Value| format!("{} {} {}", cdr["from"], cdr["to"], cdr["status"]);
+    let summary = |cdr: &serde_json::Value| format!("{} {} {}", cdr["from"], cdr["to"], cdr["status"]);
     let mut observed: Vec<String> = eventually(SOON, "the CDRs", || {
         let cdrs = demo.items(1, "/v1/cdrs");
-        (cdrs.len() == count).then(|| cdrs.iter().map(observed).collect())
+        (cdrs.len() == count).then(|| cdrs.iter().map(summary).collect())
     });
     observed.sort();
     observed.into_iter().map(|line| line.replace('"', "")).collect()
@@ -181,8 +181,8 @@ fn an_attended_transfer_to_the_pstn_survives_a_takeover() {
     demo.kill(1);
     ann.set_server(demo.sip(2));
     mobile.set_server(demo.sip(2));
-    let observed = [ann.accept_takeover_reinvite(&out), mobile.accept_takeover_reinvite(&consulted)];
-    talk([&ann, &mobile], observed.each_ref().map(Call::rtp_address_of));
+    let reinvites = [ann.accept_takeover_reinvite(&out), mobile.accept_takeover_reinvite(&consulted)];
+    talk([&ann, &mobile], reinvites.each_ref().map(Call::rtp_address_of));
     ann.hang_up(&mut out);
     assert!(mobile.receives("BYE", SOON));
 }

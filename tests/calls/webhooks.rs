@@ -49,8 +49,8 @@ fn serve(demo: &Demo, school: SocketAddr) {
 
 /// Walks through the call flow from its menu until this prompt plays.
 fn query_result(caller: &Baresip, prompt: &str) {
-    let request = tone::prompt("enter-number");
-    ivr::send_dtmf_until(caller, "1", |heard| heard.similarity_to(&request) > 0.8);
+    let enter_number = tone::prompt("enter-number");
+    ivr::send_dtmf_until(caller, "1", |heard| heard.similarity_to(&enter_number) > 0.8);
     // `*` restarts the entry, in case the menu's digit was received twice.
     for key in format!("*{NUMBER}#{PIN}").chars() {
         caller.command("sndcode", &key.to_string());

@@ -101,8 +101,8 @@ fn force_quorum_makes_the_survivor_a_single_node_cluster_and_keeps_lost_nodes_ou
     demo.restart(1);
     eventually(LONG, "the restarted n1 stops itself", || {
         let log = std::fs::read_to_string(demo.dir.join("n1/by-hand.log")).ok()?;
-        let message = log.contains("generation 2 of this cluster was forced without this node");
-        (message && demo.get(1, "/healthz").is_err()).then_some(())
+        let is_logged = log.contains("generation 2 of this cluster was forced without this node");
+        (is_logged && demo.get(1, "/healthz").is_err()).then_some(())
     });
     let (code, _, error) = demo.cli(3, &["cluster", "hash"]);
     assert_eq!(code, 0, "{error}");

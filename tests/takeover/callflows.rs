@@ -28,8 +28,8 @@ fn a_call_keeps_its_call_flow_position_across_takeovers() {
 
     demo.kill(1);
     caller.set_server(demo.sip(2));
-    let received = caller.accept_takeover_reinvite(&out);
-    out.leg.refresh(&received);
+    let reinvite = caller.accept_takeover_reinvite(&out);
+    out.leg.refresh(&reinvite);
     caller.send_dtmf(&mut out, '1');
     let inc = callee.ring_incoming();
     restart_and_await_up(&demo, 1);
@@ -37,8 +37,8 @@ fn a_call_keeps_its_call_flow_position_across_takeovers() {
     // The second node dies while the desk phone rings.
     demo.kill(2);
     caller.set_server(demo.sip(1));
-    let received = caller.accept_takeover_reinvite(&out);
-    out.leg.refresh(&received);
+    let reinvite = caller.accept_takeover_reinvite(&out);
+    out.leg.refresh(&reinvite);
     let mut call = RingingCall { caller, out, callee, inc };
     call.await_new_invite();
     let RingingCall { mut caller, out, mut callee, mut inc } = call;
@@ -47,17 +47,17 @@ fn a_call_keeps_its_call_flow_position_across_takeovers() {
     caller.await_bye(&out);
     eventually(SOON, "no call is left over", || demo.items(3, "/v1/calls").is_empty().then_some(()));
     // One CDR each for the attempt that rang during the failure, the answered retry, and the menu.
-    let mut received: Vec<String> = demo
+    let mut cdrs: Vec<String> = demo
         .items(3, "/v1/cdrs")
         .iter()
         .map(|cdr| format!("{} {} {}", cdr["to"], cdr["status"], cdr["cause"]).replace('"', ""))
         .collect();
-    received.sort();
+    cdrs.sort();
     let desk = &desk.number;
     let wanted = [
         format!("{desk} answered normal_clearing"),
         format!("{desk} not_answered node_lost"),
         "600 answered normal_clearing".to_owned(),
     ];
-    assert_eq!(received, wanted);
+    assert_eq!(cdrs, wanted);
 }

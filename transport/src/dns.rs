@@ -97,7 +97,7 @@ impl SipResolver {
         let host = query.host.trim_end_matches('.');
         // TLS is used only if it was requested.
         let is_wanted = |candidate: Transport| {
-            query.transport.map_or(candidate != Transport::Tls, |query| candidate == query)
+            query.transport.map_or(candidate != Transport::Tls, |wanted| candidate == wanted)
         };
         let known = SERVICES.iter().filter(|(transport, ..)| is_wanted(*transport));
         let usual = || {

@@ -262,9 +262,9 @@ mod tests {
         let web = SafeHttpClient::new(Arc::new(|_| false)).unwrap();
         for host in ["localhost", "127.0.0.1", "[::ffff:127.0.0.1]", "2130706433", "0x7f.1"] {
             let url = format!("http://{host}:{port}/");
-            let request = web.post(&url, &Value::Null, Duration::from_secs(5)).await;
+            let result = web.post(&url, &Value::Null, Duration::from_secs(5)).await;
             assert!(
-                matches!(request, Err(HttpClientError::PrivateAddress)),
+                matches!(result, Err(HttpClientError::PrivateAddress)),
                 "{host} must be rejected as private"
             );
         }

@@ -118,7 +118,7 @@ fn written(email: Email) -> std::io::Result<Vec<u8>> {
 
 /// Header values carry caller names, which must not contain line breaks.
 fn printable(value: &str) -> String {
-    value.chars().map(|email| if email.is_control() { ' ' } else { email }).collect()
+    value.chars().map(|c| if c.is_control() { ' ' } else { c }).collect()
 }
 
 /// An error with its causes.

@@ -47,8 +47,9 @@ async fn release_service_addresses(calls: &Calls) {
     while calls.node.is_draining() {
         let view = calls.node.cluster.view();
         let reason = view.nodes.records.get(&calls.node.id).map(|record| record.drain_reason.clone());
-        let retry = Command::Drain { node: calls.node.id, on: true, reason: reason.unwrap_or_default() };
-        if calls.node.propose(retry).await.is_some() {
+        let drain_command =
+            Command::Drain { node: calls.node.id, on: true, reason: reason.unwrap_or_default() };
+        if calls.node.propose(drain_command).await.is_some() {
             return;
         }
         tokio::time::sleep(RETRY_DELAY).await;

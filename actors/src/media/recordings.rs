@@ -108,7 +108,7 @@ impl Recordings {
 
     /// Fills in the caller's recorded name wherever the plan plays it.
     pub(crate) fn fill_caller_name(&self, plan: &mut MediaPlan, recording: u128) {
-        let mut names = plan.segments_mut().filter(|audio| audio.name == CALLER_NAME_SOURCE).peekable();
+        let mut names = plan.segments_mut().filter(|segment| segment.name == CALLER_NAME_SOURCE).peekable();
         if names.peek().is_none() {
             return;
         }
@@ -206,11 +206,11 @@ impl Recordings {
     fn idle_files(&self) -> Vec<(String, bool)> {
         let mut files = lock(&self.files);
         let idle_files = files.iter_mut().filter(|(_, on_disk)| on_disk.touched.elapsed() > IDLE_TIME);
-        let count_check = |(name, on_disk): (&String, &mut SpoolFile)| {
+        let mark_checked = |(name, on_disk): (&String, &mut SpoolFile)| {
             on_disk.touched = Instant::now();
             (name.clone(), on_disk.is_over)
         };
-        idle_files.map(count_check).collect()
+        idle_files.map(mark_checked).collect()
     }
 
     /// Commits a recording that has ended. After a failure, a later scan retries.

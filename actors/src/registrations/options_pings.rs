@@ -83,9 +83,10 @@ mod tests {
     #[test]
     fn pings_above_the_rate_limit_are_refused() {
         let pings = PendingPings::default();
-        let table = |at: u64| (0..PINGS_MAX as u64 + 5).filter(|n| pings.begin(at, *n, binding("1"))).count();
-        assert_eq!(table(0), PINGS_MAX);
-        assert_eq!(table(TIMEOUT_MS), 0);
-        assert_eq!(table(TIMEOUT_MS + 1), PINGS_MAX);
+        let accepted_at =
+            |at: u64| (0..PINGS_MAX as u64 + 5).filter(|n| pings.begin(at, *n, binding("1"))).count();
+        assert_eq!(accepted_at(0), PINGS_MAX);
+        assert_eq!(accepted_at(TIMEOUT_MS), 0);
+        assert_eq!(accepted_at(TIMEOUT_MS + 1), PINGS_MAX);
     }
 }

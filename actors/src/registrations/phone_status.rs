@@ -48,12 +48,12 @@ async fn node_statuses(env: &Environment, node: NodeId, ids: Vec<BindingId>) -> 
         return ids.iter().map(|id| env.phone_status(id)).collect();
     }
     let bindings = ids.into_iter().map(|id| (id.tenant, id.number, id.key)).collect();
-    let batch = env
+    let response = env
         .node
         .cluster
         .call_peer(node, encode(&CallPeerRequest::PhoneStatus { bindings }), NODE_TIMEOUT)
         .await;
-    match batch.ok().and_then(|bytes| decode::<CallPeerResponse>(&bytes)) {
+    match response.ok().and_then(|bytes| decode::<CallPeerResponse>(&bytes)) {
         Some(CallPeerResponse::PhoneStatus(statuses)) => statuses,
         // An older release does not know this request.
         Some(

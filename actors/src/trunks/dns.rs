@@ -71,11 +71,11 @@ impl Hops {
         avoided.get(&address).is_some_and(|since| since.elapsed() < AVOID_TIME)
     }
 
-    fn retain(&self, query: &BTreeMap<SipHostQuery, Instant>) {
+    fn retain(&self, in_use: &BTreeMap<SipHostQuery, Instant>) {
         self.resolved
             .write()
             .unwrap_or_else(PoisonError::into_inner)
-            .retain(|resolved, _| query.contains_key(resolved));
+            .retain(|host_query, _| in_use.contains_key(host_query));
     }
 }
 
@@ -94,7 +94,7 @@ pub(crate) async fn serve(node: Arc<LocalNode>, hops: Arc<Hops>) {
         let names: Vec<SipHostQuery> =
             proxies.filter(|proxy| proxy.address().is_none()).map(|proxy| query(&proxy)).collect();
         drop(view);
-        last_lookup.retain(|resolved, _| names.contains(resolved));
+        last_lookup.retain(|host_query, _| names.contains(host_query));
         hops.retain(&last_lookup);
         for name in names {
             if last_lookup.get(&name).is_none_or(|at| at.elapsed() >= REFRESH_INTERVAL) {

@@ -95,10 +95,10 @@ fn read(
         let mac = Device::normalize_key(mac);
         let existing = view.find::<Device>(tenant, &mac);
         let mut device = Device { mac: mac.clone(), ..existing.cloned().unwrap_or_default() };
-        let value_of = |name: &str, defaults: &str, known: &str| {
-            let value_of =
-                field(name).or(Some(defaults).filter(|defaults| !defaults.is_empty())).unwrap_or(known);
-            value_of.to_lowercase().replace([' ', '_'], "-")
+        let value_of = |name: &str, fallback: &str, known: &str| {
+            let chosen =
+                field(name).or(Some(fallback).filter(|fallback| !fallback.is_empty())).unwrap_or(known);
+            chosen.to_lowercase().replace([' ', '_'], "-")
         };
         device.vendor = value_of("vendor", &defaults.vendor, &device.vendor);
         device.model = value_of("model", &defaults.model, &device.model);

@@ -152,8 +152,8 @@ pub(crate) async fn queue_stats(
     let all = rows.iter().fold(QueueStats::default(), |all, (_, _, one)| all.plus(*one)).into();
     let hours =
         rows.into_iter().map(|(hour, _, one)| HourStatsView { start: rfc3339(hour), all: one.into() });
-    let query = QueueStatsView { from: rfc3339(from), to: rfc3339(to), all, hours: hours.collect() };
-    Ok(session.respond(query).into_response())
+    let stats_view = QueueStatsView { from: rfc3339(from), to: rfc3339(to), all, hours: hours.collect() };
+    Ok(session.respond(stats_view).into_response())
 }
 
 /// Get queue and agent statistics

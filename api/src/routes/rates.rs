@@ -129,7 +129,7 @@ fn diff(rates: &Rates, previous: &Rates) -> RateImportView {
         let count = match (&change.before, &change.after) {
             (None, _) => &mut view.new,
             (_, None) => &mut view.ending,
-            (Some(rates_before), Some(after)) if after.costs_more_than(rates_before) => &mut view.dearer,
+            (Some(before), Some(after)) if after.costs_more_than(before) => &mut view.dearer,
             (Some(_), Some(_)) => &mut view.cheaper,
         };
         *count += 1;

@@ -53,8 +53,7 @@ pub(crate) async fn put(
     change: JsonRequest<Map<String, Value>>,
 ) -> Result<JsonResponse<Value>, Problem> {
     let identity = &change.session.identity;
-    let text_of =
-        |field| change.body.get(field).and_then(Value::as_str).filter(|text_of| !text_of.is_empty());
+    let text_of = |field| change.body.get(field).and_then(Value::as_str).filter(|text| !text.is_empty());
     if identity.role < UserRole::TenantAdmin
         && text_of("by").or_else(|| text_of("calls")) != Some(&identity.extension)
     {

@@ -160,9 +160,9 @@ pub(crate) async fn log_in(
         LoginBody { token: Some(token), email: None, password: None, code: None } => {
             let link = token::find(&view, &token).filter(|(_, token)| token.once && token.device.is_empty());
             let (owner, link) = link.ok_or_else(link_used)?;
-            let removed = ConfigChange::remove::<Token>(name_of(&view, owner), link.id.clone());
+            let removal = ConfigChange::remove::<Token>(name_of(&view, owner), link.id.clone());
             // A concurrent request may consume the link first.
-            open_session(&api, &view, owner, link, Some(removed), tls).await.map_err(|problem| match problem
+            open_session(&api, &view, owner, link, Some(removal), tls).await.map_err(|problem| match problem
                 .status
             {
                 404 => link_used(),

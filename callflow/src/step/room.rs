@@ -355,8 +355,8 @@ mod tests {
     fn a_caller_leaves_if_the_conference_fills_before_the_join_commits() {
         let (then, mut state) = (Then::new(), StepState::default());
         board().handle_event(&mut state, admitted(false), &then);
-        let announcement = board().handle_event(&mut state, Event::Conference(ConferenceUpdate::Full), &then);
-        assert_eq!(announcement, [Action::LeaveConference, Action::Checkpoint, play(&["room-full"])]);
+        let actions = board().handle_event(&mut state, Event::Conference(ConferenceUpdate::Full), &then);
+        assert_eq!(actions, [Action::LeaveConference, Action::Checkpoint, play(&["room-full"])]);
         assert_eq!(board().handle_event(&mut state, Played, &then), [Action::End("full".into())]);
     }
 

@@ -155,11 +155,8 @@ mod tests {
     fn the_row_of_a_moved_call_shows_both_nodes_and_the_audio_gap() {
         let history = fixture::history();
         let phones = &history.phones[0];
-        let describe = describe(&history, phones, &phones.observed.calls[0]);
-        assert!(describe.contains("n1 then n2") && describe.contains("nothing for 700 ms"), "{describe}");
-        assert!(
-            describe.contains("hung up at 10.000 s") && describe.contains("answered, 10 s"),
-            "{describe}"
-        );
+        let row = describe(&history, phones, &phones.observed.calls[0]);
+        assert!(row.contains("n1 then n2") && row.contains("nothing for 700 ms"), "{row}");
+        assert!(row.contains("hung up at 10.000 s") && row.contains("answered, 10 s"), "{row}");
     }
 }

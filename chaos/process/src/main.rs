@@ -169,9 +169,9 @@ fn wants_namespaces(args: &RunArgs) -> anyhow::Result<bool> {
 /// The command line that repeats one script.
 fn command(args: &RunArgs, path: &Path) -> String {
     let program = std::env::current_exe().unwrap_or_else(|_| "tandem-chaos".into());
-    let network_mode = if args.inside.is_some() { " --namespaces yes" } else { "" };
+    let namespaces_flag = if args.inside.is_some() { " --namespaces yes" } else { "" };
     format!(
-        "{} run {} --seed {}{network_mode} --program {} --report {}",
+        "{} run {} --seed {}{namespaces_flag} --program {} --report {}",
         program.display(),
         path.display(),
         args.seed,

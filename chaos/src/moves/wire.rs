@@ -149,7 +149,7 @@ impl Sim {
 
     // ---- between nodes ----
 
-    pub(super) fn send_to_peer(&mut self, from: NodeId, to: NodeId, send_to_peer: PeerMessage) {
+    pub(super) fn send_to_peer(&mut self, from: NodeId, to: NodeId, peer_message: PeerMessage) {
         let now_ms = self.scheduler.now_ms();
         let is_cut = self.node(from).partitioned_until_ms.max(self.node(to).partitioned_until_ms) > now_ms;
         if !self.node(to).up || is_cut {
@@ -162,12 +162,12 @@ impl Sim {
         self.happens(
             wait_ms,
             wait_ms,
-            CallEvent::Node(to, incarnation, Box::new(NodeEvent::Peer(send_to_peer))),
+            CallEvent::Node(to, incarnation, Box::new(NodeEvent::Peer(peer_message))),
         );
     }
 
-    pub(super) fn on_peer_message(&mut self, id: NodeId, send_to_peer: PeerMessage) {
-        match send_to_peer {
+    pub(super) fn on_peer_message(&mut self, id: NodeId, peer_message: PeerMessage) {
+        match peer_message {
             PeerMessage::Send(packet) if packet.flow.node != id => {}
             PeerMessage::Send(packet) => {
                 let allowed = self.has_authority(id, &packet);

@@ -122,9 +122,9 @@ fn the_checker_handles_twenty_concurrent_operations() {
 
 #[test]
 fn an_acknowledged_binding_exists_until_it_is_removed() {
-    let done = |invoked_at, answered, op, completed| Operation {
+    let done = |invoked_at, answered, op, response| Operation {
         invoked_at,
-        response: Some((answered, completed)),
+        response: Some((answered, response)),
         op,
     };
     let right = [

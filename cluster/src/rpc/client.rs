@@ -324,8 +324,8 @@ impl LaneTask {
 impl Connector {
     /// Like [`Connector::connect`], and stops this node if the peer rejects it as a stale copy or as removed.
     async fn dial(&self, address: &str, lane: Lane, node: NodeId) -> Result<Box<dyn Link>, HandshakeError> {
-        let peer = self.connect(address, lane, node).await;
-        if let Err(HandshakeError::Refused(why)) = &peer
+        let dialed = self.connect(address, lane, node).await;
+        if let Err(HandshakeError::Refused(why)) = &dialed
             && why.is_fatal_for(self.identity.node)
         {
             if matches!(why, Refused::Removed(_))
@@ -335,7 +335,7 @@ impl Connector {
             }
             self.rejection.send_replace(Some(why.to_string()));
         }
-        peer
+        dialed
     }
 
     /// Connects, authenticates both sides with TLS, and performs the handshake.

@@ -48,8 +48,8 @@ impl Relay {
                 continue;
             };
             let Some(end) = self.end_mut(frame.to) else { continue };
-            let written = end.write_frame(now_us, (PROCESSORS, frame.number), out, |end, codec, mixer| {
-                Some(end.encode(codec, &frame.samples, mixer))
+            let written = end.write_frame(now_us, (PROCESSORS, frame.number), out, |end, codec, buffer| {
+                Some(end.encode(codec, &frame.samples, buffer))
             });
             if let Some((to, len)) = written {
                 return Some((Forward { end: frame.to, to }, len));
@@ -90,12 +90,12 @@ impl Relay {
                 continue;
             };
             let Some(mixer) = mixers.get_mut(&participant.conference) else { continue };
-            let (input, id) = (participant.individual_mix(mixer), participant.end);
-            self.record_conference_mix(input.as_ref(), mixer);
+            let (own_mix, id) = (participant.individual_mix(mixer), participant.end);
+            self.record_conference_mix(own_mix.as_ref(), mixer);
             let end = usize::try_from(id.0).ok().and_then(|at| self.ends.get_mut(at));
             let Some(end) = end else { continue };
             let written =
-                end.write_frame(now_us, (EndId::CONFERENCE, number), out, |end, codec, out| match &input {
+                end.write_frame(now_us, (EndId::CONFERENCE, number), out, |end, codec, out| match &own_mix {
                     Some(own) => Some(end.encode(codec, own, out)),
                     None => {
                         let common = mixer.encoded_mix(codec.1);
@@ -111,14 +111,14 @@ impl Relay {
     }
 
     /// Passes the mix that a participant hears to the call recorders that need it.
-    fn record_conference_mix(&mut self, input: Option<&[i16; FRAME]>, mixer: &ConferenceMixer) {
+    fn record_conference_mix(&mut self, own_mix: Option<&[i16; FRAME]>, mixer: &ConferenceMixer) {
         if !self.processors.iter().any(|processor| processor.needs_conference_mix()) {
             return;
         }
-        let samples = input.copied().unwrap_or_else(|| mixer.full_mix(false));
+        let samples = own_mix.copied().unwrap_or_else(|| mixer.full_mix(false));
         let kind = PayloadKind::Audio;
-        let input = DecodedPacket { end: EndId::CONFERENCE, time: 0, payload: &[], samples: &samples, kind };
-        self.processors.iter_mut().for_each(|processor| processor.on_packet(input, &mut self.events));
+        let packet = DecodedPacket { end: EndId::CONFERENCE, time: 0, payload: &[], samples: &samples, kind };
+        self.processors.iter_mut().for_each(|processor| processor.on_packet(packet, &mut self.events));
     }
 
     /// Removes all processors when the session ends. Buffered recordings are flushed as events.
@@ -149,8 +149,8 @@ impl Relay {
         }
         let kind = audio_coding.map_or_else(|| end.payloads.kind(number), |_| PayloadKind::Audio);
         let time = header.timestamp / audio_coding.map_or(1, Coding::ticks_per_sample);
-        let input = DecodedPacket { end: id, time, payload, samples: &samples, kind };
-        self.processors.iter_mut().for_each(|processor| processor.on_packet(input, &mut self.events));
+        let decoded = DecodedPacket { end: id, time, payload, samples: &samples, kind };
+        self.processors.iter_mut().for_each(|processor| processor.on_packet(decoded, &mut self.events));
         self.samples = samples;
     }
 }

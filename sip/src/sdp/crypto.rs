@@ -88,7 +88,8 @@ impl Media {
 /// Converts received SDP to the internal form, in which an SRTP line is a plain RTP line with a key. A key on a plain
 /// RTP line (optional SRTP) is dropped.
 pub fn to_internal(text: &str) -> Cow<'_, str> {
-    let has_keys = ["\na=crypto:", "\na=fingerprint:", "RTP/SAVP"].into_iter().any(|raw| text.contains(raw));
+    let has_keys =
+        ["\na=crypto:", "\na=fingerprint:", "RTP/SAVP"].into_iter().any(|marker| text.contains(marker));
     let Some(mut sdp) = has_keys.then(|| Sdp::parse(text).ok()).flatten() else { return Cow::Borrowed(text) };
     webrtc::to_internal(&mut sdp);
     for line in sdp.media.iter_mut().filter(|line| !line.is_webrtc()) {

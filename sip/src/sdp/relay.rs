@@ -158,9 +158,9 @@ fn match_lines(lines: Vec<Media>, shape: &[Media]) -> (Vec<Media>, Vec<Media>) {
     });
     let at_position: Vec<Option<Media>> = at_position.collect();
     let matched = at_position.into_iter().zip(shape).map(|(line, expected)| {
-        let mut other_lines = lines.iter_mut();
+        let mut remaining = lines.iter_mut();
         let other =
-            || other_lines.find_map(|line| line.take_if(|line| line.kind == expected.kind && line.port != 0));
+            || remaining.find_map(|line| line.take_if(|line| line.kind == expected.kind && line.port != 0));
         line.or_else(other).unwrap_or_else(|| rejected(expected))
     });
     (matched.collect(), lines.into_iter().flatten().collect())

@@ -57,9 +57,9 @@ impl Media {
 
     /// Whether a fingerprint on this line matches the certificate with this SHA-256 hash.
     pub fn has_certificate(&self, digest: &[u8; 32]) -> bool {
-        let mut actual =
+        let mut fingerprints =
             self.attributes.iter().filter(|a| a.name == FINGERPRINT).filter_map(|a| a.value.as_deref());
-        actual.any(|actual| actual.trim().eq_ignore_ascii_case(&fingerprint(digest)))
+        fingerprints.any(|value| value.trim().eq_ignore_ascii_case(&fingerprint(digest)))
     }
 
     /// Whether this is a WebRTC m-line, local or remote.
@@ -153,18 +153,19 @@ mod tests {
         let line = sdp.audio().unwrap();
         assert!(line.is_plain_rtp() && line.is_webrtc() && !sdp.is_hold());
         assert_eq!(line.ice_ufrag(), Some("theirs"));
-        let actual: Vec<&str> = line.attributes.iter().map(|a| a.name.as_str()).collect();
+        let names: Vec<&str> = line.attributes.iter().map(|a| a.name.as_str()).collect();
         let kept =
             ["ice-ufrag", "ice-pwd", "fingerprint", "setup", "mid", "sendrecv", "rtpmap", "rtpmap", "rtpmap"];
-        assert_eq!(actual, kept);
+        assert_eq!(names, kept);
     }
 
     #[test]
     fn session_attributes_apply_to_each_line() {
         let of_session = "a=ice-ufrag:theirs\r\na=ice-pwd:a password of 22 octets\r\na=fingerprint:sha-256 0A:0B\r\n\
             a=setup:actpass\r\n";
-        let actual = OFFER.replace(of_session, "").replace("t=0 0\r\n", &format!("t=0 0\r\n{of_session}"));
-        let sdp = Sdp::parse(&to_internal(&actual)).unwrap();
+        let session_level =
+            OFFER.replace(of_session, "").replace("t=0 0\r\n", &format!("t=0 0\r\n{of_session}"));
+        let sdp = Sdp::parse(&to_internal(&session_level)).unwrap();
         assert!(sdp.audio().unwrap().is_webrtc());
         let bare = OFFER.replace("a=fingerprint:sha-256 0A:0B\r\n", "");
         assert!(
@@ -185,15 +186,15 @@ mod tests {
             LocalWebRtc { ufrag: "ours", password: "pw", fingerprint: &fingerprint(&[10; 32]), candidate };
         line.set_webrtc(offer.audio(), &ours);
         let internal = Sdp { media: vec![line], ..Sdp::new(1, 1, "192.0.2.1") }.to_string();
-        let actual = to_wire(&internal);
+        let wire = to_wire(&internal);
         for part in [
             "a=ice-lite\r\na=group:BUNDLE a1\r\nm=audio 4000 UDP/TLS/RTP/SAVPF 111 8 110\r\n",
             "a=mid:a1\r\na=ice-ufrag:ours\r\na=ice-pwd:pw\r\na=fingerprint:sha-256 0A:0A:",
             "a=setup:passive\r\na=rtcp-mux\r\na=candidate:1 1 udp 2130706431 192.0.2.1 4000 typ host\r\n",
         ] {
-            assert!(actual.contains(part), "{part} in {actual}");
+            assert!(wire.contains(part), "{part} in {wire}");
         }
-        assert!(internal.contains("a=crypto:") && !actual.contains("crypto"));
+        assert!(internal.contains("a=crypto:") && !wire.contains("crypto"));
     }
 
     #[test]

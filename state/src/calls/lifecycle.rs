@@ -242,8 +242,8 @@ impl State {
 fn limit_hit(step: &mut ApplyStep<'_>, tenant: TenantId, refusal: &Refusal) {
     if let Refusal::SpendLimit(name) = refusal {
         // The provider's spend cap is not disclosed to tenants.
-        let subject = (!name.ends_with(SPEND_CAP_SUFFIX)).then_some(tenant);
-        step.event(subject, EventKind::LimitHit(format!("{name} spending")));
+        let audience = (!name.ends_with(SPEND_CAP_SUFFIX)).then_some(tenant);
+        step.event(audience, EventKind::LimitHit(format!("{name} spending")));
     }
 }
 
@@ -259,28 +259,28 @@ pub(crate) fn clamp_time(earliest: ClusterTime, at: ClusterTime, latest: Cluster
 }
 
 fn merge_attempts(call: &mut Call, attempts: &[Attempt], now: ClusterTime) {
-    for new_call in attempts {
-        let start = clamp_time(call.start, new_call.start, now);
-        let answer = new_call.answer.map(|at| clamp_time(start, at, now));
-        let end = new_call
+    for reported in attempts {
+        let start = clamp_time(call.start, reported.start, now);
+        let answer = reported.answer.map(|at| clamp_time(start, at, now));
+        let end = reported
             .end
             .as_ref()
             .map(|end| AttemptEnd { at: clamp_time(answer.unwrap_or(start), end.at, now), cause: end.cause });
-        let trunk = truncate(&new_call.trunk, NAME_MAX).to_owned();
-        let by = new_call.by.as_ref().map(truncate_party);
+        let trunk = truncate(&reported.trunk, NAME_MAX).to_owned();
+        let by = reported.by.as_ref().map(truncate_party);
         // A stale copy of the attempt must not shorten its reservation.
-        let paid = call.attempts.get(&new_call.number).and_then(|known| known.charge.as_ref());
-        let mut charge = new_call.charge.clone();
+        let paid = call.attempts.get(&reported.number).and_then(|known| known.charge.as_ref());
+        let mut charge = reported.charge.clone();
         if let Some(charge) = &mut charge {
             charge.paid_s = charge.paid_s.max(paid.map_or(0, |paid| paid.paid_s));
             charge.free_s = paid.map_or(0, |paid| paid.free_s);
         }
-        let to = truncate_party(&new_call.to);
-        let carriers = new_call.carriers.iter().take(CARRIERS_MAX);
+        let to = truncate_party(&reported.to);
+        let carriers = reported.carriers.iter().take(CARRIERS_MAX);
         let carriers = carriers
             .map(|one| CarrierResponse { trunk: truncate(&one.trunk, NAME_MAX).to_owned(), ..one.clone() });
         let carriers = carriers.collect();
-        let attempt = Attempt { to, start, answer, end, trunk, by, charge, carriers, ..new_call.clone() };
+        let attempt = Attempt { to, start, answer, end, trunk, by, charge, carriers, ..reported.clone() };
         call.attempts.insert(attempt.number, attempt);
     }
     if call.answer.is_none() {

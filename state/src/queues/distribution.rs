@@ -183,10 +183,10 @@ impl State {
     /// Records a missed offer, and skips the agent for the backoff time.
     fn record_missed_offer(&mut self, now: ClusterTime, tenant: TenantId, number: &str) {
         let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
-        let wrap_up_ms =
+        let backoff_ms =
             MISSED_MS.checked_shl(agent.missed).map_or(MISSED_MS_MAX, |rest| rest.min(MISSED_MS_MAX));
         agent.missed = agent.missed.saturating_add(1).min(10);
-        agent.wrap_up_until = agent.wrap_up_until.max(now.plus_ms(wrap_up_ms));
+        agent.wrap_up_until = agent.wrap_up_until.max(now.plus_ms(backoff_ms));
     }
 
     fn turn_away(&mut self, step: &mut ApplyStep<'_>, call: &Call, mut queued: Queued, why: &str) -> Queued {

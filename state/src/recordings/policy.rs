@@ -55,7 +55,7 @@ impl State {
     fn is_always_recorded(&self, call: &Call) -> bool {
         let queue = queue_of(call).and_then(|queue| self.find::<Queue>(call.tenant, queue));
         queue.is_some_and(|queue| queue.record)
-            || self.recording_modes(call).any(|recorded| recorded == RecordingMode::Always)
+            || self.recording_modes(call).any(|mode| mode == RecordingMode::Always)
     }
 
     /// The recording modes of the extensions that are connected in the call.
@@ -199,9 +199,9 @@ impl State {
         for day in days {
             self.recordings.daily_ms.remove(&day);
         }
-        let quota =
+        let retentions =
             self.config.tenants.iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
-        for (tenant, keep) in quota.collect::<Vec<_>>() {
+        for (tenant, keep) in retentions.collect::<Vec<_>>() {
             for _ in 0..REMOVED_MAX {
                 let first = self.all_of::<Recording>(tenant).next();
                 let first = first.filter(|recording| step.now.since_ms(recording.start) > keep.0);

@@ -77,8 +77,8 @@ impl State {
         self.update_trunk_health(step, &carried.trunk, attempt, |health, expected| {
             health.probe_at(now);
             health.answered.add(attempt.answer.is_some());
-            if let Some((answer, min_samples)) = attempt.answer.zip(expected.answers_after) {
-                health.plausible.add(answer.since_ms(attempt.start) >= min_samples.0);
+            if let Some((answer, min_delay)) = attempt.answer.zip(expected.answers_after) {
+                health.plausible.add(answer.since_ms(attempt.start) >= min_delay.0);
             }
             // A call without audio has no MOS.
             if let Some(quality) = attempt.quality.filter(|quality| quality.mos_x100 > 0) {

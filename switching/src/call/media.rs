@@ -120,7 +120,7 @@ impl Leg {
         let MasterKey(key) = self.media.key?;
         let (tag, suite) = match (&self.media.webrtc, self.remote_crypto()) {
             (Some(browser), _) => (1, browser.suite().name()),
-            (None, Some(their_sdp)) => (their_sdp.tag, their_sdp.suite),
+            (None, Some(crypto)) => (crypto.tag, crypto.suite),
             (None, None) => (1, Suite::default().name()),
         };
         Some(Crypto { tag, suite, key })
@@ -229,7 +229,7 @@ impl Leg {
     /// each extra stream that has a media end.
     pub(super) fn with_local_ports<T>(&self, shape: &Sdp, build: impl FnOnce(&LocalMedia<'_>) -> T) -> T {
         let here = self.media.local_address;
-        let extra_streams = |(which, _)| {
+        let port_of = |(which, _)| {
             // WebRTC clients bundle all streams on one transport, on which Tandem carries only audio.
             let line = self
                 .media
@@ -238,7 +238,7 @@ impl Leg {
                 .find(|line| line.which == which && self.media.webrtc.is_none());
             line.map(|line| line.local_address.port())
         };
-        let mut ports: Vec<Option<u16>> = relay::other_lines(shape).into_iter().map(extra_streams).collect();
+        let mut ports: Vec<Option<u16>> = relay::other_lines(shape).into_iter().map(port_of).collect();
         relay::main_line(shape).into_iter().for_each(|at| ports.insert(at, Some(here.port())));
         let address = here.ip().to_string();
         let (session_id, version) = (self.media.session_id, self.media.version);
@@ -260,8 +260,8 @@ impl Leg {
             return plan;
         }
         let Some(ours) = self.media.key else { return plan };
-        let keys = line.crypto().and_then(|their_sdp| {
-            Some(Keys { ours, theirs: MasterKey(their_sdp.key), suite: Suite::from_name(their_sdp.suite)? })
+        let keys = line.crypto().and_then(|crypto| {
+            Some(Keys { ours, theirs: MasterKey(crypto.key), suite: Suite::from_name(crypto.suite)? })
         });
         match keys {
             Some(keys) => EndPlan { srtp: Some(keys), ..plan },
@@ -291,11 +291,10 @@ impl Leg {
     pub(super) fn payloads(&self) -> Vec<PayloadType> {
         let read = |text: &Option<Arc<str>>| Sdp::parse(text.as_deref()?).ok();
         let (local, remote) = (read(&self.media.local), read(&self.media.remote));
-        let their_sdp = remote.as_ref().and_then(Sdp::audio).map(|line| &line.formats);
+        let remote_formats = remote.as_ref().and_then(Sdp::audio).map(|line| &line.formats);
         let has = |codec: &tandem_sip::sdp::Codec| {
-            their_sdp.is_none_or(|their_sdp| {
-                their_sdp.iter().any(|their| *their == codec.payload_type.to_string())
-            })
+            remote_formats
+                .is_none_or(|formats| formats.iter().any(|their| *their == codec.payload_type.to_string()))
         };
         let codecs = local.as_ref().and_then(Sdp::audio).map(|line| line.codecs()).unwrap_or_default();
         codecs.into_iter().filter(has).map(payload).collect()
@@ -347,8 +346,8 @@ impl Leg {
         let local = Sdp::parse(self.media.local.as_deref()?).ok()?;
         let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
         let mut line = local.audio()?.clone();
-        if let Some(their_sdp) = remote.as_ref().and_then(Sdp::audio) {
-            line.retain_formats(|format| their_sdp.formats.iter().any(|their| their == format));
+        if let Some(remote_line) = remote.as_ref().and_then(Sdp::audio) {
+            line.retain_formats(|format| remote_line.formats.iter().any(|their| their == format));
         }
         line.primary_codec()
     }
@@ -368,8 +367,8 @@ pub(super) fn payload(codec: tandem_sip::sdp::Codec) -> PayloadType {
 }
 
 fn music_on_hold() -> Clip {
-    let sources = vec![AudioSegment { name: "hold-music".to_owned(), samples: None }];
-    Clip { id: u32::MAX - 1, segments: sources, repeats: true }
+    let segments = vec![AudioSegment { name: "hold-music".to_owned(), samples: None }];
+    Clip { id: u32::MAX - 1, segments: segments, repeats: true }
 }
 
 fn is_null_address(ip: IpAddr) -> bool {
@@ -419,9 +418,9 @@ impl Call {
             self.set_payloads(&mut plan, callee);
             plan.play_to(waits.media.end, music_on_hold());
         }
-        if let Some(peer_leg) = self.monitoring.as_ref().filter(|_| is_bridged) {
+        if let Some(monitoring) = self.monitoring.as_ref().filter(|_| is_bridged) {
             self.set_payloads(&mut plan, callee);
-            self.add_monitoring_to(&mut plan, peer_leg, [&self.caller, callee]);
+            self.add_monitoring_to(&mut plan, monitoring, [&self.caller, callee]);
         }
         if is_bridged && self.recorder.needs_audio() {
             self.set_payloads(&mut plan, callee);
@@ -433,15 +432,15 @@ impl Call {
 
     /// Whether the caller and `callee` have no codec in common.
     fn has_no_common_codec(&self, callee: &Leg) -> bool {
-        let (ours, their_sdp) = (&self.caller.media.codec, &callee.media.codec);
-        if ours == their_sdp || ours.is_empty() || their_sdp.is_empty() {
+        let (ours, theirs) = (&self.caller.media.codec, &callee.media.codec);
+        if ours == theirs || ours.is_empty() || theirs.is_empty() {
             return false;
         }
-        let sources = |leg: &Leg| {
+        let codecs_of = |leg: &Leg| {
             leg.payloads().into_iter().map(|payload| payload.codec).filter(|codec| !codec.is_event())
         };
-        let their_sdp: Vec<Codec> = sources(callee).collect();
-        !sources(&self.caller).any(|codec| their_sdp.contains(&codec))
+        let callee_codecs: Vec<Codec> = codecs_of(callee).collect();
+        !codecs_of(&self.caller).any(|codec| callee_codecs.contains(&codec))
     }
 
     /// Whether the call is bridged through a transcoder.

@@ -88,8 +88,8 @@ impl TakeoverPlan {
                     |(leg, _): &LegWithPath<_>| call::extra_streams_of(&leg.media.local_sdp).len();
                 answered_call.legs.len() + answered_call.legs.iter().map(extra_streams).sum::<usize>()
             }
-            TakeoverStage::Ringing(ringing_legs) => {
-                (ringing_legs.targets.len() + 1) * (1 + call::count_extra_streams(&ringing_legs.invite))
+            TakeoverStage::Ringing(ringing_call) => {
+                (ringing_call.targets.len() + 1) * (1 + call::count_extra_streams(&ringing_call.invite))
             }
         }
     }
@@ -105,8 +105,8 @@ impl TakeoverPlan {
                 media,
                 settings.clone(),
             ),
-            TakeoverStage::Ringing(ringing_legs) => {
-                resume_ringing(ctx, self.record, *ringing_legs, media, settings.clone())
+            TakeoverStage::Ringing(ringing_call) => {
+                resume_ringing(ctx, self.record, *ringing_call, media, settings.clone())
             }
         }
     }
@@ -235,7 +235,7 @@ fn ringing_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<RingingCa
 fn resume_ringing(
     ctx: &NodeContext<'_>,
     record: state::Call,
-    ringing_legs: RingingCall,
+    ringing_call: RingingCall,
     media: &[SocketAddr],
     settings: Settings,
 ) -> Option<Call> {
@@ -247,7 +247,7 @@ fn resume_ringing(
         targets,
         flow_position,
         originate_to,
-    } = ringing_legs;
+    } = ringing_call;
     let (towards_caller, towards_targets) = media.split_first()?;
     let (targets, spare_ends) = SetupTarget::allocate(ctx, targets, towards_targets);
     let is_caller_lost = signalling_path.is_none();
@@ -321,11 +321,11 @@ pub fn on_flow_node_lost(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Ve
 /// The inputs for a call when a lost node's sockets are open again. A NAT admits only packets from the address that the
 /// phone knows, so an outstanding target refresh is sent over the old UDP flow at once.
 pub fn on_flow_node_back(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Vec<Input> {
-    let legs_with_paths = call
+    let leg_flows = call
         .legs_awaiting_refresh()
         .filter_map(|leg| Some((leg.id, &ctx.view.calls.legs.get(&leg.id)?.flow)));
-    let by_it = legs_with_paths
-        .filter(|(_, flow)| flow.transport == Transport::Udp && ctx.view.holder_of(flow) == node);
+    let by_it =
+        leg_flows.filter(|(_, flow)| flow.transport == Transport::Udp && ctx.view.holder_of(flow) == node);
     by_it.map(|(leg, flow)| Input::Reachable { leg, path: signalling_path(ctx, flow) }).collect()
 }
 
@@ -349,5 +349,5 @@ pub fn has_media_at(view: &tandem_state::State, id: tandem_state::CallId, addres
     let connection = format!("c=IN {} {address}", if address.is_ipv4() { "IP4" } else { "IP6" });
     let mut legs =
         view.calls.active.get(&id).into_iter().flat_map(|record| crate::call::legs_of(view, record));
-    legs.any(|leg| leg.media.local_sdp.lines().any(|trunk_line| trunk_line == connection))
+    legs.any(|leg| leg.media.local_sdp.lines().any(|line| line == connection))
 }

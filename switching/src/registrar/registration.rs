@@ -330,8 +330,9 @@ impl Machine for Registration {
         match self.phase {
             Phase::Bound => Some(match self.ping_state {
                 PingState::Never => self.expires_ms,
-                PingState::Scheduled { at_ms: ping_interval_ms }
-                | PingState::Sent { until_ms: ping_interval_ms, .. } => ping_interval_ms.min(self.expires_ms),
+                PingState::Scheduled { at_ms: due_ms } | PingState::Sent { until_ms: due_ms, .. } => {
+                    due_ms.min(self.expires_ms)
+                }
             }),
             Phase::Unbinding { retry_ms, .. } => retry_ms,
             Phase::Gone => None,

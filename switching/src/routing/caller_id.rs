@@ -93,8 +93,7 @@ pub(crate) fn anonymous() -> Identity {
 pub(crate) fn requests_privacy(invite: &Message) -> bool {
     let privacy_values: Vec<&str> =
         invite.headers("Privacy").flat_map(|value| value.split([';', ','])).map(str::trim).collect();
-    let asks =
-        |what: &str| privacy_values.iter().any(|privacy_values| privacy_values.eq_ignore_ascii_case(what));
+    let asks = |what: &str| privacy_values.iter().any(|value| value.eq_ignore_ascii_case(what));
     if asks("none") {
         return false;
     }

@@ -47,8 +47,8 @@ fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) ->
         let is_same = |(other, phone): &(Option<&str>, Target)| {
             (instance.is_some() && *other == instance) || share_a_socket(phone, &target)
         };
-        let ctx = phones.iter_mut().find(|phone| is_same(phone));
-        match ctx {
+        let same_phone = phones.iter_mut().find(|phone| is_same(phone));
+        match same_phone {
             Some((_, phone)) => phone.fallbacks.push(target),
             None => phones.push((instance, target)),
         }

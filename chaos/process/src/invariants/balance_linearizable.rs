@@ -49,7 +49,7 @@ pub(super) fn check(history: &History) -> CheckResult {
         let Some(own) = entries.iter().position(|(reason, _)| *reason == op.reason) else { continue };
         if placed
             .iter()
-            .any(|(_, answered_ops, position)| *answered_ops < op.requested_ms && *position >= own)
+            .any(|(_, answered_ops, answered_ms)| *answered_ops < op.requested_ms && *answered_ms >= own)
         {
             result.violations.push(format!("{} was visible before its request", describe(history, op)));
         }

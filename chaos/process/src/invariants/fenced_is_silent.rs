@@ -77,12 +77,12 @@ mod tests {
     /// The violations for a message that n1 sends while it is down.
     fn violations_for(kind: Kind, change: impl FnOnce(&mut ReceivedMessage)) -> Vec<String> {
         let mut history = fixture::history();
-        let message = &mut history.phones[0].observed.received;
-        let mut late = message[0].clone();
+        let received = &mut history.phones[0].observed.received;
+        let mut late = received[0].clone();
         late.from = "127.0.70.1:5060".parse().unwrap();
         (late.at_ms, late.kind, late.cseq) = (7_000, kind, CSEQ_PER_EPOCH + 7);
         change(&mut late);
-        message.push(late);
+        received.push(late);
         check(&history).violations
     }
 

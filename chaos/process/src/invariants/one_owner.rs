@@ -91,20 +91,20 @@ mod tests {
     #[test]
     fn two_hosts_in_one_epoch_are_found() {
         let mut history = fixture::history();
-        let message = &mut history.phones[0].observed.received;
-        let mut second = message[0].clone();
+        let received = &mut history.phones[0].observed.received;
+        let mut second = received[0].clone();
         second.media = "127.0.70.3:20000".parse().ok();
-        message.push(second);
+        received.push(second);
         assert!(check(&history).violations[0].contains("both 127.0.70.1 and"), "{:?}", check(&history));
     }
 
     #[test]
     fn a_request_from_an_old_owner_after_the_new_one_is_found() {
         let mut history = fixture::history();
-        let message = &mut history.phones[0].observed.received;
-        let mut late = message[0].clone();
+        let received = &mut history.phones[0].observed.received;
+        let mut late = received[0].clone();
         (late.method, late.cseq, late.media) = ("BYE".into(), CSEQ_PER_EPOCH + 9, None);
-        message.push(late);
+        received.push(late);
         assert!(check(&history).violations[0].contains("BYE of epoch 1"), "{:?}", check(&history));
     }
 }

@@ -108,15 +108,15 @@ mod tests {
 
     /// Adds a CANCEL of an unknown leg, which arrives while the history's call rings.
     fn with_cancel(history: &mut History, change: impl FnOnce(&mut ReceivedMessage)) {
-        let message = &mut history.phones[0].observed.received;
+        let received = &mut history.phones[0].observed.received;
         let mut cancel = ReceivedMessage {
             call_id: "lost".into(),
             method: "CANCEL".into(),
             at_ms: 900,
-            ..message[0].clone()
+            ..received[0].clone()
         };
         change(&mut cancel);
-        message.insert(0, cancel);
+        received.insert(0, cancel);
     }
 
     #[test]

@@ -233,19 +233,13 @@ mod tests {
         filled(dir.path(), 3000).await;
         let store = open(dir.path());
         store.check_reaches(Stream::Audit, 3000).unwrap();
-        let reported = store.check_reaches(Stream::Audit, 3001).unwrap_err().to_string();
+        let error = store.check_reaches(Stream::Audit, 3001).unwrap_err().to_string();
         let audit = dir.path().join("audit");
-        assert!(
-            reported.contains(&format!("{} lacks the records 3000 to 3000", audit.display())),
-            "{reported}"
-        );
+        assert!(error.contains(&format!("{} lacks the records 3000 to 3000", audit.display())), "{error}");
         store.sync_handle().close().await;
         std::fs::remove_file(audit.join("00000000000000000000.seg")).unwrap();
-        let reported =
+        let error =
             ArchiveStore::open(&system(), &Arc::default(), dir.path(), 64 * 1024).err().unwrap().to_string();
-        assert!(
-            reported.contains("lacks the records 0 to ") && reported.contains("cluster remove"),
-            "{reported}"
-        );
+        assert!(error.contains("lacks the records 0 to ") && error.contains("cluster remove"), "{error}");
     }
 }

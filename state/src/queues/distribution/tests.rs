@@ -259,19 +259,19 @@ fn a_caller_who_requests_a_callback_keeps_the_position() {
     assert_eq!(run.at(3_000, leaves(12)), ["12 callback"]);
     assert_eq!(run.at(3_100, end_call(12, CallChange::default())), [""; 0]);
     let id = ScheduledCall::callback_id("support", 2);
-    let reported = |run: &Run| {
+    let callback_state = |run: &Run| {
         run.0.find::<ScheduledCall>(TenantId(1), &id).map(|one| (one.dispatched_at.is_some(), one.tries))
     };
-    assert_eq!(reported(&run), Some((false, 0)), "no agent is available");
+    assert_eq!(callback_state(&run), Some((false, 0)), "no agent is available");
 
     // The agent is free again: the callback starts, and the next caller is served meanwhile.
     assert_eq!(run.at(4_000, end_call(11, CallChange::default())), ["11 served by 101"]);
     assert_eq!(run.at(15_000, Command::Tick), ["13 offered to 101"]);
-    assert_eq!(reported(&run), Some((true, 0)));
+    assert_eq!(callback_state(&run), Some((true, 0)));
     for command in called_back(14, &id, queue_program(0)) {
         run.at(16_000, command);
     }
-    assert_eq!(reported(&run), None);
+    assert_eq!(callback_state(&run), None);
     let queued = run.0.calls.active[&CallId(14)].queued.clone().unwrap();
     assert_eq!(
         (queued.position, queued.since),
@@ -295,15 +295,15 @@ fn an_unanswered_callback_is_retried_and_then_dropped() {
     run.at(2_100, checkpoint(11, CallChange { program, ..CallChange::default() }));
     run.at(2_200, end_call(11, CallChange::default()));
     let id = ScheduledCall::callback_id("support", 1);
-    let reported =
+    let callback_state =
         |run: &Run| run.0.find::<ScheduledCall>(TenantId(1), &id).map(|one| (one.dispatched_at, one.tries));
     run.at(10_000, set_status(None));
-    assert_eq!(reported(&run), Some((Some(ClusterTime(10_000)), 0)));
+    assert_eq!(callback_state(&run), Some((Some(ClusterTime(10_000)), 0)));
     // The node that should place the call has died, so the callback is dispatched again.
     run.at(15_000, Command::Tick);
-    assert_eq!(reported(&run), Some((Some(ClusterTime(10_000)), 0)));
+    assert_eq!(callback_state(&run), Some((Some(ClusterTime(10_000)), 0)));
     run.at(21_000, Command::Tick);
-    assert_eq!(reported(&run), Some((Some(ClusterTime(21_000)), 0)));
+    assert_eq!(callback_state(&run), Some((Some(ClusterTime(21_000)), 0)));
     for nth in 0..3_u64 {
         let now = 22_000 + nth * 400_000;
         run.at(now, Command::Tick);
@@ -317,7 +317,7 @@ fn an_unanswered_callback_is_retried_and_then_dropped() {
         );
         let ended = run.at(now + 30_000, end_call((20 + nth).into(), CallChange::default()));
         assert_eq!(ended.is_empty(), nth < 2, "{ended:?}");
-        assert_eq!(reported(&run), (nth < 2).then(|| (None, u32::try_from(nth).unwrap() + 1)));
+        assert_eq!(callback_state(&run), (nth < 2).then(|| (None, u32::try_from(nth).unwrap() + 1)));
     }
 }
 

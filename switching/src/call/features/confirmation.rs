@@ -115,9 +115,9 @@ impl Call {
         let confirming = self.callees.iter().filter(|leg| leg.awaits_confirmation());
         let ends: Vec<EndPlan> =
             confirming.map(|leg| EndPlan { payloads: leg.payloads(), ..leg.end_plan() }).collect();
-        let sources = ["call-from", CALLER_NAME_SOURCE, "accept-call"];
-        let sources = sources.map(|name| AudioSegment { name: name.to_owned(), samples: None }).to_vec();
-        let clip = Clip { id: CLIP, segments: sources, repeats: true };
+        let prompts = ["call-from", CALLER_NAME_SOURCE, "accept-call"];
+        let segments = prompts.map(|name| AudioSegment { name: name.to_owned(), samples: None }).to_vec();
+        let clip = Clip { id: CLIP, segments: segments, repeats: true };
         let nodes = ends.iter().flat_map(|end| {
             [
                 ProcessorPlan::Player { to: end.end, clip: Some(clip.clone()) },

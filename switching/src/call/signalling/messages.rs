@@ -34,8 +34,7 @@ const EXTENSIONS: [&str; 2] = [RELIABLE, "timer"];
 
 /// The option tags in the request's `Require` header that calls do not support.
 pub(crate) fn unsupported_option_tags(request: &Message) -> Vec<&str> {
-    let is_known =
-        |option: &&str| EXTENSIONS.iter().any(|remote_tag| remote_tag.eq_ignore_ascii_case(option));
+    let is_known = |option: &&str| EXTENSIONS.iter().any(|supported| supported.eq_ignore_ascii_case(option));
     request.values(Header::Require).filter(|option| !is_known(option)).collect()
 }
 

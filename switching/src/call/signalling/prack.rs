@@ -78,7 +78,7 @@ impl Leg {
         let early = Dialog::uac(invite, message).ok()?;
         let tag = early.remote_tag().to_owned();
         let has_room = self.last_rseqs.len() < FORKS_MAX;
-        match self.last_rseqs.iter_mut().find(|(queued_sdp, _)| *queued_sdp == tag) {
+        match self.last_rseqs.iter_mut().find(|(known_tag, _)| *known_tag == tag) {
             Some((_, last)) if last.checked_add(1) == Some(number) => *last = number,
             None if has_room => self.last_rseqs.push((tag, number)),
             Some(_) | None => return None,

@@ -158,11 +158,11 @@ impl Call {
 
     /// Handles an UPDATE without SDP, which only refreshes the remote target (RFC 3311 section 5.2).
     fn on_update_without_sdp(&mut self, id: LegId, key: ServerKey, update: &Message) {
-        let previous_remotes = self.remote_state(id);
+        let previous_remote = self.remote_state(id);
         if let Some(leg) = self.leg_mut(id) {
             leg.refresh_target(update);
         }
-        if self.remote_state(id) != previous_remotes && self.is_answered() {
+        if self.remote_state(id) != previous_remote && self.is_answered() {
             self.checkpoint(None);
         }
         self.respond_without_body(id, key, update, 200, None);

@@ -223,12 +223,14 @@ impl Harness {
             (setup.position, setup.targets) = (position, Vec::new());
             setup.to = Party { number: "600".into(), name: "reception".into() };
         }
-        let position = [
+        let constructors = [
             ("room", FlowPosition::conference as fn(&str) -> _),
             ("queue", FlowPosition::queue),
             ("supervise", FlowPosition::monitor),
         ];
-        if let Some(position) = position.iter().find_map(|(word, position)| position(words.value(word)?)) {
+        if let Some(position) =
+            constructors.iter().find_map(|(word, constructor)| constructor(words.value(word)?))
+        {
             (setup.position, setup.targets) = (Some(position), Vec::new());
             setup.to = Party { number: "600".into(), name: String::new() };
         }

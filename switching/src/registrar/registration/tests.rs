@@ -258,13 +258,13 @@ fn a_frozen_web_page_is_unreachable_within_five_seconds_and_recovers_on_a_respon
     let (revision, connectivity) = (Revision(7), Connectivity::WebSocket);
     binding.handle_input(at(0), Input::Bound { revision, expires_s: None, coarse_ms: 480_000, connectivity });
     for _ in 0..100 {
-        let (seen_ms, output) = next(&mut binding);
+        let (pinged_ms, output) = next(&mut binding);
         assert_eq!(output, Some(Output::Ping));
-        binding.handle_input(at(seen_ms), Input::Refreshed { expires_s: 3_600 });
+        binding.handle_input(at(pinged_ms), Input::Refreshed { expires_s: 3_600 });
         assert_eq!(next(&mut binding).1, Some(Output::Ping));
         let (noticed_ms, output) = next(&mut binding);
         assert_eq!((output, binding.is_unreachable()), (Some(Output::PingTimeout), true));
-        assert!(noticed_ms - seen_ms < 5_000, "{} ms", noticed_ms - seen_ms);
+        assert!(noticed_ms - pinged_ms < 5_000, "{} ms", noticed_ms - pinged_ms);
     }
 }
 

@@ -23,13 +23,13 @@ fn register_with_credentials(
     algorithm: Algorithm,
 ) -> Message {
     let text = challenge(realm, nonce, algorithm, false);
-    let check = ServerChallenge::parse(&text).unwrap();
+    let server_challenge = ServerChallenge::parse(&text).unwrap();
     let ha1 = match algorithm {
         Algorithm::Md5 => ha1_md5(user, realm, password),
         Algorithm::Sha256 => ha1_sha256(user, realm, password),
     };
     let client = ClientCredentials { username: user, ha1: &ha1, cnonce: "c", nc: 1 };
-    let authorization = check.authorization(client, "REGISTER", &format!("sip:{domain}"));
+    let authorization = server_challenge.authorization(client, "REGISTER", &format!("sip:{domain}"));
     register("101", domain, 1, &[&format!("Authorization: {authorization}")])
 }
 
@@ -257,7 +257,7 @@ fn a_tenant_is_limited_to_its_calls_per_second() {
 fn another_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host() {
     let made = key().issue(at("acme.example"), NOW_MS, salt(NodeId(2), u64::MAX));
     let contact = "Contact: <sip:101@192.0.2.1>";
-    let authorization = register_with_credentials(
+    let signed_register = register_with_credentials(
         "acme.example",
         "101",
         "pw-acme-101",
@@ -265,7 +265,7 @@ fn another_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host()
         &made,
         Algorithm::Sha256,
     );
-    let authorization = authorization.header(Header::Authorization).unwrap().to_owned();
+    let authorization = signed_register.header(Header::Authorization).unwrap().to_owned();
     let request = |contact: &str| {
         register("101", "acme.example", 1, &[&format!("Authorization: {authorization}"), contact])
     };

@@ -59,12 +59,12 @@ impl Worker {
                 return;
             }
             mixers.mix(|conference, audio| {
-                let audio = || Control::ConferenceAudio {
+                let control = || Control::ConferenceAudio {
                     conference: conference.clone(),
                     worker: *worker,
                     audio: Box::new(*audio),
                 };
-                others.iter().for_each(|other| other.send(audio()));
+                others.iter().for_each(|other| other.send(control()));
             });
             for at in 0..self.clocked.len() {
                 self.current = self.clocked.get(at).copied();
