@@ -285,7 +285,7 @@ impl Call {
             Action::Mailbox(mail) => self.perform_mailbox_action(mail),
             Action::StopPlayback => running.clip = None,
             Action::SetTimer(Span(ms)) => running.wake_ms = Some(now.steady_ms.saturating_add(ms)),
-            Action::Dial { to, ring, is_screened: requires_confirmation, plays_ringback: plays_ringback } => {
+            Action::Dial { to, ring, is_screened: requires_confirmation, plays_ringback } => {
                 (running.needs_confirmation, running.plays_ringback) =
                     (requires_confirmation, plays_ringback);
                 let ring_ms = ring.map_or(self.settings.ring_ms, |Span(ms)| ms);
