@@ -261,6 +261,10 @@ const SIP: &[Metric] = &[
         "Outgoing SIP messages that were not sent because the connection or socket was congested.",
     ),
     counter(
+        "tandem_sip_reconnected_total",
+        "Requests within a dialog that went over another TCP or TLS connection, because the dialog's had closed.",
+    ),
+    counter(
         "tandem_sip_send_failures_total",
         "Outgoing SIP messages that the transport layer could not send, for any reason except fencing.",
     ),

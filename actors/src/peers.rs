@@ -89,7 +89,12 @@ impl Peers {
 }
 
 fn relay_for(client: &Client, owner: NodeId, flow: Flow, bytes: Bytes) {
-    if client.sockets.send_local(&flow, bytes).is_err() {
+    if client
+        .sockets
+        .send_local(&flow, bytes.clone())
+        .or_else(|_| crate::sip::connections::resend(client, &flow, bytes))
+        .is_err()
+    {
         // This lets the owner fail its transaction now, without waiting for the timeout.
         let _ = client.node.cluster.send_to_peer(owner, encode(&CallPeerMessage::FlowLost { flow }));
     }

@@ -3,6 +3,7 @@
 pub(crate) mod admission;
 pub(crate) mod authenticated_hosts;
 pub(crate) mod client;
+pub(crate) mod connections;
 pub(crate) mod dialogs;
 pub(crate) mod endpoint;
 pub(crate) mod flow;

@@ -168,7 +168,7 @@ fn index(value: f64) -> usize {
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "clamped to the target range")]
-fn round_to_i16(sample: f32) -> i16 {
+pub(crate) fn round_to_i16(sample: f32) -> i16 {
     sample.round().clamp(f32::from(i16::MIN), f32::from(i16::MAX)) as i16
 }
 

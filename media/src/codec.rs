@@ -21,8 +21,8 @@ pub enum Coding {
     Opus,
 }
 
-/// Maximum size of an encoded 20 ms frame, in octets.
-pub(crate) const ENCODED_MAX: usize = 400;
+/// Maximum size of a generated payload, in octets: 60 ms of G.711.
+pub(crate) const ENCODED_MAX: usize = 480;
 /// Maximum number of samples decoded from one packet: 120 ms.
 const SAMPLES_MAX: usize = 6 * FRAME;
 

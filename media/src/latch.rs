@@ -3,8 +3,8 @@
 //!
 //! Rules, in order:
 //! 1. Without symmetric RTP, packets are accepted from the SDP host and sent to the SDP address.
-//! 2. Two hosts are *known*: the SDP host and the SIP source host. Their packets are accepted at once, and replace a
-//!    latch on an unknown host.
+//! 2. The SDP host, the SIP source host and the hosts of a trunk's networks are *known*. Their packets are accepted at
+//!    once, and replace a latch on an unknown host.
 //! 3. An unknown host is accepted only if no address is latched yet, no known host has sent anything for
 //!    [`UNKNOWN_HOST_US`], and it then passes probation: [`PROBATION_PACKETS`] packets in sequence within
 //!    [`PROBATION_US`]. Some NATs use different public addresses for media and signalling.
@@ -25,6 +25,7 @@
 use std::net::{IpAddr, SocketAddr};
 
 use crate::packet::Header;
+use crate::plan::HostRange;
 
 /// Silence after which the same stream may move to a new address (NAT rebinding).
 pub const REBIND_US: u64 = 200_000;
@@ -44,6 +45,7 @@ const STEP_MAX: u16 = 3;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Latch {
     signalled: SignalledPeer,
+    trusted_networks: Vec<HostRange>,
     /// When the latch was reset or a known host last sent RTCP.
     since_us: u64,
     learned: Option<Learned>,
@@ -88,9 +90,14 @@ impl Latch {
         let is_same = self.signalled.sdp_address == signalled.sdp_address
             && self.signalled.symmetric == signalled.symmetric;
         if !is_same || self.signalled.uses_ice != signalled.uses_ice {
-            *self = Self { signalled, since_us: now_us, learned: None, probation: None };
+            (self.since_us, self.learned, self.probation) = (now_us, None, None);
         }
         self.signalled = signalled;
+    }
+
+    /// Sets the networks whose hosts are known besides those from signalling.
+    pub fn trust(&mut self, networks: &[HostRange]) {
+        networks.clone_into(&mut self.trusted_networks);
     }
 
     /// Decides whether a valid packet from `from` belongs to the remote party, and if so latches onto that address.
@@ -127,10 +134,12 @@ impl Latch {
         self.learned.map(|learned| learned.address)
     }
 
-    /// Whether this is the SDP host or the SIP source host. If neither is known, every host qualifies.
+    /// Whether this is the SDP host, the SIP source host or a trusted one. If signalling names no host, every host qualifies.
     pub fn is_known(&self, host: IpAddr) -> bool {
         let hosts = [self.signalled.sdp_address.map(|address| address.ip()), self.signalled.sip_source];
-        hosts == [None, None] || hosts.contains(&Some(host))
+        hosts == [None, None]
+            || hosts.contains(&Some(host))
+            || self.trusted_networks.iter().any(|network| network.contains(&host))
     }
 
     /// Records RTCP from a known host, which restarts the wait before an unknown host is considered.

@@ -79,6 +79,26 @@ pub struct EndPlan {
     /// Set after a takeover: while no RTP passes in either direction, the party is sent silence in this payload type.
     /// A phone that sends to the source of the last packet may still be sending to the call's previous owner.
     pub keepalive: Option<PayloadType>,
+    /// Further networks from which the party's media is accepted at once, such as a carrier's.
+    pub trusted_networks: Vec<HostRange>,
+    /// The packet time that the party asked for. It applies to audio that the session generates.
+    pub ptime_ms: Option<u16>,
+    /// DTMF digits to generate for the party.
+    pub outgoing_dtmf: Option<OutgoingDtmf>,
+}
+
+/// An IP network, as its first and last address.
+pub type HostRange = std::ops::RangeInclusive<IpAddr>;
+
+/// The DTMF digits for one end. Each is sent once, however many plans repeat it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct OutgoingDtmf {
+    /// The number of digits since the leg began.
+    pub total: u32,
+    /// The most recent ones.
+    pub latest: String,
+    /// A `telephone-event` payload type for RFC 4733 events, or an audio codec for in-band tones.
+    pub payload: PayloadType,
 }
 
 /// A payload type number on one leg and the codec that it maps to (RFC 8866 `a=rtpmap`).
@@ -88,6 +108,8 @@ pub struct PayloadType {
     pub number: u8,
     /// The codec.
     pub codec: Codec,
+    /// The party sends the codec under this number, but receives it under another.
+    pub is_receive_only: bool,
 }
 
 /// A codec, as compared between legs. Format parameters are ignored, because offer/answer has settled them.
@@ -300,6 +322,9 @@ impl EndPlan {
             srtp: None,
             ice: None,
             keepalive: None,
+            trusted_networks: Vec::new(),
+            ptime_ms: None,
+            outgoing_dtmf: None,
         }
     }
 }
@@ -307,7 +332,11 @@ impl EndPlan {
 impl PayloadType {
     /// A payload type for a mono codec.
     pub fn new(number: u8, name: &str, clock_rate: u32) -> Self {
-        Self { number, codec: Codec { name: name.to_owned(), clock_rate, channels: 1 } }
+        Self {
+            number,
+            codec: Codec { name: name.to_owned(), clock_rate, channels: 1 },
+            is_receive_only: false,
+        }
     }
 }
 

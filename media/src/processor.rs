@@ -11,7 +11,7 @@ mod player;
 mod recorder;
 mod transcoder;
 
-pub(crate) use dtmf::event_digit as digit_named;
+pub(crate) use dtmf::{event_code, event_digit};
 
 use std::collections::VecDeque;
 use std::fmt::Debug;

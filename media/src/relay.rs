@@ -8,8 +8,10 @@
 //!
 //! SRTP packets are [decrypted](Relay::unprotect) before these steps and [encrypted](Relay::protect) after them.
 
+mod dtmf;
 mod end;
 mod keepalive;
+mod packetizer;
 mod payloads;
 mod processors;
 mod report;
@@ -183,7 +185,7 @@ impl Relay {
                 continue;
             };
             let Some(sink) = self.end_mut(end) else { continue };
-            let Some(to) = sink.target() else { continue };
+            let Some(to) = sink.target().filter(|_| !sink.is_sending_dtmf()) else { continue };
             let header = sink.rewrite(fan_out, payload_type, packet.len());
             packet::write(header, packet);
             return Some(Forward { end, to });

@@ -101,6 +101,8 @@ pub struct Keys {
     pub theirs: MasterKey,
     /// The crypto suite.
     pub suite: Suite,
+    /// The length of the master key identifier (MKI) in incoming packets, or 0.
+    pub their_mki_len: u8,
 }
 
 impl Keys {
@@ -117,7 +119,7 @@ impl Keys {
         };
         let (client, server) = (master(0)?, master(1)?);
         let (ours, theirs) = if is_client { (client, server) } else { (server, client) };
-        Some(Keys { ours, theirs, suite })
+        Some(Keys { ours, theirs, suite, their_mki_len: 0 })
     }
 }
 
@@ -238,6 +240,7 @@ impl Srtp {
     /// packet is a replay.
     pub fn unprotect(&mut self, packet: &mut [u8]) -> Option<usize> {
         let tag_len = self.keys.suite.tag_len();
+        let packet = self.without_mki(packet, tag_len)?;
         let len = packet.len().checked_sub(tag_len).filter(|len| *len >= HEADER_LEN)?;
         let (body, tag) = packet.split_at_mut(len);
         let (header, clear_len) = (packet::read(body)?, clear_len(body)?);
@@ -273,6 +276,7 @@ impl Srtp {
 
     /// Authenticates and decrypts an SRTCP packet in place, and returns its new length.
     pub fn unprotect_rtcp(&mut self, packet: &mut [u8]) -> Option<usize> {
+        let packet = self.without_mki(packet, self.rtcp_tag_len())?;
         let len = packet.len().checked_sub(self.rtcp_tag_len() + INDEX_LEN)?;
         let (body, rest) = packet.split_at_mut(len);
         let (index, tag) = self.index_and_tag(rest)?;
@@ -283,6 +287,16 @@ impl Srtp {
         let position = PacketPosition { ssrc, index: (index & !ENCRYPTED).into(), clear_len };
         self.theirs.rtcp.decrypt(position, body, &index_field, tag)?;
         Some(len)
+    }
+
+    /// Removes the MKI, which is not authenticated. It stands before the tag, or last with AES-GCM (RFC 7714 section 8.2).
+    fn without_mki<'a>(&self, packet: &'a mut [u8], tag_len: usize) -> Option<&'a mut [u8]> {
+        let len = packet.len().checked_sub(self.keys.their_mki_len.into())?;
+        if len < packet.len() && matches!(self.keys.suite, Suite::AesCm80 | Suite::AesCm32) {
+            let mki_at = len.checked_sub(tag_len)?;
+            packet.copy_within(packet.len() - tag_len.., mki_at);
+        }
+        packet.get_mut(..len)
     }
 
     fn rtcp_tag_len(&self) -> usize {
@@ -473,7 +487,12 @@ mod tests {
 
     /// The two sides of one SRTP session, with mirrored keys.
     fn ends(suite: Suite) -> (Srtp, Srtp) {
-        let keys = Keys { ours: MasterKey([7; MASTER_LEN]), theirs: MasterKey([9; MASTER_LEN]), suite };
+        let keys = Keys {
+            ours: MasterKey([7; MASTER_LEN]),
+            theirs: MasterKey([9; MASTER_LEN]),
+            suite,
+            their_mki_len: 0,
+        };
         (Srtp::new(keys), Srtp::new(Keys { ours: keys.theirs, theirs: keys.ours, ..keys }))
     }
 

@@ -10,7 +10,7 @@
 //! # Use of `rsip`
 //!
 //! Tandem parses received messages with its own scanner, because rsip's parser rejects valid messages (unknown methods,
-//! folded lines, quoted parameters) and copies every header. rsip provides the status codes ([`status`]), generates
+//! folded lines, quoted parameters) and copies every header. rsip builds the REGISTER requests of trunks ([`register`]), provides the status codes ([`status`]), generates
 //! messages for differential tests, and is the baseline in the benchmark. Its URI type is not used because it cannot
 //! hold a user with parameters or an escaped host, nor its digest type, which needs the clear password where Tandem
 //! stores only HA1.
@@ -24,6 +24,7 @@ pub mod message;
 pub mod method;
 pub mod name_addr;
 pub mod params;
+pub mod register;
 pub mod sdp;
 pub mod status;
 pub mod transaction;

@@ -5,6 +5,7 @@
 
 mod edit;
 mod malformed;
+mod multipart;
 mod scan;
 
 use std::net::SocketAddr;

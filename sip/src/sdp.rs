@@ -112,7 +112,8 @@ impl Sdp {
 
     /// The first audio line that isn't rejected.
     pub fn audio(&self) -> Option<&Media> {
-        self.media.iter().find(|m| m.kind == "audio" && m.port != 0)
+        let lines = || self.media.iter().filter(|line| line.kind == "audio" && line.port != 0);
+        lines().find(|line| relay::is_relayable(line)).or_else(|| lines().next())
     }
 
     /// Where the media of this line is to be sent: address and port. `None` for a rejected line.

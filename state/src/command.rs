@@ -405,6 +405,15 @@ pub enum Command {
         #[n(3)]
         on: Option<bool>,
     },
+    /// Records the result of a trunk's registration at its carrier, so that all nodes route by it.
+    #[n(33, since = 3)]
+    SetTrunkRegistration {
+        #[n(1)]
+        trunk: String,
+        /// The SIP status of a failure.
+        #[n(2)]
+        failure: Option<u16>,
+    },
 }
 
 impl Command {
@@ -433,6 +442,7 @@ impl Command {
             | Command::Drain { .. }
             | Command::ServeSip { .. }
             | Command::LiftBan { .. }
+            | Command::SetTrunkRegistration { .. }
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }
@@ -472,6 +482,7 @@ impl Command {
             | Command::ServeSip { .. }
             | Command::ReportAuthFailures { .. }
             | Command::LiftBan { .. }
+            | Command::SetTrunkRegistration { .. }
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }

@@ -40,8 +40,8 @@ pub use flow::targets::{ResolveRequest, ResolvedTarget};
 pub use interface::{Effect, Input, Output, Proposal};
 pub use leg::Leg;
 pub use media::extra_streams::{count_extra_streams, extra_streams_of};
-pub use media::is_relayable;
 pub use media::webrtc::Handshake;
+pub use media::{has_unreadable_body, is_relayable};
 pub use setup::{InterruptedCall, Setup, SetupTarget};
 pub use signalling::messages::epoch_of_cseq;
 pub(crate) use signalling::messages::{ALLOW, last_cseq, unsupported_option_tags};
@@ -169,6 +169,7 @@ pub struct Call {
     flow_state: Option<Box<flow::FlowState>>,
     /// The callee whose early media is relayed to the caller.
     early_media_leg: Option<LegId>,
+    early_audio: media::early::EarlyAudio,
     exchange: Option<signalling::reinvite::Exchange>,
     infos: Vec<signalling::info::RelayedInfo>,
     outputs: VecDeque<Output>,
@@ -340,6 +341,7 @@ impl Machine for Call {
         let others = [
             self.wake_ms(),
             self.emergency_timer_ms,
+            self.early_audio_timer_ms(),
             self.credit.poll_timeout(),
             self.recorder.poll_timeout(),
         ]
@@ -372,6 +374,7 @@ impl Machine for Call {
             | Phase::Ending { .. }
             | Phase::Over => {}
         }
+        self.on_early_audio_timer(now);
         self.on_credit_timer(now);
         self.on_emergency_timer(now);
         self.on_step_timer(now);

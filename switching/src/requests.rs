@@ -151,6 +151,12 @@ impl RequestHandler {
             // The dialled number is validated later, with the call.
             Ok(_) | Err(_) => {}
         }
+        // INVITE and REGISTER check `Require` against the extensions that they support (RFC 3261 section 8.2.2.3).
+        let required: Vec<&str> = request.message.values(Header::Require).collect();
+        if !required.is_empty() && !matches!(row.method, Method::Invite | Method::Register) {
+            let answer = Answer::of(420).with(Header::Unsupported, required.join(", "));
+            return self.answer(request, answer.stateless());
+        }
         if row.is_new_work && !ctx.local.has_quorum() && !is_emergency_invite(ctx, &request.message) {
             self.count(Count::of("tandem_sip_no_quorum_total"));
             return self.answer(request, not_ready_response(ctx));

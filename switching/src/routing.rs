@@ -5,10 +5,12 @@ pub(crate) mod caller_id;
 mod dial_plan;
 pub mod explain;
 pub(crate) mod feature_codes;
+mod numbering_plan;
 pub(crate) mod on_net;
 pub(crate) mod pbx;
 mod phones;
 pub mod rating;
+pub mod reconnect;
 pub mod trunks;
 
 pub(crate) use dial_plan::{e164, external_number, is_tenant_host, without_hash};

@@ -286,13 +286,18 @@ impl SipTransport {
     /// Returns the existing connection to a remote address, or opens one. Messages are queued until it is established,
     /// and failure is reported as [`Incoming::Closed`]. With `name`, uses TLS and verifies the peer's certificate
     /// against it.
+    ///
+    /// The path has the port of the transport's listener, if there is one, instead of the socket's own. Via and Contact
+    /// are made from it, and a peer that opens a connection of its own must find a listener there.
     pub fn connect(&self, remote: SocketAddr, name: Option<&str>) -> Result<Path, ConnectError> {
         let locals = self.shared.tcp_locals.iter().chain(&self.shared.tls_locals);
         let local = locals.into_iter().find(|local| local.is_ipv4() == remote.is_ipv4());
         let name = name
             .map(|name| ServerName::try_from(name.to_owned()).map_err(|_| ConnectError::InvalidServerName));
-        let local = local.ok_or(ConnectError::NoLocalAddress)?.ip();
-        self.shared.connections.connect(local, remote, name.transpose()?)
+        let listeners = if name.is_some() { &self.shared.tls_locals } else { &self.shared.tcp_locals };
+        let listener = listeners.iter().find(|listener| listener.is_ipv4() == remote.is_ipv4());
+        let host = listener.or(local).ok_or(ConnectError::NoLocalAddress)?.ip();
+        self.shared.connections.connect((host, listener.map(SocketAddr::port)), remote, name.transpose()?)
     }
 
     /// Takes over a WebSocket after its HTTP upgrade ([RFC 7118](https://www.rfc-editor.org/rfc/rfc7118)). `read` holds

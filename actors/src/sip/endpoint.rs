@@ -28,6 +28,7 @@ use crate::presence::subscriptions::{self, Subscriptions};
 use crate::registrations::Registrations;
 use crate::sip::admission::Admission;
 use crate::sip::client::Client;
+use crate::sip::connections;
 use crate::sip::mailboxes::EndpointCommand;
 use crate::sip::tasks::{self, Tasks};
 use crate::supervision::timer::Alarm;
@@ -115,7 +116,7 @@ impl EndpointState {
     fn carry_out(&mut self, output: Output) {
         match output {
             Output::Send { flow, bytes } => {
-                if self.dispatch.client.sockets.send(&flow, bytes).is_err() {
+                if connections::send(&self.dispatch.client, &flow, bytes).is_err() {
                     self.input(Input::FlowLost { flow });
                 }
             }

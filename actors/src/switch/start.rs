@@ -284,6 +284,7 @@ fn start_services(services: &Services, dispatch: &Dispatch) {
         .spawn("trunk-dns", with(&(node.clone(), env.hops.clone()), |(node, hops)| dns::serve(node, hops)));
     services.spawn("trunk-pings", with(&dispatch.pings, options_pings::serve));
     services.spawn("trunk-registrations", with(&dispatch.trunk_registrations, registration::serve));
+    services.spawn("connection-keepalives", with(&dispatch.calls, crate::sip::connections::serve));
     services.spawn("recordings", with(&media.recordings, recordings::serve));
     services.spawn(
         "rate-decks",

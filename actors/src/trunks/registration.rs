@@ -6,13 +6,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tandem_sip::message::Message;
-use tandem_state::TenantId;
 use tandem_state::config::Trunk;
+use tandem_state::{Command, State, TenantId};
+use tandem_switching::context::NodeContext;
 use tandem_switching::endpoint::Input;
 use tandem_switching::endpoint::dialog::DialogId;
-use tandem_switching::routing::trunks::{RegisterResult, TrunkRegistration};
+use tandem_switching::routing::trunks::{NO_RESPONSE, RegistrationStatus, TrunkRegistration};
 
 use crate::sip::client::Client;
+use crate::sip::connections;
+
+/// The interval between rounds.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(crate) struct TrunkRegistrations {
     client: Client,
@@ -20,22 +25,13 @@ pub(crate) struct TrunkRegistrations {
     responses: Mutex<Vec<(DialogId, Message)>>,
 }
 
-/// The interval between rounds.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// The delay before a retry after a timeout or a rejection.
-const RETRY_DELAY: Duration = Duration::from_secs(20);
-/// The time to wait for a response before trying the next address or reporting the failure.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// A trunk's registration, and when the next request is due.
-struct TrunkRegistrationState {
-    machine: TrunkRegistration,
-    due: Instant,
-    /// The send time of the pending request.
-    sent_at: Option<Instant>,
-    is_registered: bool,
-    /// The last failure, unless a registration has succeeded since.
-    fault: Option<String>,
+/// The registrations that this node holds.
+#[derive(Default)]
+struct Held {
+    /// By trunk name, each with the status that was last logged.
+    current: BTreeMap<String, (TrunkRegistration, RegistrationStatus)>,
+    /// Registrations whose bindings are being removed.
+    ending: Vec<TrunkRegistration>,
 }
 
 impl TrunkRegistrations {
@@ -53,90 +49,118 @@ impl TrunkRegistrations {
 }
 
 pub(crate) async fn serve(registrations: Arc<TrunkRegistrations>) {
-    let mut all: BTreeMap<String, TrunkRegistrationState> = BTreeMap::new();
+    let (client, mut held, mut kept_alive) = (&registrations.client, Held::default(), Instant::now());
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        for (dialog, response) in registrations.take_responses() {
-            let of = all.iter_mut().find(|(_, state)| state.machine.dialog == dialog);
-            of.into_iter().for_each(|(trunk, state)| state.handle_response(trunk, &response));
+        let view = client.node.cluster.view();
+        held.run_round(client, &client.env.context(&view), registrations.take_responses());
+        if kept_alive.elapsed() >= connections::KEEP_ALIVE_INTERVAL {
+            kept_alive = Instant::now();
+            held.keep_alive(client);
         }
-        let view = registrations.client.node.cluster.view();
-        let wanted: Vec<&Trunk> =
-            match registrations.client.node.cluster.is_leader() && registrations.client.node.lease.holds() {
-                true => view.all_of::<Trunk>(TenantId::PROVIDER).filter(|trunk| trunk.registers()).collect(),
-                false => Vec::new(),
-            };
-        all.retain(|name, state| {
-            let stays = wanted.iter().any(|trunk| trunk.name == *name);
-            if !stays && let Some(trunk) = view.find::<Trunk>(TenantId::PROVIDER, name) {
-                send_register(&registrations, trunk, state, true);
+        held.report(client);
+        if let Some(command) = held.unreplicated_status(&view) {
+            client.node.propose(command).await;
+        }
+    }
+}
+
+impl Held {
+    fn all(&mut self) -> impl Iterator<Item = &mut TrunkRegistration> {
+        self.current.values_mut().map(|(registration, _)| registration).chain(&mut self.ending)
+    }
+
+    fn run_round(&mut self, client: &Client, ctx: &NodeContext<'_>, responses: Vec<(DialogId, Message)>) {
+        for (dialog, response) in responses {
+            self.all().filter(|one| one.dialog == dialog).for_each(|one| one.on_response(ctx, &response));
+        }
+        self.follow_configuration(ctx, client.node.cluster.is_leader() && client.node.lease.holds());
+        for (message, flow) in self.all().filter_map(|one| one.poll(ctx, &client.product)) {
+            if let Some(under) = ctx.lease.epoch {
+                client.endpoints.send(Input::Request { message, flow, under });
+            }
+        }
+        for ended in self.ending.extract_if(.., |one| one.is_over()) {
+            // Both may have used the same Contact at the same registrar, in which case the removal took the new binding.
+            let successor = self.current.get_mut(ended.trunk_name()).map(|(successor, _)| successor);
+            successor.filter(|one| one.flow().is_some()).into_iter().for_each(TrunkRegistration::refresh);
+        }
+    }
+
+    fn follow_configuration(&mut self, ctx: &NodeContext<'_>, is_registrar: bool) {
+        let wanted = || {
+            let trunks = ctx.view.all_of::<Trunk>(TenantId::PROVIDER);
+            trunks.filter(move |trunk| is_registrar && trunk.registers())
+        };
+        self.current.retain(|name, (registration, _)| {
+            let stays = wanted().any(|trunk| trunk.name == *name && registration.update(trunk));
+            if !stays {
+                registration.end();
+                self.ending.push(registration.clone());
+                set_gauge(name, false);
             }
             stays
         });
-        for trunk in wanted {
-            let begin = || TrunkRegistrationState {
-                machine: TrunkRegistration::begin(&registrations.client.env.context(&view)),
-                due: Instant::now(),
-                sent_at: None,
-                is_registered: false,
-                fault: None,
-            };
-            let state = all.entry(trunk.name.clone()).or_insert_with(begin);
-            if state.sent_at.take_if(|sent_at| sent_at.elapsed() >= RESPONSE_TIMEOUT).is_some() {
-                state.record_result(&trunk.name, Some("does not answer".to_owned()));
-            }
-            let try_backup = state.sent_at.is_none()
-                && state.machine.has_backup(&registrations.client.env.context(&view), trunk);
-            if try_backup || state.due <= Instant::now() {
-                (state.due, state.sent_at) = (Instant::now() + RETRY_DELAY, Some(Instant::now()));
-                send_register(&registrations, trunk, state, false);
+        for trunk in wanted() {
+            let begin = || (TrunkRegistration::begin(ctx, trunk), RegistrationStatus::Pending);
+            self.current.entry(trunk.name.clone()).or_insert_with(begin);
+        }
+    }
+
+    /// Keeps the registrations' connections open, and registers again over a new one where one has closed.
+    fn keep_alive(&mut self, client: &Client) {
+        for (registration, _) in self.current.values_mut() {
+            if registration.flow().is_some_and(|flow| !connections::keep_alive(&client.sockets, flow)) {
+                registration.refresh();
             }
         }
-        let faults =
-            all.iter().filter_map(|(trunk, state)| Some(format!("{trunk} {}", state.fault.as_ref()?)));
+    }
+
+    /// Updates the log, the metric and the findings of `doctor`.
+    fn report(&mut self, client: &Client) {
+        for (trunk, (registration, logged)) in &mut self.current {
+            if std::mem::replace(logged, registration.status()) == *logged {
+                continue;
+            }
+            match fault(*logged) {
+                Some(fault) => tracing::warn!(trunk, fault, "trunk registration failed"),
+                None => tracing::info!(trunk, "trunk registered"),
+            }
+            set_gauge(trunk, *logged == RegistrationStatus::Registered);
+        }
+        let faults = self
+            .current
+            .iter()
+            .filter_map(|(trunk, (_, status))| Some(format!("{trunk} {}", fault(*status)?)));
         let advice =
             "inbound calls may fail: after 401, 403 or 407 check the trunk's `auth`, else ask the carrier";
-        registrations.client.node.cluster.warn("registrations at carriers", faults, advice);
+        client.node.cluster.warn("registrations at carriers", faults, advice);
+    }
+
+    /// The command for a result that the replicated state does not have yet. All nodes route by that state.
+    fn unreplicated_status(&self, view: &State) -> Option<Command> {
+        self.current.iter().filter(|_| view.replicates_trunk_registration()).find_map(
+            |(trunk, (_, status))| {
+                let failure = match *status {
+                    RegistrationStatus::Pending => return None,
+                    RegistrationStatus::Registered => None,
+                    RegistrationStatus::Failed(status) => Some(status),
+                };
+                let is_news = view.trunk_health(trunk).registration_failure != failure;
+                is_news.then(|| Command::SetTrunkRegistration { trunk: trunk.clone(), failure })
+            },
+        )
     }
 }
 
-fn send_register(
-    registrations: &Arc<TrunkRegistrations>,
-    trunk: &Trunk,
-    state: &mut TrunkRegistrationState,
-    is_unregister: bool,
-) {
-    let view = registrations.client.node.cluster.view();
-    let ctx = registrations.client.env.context(&view);
-    let request = state.machine.request(&ctx, trunk, is_unregister, &registrations.client.product);
-    if let Some(((message, flow), lease_epoch)) = request.zip(ctx.lease.epoch) {
-        registrations.client.endpoints.send(Input::Request { message, flow, under: lease_epoch });
+fn fault(status: RegistrationStatus) -> Option<String> {
+    match status {
+        RegistrationStatus::Pending | RegistrationStatus::Registered => None,
+        RegistrationStatus::Failed(NO_RESPONSE) => Some("does not answer".to_owned()),
+        RegistrationStatus::Failed(status) => Some(format!("answers {status}")),
     }
 }
 
-impl TrunkRegistrationState {
-    fn handle_response(&mut self, trunk: &str, response: &Message) {
-        let Some(outcome) = self.machine.on_response(response) else { return };
-        self.sent_at = None;
-        match outcome {
-            RegisterResult::Authenticate => self.due = Instant::now(),
-            RegisterResult::Registered(seconds) => {
-                self.due = Instant::now() + Duration::from_secs(seconds / 2).max(RETRY_DELAY);
-                self.record_result(trunk, None);
-            }
-            RegisterResult::Refused(status) => self.record_result(trunk, Some(format!("answers {status}"))),
-        }
-    }
-
-    fn record_result(&mut self, trunk: &str, fault: Option<String>) {
-        let is_registered = fault.is_none();
-        match &fault {
-            Some(fault) => tracing::warn!(trunk, fault, "trunk registration failed"),
-            None if !self.is_registered => tracing::info!(trunk, "trunk registered"),
-            None => {}
-        }
-        (self.is_registered, self.fault) = (is_registered, fault);
-        metrics::gauge!("tandem_trunk_registered", "trunk" => trunk.to_owned())
-            .set(f64::from(u8::from(is_registered)));
-    }
+fn set_gauge(trunk: &str, is_registered: bool) {
+    metrics::gauge!("tandem_trunk_registered", "trunk" => trunk.to_owned()).set(u8::from(is_registered));
 }

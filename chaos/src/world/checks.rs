@@ -51,6 +51,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::ServeSip { .. } => "ServePhones",
         Command::ReportAuthFailures { .. } => "Refused",
         Command::LiftBan { .. } => "LiftBan",
+        Command::SetTrunkRegistration { .. } => "SetTrunkRegistration",
         Command::Checkpoint { .. } => "Checkpoint",
         Command::EndCall { .. } => "EndCall",
         Command::RefuseCall { .. } => "RefuseCall",

@@ -15,6 +15,11 @@ pub(crate) fn event_digit(payload: &[u8]) -> Option<char> {
     code.and_then(|code| DIGITS.get(code)).copied().filter(|_| payload.len() >= 4)
 }
 
+/// The event code of a digit.
+pub(crate) fn event_code(digit: char) -> Option<u8> {
+    u8::try_from(DIGITS.iter().position(|known| *known == digit)?).ok()
+}
+
 /// Detects the DTMF digits of one end.
 #[derive(Debug)]
 pub(super) struct DtmfDetector {

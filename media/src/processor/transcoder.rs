@@ -7,6 +7,8 @@ use crate::plan::{EndId, ProcessorPlan};
 
 /// Maximum number of buffered samples. The oldest are dropped on overflow.
 const BUFFER_SAMPLES: usize = 10 * FRAME;
+/// How far a late packet can be behind: one second.
+const LATE_SAMPLES_MAX: i32 = 8_000;
 
 /// Transcodes one direction.
 #[derive(Debug)]
@@ -35,10 +37,13 @@ impl Processor for Transcoder {
             return;
         }
         let pause = packet.time.wrapping_sub(self.next.unwrap_or(packet.time));
-        if pause.cast_signed() < 0 {
+        let pause = match pause.cast_signed() {
+            0.. => pause,
             // The packet is late: the audio after it has already been sent.
-            return;
-        }
+            behind if behind >= -LATE_SAMPLES_MAX => return,
+            // The sender has restarted its timestamps, as after a change of its source.
+            _ => 0,
+        };
         let length = u32::try_from(packet.samples.len()).unwrap_or(0);
         self.next = Some(packet.time.wrapping_add(length));
         // Preserve gaps from loss or silence suppression in the output.

@@ -2,7 +2,9 @@
 
 use std::net::SocketAddr;
 
+use super::dtmf::DtmfSender;
 use super::keepalive::Keepalive;
+use super::packetizer::Packetizer;
 use super::payloads::{PayloadMap, Payloads};
 use super::report::RtcpState;
 use super::{EndCounters, FanOut};
@@ -39,6 +41,8 @@ pub(super) struct End {
     /// When the party last sent RTP.
     pub(super) last_rtp_us: Option<u64>,
     pub(super) keepalive: Option<Keepalive>,
+    pub(super) dtmf: Option<Box<DtmfSender>>,
+    pub(super) packetizer: Option<Box<Packetizer>>,
     /// The payload type of DTMF events to report, and the timestamp of the last event.
     dtmf_payload_type: Option<u8>,
     last_dtmf_timestamp: Option<u32>,
@@ -79,6 +83,8 @@ impl End {
             last_received_us: None,
             last_rtp_us: None,
             keepalive: None,
+            dtmf: None,
+            packetizer: None,
             dtmf_payload_type: None,
             last_dtmf_timestamp: None,
             srtp: None,
@@ -106,6 +112,9 @@ impl End {
         self.carries = carries;
         let uses_ice = plan.ice.is_some();
         self.latch.set_signalled(now_us, SignalledPeer { sdp_address, sip_source, symmetric, uses_ice });
+        self.latch.trust(&plan.trusted_networks);
+        self.dtmf = DtmfSender::planned(self.dtmf.take(), plan.outgoing_dtmf.as_ref());
+        self.packetizer = Packetizer::planned(self.packetizer.take(), plan.ptime_ms);
         if self.latch.latched().is_none() {
             self.incoming.redirect();
         }
@@ -162,7 +171,7 @@ impl End {
     pub(super) fn new_dtmf_digit(&mut self, header: Header, packet: &[u8]) -> Option<char> {
         let is_new = self.dtmf_payload_type == Some(header.payload_type)
             && self.last_dtmf_timestamp != Some(header.timestamp);
-        let key = if is_new { processor::digit_named(packet::payload(packet)) } else { None };
+        let key = if is_new { processor::event_digit(packet::payload(packet)) } else { None };
         self.last_dtmf_timestamp = key.map_or(self.last_dtmf_timestamp, |_| Some(header.timestamp));
         key
     }

@@ -98,7 +98,7 @@ impl End {
             _ if self.is_burst_due(now_us, keepalive) => (now_us, 0),
             _ => return None,
         };
-        let PayloadType { number, codec } = &keepalive.payload;
+        let PayloadType { number, codec, .. } = &keepalive.payload;
         let (number, clock_rate, coding) = (*number, codec.clock_rate, Coding::of(codec));
         self.keepalive.iter_mut().for_each(|state| state.burst = Some((began_us, sent + 1)));
         if sent == 0 {

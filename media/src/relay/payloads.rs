@@ -63,7 +63,7 @@ impl Payloads {
             return Some(number);
         }
         let mine = self.negotiated.iter().find(|mine| mine.number == number)?;
-        let same = |their: &&PayloadType| their.codec == mine.codec;
+        let same = |their: &&PayloadType| their.codec == mine.codec && !their.is_receive_only;
         // Prefer the same number: a codec may be negotiated twice with different parameters.
         let same_number = theirs.negotiated.iter().filter(same).find(|their| their.number == number);
         same_number.or_else(|| theirs.negotiated.iter().find(same)).map(|their| their.number)

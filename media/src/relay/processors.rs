@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use super::end::End;
+use super::packetizer::Packet;
 use super::{FanOut, Forward, Relay};
 use crate::audio::RATE;
 use crate::codec::{Coding, Decoder, ENCODED_MAX, Encoder};
@@ -20,7 +21,10 @@ const FIRST_OCTET: u8 = 0x80;
 impl Relay {
     /// Whether [`Relay::poll_packet`] must be called every 20 ms.
     pub fn needs_clock(&self) -> bool {
-        self.has_processors() || self.ends.iter().any(|end| end.keepalive.is_some())
+        self.has_processors()
+            || self.ends.iter().any(|end| {
+                end.keepalive.is_some() || end.dtmf.as_ref().is_some_and(|sender| sender.is_pending())
+            })
     }
 
     /// Whether the plan has processors.
@@ -38,9 +42,12 @@ impl Relay {
         self.events.pop_front()
     }
 
-    /// Writes the next generated packet that is due (processor audio, T.38 or keep-alive) into `out`, and returns its
+    /// Writes the next generated packet that is due (DTMF, processor audio, T.38 or keep-alive) into `out`, and returns its
     /// destination and length. Call every 20 ms until it returns `None`.
     pub fn poll_packet(&mut self, now_us: u64, out: &mut [u8]) -> Option<(Forward, usize)> {
+        if let Some(packet) = self.send_dtmf(now_us, out) {
+            return Some(packet);
+        }
         let mut at = 0;
         while let Some(processor) = self.processors.get_mut(at) {
             let Some(frame) = processor.poll_frame(now_us, &mut self.events) else {
@@ -177,7 +184,18 @@ impl End {
         out: &mut [u8],
         encode_payload: impl FnOnce(&mut End, (u8, Coding), &mut [u8]) -> Option<usize>,
     ) -> Option<(SocketAddr, usize)> {
-        let (payload_type, coding) = self.payloads.send_codec()?;
+        let (payload_type, coding) = self.payloads.send_codec().filter(|_| !self.is_sending_dtmf())?;
+        if self.packetizer.is_some() && coding != Coding::Opus {
+            let mut frame = [0; FRAME];
+            encode_payload(self, (payload_type, coding), &mut frame).filter(|length| *length == FRAME)?;
+            let Packet { sequence, timestamp, payload, len } =
+                self.packetizer.as_mut()?.push((source, number), &frame)?;
+            let header = Header { marker: false, payload_type, sequence, timestamp, ssrc: 0 };
+            return self.write_packet(now_us, source, (header, RATE), out, |_, out| {
+                out.get_mut(..len)?.copy_from_slice(payload.get(..len)?);
+                Some(len)
+            });
+        }
         let [.., high, low] = number.to_be_bytes();
         let ticks = u32::try_from(FRAME).unwrap_or(0) * coding.ticks_per_sample();
         let header = Header {

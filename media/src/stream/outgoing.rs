@@ -129,6 +129,11 @@ impl OutgoingStream {
         self.source = None;
     }
 
+    /// Accounts for time that the last packets covered without advancing the timestamp, as those of a DTMF event do.
+    pub fn skip(&mut self, ticks: u32) {
+        self.timestamp = self.timestamp.wrapping_add(ticks);
+    }
+
     /// Returns the outgoing header for a packet from `source`, with `payload_type`. `octets` is the packet's length.
     pub fn rewrite(
         &mut self,

@@ -79,6 +79,9 @@ impl PartialRequest {
     fn top_via_line(&self, source: SocketAddr) -> Option<String> {
         let line = self.values(Id::Via).next()?;
         let top = Split::new(line, b',').next()?;
+        // The response is SIP/2.0, whichever version the request has.
+        let (_, after_version) = top.split_once('/')?.1.split_once('/')?;
+        let top = &format!("SIP/2.0/{after_version}");
         let via = Via::parse(top).ok()?;
         let remaining = Split::new(line, b',').skip(1);
         let stamped = via_with_received(top, &via, source).unwrap_or_else(|| top.to_owned());

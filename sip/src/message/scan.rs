@@ -143,7 +143,10 @@ fn line(bytes: &[u8], at: usize) -> Result<(Range<usize>, usize), ParseError> {
     };
     let text = window.get(..length).unwrap_or_default();
     let text = text.strip_suffix(b"\r").unwrap_or(text);
-    if memchr::memchr2(b'\r', 0, text).is_some() {
+    // A quoted string may have an escaped NUL (RFC 3261 section 25.1), which `as_text` replaces.
+    let is_escaped_nul =
+        |at: usize| at.checked_sub(1).and_then(|before| text.get(before..=at)) == Some(b"\\\0");
+    if !memchr::memchr2_iter(b'\r', 0, text).all(is_escaped_nul) {
         return Err(ParseError::HeaderLine);
     }
     Ok((at..at.saturating_add(text.len()), at.saturating_add(length).saturating_add(1)))
@@ -160,11 +163,11 @@ fn normalise(bytes: &Bytes, head: &Head) -> Result<Bytes, ParseError> {
     Ok(as_text(bytes.slice(..message_end(bytes, head)?), head))
 }
 
-/// If lines are folded or the headers are not UTF-8, returns a copy of the same length with the lines unfolded and
+/// If lines are folded or the headers have a NUL or are not UTF-8, returns a copy of the same length with the lines unfolded and
 /// invalid bytes replaced.
 pub(super) fn as_text(bytes: Bytes, head: &Head) -> Bytes {
     let text = bytes.get(..head.end).unwrap_or_default();
-    if head.folds.is_empty() && std::str::from_utf8(text).is_ok() {
+    if head.folds.is_empty() && memchr(0, text).is_none() && std::str::from_utf8(text).is_ok() {
         return bytes;
     }
     let mut copy = bytes.to_vec();
@@ -172,7 +175,9 @@ pub(super) fn as_text(bytes: Bytes, head: &Head) -> Bytes {
         let before = copy.get_mut(..*fold).unwrap_or_default();
         before.iter_mut().rev().take_while(|b| matches!(b, b'\r' | b'\n')).for_each(|b| *b = b' ');
     }
-    replace_non_utf8(copy.get_mut(..head.end).unwrap_or_default());
+    let text = copy.get_mut(..head.end).unwrap_or_default();
+    text.iter_mut().filter(|byte| **byte == 0).for_each(|byte| *byte = b'?');
+    replace_non_utf8(text);
     Bytes::from(copy)
 }
 
@@ -270,7 +275,8 @@ fn top_via(inner: &Inner) -> Result<Span, ParseError> {
     let line = inner.lines.iter().find(|line| line.id == Id::Via).ok_or(ParseError::Missing("Via"))?;
     let text = inner.text(line.value);
     let value = Split::new(text, b',').next().ok_or(ParseError::Invalid("Via"))?;
-    Via::parse(value).map_err(|_| ParseError::Invalid("Via"))?;
+    // One trailing semicolon is a common slip, and is tolerated.
+    Via::parse(value).ok().filter(|_| !value.contains(";;")).ok_or(ParseError::Invalid("Via"))?;
     let offset = value.as_ptr().addr().saturating_sub(text.as_ptr().addr());
     let start = line.value.range().start.saturating_add(offset);
     Ok(Span::new(start, start.saturating_add(value.len())))

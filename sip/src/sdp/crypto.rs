@@ -20,6 +20,8 @@ pub struct Crypto {
     pub suite: &'static str,
     /// The sender's master key and salt, padded with zeros.
     pub key: [u8; 44],
+    /// The length of the master key identifier (MKI) in the sender's packets, or 0.
+    pub mki_len: u8,
 }
 
 const NAME: &str = "crypto";
@@ -40,23 +42,35 @@ impl Crypto {
         let (tag, suite, keys) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?);
         let (suite, length) = *SUITES.iter().find(|(known, _)| *known == suite)?;
         let keys = keys.strip_prefix("inline:")?;
-        let (key, more) = keys.split_once('|').unwrap_or((keys, ""));
-        // A lifetime may follow the key. An MKI, which has a colon, is not supported.
-        if more.contains(':') || keys.contains(';') || parts.next().is_some() {
+        // A lifetime and an MKI, which has a colon, may follow the key.
+        let mut fields = keys.split('|');
+        let key = fields.next()?;
+        let mki_len = match fields.find_map(|field| field.split_once(':')) {
+            Some((_, length)) => length.parse().ok().filter(|length| (1..=128).contains(length))?,
+            None => 0,
+        };
+        if keys.contains(';') || !parts.all(is_harmless_parameter) {
             return None;
         }
         let raw = STANDARD.decode(key).ok().filter(|raw| raw.len() == length)?;
         let mut key = [0; 44];
         key.get_mut(..length)?.copy_from_slice(&raw);
-        Some(Crypto { tag, suite, key })
+        Some(Crypto { tag, suite, key, mki_len })
     }
 }
 
+/// Whether a session parameter can be ignored (RFC 4568 section 6.3). One that starts with `-` is optional.
+fn is_harmless_parameter(parameter: &str) -> bool {
+    ["-", "WSH=", "FEC_ORDER="].iter().any(|start| parameter.starts_with(start)) || parameter == "KDR=0"
+}
+
+/// With one key the MKI's value does not matter, so it is written as 1. Tandem's own keys have no MKI.
 impl fmt::Display for Crypto {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let length = SUITES.iter().find(|(known, _)| *known == self.suite).map_or(0, |(_, length)| *length);
         let key = self.key.get(..length).unwrap_or_default();
-        write!(f, "{} {} inline:{}", self.tag, self.suite, STANDARD.encode(key))
+        write!(f, "{} {} inline:{}", self.tag, self.suite, STANDARD.encode(key))?;
+        if self.mki_len == 0 { Ok(()) } else { write!(f, "|1:{}", self.mki_len) }
     }
 }
 

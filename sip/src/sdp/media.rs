@@ -213,6 +213,34 @@ impl Media {
         Some(Codec { payload_type, name: name.to_owned(), clock_rate, channels, fmtp })
     }
 
+    /// This line's payload type for the other side's codec. An answer should keep the offer's numbers, but may give a
+    /// dynamic one another (RFC 3264 section 6.1).
+    pub fn payload_type_for(&self, codec: &Codec) -> Option<u8> {
+        let is_same = |own: &Codec| own.label().eq_ignore_ascii_case(&codec.label());
+        let has_number = self.formats.iter().any(|format| format.parse() == Ok(codec.payload_type));
+        match has_number && self.codec(codec.payload_type).as_ref().is_none_or(is_same) {
+            true => Some(codec.payload_type),
+            false => self.codecs().into_iter().find(is_same).map(|own| own.payload_type),
+        }
+    }
+
+    /// Keeps the formats that the other side's line has too, under whichever number.
+    pub fn retain_shared_with(&mut self, other: &Media) {
+        let codecs = self.codecs();
+        self.retain_formats(|format| {
+            match codecs.iter().find(|codec| format.parse() == Ok(codec.payload_type)) {
+                Some(codec) => other.payload_type_for(codec).is_some(),
+                None => other.formats.iter().any(|theirs| theirs == format),
+            }
+        });
+    }
+
+    /// The packet time that the line's party wants to receive: `a=ptime`, limited by `a=maxptime`.
+    pub fn receive_ptime_ms(&self) -> Option<u16> {
+        let longest = self.attribute("maxptime").and_then(|value| value.trim().parse().ok());
+        Some(self.ptime_ms()?.min(longest.unwrap_or(u16::MAX)))
+    }
+
     /// The first primary codec, which is the one in use if this is an answer.
     pub fn primary_codec(&self) -> Option<Codec> {
         self.codecs().into_iter().find(|codec| !codec.is_auxiliary())

@@ -75,11 +75,21 @@ pub fn other_lines(sdp: &Sdp) -> Vec<(StreamId, &Media)> {
     other_lines
 }
 
-/// The relayable extra streams, at most [`EXTRA_STREAMS_MAX`]. There are none without a main line.
+/// The relayable extra streams, at most [`EXTRA_STREAMS_MAX`]. There are none without a main line. Further audio lines
+/// are not among them: they are alternatives to the main line, such as a plain line beside an encrypted one.
 pub fn extra_streams(sdp: &Sdp) -> Vec<StreamId> {
-    let other_lines =
-        other_lines(sdp).into_iter().filter(|(_, line)| main_line(sdp).is_some() && is_relayable(line));
+    let other_lines = other_lines(sdp)
+        .into_iter()
+        .filter(|(_, line)| main_line(sdp).is_some() && is_relayable(line) && line.kind != "audio");
     other_lines.map(|(which, _)| which).take(EXTRA_STREAMS_MAX).collect()
+}
+
+/// Rejects all audio lines except the one at `kept`.
+pub fn keep_audio_line(sdp: &mut Sdp, kept: usize) {
+    for (_, line) in sdp.media.iter_mut().enumerate().filter(|(at, line)| *at != kept && line.kind == "audio")
+    {
+        *line = rejected(line);
+    }
 }
 
 /// Rejects all m-lines except the main one.
@@ -178,7 +188,7 @@ pub fn reoffer(last: &Sdp, theirs: Option<&Sdp>, ours: &LocalMedia<'_>) -> Sdp {
         }
         let agreed = remote.filter(|remote| remote.primary_codec().is_some());
         if let Some(remote) = agreed.filter(|_| line.port != 0) {
-            line.retain_formats(|format| remote.formats.iter().any(|theirs| theirs == format));
+            line.retain_shared_with(remote);
         }
     }
     sdp

@@ -111,7 +111,12 @@ impl State {
 
     fn change_one(&mut self, step: &mut ApplyStep<'_>, change: &ConfigChange) -> Result<Change, Refusal> {
         match change {
-            ConfigChange::Put { tenant, resource } => self.put_any(step, tenant, resource),
+            ConfigChange::Put { tenant, resource } => {
+                if let AnyResource::Trunk(trunk) = &**resource {
+                    self.reset_trunk_health(step, trunk);
+                }
+                self.put_any(step, tenant, resource)
+            }
             ConfigChange::Remove { tenant, kind, key } => self.remove_any(step, tenant, *kind, key),
         }
     }

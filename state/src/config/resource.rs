@@ -48,7 +48,10 @@ pub use crate::tenants::pbx::Pbx;
 pub use crate::tenants::tenant::{DialRules, Limits, Tenant};
 pub use crate::tenants::token::Token;
 pub use crate::tenants::user::{User, UserRole, is_password_hash};
-pub use crate::trunks::trunk::{ForwardedCallerId, Network, Proxy, QualityThresholds, Trunk};
+pub use crate::trunks::trunk::{
+    Dialect, DialledIn, ForwardedCallerId, FromUser, IdentityHeader, Network, NumberFormat, Proxy,
+    QualityThresholds, Trunk, TrunkPreset,
+};
 
 /// Calls a macro with one row for each resource type of a tenant. A row has the type's number, which is never reused;
 /// the name of its list in the apply file and in API paths; and the Rust type. A type comes before the types that refer

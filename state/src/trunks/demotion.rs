@@ -2,10 +2,12 @@
 //! ranks last for a while, and then single calls probe whether it has recovered.
 
 use crate::apply::ApplyStep;
+use crate::bounds::excerpt;
 use crate::calls::{Attempt, Call};
 use crate::config::{QualityThresholds, Trunk};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
+use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 use crate::trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
 
@@ -25,6 +27,8 @@ const DOUBLED_MAX: u32 = 5;
 const BACKOFF_RESET_MS: u64 = 3_600_000;
 /// The moving average gives a new sample the weight of one in this many.
 const SMOOTHING_FACTOR: u32 = 8;
+/// The state machine version from which registration results are replicated, and a change resets a trunk's health.
+const TRUNK_REGISTRATION_SINCE: u16 = 3;
 
 impl State {
     /// The trunks that are currently demoted. They rank last, except for probes.
@@ -125,6 +129,42 @@ impl State {
         }
         if health != self.trunk_health(trunk) {
             self.trunks.health.insert(trunk.to_owned(), health);
+        }
+    }
+
+    /// Whether the active state machine version has [`Command::SetTrunkRegistration`](crate::Command).
+    pub fn replicates_trunk_registration(&self) -> bool {
+        self.apply_version >= TRUNK_REGISTRATION_SINCE
+    }
+
+    /// The SIP status with which a trunk's registration last failed, if the trunk registers and has not since succeeded.
+    pub fn registration_failure(&self, trunk: &str) -> Option<u16> {
+        let failure = self.trunks.health.get(trunk)?.registration_failure?;
+        self.find::<Trunk>(TenantId::PROVIDER, trunk)?.registers().then_some(failure)
+    }
+
+    pub(crate) fn set_trunk_registration(&mut self, trunk: &str, failure: Option<u16>) -> Outcome {
+        if self.find::<Trunk>(TenantId::PROVIDER, trunk).is_none() {
+            return Err(Refusal::NoSuch(format!("trunk {}", excerpt(trunk))));
+        }
+        let health = TrunkHealth { registration_failure: failure, ..self.trunk_health(trunk) };
+        self.trunks.health.insert(trunk.to_owned(), health);
+        Ok(Reply::Done)
+    }
+
+    /// Forgets the health of a trunk that is about to be changed, if the change may cure it: its past calls went to
+    /// another address, or with other credentials, formats or thresholds.
+    pub(crate) fn reset_trunk_health(&mut self, step: &mut ApplyStep<'_>, changed: &Trunk) {
+        let Some(former) = self.find::<Trunk>(TenantId::PROVIDER, &changed.name) else { return };
+        let Trunk { prefixes, channels, rate_deck, weight, hours, brings, from, .. } = former.clone();
+        let is_routing_only =
+            Trunk { prefixes, channels, rate_deck, weight, hours, brings, from, ..changed.clone() }
+                == *former;
+        if is_routing_only || !self.replicates_trunk_registration() {
+            return;
+        }
+        if self.trunks.health.remove(&changed.name).is_some_and(|health| health.active_demotion().is_some()) {
+            step.event(None, EventKind::TrunkRestored(changed.name.clone()));
         }
     }
 

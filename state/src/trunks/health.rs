@@ -80,6 +80,9 @@ pub struct TrunkHealth {
     /// Answers that came late enough to be genuine, for detecting false answer supervision.
     #[n(6)]
     pub plausible: SuccessWindow,
+    /// The SIP status of the last attempt to register at the carrier, if it failed. 408 stands for no response.
+    #[n(7, since = 3)]
+    pub registration_failure: Option<u16>,
 }
 
 /// A sliding window of the latest successes and failures.

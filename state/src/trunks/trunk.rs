@@ -1,8 +1,10 @@
 //! The trunk resource: a SIP trunk to a PSTN carrier, with its routing prefixes, LCR settings, source IP ACL and
 //! quality thresholds.
 
+mod dialect;
 mod proxy;
 
+pub use dialect::{Dialect, DialledIn, FromUser, IdentityHeader, NumberFormat, TrunkPreset};
 pub use proxy::Proxy;
 
 use std::collections::BTreeMap;
@@ -115,8 +117,8 @@ pub struct Trunk {
     #[n(17, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub brings: Vec<String>,
-    /// Country code. The calling code, without `+`, for inbound caller and called numbers that the carrier sends in
-    /// national format. Leave it empty if the carrier sends international numbers. Example: `"44"`.
+    /// Country code. The calling code, without `+`, of the country whose numbering plan the carrier uses for national
+    /// numbers and international prefixes. Leave it empty if all numbers are E.164. Example: `"44"`.
     #[n(18, since = 2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub country: String,
@@ -125,6 +127,54 @@ pub struct Trunk {
     #[n(19, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub backup_proxies: Vec<String>,
+    /// Preset. The carrier's style, which gives the defaults for the number formats, `from_user` and `identity_header`.
+    /// Default: `e164`. Example: `"digits"`.
+    #[n(20, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub preset: Option<TrunkPreset>,
+    /// Called number format. How the called number is sent. A `number_prefix` goes before it, as a tech prefix.
+    /// Default: that of the preset. Example: `"national"`.
+    #[n(21, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub called_format: Option<NumberFormat>,
+    /// Caller ID format. How the calling number is sent, in all headers. Default: that of the preset. Example:
+    /// `"digits"`.
+    #[n(22, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caller_format: Option<NumberFormat>,
+    /// Inbound number format. How the carrier writes numbers without a `+`. If omitted, Tandem infers it from each
+    /// number's prefix and length. Example: `"digits"`.
+    #[n(23, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inbound_format: Option<NumberFormat>,
+    /// Dialled number location. Where an inbound INVITE has the dialled number. If omitted, Tandem takes the first DID
+    /// that it finds in the Request-URI, `P-Called-Party-ID` and `To`; a Request-URI that only repeats the registered
+    /// user name comes last. Example: `"to"`.
+    #[n(24, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dialled_in: Option<DialledIn>,
+    /// From user. Whether `From` has the caller ID or the account's user name. Default: that of the preset. Example:
+    /// `"username"`.
+    #[n(25, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from_user: Option<FromUser>,
+    /// Identity header. The header for the caller ID: `pai`, `ppi`, `both` or `none`. Default: that of the preset.
+    /// Example: `"ppi"`.
+    #[n(26, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub identity_header: Option<IdentityHeader>,
+    /// SIP domain. The host in the Request-URI, `From` and `To` of calls and registrations, if the carrier's domain is
+    /// not its proxy's name. If empty, it is the proxy's host. Example: `"voice.example.com"`.
+    #[n(27, since = 3)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub domain: String,
+    /// Early media limit. How long the caller's audio passes before the answer, as a duration from the first early
+    /// media. The caller hears ringback and announcements regardless. `0s` allows no two-way audio. Default: `30s`.
+    /// Example: `"10s"`.
+    #[n(28, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub early_media: Option<Span>,
 }
 
 const BACKUP_PROXIES_MAX: usize = 7;
@@ -262,6 +312,12 @@ impl Resource for Trunk {
             description: "Demoted. 1 while the trunk ranks last because of poor quality, else 0. Example: `0`.",
             count: |state, _, name| state.trunk_health(name).active_demotion().is_some().into(),
         },
+        StatField {
+            name: "registration_failure",
+            description: "Registration failure. The SIP status with which the carrier refused the last REGISTER, 408 \
+                if it did not respond, or 0. Example: `0`.",
+            count: |state, _, name| state.registration_failure(name).unwrap_or(0).into(),
+        },
     ];
     const PROVIDER_OWNED: bool = true;
     const MAX: usize = TRUNKS_MAX;
@@ -303,6 +359,7 @@ impl Resource for Trunk {
             return Err(ValidationError::new("options_ping", "is not 5s to 1h"));
         }
         self.check_options()?;
+        self.check_dialect()?;
         let QualityThresholds { answered_percent, mos_x100, .. } = self.expected;
         if answered_percent.is_some_and(|percent| percent > 100) || mos_x100.is_some_and(|mos| mos > 450) {
             return Err(ValidationError::new("expected", "has more than 100 percent, or a MOS above 450"));
@@ -437,6 +494,19 @@ impl Network {
             }
             _ => false,
         }
+    }
+
+    /// The first and the last address of the network.
+    pub fn range(&self) -> std::ops::RangeInclusive<IpAddr> {
+        let last = match self.address {
+            IpAddr::V4(first) => {
+                IpAddr::V4((first.to_bits() | u32::MAX.checked_shr(self.bits.into()).unwrap_or(0)).into())
+            }
+            IpAddr::V6(first) => {
+                IpAddr::V6((first.to_bits() | u128::MAX.checked_shr(self.bits.into()).unwrap_or(0)).into())
+            }
+        };
+        self.address..=last
     }
 
     /// Whether the network is larger than any that one company owns. The source address is all that authenticates an

@@ -466,6 +466,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::ServeSip { .. }
         | Command::ReportAuthFailures { .. }
         | Command::LiftBan { .. }
+        | Command::SetTrunkRegistration { .. }
         | Command::PostEntry { .. }
         | Command::LiftBlock { .. }
         | Command::Rerate { .. }

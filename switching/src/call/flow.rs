@@ -482,6 +482,7 @@ impl Call {
         let mut legs = self.confirmed_legs();
         if let Some(id) = legs.find(|leg| leg.media.end == end).map(|leg| leg.id) {
             drop(legs);
+            self.convert_dtmf_event(id, digit);
             self.on_in_call_dtmf(now, id, digit);
         }
     }

@@ -80,6 +80,7 @@ pub struct Leg {
     pub(super) confirmation: AnswerConfirmation,
     /// DTMF digits collected towards an in-call feature code.
     pub(super) dtmf: super::features::transfer::DtmfCollector,
+    pub(super) generated_dtmf: super::media::dtmf::GeneratedDtmf,
     /// The target has a channel limit, so the INVITE waits until a channel is reserved in the Raft log.
     pub(super) has_channel_limit: bool,
     /// The INVITE requests auto-answer.

@@ -1,5 +1,7 @@
 //! SDP offer/answer for each leg, and the call's media plan: codecs, SRTP keys, transcoding and music on hold.
 
+pub(super) mod dtmf;
+pub(super) mod early;
 pub(super) mod extra_streams;
 pub(super) mod timeout;
 pub(super) mod webrtc;
@@ -17,6 +19,7 @@ use tandem_sip::sdp::crypto::Crypto;
 use tandem_sip::sdp::relay::{self, LocalMedia};
 use tandem_sip::sdp::{Direction, Media, Sdp, own};
 use tandem_state::LegDirection;
+use tandem_state::config::Network;
 
 use super::leg::{Hold, Leg, LegMedia, Stage};
 use super::signalling::messages;
@@ -24,12 +27,22 @@ use super::{Call, Effect, Phase};
 use crate::machine::Now;
 use crate::routing::trunks::TrunkLine;
 
-/// Whether an INVITE can be relayed: it has no body, or its SDP has an audio or T.38 stream that Tandem supports.
+/// Whether an INVITE can be relayed: it has no SDP, or its SDP has an audio or T.38 stream that Tandem supports.
 pub fn is_relayable(invite: &Message) -> bool {
     match messages::sdp_body(invite) {
         Some(text) => Sdp::parse(&text).is_ok_and(|sdp| relay::main_line(&sdp).is_some()),
-        None => invite.body().is_empty(),
+        None => !has_unreadable_body(invite),
     }
+}
+
+/// Whether an INVITE has a body that Tandem must understand but cannot (RFC 3261 section 8.2.3). A multipart body without
+/// SDP, such as a location, and a body that is marked as optional leave the offer to the response.
+pub fn has_unreadable_body(invite: &Message) -> bool {
+    let has = |header: &str, text: &str| {
+        invite.header(header).is_some_and(|value| value.to_ascii_lowercase().contains(text))
+    };
+    let is_optional = || has("Content-Type", "multipart/") || has("Content-Disposition", "handling=optional");
+    !invite.body().is_empty() && !invite.has_body_of("application/sdp") && !is_optional()
 }
 
 /// Whether this SDP puts the call on hold (RFC 3264 section 8.4).
@@ -40,7 +53,7 @@ pub(super) fn is_hold(sdp_text: &str) -> bool {
 impl Leg {
     /// Builds this leg's local SDP from the other leg's SDP `far`, with our address and `o=` line.
     pub(super) fn relay_sdp(&mut self, far: &str) -> Option<Arc<str>> {
-        self.build_relayed_sdp(far, None)
+        Some(self.build_relayed_sdp(&Sdp::parse(far).ok()?, None))
     }
 
     /// The SDP to offer to targets that are dialled for this leg. A hold direction is reset to `sendrecv`, because it
@@ -62,14 +75,39 @@ impl Leg {
 
     /// Like `relay_sdp`, but as an answer whose `m=` lines match this leg's offer.
     pub(super) fn relay_answer(&mut self, far: &str) -> Option<Arc<str>> {
-        let offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
-        self.build_relayed_sdp(far, offer.as_ref())
+        let mut offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
+        let mut far = Sdp::parse(far).ok()?;
+        offer.iter_mut().for_each(|offer| self.choose_audio_line(offer, &mut far));
+        Some(self.build_relayed_sdp(&far, offer.as_ref()))
+    }
+
+    /// Where an offer has several audio lines, keeps the one that the other leg's `answer` accepts, if this leg can use it.
+    fn choose_audio_line(&mut self, offer: &mut Sdp, answer: &mut Sdp) {
+        let has_several = |sdp: &Sdp| sdp.media.iter().filter(|line| line.kind == "audio").count() > 1;
+        let Some((first, accepted)) = relay::main_line(offer).zip(relay::main_line(answer)) else { return };
+        if !has_several(offer) || offer.media.get(first).is_some_and(Media::is_fax) {
+            return;
+        }
+        let is_usable = |line: &&Media| {
+            line.kind == "audio"
+                && relay::is_relayable(line)
+                && (line.crypto().is_none() || self.media.key.is_some())
+        };
+        let chosen = offer.media.get(accepted).filter(is_usable).map_or(first, |_| accepted);
+        relay::keep_audio_line(answer, accepted);
+        if chosen < answer.media.len() {
+            answer.media.swap(accepted, chosen);
+        }
+        relay::keep_audio_line(offer, chosen);
+        self.media.remote = Some(offer.to_string().into());
+        if self.media.webrtc.is_none() && self.remote_crypto().is_none() {
+            self.media.key = None;
+        }
     }
 
     /// An unchanged SDP keeps its version (RFC 3264 section 8).
-    fn build_relayed_sdp(&mut self, far: &str, offer: Option<&Sdp>) -> Option<Arc<str>> {
-        let far = Sdp::parse(far).ok()?;
-        let mut sdp = self.with_local_ports(&far, |ours| relay::rewrite(&far, ours));
+    fn build_relayed_sdp(&mut self, far: &Sdp, offer: Option<&Sdp>) -> Arc<str> {
+        let mut sdp = self.with_local_ports(far, |ours| relay::rewrite(far, ours));
         // Fast path: most sessions only ever have one `m=` line.
         let last = || self.media.local.as_deref().filter(|last| last.matches("\nm=").count() > 1);
         match offer {
@@ -79,7 +117,7 @@ impl Leg {
                 sdp = last.into_iter().fold(sdp, |sdp, last| relay::align_offer(sdp, &last));
             }
         }
-        Some(self.set_local_sdp(sdp))
+        self.set_local_sdp(sdp)
     }
 
     /// Builds the local SDP with Tandem's own codecs: an answer to this leg's offer, or an offer if there was none.
@@ -123,7 +161,7 @@ impl Leg {
             (None, Some(crypto)) => (crypto.tag, crypto.suite),
             (None, None) => (1, Suite::default().name()),
         };
-        Some(Crypto { tag, suite, key })
+        Some(Crypto { tag, suite, key, mki_len: 0 })
     }
 
     fn remote_crypto(&self) -> Option<Crypto> {
@@ -229,7 +267,11 @@ impl Leg {
     /// each extra stream that has a media end.
     pub(super) fn with_local_ports<T>(&self, shape: &Sdp, build: impl FnOnce(&LocalMedia<'_>) -> T) -> T {
         let here = self.media.local_address;
-        let port_of = |(which, _)| {
+        let port_of = |(which, line): (_, &Media)| {
+            // A further audio line is an alternative to the main one. An encrypted leg is offered no plain alternative.
+            if line.kind == "audio" {
+                return (self.media.key.is_none() && self.media.webrtc.is_none()).then_some(here.port());
+            }
             // WebRTC clients bundle all streams on one transport, on which Tandem carries only audio.
             let line = self
                 .media
@@ -250,18 +292,27 @@ impl Leg {
         let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
         let mut plan = EndPlan::symmetric(self.media.end, None);
         plan.sip_source = Some(self.flow.remote.ip());
+        plan.trusted_networks =
+            self.trunk_line.iter().flat_map(|line| &line.networks).map(Network::range).collect();
+        plan.outgoing_dtmf = self.outgoing_dtmf();
         let Some(sdp) = remote else { return plan };
         let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get(at)) else {
             return EndPlan { may_send: false, may_receive: false, ..plan };
         };
         plan.carries = if line.is_fax() { MediaKind::Datagrams } else { MediaKind::Audio };
+        plan.ptime_ms = line.receive_ptime_ms();
         let plan = self.with_remote_media(plan, &sdp, line);
         if let Some(plan) = self.webrtc_plan(&plan) {
             return plan;
         }
         let Some(ours) = self.media.key else { return plan };
         let keys = line.crypto().and_then(|crypto| {
-            Some(Keys { ours, theirs: MasterKey(crypto.key), suite: Suite::from_name(crypto.suite)? })
+            Some(Keys {
+                ours,
+                theirs: MasterKey(crypto.key),
+                suite: Suite::from_name(crypto.suite)?,
+                their_mki_len: crypto.mki_len,
+            })
         });
         match keys {
             Some(keys) => EndPlan { srtp: Some(keys), ..plan },
@@ -287,17 +338,22 @@ impl Leg {
         plan
     }
 
-    /// The payload types of our SDP that the peer's SDP lists too.
+    /// The payload types of our SDP that the peer's SDP lists too. Where the peer has another number for a codec, Tandem
+    /// sends with that number and receives both (RFC 3264 section 5.1).
     pub(super) fn payloads(&self) -> Vec<PayloadType> {
         let read = |text: &Option<Arc<str>>| Sdp::parse(text.as_deref()?).ok();
         let (local, remote) = (read(&self.media.local), read(&self.media.remote));
-        let remote_formats = remote.as_ref().and_then(Sdp::audio).map(|line| &line.formats);
-        let has = |codec: &tandem_sip::sdp::Codec| {
-            remote_formats
-                .is_none_or(|formats| formats.iter().any(|their| *their == codec.payload_type.to_string()))
-        };
-        let codecs = local.as_ref().and_then(Sdp::audio).map(|line| line.codecs()).unwrap_or_default();
-        codecs.into_iter().filter(has).map(payload).collect()
+        let theirs = remote.as_ref().and_then(Sdp::audio);
+        let mut payloads = Vec::new();
+        for codec in local.as_ref().and_then(Sdp::audio).map(Media::codecs).unwrap_or_default() {
+            let number = theirs.map_or(Some(codec.payload_type), |theirs| theirs.payload_type_for(&codec));
+            let (Some(number), ours) = (number, payload(codec)) else { continue };
+            if number != ours.number {
+                payloads.push(PayloadType { number, ..ours.clone() });
+            }
+            payloads.push(PayloadType { is_receive_only: number != ours.number, ..ours });
+        }
+        payloads
     }
 
     /// Whether our last SDP put this peer on hold.
@@ -347,7 +403,7 @@ impl Leg {
         let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
         let mut line = local.audio()?.clone();
         if let Some(remote_line) = remote.as_ref().and_then(Sdp::audio) {
-            line.retain_formats(|format| remote_line.formats.iter().any(|their| their == format));
+            line.retain_shared_with(remote_line);
         }
         line.primary_codec()
     }
@@ -363,6 +419,7 @@ pub(super) fn payload(codec: tandem_sip::sdp::Codec) -> PayloadType {
     PayloadType {
         number: codec.payload_type,
         codec: Codec { name: codec.name, clock_rate: codec.clock_rate, channels: codec.channels },
+        is_receive_only: false,
     }
 }
 
@@ -413,6 +470,9 @@ impl Call {
             // Each leg has its own payload type numbers.
             self.set_payloads(&mut plan, callee);
         }
+        if is_bridged && plan.ends.iter().any(|end| !end.payloads.is_empty()) {
+            self.report_unmapped_dtmf(&mut plan, callee);
+        }
         if is_bridged && self.caller.hold != callee.hold {
             let waits = if callee.hold == Hold::Held { &self.caller } else { callee };
             self.set_payloads(&mut plan, callee);
@@ -427,7 +487,22 @@ impl Call {
             self.add_recording_to(&mut plan, callee.id);
         }
         self.plan_extra_streams(&mut plan, callee);
+        if matches!(self.phase, Phase::Dialling { .. }) && self.early_audio == early::EarlyAudio::OneWay {
+            plan.unlink(callee.media.end);
+            callee.media.extra_streams.iter().for_each(|stream| plan.unlink(stream.end));
+        }
         self.emit(Effect::SetMedia(plan));
+    }
+
+    /// Makes the relay report the DTMF events that it cannot pass to the other leg, so that the call converts them.
+    fn report_unmapped_dtmf(&self, plan: &mut MediaPlan, callee: &Leg) {
+        for end in &mut plan.ends {
+            let (leg, peer) =
+                if end.end == callee.media.end { (callee, &self.caller) } else { (&self.caller, callee) };
+            if leg.has_events_unknown_to(peer) {
+                end.dtmf_payload_type = leg.dtmf_payload_type();
+            }
+        }
     }
 
     /// Whether the caller and `callee` have no codec in common.

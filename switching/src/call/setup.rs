@@ -236,6 +236,7 @@ impl Call {
             frozen: None,
             is_emergency: setup.is_emergency,
             emergency_timer_ms: None,
+            early_audio: Default::default(),
             spare_ends: setup.spare_ends,
             deferred_input: None,
             transfer: None,
@@ -356,6 +357,7 @@ pub(super) fn leg(
         session_timer: None,
         min_se: None,
         pending_ping: None,
+        generated_dtmf: Default::default(),
     }
 }
 

@@ -109,12 +109,17 @@ impl RequestHandler {
             let list = unknown.join(", ");
             return self.answer(request, Answer::of(420).with(Header::Unsupported, list).stateless());
         }
+        if call::has_unreadable_body(&request.message) {
+            let answer = Answer::of(415).with("Accept".into(), "application/sdp, multipart/mixed");
+            return self.answer(request, answer.stateless());
+        }
         if call::is_session_interval_too_small(&request.message) {
             let answer = Answer::of(422).with(Header::MinSe, call::MIN_SE_S.to_string());
             return self.answer(request, answer.stateless());
         }
         if linked_calls::is_loopback_flow(&request.flow) {
-            let call = trunks::inbound_parties(ctx.view, "", &request.message);
+            let call =
+                trunks::inbound_parties(ctx.view, &tandem_state::config::Trunk::default(), &request.message);
             return self.on_inbound_call(ctx, request, call, None);
         }
         if let Some(InboundCall { trunk_line, call }) =

@@ -6,17 +6,20 @@
 //! | extension | external | the carrier's `P-Asserted-Identity`, or else the caller's `From` | |
 //! | external | extension | its outbound caller ID | the same in `P-Asserted-Identity` |
 //! | external | forwarded | the number of the forwarding extension or call flow | the same in `P-Asserted-Identity` |
-//! | external | forwarded, [passed through](ForwardedCallerId) | the original caller | forwarder in `Diversion`,
-//! `History-Info` |
+//! | external | forwarded, with `shows: caller` | the original caller | forwarder in `Diversion`, `History-Info` |
 //! | any | withheld (`Privacy`) | anonymous | to a carrier, `P-Asserted-Identity` with `Privacy: id` |
+//!
+//! A trunk's [`Dialect`] can change the number format, the user in `From` and the identity header.
 //!
 //! Extension numbers are never presented externally. A phone's own `P-Asserted-Identity`, `Diversion` and
 //! `History-Info` headers are ignored.
 
 use tandem_sip::message::Message;
-use tandem_sip::uri::Uri;
+use tandem_sip::uri::{Uri, escape_user};
 use tandem_state::Party;
-use tandem_state::config::ForwardedCallerId;
+use tandem_state::config::{Dialect, ForwardedCallerId, FromUser, IdentityHeader, Trunk};
+
+use super::numbering_plan::NumberingPlan;
 
 /// The identity in a `From` header.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,6 +46,8 @@ pub(crate) struct OutboundCallerId {
     pub(crate) caller: Identity,
     /// `P-Asserted-Identity` (RFC 3325), which gives the carrier the number even if it is withheld.
     pub(crate) asserted: Option<String>,
+    /// `P-Preferred-Identity`, for a carrier that wants it instead.
+    pub(crate) preferred: Option<String>,
     pub(crate) is_private: bool,
     /// `Diversion` (RFC 5806): the forwarding party.
     pub(crate) diversion: Option<String>,
@@ -64,21 +69,25 @@ pub(crate) struct Caller<'a> {
     pub(crate) is_pin_verified: bool,
 }
 
-/// Applies the module's table to a call to `called` at a carrier's `host`.
-pub(crate) fn outbound(
-    host: &str,
-    called: &str,
-    shows: ForwardedCallerId,
-    caller: Caller<'_>,
-) -> OutboundCallerId {
+/// Applies the module's table to a call to `called` at a carrier's `host`, in the trunk's dialect.
+pub(crate) fn outbound(host: &str, called: &str, trunk: &Trunk, caller: Caller<'_>) -> OutboundCallerId {
     let Caller { own, original, is_private, .. } = caller;
-    let first = original.filter(|first| shows == ForwardedCallerId::Caller && first.number.starts_with('+'));
-    let presented = first.or(own);
-    let uri = |party: &Party| format!("<sip:{}@{host}>", party.number);
-    let forwarder = own.filter(|_| first.is_some());
+    let Dialect { caller: format, from_user, identity_header, .. } = trunk.dialect();
+    let first =
+        original.filter(|first| trunk.shows == ForwardedCallerId::Caller && first.number.starts_with('+'));
+    let (presented, forwarder) = (first.or(own), own.filter(|_| first.is_some()));
+    let number = |party: &Party| NumberingPlan::of(&trunk.country).format(&party.number, format);
+    let uri = |party: &Party| format!("<sip:{}@{host}>", number(party));
+    let shown = presented.filter(|_| !is_private);
+    let account = trunk.auth.as_ref().filter(|_| from_user == FromUser::Username);
+    let user = account.map(|auth| escape_user(&auth.username).into_owned()).or_else(|| shown.map(number));
+    let name = shown.map_or_else(|| anonymous().name, |party| party.name.clone());
+    let identity =
+        |header| presented.filter(|_| [header, IdentityHeader::Both].contains(&identity_header)).map(uri);
     OutboundCallerId {
-        caller: presented.filter(|_| !is_private).map_or_else(anonymous, |presented| named(presented, host)),
-        asserted: presented.map(uri),
+        caller: user.map_or_else(anonymous, |user| Identity { name, uri: format!("sip:{user}@{host}") }),
+        asserted: identity(IdentityHeader::Pai),
+        preferred: identity(IdentityHeader::Ppi),
         is_private,
         diversion: forwarder.map(|own| format!("{};reason=unconditional", uri(own))),
         history: forwarder.map(|own| format!("{};index=1, <sip:{called}@{host}>;index=1.1;mp=1", uri(own))),
@@ -143,7 +152,7 @@ mod tests {
         let (own, eve) = (party("+442079460000"), party("+49301"));
         let presented = |shows, first: &Party, is_private| {
             let caller = Caller { own: Some(&own), original: Some(first), is_private, ..Caller::default() };
-            outbound("c.example", "+33123", shows, caller)
+            outbound("c.example", "+33123", &Trunk { shows, ..Trunk::default() }, caller)
         };
         let forwarded = presented(ForwardedCallerId::Caller, &eve, false);
         assert_eq!(forwarded.caller.uri, "sip:+49301@c.example");

@@ -296,7 +296,11 @@ fn explain_trunks(
             None => match (demotion, trunks::unavailable_reason(ctx, trunk)) {
                 (Some(why), _) => &format!("; demoted because it {}", why.as_text()),
                 (None, Some(trouble)) => &format!("; this node prefers other trunks because it {trouble}"),
-                (None, None) => "",
+                (None, None) => {
+                    &ctx.view.registration_failure(&trunk.name).map_or_else(String::new, |status| {
+                        format!("; tried last because its registration failed with {status}")
+                    })
+                }
             },
         };
         steps.push(("carrier", format!("{} {cost}{why}", trunk.name)));

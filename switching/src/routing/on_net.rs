@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use tandem_state::Party;
-use tandem_state::config::ForwardedCallerId;
+use tandem_state::config::{ForwardedCallerId, Trunk};
 
 use crate::context::NodeContext;
 use crate::features::linked_calls;
@@ -21,7 +21,12 @@ pub(crate) fn target(ctx: &NodeContext<'_>, to: &Party, caller: Caller<'_>) -> O
     let flow = linked_calls::loopback_flow(ctx.here)?;
     let sent_by = routing::sent_by(ctx.view, &flow);
     let contact = format!("sip:{}@{sent_by}", to.number);
-    let presented = caller_id::outbound(&sent_by, &to.number, ForwardedCallerId::Caller, caller);
+    let presented = caller_id::outbound(
+        &sent_by,
+        &to.number,
+        &Trunk { shows: ForwardedCallerId::Caller, ..Trunk::default() },
+        caller,
+    );
     let trunk_line = TrunkLine { caller_id: presented, called: contact.clone(), ..TrunkLine::empty() };
     Some(Target { trunk_line: Some(Arc::new(trunk_line)), ..Target::new(flow, sent_by, contact) })
 }

@@ -1,32 +1,33 @@
-//! SIP trunks to PSTN carriers. Outbound: selects trunks and their addresses, and the caller ID. Inbound: identifies
-//! the trunk by its source address, and routes the DID to its tenant. Also builds the OPTIONS pings for trunks.
+//! SIP trunks to PSTN carriers: selects the trunks and addresses for an outbound call, and its caller ID. Also builds the
+//! OPTIONS pings for trunks.
 
+mod inbound;
 mod lcr;
 mod registration;
 
+pub(crate) use inbound::inbound_parties;
+pub use inbound::{InboundCall, identify_inbound};
 pub(crate) use lcr::{SkipReason, TrunkCandidate, candidates};
-pub use registration::{RegisterResult, TrunkRegistration};
+pub use registration::{NO_RESPONSE, RegistrationStatus, TrunkRegistration};
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::name_addr::NameAddr;
-use tandem_sip::uri::Uri;
-use tandem_state::config::{ForwardedCallerId, Login, Number, NumberTarget, Proxy, Trunk};
+use tandem_state::config::{Login, Network, Number, NumberTarget, Proxy, Trunk};
 use tandem_state::{CallDirection, Cause, Charge, Flow, Party, State, TenantId, Transport};
 
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::nat::DEFAULT_PORT;
 use crate::endpoint::transport::to_sip;
-use crate::requests::authentication::User;
 use crate::routing::caller_id::{self, Caller};
 use crate::routing::feature_codes::{self, FeatureCode};
+use crate::routing::numbering_plan::NumberingPlan;
 use crate::routing::{self, NoRoute, Route, TARGETS_MAX, Target, on_net, rating};
 
 /// A resolved address of a trunk's proxy.
@@ -52,16 +53,14 @@ pub struct TrunkLine {
     pub(crate) codecs: Vec<String>,
     /// Custom headers for the trunk's calls.
     pub(crate) headers: BTreeMap<String, String>,
+    /// The carrier's networks, from which media is accepted at once.
+    pub(crate) networks: Vec<Network>,
+    /// How long the caller's audio passes before the answer.
+    pub(crate) early_media_ms: Option<u64>,
 }
 
-/// An inbound call from a carrier.
-#[derive(Debug, Clone)]
-pub struct InboundCall {
-    pub trunk_line: Arc<TrunkLine>,
-    /// The caller, as a user of the tenant that owns the DID, and the extension or number to route to. `None` if no
-    /// tenant has the DID.
-    pub call: Option<(User, String)>,
-}
+/// The early media limit of a trunk that sets none. It is enough for the first choices in an IVR that does not answer.
+const EARLY_MEDIA_MS: u64 = 30_000;
 
 /// Routes a call from an extension, within its tenant or to a carrier. `is_private` withholds the caller ID.
 pub fn route_call(
@@ -197,29 +196,46 @@ fn targets(
     caller: Caller<'_>,
     charge: Option<&Charge>,
 ) -> Vec<Target> {
-    let number = match (&trunk.number_prefix, to.number.strip_prefix('+')) {
-        // A `#` must be escaped in a URI.
-        (Some(prefix), Some(digits)) => format!("{}{digits}", prefix.replace('#', "%23")),
-        _ => to.number.clone(),
-    };
+    let number = called_number(trunk, &to.number);
     let target = |(proxy, hop): (Proxy<'_>, Hop)| {
-        let (host, port) = (proxy.uri_host(), proxy.port.map(|port| format!(":{port}")).unwrap_or_default());
+        let (host, port) = (domain(trunk, &proxy), proxy.port.filter(|_| trunk.domain.is_empty()));
+        let port = port.map(|port| format!(":{port}")).unwrap_or_default();
         let trunk_line = Arc::new(TrunkLine {
-            caller_id: caller_id::outbound(&host, &number, trunk.shows, caller),
+            caller_id: caller_id::outbound(&host, &number, trunk, caller),
             called: format!("sip:{number}@{host}"),
             charge: charge.cloned(),
             ..trunk_line(trunk)
         });
         let flow = flow(ctx, hop, proxy.host)?;
-        let transport = match hop.transport {
-            Transport::Udp => String::new(),
-            other => format!(";transport={}", to_sip(other).uri_name()),
-        };
         let sent_by = routing::sent_by(ctx.view, &flow);
-        let target = Target::new(flow, sent_by, format!("sip:{number}@{host}{port}{transport}"));
-        Some(Target { srtp: trunk.srtp, trunk_line: Some(trunk_line), ..target })
+        let uri = format!("sip:{number}@{host}{port}{}", transport_parameter(hop.transport));
+        Some(Target { srtp: trunk.srtp, trunk_line: Some(trunk_line), ..Target::new(flow, sent_by, uri) })
     };
     hops(ctx, trunk).into_iter().filter_map(target).collect()
+}
+
+/// The called number as the carrier wants it in a URI. An emergency number is sent as it was dialled.
+fn called_number(trunk: &Trunk, number: &str) -> String {
+    let Some(digits) = number.strip_prefix('+') else { return number.to_owned() };
+    let formatted = match trunk.dialect().called {
+        Some(format) => NumberingPlan::of(&trunk.country).format(number, format),
+        None if trunk.number_prefix.is_some() => digits.to_owned(),
+        None => number.to_owned(),
+    };
+    // A `#` must be escaped in a URI.
+    trunk.number_prefix.as_deref().unwrap_or_default().replace('#', "%23") + &formatted
+}
+
+/// The host in the URIs of requests that go to this proxy.
+fn domain(trunk: &Trunk, proxy: &Proxy<'_>) -> String {
+    if trunk.domain.is_empty() { proxy.uri_host() } else { trunk.domain.clone() }
+}
+
+fn transport_parameter(transport: Transport) -> String {
+    match transport {
+        Transport::Udp => String::new(),
+        other => format!(";transport={}", to_sip(other).uri_name()),
+    }
 }
 
 /// Builds an OPTIONS ping for each address of a trunk, with the dialog ID that identifies its response.
@@ -236,7 +252,7 @@ pub fn pings(ctx: &NodeContext<'_>, trunk: &Trunk, product: &str) -> Vec<(Dialog
                 &dialog.to_string(),
                 1,
             )
-            .header(Header::Contact, &format!("<sip:{sent_by}>"))
+            .header(Header::Contact, &format!("<sip:{sent_by}{}>", transport_parameter(flow.transport)))
             .header(Header::UserAgent, product);
         Some((dialog, message.build().ok()?, flow))
     };
@@ -257,7 +273,7 @@ fn resolved(ctx: &NodeContext<'_>, proxy: &Proxy<'_>) -> Vec<Hop> {
 }
 
 /// The default port for SIP over TLS.
-const SECURE_PORT: u16 = 5061;
+pub(super) const SECURE_PORT: u16 = 5061;
 
 /// The flow to a trunk address. With TLS, the carrier's certificate must be valid for `host`.
 fn flow(ctx: &NodeContext<'_>, hop: Hop, host: &str) -> Option<Flow> {
@@ -276,6 +292,24 @@ pub(crate) fn reconnect(ctx: &NodeContext<'_>, trunk: &str, lost: &Flow) -> Opti
     let found = hops(ctx, trunk).into_iter().find(|(_, hop)| hop.address == lost.remote);
     let proxy = found.map(|(proxy, _)| proxy).or_else(|| trunk.proxies().next())?;
     flow(ctx, Hop { transport: lost.transport, address: lost.remote }, proxy.host)
+}
+
+/// Opens a connection to a carrier in place of one that has closed. If the carrier had opened that one, its `listener`
+/// is used, or else the trunk's proxy. Returns `None` if the host is no carrier's.
+pub(super) fn reconnect_to_host(
+    ctx: &NodeContext<'_>,
+    closed: &Flow,
+    listener: Option<SocketAddr>,
+) -> Option<Flow> {
+    let trunks = || ctx.view.all_of::<Trunk>(TenantId::PROVIDER);
+    let ways = |trunk| hops(ctx, trunk).into_iter().filter(|(_, hop)| hop.transport == closed.transport);
+    if let Some((proxy, hop)) = trunks().flat_map(ways).find(|(_, hop)| hop.address == closed.remote) {
+        return flow(ctx, hop, proxy.host);
+    }
+    let trunk = trunks().find(|trunk| trunk.allows_source(closed.remote.ip()))?;
+    let listed = || ways(trunk).next().map(|(_, hop)| hop);
+    let hop = listener.map(|address| Hop { transport: closed.transport, address }).or_else(listed)?;
+    flow(ctx, hop, trunk.proxies().next()?.host)
 }
 
 /// An extension's outbound caller ID: its `caller_id`, else the first DID that routes to it, else the tenant's first
@@ -298,60 +332,6 @@ fn outbound_caller_id(view: &State, tenant: TenantId, from: &Party) -> Option<Pa
     Some(Party { number: number.to_owned(), name: from.name.clone() })
 }
 
-/// Identifies the trunk and DID of an inbound INVITE. `None` if `source` is not a trunk's address.
-pub fn identify_inbound(view: &State, source: IpAddr, invite: &Message) -> Option<InboundCall> {
-    let trunks = || view.all_of::<Trunk>(TenantId::PROVIDER).filter(|trunk| trunk.allows_source(source));
-    // Trunks that share an address are distinguished by the username that Tandem registered with.
-    let user = Uri::parse(invite.request_uri()).ok().and_then(|uri| uri.user);
-    let is_named = |trunk: &&Trunk| {
-        trunk.auth.as_ref().is_some_and(|auth| auth.register && Some(auth.username.as_str()) == user)
-    };
-    // Failing that, by the called DID.
-    let called = called_did(view, "", invite).map(|(_, number)| number.number.as_str());
-    let by_number = trunks().filter_map(|trunk| Some((trunk.brings(called?)?, trunk)));
-    let by_number = by_number.max_by_key(|(length, _)| *length).map(|(_, trunk)| trunk);
-    let trunk = trunks().find(is_named).or(by_number).or_else(|| trunks().next())?;
-    let called =
-        called_did(view, &trunk.country, invite).map(|(_, number)| number.number.clone()).unwrap_or_default();
-    Some(InboundCall {
-        trunk_line: Arc::new(TrunkLine { called, ..trunk_line(trunk) }),
-        call: inbound_parties(view, &trunk.country, invite),
-    })
-}
-
-/// The DID that an inbound INVITE calls, and its tenant.
-fn called_did<'a>(view: &'a State, country: &str, invite: &Message) -> Option<(TenantId, &'a Number)> {
-    called(invite).find_map(|dialled| {
-        // Carriers send the number with `+`, with `00`, with neither, or in national format.
-        let bare = dialled.trim_start_matches('+').trim_start_matches("00");
-        let national = || view.find_did(&format!("+{country}{}", bare.trim_start_matches('0')));
-        view.find_did(&format!("+{bare}")).or_else(|| national().filter(|_| !country.is_empty()))
-    })
-}
-
-/// The caller and the destination of an inbound INVITE. Numbers in national format belong to `country`.
-pub(crate) fn inbound_parties(view: &State, country: &str, invite: &Message) -> Option<(User, String)> {
-    let (tenant, number) = called_did(view, country, invite)?;
-    let called = match &number.to {
-        // A PBX needs the DID, not its extension number.
-        NumberTarget::Extension(extension)
-            if view.extension(tenant, extension).is_some_and(|extension| extension.pbx.is_none()) =>
-        {
-            extension
-        }
-        NumberTarget::Extension(_)
-        | NumberTarget::Flow(_)
-        | NumberTarget::Queue(_)
-        | NumberTarget::Room(_) => &number.number,
-    };
-    let (domain, mut party) = (view.tenant(tenant)?.domain.clone(), caller_of(country, invite));
-    // An external caller must not appear to be an extension.
-    if view.extension(tenant, &party.number).is_some() {
-        party.number = "anonymous".to_owned();
-    }
-    Some((User { tenant, domain, party }, called.clone()))
-}
-
 /// The trunk settings for a leg that was taken over.
 pub fn restored_trunk_line(view: &State, trunk: &str) -> Option<Arc<TrunkLine>> {
     view.find::<Trunk>(TenantId::PROVIDER, trunk).map(|trunk| Arc::new(trunk_line(trunk)))
@@ -363,6 +343,8 @@ fn trunk_line(trunk: &Trunk) -> TrunkLine {
         auth: trunk.auth.clone(),
         codecs: trunk.codecs.clone(),
         headers: trunk.headers.clone(),
+        networks: trunk.from.clone(),
+        early_media_ms: Some(trunk.early_media.map_or(EARLY_MEDIA_MS, |limit| limit.0)),
         ..TrunkLine::empty()
     }
 }
@@ -374,63 +356,16 @@ impl TrunkLine {
         TrunkLine {
             trunk: String::new(),
             auth: None,
-            caller_id: caller_id::outbound("", "", ForwardedCallerId::Own, placeholder),
+            caller_id: caller_id::outbound("", "", &Trunk::default(), placeholder),
             called: String::new(),
             charge: None,
             codecs: Vec::new(),
             headers: BTreeMap::new(),
+            networks: Vec::new(),
+            early_media_ms: None,
         }
     }
 }
-
-/// The caller of an inbound call, from `P-Asserted-Identity` (RFC 3325) or else `From`. A withheld number is hidden
-/// from the tenant too.
-fn caller_of(country: &str, invite: &Message) -> Party {
-    if caller_id::requests_privacy(invite) {
-        return Party { number: "anonymous".to_owned(), name: String::new() };
-    }
-    let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
-    let from = asserted.unwrap_or_else(|| invite.from());
-    let number = Uri::parse(from.uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
-    let number =
-        number.filter(|number| number.bytes().all(is_valid_user_byte)).filter(|number| !number.is_empty());
-    let name = from.display_text().chars().take(NAME_MAX).collect();
-    Party { number: with_plus(country, number.unwrap_or_else(|| "anonymous".to_owned())), name }
-}
-
-/// The candidates for the called number. On a registered trunk, the Request-URI may contain only the username.
-fn called(invite: &Message) -> impl Iterator<Item = String> {
-    let others = invite.headers("P-Called-Party-ID").chain(invite.header(Header::To));
-    let others = others.filter_map(|value| NameAddr::parse(value).ok()).map(|value| value.uri);
-    let uris = std::iter::once(invite.request_uri()).chain(others);
-    uris.filter_map(|uri| Some(Uri::parse(uri).ok()?.number()?.into_owned()))
-}
-
-/// Whether the byte is allowed in a caller's number or username. Other bytes could not be sent to phones.
-fn is_valid_user_byte(byte: u8) -> bool {
-    byte.is_ascii_alphanumeric() || b"+-_.*".contains(&byte)
-}
-
-/// The maximum length of a caller's name, in characters.
-const NAME_MAX: usize = 80;
-
-/// Normalises a caller's number to E.164. Some carriers omit the `+`; a long number without a prefix must be
-/// international.
-fn with_plus(country: &str, number: String) -> String {
-    let is_number = number.len() >= DIGITS_MIN && number.bytes().all(|b| b.is_ascii_digit());
-    match (number.strip_prefix("00"), number.strip_prefix('0')) {
-        (Some(rest), _) if is_number => return format!("+{rest}"),
-        (None, Some(rest)) if is_number && !country.is_empty() => return format!("+{country}{rest}"),
-        _ => {}
-    }
-    let is_whole = number.len() >= INTERNATIONAL_DIGITS_MIN
-        && !number.starts_with('0')
-        && number.bytes().all(|b| b.is_ascii_digit());
-    if is_whole { format!("+{number}") } else { number }
-}
-
-/// The minimum length at which a number must include a country code. North American national numbers have ten digits.
-const INTERNATIONAL_DIGITS_MIN: usize = 11;
 
 #[cfg(test)]
 mod tests;

@@ -51,6 +51,8 @@ struct Table {
 #[derive(Debug)]
 struct Open {
     path: Path,
+    /// The socket's own address. For an outgoing connection, the path has the listener's port instead.
+    bound: SocketAddr,
     /// Dropped to close the connection after its queued messages.
     queue: Option<Sender<Bytes>>,
     /// Dropped to reset the connection.
@@ -156,21 +158,23 @@ impl Connections {
 
     pub(super) fn connect(
         &self,
-        local: IpAddr,
+        (host, listening_port): (IpAddr, Option<u16>),
         remote: SocketAddr,
         name: Option<ServerName<'static>>,
     ) -> Result<Path, ConnectError> {
         if let Some(path) = self.table().find(remote, name.as_ref()) {
             return Ok(path);
         }
-        let (socket, local) =
-            outgoing_socket(local, remote).map_err(|error| ConnectError::Io(error.kind()))?;
+        let (socket, bound) =
+            outgoing_socket(host, remote).map_err(|error| ConnectError::Io(error.kind()))?;
+        let local = SocketAddr::new(bound.ip(), listening_port.unwrap_or(bound.port()));
         let transport = if name.is_some() { Transport::Tls } else { Transport::Tcp };
         let connection = self.register(transport, local, remote);
         let connection = connection.map_err(|TooMany| ConnectError::TooMany)?;
         let path = connection.path();
         if let Some(open) = self.table().open.get_mut(&path.connection) {
             open.name.clone_from(&name);
+            open.bound = bound;
         }
         self.inner.runtime.spawn(connection.open(socket, name, self.clone()));
         Ok(path)
@@ -198,8 +202,7 @@ impl Connections {
     /// Resets the connections with these address pairs and returns their number.
     pub(super) fn reset(&self, ends: &HashSet<AddressPair>) -> usize {
         let mut table = self.table();
-        let is_held = |path: &Path| ends.contains(&(path.local, path.remote));
-        let held = table.open.values_mut().filter(|open| is_held(&open.path));
+        let held = table.open.values_mut().filter(|open| ends.contains(&(open.bound, open.path.remote)));
         held.filter_map(|open| open.reset.take()).count()
     }
 
@@ -276,7 +279,10 @@ impl Table {
         self.last_id += 1;
         let path = Path { transport, local, remote, connection: self.last_id };
         let (queue, reset) = (Some(queue), Some(reset));
-        self.open.insert(self.last_id, Open { path, queue, reset, name: None, unauthenticated_slot: None });
+        self.open.insert(
+            self.last_id,
+            Open { path, bound: local, queue, reset, name: None, unauthenticated_slot: None },
+        );
         self.by_remote.insert(remote, self.last_id);
         self.per_source.insert(remote.ip(), from_source + 1);
         Some(path)

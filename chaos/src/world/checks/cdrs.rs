@@ -64,6 +64,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::ServeSip { .. }
             | Command::ReportAuthFailures { .. }
             | Command::LiftBan { .. }
+            | Command::SetTrunkRegistration { .. }
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::Rerate { .. }

@@ -55,7 +55,12 @@ impl WebRtcState {
     }
 
     fn plan(&self, plan: EndPlan, ours: Option<MasterKey>) -> EndPlan {
-        let keys = ours.zip(self.remote_key).map(|(ours, (suite, theirs))| Keys { ours, theirs, suite });
+        let keys = ours.zip(self.remote_key).map(|(ours, (suite, theirs))| Keys {
+            ours,
+            theirs,
+            suite,
+            their_mki_len: 0,
+        });
         EndPlan {
             remote: None,
             remote_rtcp: None,
@@ -137,6 +142,7 @@ impl Leg {
             tag: REMOTE_KEY_TAG,
             suite: suite.name(),
             key,
+            mki_len: 0,
         });
         line.attributes.extend(theirs.map(|theirs| Attribute::new("crypto", theirs.to_string())));
     }

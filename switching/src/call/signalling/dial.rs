@@ -377,13 +377,13 @@ impl Call {
             *ringing =
                 Ringing::Since { propose_at_ms: now.steady_ms.saturating_add(RINGING_CHECKPOINT_DELAY_MS) };
         }
-        let sdp = self.relay_early_media(id, message);
+        let sdp = self.relay_early_media(now, id, message);
         self.send_provisional(now, status, sdp);
     }
 
     /// Relays early media from the first target that sends SDP in a provisional response. Returns the SDP for the
     /// caller.
-    fn relay_early_media(&mut self, id: LegId, message: &Message) -> Option<std::sync::Arc<str>> {
+    fn relay_early_media(&mut self, now: Now, id: LegId, message: &Message) -> Option<std::sync::Arc<str>> {
         let offered = self.caller.media.remote.is_some() && self.caller.stage != Stage::Confirmed;
         let sdp = super::messages::sdp_body(message)?;
         let has_responded = self.early_media_leg == Some(id);
@@ -400,6 +400,7 @@ impl Call {
             true => self.caller.media.local.clone(),
             false => self.caller.relay_answer(&sdp),
         };
+        self.limit_early_audio(now, id);
         self.set_media();
         local
     }

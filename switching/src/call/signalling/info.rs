@@ -1,5 +1,5 @@
-//! Relays SIP INFO (RFC 6086) unchanged, and reads DTMF from it. INFO is independent of offer/answer, and several may
-//! be pending at once.
+//! Relays SIP INFO (RFC 6086), and reads DTMF from it. A digit for a leg that takes DTMF in its media is not relayed as
+//! INFO. INFO is independent of offer/answer, and several may be pending at once.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -7,7 +7,7 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::LegId;
 
-use crate::call::{Call, Phase};
+use crate::call::{Call, Leg, Phase};
 use crate::machine::Now;
 use crate::refusal;
 
@@ -40,6 +40,13 @@ impl Call {
         let (Some(peer), true) = (peer, self.infos.len() < INFOS_MAX) else {
             return self.respond_without_body(id, key, &message, 500, Some(1));
         };
+        if let Some(digit) =
+            digit(&message).filter(|_| self.find_leg(peer).is_some_and(Leg::takes_dtmf_in_media))
+        {
+            self.respond_without_body(id, key, &message, 200, None);
+            self.send_dtmf_in_media(peer, digit);
+            return self.on_in_call_dtmf(now, id, digit);
+        }
         let body = std::str::from_utf8(message.body()).ok().filter(|body| !body.is_empty());
         let kind = message.header(Header::ContentType).unwrap_or("application/dtmf-relay").to_owned();
         let Some(cseq) = self.send_request(peer, &Method::Info, body.map(|body| (kind.as_str(), body)))
@@ -69,9 +76,12 @@ impl Call {
 
     pub(in crate::call) fn complete_info(&mut self, now: Now, id: LegId, cseq: u32, status: u16) {
         let Some(at) = self.infos.iter().position(|relayed| relayed.to == id && relayed.cseq == cseq) else {
-            return;
+            return self.on_generated_info_status(id, cseq, status);
         };
         let relayed = self.infos.remove(at);
+        let is_played =
+            digit(&relayed.request).is_some_and(|digit| self.fall_back_to_tones(id, digit, status));
+        let status = if is_played { 200 } else { status };
         self.respond_without_body(
             relayed.from,
             relayed.key,

@@ -121,6 +121,8 @@ impl Leg {
             .optional_header(Header::Replaces, self.replaces.as_deref())
             .optional_header(Header::Require, self.replaces.as_ref().map(|_| "replaces"))
             .optional_header(Header::SessionExpires, session.as_deref())
+            // An INVITE after a 422 must repeat the peer's minimum (RFC 4028 section 7.4).
+            .optional_header(Header::MinSe, self.min_se.map(|seconds| seconds.to_string()).as_deref())
             .optional_header(Header::Supported, session.as_ref().map(|_| supported));
         // Each phone vendor honours one of these two headers.
         let (alert, info) =
@@ -132,8 +134,12 @@ impl Leg {
         let request = request
             .optional_header(Header::PAssertedIdentity, asserted)
             .optional_header(
+                "P-Preferred-Identity",
+                caller_id.and_then(|caller_id| caller_id.preferred.as_deref()),
+            )
+            .optional_header(
                 Header::Privacy,
-                asserted.filter(|_| caller_id.is_some_and(|caller_id| caller_id.is_private)).map(|_| "id"),
+                caller_id.filter(|caller_id| caller_id.is_private).map(|_| "id"),
             )
             .optional_header(
                 Header::Diversion,
@@ -339,10 +345,8 @@ pub(in crate::call) fn name_addr(name: &str, uri: &str, tag: Option<LegId>) -> S
     }
 }
 
-/// The message's SDP body, if it has one.
+/// The message's SDP, which may be one part of a multipart body.
 pub(in crate::call) fn sdp_body(message: &Message) -> Option<Arc<str>> {
-    if !message.has_body_of("application/sdp") {
-        return None;
-    }
-    message.body_text().map(|text| Arc::from(crypto::to_internal(text)))
+    let text = std::str::from_utf8(message.body_of("application/sdp")?).ok()?;
+    Some(Arc::from(crypto::to_internal(text)))
 }

@@ -123,6 +123,10 @@ impl Call {
         if *message.method() == Method::Update && sdp_body.is_none() {
             return self.on_update_without_sdp(id, key, &message);
         }
+        let early_offer = sdp_body.as_deref().filter(|_| *message.method() == Method::Update);
+        if early_offer.is_some_and(|offer| self.answer_early_update(id, &key, &message, offer)) {
+            return;
+        }
         if (id == self.caller.id && self.is_in_flow()) || self.is_transcoded() {
             return self.answer_offer_locally(now, id, key, &message);
         }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tandem_state::billing::money::{Increments, Money, Tariff};
-use tandem_state::config::{ForwardedCallerId, Login, Secret};
+use tandem_state::config::{Login, Secret, Trunk};
 use tandem_state::{Charge, ClusterTime, NumberClass, Party};
 
 use crate::routing::caller_id::{self, Caller};
@@ -17,8 +17,9 @@ pub(super) fn trunk_line(trunk: &str) -> Arc<TrunkLine> {
     Arc::new(TrunkLine {
         trunk: trunk.into(),
         auth: Some(auth),
-        caller_id: caller_id::outbound(&format!("{trunk}.example"), "+44102", ForwardedCallerId::Own, caller),
+        caller_id: caller_id::outbound(&format!("{trunk}.example"), "+44102", &Trunk::default(), caller),
         called: format!("sip:+44102@{trunk}.example"),
+        early_media_ms: Some(30_000),
         ..TrunkLine::empty()
     })
 }

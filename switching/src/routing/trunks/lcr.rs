@@ -63,7 +63,7 @@ pub(super) fn matching_trunks<'a>(
 }
 
 /// The matching trunks in the order to try them: cheapest first, or longest prefix first where the cost is unknown.
-/// Demoted trunks come after the others. Emergency calls ignore costs and channel limits.
+/// Trunks that are demoted or fail to register come after the others. Emergency calls ignore costs and channel limits.
 pub(crate) fn candidates<'a>(
     ctx: &NodeContext<'a>,
     tenant: TenantId,
@@ -88,7 +88,8 @@ pub(crate) fn candidates<'a>(
     let rank = |candidate: &TrunkCandidate<'a>| {
         let length = Reverse(candidate.cost.and(priced).unwrap_or(candidate.prefix_length));
         let cost = candidate.cost.map(|(of, cost)| (of != currency, of, cost));
-        let is_demoted = ctx.view.demotion_of(&candidate.trunk.name, ctx.now.cluster).is_some();
+        let is_demoted = ctx.view.demotion_of(&candidate.trunk.name, ctx.now.cluster).is_some()
+            || ctx.view.registration_failure(&candidate.trunk.name).is_some();
         // For an emergency call, a trunk that does not serve the country is the last resort.
         let is_last_resort = candidate.prefix_length == 0 && is_emergency;
         (

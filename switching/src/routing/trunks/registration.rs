@@ -3,157 +3,305 @@
 
 use std::net::SocketAddr;
 
-use tandem_sip::build::RequestBuilder;
 use tandem_sip::digest::{Algorithm, ClientCredentials, ServerChallenge, ha1_md5, ha1_sha256};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::name_addr::NameAddr;
+use tandem_sip::register::{RegisterRequest, granted_s};
+use tandem_sip::uri::escape_user;
 use tandem_state::Flow;
 use tandem_state::config::{Login, Trunk};
 
-use super::{flow, hops};
+use super::{domain, flow, hops, transport_parameter};
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
 use crate::routing;
+
+/// The expiry to ask for at first. If the registering node fails, another node takes over before it ends.
+const EXPIRES_S: u32 = 300;
+/// The time to wait for a response before trying the next address or reporting the failure.
+const RESPONSE_TIMEOUT_MS: u64 = 5_000;
+/// The delay after the first failure. It doubles with each further one.
+const RETRY_MS: u64 = 20_000;
+/// The longest delay while the carrier is down. Inbound calls should return soon after the carrier does.
+const OUTAGE_RETRY_MAX_MS: u64 = 120_000;
+/// The longest delay after a rejection, and the longest `Retry-After` that is obeyed. Carriers lock accounts that keep
+/// sending wrong credentials.
+const REJECTED_RETRY_MAX_MS: u64 = 1_800_000;
+/// The shortest time between two refreshes, whatever the registrar grants.
+const REFRESH_MIN_MS: u64 = 1_000;
+/// The status that stands for no response.
+pub const NO_RESPONSE: u16 = 408;
+
+/// The result of the last attempt to register.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RegistrationStatus {
+    /// No attempt has ended yet.
+    Pending,
+    Registered,
+    /// The carrier's SIP status, or [`NO_RESPONSE`].
+    Failed(u16),
+}
 
 /// The client state of a registration at one carrier.
 #[derive(Debug, Clone)]
 pub struct TrunkRegistration {
     /// Identifies the responses.
     pub dialog: DialogId,
+    /// The configuration is kept, because the binding must be removed after the trunk is changed or deleted.
+    trunk: Trunk,
+    status: RegistrationStatus,
+    phase: Phase,
     cseq: u32,
+    expires_s: u32,
+    /// The challenge to answer in the next request, and whether a proxy sent it.
     challenge: Option<(String, bool)>,
-    /// Challenges answered since the last response that was not a challenge.
-    auth_attempts: u32,
+    /// The challenges of the current attempt: whether each came from a proxy, and whether it reported a stale nonce.
+    answered: Vec<(bool, bool)>,
+    /// Consecutive failed attempts.
+    failures: u32,
     /// Addresses that have not responded or have returned 5xx, most recent last. Other addresses are tried first.
     failed_addresses: Vec<SocketAddr>,
-    /// The address of the last request. The registration stays there while it responds.
-    last_address: Option<SocketAddr>,
+    /// The flow and Contact of the last request. The registration stays at that address while it responds.
+    last: Option<(Flow, String)>,
+    is_ending: bool,
 }
 
-/// The carrier's final response to a REGISTER.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RegisterResult {
-    /// Send the request again with credentials.
-    Authenticate,
-    /// The granted expiry in seconds.
-    Registered(u64),
-    /// The SIP status.
-    Refused(u16),
+enum Phase {
+    Due { at_ms: u64 },
+    Sent { until_ms: u64 },
+    Over,
 }
-
-/// The requested expiry. If the registering node fails, another node takes over before it ends.
-const EXPIRES_S: u64 = 300;
 
 impl TrunkRegistration {
-    pub fn begin(known: &NodeContext<'_>) -> TrunkRegistration {
+    pub fn begin(ctx: &NodeContext<'_>, trunk: &Trunk) -> TrunkRegistration {
         TrunkRegistration {
-            dialog: DialogId::from(known.generate_leg_id()),
+            dialog: DialogId::from(ctx.generate_leg_id()),
+            trunk: trunk.clone(),
+            status: RegistrationStatus::Pending,
+            phase: Phase::Due { at_ms: 0 },
             cseq: 0,
+            expires_s: EXPIRES_S,
             challenge: None,
-            auth_attempts: 0,
+            answered: Vec::new(),
+            failures: 0,
             failed_addresses: Vec::new(),
-            last_address: None,
+            last: None,
+            is_ending: false,
         }
     }
 
-    /// Builds the next REGISTER. `is_end` unregisters.
-    pub fn request(
-        &mut self,
-        known: &NodeContext<'_>,
-        trunk: &Trunk,
-        is_end: bool,
-        product: &str,
-    ) -> Option<(Message, Flow)> {
-        let (auth, mut addresses) = (trunk.auth.as_ref()?, hops(known, trunk));
+    pub fn trunk_name(&self) -> &str {
+        &self.trunk.name
+    }
+
+    pub fn status(&self) -> RegistrationStatus {
+        self.status
+    }
+
+    pub fn is_over(&self) -> bool {
+        self.phase == Phase::Over
+    }
+
+    /// The flow over which the carrier delivers calls, while the trunk is registered.
+    pub fn flow(&self) -> Option<&Flow> {
+        self.last.as_ref().filter(|_| self.status == RegistrationStatus::Registered).map(|(flow, _)| flow)
+    }
+
+    /// Adopts a trunk's current configuration. Returns false if that is another account or carrier, which needs a
+    /// registration of its own. Any change ends a back-off, so that an operator sees the effect at once.
+    pub fn update(&mut self, trunk: &Trunk) -> bool {
+        let binding = |trunk: &Trunk| {
+            let username = trunk.auth.as_ref().map(|auth| auth.username.clone());
+            (username, trunk.proxy.clone(), trunk.backup_proxies.clone(), trunk.domain.clone())
+        };
+        if *trunk == self.trunk {
+            return true;
+        }
+        if binding(trunk) != binding(&self.trunk) {
+            return false;
+        }
+        if trunk.auth != self.trunk.auth || self.status != RegistrationStatus::Registered {
+            self.failures = 0;
+            self.refresh();
+        }
+        self.trunk = trunk.clone();
+        true
+    }
+
+    /// Makes the next request due at once.
+    pub fn refresh(&mut self) {
+        (self.phase, self.challenge) = (Phase::Due { at_ms: 0 }, None);
+        self.answered.clear();
+    }
+
+    /// Removes the binding at the carrier, if there may be one.
+    pub fn end(&mut self) {
+        let may_be_bound = self.flow().is_some() || matches!(self.phase, Phase::Sent { .. });
+        self.is_ending = true;
+        self.refresh();
+        if !may_be_bound {
+            self.phase = Phase::Over;
+        }
+    }
+
+    /// The request that is due, if any.
+    pub fn poll(&mut self, ctx: &NodeContext<'_>, product: &str) -> Option<(Message, Flow)> {
+        let now_ms = ctx.now.steady_ms;
+        if matches!(self.phase, Phase::Sent { until_ms } if now_ms >= until_ms) {
+            self.fail(ctx, NO_RESPONSE, None);
+        }
+        if !matches!(self.phase, Phase::Due { at_ms } if now_ms >= at_ms) {
+            return None;
+        }
+        // A name that is not resolved yet is tried again at the next poll.
+        let request = self.request(ctx, product);
+        match request {
+            Some(_) => self.phase = Phase::Sent { until_ms: now_ms + RESPONSE_TIMEOUT_MS },
+            None if self.is_ending => self.phase = Phase::Over,
+            None => {}
+        }
+        request
+    }
+
+    fn request(&mut self, ctx: &NodeContext<'_>, product: &str) -> Option<(Message, Flow)> {
+        let (domain, flow) = self.choose_address(ctx)?;
+        let auth = self.trunk.auth.clone()?;
+        let (sent_by, user) = (routing::sent_by(ctx.view, &flow), escape_user(&auth.username));
+        let registrar = format!("sip:{domain}");
+        let contact = format!("sip:{user}@{sent_by}{}", transport_parameter(flow.transport));
+        self.cseq += 1;
+        let credentials = self.credentials(&auth, &registrar);
+        let (transport, branch) = (to_sip(flow.transport).name(), self.dialog.branch(self.cseq, ""));
+        let request = RegisterRequest {
+            registrar: &registrar,
+            address_of_record: &format!("sip:{user}@{domain}"),
+            contact: &contact,
+            via: &format!("SIP/2.0/{transport} {sent_by};branch={branch};rport"),
+            call_id: &self.dialog.to_string(),
+            cseq: self.cseq,
+            expires_s: if self.is_ending { 0 } else { self.expires_s },
+            user_agent: product,
+            credentials: credentials.as_ref().map(|(value, is_for_proxy)| (value.as_str(), *is_for_proxy)),
+        };
+        let message = request.build()?;
+        self.last = Some((flow.clone(), contact));
+        Some((message, flow))
+    }
+
+    /// The SIP domain and the flow for the next request.
+    fn choose_address(&mut self, ctx: &NodeContext<'_>) -> Option<(String, Flow)> {
+        let last = self.last.as_ref().map(|(flow, _)| flow);
+        let mut addresses = hops(ctx, &self.trunk);
+        // The name of a deleted trunk is no longer resolved.
+        if let Some((last, proxy)) = last.filter(|_| addresses.is_empty()).zip(self.trunk.proxies().next()) {
+            addresses.push((proxy, super::Hop { transport: last.transport, address: last.remote }));
+        }
         let failed = |address| self.failed_addresses.iter().position(|one| *one == address);
         addresses.sort_by_key(|(_, hop)| {
-            (failed(hop.address), self.last_address != Some(hop.address), known.local.is_avoided(hop.address))
+            let is_other = last.is_none_or(|last| last.remote != hop.address);
+            (failed(hop.address).filter(|_| !self.is_ending), is_other, ctx.local.is_avoided(hop.address))
         });
-        let (host, flow) = addresses
+        self.failed_addresses.retain(|failed| addresses.iter().any(|(_, hop)| hop.address == *failed));
+        addresses
             .iter()
-            .find_map(|(proxy, hop)| Some((proxy.uri_host(), flow(known, *hop, proxy.host)?)))?;
-        self.failed_addresses
-            .retain(|one| *one != flow.remote && addresses.iter().any(|(_, hop)| hop.address == *one));
-        self.failed_addresses.push(flow.remote);
-        self.last_address = Some(flow.remote);
-        let (sent_by, uri, user) =
-            (routing::sent_by(known.view, &flow), format!("sip:{host}"), &auth.username);
-        self.cseq += 1;
-        let address_of_record = format!("<sip:{user}@{host}>");
-        let authorization = self.authorization(auth, &uri);
-        let expires_s = if is_end { 0 } else { EXPIRES_S };
-        let message = RequestBuilder::new(Method::Register, &uri)
-            .via(to_sip(flow.transport).name(), &sent_by, &self.dialog.branch(self.cseq, ""))
-            .max_forwards(70)
-            .dialog_headers(
-                &format!("{address_of_record};tag={}", self.dialog),
-                &address_of_record,
-                &self.dialog.to_string(),
-                self.cseq,
-            )
-            .header(Header::Contact, &format!("<sip:{user}@{sent_by}>"))
-            .header(Header::Expires, &expires_s.to_string())
-            .header(Header::UserAgent, product);
-        let message = match &authorization {
-            Some((header, value)) => message.header(*header, value),
-            None => message,
-        };
-        Some((message.build().ok()?, flow))
+            .find_map(|(proxy, hop)| Some((domain(&self.trunk, proxy), flow(ctx, *hop, proxy.host)?)))
     }
 
-    /// Whether the last address has not responded successfully and another has not failed yet, so that a retry can come
-    /// soon.
-    pub fn has_backup(&self, known: &NodeContext<'_>, trunk: &Trunk) -> bool {
-        let is_open = self.last_address.is_some_and(|last_tried| self.failed_addresses.contains(&last_tried));
-        is_open && hops(known, trunk).iter().any(|(_, hop)| !self.failed_addresses.contains(&hop.address))
-    }
-
-    fn authorization(&mut self, auth: &Login, uri: &str) -> Option<(Header<'static>, String)> {
-        let (value, by_proxy) = self.challenge.as_ref()?;
-        let challenge = ServerChallenge::parse(value).ok()?;
+    /// Answers the pending challenge. Each nonce is used once; the next request is challenged again.
+    fn credentials(&mut self, auth: &Login, uri: &str) -> Option<(String, bool)> {
+        let (value, is_from_proxy) = self.challenge.take()?;
+        let challenge = ServerChallenge::parse(&value).ok()?;
         let ha1 = match challenge.algorithm {
             Algorithm::Md5 => ha1_md5,
             Algorithm::Sha256 => ha1_sha256,
         };
         let ha1 = ha1(&auth.username, challenge.realm, &auth.password.0);
-        let (cnonce, nc) = (format!("{:08x}", self.cseq), 1);
-        let client = ClientCredentials { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc };
-        let header = if *by_proxy { Header::ProxyAuthorization } else { Header::Authorization };
-        let answer = challenge.authorization(client, Method::Register.as_str(), uri);
-        // Each nonce is used once; the next request is challenged again.
-        self.challenge = None;
-        Some((header, answer))
+        let cnonce = format!("{:08x}", self.cseq);
+        let client = ClientCredentials { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc: 1 };
+        Some((challenge.authorization(client, Method::Register.as_str(), uri), is_from_proxy))
     }
 
-    /// Handles a response. `None` if it is provisional or belongs to an earlier request.
-    pub fn on_response(&mut self, answer: &Message) -> Option<RegisterResult> {
-        let status = answer.status().filter(|status| *status >= 200)?;
-        if answer.cseq().number != self.cseq {
-            return None;
+    /// Handles a response. One to an earlier request is ignored.
+    pub fn on_response(&mut self, ctx: &NodeContext<'_>, response: &Message) {
+        let Some(status) = response.status().filter(|status| *status >= 200) else { return };
+        if response.cseq().number != self.cseq || self.is_over() {
+            return;
         }
-        if status < 500 {
-            self.failed_addresses.retain(|one| Some(*one) != self.last_address);
+        match status {
+            401 | 407 if self.accept_challenge(response, status == 407) => {
+                self.phase = Phase::Due { at_ms: 0 }
+            }
+            423 if self.accept_min_expires(response) => self.refresh(),
+            _ if self.is_ending && matches!(self.phase, Phase::Due { .. }) => {}
+            200..=299 if !self.is_ending => self.on_registered(ctx, response),
+            _ => self.fail(ctx, status, retry_after_ms(response)),
         }
-        let by_proxy = status == 407;
-        let last_tried = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };
-        let known = |value: &&str| ServerChallenge::parse(value).is_ok();
-        let challenge = answer.headers(last_tried).find(known).filter(|_| matches!(status, 401 | 407));
-        if let Some(challenge) = challenge.filter(|_| self.auth_attempts == 0) {
-            self.challenge = Some((challenge.to_owned(), by_proxy));
-            self.auth_attempts = 1;
-            return Some(RegisterResult::Authenticate);
+    }
+
+    /// A challenge that repeats within one attempt means that the credentials are wrong.
+    fn accept_challenge(&mut self, response: &Message, is_from_proxy: bool) -> bool {
+        let header = if is_from_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };
+        let parsed = |value| Some((value, ServerChallenge::parse(value).ok()?.stale));
+        let Some((value, is_stale)) = response.headers(header).find_map(parsed) else { return false };
+        if self.answered.contains(&(is_from_proxy, is_stale)) {
+            return false;
         }
-        self.auth_attempts = 0;
-        if status >= 300 {
-            return Some(RegisterResult::Refused(status));
+        self.answered.push((is_from_proxy, is_stale));
+        self.challenge = Some((value.to_owned(), is_from_proxy));
+        true
+    }
+
+    /// Adopts a longer `Min-Expires`, for all later refreshes too (section 10.2.8).
+    fn accept_min_expires(&mut self, response: &Message) -> bool {
+        let least = response.header("Min-Expires").and_then(|value| value.trim().parse::<u32>().ok());
+        let longer = least.filter(|least| *least > self.expires_s && !self.is_ending);
+        self.expires_s = longer.unwrap_or(self.expires_s);
+        longer.is_some()
+    }
+
+    fn on_registered(&mut self, ctx: &NodeContext<'_>, response: &Message) {
+        let granted = self.last.as_ref().and_then(|(_, contact)| granted_s(response, contact));
+        let half_ms = u64::from(granted.unwrap_or(self.expires_s).min(self.expires_s)) * 500;
+        let remote = self.last.as_ref().map(|(flow, _)| flow.remote);
+        self.failed_addresses.retain(|failed| Some(*failed) != remote);
+        self.answered.clear();
+        (self.status, self.failures) = (RegistrationStatus::Registered, 0);
+        let wait_ms = if half_ms == 0 { RETRY_MS } else { half_ms.max(REFRESH_MIN_MS) };
+        self.phase = Phase::Due { at_ms: ctx.now.steady_ms + wait_ms };
+    }
+
+    /// Ends the attempt. After a timeout or 5xx, an address that has not failed yet is tried at once.
+    fn fail(&mut self, ctx: &NodeContext<'_>, status: u16, retry_after_ms: Option<u64>) {
+        self.answered.clear();
+        if self.is_ending {
+            self.phase = Phase::Over;
+            return;
         }
-        let expires = answer.header(Header::Expires).and_then(|expires| expires.trim().parse().ok());
-        let of_contact = answer
-            .headers(Header::Contact)
-            .filter_map(|contact| NameAddr::parse(contact).ok()?.param("expires")?.parse::<u64>().ok());
-        Some(RegisterResult::Registered(of_contact.min().or(expires).unwrap_or(EXPIRES_S)))
+        let is_outage = status == NO_RESPONSE || (500..600).contains(&status);
+        let remote = self.last.as_ref().map(|(flow, _)| flow.remote);
+        self.failed_addresses.retain(|failed| Some(*failed) != remote);
+        self.failed_addresses.extend(remote.filter(|_| is_outage));
+        self.status = RegistrationStatus::Failed(status);
+        let is_untried = |address| !self.failed_addresses.contains(&address);
+        if is_outage && hops(ctx, &self.trunk).iter().any(|(_, hop)| is_untried(hop.address)) {
+            return self.refresh();
+        }
+        let longest_ms = if is_outage { OUTAGE_RETRY_MAX_MS } else { REJECTED_RETRY_MAX_MS };
+        let backoff_ms = (RETRY_MS << self.failures.min(10)).min(longest_ms);
+        self.failures += 1;
+        self.phase = Phase::Due { at_ms: ctx.now.steady_ms + retry_after_ms.unwrap_or(backoff_ms) };
     }
 }
+
+/// `Retry-After` may have a comment and parameters after its seconds (section 20.33).
+fn retry_after_ms(response: &Message) -> Option<u64> {
+    let value = response.header(Header::RetryAfter)?.trim();
+    let seconds: u64 = value.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()?;
+    Some(seconds.saturating_mul(1_000).clamp(REFRESH_MIN_MS, REJECTED_RETRY_MAX_MS))
+}
+
+#[cfg(test)]
+mod tests;

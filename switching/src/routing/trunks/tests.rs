@@ -256,7 +256,7 @@ fn lcr_skips_a_carrier_that_makes_a_loss_on_a_short_or_a_long_call() {
 }
 
 #[test]
-fn calls_pings_and_trunk_registration_fail_over_to_backup_proxies() {
+fn calls_and_pings_fail_over_to_backup_proxies() {
     let mut state = state();
     state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
     let text = r#"{"name":"world","proxy":"192.0.2.7","backup_proxies":["192.0.2.8:5070"],"prefixes":["+"],
@@ -275,23 +275,6 @@ fn calls_pings_and_trunk_registration_fail_over_to_backup_proxies() {
     let node = Node::default();
     let known = node.context(&state, 3_000);
     assert_eq!(pings(&known, &trunk, "Tandem").len(), 2);
-    let mut registration = TrunkRegistration::begin(&known);
-    let unanswered = [(); 3].map(|()| {
-        let (_, flow) = registration.request(&known, &trunk, false, "Tandem").unwrap();
-        (flow.remote.port(), registration.has_backup(&known, &trunk))
-    });
-    assert_eq!(unanswered, [(5060, true), (5070, false), (5060, false)]);
-    for _ in 0..3 {
-        let (request, flow) = registration.request(&known, &trunk, false, "Tandem").unwrap();
-        assert_eq!(flow.remote.port(), 5070, "it stays with the proxy that responds");
-        let ok = format!(
-            "SIP/2.0 200 OK\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <sip:u@h>\r\nFrom: <sip:u@h>;tag=1\r\n\
-             Call-ID: 1\r\nCSeq: {} REGISTER\r\n\r\n",
-            request.cseq().number
-        );
-        let ok = Message::parse(ok.into()).unwrap();
-        assert!([&ok, &ok].map(|repeated| registration.on_response(repeated))[0].is_some());
-    }
 }
 
 #[test]
@@ -299,4 +282,102 @@ fn a_nanp_prefix_after_the_country_code_cannot_hide_an_expensive_number() {
     for number in ["+119005550000", "+101188163100000"] {
         assert_eq!(route_dialled(&state(), number), Err(Cause::UnknownNumber), "{number}");
     }
+}
+
+/// Makes `world` the only trunk, with these further fields.
+fn state_with_trunk(fields: &str) -> State {
+    let mut state = state();
+    state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    let text =
+        format!(r#"{{"name":"world","proxy":"192.0.2.7","prefixes":["+"],"from":["192.0.2.7"],{fields}}}"#);
+    let trunk: Trunk = serde_json::from_str(&text).unwrap();
+    let number = Number { number: "+442075866661".into(), to: NumberTarget::Extension("102".into()) };
+    let changes = vec![ConfigChange::put("", trunk), ConfigChange::put("acme", number)];
+    fixture::apply(&mut state, 2_000, Command::Configure { changes });
+    state
+}
+
+const ACCOUNT: &str = r#""auth":{"username":"442075866660","password":"topsecret","register":true}"#;
+
+#[test]
+fn an_outbound_call_is_written_in_the_carriers_dialect() {
+    let written = |fields: &str| {
+        let target = route_dialled(&state_with_trunk(fields), "+441632960000").unwrap().targets.remove(0);
+        let id = target.trunk_line.unwrap().caller_id.clone();
+        let header = |value: Option<String>| value.unwrap_or("-".into());
+        format!("{} {} {} {}", target.contact, id.caller.uri, header(id.asserted), header(id.preferred))
+            .replace("sip:", "")
+            .replace("@192.0.2.7", "")
+    };
+    for (fields, expected) in [
+        (r#""preset":"e164""#, "+441632960000 +442075866660 <+442075866660> -"),
+        (r#""number_prefix":"""#, "441632960000 +442075866660 <+442075866660> -"),
+        (r#""preset":"digits""#, "441632960000 442075866660 <442075866660> -"),
+        (r#""preset":"international","identity_header":"none""#, "00441632960000 00442075866660 - -"),
+        (
+            r#""preset":"national","country":"44","caller_format":"e164""#,
+            "01632960000 +442075866660 <+442075866660> -",
+        ),
+        (
+            r#""called_format":"e164","number_prefix":"77#""#,
+            "77%23+441632960000 +442075866660 <+442075866660> -",
+        ),
+        (&format!(r#""preset":"account_ppi",{ACCOUNT}"#), "+441632960000 442075866660 - <+442075866660>"),
+        (
+            r#""domain":"c.example","identity_header":"none""#,
+            "+441632960000@c.example +442075866660@c.example - -",
+        ),
+    ] {
+        assert_eq!(written(fields), expected, "{fields}");
+    }
+}
+
+#[test]
+fn the_dialled_number_decides_although_the_account_name_is_a_did() {
+    let called = |fields: &str, to: &str, more: &str| {
+        let text = format!(
+            "INVITE sip:442075866660@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nTo: <sip:{to}@h>\r\n\
+             From: <sip:1@h>;tag=1\r\nCall-ID: 1\r\nCSeq: 1 INVITE\r\n{more}\r\n"
+        );
+        let (state, invite) = (state_with_trunk(fields), Message::parse(text.into()).unwrap());
+        identify_inbound(&state, "192.0.2.7".parse().unwrap(), &invite)
+            .unwrap()
+            .call
+            .map(|(_, called)| called)
+    };
+    assert_eq!(called(ACCOUNT, "442075866661", "").as_deref(), Some("102"));
+    assert_eq!(
+        called(ACCOUNT, "442075866660", "P-Called-Party-ID: <tel:+442075866661>\r\n").as_deref(),
+        Some("102")
+    );
+    assert_eq!(
+        called(ACCOUNT, "447700900123", "").as_deref(),
+        Some("101"),
+        "a call that was forwarded to the account"
+    );
+    assert_eq!(called(r#""weight":1"#, "442075866661", "").as_deref(), Some("101"));
+    assert_eq!(called(r#""dialled_in":"to","country":"44""#, "02075866661", "").as_deref(), Some("102"));
+    assert_eq!(called(r#""dialled_in":"p_called_party_id""#, "442075866661", ""), None);
+}
+
+#[test]
+fn a_trunk_that_fails_to_register_is_tried_last_until_it_is_changed() {
+    let mut state = state_with_trunk(&format!(r#""backup_proxies":[],{ACCOUNT}"#));
+    let world = state.find::<Trunk>(TenantId::PROVIDER, "world").unwrap().clone();
+    let put = |trunk: Trunk| Command::Configure { changes: vec![ConfigChange::put("", trunk)] };
+    let first = |state: &State| {
+        route_dialled(state, "+33123").unwrap().targets[0].trunk_line.clone().unwrap().trunk.clone()
+    };
+    fixture::apply(&mut state, 2_000, put(Trunk { name: "zulu".into(), auth: None, ..world.clone() }));
+    assert_eq!(first(&state), "world");
+    fixture::apply(
+        &mut state,
+        2_000,
+        Command::SetTrunkRegistration { trunk: "world".into(), failure: Some(403) },
+    );
+    assert_eq!(first(&state), "zulu");
+    fixture::apply(&mut state, 2_000, put(Trunk { channels: Some(9), ..world.clone() }));
+    assert_eq!(first(&state), "zulu", "a channel limit cures nothing");
+    fixture::apply(&mut state, 2_000, put(Trunk { proxy: "192.0.2.9".into(), ..world }));
+    assert_eq!(first(&state), "world");
 }

@@ -1,0 +1,62 @@
+//! Keeps the TCP and TLS connections of calls open, and replaces one that has closed.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tandem_sip::message::Message;
+use tandem_state::{Flow, Transport};
+use tandem_switching::routing::reconnect;
+
+use crate::calls::Calls;
+use crate::sip::client::Client;
+use crate::sip::sockets::{SendFailed, Sockets};
+
+/// Below the idle timeouts of NATs, load balancers and SBCs, of which the shortest are about a minute.
+pub(crate) const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(25);
+
+/// The CRLF keep-alive (RFC 5626 section 4.4.1). A peer that does not know it skips it (RFC 3261 section 7.5).
+const PING: Bytes = Bytes::from_static(b"\r\n\r\n");
+
+fn is_stream(flow: &Flow) -> bool {
+    matches!(flow.transport, Transport::Tcp | Transport::Tls)
+}
+
+/// Sends a keep-alive on a TCP or TLS flow. Returns false if this node knows that the connection has closed.
+pub(crate) fn keep_alive(sockets: &Sockets, flow: &Flow) -> bool {
+    !is_stream(flow) || sockets.send(flow, PING).is_ok()
+}
+
+/// The service that sends keep-alives on the connections of this node's calls.
+pub(crate) async fn serve(calls: Arc<Calls>) {
+    loop {
+        tokio::time::sleep(KEEP_ALIVE_INTERVAL).await;
+        let mut flows = std::collections::HashSet::new();
+        for slot in calls.registry.ids().into_iter().filter_map(|id| calls.call(id)) {
+            slot.with(|call| {
+                flows.extend(
+                    call.legs_in_use().map(|leg| leg.phone().flow).filter(|flow| is_stream(flow)).cloned(),
+                );
+            });
+        }
+        for flow in flows {
+            keep_alive(&calls.sockets, &flow);
+        }
+    }
+}
+
+/// Sends a message. If its connection has closed, a request within a dialog goes over another connection to the peer.
+pub(crate) fn send(client: &Client, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
+    client.sockets.send(flow, bytes.clone()).or_else(|_| resend(client, flow, bytes))
+}
+
+/// Sends a request whose connection has closed over another one.
+pub(crate) fn resend(client: &Client, closed: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
+    let request =
+        Some(bytes.clone()).filter(|_| is_stream(closed)).and_then(|bytes| Message::parse(bytes).ok());
+    let flow =
+        request.and_then(|request| client.env.decide(|ctx| reconnect::other_flow(ctx, closed, &request)));
+    client.sockets.send(&flow.ok_or(SendFailed)?, bytes)?;
+    metrics::counter!("tandem_sip_reconnected_total").increment(1);
+    Ok(())
+}

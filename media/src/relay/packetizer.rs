@@ -1,0 +1,56 @@
+//! Regroups the 20 ms frames that Tandem generates into the packet time that a party asked for (`a=ptime`).
+//!
+//! This applies to G.711 and G.722, which have one octet for each tick of the RTP clock. Every Opus receiver accepts 20 ms.
+
+use crate::codec::ENCODED_MAX;
+use crate::plan::EndId;
+use crate::processor::FRAME;
+
+const OCTETS_PER_MS: usize = 8;
+
+#[derive(Debug)]
+pub(super) struct Packetizer {
+    /// The payload length of a packet.
+    octets: usize,
+    buffer: Vec<u8>,
+    /// The source and number of the frame that continues the buffer.
+    next: Option<(EndId, u32)>,
+    sequence: u16,
+}
+
+/// A full packet.
+pub(super) struct Packet {
+    pub(super) sequence: u16,
+    pub(super) timestamp: u32,
+    pub(super) payload: [u8; ENCODED_MAX],
+    pub(super) len: usize,
+}
+
+impl Packetizer {
+    /// The state under a new plan. Returns `None` where frames are sent as they are: up to 20 ms, and above 60 ms.
+    pub(super) fn planned(before: Option<Box<Self>>, ptime_ms: Option<u16>) -> Option<Box<Self>> {
+        let octets = usize::from(ptime_ms?) * OCTETS_PER_MS;
+        if !(FRAME + 1..=ENCODED_MAX).contains(&octets) {
+            return None;
+        }
+        let new =
+            || Packetizer { octets, buffer: Vec::with_capacity(octets + FRAME), next: None, sequence: 0 };
+        Some(before.filter(|before| before.octets == octets).unwrap_or_else(|| Box::new(new())))
+    }
+
+    /// Adds a frame, and returns the packet that it completes. A gap or another source discards a partial packet.
+    pub(super) fn push(&mut self, (source, number): (EndId, u32), frame: &[u8]) -> Option<Packet> {
+        let following = number.wrapping_add(1);
+        if self.next.replace((source, following)) != Some((source, number)) {
+            self.buffer.clear();
+        }
+        self.buffer.extend(frame);
+        let mut payload = [0; ENCODED_MAX];
+        payload.get_mut(..self.octets)?.copy_from_slice(self.buffer.get(..self.octets)?);
+        let end = following.wrapping_mul(u32::try_from(FRAME).ok()?);
+        let timestamp = end.wrapping_sub(u32::try_from(self.buffer.len()).ok()?);
+        self.buffer.drain(..self.octets);
+        self.sequence = self.sequence.wrapping_add(1);
+        Some(Packet { sequence: self.sequence, timestamp, payload, len: self.octets })
+    }
+}

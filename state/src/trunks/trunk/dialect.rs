@@ -1,0 +1,151 @@
+//! The SIP dialect of a carrier: number formats, and the headers that carry the numbers.
+
+use serde::{Deserialize, Serialize};
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use super::{Trunk, ValidationError};
+
+/// A set of defaults for a common style of carrier. A field that the trunk sets itself overrides the preset.
+///
+/// - `e164`: all numbers have a `+`, and the caller ID is in `From` and `P-Asserted-Identity`.
+/// - `digits`: all numbers have a country code but no `+`, in both directions.
+/// - `international`: all numbers start with the international prefix of the trunk's `country`, or with `00`.
+/// - `national`: numbers are written as they are dialled in the trunk's `country`.
+/// - `account_pai`: `From` has the account's user name, and `P-Asserted-Identity` has the caller ID.
+/// - `account_ppi`: `From` has the account's user name, and `P-Preferred-Identity` has the caller ID.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum TrunkPreset {
+    #[n(1)]
+    E164,
+    #[n(2)]
+    Digits,
+    #[n(3)]
+    International,
+    #[n(4)]
+    National,
+    #[n(5)]
+    AccountPai,
+    #[n(6)]
+    AccountPpi,
+}
+
+/// How a carrier writes a number. The examples are for +442079460000 on a trunk with `country: "44"`.
+///
+/// - `e164`: `+442079460000`.
+/// - `digits`: `442079460000`.
+/// - `international`: `00442079460000`, with the international prefix of the trunk's country, or `00` without one.
+/// - `national`: `02079460000`. A foreign number is written as for `international`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum NumberFormat {
+    #[default]
+    #[n(1)]
+    E164,
+    #[n(2)]
+    Digits,
+    #[n(3)]
+    International,
+    #[n(4)]
+    National,
+}
+
+/// The part of an inbound INVITE that has the dialled number.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum DialledIn {
+    #[n(1)]
+    RequestUri,
+    #[n(2)]
+    To,
+    #[n(3)]
+    PCalledPartyId,
+}
+
+/// The user part of `From` in an outbound call: the `caller_id`, or the `username` of the trunk's `auth`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum FromUser {
+    #[default]
+    #[n(1)]
+    CallerId,
+    #[n(2)]
+    Username,
+}
+
+/// The header that gives a carrier the caller ID (RFC 3325): `pai` is `P-Asserted-Identity`, and `ppi` is
+/// `P-Preferred-Identity`. With `none`, a carrier cannot tell who makes a call with a withheld number.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum IdentityHeader {
+    #[default]
+    #[n(1)]
+    Pai,
+    #[n(2)]
+    Ppi,
+    #[n(3)]
+    Both,
+    #[n(4)]
+    None,
+}
+
+/// A trunk's dialect, with its preset applied.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Dialect {
+    /// `None` leaves the format to `number_prefix`.
+    pub called: Option<NumberFormat>,
+    pub caller: NumberFormat,
+    /// `None` infers the format of each number.
+    pub inbound: Option<NumberFormat>,
+    pub from_user: FromUser,
+    pub identity_header: IdentityHeader,
+}
+
+impl TrunkPreset {
+    fn dialect(self) -> Dialect {
+        let usual = Dialect::default();
+        let all = |format| Dialect { called: Some(format), caller: format, inbound: Some(format), ..usual };
+        let account = |identity_header| Dialect { from_user: FromUser::Username, identity_header, ..usual };
+        match self {
+            TrunkPreset::E164 => usual,
+            TrunkPreset::Digits => all(NumberFormat::Digits),
+            TrunkPreset::International => all(NumberFormat::International),
+            TrunkPreset::National => all(NumberFormat::National),
+            TrunkPreset::AccountPai => account(IdentityHeader::Pai),
+            TrunkPreset::AccountPpi => account(IdentityHeader::Ppi),
+        }
+    }
+}
+
+impl Trunk {
+    pub fn dialect(&self) -> Dialect {
+        let preset = self.preset.map(TrunkPreset::dialect).unwrap_or_default();
+        Dialect {
+            called: self.called_format.or(preset.called),
+            caller: self.caller_format.unwrap_or(preset.caller),
+            inbound: self.inbound_format.or(preset.inbound),
+            from_user: self.from_user.unwrap_or(preset.from_user),
+            identity_header: self.identity_header.unwrap_or(preset.identity_header),
+        }
+    }
+
+    pub(super) fn check_dialect(&self) -> Result<(), ValidationError> {
+        let Dialect { called, caller, inbound, from_user, .. } = self.dialect();
+        if self.country.is_empty() && [called, Some(caller), inbound].contains(&Some(NumberFormat::National))
+        {
+            return Err(ValidationError::new("country", "is required for numbers in national format"));
+        }
+        if from_user == FromUser::Username && self.auth.is_none() {
+            return Err(ValidationError::new("auth", "is required to put the user name in From"));
+        }
+        let is_host = |byte: u8| byte.is_ascii_alphanumeric() || b"-.".contains(&byte);
+        if self.domain.len() > 253 || !self.domain.bytes().all(is_host) {
+            return Err(ValidationError::new(
+                "domain",
+                "must be a host name without a port, such as example.com",
+            ));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,122 @@
+//! Inbound calls from carriers: identifies the trunk by its source address, finds the dialled DID, and normalises the
+//! caller's number.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::name_addr::NameAddr;
+use tandem_sip::uri::Uri;
+use tandem_state::config::{DialledIn, Number, NumberTarget, Trunk};
+use tandem_state::{Party, State, TenantId};
+
+use super::{TrunkLine, trunk_line};
+use crate::requests::authentication::User;
+use crate::routing::caller_id;
+use crate::routing::numbering_plan::NumberingPlan;
+
+/// The maximum length of a caller's name, in characters.
+const NAME_MAX: usize = 80;
+
+/// An inbound call from a carrier.
+#[derive(Debug, Clone)]
+pub struct InboundCall {
+    pub trunk_line: Arc<TrunkLine>,
+    /// The caller, as a user of the tenant that owns the DID, and the extension or number to route to. `None` if no
+    /// tenant has the DID.
+    pub call: Option<(User, String)>,
+}
+
+/// Identifies the trunk and DID of an inbound INVITE. `None` if `source` is not a trunk's address.
+pub fn identify_inbound(view: &State, source: IpAddr, invite: &Message) -> Option<InboundCall> {
+    let trunks = || view.all_of::<Trunk>(TenantId::PROVIDER).filter(|trunk| trunk.allows_source(source));
+    let did = |trunk| called_did(view, trunk, invite).map(|(_, did)| did.number.as_str());
+    // Trunks that share an address are distinguished by the user name that Tandem registered with, or else by the DID.
+    let by_did = || {
+        let bringing = trunks().filter(|trunk| !trunk.brings.is_empty());
+        let matching = bringing.filter_map(|trunk| Some((trunk.brings(did(trunk)?)?, trunk)));
+        matching.max_by_key(|(length, _)| *length).map(|(_, trunk)| trunk)
+    };
+    let trunk = trunks()
+        .find(|trunk| is_sent_to_contact(trunk, invite))
+        .or_else(by_did)
+        .or_else(|| trunks().next())?;
+    let called = did(trunk).unwrap_or_default().to_owned();
+    Some(InboundCall {
+        trunk_line: Arc::new(TrunkLine { called, ..trunk_line(trunk) }),
+        call: inbound_parties(view, trunk, invite),
+    })
+}
+
+/// Whether the Request-URI has the user name of the trunk's registered Contact.
+fn is_sent_to_contact(trunk: &Trunk, invite: &Message) -> bool {
+    let user = Uri::parse(invite.request_uri()).ok().and_then(|uri| uri.user_text());
+    trunk.auth.as_ref().is_some_and(|auth| auth.register && user.is_some_and(|user| user == auth.username))
+}
+
+/// The DID that an inbound INVITE calls, and its tenant.
+fn called_did<'a>(view: &'a State, trunk: &Trunk, invite: &Message) -> Option<(TenantId, &'a Number)> {
+    use DialledIn::{PCalledPartyId, RequestUri, To};
+    let places = match &trunk.dialled_in {
+        Some(place) => std::slice::from_ref(place),
+        // Such a Request-URI says nothing about who was called, even if the user name is a DID (RFC 7315 section 4.2).
+        None if is_sent_to_contact(trunk, invite) => &[PCalledPartyId, To, RequestUri],
+        None => &[RequestUri, PCalledPartyId, To],
+    };
+    let (plan, format) = (NumberingPlan::of(&trunk.country), trunk.dialect().inbound);
+    let mut dialled = places.iter().filter_map(|place| number_in(invite, *place));
+    dialled.find_map(|dialled| plan.readings(&dialled, format).find_map(|number| view.find_did(&number)))
+}
+
+fn number_in(invite: &Message, place: DialledIn) -> Option<String> {
+    let uri = match place {
+        DialledIn::RequestUri => invite.request_uri(),
+        DialledIn::To => invite.to().uri,
+        DialledIn::PCalledPartyId => NameAddr::parse(invite.header("P-Called-Party-ID")?).ok()?.uri,
+    };
+    Some(Uri::parse(uri).ok()?.number()?.into_owned())
+}
+
+/// The caller and the destination of an INVITE in the trunk's dialect.
+pub(crate) fn inbound_parties(view: &State, trunk: &Trunk, invite: &Message) -> Option<(User, String)> {
+    let (tenant, number) = called_did(view, trunk, invite)?;
+    let called = match &number.to {
+        // A PBX needs the DID, not its extension number.
+        NumberTarget::Extension(extension)
+            if view.extension(tenant, extension).is_some_and(|extension| extension.pbx.is_none()) =>
+        {
+            extension
+        }
+        NumberTarget::Extension(_)
+        | NumberTarget::Flow(_)
+        | NumberTarget::Queue(_)
+        | NumberTarget::Room(_) => &number.number,
+    };
+    let (domain, mut party) = (view.tenant(tenant)?.domain.clone(), caller_of(trunk, invite));
+    // An external caller must not appear to be an extension.
+    if view.extension(tenant, &party.number).is_some() {
+        party.number = "anonymous".to_owned();
+    }
+    Some((User { tenant, domain, party }, called.clone()))
+}
+
+/// The caller of an inbound call, from `P-Asserted-Identity` (RFC 3325) or else `From`. A withheld number is hidden
+/// from the tenant too.
+fn caller_of(trunk: &Trunk, invite: &Message) -> Party {
+    if caller_id::requests_privacy(invite) {
+        return Party { number: "anonymous".to_owned(), name: String::new() };
+    }
+    let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
+    let from = asserted.unwrap_or_else(|| invite.from());
+    let number = Uri::parse(from.uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
+    let number = number.filter(|number| !number.is_empty() && number.bytes().all(is_valid_user_byte));
+    let number = number.unwrap_or_else(|| "anonymous".to_owned());
+    let normalised = NumberingPlan::of(&trunk.country).read(&number, trunk.dialect().inbound);
+    Party { number: normalised.unwrap_or(number), name: from.display_text().chars().take(NAME_MAX).collect() }
+}
+
+/// Whether the byte is allowed in a caller's number or user name. Other bytes could not be sent to phones.
+fn is_valid_user_byte(byte: u8) -> bool {
+    byte.is_ascii_alphanumeric() || b"+-_.*".contains(&byte)
+}
