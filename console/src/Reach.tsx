@@ -24,6 +24,7 @@ interface Calls {
   one_call: boolean;
   speed_dials: Record<string, string>;
   calendar?: Calendar;
+  calendar_error?: string;
   pin?: string;
 }
 
@@ -175,7 +176,8 @@ export function Reach({ extension }: { extension: string }) {
         <TextInput
           label="Your calendar"
           description="While you are busy there, nobody rings you."
-          placeholder="https://"
+          placeholder="https:// or webcal://"
+          error={value.calendar_error && !("calendar" in edits) ? `The calendar cannot be read: ${value.calendar_error}` : undefined}
           value={plan.url}
           onChange={(event) => setPlan({ ...plan, url: event.currentTarget.value })}
         />

@@ -1,5 +1,5 @@
 //! Calendar-based do not disturb (DND). The leader fetches each extension's calendar (iCalendar or CalDAV), and commits
-//! until when the extension is busy.
+//! until when the extension is busy, and why its calendar cannot be read.
 
 mod icalendar;
 
@@ -8,11 +8,12 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_state::config::Calendar;
+use tandem_state::bounds::truncate;
+use tandem_state::config::{Calendar, ConfigChange};
 use tandem_state::{ClusterTime, Command, State, TenantId};
 use tandem_transport::http::{HttpClientError, SafeHttpClient};
 
-use self::icalendar::BusyInterval;
+use self::icalendar::{BusyInterval, Owner};
 use crate::runner::{Failure, Job};
 
 /// The timeout of one HTTP request.
@@ -21,6 +22,8 @@ const HTTP_TIMEOUT: Duration = Duration::from_secs(20);
 const CONCURRENCY_PER_TENANT: usize = 5;
 /// How far ahead events are read. They still apply while the calendar server is down.
 const LOOKAHEAD_MS: u64 = 24 * 3_600_000;
+/// The most bytes of an error that are stored.
+const ERROR_MAX: usize = 200;
 
 /// An extension and the source of its calendar. A changed source is a new key, which is fetched at once.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,19 +44,60 @@ impl Source {
         let calendar = view.extension(self.tenant, &self.number).and_then(|one| one.calendar.as_deref());
         calendar.is_some_and(|calendar| Source::new(self.tenant, &self.number, calendar) == *self)
     }
+
+    fn owner(&self, view: &State) -> Option<Owner> {
+        let email = view.extension(self.tenant, &self.number)?.email.clone();
+        let login = self.auth.iter().map(|(user, _)| user.clone());
+        Some(Owner {
+            zone: view.tenant(self.tenant)?.timezone.clone(),
+            addresses: login.chain([email]).collect(),
+        })
+    }
+}
+
+/// What the leader knows of a calendar.
+#[derive(Clone, Default)]
+struct Fetched {
+    /// The busy times of the last successful fetch. They stay in force while fetches fail.
+    busy: Vec<BusyInterval>,
+    /// Why the last fetch failed. Empty if it succeeded.
+    error: String,
+}
+
+impl Fetched {
+    fn record(&mut self, result: &Result<Vec<BusyInterval>, String>) {
+        match result {
+            Ok(busy) => *self = Fetched { busy: busy.clone(), error: String::new() },
+            Err(error) => truncate(error, ERROR_MAX).clone_into(&mut self.error),
+        }
+    }
+
+    /// The command that updates the extension's `busy_until` and calendar error, or `None` if they are up to date.
+    fn update_command(self, view: &State, source: &Source, now: ClusterTime) -> Option<Command> {
+        let own = view.extension(source.tenant, &source.number)?;
+        let (mut updated, until) = (own.clone(), icalendar::until(&self.busy, now));
+        if until.is_some() || own.busy_until > now {
+            updated.busy_until = until.unwrap_or_default();
+        }
+        // An earlier state machine version would refuse the whole command.
+        if view.apply_version >= 3 {
+            updated.calendar.as_mut()?.error = self.error;
+        }
+        let name = view.tenant(source.tenant)?.name.clone();
+        (updated != *own).then(|| Command::Configure { changes: vec![ConfigChange::put(name, updated)] })
+    }
 }
 
 /// The state that [`Fetch`] and [`Status`] share.
 pub(crate) struct Calendars {
     cluster: Cluster,
     http: OnceLock<SafeHttpClient>,
-    /// The busy times of the last successful fetch.
-    busy: Mutex<BTreeMap<Source, Vec<BusyInterval>>>,
+    fetched: Mutex<BTreeMap<Source, Fetched>>,
 }
 
 impl Calendars {
     pub(crate) fn new(cluster: Cluster) -> Arc<Calendars> {
-        Arc::new(Calendars { cluster, http: OnceLock::new(), busy: Mutex::default() })
+        Arc::new(Calendars { cluster, http: OnceLock::new(), fetched: Mutex::default() })
     }
 
     fn http(&self) -> Result<&SafeHttpClient, HttpClientError> {
@@ -66,15 +110,41 @@ impl Calendars {
         Ok(self.http.get_or_init(|| http))
     }
 
-    fn busy(&self) -> MutexGuard<'_, BTreeMap<Source, Vec<BusyInterval>>> {
-        self.busy.lock().unwrap_or_else(PoisonError::into_inner)
+    fn fetched(&self) -> MutexGuard<'_, BTreeMap<Source, Fetched>> {
+        self.fetched.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The command that updates an extension's busy status, if that has changed.
     fn update(&self, source: &Source) -> Option<Command> {
         let view = self.cluster.view();
-        let busy = self.busy().get(source).filter(|_| source.is_configured(&view))?.clone();
-        icalendar::update_command(&view, (source.tenant, &source.number), &busy, self.cluster.now())
+        let fetched = self.fetched().get(source).filter(|_| source.is_configured(&view))?.clone();
+        fetched.update_command(&view, source, self.cluster.now())
+    }
+
+    /// Fetches and parses a calendar. The error is for the calendar's owner.
+    async fn read(&self, source: &Source, owner: Owner) -> Result<Vec<BusyInterval>, String> {
+        let now = self.cluster.now();
+        let text = fetch(self.http().map_err(explain)?, source, now).await.map_err(explain)?;
+        let window = (now, now.plus_ms(LOOKAHEAD_MS));
+        let parsed = tokio::task::spawn_blocking(move || icalendar::busy_times(&text, &owner, window));
+        parsed.await.map_err(|_| "the calendar file is malformed".to_owned())?
+    }
+}
+
+/// Says what a failed request means for the calendar's owner.
+fn explain(error: HttpClientError) -> String {
+    match error {
+        HttpClientError::Status(401 | 403) => format!("{error}; check the user name and password"),
+        HttpClientError::Status(404 | 405 | 410 | 501) => format!("{error}; check the URL"),
+        HttpClientError::Status(300..=399) => {
+            format!("{error}: a redirect to a private address, from HTTPS to HTTP, or more than five times")
+        }
+        HttpClientError::InvalidResponse => {
+            "the URL leads to no iCalendar file or CalDAV calendar; use the calendar's sharing link"
+                .to_owned()
+        }
+        HttpClientError::Connection(_) => format!("cannot reach the calendar server: {error}"),
+        _ => error.to_string(),
     }
 }
 
@@ -105,23 +175,15 @@ impl Job for Fetch {
     }
 
     async fn run(&self, source: &Source, _: u32) -> Result<(), String> {
-        let (calendars, now) = (&self.0, self.0.cluster.now());
-        let zone = calendars.cluster.view().tenant(source.tenant).map(|tenant| tenant.timezone.clone());
-        let Some(zone) = zone else { return Ok(()) };
-        // If this fetch fails, earlier busy times stay in force. Without any, the extension is not busy.
-        let text = async { fetch(calendars.http()?, source, now).await }.await;
-        calendars.busy().entry(source.clone()).or_default();
-        let text = text.map_err(|error| error.to_string())?;
-        let parsed = tokio::task::spawn_blocking(move || {
-            icalendar::busy(&text, &zone, (now, now.plus_ms(LOOKAHEAD_MS)))
-        });
-        let busy = parsed.await.map_err(|error| error.to_string())?;
-        calendars.busy().insert(source.clone(), busy);
+        let calendars = &self.0;
+        let Some(owner) = source.owner(&calendars.cluster.view()) else { return Ok(()) };
+        let result = calendars.read(source, owner).await;
+        calendars.fetched().entry(source.clone()).or_default().record(&result);
         if let Some(command) = calendars.update(source).filter(|_| calendars.cluster.is_leader()) {
             // `Status` repeats an update that fails.
             let _ = crate::propose(&calendars.cluster, command).await;
         }
-        Ok(())
+        result.map(drop)
     }
 
     fn log_failure(&self, source: &Source, failure: &Failure, _: bool) {
@@ -142,8 +204,8 @@ impl Job for Status {
 
     fn keys(&self) -> Vec<Source> {
         let view = self.0.cluster.view();
-        self.0.busy().retain(|source, _| source.is_configured(&view));
-        let sources: Vec<Source> = self.0.busy().keys().cloned().collect();
+        self.0.fetched().retain(|source, _| source.is_configured(&view));
+        let sources: Vec<Source> = self.0.fetched().keys().cloned().collect();
         sources.into_iter().filter(|source| self.0.update(source).is_some()).collect()
     }
 
@@ -161,7 +223,7 @@ impl Job for Status {
 
     /// The cache would be stale when this node leads again.
     fn stand_by(&self) {
-        self.0.busy().clear();
+        self.0.fetched().clear();
     }
 }
 

@@ -222,6 +222,17 @@ fn a_user_in_a_calendar_meeting_is_busy_except_for_listed_callers() {
     let mut ring = ann.ring_incoming();
     ann.answer(&mut ring, 486, "Busy Here");
     carla.expect(&mut out, 486);
+
+    let path = format!("/v1/tenants/acme/reach/{}", a.number);
+    let wrong = json!({"calendar": {"url": server.url(), "auth": {"username": "ann", "password": "wrong"}}});
+    assert_eq!(demo.request(1, "PUT", &path, &wrong.to_string()).expect("the node answers").0, 200);
+    let why = eventually(Duration::from_secs(30), "the user sees why the calendar cannot be read", || {
+        let shown: Value = serde_json::from_str(&demo.get(2, &path).ok()?.1).ok()?;
+        shown["calendar_error"].as_str().map(str::to_owned)
+    });
+    assert!(why.contains("check the user name and password"), "{why}");
+    let (_, findings) = demo.get(2, "/v1/cluster/checkup").expect("the node answers");
+    assert!(findings.contains(&format!("acme/{} ({why})", a.number)), "{findings}");
 }
 
 #[test]

@@ -40,10 +40,13 @@ pub enum HttpClientError {
     /// The response body is malformed or too large.
     #[error("the response is malformed or too large")]
     InvalidResponse,
+    /// A calendar exceeds the size limit.
+    #[error("the calendar exceeds {CALENDAR_MAX_MIB} MiB; use its CalDAV address, or remove old events")]
+    CalendarTooLarge,
 }
 
 const RESPONSE_MAX: usize = 64 * 1024;
-const CALENDAR_MAX: usize = 8 * 1024 * 1024;
+const CALENDAR_MAX_MIB: usize = 32;
 
 impl SafeHttpClient {
     /// Creates a client. `allow_private` grants exceptions for non-public addresses.
@@ -86,7 +89,12 @@ impl SafeHttpClient {
                 .header("Content-Type", "application/xml; charset=utf-8")
                 .body(query);
         }
-        String::from_utf8(read(request, CALENDAR_MAX).await?).map_err(|_| HttpClientError::InvalidResponse)
+        match read(request, CALENDAR_MAX_MIB * 1024 * 1024).await {
+            // Titles may be in a legacy encoding, or folded inside a character. Dates and rules are ASCII.
+            Ok(body) => Ok(String::from_utf8_lossy(&body).into_owned()),
+            Err(HttpClientError::InvalidResponse) => Err(HttpClientError::CalendarTooLarge),
+            Err(error) => Err(error),
+        }
     }
 
     fn allowed(&self, url: &str) -> Result<Url, HttpClientError> {
@@ -316,5 +324,19 @@ mod tests {
         let url = format!("{}/307/{}/end", redirecting_server("127.0.0.1"), redirecting_server("127.0.0.2"));
         assert!(matches!(web.post(&url, &Value::Null, TIMEOUT).await, Err(HttpClientError::Status(307))));
         assert!(matches!(web.calendar(&url, None, None, TIMEOUT).await, Err(HttpClientError::Status(307))));
+    }
+
+    #[tokio::test]
+    async fn a_calendar_need_not_be_valid_utf_8() {
+        use std::io::{Read, Write};
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}/", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            assert!(stream.read(&mut [0; 4096]).unwrap() > 0);
+            stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nJ\xf6rg").unwrap();
+        });
+        let web = SafeHttpClient::new(Arc::new(|_| true)).unwrap();
+        assert_eq!(web.calendar(&url, None, None, TIMEOUT).await.unwrap(), "J\u{fffd}rg");
     }
 }

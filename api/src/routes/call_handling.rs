@@ -35,6 +35,11 @@ pub(crate) struct CallHandling {
     /// Calendar. An iCalendar or CalDAV calendar. The extension is in DND while it shows a busy event.
     #[serde(skip_serializing_if = "Option::is_none")]
     calendar: Option<Box<Calendar>>,
+    /// Calendar error. Why the calendar cannot be read. Absent if the last attempt succeeded, and ignored in a request.
+    /// Example: `"the calendar file is incomplete"`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(read_only)]
+    calendar_error: Option<String>,
     /// PIN. 4 to 12 digits, for hot desking and PIN-protected outbound calls. Omit it to keep the current PIN, or send
     /// an empty string to remove it. Example: `"4711"`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -48,7 +53,17 @@ impl From<&Extension> for CallHandling {
         let mut shown = extension.clone();
         shown.redact();
         let Extension { do_not_disturb, one_call, refuses, speed_dials, calendar, pin, .. } = shown;
-        CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin }
+        let calendar_error = calendar.as_deref().and_then(Calendar::failure).map(str::to_owned);
+        CallHandling {
+            do_not_disturb,
+            forward,
+            refuses,
+            one_call,
+            speed_dials,
+            calendar,
+            calendar_error,
+            pin,
+        }
     }
 }
 
@@ -86,7 +101,7 @@ pub(crate) async fn change(
     Path((tenant, number)): Path<(String, String)>,
     JsonRequest { session, key, body }: JsonRequest<CallHandling>,
 ) -> Result<JsonResponse<CallHandling>, Problem> {
-    let CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin } = body;
+    let CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, .. } = body;
     let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
     let known = find_extension(&session, &tenant, &number)?.clone();
     let mut updated =

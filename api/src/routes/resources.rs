@@ -269,7 +269,11 @@ pub(super) fn show<T: ResourceTable>(
     let (tenant, _) = owner(session, tenant)?;
     let mut to_json = to_json_for(session, tenant, one);
     let now = |live: &LiveField| (live.name.to_owned(), (live.value)(&session.view, tenant, one.key()));
-    to_json.as_object_mut().into_iter().for_each(|fields| fields.extend(T::LIVE_FIELDS.iter().map(now)));
+    let sees_private = session.only_extension().is_none_or(|own| own == one.key());
+    let visible = T::LIVE_FIELDS.iter().filter(|live| sees_private || !T::PRIVATE.contains(&live.name));
+    if let Some(fields) = to_json.as_object_mut() {
+        fields.extend(visible.map(now));
+    }
     Ok(session.respond(to_json))
 }
 

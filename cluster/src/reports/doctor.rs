@@ -105,6 +105,7 @@ impl Node {
         found.push(self.lease_finding());
         found.push(self.reconciliation.finding());
         found.push(carriers(&view));
+        found.extend(calendars(&view));
         found.extend(self.warnings.all());
         found.extend(self.shared.refused().map(|why| {
             let todo = "the node retries automatically: see deploy/runbooks/node-lost.md, step 4";
@@ -251,6 +252,23 @@ fn carriers(view: &State) -> Finding {
     }
     let todo = "contact the carrier; other trunks are preferred until this one is retried automatically";
     Finding::bad("carriers", Level::Warning, all.join(", "), todo)
+}
+
+/// The most unreadable calendars that a finding names.
+const CALENDARS_NAMED_MAX: usize = 5;
+
+/// Lists the extensions whose calendars cannot be read, if there are any.
+fn calendars(view: &State) -> Option<Finding> {
+    let failures = view.config.extensions.iter().filter_map(|((tenant, number), one)| {
+        let why = one.calendar.as_deref()?.failure()?;
+        Some(format!("{}/{number} ({why})", view.tenant(*tenant)?.name))
+    });
+    let mut all: Vec<String> = failures.collect();
+    let count = all.len();
+    all.truncate(CALENDARS_NAMED_MAX);
+    let todo = "correct each extension's `calendar`, or add the server's network to `inner_networks`";
+    let what = format!("{count} cannot be read: {}", all.join(", "));
+    (count > 0).then(|| Finding::bad("calendars", Level::Warning, what, todo))
 }
 
 /// The certificate is renewed automatically when a third of its lifetime, 30 days, is left.

@@ -1,17 +1,24 @@
 //! Extracts busy times from iCalendar data (RFC 5545), and builds and parses CalDAV queries.
 
+mod event;
+mod property;
+mod rule;
 mod series;
 mod zone;
 
-use calcard::common::timezone::Tz;
+use std::collections::BTreeMap;
+
+use calcard::icalendar::{
+    ICalendar, ICalendarComponentType, ICalendarFreeBusyType, ICalendarParameterName,
+    ICalendarParameterValue, ICalendarProperty,
+};
 use calcard::{Entry, Parser};
 use quick_xml::Reader;
 use quick_xml::events::Event;
-use tandem_state::config::{ConfigChange, Extension};
-use tandem_state::{ClusterTime, Command, State, TenantId};
+use tandem_state::ClusterTime;
 
-use self::series::Series;
-use self::zone::CustomZones;
+use self::event::Span;
+use self::zone::Zones;
 
 /// The start and end of a busy interval.
 pub(super) type BusyInterval = (ClusterTime, ClusterTime);
@@ -20,45 +27,68 @@ pub(super) type BusyInterval = (ClusterTime, ClusterTime);
 /// that is.
 const OCCURRENCES_MAX: usize = 2_000_000;
 
-/// The sorted busy intervals that overlap `from..until`. Floating times are interpreted in `zone`.
-pub(super) fn busy(text: &str, zone: &str, (from, until): BusyInterval) -> Vec<BusyInterval> {
-    let zone: Tz = zone.parse().unwrap_or_default();
-    let mut parser = Parser::new(text);
-    let (mut busy, mut left) = (Vec::new(), OCCURRENCES_MAX);
+/// The person whose calendar is read.
+pub(super) struct Owner {
+    /// The time zone of times for which the calendar names none.
+    pub(super) zone: String,
+    /// The e-mail addresses under which the person may have declined invitations.
+    pub(super) addresses: Vec<String>,
+}
+
+/// The sorted busy intervals that overlap `from..until`, or the reason why the calendar cannot be read.
+pub(super) fn busy_times(
+    text: &str,
+    owner: &Owner,
+    (from, until): BusyInterval,
+) -> Result<Vec<BusyInterval>, String> {
+    if text.rfind("BEGIN:VCALENDAR") > text.rfind("END:VCALENDAR") {
+        return Err("the calendar file is incomplete".to_owned());
+    }
+    let window = ((from.0 / 1_000).cast_signed(), (until.0 / 1_000).cast_signed());
+    let (mut parser, mut spans, mut left) = (Parser::new(text), Vec::new(), OCCURRENCES_MAX);
     loop {
         match parser.entry() {
-            Entry::ICalendar(calendar) => {
-                let zones = CustomZones::of(&calendar, until);
-                for series in Series::all(&calendar) {
-                    let all = series.busy((zone, &zones), until, &mut left).into_iter();
-                    busy.extend(all.filter(|(begins, ends)| *begins < until && *ends > from));
-                }
-            }
+            Entry::ICalendar(calendar) => spans.extend(busy_spans(&calendar, owner, window, &mut left)),
+            Entry::TooManyComponents => return Err("the calendar has too many events".to_owned()),
             Entry::Eof => break,
             _ => {}
         }
     }
-    busy.sort_unstable();
-    busy
+    spans.retain(|(begins, ends)| begins < ends && *begins < window.1 && *ends > window.0);
+    spans.sort_unstable();
+    let time = |unix_s: i64| ClusterTime(u64::try_from(unix_s).unwrap_or(0).saturating_mul(1_000));
+    Ok(spans.into_iter().map(|(begins, ends)| (time(begins), time(ends))).collect())
 }
 
-/// The command that updates the extension's `busy_until`, or `None` if it is up to date.
-pub(super) fn update_command(
-    view: &State,
-    (tenant, number): (TenantId, &str),
-    busy: &[BusyInterval],
-    now: ClusterTime,
-) -> Option<Command> {
-    let (own, name) = (view.extension(tenant, number)?, view.tenant(tenant)?.name.clone());
-    let until = until(busy, now);
-    let has_changed = until.map_or(own.busy_until > now, |until| own.busy_until != until);
-    let busy_until = until.unwrap_or_default();
-    let change = has_changed.then(|| ConfigChange::put(name, Extension { busy_until, ..own.clone() }))?;
-    Some(Command::Configure { changes: vec![change] })
+fn busy_spans(calendar: &ICalendar, owner: &Owner, window: Span, left: &mut usize) -> Vec<Span> {
+    let zones = Zones::of(calendar, owner.zone.parse().unwrap_or_default(), window.1);
+    // Google Calendar names a person's main calendar after their address.
+    let name = calendar.components.first().and_then(|root| property::extension_text(root, "X-WR-CALNAME"));
+    let addresses: Vec<&str> = owner.addresses.iter().map(String::as_str).chain(name).collect();
+    let mut by_uid: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for one in calendar.components.iter().filter(|one| one.component_type == ICalendarComponentType::VEvent) {
+        by_uid.entry(one.uid()).or_default().extend(event::Event::read(one, &zones, &addresses));
+    }
+    let mut spans = published_spans(calendar, &zones);
+    for events in by_uid.into_values() {
+        spans.extend(series::busy(events, &zones, window, left));
+    }
+    spans
+}
+
+/// The busy periods of a calendar that publishes no events, only free/busy times (RFC 5545 section 3.6.4).
+fn published_spans(calendar: &ICalendar, zones: &Zones<'_>) -> Vec<Span> {
+    let properties = calendar.components.iter().flat_map(|component| &component.entries);
+    let busy = properties.filter(|one| one.name == ICalendarProperty::Freebusy).filter(|one| {
+        let kind = one.parameter(&ICalendarParameterName::Fbtype);
+        !matches!(kind, Some(ICalendarParameterValue::Fbtype(ICalendarFreeBusyType::Free)))
+    });
+    let periods = busy.flat_map(|one| event::listed(one, zones, zones.floating()));
+    periods.filter_map(|(start, length)| Some(length?.starting(start))).collect()
 }
 
 /// The end of the current busy time, merging adjacent and overlapping events. `None` if there is no event at `now`.
-fn until(busy: &[BusyInterval], now: ClusterTime) -> Option<ClusterTime> {
+pub(super) fn until(busy: &[BusyInterval], now: ClusterTime) -> Option<ClusterTime> {
     let mut until = None;
     for (begins, ends) in busy {
         if *begins <= until.unwrap_or(now) && *ends > until.unwrap_or(now) {
@@ -130,6 +160,30 @@ mod tests {
             .collect();
         format!("BEGIN:VCALENDAR\r\nVERSION:2.0\r\n{}\r\nEND:VCALENDAR\r\n", events.join("\r\n"))
     }
+
+    fn owner(zone: &str) -> Owner {
+        Owner { zone: zone.to_owned(), addresses: vec!["ann@acme.example".to_owned()] }
+    }
+
+    fn busy(text: &str, zone: &str, window: BusyInterval) -> Vec<BusyInterval> {
+        busy_times(text, &owner(zone), window).unwrap()
+    }
+
+    /// The busy hours of [`day`] in UTC, for a tenant in Berlin.
+    fn hours(text: &str) -> Vec<(u64, u64)> {
+        let hour = |time: ClusterTime| time.0 / 3_600_000 % 24;
+        busy(text, "Europe/Berlin", day())
+            .into_iter()
+            .map(|(begins, ends)| (hour(begins), hour(ends)))
+            .collect()
+    }
+
+    /// Inserts lines before the first event.
+    fn with_head(lines: &str, text: &str) -> String {
+        text.replace("VERSION:2.0", &format!("VERSION:2.0 {lines}").replace(' ', "\r\n"))
+    }
+
+    const DAILY: &str = "DTSTART;TZID=Europe/Berlin:20260105T100000 DURATION:PT1H RRULE:FREQ=DAILY";
 
     fn day() -> BusyInterval {
         (at("2026-12-24T00:00:00Z"), at("2026-12-25T00:00:00Z"))
@@ -227,5 +281,79 @@ mod tests {
         let text = calendar(&[daily, daily, moved]).replace("UID:3", "UID:2");
         let begins: Vec<_> = busy(&text, "UTC", day()).into_iter().map(|busy| busy.0).collect();
         assert_eq!(begins, [at("2026-12-24T09:00:00Z"), at("2026-12-24T15:00:00Z")]);
+    }
+
+    #[test]
+    fn an_event_without_an_end_takes_no_time_unless_it_is_a_date() {
+        assert_eq!(hours(&calendar(&["DTSTART:20261224T090000Z"])), []);
+        assert_eq!(hours(&calendar(&["DTSTART:20260105T090000Z RRULE:FREQ=DAILY"])), []);
+        let all_day = busy(&calendar(&["DTSTART;VALUE=DATE:20261224"]), "Europe/Berlin", day());
+        assert_eq!(all_day, [(at("2026-12-23T23:00:00Z"), at("2026-12-24T23:00:00Z"))]);
+    }
+
+    #[test]
+    fn an_exception_may_be_a_date_a_local_time_or_utc() {
+        assert_eq!(hours(&calendar(&[&format!("{DAILY} EXDATE;VALUE=DATE:20261223")])), [(9, 10)]);
+        for exception in [";VALUE=DATE:20261223,20261224", ":20261224T100000", ":20261224T090000Z"] {
+            assert_eq!(hours(&calendar(&[&format!("{DAILY} EXDATE{exception}")])), [], "{exception}");
+        }
+    }
+
+    #[test]
+    fn a_utc_exception_applies_to_a_series_in_a_custom_zone() {
+        let zone = "BEGIN:VTIMEZONE TZID:Customized BEGIN:STANDARD DTSTART:16010101T000000 \
+            TZOFFSETFROM:+0200 TZOFFSETTO:+0200 END:STANDARD END:VTIMEZONE";
+        let daily = DAILY.replace("Europe/Berlin", "Customized");
+        assert_eq!(hours(&with_head(zone, &calendar(&[&daily]))), [(8, 9)]);
+        assert_eq!(hours(&with_head(zone, &calendar(&[&format!("{daily} EXDATE:20261224T080000Z")]))), []);
+    }
+
+    #[test]
+    fn a_date_as_until_includes_its_day() {
+        assert_eq!(hours(&calendar(&[&format!("{DAILY};UNTIL=20261224")])), [(9, 10)]);
+        assert_eq!(hours(&calendar(&[&format!("{DAILY};UNTIL=20261223")])), []);
+    }
+
+    #[test]
+    fn a_change_of_this_and_future_occurrences_moves_and_lengthens_them() {
+        let change = "RECURRENCE-ID;RANGE=THISANDFUTURE;TZID=Europe/Berlin:20260701T100000 \
+            DTSTART;TZID=Europe/Berlin:20260701T120000 DTEND;TZID=Europe/Berlin:20260701T150000";
+        assert_eq!(hours(&calendar(&[DAILY, change]).replace("UID:2", "UID:1")), [(11, 14)]);
+    }
+
+    #[test]
+    fn added_dates_and_published_periods_are_busy() {
+        let added = "DTSTART:20260105T090000Z DURATION:PT1H RDATE:20261224T120000Z";
+        assert_eq!(hours(&calendar(&[added])), [(12, 13)]);
+        let published = "BEGIN:VFREEBUSY FREEBUSY:20261224T090000Z/20261224T100000Z,20261224T140000Z/PT2H \
+            FREEBUSY;FBTYPE=FREE:20261224T110000Z/PT1H END:VFREEBUSY";
+        assert_eq!(hours(&with_head(published, &calendar(&[]))), [(9, 10), (14, 16)]);
+    }
+
+    #[test]
+    fn the_calendars_own_zone_overrides_the_tenants() {
+        let text = calendar(&["DTSTART:20261224T110000 DURATION:PT1H"]);
+        assert_eq!(hours(&with_head("X-WR-TIMEZONE:Europe/Athens", &text)), [(9, 10)]);
+    }
+
+    #[test]
+    fn a_time_that_a_clock_change_repeats_is_its_first_occurrence() {
+        let text = calendar(&["DTSTART;TZID=Europe/Berlin:20261025T023000 DURATION:PT1H"]);
+        let window = (at("2026-10-25T00:00:00Z"), at("2026-10-26T00:00:00Z"));
+        assert_eq!(busy(&text, "UTC", window), [(at("2026-10-25T00:30:00Z"), at("2026-10-25T01:30:00Z"))]);
+    }
+
+    #[test]
+    fn events_that_the_owner_declined_or_marked_free_in_outlook_are_not_busy() {
+        let with = |line: &str| hours(&calendar(&[&format!("{DAILY} {line}")]));
+        assert_eq!(with("TRANSP:OPAQUE X-MICROSOFT-CDO-BUSYSTATUS:FREE"), []);
+        assert_eq!(with("ATTENDEE;PARTSTAT=DECLINED:mailto:Ann@acme.example"), []);
+        assert_eq!(with("ATTENDEE;PARTSTAT=DECLINED:mailto:ben@acme.example"), [(9, 10)]);
+    }
+
+    #[test]
+    fn a_truncated_calendar_is_an_error() {
+        let text = calendar(&[DAILY]).replace("END:VCALENDAR", "");
+        assert!(busy_times(&text, &owner("UTC"), day()).unwrap_err().contains("incomplete"));
     }
 }

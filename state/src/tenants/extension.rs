@@ -209,7 +209,8 @@ impl Resource for Extension {
     const NOUN: &'static str = "extension";
     const KEY: &'static str = "number";
     const SECRETS: &'static [&'static str] = &["password", "password_digest", "pin"];
-    const PRIVATE: &'static [&'static str] = &["forward", "refuses", "speed_dials", "calendar"];
+    const PRIVATE: &'static [&'static str] =
+        &["forward", "refuses", "speed_dials", "calendar", "calendar_error"];
     const STATS: &'static [StatField] = &[StatField {
         name: "registrations",
         description: "Registrations. The number of contacts that are currently registered. Example: `2`.",
@@ -217,11 +218,19 @@ impl Resource for Extension {
             u32::try_from(state.bindings_of(tenant, number).count()).unwrap_or(u32::MAX)
         },
     }];
-    const LIVE_FIELDS: &'static [LiveField] = &[LiveField {
-        name: "busy_until",
-        description: "Busy until. The end of the calendar's busy period, or null. Example: `\"2026-12-24T10:00:00Z\"`.",
-        value: busy_until,
-    }];
+    const LIVE_FIELDS: &'static [LiveField] = &[
+        LiveField {
+            name: "busy_until",
+            description: "Busy until. The end of the calendar's busy period, or null. Example: `\"2026-12-24T10:00:00Z\"`.",
+            value: busy_until,
+        },
+        LiveField {
+            name: "calendar_error",
+            description: "Calendar error. Why the calendar cannot be read, or null. \
+            Example: `\"the calendar file is incomplete\"`.",
+            value: calendar_error,
+        },
+    ];
     const HAS_CALLS: bool = true;
     const CLAIM: &'static str = "address";
 
@@ -368,6 +377,10 @@ fn busy_until(state: &State, tenant: TenantId, number: &str) -> Value {
     let own = state.extension(tenant, number).filter(|own| own.calendar.is_some());
     let until = own.map(|own| own.busy_until).filter(|until| *until > state.time);
     json!(until.map(ClusterTime::rfc3339))
+}
+
+fn calendar_error(state: &State, tenant: TenantId, number: &str) -> Value {
+    json!(state.extension(tenant, number).and_then(|own| own.calendar.as_deref()?.failure()))
 }
 
 impl Digests {

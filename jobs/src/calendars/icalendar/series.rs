@@ -1,108 +1,111 @@
-//! Expands a recurring event with its exceptions (RFC 5545 section 3.8.5).
-//!
-//! `calcard` expands the recurrence rules. It gets one series at a time, because it matches exceptions by `SEQUENCE`
-//! instead of `UID`, lets one endless rule use up the limit for all events, and reads a UTC `DTSTART` or `UNTIL` as
-//! local time.
+//! Expands the events of one `UID`: a recurring event with its exceptions (RFC 5545 section 3.8.5).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use calcard::common::PartialDateTime;
-use calcard::common::timezone::Tz;
-use calcard::icalendar::dates::TimeOrDelta;
-use calcard::icalendar::{
-    ICalendar, ICalendarComponent, ICalendarComponentType, ICalendarProperty, ICalendarStatus,
-    ICalendarTransparency, ICalendarValue,
-};
-use tandem_state::ClusterTime;
+use calcard::icalendar::ICalendarProperty;
 
-use super::BusyInterval;
-use super::zone::{CustomZones, ZONES_MAX, value};
+use super::event::{Event, Length, Span, listed};
+use super::rule::{self, DAY_S};
+use super::zone::{Time, Zones};
 
-/// The most occurrences of one series.
-const OCCURRENCES_MAX: usize = 100_000;
-/// Exceeds every UTC offset.
-const DAY_S: i64 = 24 * 3_600;
-
-/// The events of one `UID`, with the calendar's time zones.
-pub(super) struct Series(ICalendar);
-
-impl Series {
-    pub(super) fn all(calendar: &ICalendar) -> impl Iterator<Item = Series> {
-        let mut by_uid: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for event in
-            calendar.components.iter().filter(|one| one.component_type == ICalendarComponentType::VEvent)
-        {
-            by_uid.entry(event.uid()).or_default().push(event);
-        }
-        let zones: Vec<_> = calendar.timezones().take(ZONES_MAX).collect();
-        by_uid.into_values().map(move |events| {
-            Series(ICalendar {
-                components: events.into_iter().chain(zones.iter().copied()).cloned().collect(),
-            })
-        })
+/// The busy spans of the events of one `UID`, at least those in `window`. Every expanded occurrence is deducted from
+/// the budget `left`.
+pub(super) fn busy(events: Vec<Event<'_>>, zones: &Zones<'_>, window: Span, left: &mut usize) -> Vec<Span> {
+    let (changes, mut originals): (Vec<_>, Vec<_>) =
+        events.into_iter().partition(|one| one.replaces.is_some());
+    let mut spans: Vec<Span> =
+        changes.iter().filter(|one| one.is_busy).map(|one| one.length.starting(one.start)).collect();
+    // Some calendars give unrelated events one UID, or none. The changes then belong to the first recurring event.
+    originals.sort_by_key(|one| rule::of(one.component).is_none());
+    let mut changes = changes.as_slice();
+    for event in &originals {
+        spans.extend(Series { event, changes: std::mem::take(&mut changes), zones }.busy(window, left));
     }
+    spans
+}
 
-    /// The busy intervals of the series, at least up to `until`. Every expanded occurrence is deducted from the budget
-    /// `left`.
-    pub(super) fn busy(
-        mut self,
-        (zone, zones): (Tz, &CustomZones<'_>),
-        until: ClusterTime,
-        left: &mut usize,
-    ) -> Vec<BusyInterval> {
-        let first = self.0.components.iter().find(|event| is_recurring(event));
-        let start = first.and_then(|first| value(first, &ICalendarProperty::Dtstart)?.as_partial_date_time());
-        let zone = if start.is_some_and(|start| start.tz_hour.is_some()) { Tz::UTC } else { zone };
-        let last_ms = bound_recurrence_rules(&mut self.0, until).map_or(i64::MAX, |last_s| last_s * 1_000);
-        for event in &mut self.0.components {
-            event.entries.retain(|entry| entry.name != ICalendarProperty::Sequence);
-        }
-        let all = self.0.expand_dates(zone, OCCURRENCES_MAX.min(*left)).events;
-        *left = left.saturating_sub(all.len());
-        let time = |ms: i64| u64::try_from(ms).map(ClusterTime).unwrap_or_default();
-        let spans = all.into_iter().filter_map(|one| {
-            let event = self.0.component_by_id(one.comp_id).filter(|event| is_busy(event))?;
-            let lasts = match one.end {
-                TimeOrDelta::Time(ends) => ends - one.start,
-                TimeOrDelta::Delta(lasts) => lasts,
-            };
-            let local_ms = one.start.naive_local().and_utc().timestamp_millis();
-            let begins = zones.start_ms(event, local_ms).unwrap_or(one.start.timestamp_millis());
-            (begins <= last_ms || !is_recurring(event))
-                .then(|| (time(begins), time(begins.saturating_add(lasts.num_milliseconds()))))
+struct Series<'a> {
+    event: &'a Event<'a>,
+    /// The events that replace occurrences of `event`.
+    changes: &'a [Event<'a>],
+    zones: &'a Zones<'a>,
+}
+
+impl<'a> Series<'a> {
+    /// The busy spans of the occurrences that are neither excluded nor replaced.
+    fn busy(&self, window: Span, left: &mut usize) -> Vec<Span> {
+        let removed = self.removed();
+        let onward: BTreeMap<i64, &Event<'a>> =
+            self.changes.iter().filter_map(|one| Some((one.changes_from()?.unix_s(), one))).collect();
+        let kept = self.starts(window, left).into_iter().filter(|(start, _)| !removed.contains(*start));
+        let spans = kept.filter_map(|(start, length)| {
+            let event = onward.range(..=start.unix_s()).next_back().map_or(self.event, |(_, change)| *change);
+            event.is_busy.then(|| length.unwrap_or(event.length).starting(start.plus(event.shift_s())))
         });
         spans.collect()
     }
-}
 
-/// Bounds each recurrence rule to a day after `until`, or a day after its own `UNTIL` if that is in UTC. Returns that
-/// `UNTIL` as Unix time in seconds.
-pub(super) fn bound_recurrence_rules(calendar: &mut ICalendar, until: ClusterTime) -> Option<i64> {
-    let (until_s, mut found_s) = ((until.0 / 1_000).cast_signed(), None);
-    let entries = calendar.components.iter_mut().flat_map(|component| &mut component.entries);
-    for value in entries.flat_map(|entry| &mut entry.values) {
-        let ICalendarValue::RecurrenceRule(rule) = value else { continue };
-        let end = rule.until.as_ref().and_then(PartialDateTime::to_date_time);
-        let is_local = end.as_ref().is_some_and(|end| end.offset.is_none());
-        let end_s =
-            end.map(|end| end.date_time.and_utc().timestamp()).filter(|end_s| *end_s < until_s + DAY_S);
-        if rule.count.is_none() && !(is_local && end_s.is_some()) {
-            rule.until = Some(PartialDateTime::from_utc_timestamp(end_s.unwrap_or(until_s) + DAY_S));
-            found_s = end_s;
+    /// The original starts from `DTSTART`, `RRULE` and `RDATE`.
+    fn starts(&self, (from_s, until_s): Span, left: &mut usize) -> Vec<(Time<'a>, Option<Length>)> {
+        let (first, recurrence, reach_s) = (self.event.start, rule::of(self.event.component), self.reach_s());
+        let mut local = BTreeSet::from([first.local_s]);
+        if let Some(recurrence) = recurrence {
+            local.extend(rule::expand(recurrence, first.local_s, until_s + reach_s, left));
         }
+        let last = recurrence.and_then(|recurrence| recurrence.until.as_ref());
+        let near =
+            local.range(from_s - reach_s..=until_s + reach_s).map(|at_s| Time { local_s: *at_s, ..first });
+        let ruled = near.filter(|start| last.is_none_or(|last| is_until(*start, last)));
+        ruled.map(|start| (start, None)).chain(self.listed(&ICalendarProperty::Rdate)).collect()
     }
-    found_s
+
+    /// How far outside a window an occurrence can originally start and still overlap the window.
+    fn reach_s(&self) -> i64 {
+        let onward = self.changes.iter().filter(|one| one.changes_from().is_some());
+        let reaches = onward.chain([self.event]).map(|one| one.length.seconds() + one.shift_s().abs());
+        reaches.max().unwrap_or(0) + DAY_S
+    }
+
+    fn listed(&self, name: &ICalendarProperty) -> Vec<(Time<'a>, Option<Length>)> {
+        let properties = self.event.component.properties(name);
+        properties.flat_map(|property| listed(property, self.zones, self.event.start.zone)).collect()
+    }
+
+    fn removed(&self) -> Removed {
+        let excluded = self.listed(&ICalendarProperty::Exdate).into_iter().map(|(time, _)| time);
+        let mut removed = Removed::default();
+        for time in excluded.chain(self.changes.iter().filter_map(|one| one.replaces)) {
+            // Outlook names an occurrence of an all-day series by its midnight.
+            if time.is_date || (self.event.start.is_date && time.local_s % DAY_S == 0) {
+                removed.days.insert(time.local_s.div_euclid(DAY_S));
+            } else {
+                removed.unix_s.insert(time.unix_s());
+            }
+        }
+        removed
+    }
 }
 
-fn is_recurring(event: &ICalendarComponent) -> bool {
-    event.property(&ICalendarProperty::Rrule).is_some()
+/// The occurrences that `EXDATE` excludes or that other events replace.
+#[derive(Default)]
+struct Removed {
+    unix_s: BTreeSet<i64>,
+    /// Local dates, as days since 1970.
+    days: BTreeSet<i64>,
 }
 
-/// Whether the event is neither cancelled nor transparent.
-fn is_busy(component: &ICalendarComponent) -> bool {
-    let has = |name: &ICalendarProperty, value: &ICalendarValue| {
-        component.property(name).is_some_and(|property| property.values.contains(value))
-    };
-    !has(&ICalendarProperty::Status, &ICalendarValue::Status(ICalendarStatus::Cancelled))
-        && !has(&ICalendarProperty::Transp, &ICalendarValue::Transparency(ICalendarTransparency::Transparent))
+impl Removed {
+    fn contains(&self, start: Time<'_>) -> bool {
+        self.days.contains(&start.local_s.div_euclid(DAY_S)) || self.unix_s.contains(&start.unix_s())
+    }
+}
+
+/// Whether an occurrence is within a rule's `UNTIL`. A date includes its whole day.
+fn is_until(start: Time<'_>, until: &PartialDateTime) -> bool {
+    rule::local_s(until).is_none_or(|until_s| match (until.has_time(), until.has_zone()) {
+        (false, _) => start.local_s < until_s + DAY_S,
+        (true, false) => start.local_s <= until_s,
+        (true, true) => start.unix_s() <= until_s,
+    })
 }
