@@ -11,6 +11,15 @@ pub fn escape_controls_multiline(text: &str) -> String {
     escaped(text, &['\n'])
 }
 
+/// Puts an apostrophe before text that a spreadsheet would run as a formula (CSV injection). Numbers stay as they are.
+pub fn escape_formula(text: &str) -> String {
+    let start = text.trim_start();
+    let is_number = start
+        .strip_prefix(['+', '-'])
+        .is_some_and(|rest| rest.bytes().all(|b| b.is_ascii_digit() || b == b'.'));
+    if start.starts_with(['=', '+', '-', '@']) && !is_number { format!("'{text}") } else { text.to_owned() }
+}
+
 fn escaped(text: &str, kept: &[char]) -> String {
     let mut shown = String::with_capacity(text.len());
     for c in text.chars() {

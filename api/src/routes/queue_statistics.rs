@@ -6,6 +6,7 @@ use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Queue;
+use tandem_state::escape::escape_formula;
 use tandem_state::{ClusterTime, QueueStats, StatsSubject, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
@@ -247,7 +248,7 @@ fn csv(rows: &[(ClusterTime, StatsSubject, QueueStats)]) -> Response {
         let percent = |share: Option<u64>| share.map_or_else(String::new, |share| share.to_string());
         let cells = [
             rfc3339(*hour),
-            queue.to_owned(),
+            escape_formula(queue),
             agent.to_owned(),
             all.offered.to_string(),
             all.answered.to_string(),

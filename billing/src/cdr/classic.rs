@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use tandem_state::escape::escape_controls;
+use tandem_state::escape::{escape_controls, escape_formula};
 
 use super::CdrView;
 
@@ -30,10 +30,12 @@ fn row(cdr: &CdrView, zone: &TimeZone) -> String {
     columns.join("\t") + "\n"
 }
 
-/// `John Doe (101)`, or only the number. A tab would break the row, and becomes a space.
+/// `John Doe (101)`, or only the number. A tab would break the row, and becomes a space. A spreadsheet
+/// reads the result as one cell of text: a formula is escaped, and text that starts with a quote is quoted.
 fn party(name: &str, number: &str) -> String {
     let text = if name.is_empty() { number.to_owned() } else { format!("{name} ({number})") };
-    escape_controls(&text.replace('\t', " "))
+    let text = escape_formula(&escape_controls(&text.replace('\t', " ")));
+    if text.trim_start().starts_with('"') { format!("\"{}\"", text.replace('"', "\"\"")) } else { text }
 }
 
 /// `21 Sep 2014 13:16:22`.
@@ -104,5 +106,14 @@ pub(crate) mod tests {
             +442075866660\tJohn Doe (101)\t01 Dec 2014 09:00:00\t00:00:07\t0\t0.012\tNot Answered\n\
             John Doe (101)\t102\t21 Sep 2014 12:16:22\t01:01:10\t01:01:05\t\tAnswered\n";
         assert_eq!(layout(&[cdr(), missed, elsewhere], &zones), golden);
+    }
+
+    #[test]
+    fn a_name_stays_text_in_a_spreadsheet() {
+        assert_eq!(party("=1+1", "201"), "'=1+1 (201)");
+        assert_eq!(party("\t@SUM(A1)", "201"), "' @SUM(A1) (201)");
+        assert_eq!(party("", "=2*3"), "'=2*3");
+        assert_eq!(party("\"Bud", "205"), "\"\"\"Bud (205)\"");
+        assert_eq!(party("Al \"Bud\" Day", "205"), "Al \"Bud\" Day (205)");
     }
 }

@@ -1,7 +1,7 @@
 //! CDRs as CSV (RFC 4180).
 
 use serde_json::Value;
-use tandem_state::escape::escape_controls;
+use tandem_state::escape::{escape_controls, escape_formula};
 
 use super::CdrView;
 
@@ -52,10 +52,7 @@ fn field(value: Option<&Value>) -> String {
         Some(Value::String(text)) => escape_controls(text),
         Some(other) => other.to_string(),
     };
-    let number = text
-        .strip_prefix(['+', '-'])
-        .is_some_and(|rest| rest.bytes().all(|b| b.is_ascii_digit() || b == b'.'));
-    let text = if text.starts_with(['=', '+', '-', '@']) && !number { format!("'{text}") } else { text };
+    let text = escape_formula(&text);
     if text.contains(['"', ',']) { format!("\"{}\"", text.replace('"', "\"\"")) } else { text }
 }
 
