@@ -16,6 +16,7 @@ mod output;
 mod reference;
 #[cfg(test)]
 mod testing;
+mod text_file;
 
 use std::process::ExitCode;
 

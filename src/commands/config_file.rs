@@ -11,6 +11,7 @@ use crate::cli::Format;
 use crate::client::Client;
 use crate::failure::refused;
 use crate::output::{json, print, progress, show, yaml};
+use crate::text_file;
 
 /// The API's response to an apply request.
 #[derive(Debug, Serialize, Deserialize)]
@@ -75,24 +76,53 @@ fn format_changes(applied: &Applied) -> String {
 /// Reads an apply file. Errors name the file, line and key.
 pub(crate) fn read(file: &Path) -> anyhow::Result<ApplyFile> {
     let shown = file.display();
-    let mut text = String::new();
+    let mut bytes = Vec::new();
     if file == Path::new("-") {
-        std::io::stdin().read_to_string(&mut text).context("standard input")?;
+        std::io::stdin().read_to_end(&mut bytes).context("standard input")?;
     } else {
-        text = std::fs::read_to_string(file).with_context(|| shown.to_string())?;
+        bytes = std::fs::read(file).with_context(|| shown.to_string())?;
     }
+    // Guessing a legacy encoding could silently change a password.
+    let text = text_file::decode(&bytes).map_err(|line| {
+        refused(format!("{shown}:{line}: this line is not valid UTF-8"), "save the file as UTF-8")
+    })?;
     parse(&text).map_err(|(line, why)| refused(format!("{shown}:{line}: {why}"), ""))
 }
 
+/// Parses all YAML documents of a file as one configuration.
 fn parse(text: &str) -> Result<ApplyFile, (u64, String)> {
     // The parser's size budget protects against untrusted input. This is the operator's own file, and an export can
     // have any size.
     let options = serde_saphyr::options! { with_snippet: false, budget: None };
-    serde_saphyr::from_str_with_options(text, options).map_err(|error| {
-        let line = error.location().map_or(1, |location| location.line());
-        let why = error.without_snippet().to_string();
-        (line, why.split(" at line ").next().unwrap_or_default().to_owned())
-    })
+    let documents: Vec<ApplyFile> = serde_saphyr::from_str_multiple_with_options(text, options)
+        .map_err(|error| describe(text, &error))?;
+    let mut file = ApplyFile::default();
+    for document in documents {
+        file.append(document);
+    }
+    Ok(file)
+}
+
+/// The line and the text of an error.
+fn describe(text: &str, error: &serde_saphyr::Error) -> (u64, String) {
+    let (line, column) = error.location().map_or((1, 1), |location| (location.line(), location.column()));
+    let why = match error.without_snippet() {
+        serde_saphyr::Error::DuplicateMappingKey { key: Some(key), .. } => {
+            let earlier = earlier_line(text, key, (line, column));
+            let lines = earlier.map(|first| format!(", in lines {first} and {line}")).unwrap_or_default();
+            format!("`{key}` is given twice{lines}; merge the two")
+        }
+        other => other.to_string().split(" at line ").next().unwrap_or_default().to_owned(),
+    };
+    (line, why)
+}
+
+/// The nearest line above a key that has the same key in the same column.
+fn earlier_line(text: &str, key: &str, (line, column): (u64, u64)) -> Option<u64> {
+    let indent = usize::try_from(column).ok()?.checked_sub(1)?;
+    let has_key = |row: &str| Some(row.get(indent..)?.strip_prefix(key)?.starts_with(':'));
+    let above = (1..line).zip(text.lines());
+    above.filter(|(_, row)| has_key(row) == Some(true)).map(|(number, _)| number).max()
 }
 
 #[cfg(test)]
@@ -147,5 +177,25 @@ mod tests {
         assert!(why.contains("nmae") && !why.contains("hush"), "{why}");
         let (line, _) = parse(&FILE.replace("{calls: 100}", "{calls: many}")).unwrap_err();
         assert_eq!(line, 4);
+    }
+
+    #[test]
+    fn several_documents_are_one_configuration() {
+        let second = FILE.replace("acme", "globex");
+        let merged = parse(&format!("---\n{FILE}---\n{second}---\n")).unwrap();
+        assert_eq!(merged, parse(&format!("{FILE}{}", second.replace("tenants:\n", ""))).unwrap());
+        assert_eq!((merged.tenants.unwrap().len(), merged.trunks), (2, None));
+    }
+
+    #[test]
+    fn a_repeated_key_is_refused_with_both_lines() {
+        let why = "`tenants` is given twice, in lines 1 and 9; merge the two".to_owned();
+        assert_eq!(parse(&FILE.repeat(2)).unwrap_err(), (9, why));
+    }
+
+    #[test]
+    fn a_list_without_a_value_counts_as_omitted() {
+        let file = parse("tenants:\n  - name: acme\n    extensions:\n    limits:\n").unwrap();
+        assert_eq!(file.tenants.unwrap()[0].extensions, None);
     }
 }

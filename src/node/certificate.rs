@@ -1,18 +1,20 @@
-//! The TLS certificate that this node presents to phones and browsers. It comes from PEM files, which are reloaded when
+//! The TLS certificate that this node presents to phones and browsers. It comes from files, which are reloaded when
 //! they change, or from the cluster's CA.
+
+mod files;
 
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use rustls::crypto::ring;
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
+use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 use rustls::{ServerConfig, version};
 use tandem_actors::Certificate;
 use tandem_actors::Services;
 use tandem_cluster::Cluster;
 
+use self::files::File;
 use crate::config::{Config, Tls};
 use crate::failure::refused;
 
@@ -22,7 +24,7 @@ const RELOAD_INTERVAL: Duration = Duration::from_secs(5);
 /// A certificate chain and its key, unparsed.
 #[derive(Clone, PartialEq, Eq)]
 enum RawCertificate {
-    Pem(Vec<u8>, Vec<u8>),
+    Files(File, File),
     Der(Vec<Vec<u8>>, Vec<u8>),
 }
 
@@ -73,19 +75,17 @@ fn read(tls: Option<&Tls>, cluster: &Cluster) -> anyhow::Result<RawCertificate> 
         return Ok(RawCertificate::Der(chain, key));
     };
     let file = |path: &Path| {
-        let hint = "tls.certificate and tls.key must be PEM files that the node can read";
-        std::fs::read(path).map_err(|error| refused(format!("{}: {error}", path.display()), hint))
+        let hint = "tls.certificate and tls.key must be files that the node can read";
+        let bytes =
+            std::fs::read(path).map_err(|error| refused(format!("{}: {error}", path.display()), hint));
+        bytes.map(|bytes| File { path: path.to_owned(), bytes })
     };
-    Ok(RawCertificate::Pem(file(certificate)?, file(key)?))
+    Ok(RawCertificate::Files(file(certificate)?, file(key)?))
 }
 
 fn install(to: &Certificate, read: RawCertificate) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
     let (chain, key) = match read {
-        RawCertificate::Pem(chain, key) => {
-            let chain = CertificateDer::pem_slice_iter(&chain).collect::<Result<Vec<_>, _>>();
-            let chain = chain.map_err(|error| format!("tls.certificate: {error}"))?;
-            (chain, PrivateKeyDer::from_pem_slice(&key).map_err(|error| format!("tls.key: {error}"))?)
-        }
+        RawCertificate::Files(certificate, key) => files::parse(&certificate, &key)?,
         RawCertificate::Der(chain, key) => {
             let chain = chain.into_iter().map(CertificateDer::from).collect();
             (chain, PrivatePkcs8KeyDer::from(key).into())

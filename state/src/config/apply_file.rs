@@ -32,6 +32,14 @@ macro_rules! file {
             )*
         }
 
+        impl ApplyFile {
+            /// Appends the lists of a further YAML document.
+            pub fn append(&mut self, other: ApplyFile) {
+                append(&mut self.tenants, other.tenants);
+                $(append(&mut self.$list, other.$list);)*
+            }
+        }
+
         impl State {
             /// Exports the configuration as an apply file, with digests in place of passwords.
             ///
@@ -51,6 +59,12 @@ macro_rules! file {
 }
 
 crate::for_each_provider_resource!(file);
+
+fn append<T>(list: &mut Option<Vec<T>>, more: Option<Vec<T>>) {
+    if let Some(more) = more {
+        list.get_or_insert_default().extend(more);
+    }
+}
 
 macro_rules! tenant_spec {
     ($($number:tt $list:ident $type:ident,)*) => {
@@ -82,10 +96,14 @@ macro_rules! tenant_spec {
             fn read<'de, A: MapAccess<'de>>(&mut self, name: String, from: &mut A) -> Result<(), A::Error> {
                 match name.as_str() {
                     $(
-                        stringify!($list) => match self.$list.replace(from.next_value()?) {
-                            Some(_) => Err(A::Error::custom(format!("{name} is given twice"))),
-                            None => Ok(()),
-                        },
+                        stringify!($list) if self.$list.is_some() => {
+                            Err(A::Error::custom(format!("{name} is given twice")))
+                        }
+                        // A key without a value counts as omitted, so pruning deletes nothing because of it.
+                        stringify!($list) => {
+                            self.$list = from.next_value()?;
+                            Ok(())
+                        }
                     )*
                     _ => self.own.read(name, from),
                 }
