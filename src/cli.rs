@@ -285,7 +285,8 @@ pub(crate) struct TraceArgs {
 /// The subcommands of `tandem objects`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ObjectsCommand {
-    /// Upload a file. Call flows refer to it as `prompt: NAME`. Audio must be WAV with PCM, A-law or mu-law
+    /// Upload a file. Call flows refer to it as `prompt: NAME`. Audio is WAV, MP3, M4A, OGG or FLAC, up to 128 MiB
+    /// and 15 minutes. A fax is a PDF, up to 32 MiB and 200 pages
     #[command(after_help = "Example:\n  tandem objects put --tenant acme our-menu menu.wav")]
     Put {
         /// The tenant that owns the file

@@ -14,6 +14,7 @@ use tandem_state::{Command, Refusal, Reply};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::api::Api;
+use crate::media_file::{FileError, UPLOAD_MAX};
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -54,6 +55,10 @@ pub(crate) struct Upload {
     /// A permit of [`UPLOADS`], held until the file is stored.
     pub(crate) _permit: SemaphorePermit<'static>,
 }
+
+/// The upload of a prompt or a fax document. Audio may be larger than a stored file, because it is converted.
+#[derive(Debug)]
+pub(crate) struct MediaUpload(pub(crate) Upload);
 
 /// Limits concurrent uploads, because each is held in memory in full.
 static UPLOADS: Semaphore = Semaphore::const_new(4);
@@ -159,6 +164,23 @@ impl FromRequest<Api> for Upload {
         let bytes = read_body(body, usize::try_from(FILE_MAX).unwrap_or(usize::MAX)).await?;
         let key = idempotency_key(&parts, &bytes)?;
         Ok(Upload { session, key, bytes, _permit })
+    }
+}
+
+impl FromRequest<Api> for MediaUpload {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
+        let (mut parts, body) = request.into_parts();
+        let session = Session::from_request_parts(&mut parts, api).await?;
+        let declared = parts.headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok());
+        if declared.and_then(|text| text.parse::<u64>().ok()).is_some_and(|length| length > UPLOAD_MAX) {
+            return Err(Problem::too_large(FileError::TooLarge.to_string()));
+        }
+        let _permit = UPLOADS.acquire().await.map_err(|_| Problem::internal())?;
+        let bytes = read_body(body, usize::try_from(UPLOAD_MAX).unwrap_or(usize::MAX)).await?;
+        let key = idempotency_key(&parts, &bytes)?;
+        Ok(MediaUpload(Upload { session, key, bytes, _permit }))
     }
 }
 

@@ -19,6 +19,7 @@ mod csv_table;
 mod freshness;
 mod liveness;
 mod login;
+pub mod media_file;
 mod metrics;
 mod openapi;
 mod page;

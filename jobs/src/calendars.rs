@@ -55,7 +55,7 @@ impl Source {
     }
 }
 
-/// What the leader knows of a calendar.
+/// The outcome of the fetches of one calendar.
 #[derive(Clone, Default)]
 struct Fetched {
     /// The busy times of the last successful fetch. They stay in force while fetches fail.

@@ -102,21 +102,22 @@ fn samples(format: &Format, data: &[u8]) -> Result<Vec<i16>, WavError> {
         .map(|frame| frame.chunks_exact(width).map(|octets| f32::from(one(octets))).sum::<f32>())
         .map(|sum| if format.channels == 2 { sum / 2.0 } else { sum })
         .collect();
-    let audio = resampled(&mixed, format.rate);
+    let audio = resample(&mixed, format.rate, RATE);
     if audio.is_empty() { Err(WavError::Empty) } else { Ok(audio) }
 }
 
-/// Half the length of the low-pass filter, in output samples.
+/// Half the length of the low-pass filter, in samples of the lower rate.
 const FILTER_HALF_LEN: f64 = 16.0;
 
-/// Downsamples to [`RATE`] with a Hann-windowed sinc low-pass filter at 3.8 kHz.
-fn resampled(audio: &[f32], rate: u32) -> Vec<i16> {
-    if rate == RATE {
+/// Converts samples on the 16-bit scale from `rate` to the rate `to`, neither of which may be 0. A Hann-windowed sinc
+/// low-pass filter keeps 95% of the narrower band: 3.8 kHz at [`RATE`].
+pub fn resample(audio: &[f32], rate: u32, to: u32) -> Vec<i16> {
+    if rate == to {
         return audio.iter().map(|sample| round_to_i16(*sample)).collect();
     }
-    let step = f64::from(rate) / f64::from(RATE);
-    let cutoff = 2.0 * 3_800.0 / f64::from(rate);
-    let half_len = FILTER_HALF_LEN * step;
+    let step = f64::from(rate) / f64::from(to);
+    let cutoff = f64::from(rate.min(to)) * 19.0 / 20.0 / f64::from(rate);
+    let half_len = FILTER_HALF_LEN * step.max(1.0);
     let len = audio.len() as f64 / step;
     let weigh = |distance: f64| {
         let at = std::f64::consts::PI * distance * cutoff;
@@ -125,10 +126,10 @@ fn resampled(audio: &[f32], rate: u32) -> Vec<i16> {
         cutoff * sinc * window
     };
     // Polyphase filter: the fractional position between two input samples repeats, and so do the weights.
-    let phases = RATE / gcd(rate, RATE);
+    let phases = to / gcd(rate, to);
     let around = index(half_len) + 1;
     let weights = |number: u32| -> Vec<f32> {
-        let between = f64::from(number * rate % RATE) / f64::from(RATE);
+        let between = f64::from(number * (rate % to) % to) / f64::from(to);
         let distances = (0..=2 * around).map(|at| at as f64 - around as f64 - between);
         distances
             .map(|distance| if distance.abs() < half_len { weigh(distance) as f32 } else { 0.0 })
@@ -137,7 +138,7 @@ fn resampled(audio: &[f32], rate: u32) -> Vec<i16> {
     let weights: Vec<Vec<f32>> = (0..phases).map(weights).collect();
     let new = |(number, weights): (u32, &Vec<f32>)| {
         let centre =
-            usize::try_from(u64::from(number) * u64::from(rate) / u64::from(RATE)).unwrap_or(usize::MAX);
+            usize::try_from(u64::from(number) * u64::from(rate) / u64::from(to)).unwrap_or(usize::MAX);
         let old = audio.get(centre.saturating_sub(around)..).unwrap_or_default();
         round_to_i16(dot_product(old, weights.get(around.saturating_sub(centre)..).unwrap_or_default()))
     };

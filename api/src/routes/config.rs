@@ -16,6 +16,7 @@ use crate::api::Api;
 use crate::change::{JsonRequest, execute};
 use crate::config_edge::HostEnv;
 use crate::freshness::ReadConsistency;
+use crate::media_file::references;
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::JsonResponse;
@@ -86,6 +87,9 @@ pub(crate) async fn apply(
     let view = Arc::clone(&session.view);
     let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune)).await;
     let ApplyPlan { lines, busy, parts } = planned.map_err(|_| Problem::internal())??;
+    for changes in &parts {
+        references::check_changes(&api, &session.view, changes).await?;
+    }
     if options.dry_run || (parts.is_empty() && key.is_none()) {
         return Ok(session.respond(AppliedView { changes: lines, dry_run: options.dry_run }));
     }

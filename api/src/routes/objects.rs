@@ -5,23 +5,20 @@ use std::io;
 use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use tandem_media::audio;
 use tandem_state::config::{ConfigChange, Object};
 use tandem_state::{Command, FileHash};
 
 use super::{Shared, blocking, resources};
 use crate::api::Api;
-use crate::change::{Upload, WriteRequest, execute};
+use crate::change::{MediaUpload, Upload, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::media_file::{self, FileError, document, is_document, references};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::views::ObjectView;
-
-/// The magic number of a PDF file.
-const PDF_MAGIC: &[u8] = b"%PDF-";
 
 /// List a tenant's files
 ///
@@ -41,7 +38,7 @@ pub(crate) async fn list(
 /// Returns an audio prompt as WAV, or a fax document as PDF.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/objects/{name}", tag = "objects",
     params(("tenant" = String, Path), ("name" = String, Path), ReadConsistency),
-    responses((status = 200, description = "The file as it was uploaded", content_type = "audio/wav")))]
+    responses((status = 200, description = "The stored file", content_type = "audio/wav")))]
 pub(crate) async fn show(
     api: Shared,
     session: Session,
@@ -55,23 +52,24 @@ pub(crate) async fn show(
 
 /// Upload a file
 ///
-/// Creates or replaces an audio prompt (WAV with PCM, A-law or mu-law), or a PDF that can be sent as a fax.
+/// Creates or replaces an audio prompt (WAV, MP3, M4A, OGG or FLAC, up to 128 MiB and 15 minutes), or a PDF that can be
+/// sent as a fax (up to 32 MiB and 200 pages). Audio that calls cannot play as it is becomes a mono WAV file.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/objects/{name}", tag = "objects",
     params(("tenant" = String, Path), ("name" = String, Path)),
     request_body(content = Vec<u8>, content_type = "audio/wav"), responses((status = 200, body = ObjectView)))]
 pub(crate) async fn put(
     api: Shared,
     Path((tenant, name)): Path<(String, String)>,
-    Upload { session, key, bytes, _permit }: Upload,
+    upload: MediaUpload,
 ) -> Result<JsonResponse<ObjectView>, Problem> {
+    let Upload { session, key, bytes, _permit } = upload.0;
     let (id, _) = session.tenant(&tenant)?;
+    let bytes = blocking(move || media_file::prepare(bytes)).await?.map_err(refusal)?;
+    references::check_upload(&session.view, id, &name, is_document(&bytes))?;
+    if is_document(&bytes) {
+        document::check(&bytes).await.map_err(refusal)?;
+    }
     let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
-    let (bytes, checked) = blocking(move || {
-        let checked = if bytes.starts_with(PDF_MAGIC) { Ok(()) } else { audio::decode_wav(&bytes).map(drop) };
-        (bytes, checked)
-    })
-    .await?;
-    checked.map_err(|error| Problem::invalid("body", error.to_string()))?;
     if !session.view.has_storage(id, length) {
         return Err(Problem::conflict(
             "the tenant's storage quota (`limits.storage_mb`) is used up; delete prompts, voicemail or recordings",
@@ -84,6 +82,13 @@ pub(crate) async fn put(
     let changes = vec![ConfigChange::put(tenant, object.clone())];
     let done = execute(&api, &session, key, Command::Configure { changes }).await?;
     Ok(JsonResponse::ok(done.position, ObjectView::from(&object)))
+}
+
+fn refusal(error: FileError) -> Problem {
+    match error {
+        FileError::TooLarge | FileError::DocumentTooLarge => Problem::too_large(error.to_string()),
+        _ => Problem::invalid("body", error.to_string()),
+    }
 }
 
 /// Delete a file
@@ -108,7 +113,7 @@ pub(super) async fn file(api: &Api, hash: FileHash) -> Result<Response, Problem>
     };
     let first = api.cluster.file_part(hash, 0).await.map_err(unreadable)?;
     let (length, first) = first.ok_or_else(|| Problem::unavailable("no reachable node has the file"))?;
-    let media_type = if first.starts_with(PDF_MAGIC) { "application/pdf" } else { "audio/wav" };
+    let media_type = if is_document(&first) { "application/pdf" } else { "audio/wav" };
     let cluster = api.cluster.clone();
     let parts = futures_util::stream::try_unfold(
         (cluster, 0, Some(first)),

@@ -14,6 +14,7 @@ use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute, schema_mismatch};
 use crate::config_edge::HostEnv;
 use crate::freshness::ReadConsistency;
+use crate::media_file::references;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
@@ -318,6 +319,7 @@ pub(super) async fn put<T: ResourceTable>(
         let devices = session.view.devices_for_domain(id, domain, &HostEnv);
         changes.extend(devices.into_iter().map(|device| ConfigChange::put(tenant.clone(), device)));
     }
+    references::check_changes(api, &session.view, &changes).await?;
     let done = execute(api, &session, idempotency_key, Command::Configure { changes }).await?;
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };

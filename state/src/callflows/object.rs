@@ -30,6 +30,13 @@ pub struct Object {
     pub created: ClusterTime,
 }
 
+impl Object {
+    /// Whether a file with this name replaces one of Tandem's prompts.
+    pub fn is_built_in_prompt(name: &str) -> bool {
+        tandem_callflow::prompt::shipped(name).is_some()
+    }
+}
+
 impl Resource for Object {
     const NOUN: &'static str = "object";
     const KEY: &'static str = "name";

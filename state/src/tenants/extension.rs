@@ -221,7 +221,8 @@ impl Resource for Extension {
     const LIVE_FIELDS: &'static [LiveField] = &[
         LiveField {
             name: "busy_until",
-            description: "Busy until. The end of the calendar's busy period, or null. Example: `\"2026-12-24T10:00:00Z\"`.",
+            description: "Busy until. The end of the calendar's busy period, or null. \
+                Example: `\"2026-12-24T10:00:00Z\"`.",
             value: busy_until,
         },
         LiveField {

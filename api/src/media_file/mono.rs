@@ -1,0 +1,121 @@
+//! Mixes decoded audio to mono and resamples it, in blocks, so that memory holds little more than the result.
+
+use std::ops::RangeInclusive;
+
+use tandem_media::audio;
+
+use super::{FileError, MINUTES_MAX};
+
+/// The supported sample rates in Hz.
+const RATES: RangeInclusive<u32> = 4_000..=384_000;
+/// Audio above the narrowband rate is stored at this rate, which keeps all that a wideband codec carries.
+const WIDEBAND_RATE: u32 = 16_000;
+/// The seconds that are resampled at once. The filter also gets the second before them and the second after them.
+const BLOCK_S: usize = 10;
+
+#[derive(Clone, Copy)]
+pub(super) enum Mix {
+    AllChannels,
+    FirstChannel,
+}
+
+pub(super) struct Mono {
+    mix: Mix,
+    /// The sample rate of the input. 0 before the first samples.
+    rate: u32,
+    frames: usize,
+    /// Input on the scale of 16-bit samples. Once there is output, the first second has already been resampled.
+    pending: Vec<f32>,
+    output: Vec<i16>,
+    /// The energy of the first channel, and of the sum of all channels.
+    energy: (f64, f64),
+}
+
+impl Mono {
+    pub(super) fn new(mix: Mix) -> Mono {
+        Mono { mix, rate: 0, frames: 0, pending: Vec::new(), output: Vec::new(), energy: (0.0, 0.0) }
+    }
+
+    /// Adds interleaved samples between -1 and 1.
+    pub(super) fn push(&mut self, rate: u32, channels: usize, samples: &[f32]) -> Result<(), FileError> {
+        let count = u16::try_from(channels).unwrap_or(0);
+        if count == 0 || !RATES.contains(&rate) || (self.rate != 0 && self.rate != rate) {
+            return Err(FileError::Unsupported);
+        }
+        self.rate = rate;
+        self.frames += samples.len() / channels;
+        if self.frames > MINUTES_MAX * 60 * second(rate) {
+            return Err(FileError::TooLong);
+        }
+        for frame in samples.chunks_exact(channels) {
+            self.push_frame(frame, f32::from(count));
+        }
+        while self.pending.len() >= (BLOCK_S + 2) * second(rate) {
+            self.resample_block();
+        }
+        Ok(())
+    }
+
+    fn push_frame(&mut self, frame: &[f32], channels: f32) {
+        let (first, sum) = (frame.first().copied().unwrap_or(0.0), frame.iter().sum::<f32>());
+        self.energy.0 += f64::from(first * first);
+        self.energy.1 += f64::from(sum * sum);
+        let mixed = match self.mix {
+            Mix::AllChannels => sum / channels,
+            Mix::FirstChannel => first,
+        };
+        self.pending.push(mixed * 32_768.0);
+    }
+
+    /// Whether the channels are in opposite phase, so that their sum is much quieter than one of them.
+    pub(super) fn has_cancelled(&self) -> bool {
+        self.energy.1 * 10.0 < self.energy.0
+    }
+
+    fn output_rate(&self) -> u32 {
+        if self.rate > audio::RATE { WIDEBAND_RATE } else { audio::RATE }
+    }
+
+    /// Resamples the pending input, and outputs the result up to the index `end`.
+    fn resample(&mut self, end: usize) {
+        let done = if self.output.is_empty() { 0 } else { second(self.output_rate()) };
+        let resampled = audio::resample(&self.pending, self.rate, self.output_rate());
+        self.output.extend(resampled.into_iter().take(end).skip(done));
+    }
+
+    fn resample_block(&mut self) {
+        self.resample((BLOCK_S + 1) * second(self.output_rate()));
+        self.pending.drain(..BLOCK_S * second(self.rate));
+    }
+
+    /// A WAV file of 16-bit PCM.
+    pub(super) fn into_wav(mut self) -> Result<Vec<u8>, FileError> {
+        if self.frames > 0 {
+            self.resample(usize::MAX);
+        }
+        if self.output.is_empty() {
+            return Err(FileError::DamagedAudio);
+        }
+        let length = u32::try_from(2 * self.output.len()).map_err(|_| FileError::TooLong)?;
+        let mut file = wav_header(self.output_rate(), length);
+        file.extend(self.output.into_iter().flat_map(i16::to_le_bytes));
+        Ok(file)
+    }
+}
+
+/// The samples in one second.
+fn second(rate: u32) -> usize {
+    usize::try_from(rate).unwrap_or(0)
+}
+
+fn wav_header(rate: u32, data_length: u32) -> Vec<u8> {
+    let mut header = b"RIFF".to_vec();
+    header.extend((data_length + 36).to_le_bytes());
+    // The format chunk: 16 bytes, PCM, one channel, sample rate, byte rate, block alignment, bits per sample.
+    header.extend(b"WAVEfmt \x10\0\0\0\x01\0\x01\0");
+    header.extend(rate.to_le_bytes());
+    header.extend((2 * rate).to_le_bytes());
+    header.extend(b"\x02\0\x10\0data");
+    header.extend(data_length.to_le_bytes());
+    header
+}
