@@ -14,6 +14,7 @@ use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute, schema_mismatch};
 use crate::config_edge::HostEnv;
 use crate::freshness::ReadConsistency;
+use crate::media_file::references;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
@@ -269,7 +270,11 @@ pub(super) fn show<T: ResourceTable>(
     let (tenant, _) = owner(session, tenant)?;
     let mut to_json = to_json_for(session, tenant, one);
     let now = |live: &LiveField| (live.name.to_owned(), (live.value)(&session.view, tenant, one.key()));
-    to_json.as_object_mut().into_iter().for_each(|fields| fields.extend(T::LIVE_FIELDS.iter().map(now)));
+    let sees_private = session.only_extension().is_none_or(|own| own == one.key());
+    let visible = T::LIVE_FIELDS.iter().filter(|live| sees_private || !T::PRIVATE.contains(&live.name));
+    if let Some(fields) = to_json.as_object_mut() {
+        fields.extend(visible.map(now));
+    }
     Ok(session.respond(to_json))
 }
 
@@ -314,6 +319,7 @@ pub(super) async fn put<T: ResourceTable>(
         let devices = session.view.devices_for_domain(id, domain, &HostEnv);
         changes.extend(devices.into_iter().map(|device| ConfigChange::put(tenant.clone(), device)));
     }
+    references::check_changes(api, &session.view, &changes).await?;
     let done = execute(api, &session, idempotency_key, Command::Configure { changes }).await?;
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };
