@@ -369,6 +369,9 @@ pub(crate) struct TokenScope {
     /// Create a provisioning URL for this desk phone. It works once, within 24 hours
     #[arg(long, value_name = "MAC", conflicts_with_all = ["tenant", "role", "user"])]
     pub(crate) device: Option<String>,
+    /// Create a provisioning URL for all desk phones of --tenant, for DHCP option 66. It works once for each new phone
+    #[arg(long, requires = "tenant", conflicts_with_all = ["role", "user", "device"])]
+    pub(crate) provisioning: bool,
 }
 
 #[derive(Debug, Subcommand)]
@@ -376,7 +379,8 @@ pub(crate) enum TokenCommand {
     /// Create a token; its secret is printed only once
     #[command(
         after_help = "Example:\n  tandem token create --tenant acme --id acme-admin\n  tandem token create --role \
-            operator\n  tandem token create --user ann@acme.example\n  tandem token create --device 00:15:65:aa:bb:cc"
+            operator\n  tandem token create --user ann@acme.example\n  tandem token create --device \
+            00:15:65:aa:bb:cc\n  tandem token create --tenant acme --provisioning"
     )]
     Create {
         #[command(flatten)]

@@ -10,6 +10,7 @@ use std::time::Duration;
 use anyhow::Context;
 use tandem_cluster::Timing;
 use tandem_state::bounds::ADDRESSES_MAX;
+use tandem_state::{PhoneAccess, Transport};
 
 use self::file::{File, Ports, ServiceTable, SipTable};
 use crate::failure::refused;
@@ -41,6 +42,8 @@ pub(crate) struct Config {
     /// The media timeout of an answered call.
     pub(crate) no_media_s: u32,
     pub(crate) api: SocketAddr,
+    /// The public base URL of `/provision`, without a trailing slash.
+    pub(crate) provisioning_url: Option<String>,
 }
 
 /// A certificate of this node with its key, in PEM files.
@@ -161,6 +164,7 @@ impl Config {
             rtp_ports: rtp.ports,
             no_media_s: rtp.no_media_s,
             api: api.listen,
+            provisioning_url: api.provisioning_url.map(|url| url.0),
             path,
         })
     }
@@ -168,6 +172,19 @@ impl Config {
     /// The folder of the config file.
     pub(crate) fn folder(&self) -> &Path {
         self.path.parent().unwrap_or(Path::new("/"))
+    }
+
+    /// What provisioned phones are given: the first SIP address's transport and port, and the public URL.
+    pub(crate) fn phone_access(&self) -> Option<PhoneAccess> {
+        let listeners = [
+            (Transport::Udp, &self.sip_udp),
+            (Transport::Tcp, &self.sip_tcp),
+            (Transport::Tls, &self.sip_tls),
+        ];
+        let (transport, sip_port) = listeners
+            .into_iter()
+            .find_map(|(transport, addresses)| Some((transport, addresses.first()?.port())))?;
+        Some(PhoneAccess { transport, sip_port, provisioning_url: self.provisioning_url.clone() })
     }
 
     /// The base URL of this node's HTTP API, as others reach it: a certificate names `sip.advertise`.

@@ -191,7 +191,7 @@ const REGISTRATION: &[Metric] = &[
         .by(&["vendor"]),
     counter(
         "tandem_provision_refused_total",
-        "Provisioning requests rejected with 404. `reason` is `unknown_phone`, `wrong_secret` or \
+        "Provisioning requests rejected with 404. `reason` is `unknown_phone`, `wrong_secret`, `link_used` or \
          `no_extension`.",
     )
     .by(&["reason"]),

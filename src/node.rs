@@ -169,6 +169,7 @@ fn node_config(config: &Config) -> NodeConfig {
         advertise: String::new(),
         sip_advertise: config.sip_advertise.clone(),
         api_url: config.api_url(),
+        phone_access: config.phone_access(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         timing: Timing { lease: config.lease, ..Timing::default() },
     }

@@ -8,10 +8,11 @@ use std::sync::Arc;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tandem_cluster::FeedItem;
-use tandem_state::config::{Device, InstantMessage, Rows, VoicemailMessage};
+use tandem_state::config::{InstantMessage, Rows, VoicemailMessage};
 use tandem_state::{CallId, EventKind};
 use tandem_switching::call;
 use tandem_switching::failover::follower::{self, Order, RunningMachines};
+use tandem_switching::presence::check_sync::PhoneSettings;
 use tandem_switching::registrar::registration::Input;
 
 use crate::calls::takeover::{on_flow_node_back, on_flow_node_lost, on_phone_registered, take_over};
@@ -53,7 +54,7 @@ pub(crate) struct FollowerState {
     /// The voicemail messages as of the last MWI update.
     messages: Rows<VoicemailMessage>,
     texts: Rows<InstantMessage>,
-    devices: Rows<Device>,
+    phones: PhoneSettings,
 }
 
 impl Actor for Follower {
@@ -72,8 +73,8 @@ impl Actor for Follower {
         myself.cast(Next)?;
         let view = handles.client.node.cluster.view();
         let (messages, texts) = (view.config.messages.clone(), view.config.texts.clone());
-        let devices = view.config.devices.clone();
-        Ok(FollowerState { handles, feed, messages, texts, devices })
+        let phones = PhoneSettings::of(&view);
+        Ok(FollowerState { handles, feed, messages, texts, phones })
     }
 
     async fn handle(
@@ -108,9 +109,9 @@ impl Actor for Follower {
                     let before = std::mem::replace(&mut state.messages, view.config.messages.clone());
                     mwi::on_messages_changed(&handles.mwi, &before, &state.messages);
                 }
-                if !view.config.devices.ptr_eq(&state.devices) {
-                    let before = std::mem::replace(&mut state.devices, view.config.devices.clone());
-                    check_sync::on_devices_changed(&handles.client, &before, &state.devices);
+                if !state.phones.is_current(&view) {
+                    let before = std::mem::replace(&mut state.phones, PhoneSettings::of(&view));
+                    check_sync::on_settings_changed(&handles.client, &before, &state.phones);
                 }
             }
             Ok(FeedItem::Reset) => {

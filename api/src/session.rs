@@ -47,6 +47,7 @@ impl TokenIdentity {
         let role = match (user, token.role) {
             (Some(user), _) => user.role,
             (None, Some(role)) => role,
+            (None, None) if token.provisioning => UserRole::User,
             (None, None)
                 if !(token.user.is_empty() && token.extension.is_empty() && token.device.is_empty()) =>
             {
@@ -165,7 +166,7 @@ impl FromRequestParts<Api> for Session {
         let view = api.cluster.view();
         let (owner, token) = token::find(&view, secret)
             .ok_or_else(|| Problem::unauthorized("the token is unknown, expired or revoked"))?;
-        if token.once && !token.device.is_empty() {
+        if token.is_for_phones() {
             return Err(Problem::forbidden(
                 "this is a provisioning token; it can only fetch a desk phone's configuration",
             ));

@@ -1,7 +1,11 @@
-//! Tests desk phone provisioning: first by a one-time URL, then by the device's permanent URL.
+//! Tests desk phone provisioning: the links, the device's permanent URL, and the file of each vendor.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
 mod node;
+
+use std::collections::BTreeMap;
+use std::io::Write as _;
+use std::process::{Command, Stdio};
 
 use node::Node;
 use serde_json::{Value, json};
@@ -99,6 +103,248 @@ async fn a_grandstream_gets_xml_and_unauthenticated_requests_get_nothing() {
         settings.contains("<P35>101</P35>") && settings.contains("<P3>Ann &lt;&amp;&gt; Ben</P3>"),
         "{settings}"
     );
-    assert!(settings.contains("<P323>1</P323>") && settings.contains("<P303>101</P303>"), "{settings}");
+    node.stop().await;
+}
+
+const SECRET: &str = "0123456789abcdef";
+/// The permanent URL, under the public base URL of the test node.
+const URL: &str = "https://phones.example/provision/0123456789abcdef/";
+const BEN: &str = "Ben <&> \"B\"";
+
+/// Prints the texts and attributes of an XML document as a JSON object. An element with `idx` is named `tag[idx]`.
+const PARSE_XML: &str = r#"
+import json, sys, xml.etree.ElementTree as tree
+pairs = []
+for element in tree.parse(sys.stdin.buffer).iter():
+    idx = element.get("idx")
+    name = element.tag if idx is None else f"{element.tag}[{idx}]"
+    pairs.append((name, element.text or ""))
+    pairs += [(key if "." in key else f"{name}@{key}", text) for key, text in element.items()]
+assert len(dict(pairs)) == len(pairs), "a setting is repeated"
+print(json.dumps(dict(pairs)))
+"#;
+
+type Settings = BTreeMap<String, String>;
+
+fn parse(text: &str) -> Settings {
+    if !text.starts_with("<?xml") {
+        let pairs = text.lines().skip(1).map(|line| line.split_once(" = ").unwrap());
+        return pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    }
+    let mut python = Command::new("python3")
+        .args(["-c", PARSE_XML])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    python.stdin.take().unwrap().write_all(text.as_bytes()).unwrap();
+    let output = python.wait_with_output().unwrap();
+    assert!(output.status.success(), "{text}");
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+/// A tenant in Berlin with the extensions 101 and 102.
+async fn office() -> Node {
+    let node = Node::with_tenants().await;
+    for (path, body) in [
+        ("/v1/tenants/acme", json!({"domain": "acme.example", "timezone": "Europe/Berlin"})),
+        ("/v1/tenants/acme/extensions/102", json!({"name": BEN, "password": "a-long-one-please"})),
+    ] {
+        let reply = node.request("PUT", path, &node.operator, Some(&body), &[]).await;
+        assert_eq!(reply.status, 200, "{}", reply.text);
+    }
+    node
+}
+
+/// Makes the device a phone of this model with one BLF key, and fetches a file from its permanent URL.
+async fn fetch_as(node: &Node, vendor: &str, model: &str, name: &str) -> Settings {
+    put(
+        node,
+        json!({"vendor": vendor, "model": model, "extension": "101", "keys": ["102"], "secret": SECRET}),
+    )
+    .await;
+    let (status, text) = file(node, &format!("/provision/{SECRET}/{name}")).await;
+    assert_eq!(status, 200, "{name}: {text}");
+    assert!(!text.contains("&#x2f;"), "{text}");
+    parse(&text)
+}
+
+#[track_caller]
+fn assert_has(settings: &Settings, expected: &[(&str, &str)]) {
+    for (name, value) in expected {
+        assert_eq!(settings.get(*name).map(String::as_str), Some(*value), "{name}");
+    }
+}
+
+async fn office_link(node: &Node, tenant: &str) -> String {
+    let body = json!({"tenant": tenant, "provisioning": true});
+    let created = node.request("POST", "/v1/tokens", &node.operator, Some(&body), &[]).await;
+    assert_eq!(created.status, 201, "{}", created.text);
+    let token = created.body["token"].as_str().unwrap();
+    assert_eq!(created.body["url"], format!("https://phones.example/provision/{token}/"));
+    token.to_owned()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_yealink_gets_the_real_port_the_public_url_its_keys_and_the_time_zone() {
+    let node = office().await;
+    let settings = fetch_as(&node, "yealink", "t33g", "001565aabbcc.cfg").await;
+    let expected = [
+        ("account.1.outbound_proxy.1.address", "127.0.0.1"),
+        ("account.1.outbound_proxy.1.port", "5070"),
+        ("account.1.sip_server.1.transport_type", "0"),
+        ("sip.trust_ctrl", "1"),
+        ("linekey.2.type", "16"),
+        ("linekey.2.label", BEN),
+        ("linekey.3.type", "0"),
+        ("linekey.12.value", "%NULL%"),
+        ("local_time.time_zone", "+1"),
+        ("local_time.start_time", "3/5/7/2"),
+        ("local_time.end_time", "10/5/7/3"),
+        ("static.auto_provision.server.url", URL),
+        ("static.auto_provision.dhcp_option.enable", "0"),
+    ];
+    assert_has(&settings, &expected);
+    assert!(!settings.contains_key("linekey.13.type"));
+    put(
+        &node,
+        json!({"vendor": "yealink", "model": "t31p", "extension": "101", "keys": ["102", "103", "104"]}),
+    )
+    .await;
+    assert_eq!(node.get("/v1/tenants/acme/devices").await.body["items"][0]["surplus_keys"], 2);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_grandstream_gets_the_keys_of_its_model_and_leaves_star_codes_to_the_switch() {
+    let node = office().await;
+    let name = "cfg001565aabbcc.xml";
+    let settings = fetch_as(&node, "grandstream", "grp2612", name).await;
+    let expected = [
+        ("P48", "127.0.0.1:5070"),
+        ("P2333", ""),
+        ("P191", "0"),
+        ("P290", "{ [*x]+ | \\+x+ }"),
+        ("P1365", "1"),
+        ("P1467", BEN),
+        ("P1468", "102"),
+        ("P1373", "-1"),
+        ("P23800", "-1"),
+        ("P23839", ""),
+        ("P246", "STD-01:00DST-02:00,M3.5.0/02:00:00,M10.5.0/03:00:00"),
+        ("P212", "2"),
+        ("P237", "phones.example/provision/0123456789abcdef"),
+        ("P145", "0"),
+        ("P4428", "1"),
+    ];
+    assert_has(&settings, &expected);
+    assert!(!settings.contains_key("P323") && !settings.contains_key("P23840"));
+    let settings = fetch_as(&node, "grandstream", "grp2614", name).await;
+    assert_has(&settings, &[("P323", "1"), ("P303", "102"), ("P324", "-1"), ("P1365", "-1")]);
+    assert_has(&fetch_as(&node, "grandstream", "gxp2170", name).await, &[("P1365", "11")]);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_snom_gets_its_file_under_its_model_and_upper_case_mac_address() {
+    let node = office().await;
+    let settings = fetch_as(&node, "snom", "d785", "snomD785-001565AABBCC.htm").await;
+    let expected = [
+        ("user_name[1]", "101"),
+        ("user_pname[1]", MAC),
+        ("user_host[1]", "acme.example"),
+        ("user_outbound[1]", "127.0.0.1:5070;transport=udp"),
+        ("fkey[1]", "blf 102|**"),
+        ("fkey[1]@label", BEN),
+        ("fkey[23]", "none"),
+        ("utc_offset", "3600"),
+        ("dst", "3600 03.05.07 02:00:00 10.05.07 03:00:00"),
+        ("setting_server", "https://phones.example/provision/0123456789abcdef/snomd785-{mac}.htm"),
+    ];
+    assert_has(&settings, &expected);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_poly_fetches_its_master_file_and_its_settings_with_one_link() {
+    let node = office().await;
+    put(
+        &node,
+        json!({"vendor": "poly", "model": "vvx250", "extension": "101", "keys": ["102"], "secret": SECRET}),
+    )
+    .await;
+    let link = one_time_token(&node).await;
+    let master = parse(&file(&node, &format!("/provision/{link}/{MAC}.cfg")).await.1);
+    let path = format!("/provision/{link}/{}", master["APPLICATION@CONFIG_FILES"]);
+    let expected = [
+        ("reg.1.address", "101"),
+        ("reg.1.auth.userId", MAC),
+        ("reg.1.server.1.address", "acme.example"),
+        ("reg.1.outboundProxy.port", "5070"),
+        ("attendant.resourceList.1.address", "102"),
+        ("attendant.resourceList.1.label", BEN),
+        ("attendant.resourceList.3.address", ""),
+        ("tcpIpApp.sntp.gmtOffset", "3600"),
+        ("tcpIpApp.sntp.daylightSavings.stop.month", "10"),
+        ("tcpIpApp.sntp.daylightSavings.stop.dayOfWeek", "1"),
+        ("tcpIpApp.sntp.daylightSavings.stop.dayOfWeek.lastInMonth", "1"),
+        ("device.prov.serverName", "https://phones.example/provision/0123456789abcdef"),
+        ("device.dhcp.bootSrvUseOpt", "Static"),
+    ];
+    assert_has(&parse(&file(&node, &path).await.1), &expected);
+    assert_eq!(file(&node, &path).await.0, 404, "the settings use up the link");
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cisco_is_sent_from_its_models_file_to_its_own() {
+    let node = office().await;
+    let link = office_link(&node, "acme").await;
+    let first = parse(&file(&node, &format!("/provision/{link}/8851-3PCC.xml")).await.1);
+    assert_eq!(first["Profile_Rule"], format!("https://phones.example/provision/{link}/$MA.xml"));
+    assert_eq!(file(&node, &format!("/provision/{}/8851-3PCC.xml", node.operator)).await.0, 404);
+    let expected = [
+        ("User_ID_1_", "101"),
+        ("Auth_ID_1_", MAC),
+        ("Outbound_Proxy_1_", "127.0.0.1:5070"),
+        ("Extended_Function_2_", "fnc=blf+sd+cp;sub=102@$PROXY;ext=102@$PROXY;nme=Ben <&> \"B\""),
+        ("Extended_Function_10_", ""),
+        ("CW_Per_Call_Act_Code", ""),
+        ("Time_Zone", "GMT+01:00"),
+        ("Daylight_Saving_Time_Rule", "start=3/-1/7/02:00:00;end=10/-1/7/03:00:00;save=1:0:0"),
+        ("Profile_Rule", "https://phones.example/provision/0123456789abcdef/$MA.xml"),
+        ("Auth_Resync-Reboot_1_", "No"),
+    ];
+    assert_has(&fetch_as(&node, "cisco", "8851", "001565aabbcc.xml").await, &expected);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_tenants_link_works_once_for_each_of_its_phones_and_for_nothing_else() {
+    let node = with_phone("yealink").await;
+    let (link, foreign) = (office_link(&node, "acme").await, office_link(&node, "globex").await);
+    let second = json!({"vendor": "yealink", "model": "t54w", "extension": "101"});
+    let added = node
+        .request("PUT", "/v1/tenants/acme/devices/001565aabbcd", &node.operator, Some(&second), &[])
+        .await;
+    assert_eq!(added.status, 200, "{}", added.text);
+    assert_eq!(file(&node, &format!("/provision/{foreign}/{MAC}.cfg")).await.0, 404);
+    for mac in [MAC, "001565aabbcd"] {
+        let path = format!("/provision/{link}/{mac}.cfg");
+        assert_eq!(value(&file(&node, &path).await.1, "account.1.auth_name"), mac);
+        assert_eq!(file(&node, &path).await.0, 404, "{mac} has used the link");
+    }
+    let after_reset = format!("/provision/{}/{MAC}.cfg", one_time_token(&node).await);
+    assert_eq!(file(&node, &after_reset).await.0, 200);
+
+    assert_eq!(node.request("GET", "/v1/tenants/acme/extensions", &link, None, &[]).await.status, 403);
+    let login = node.request("POST", "/v1/session", "", Some(&json!({"token": link})), &[]).await;
+    assert_eq!(login.status, 401, "{}", login.text);
+    for body in
+        [json!({"provisioning": true}), json!({"provisioning": true, "tenant": "acme", "extension": "101"})]
+    {
+        let refused = node.request("POST", "/v1/tokens", &node.operator, Some(&body), &[]).await;
+        assert!(refused.text.contains("a provisioning link requires a tenant"), "{}", refused.text);
+    }
     node.stop().await;
 }

@@ -253,6 +253,7 @@ fn record(id: NodeId) -> NodeRecord {
         apply_version: 1,
         draining: false,
         drain_reason: String::new(),
+        phone_access: None,
     }
 }
 

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use tandem_state::PhoneAccess;
 use tandem_state::nodes::lease::LeaseTiming;
 
 /// A node's local settings. All other configuration is replicated.
@@ -23,6 +24,8 @@ pub struct NodeConfig {
     pub sip_advertise: String,
     /// The base URL of the node's HTTP API.
     pub api_url: String,
+    /// How provisioned phones reach the node.
+    pub phone_access: Option<PhoneAccess>,
     /// The release version.
     pub version: String,
     /// Intervals and limits.
@@ -40,6 +43,7 @@ impl NodeConfig {
             advertise: String::new(),
             sip_advertise: "127.0.0.1".into(),
             api_url: "http://127.0.0.1:1".into(),
+            phone_access: None,
             version: "0.1.0".into(),
             timing: Timing::test(),
         }

@@ -6,6 +6,7 @@ import { useApi, useLive } from "./api";
 import { Form } from "./Form";
 import { Ladder } from "./Ladder";
 import { LostFactor } from "./LostFactor";
+import { OfficeLink } from "./OfficeLink";
 import { PhoneList } from "./PhoneList";
 import { Prices } from "./Prices";
 import { Sound } from "./Sound";
@@ -90,6 +91,7 @@ export function ListPage({ document, listing, tenant }: { document: Document; li
         </Group>
       </Group>
       {listing.name === "devices" && may.includes(`POST ${listing.path}`) && <PhoneList path={path} done={again} />}
+      {listing.name === "devices" && may.includes("POST /v1/tokens") && <OfficeLink key={path} path={path} />}
       {error && (
         <Alert color="red" title="This can't be shown now">
           {error.message}

@@ -14,10 +14,14 @@ pub(super) async fn create(
     id: Option<String>,
     format: Format,
 ) -> anyhow::Result<()> {
-    let TokenScope { tenant, role, user, device } = rights;
+    let TokenScope { tenant, role, user, device, provisioning } = rights;
     let once = user.is_some() || device.is_some();
-    let body =
+    let mut body =
         json!({ "tenant": tenant, "role": role, "user": user, "device": device, "id": id, "once": once });
+    // A node of an earlier release refuses the field.
+    if provisioning && let Some(fields) = body.as_object_mut() {
+        fields.insert("provisioning".to_owned(), true.into());
+    }
     let made: NewTokenView = client.post("/v1/tokens", &[], &body).await?;
     if format == Format::Table {
         progress(&format!("token {} ({}); it is not shown again:", made.id, made.role));

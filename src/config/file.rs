@@ -82,14 +82,17 @@ pub(super) struct RtpTable {
     pub(super) no_media_s: u32,
 }
 
-/// Other nodes and provisioned phones are given `http://` and this address. With `[tls]`, or if the address is
-/// `0.0.0.0` or `::`, the URL uses `sip.advertise` as its host.
+/// The node's API URL is `http://` and the `listen` address. With `[tls]`, or if the address is `0.0.0.0` or `::`, the
+/// URL uses `sip.advertise` as its host.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct ApiTable {
     /// The address of the HTTP API, console, SIP over WebSocket, provisioning and metrics. Type: socket address.
     /// Default: `"127.0.0.1:8080"`.
     pub(super) listen: SocketAddr,
+    /// The base URL at which desk phones reach `/provision`, such as a reverse proxy's. Type: URL.
+    /// Default: the API URL.
+    pub(super) provisioning_url: Option<BaseUrl>,
 }
 
 /// This table is optional. With it, the API speaks HTTPS and SIP TLS listeners present this certificate. See
@@ -137,6 +140,11 @@ pub(super) struct Name(pub(super) String);
 #[serde(try_from = "String")]
 pub(super) struct Host(pub(super) String);
 
+/// An HTTP or HTTPS URL to which a path can be appended.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "String")]
+pub(super) struct BaseUrl(pub(super) String);
+
 fn default_data() -> PathBuf {
     PathBuf::from("data")
 }
@@ -170,7 +178,7 @@ impl Default for RtpTable {
 
 impl Default for ApiTable {
     fn default() -> Self {
-        ApiTable { listen: local(8080) }
+        ApiTable { listen: local(8080), provisioning_url: None }
     }
 }
 
@@ -203,6 +211,25 @@ impl TryFrom<String> for Host {
             (false, true) => Ok(Host(text)),
             (true, _) => Err("phones can't reach that address: give the node's public address".to_owned()),
             (false, false) => Err("give a host name or an address, without a port".to_owned()),
+        }
+    }
+}
+
+impl TryFrom<String> for BaseUrl {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<BaseUrl, String> {
+        let base = text.trim_end_matches('/');
+        let rest = base.strip_prefix("https://").or_else(|| base.strip_prefix("http://")).unwrap_or_default();
+        let plain = |b: u8| b.is_ascii_alphanumeric() || b"-._~:/[]".contains(&b);
+        let is_url =
+            (1..=253).contains(&rest.len()) && !rest.starts_with(['/', ':']) && rest.bytes().all(plain);
+        match (is_url && reqwest::Url::parse(base).is_ok(), rest.ends_with("/provision")) {
+            (true, false) => Ok(BaseUrl(base.to_owned())),
+            (true, true) => Err("give the URL without /provision, which the node appends".to_owned()),
+            (false, _) => {
+                Err("give a URL such as \"https://phones.example.net\", without a login or query".to_owned())
+            }
         }
     }
 }

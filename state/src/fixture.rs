@@ -19,6 +19,7 @@ pub(crate) fn node(id: u64) -> NodeRecord {
         apply_version: 1,
         draining: false,
         drain_reason: String::new(),
+        phone_access: None,
     }
 }
 
@@ -157,6 +158,7 @@ fn bind_over(number: &str, cseq: u32, transport: Transport) -> Command {
         cseq,
         q_milli: 1000,
         user_agent: "test".into(),
+        device: String::new(),
         expires: ClusterTime(10_000_000),
     };
     Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None }

@@ -66,7 +66,9 @@ pub use conferences::{ConferenceChange, ParticipantRecord};
 pub use event::{Event, EventId, EventKind};
 pub use ids::*;
 pub use invariants::InvariantViolation;
-pub use nodes::{DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, Role, ServiceAddress, is_node_name};
+pub use nodes::{
+    DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, PhoneAccess, Role, ServiceAddress, is_node_name,
+};
 pub use numbers::calling_code::without_national_prefix;
 pub use numbers::class::NumberClass;
 pub use outcome::{Applied, Outcome, Refusal, Reply};

@@ -19,7 +19,9 @@ use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId};
 use crate::outcome::Outcome;
 use crate::tables::State;
 
-pub use record::{DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, Role, ServiceAddress, is_node_name};
+pub use record::{
+    DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, PhoneAccess, Role, ServiceAddress, is_node_name,
+};
 
 /// The replicated tables of nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

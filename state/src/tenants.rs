@@ -4,6 +4,7 @@ pub(crate) mod calendar;
 pub(crate) mod device;
 pub(crate) mod extension;
 pub(crate) mod forwarding;
+pub(crate) mod key_layout;
 pub(crate) mod password;
 pub(crate) mod pbx;
 pub(crate) mod pin;

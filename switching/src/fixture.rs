@@ -140,6 +140,7 @@ pub(crate) fn binding() -> NewBinding {
         cseq: 1,
         q_milli: 1_000,
         user_agent: String::new(),
+        device: String::new(),
         expires: ClusterTime(9_000),
     }
 }
@@ -229,6 +230,7 @@ fn node() -> NodeRecord {
         apply_version: 1,
         draining: false,
         drain_reason: String::new(),
+        phone_access: None,
     }
 }
 

@@ -15,7 +15,7 @@ use tandem_state::{
 
 use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
-use crate::requests::authentication::User;
+use crate::requests::authentication::{User, claimed_device};
 pub use outbound::accepted_headers;
 use registration::BindingId;
 
@@ -47,6 +47,9 @@ impl Default for RegistrarLimits {
 const COARSE_FACTOR: u64 = 8;
 /// A refresh is committed when fewer than this many granted periods remain of the coarse expiry.
 const COARSE_LEFT: u64 = 2;
+/// The state machine version from which a binding holds its device. Before it, the device would be dropped, and each
+/// refresh would count as a change.
+const DEVICE_SINCE: u16 = 3;
 
 /// The registrar's decision on a REGISTER.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -102,8 +105,17 @@ pub fn plan(
     let bound: Vec<&Binding> = state.bindings_of(source.user.tenant, &source.user.party.number).collect();
     match request.contacts() {
         Contacts::Star => remove_all(&bound, source, request),
-        Contacts::List(contacts) => changes(&bound, now, limits, source, request, &contacts),
+        Contacts::List(contacts) => {
+            let device = device_mac(state, source.user, request);
+            changes(&bound, now, limits, source, request, &contacts, device)
+        }
     }
+}
+
+/// The MAC address of the provisioned device that registers. Empty for other phones.
+fn device_mac<'a>(state: &'a State, user: &User, request: &Message) -> &'a str {
+    let device = claimed_device(state, user.tenant, request).filter(|_| state.apply_version >= DEVICE_SINCE);
+    device.map_or("", |device| device.mac.as_str())
 }
 
 /// Whether a REGISTER would need a Raft log entry, assuming that its claimed identity is true. This can be checked
@@ -155,6 +167,7 @@ fn changes(
     source: &Source<'_>,
     request: &Message,
     contacts: &[NameAddr<'_>],
+    device: &str,
 ) -> Plan {
     if request.values(Header::Contact).count() != contacts.len() {
         return refused(400);
@@ -186,7 +199,8 @@ fn changes(
             return Plan::Refused { status: 423, min_expires_s: Some(limits.expires_min_s) };
         }
         let granted = requested_s.min(limits.expires_max_s);
-        planned.push(bind(existing, now, source, request, contact, key, granted));
+        let spec = new_binding(now, source, request, contact, key, granted, device);
+        planned.push(bind(existing, now, source, spec, granted));
     }
     if planned.iter().filter(|change| change.adds() > 0).count() > limits.contacts_max {
         return refused(403);
@@ -251,20 +265,20 @@ fn out_of_order(binding: &Binding, request: &Message) -> bool {
     binding.spec.call_id == request.call_id() && request.cseq().number <= binding.spec.cseq
 }
 
-fn bind(
-    existing: Option<&Binding>,
+fn new_binding(
     now: Now,
     source: &Source<'_>,
     request: &Message,
     contact: &NameAddr<'_>,
     key: BindingKey,
     granted_s: u32,
-) -> Change {
+    device: &str,
+) -> NewBinding {
     let granted_ms = u64::from(granted_s) * 1_000;
-    let spec = NewBinding {
+    NewBinding {
         tenant: source.user.tenant,
         number: source.user.party.number.clone(),
-        key: key.clone(),
+        key,
         contact: contact.uri.to_owned(),
         flow: request_flow(source.flow, request, contact.uri),
         path: request.values(Header::Path).map(str::to_owned).collect(),
@@ -273,8 +287,19 @@ fn bind(
         q_milli: contact.q_thousandths(),
         user_agent: truncated(request.header(Header::UserAgent).unwrap_or_default(), 128),
         expires: now.cluster.plus_ms(granted_ms.saturating_mul(COARSE_FACTOR)),
-    };
-    let id = BindingId { tenant: spec.tenant, number: spec.number.clone(), key };
+        device: device.to_owned(),
+    }
+}
+
+fn bind(
+    existing: Option<&Binding>,
+    now: Now,
+    source: &Source<'_>,
+    spec: NewBinding,
+    granted_s: u32,
+) -> Change {
+    let granted_ms = u64::from(granted_s) * 1_000;
+    let id = BindingId { tenant: spec.tenant, number: spec.number.clone(), key: spec.key.clone() };
     let enough = now.cluster.plus_ms(granted_ms.saturating_mul(COARSE_LEFT));
     if existing
         .is_some_and(|binding| is_plain_refresh(&binding.spec, &spec) && binding.spec.expires >= enough)
@@ -295,6 +320,8 @@ fn is_plain_refresh(old: &NewBinding, new: &NewBinding) -> bool {
         && old.q_milli == new.q_milli
         && old.user_agent == new.user_agent
         && old.call_id == new.call_id
+        // `needs_commit` also asks about a REGISTER that has no credentials yet.
+        && (new.device.is_empty() || old.device == new.device)
 }
 
 fn unbind(binding: &Binding, source: &Source<'_>) -> Change {

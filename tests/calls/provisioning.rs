@@ -39,7 +39,6 @@ fn a_new_secret_triggers_check_sync_and_the_old_one_works_until_it_is_fetched() 
 
     let mut phone = Phone::new(&demo, &Account { password, ..ann.clone() }, 2);
     phone.login = MAC.to_owned();
-    phone.register_headers.push(("User-Agent", "Yealink SIP-T54W 96.86.0.5 00:15:65:aa:bb:cc"));
     assert_eq!(phone.register().status(), Some(200));
     let mut other = Phone::at(&ann, std::net::SocketAddrV4::new(demo.host(), 5060), demo.sip(2));
     assert_eq!(other.register().status(), Some(200));
@@ -70,6 +69,36 @@ fn a_new_secret_triggers_check_sync_and_the_old_one_works_until_it_is_fetched() 
         listed.len() == 2 && listed.iter().all(|one| one["extension"] == ann.number.as_str()),
         "{listed:?}"
     );
+}
+
+#[test]
+fn a_grandstream_from_the_office_link_registers_and_gets_resync_when_its_keys_change() {
+    let demo = Demo::start();
+    let ann = demo.account();
+    let device = |keys: &[&str]| {
+        json!({"vendor": "grandstream", "model": "grp2612", "extension": ann.number,
+        "keys": keys})
+    };
+    let path = format!("/v1/tenants/{}/devices/{MAC}", ann.tenant);
+    api_request(&demo, "PUT", &path, &device(&[]));
+    let (code, url, error) = demo.cli(1, &["token", "create", "--tenant", &ann.tenant, "--provisioning"]);
+    assert_eq!(code, 0, "{error}");
+    let link = url[url.find("/provision/").expect("a provisioning URL")..].trim();
+    let (code, file) = demo.get(2, &format!("{link}cfg{MAC}.xml")).expect("the node answers");
+    assert_eq!(code, 200, "{file}");
+    let setting = |name: &str| {
+        let (_, rest) = file.split_once(&format!("<{name}>")).expect("the setting");
+        rest.split_once('<').expect("its end").0.to_owned()
+    };
+    let node =
+        (1..=3).find(|node| demo.sip(*node).to_string() == setting("P48")).expect("a node's SIP address");
+
+    let mut phone = Phone::new(&demo, &Account { password: setting("P34"), ..ann.clone() }, node);
+    phone.login = setting("P36");
+    assert_eq!(phone.register().status(), Some(200));
+    api_request(&demo, "PUT", &path, &device(&["102"]));
+    let resync = phone.next(SOON, |m| m.method() == Some("NOTIFY") && m.get("Event") == Some("resync"));
+    assert!(resync.is_some(), "the phone gets resync");
 }
 
 #[cfg(feature = "faults")]

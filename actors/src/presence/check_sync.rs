@@ -3,8 +3,7 @@
 
 use std::time::Duration;
 
-use tandem_state::config::{Device, Rows};
-use tandem_switching::presence::check_sync;
+use tandem_switching::presence::check_sync::{OutdatedPhone, PhoneSettings};
 use tandem_switching::routing;
 
 use crate::node::random;
@@ -13,8 +12,8 @@ use crate::sip::client::Client;
 /// The delay before each copy of the NOTIFY. It is sent without a transaction, so a lost datagram is not retransmitted.
 const NOTIFY_DELAYS: [Duration; 2] = [Duration::ZERO, Duration::from_secs(4)];
 
-pub(crate) fn on_devices_changed(client: &Client, before: &Rows<Device>, now: &Rows<Device>) {
-    for phone in check_sync::changed(before, now) {
+pub(crate) fn on_settings_changed(client: &Client, before: &PhoneSettings, now: &PhoneSettings) {
+    for phone in before.outdated(now) {
         let client = client.clone();
         tokio::spawn(async move {
             for wait in NOTIFY_DELAYS {
@@ -25,7 +24,7 @@ pub(crate) fn on_devices_changed(client: &Client, before: &Rows<Device>, now: &R
     }
 }
 
-fn notify(client: &Client, phone: &check_sync::OutdatedPhone) {
+fn notify(client: &Client, phone: &OutdatedPhone) {
     let view = client.node.cluster.view();
     for binding in view.bindings_of(phone.tenant, &phone.extension).filter(|binding| phone.has(binding)) {
         let flow = &binding.spec.flow;
@@ -33,7 +32,7 @@ fn notify(client: &Client, phone: &check_sync::OutdatedPhone) {
             continue;
         }
         let (sent_by, token) = (routing::sent_by(&view, flow), random());
-        if let Some(request) = check_sync::notify(binding, &sent_by, &client.product, token) {
+        if let Some(request) = phone.notify(binding, &sent_by, &client.product, token) {
             // An unreachable phone fetches its settings when it next boots.
             let _ = client.sockets.send_local(flow, request.bytes().clone());
         }

@@ -2,7 +2,7 @@
 <gs_provision version="1">
   <mac>{{ mac }}</mac>
   <config version="1">
-    <!-- The account: in use, its label, SIP server, user, authentication, shown name, minutes between registrations. -->
+    {# The account: active, label, SIP server, user, authentication, display name, expiry in minutes, voicemail. #}
     <P271>1</P271>
     <P270>{{ name or number }}</P270>
     <P47>{{ domain }}</P47>
@@ -12,19 +12,42 @@
     <P3>{{ name }}</P3>
     <P32>5</P32>
     <P33>*97</P33>
-    <!-- The first and the second way to the switch. -->
-    <P48>{{ servers[0] }}</P48>
-    <P2333>{{ servers[1] }}</P2333>
-    <!-- Keys with lamps: kind, account, name, number. -->
-    {%- for key in keys[:7] %}
-    <P{{ 323 + loop.index0 }}>1</P{{ 323 + loop.index0 }}>
-    <P{{ 301 + 3 * loop.index0 }}>0</P{{ 301 + 3 * loop.index0 }}>
-    <P{{ 302 + 3 * loop.index0 }}>{{ key.name or key.number }}</P{{ 302 + 3 * loop.index0 }}>
-    <P{{ 303 + 3 * loop.index0 }}>{{ key.number }}</P{{ 303 + 3 * loop.index0 }}>
-    {%- endfor %}
-    <!-- Settings come by HTTP (1) or HTTPS (2), from there, and each day anew. -->
+    {# The outbound proxy, its backup, and the transport. #}
+    <P48>{{ servers[0].address }}</P48>
+    <P2333>{{ servers[1].address if servers[1] else "" }}</P2333>
+    <P130>{{ {"udp": 0, "tcp": 1, "tls": 2}[transport] }}</P130>
+    {# Star codes go to the switch: no local call features, an open dial plan, and the BLF pickup prefix. #}
+    <P191>0</P191>
+    <P290>{ [*x]+ | \+x+ }</P290>
+    <P1347>**</P1347>
+    {# A key has a mode (-1 is none), an account, a label and a number. #}
+    {% for key in side_keys %}
+    {% set mode = 322 + key.position %}
+    {% set account = 298 + 3 * key.position %}
+    <P{{ mode }}>{{ 1 if key.number else -1 }}</P{{ mode }}>
+    <P{{ account }}>0</P{{ account }}>
+    <P{{ account + 1 }}>{{ key.label }}</P{{ account + 1 }}>
+    <P{{ account + 2 }}>{{ key.number }}</P{{ account + 2 }}>
+    {% endfor %}
+    {# BLF is mode 1, but 11 on the GXP21xx keys that have a button of their own. #}
+    {% set fixed_keys = 12 if "2170" in model else 8 if "2135" in model else 4 if "2140" in model else 0 %}
+    {% for key in line_keys %}
+    {% set mode = 1361 + 2 * key.position if key.position <= 6 else 23772 + 4 * key.position %}
+    {% set label = mode + 102 if key.position <= 6 else mode + 2 %}
+    <P{{ mode }}>{{ -1 if not key.number else 11 if key.position <= fixed_keys else 1 }}</P{{ mode }}>
+    <P{{ mode + 1 }}>0</P{{ mode + 1 }}>
+    <P{{ label }}>{{ key.label }}</P{{ label }}>
+    <P{{ label + 1 }}>{{ key.number }}</P{{ label + 1 }}>
+    {% endfor %}
+    {# The time zone, which DHCP does not override. #}
+    <P64>customize</P64>
+    <P246>{{ zone.posix }}</P246>
+    <P143>0</P143>
+    {# Provisioning: HTTP (1) or HTTPS (2), the path, daily, not overridden by DHCP, and no challenge to NOTIFY. #}
     <P212>{{ 2 if url is startingwith("https") else 1 }}</P212>
-    <P237>{{ url | replace("https://", "") | replace("http://", "") }}</P237>
+    <P237>{{ url[:-1] | replace("https://", "") | replace("http://", "") }}</P237>
     <P194>2</P194>
+    <P145>0</P145>
+    <P4428>1</P4428>
   </config>
 </gs_provision>

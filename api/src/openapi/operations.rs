@@ -30,7 +30,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("queue", "support", "The queue's name."),
     ("reason", "kernel upgrade", ""),
     ("room", "board", "The conference's name."),
-    ("secret", "9c1f0e5a7b3d4c2e8f6a1b0d5e7c3a94", "The device's secret, or a one-time provisioning token."),
+    ("secret", "9c1f0e5a7b3d4c2e8f6a1b0d5e7c3a94", "The device's secret, or a provisioning token."),
     ("tenant", "acme", "The tenant's name."),
     ("to", "+442079460000", ""),
     ("vendor", "yealink", ""),

@@ -1,16 +1,17 @@
-//! Auto-provisioning of desk phones. To support another vendor, add a template to `api/phones`, named as its phones
-//! request the file.
+//! Auto-provisioning of desk phones: identifies and authenticates a phone, and records its fetch.
 
-use std::collections::BTreeMap;
+mod template;
+mod time_zone;
+mod variables;
 
 use axum::http::{Method, header};
 use axum::response::{IntoResponse, Response};
-use minijinja::Environment;
-use serde::Serialize;
 use subtle::ConstantTimeEq as _;
-use tandem_state::config::{ConfigChange, Device, Kind, Resource, ResourceEnv as _, Token};
-use tandem_state::{Command, Principal, Role, State, TenantId};
+use tandem_state::config::{ConfigChange, Device, Kind, ResourceEnv as _, Token};
+use tandem_state::{Command, NodeId, Principal, State, TenantId};
 
+use self::template::Template;
+use self::variables::{DeviceVariables, LinkVariables};
 use super::Shared;
 use crate::api::Api;
 use crate::config_edge::HostEnv;
@@ -18,43 +19,14 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::token;
 
-/// The templates in `api/phones`, by `vendor/name`.
-const TEMPLATES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/phones.rs"));
-
-/// The placeholder for the MAC address in a template's name.
-const MAC_PLACEHOLDER: &str = "{mac}";
 /// How long the old SIP password stays valid after the phone has fetched the new one, because it may be on a call.
 const PASSWORD_GRACE_MS: u64 = 60_000;
-
-/// The template variables, which are the same for all vendors.
-#[derive(Debug, Serialize)]
-struct TemplateVariables<'a> {
-    mac: &'a str,
-    name: &'a str,
-    number: &'a str,
-    domain: &'a str,
-    /// The SIP authentication name.
-    user: &'a str,
-    password: String,
-    /// SIP server hosts. The first ones are in different sites.
-    servers: Vec<&'a str>,
-    /// The phone's permanent provisioning URL.
-    url: String,
-    keys: Vec<BlfKey<'a>>,
-}
-
-/// A BLF key.
-#[derive(Debug, Serialize)]
-struct BlfKey<'a> {
-    number: &'a str,
-    name: &'a str,
-}
 
 /// Fetch a desk phone's configuration
 ///
 /// Phones call this route for auto-provisioning, and get the file in their vendor's format. `secret` is a one-time
-/// provisioning token, or the device secret from the permanent URL in the phone's configuration. An unknown phone or a
-/// wrong secret gets 404.
+/// provisioning token, the token of the tenant's provisioning link, or the device secret from the permanent URL in the
+/// phone's configuration. An unknown phone or a wrong secret gets 404.
 #[utoipa::path(get, path = "/provision/{secret}/{file}", tag = "devices", security(()),
     params(("secret" = String, Path), ("file" = String, Path)),
     responses((status = 200, description = "The configuration file", content_type = "text/plain")))]
@@ -63,44 +35,72 @@ pub(crate) async fn settings(
     method: Method,
     Path((secret, file)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    let refused = |reason: &'static str| {
-        metrics::counter!("tandem_provision_refused_total", "reason" => reason).increment(1);
-        Problem::not_found("no such file")
-    };
     let mut view = api.cluster.view();
-    if authenticate(&view, &file, &secret).is_err() {
+    // Another node may just have added the phone, or have seen it use the token.
+    if token::find(&view, &secret).is_some() || authenticate(&view, &file, &secret).is_err() {
         view = api.consistent_view().await?;
+    }
+    if let Some(template) = Template::all().find(|template| template.is_model_file(&file)) {
+        return model_file(&view, api.cluster.node_id(), template, &secret);
     }
     let DeviceRequest { template, owner, device, one_time_token } =
         authenticate(&view, &file, &secret).map_err(refused)?;
-    let text = render(&view, owner, device, &template).ok_or_else(|| refused("no_extension"))?;
-    // A HEAD request does not consume the one-time token.
-    if method == Method::GET {
+    let variables = DeviceVariables::of(&view, owner, device).ok_or_else(|| refused("no_extension"))?;
+    let text = template.render(&variables)?;
+    // Neither a HEAD request nor a file that only names other files uses up a link.
+    if method == Method::GET && text.contains(variables.password.as_str()) {
         record_fetch(&api, &view, owner, device, one_time_token).await?;
     }
     metrics::counter!("tandem_provision_fetched_total", "vendor" => device.vendor.clone()).increment(1);
-    let kind = if file.ends_with(".xml") { "application/xml" } else { "text/plain; charset=utf-8" };
-    Ok(([(header::CONTENT_TYPE, kind), (header::CACHE_CONTROL, "no-store")], text).into_response())
+    Ok(respond(template, text))
+}
+
+fn refused(reason: &'static str) -> Problem {
+    metrics::counter!("tandem_provision_refused_total", "reason" => reason).increment(1);
+    Problem::not_found("no such file")
+}
+
+fn respond(template: Template, text: String) -> Response {
+    let kind = if template.is_xml() { "application/xml" } else { "text/plain; charset=utf-8" };
+    ([(header::CONTENT_TYPE, kind), (header::CACHE_CONTROL, "no-store")], text).into_response()
+}
+
+/// Serves a file that a new phone requests without its MAC address. The file sends it to its own under the same link.
+fn model_file(
+    view: &State,
+    this_node: NodeId,
+    template: Template,
+    secret: &str,
+) -> Result<Response, Problem> {
+    if !token::find(view, secret).is_some_and(|(_, link)| link.is_for_phones()) {
+        return Err(refused("wrong_secret"));
+    }
+    let node = view.nodes.records.get(&this_node).ok_or_else(Problem::internal)?;
+    let text = template.render(&LinkVariables { url: node.provisioning_url(secret) })?;
+    Ok(respond(template, text))
 }
 
 /// An authenticated provisioning request.
 struct DeviceRequest<'a> {
-    template: String,
+    template: Template,
     owner: TenantId,
     device: &'a Device,
-    /// The one-time token, if the phone did not use its device secret.
+    /// The device's one-time token, if the phone used one.
     one_time_token: Option<&'a Token>,
 }
 
 /// Identifies and authenticates the device. The error is the metric's `reason` label.
 fn authenticate<'a>(view: &'a State, file: &str, secret: &str) -> Result<DeviceRequest<'a>, &'static str> {
     let (template, owner, device) = resolve_file(view, file).ok_or("unknown_phone")?;
-    let one_time_token = token::find(view, secret).map(|(_, one_time_token)| one_time_token);
-    let one_time_token =
-        one_time_token.filter(|one_time_token| one_time_token.once && one_time_token.device == device.mac);
-    if one_time_token.is_none() && !is_device_secret(view, owner, device, secret) {
-        return Err("wrong_secret");
-    }
+    let link = token::find(view, secret).filter(|(of, _)| *of == owner).map(|(_, link)| link);
+    let one_time_token = match link {
+        Some(link) if link.once && link.device == device.mac => Some(link),
+        // Everyone in the office can read a DHCP option, so it must not reveal the password of a phone in use.
+        Some(link) if link.provisioning && device.fetched.is_some() => return Err("link_used"),
+        Some(link) if link.provisioning => None,
+        _ if is_device_secret(view, owner, device, secret) => None,
+        _ => return Err("wrong_secret"),
+    };
     Ok(DeviceRequest { template, owner, device, one_time_token })
 }
 
@@ -113,57 +113,13 @@ fn is_device_secret(view: &State, owner: TenantId, device: &Device, secret: &str
 }
 
 /// Finds the template and the device for a requested file name.
-fn resolve_file<'a>(view: &'a State, file: &str) -> Option<(String, TenantId, &'a Device)> {
-    TEMPLATES.iter().find_map(|(template, _)| {
-        let (vendor, name) = template.split_once('/')?;
-        let (before, after) = name.split_once(MAC_PLACEHOLDER)?;
-        let mac = Device::normalize_key(file.strip_prefix(before)?.strip_suffix(after)?);
+fn resolve_file<'a>(view: &'a State, file: &str) -> Option<(Template, TenantId, &'a Device)> {
+    Template::all().find_map(|template| {
+        let mac = template.mac_in(file)?;
         let (owner, _) = view.index.claims.get(&(Kind::Device, mac.clone()))?;
-        let device = view.find::<Device>(*owner, &mac).filter(|device| device.vendor == vendor)?;
-        Some(((*template).to_owned(), *owner, device))
+        let device = view.find::<Device>(*owner, &mac).filter(|device| device.vendor == template.vendor)?;
+        Some((template, *owner, device))
     })
-}
-
-fn render(view: &State, owner: TenantId, device: &Device, template: &str) -> Option<String> {
-    let extension = view.extension(owner, device.extension.as_deref()?)?;
-    let name_of = |number: &String| view.extension(owner, number).map_or("", |extension| &extension.name);
-    let servers = servers(view, &device.mac);
-    let settings = TemplateVariables {
-        mac: &device.mac,
-        name: &extension.name,
-        number: &extension.number,
-        domain: &view.tenant(owner)?.domain,
-        user: &device.mac,
-        password: HostEnv.derive_secret(&device.secret.0),
-        url: format!("{}/provision/{}/", servers.first()?.1, device.secret.0),
-        servers: servers.into_iter().map(|(host, _)| host).collect(),
-        keys: device.keys.iter().map(|number| BlfKey { number, name: name_of(number) }).collect(),
-    };
-    let (_, source) = TEMPLATES.iter().find(|(name, _)| *name == template)?;
-    let output = Environment::new().render_named_str(template, str::from_utf8(source).ok()?, settings);
-    output
-        .inspect_err(|error| tracing::error!(template, %error, "cannot render a provisioning template"))
-        .ok()
-}
-
-/// The SIP host and API URL of each full node, alternating between sites, so that a phone's backup server is in another
-/// site. The MAC address rotates the list, which spreads phones over the nodes.
-fn servers<'a>(view: &'a State, mac: &str) -> Vec<(&'a str, &'a str)> {
-    let mut sites: BTreeMap<&str, Vec<(&str, &str)>> = BTreeMap::new();
-    for node in view.nodes.records.values().filter(|node| node.role == Role::Full) {
-        sites.entry(&node.site).or_default().push((&node.sip_advertise, &node.api_url));
-    }
-    let rotation =
-        u64::from_str_radix(mac, 16).ok().and_then(|mac| usize::try_from(mac).ok()).unwrap_or_default();
-    let mut sites: Vec<_> = sites.into_values().collect();
-    let by = rotation % sites.len().max(1);
-    sites.rotate_left(by);
-    for nodes in &mut sites {
-        let by = rotation % nodes.len();
-        nodes.rotate_left(by);
-    }
-    let longest = sites.iter().map(Vec::len).max().unwrap_or_default();
-    (0..longest).flat_map(|round| sites.iter().filter_map(move |nodes| nodes.get(round).copied())).collect()
 }
 
 /// Records a fetch: consumes the one-time token, and shortens the old password's validity.

@@ -42,10 +42,22 @@ pub(crate) struct TokenBody {
     /// One-time login link. The token opens one console session, within a day. Requires `user` or `extension`.
     #[serde(default)]
     once: bool,
+    /// Provisioning link. Each desk phone of `tenant` can fetch its first configuration from `/provision/TOKEN/`, for
+    /// example by DHCP option 66. The token does not expire, and grants nothing else.
+    #[serde(default)]
+    provisioning: bool,
 }
 
 impl TokenBody {
     fn owner(&self, view: &State) -> Result<TenantId, Problem> {
+        let is_narrowed =
+            self.subject().is_some() || self.role.is_some() || self.extension.is_some() || self.once;
+        if self.provisioning && (self.tenant.is_none() || is_narrowed) {
+            return Err(Problem::invalid(
+                "provisioning",
+                "a provisioning link requires a tenant; omit role, extension, user, device and once",
+            ));
+        }
         if let Some((field, kind, key)) = self.subject() {
             if self.tenant.is_some() || self.role.is_some() || self.extension.is_some() {
                 return Err(Problem::invalid(
@@ -150,6 +162,7 @@ pub(crate) async fn create(
         device: body.device.as_deref().map(Device::normalize_key).unwrap_or_default(),
         once: body.once || body.device.is_some(),
         until: (body.once || body.device.is_some()).then(|| now.plus_ms(ONE_TIME_TTL_MS)),
+        provisioning: body.provisioning,
         ..token
     };
     let changes = vec![ConfigChange::put(tenant, token.clone())];

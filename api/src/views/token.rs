@@ -31,6 +31,9 @@ pub struct TokenView {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub until: Option<String>,
+    /// Provisioning link. The token is a tenant's provisioning link, which has no rights in the API. Omitted if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub provisioning: bool,
 }
 
 /// A new API token. Its secret appears only in this response.
@@ -44,7 +47,7 @@ pub struct NewTokenView {
     pub tenant: Option<String>,
     /// Secret. Send it as `Authorization: Bearer TOKEN`. The example is shortened. Example: `"tandem_5f0c1d2e3a4b"`.
     pub token: String,
-    /// URL. For a one-time token, the login link or provisioning URL at this node.
+    /// URL. The login link or provisioning URL at this node, if the token is for one.
     /// Example: `"https://n1.example.com:8080/#link=tandem_5f0c1d2e3a4b"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
@@ -56,7 +59,16 @@ impl TokenView {
         let non_empty = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
         let (extension, user) = (non_empty(&token.extension), non_empty(&token.user));
         let (created, until) = (rfc3339(token.created), token.until.map(rfc3339));
-        TokenView { id: token.id.clone(), role, tenant, extension, user, created, until }
+        TokenView {
+            id: token.id.clone(),
+            role,
+            tenant,
+            extension,
+            user,
+            created,
+            until,
+            provisioning: token.provisioning,
+        }
     }
 }
 
@@ -69,10 +81,10 @@ impl NewTokenView {
         secret: String,
     ) -> NewTokenView {
         let (role, tenant) = role_and_tenant(state, owner, token);
-        let node = state.nodes.records.get(&this_node).filter(|_| token.once);
-        let url = node.map(|node| match token.device.is_empty() {
-            true => format!("{}/#link={secret}", node.api_url),
-            false => format!("{}/provision/{secret}/", node.api_url),
+        let node = state.nodes.records.get(&this_node).filter(|_| token.once || token.provisioning);
+        let url = node.map(|node| match token.is_for_phones() {
+            true => node.provisioning_url(&secret),
+            false => format!("{}/#link={secret}", node.api_url),
         });
         NewTokenView { id: token.id.clone(), role, tenant, token: secret, url }
     }

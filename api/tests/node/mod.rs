@@ -12,7 +12,7 @@ use tandem_api::{Api, Limits, NoSwitch, token};
 use tandem_cluster::{Cluster, NodeConfig};
 use tandem_state::config::ConfigChange;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
-use tandem_state::{ClusterTime, Command, Principal};
+use tandem_state::{ClusterTime, Command, PhoneAccess, Principal, Transport};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -55,13 +55,24 @@ impl Node {
         let dir = tempfile::tempdir().unwrap();
         let data = dir.path().join("data");
         tandem_cluster::init(&data).unwrap();
-        let cluster = Cluster::start(NodeConfig::test("n1", data)).await.unwrap();
+        let provisioning_url = Some("https://phones.example".to_owned());
+        let phone_access = Some(PhoneAccess { transport: Transport::Udp, sip_port: 5070, provisioning_url });
+        let cluster =
+            Cluster::start(NodeConfig { phone_access, ..NodeConfig::test("n1", data) }).await.unwrap();
         assert!(cluster.announced(Duration::from_secs(20)).await);
         // Wait until the leader has raised the state machine version, because some commands need the newest.
         while cluster.view().apply_version < NEWEST_APPLY_VERSION {
             let next = cluster.applied() + 1;
             assert!(cluster.wait_applied(next, Duration::from_secs(20)).await);
         }
+        // The node then repeats its record with the fields of that version.
+        let is_complete = || cluster.view().nodes.records.values().all(|node| node.phone_access.is_some());
+        let completed = async {
+            while !is_complete() {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(20), completed).await.unwrap();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let prometheus = PrometheusBuilder::new().build_recorder().handle();

@@ -423,5 +423,6 @@ fn record(id: NodeId, incarnation: Incarnation) -> NodeRecord {
         apply_version: NEWEST_APPLY_VERSION,
         draining: false,
         drain_reason: String::new(),
+        phone_access: None,
     }
 }

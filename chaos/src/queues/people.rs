@@ -95,6 +95,7 @@ impl QueueSimulation {
                 cseq: 1,
                 q_milli: 1_000,
                 user_agent: String::new(),
+                device: String::new(),
                 expires: ClusterTime(u64::MAX),
             };
             self.apply(Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None })?;

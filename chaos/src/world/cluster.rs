@@ -352,5 +352,6 @@ pub(crate) fn record(id: NodeId, incarnation: Incarnation) -> NodeRecord {
         apply_version: 1,
         draining: false,
         drain_reason: String::new(),
+        phone_access: None,
     }
 }

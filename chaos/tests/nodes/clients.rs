@@ -199,6 +199,7 @@ impl Client {
             cseq: 1,
             q_milli: 1000,
             user_agent: String::new(),
+            device: String::new(),
             expires: view.time.plus_ms(24 * 3600 * 1000),
         };
         let replaces = former.map(|former| former.revision);

@@ -75,6 +75,7 @@ pub(crate) fn bind(
             cseq,
             q_milli: 1000,
             user_agent: "bench".into(),
+            device: String::new(),
             expires,
         },
         replaces,

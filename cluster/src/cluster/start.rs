@@ -276,6 +276,7 @@ fn record(
         apply_version: version::newest(),
         draining: false,
         drain_reason: String::new(),
+        phone_access: config.phone_access.clone(),
     }
 }
 

@@ -103,6 +103,31 @@ impl Node {
 /// whose name is taken is accepted once the other node is removed.
 pub(crate) async fn announce(node: Arc<Node>) {
     join_as_learner(&node).await;
+    propose_start(&node).await;
+    // State machine versions before 3 drop `phone_access`, so the node repeats its record once version 3 is active.
+    while !node.stopping() && lacks_phone_access(&node) {
+        let active = node.shared.view.load().apply_version;
+        if active >= PHONE_ACCESS_SINCE {
+            return propose_start(&node).await;
+        }
+        tokio::time::sleep(VERSION_POLL).await;
+    }
+}
+
+/// The state machine version from which a node's record holds `phone_access`.
+const PHONE_ACCESS_SINCE: u16 = 3;
+const VERSION_POLL: Duration = Duration::from_millis(100);
+
+/// Whether the replicated record of this start lacks `phone_access`. False for a node that was removed.
+fn lacks_phone_access(node: &Node) -> bool {
+    let (view, own) = (node.shared.view.load_full(), &node.record);
+    let stored = view.nodes.records.get(&own.id);
+    stored.is_some_and(|stored| {
+        stored.incarnation == own.incarnation && stored.phone_access != own.phone_access
+    })
+}
+
+async fn propose_start(node: &Node) {
     let me = Principal::Node(node.id());
     while !node.stopping() {
         let command = Command::NodeStarted { node: node.record.clone() };

@@ -44,6 +44,7 @@ pub use crate::tenants::calendar::Calendar;
 pub use crate::tenants::device::{Device, Secret};
 pub use crate::tenants::extension::{ANONYMOUS, DigestRestriction, Digests, Extension, PlainPassword};
 pub use crate::tenants::forwarding::{Forward, VOICEMAIL};
+pub use crate::tenants::key_layout::KeyLayout;
 pub use crate::tenants::pbx::Pbx;
 pub use crate::tenants::tenant::{DialRules, Limits, Tenant};
 pub use crate::tenants::token::Token;

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 
 use crate::ids::{ClusterTime, Incarnation, NodeEpoch, NodeId};
+use crate::registrations::Transport;
 
 /// Whether a node or site name is valid in a configuration file or an invitation. The records of older clusters may
 /// contain other characters.
@@ -49,6 +50,35 @@ pub struct NodeRecord {
     /// The operator's reason for draining.
     #[n(13, since = 2)]
     pub drain_reason: String,
+    /// `None` until the node has announced it under state machine version 3.
+    #[n(14, since = 3)]
+    pub phone_access: Option<PhoneAccess>,
+}
+
+/// How provisioned phones reach a node.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct PhoneAccess {
+    /// The transport of the node's first SIP address.
+    #[n(1)]
+    pub transport: Transport,
+    /// The port of that address.
+    #[n(2)]
+    pub sip_port: u16,
+    /// The public base URL of `/provision`, if it differs from the API's.
+    #[n(3)]
+    pub provisioning_url: Option<String>,
+}
+
+impl NodeRecord {
+    /// The base URL that the operator has published for provisioning, if any.
+    pub fn public_provisioning_url(&self) -> Option<&str> {
+        self.phone_access.as_ref()?.provisioning_url.as_deref()
+    }
+
+    /// The URL of the folder from which a phone fetches its configuration with this secret.
+    pub fn provisioning_url(&self, secret: &str) -> String {
+        format!("{}/provision/{secret}/", self.public_provisioning_url().unwrap_or(&self.api_url))
+    }
 }
 
 /// A node's role in the cluster.

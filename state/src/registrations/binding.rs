@@ -97,6 +97,9 @@ pub struct NewBinding {
     /// Coarse expiry: several times the granted one, so that a refresh that changes nothing needs no log entry.
     #[n(11)]
     pub expires: ClusterTime,
+    /// The MAC address of the provisioned device whose credentials the REGISTER had. Empty for other phones.
+    #[n(12, since = 3)]
+    pub device: String,
 }
 
 /// A binding in the table.

@@ -7,7 +7,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::NAME_MAX;
-use crate::config::{Digests, Kind, Reference, Resource, ResourceEnv, ValidationError};
+use crate::config::{Digests, KeyLayout, Kind, Reference, Resource, ResourceEnv, StatField, ValidationError};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -21,11 +21,12 @@ pub struct Device {
     #[n(1)]
     #[serde(deserialize_with = "mac")]
     pub mac: String,
-    /// Vendor. The manufacturer, which selects the provisioning template. 1 to 63 lower-case letters, digits and `-`.
-    /// Example: `"yealink"`.
+    /// Vendor. The manufacturer, which selects the provisioning template: `yealink`, `grandstream`, `snom`, `poly` or
+    /// `cisco`. 1 to 63 lower-case letters, digits and `-`. Example: `"yealink"`.
     #[n(2)]
     pub vendor: String,
-    /// Model. The phone's model, in 1 to 63 lower-case letters, digits and `-`. Example: `"t54w"`.
+    /// Model. The phone's model, which decides where the BLF keys are. 1 to 63 lower-case letters, digits and `-`.
+    /// Example: `"t54w"`.
     #[n(3)]
     pub model: String,
     /// Extension. The extension that the phone is assigned to. If omitted, the phone is in stock. Example: `"101"`.
@@ -72,6 +73,15 @@ impl Resource for Device {
     const NOUN: &'static str = "device";
     const KEY: &'static str = "mac";
     const SECRETS: &'static [&'static str] = &["secret"];
+    const STATS: &'static [StatField] = &[StatField {
+        name: "surplus_keys",
+        description: "Surplus keys. The number of entries at the end of `keys` that the model has no key for. \
+            Example: `0`.",
+        count: |state, tenant, mac| {
+            u32::try_from(state.find::<Device>(tenant, mac).map_or(0, Device::surplus_keys))
+                .unwrap_or(u32::MAX)
+        },
+    }];
 
     fn key(&self) -> &str {
         &self.mac
@@ -173,6 +183,16 @@ impl State {
 }
 
 impl Device {
+    /// The keys that the phone's model has.
+    pub fn key_layout(&self) -> KeyLayout {
+        KeyLayout::of(&self.vendor, &self.model)
+    }
+
+    /// The number of BLF keys that do not fit on the phone.
+    fn surplus_keys(&self) -> usize {
+        self.keys.len().saturating_sub(self.key_layout().blf_keys())
+    }
+
     /// The digests with which the phone can currently authenticate.
     pub fn digests(&self, now: ClusterTime) -> impl Iterator<Item = &Digests> {
         let former = Some(&self.former).filter(|_| self.former_until.is_some_and(|until| now < until));

@@ -54,9 +54,19 @@ pub struct Token {
     /// tokens. Example: `"001565aabbcc"`.
     #[n(10, since = 2)]
     pub device: String,
+    /// Provisioning link. Each of the tenant's desk phones can fetch its first configuration with this token, which
+    /// grants nothing else.
+    #[n(11, since = 3)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub provisioning: bool,
 }
 
 impl Token {
+    /// Whether the token only fetches the configuration of desk phones: of one, or of all phones of a tenant.
+    pub fn is_for_phones(&self) -> bool {
+        self.provisioning || (self.once && !self.device.is_empty())
+    }
+
     /// Whether the token has not yet expired.
     pub fn is_unexpired(&self, now: ClusterTime) -> bool {
         self.until.is_none_or(|until| now < until)

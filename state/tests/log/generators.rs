@@ -66,6 +66,7 @@ pub(super) fn node() -> impl Strategy<Value = NodeRecord> {
             apply_version,
             draining: false,
             drain_reason: String::new(),
+            phone_access: None,
         },
     )
 }
@@ -201,6 +202,7 @@ pub(super) fn binding() -> impl Strategy<Value = NewBinding> {
             flow,
             path,
             user_agent: call_id.clone(),
+            device: String::new(),
             call_id,
             cseq: cseq % 5,
             q_milli: q % 1020,

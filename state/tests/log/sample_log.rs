@@ -41,6 +41,7 @@ fn node(id: u64) -> NodeRecord {
         apply_version: 1,
         draining: false,
         drain_reason: String::new(),
+        phone_access: None,
     }
 }
 
@@ -112,6 +113,7 @@ fn bind(number: &str, transport: Transport, replaces: Option<Revision>) -> Comma
         cseq: 2 + u32::from(replaces.is_some()),
         q_milli: 1000,
         user_agent: "story".into(),
+        device: String::new(),
         expires: ClusterTime(90_000),
     };
     Command::Bind { node_epoch: NodeEpoch(1), binding, replaces }

@@ -232,6 +232,7 @@ mod tests {
             apply_version: 2,
             draining: false,
             drain_reason: String::new(),
+            phone_access: None,
         }
     }
 

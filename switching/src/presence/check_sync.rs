@@ -1,17 +1,27 @@
-//! Sends NOTIFY with `Event: check-sync` to a provisioned desk phone whose configuration has changed, so that the phone
-//! fetches it again. All vendors support this event.
+//! Sends a NOTIFY to a provisioned desk phone whose configuration has changed, so that the phone fetches it again. The
+//! event is `check-sync` or `resync`, depending on the vendor.
+
+use std::collections::BTreeSet;
 
 use imbl::ordmap::DiffItem;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_state::config::{Device, Rows};
-use tandem_state::{Binding, BindingKey, TenantId};
+use tandem_state::config::{Device, Extension, Rows, Tenant};
+use tandem_state::{Binding, BindingKey, State, TenantId};
 
 use crate::registrar::nat_keepalive;
 
 /// The branch prefix, distinct from those of OPTIONS pings and legs.
 const BRANCH_PREFIX: &str = "d";
+
+/// The tables from which the phones' configuration files are made.
+#[derive(Debug, Clone)]
+pub struct PhoneSettings {
+    devices: Rows<Device>,
+    extensions: Rows<Extension>,
+    tenants: Rows<Tenant>,
+}
 
 /// A phone that must fetch its configuration again.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,23 +30,89 @@ pub struct OutdatedPhone {
     /// The extension that the phone is registered for.
     pub extension: String,
     pub mac: String,
+    pub vendor: String,
 }
 
-/// The phones whose secret, extension or keys have changed.
-pub fn changed(before: &Rows<Device>, now: &Rows<Device>) -> Vec<OutdatedPhone> {
+impl PhoneSettings {
+    pub fn of(state: &State) -> PhoneSettings {
+        let config = &state.config;
+        PhoneSettings {
+            devices: config.devices.clone(),
+            extensions: config.extensions.clone(),
+            tenants: config.tenants.clone(),
+        }
+    }
+
+    /// Whether none of the tables has been written since. It takes constant time.
+    pub fn is_current(&self, state: &State) -> bool {
+        self.devices.ptr_eq(&state.config.devices)
+            && self.extensions.ptr_eq(&state.config.extensions)
+            && self.tenants.ptr_eq(&state.config.tenants)
+    }
+
+    /// The phones whose device, labels or time zone differ in `now`.
+    pub fn outdated(&self, now: &PhoneSettings) -> BTreeSet<OutdatedPhone> {
+        let mut phones = BTreeSet::new();
+        for (tenant, device) in updated(&self.devices, &now.devices, is_same_device) {
+            phones.extend(OutdatedPhone::of(tenant, device));
+        }
+        let rezoned = updated(&self.tenants, &now.tenants, |old, new| old.timezone == new.timezone);
+        for (tenant, _) in rezoned {
+            phones.extend(self.devices_of(tenant).filter_map(|device| OutdatedPhone::of(tenant, device)));
+        }
+        let renamed = updated(&self.extensions, &now.extensions, |old, new| old.name == new.name);
+        let renamed: BTreeSet<(TenantId, &str)> =
+            renamed.into_iter().map(|(tenant, extension)| (tenant, extension.number.as_str())).collect();
+        for tenant in renamed.iter().map(|(tenant, _)| *tenant).collect::<BTreeSet<TenantId>>() {
+            let showing = self.devices_of(tenant).filter(|device| {
+                device
+                    .extension
+                    .iter()
+                    .chain(&device.keys)
+                    .any(|number| renamed.contains(&(tenant, number.as_str())))
+            });
+            phones.extend(showing.filter_map(|device| OutdatedPhone::of(tenant, device)));
+        }
+        phones
+    }
+
+    fn devices_of(&self, tenant: TenantId) -> impl Iterator<Item = &Device> {
+        let rows = self.devices.range((tenant, String::new())..);
+        rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, device)| &**device)
+    }
+}
+
+/// The former values of the rows that exist in both tables and differ.
+fn updated<'a, T: PartialEq>(
+    before: &'a Rows<T>,
+    now: &'a Rows<T>,
+    is_same: fn(&T, &T) -> bool,
+) -> Vec<(TenantId, &'a T)> {
     let items = before.diff(now).filter_map(|item| {
-        let DiffItem::Update { old: ((tenant, mac), old), new: (_, new) } = item else { return None };
-        let is_same = (&old.secret, &old.extension, &old.keys) == (&new.secret, &new.extension, &new.keys);
-        let extension = old.extension.clone().filter(|_| !is_same)?;
-        Some(OutdatedPhone { tenant: *tenant, extension, mac: mac.clone() })
+        let DiffItem::Update { old: ((tenant, _), old), new: (_, new) } = item else { return None };
+        (!is_same(old, new)).then_some((*tenant, &**old))
     });
     items.collect()
 }
 
+fn is_same_device(old: &Device, new: &Device) -> bool {
+    (&old.secret, &old.phone, &old.extension, &old.keys, &old.model)
+        == (&new.secret, &new.phone, &new.extension, &new.keys, &new.model)
+}
+
 impl OutdatedPhone {
-    /// Whether the binding belongs to this phone. Vendors put the MAC address into the instance ID (RFC 5626 section
-    /// 4.1) or the `User-Agent`.
+    /// `None` for a phone in stock, which cannot be registered.
+    fn of(tenant: TenantId, device: &Device) -> Option<OutdatedPhone> {
+        let extension = device.extension.clone()?;
+        Some(OutdatedPhone { tenant, extension, mac: device.mac.clone(), vendor: device.vendor.clone() })
+    }
+
+    /// Whether the binding belongs to this phone. A binding without a device, such as one from before an upgrade, may
+    /// have the MAC address in its instance ID (RFC 5626 section 4.1) or `User-Agent`.
     pub fn has(&self, binding: &Binding) -> bool {
+        if !binding.spec.device.is_empty() {
+            return binding.spec.device == self.mac;
+        }
         let plain = |text: &str| text.replace([':', '-'], "").to_ascii_lowercase();
         let instance = match &binding.spec.key {
             BindingKey::Instance(instance, _) => plain(instance),
@@ -44,17 +120,26 @@ impl OutdatedPhone {
         };
         instance.contains(&self.mac) || plain(&binding.spec.user_agent).contains(&self.mac)
     }
-}
 
-/// Builds the NOTIFY. `None` if the binding's Contact is not valid in a request.
-pub fn notify(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
-    nat_keepalive::request(Method::Notify, binding, sent_by, BRANCH_PREFIX, token)
-        .header(Header::Contact, &format!("<sip:{sent_by}>"))
-        .header(Header::Event, "check-sync;reboot=false")
-        .header(Header::SubscriptionState, "terminated;reason=noresource")
-        .header(Header::UserAgent, product)
-        .build()
-        .ok()
+    /// The event that makes the vendor's phones fetch their configuration without a forced restart.
+    fn event(&self) -> &'static str {
+        match self.vendor.as_str() {
+            "grandstream" | "cisco" => "resync",
+            "poly" => "check-sync",
+            _ => "check-sync;reboot=false",
+        }
+    }
+
+    /// Builds the NOTIFY. `None` if the binding's Contact is not valid in a request.
+    pub fn notify(&self, binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
+        nat_keepalive::request(Method::Notify, binding, sent_by, BRANCH_PREFIX, token)
+            .header(Header::Contact, &format!("<sip:{sent_by}>"))
+            .header(Header::Event, self.event())
+            .header(Header::SubscriptionState, "terminated;reason=noresource")
+            .header(Header::UserAgent, product)
+            .build()
+            .ok()
+    }
 }
 
 #[cfg(test)]
@@ -65,32 +150,86 @@ mod tests {
     use tandem_state::config::Secret;
     use tandem_state::{ClusterTime, NewBinding, Revision};
 
-    fn phone(secret: &str, fetched: u64) -> Rows<Device> {
-        let device = Device {
-            mac: "001565aabbcc".into(),
+    const MAC: &str = "001565aabbcc";
+
+    fn device() -> Device {
+        Device {
+            mac: MAC.into(),
             extension: Some("101".into()),
-            secret: Secret(secret.into()),
-            fetched: Some(ClusterTime(fetched)),
+            keys: vec!["102".into()],
             ..Device::default()
-        };
-        [((TenantId(1), device.mac.clone()), Arc::new(device))].into_iter().collect()
+        }
+    }
+
+    fn settings(device: Device) -> PhoneSettings {
+        let mut settings = PhoneSettings::of(&fixture::state());
+        settings.devices.insert((TenantId(1), device.mac.clone()), Arc::new(device));
+        settings
+    }
+
+    fn edit<T: Clone>(rows: &mut Rows<T>, tenant: u32, key: &str, change: fn(&mut T)) {
+        change(Arc::make_mut(rows.get_mut(&(TenantId(tenant), key.to_owned())).unwrap()));
+    }
+
+    fn binding(instance: &str, user_agent: &str, device: &str) -> Binding {
+        let key = BindingKey::Instance(instance.into(), 0);
+        let spec =
+            NewBinding { key, user_agent: user_agent.into(), device: device.into(), ..fixture::binding() };
+        Binding { spec, revision: Revision(1), since: ClusterTime(1) }
     }
 
     #[test]
-    fn a_changed_secret_triggers_check_sync_and_a_fetch_does_not() {
-        let outdated = changed(&phone("one", 1), &phone("two", 1));
-        let [phone_of_101] = &outdated[..] else { panic!("{outdated:?}") };
-        assert_eq!(changed(&phone("one", 1), &phone("one", 2)), []);
-        assert_eq!(changed(&Rows::new(), &phone("one", 1)), []);
-        let binding = |instance: &str, user_agent: &str| {
-            let key = BindingKey::Instance(instance.into(), 0);
-            let spec = NewBinding { key, user_agent: user_agent.into(), ..fixture::binding() };
-            Binding { spec, revision: Revision(1), since: ClusterTime(1) }
-        };
-        assert!(phone_of_101.has(&binding("<urn:uuid:00000000-0000-1000-8000-001565AABBCC>", "")));
-        assert!(phone_of_101.has(&binding("x", "Yealink SIP-T54W 96.86.0.5 00:15:65:aa:bb:cc")));
-        assert!(!phone_of_101.has(&binding("<urn:uuid:00000000-0000-1000-8000-001565aabbcd>", "Yealink")));
-        let notify = notify(&binding("x", ""), "sip.example:5060", "Tandem", 1).unwrap();
-        assert_eq!(notify.header(Header::Event), Some("check-sync;reboot=false"));
+    fn a_changed_device_is_notified_at_its_former_extension_and_a_fetch_is_no_change() {
+        let before = settings(device());
+        let phone: BTreeSet<OutdatedPhone> = OutdatedPhone::of(TenantId(1), &device()).into_iter().collect();
+        assert_eq!(phone.len(), 1);
+        for changed in [
+            Device { secret: Secret("two".into()), ..device() },
+            Device { extension: Some("102".into()), ..device() },
+            Device { keys: Vec::new(), ..device() },
+            Device { model: "t57w".into(), ..device() },
+        ] {
+            assert_eq!(before.outdated(&settings(changed)), phone);
+        }
+        assert!(before.outdated(&settings(Device { fetched: Some(ClusterTime(2)), ..device() })).is_empty());
+        assert!(PhoneSettings::of(&fixture::state()).outdated(&before).is_empty());
+    }
+
+    #[test]
+    fn a_new_name_or_time_zone_outdates_the_phones_that_show_it() {
+        let before = settings(device());
+        for (tenant, name, expected) in [(1, "acme", 1), (2, "globex", 0)] {
+            let (mut renamed, mut rezoned) = (before.clone(), before.clone());
+            edit(&mut renamed.extensions, tenant, "102", |extension| extension.name = "Zoe".into());
+            edit(&mut rezoned.tenants, tenant, name, |config| config.timezone = "Asia/Tokyo".into());
+            assert_eq!(before.outdated(&renamed).len(), expected, "{name}");
+            assert_eq!(before.outdated(&rezoned).len(), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn a_binding_is_matched_by_its_device_or_else_by_the_mac_address_that_it_shows() {
+        let phone = OutdatedPhone::of(TenantId(1), &device()).unwrap();
+        assert!(phone.has(&binding("x", "Yealink SIP-T54W 96.86.0.5", MAC)));
+        assert!(!phone.has(&binding("x", MAC, "001565aabbcd")));
+        assert!(phone.has(&binding("<urn:uuid:00000000-0000-1000-8000-001565AABBCC>", "", "")));
+        assert!(phone.has(&binding("x", "Yealink SIP-T54W 96.86.0.5 00:15:65:aa:bb:cc", "")));
+        assert!(!phone.has(&binding("<urn:uuid:00000000-0000-1000-8000-001565aabbcd>", "Yealink", "")));
+    }
+
+    #[test]
+    fn the_event_depends_on_the_vendor() {
+        for (vendor, event) in [
+            ("yealink", "check-sync;reboot=false"),
+            ("snom", "check-sync;reboot=false"),
+            ("poly", "check-sync"),
+            ("grandstream", "resync"),
+            ("cisco", "resync"),
+        ] {
+            let phone =
+                OutdatedPhone::of(TenantId(1), &Device { vendor: vendor.into(), ..device() }).unwrap();
+            let notify = phone.notify(&binding("x", "", MAC), "sip.example:5060", "Tandem", 1).unwrap();
+            assert_eq!(notify.header(Header::Event), Some(event));
+        }
     }
 }

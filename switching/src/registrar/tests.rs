@@ -70,6 +70,27 @@ fn a_plain_refresh_needs_no_log_entry_until_the_coarse_expiry_is_near() {
 }
 
 #[test]
+fn a_binding_notes_the_device_whose_credentials_it_has() {
+    const MAC: &str = "001565aabbcc";
+    let mut state = state();
+    let device = tandem_state::config::Device { mac: MAC.into(), ..Default::default() };
+    state.config.devices.insert((TenantId(1), MAC.to_owned()), std::sync::Arc::new(device));
+    let credentials = format!(
+        "Authorization: Digest username=\"{MAC}\", realm=\"acme.example\", nonce=\"n\", uri=\"sip:acme.example\", \
+         response=\"r\", qop=auth, cnonce=\"c\", nc=00000001"
+    );
+    let request = |cseq| register("101", "acme.example", cseq, &[A, credentials.as_str()]);
+    state.apply_version = 2;
+    assert_eq!(done(&mut state, 2_000, &request(1)), ["bind"]);
+    assert_eq!(done(&mut state, 2_000, &request(2)), ["refresh"], "version 2 cannot hold the device");
+    state.apply_version = 3;
+    assert_eq!(done(&mut state, 2_000, &request(3)), ["bind"]);
+    assert_eq!(state.bindings_of(TenantId(1), "101").next().unwrap().spec.device, MAC);
+    assert_eq!(done(&mut state, 2_000, &request(4)), ["refresh"]);
+    assert_eq!(done(&mut state, 2_000, &register("101", "acme.example", 5, &[A])), ["refresh"]);
+}
+
+#[test]
 fn a_phone_with_a_new_address_or_flow_is_bound_again() {
     let mut state = state();
     let first = [A, "Contact: <sip:101@192.0.2.9>;+sip.instance=\"<urn:uuid:1>\";reg-id=1"];

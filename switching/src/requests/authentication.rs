@@ -125,6 +125,16 @@ pub fn claimed_account(state: &State, request: &Message) -> Option<(TenantId, St
     Some((tenant, user.map(number).or_else(by_aor)?))
 }
 
+/// The provisioned device whose user name is in the request's credentials, without authentication.
+pub(crate) fn claimed_device<'a>(
+    state: &'a State,
+    tenant: TenantId,
+    request: &Message,
+) -> Option<&'a Device> {
+    let username = credentials(request)?.username;
+    state.find::<Device>(tenant, username).filter(|_| state.extension(tenant, username).is_none())
+}
+
 /// The request's address of record for display: in lower case, without the scheme.
 pub fn display_aor(request: &Message) -> String {
     let record = address_of_record(request);

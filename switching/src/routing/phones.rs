@@ -190,6 +190,7 @@ mod tests {
             cseq: 1,
             q_milli: 1_000,
             user_agent: String::new(),
+            device: String::new(),
             expires: tandem_state::ClusterTime(9_000_000),
         };
         apply(state, 2_000, Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None });

@@ -43,6 +43,7 @@ impl Phones {
             cseq: *cseq,
             q_milli: 1000,
             user_agent: "simulated".to_owned(),
+            device: String::new(),
             expires: view.now.plus_ms(random.between(500, 8_000)),
         };
         Some(Command::Bind { node_epoch: view.epoch(), binding, replaces: known.map(|known| known.revision) })

@@ -283,6 +283,7 @@ fn nat_is_detected_by_a_contact_that_differs_from_the_source_address() {
             cseq: 1,
             q_milli: 0,
             user_agent: String::new(),
+            device: String::new(),
             expires: tandem_state::ClusterTime(0),
         };
         Connectivity::of(&Binding { spec, revision: Revision(1), since: tandem_state::ClusterTime(0) })

@@ -289,6 +289,7 @@ fn another_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host()
         cseq: 1,
         q_milli: 1_000,
         user_agent: String::new(),
+        device: String::new(),
         expires: tandem_state::ClusterTime(9_000_000),
     };
     let bind =

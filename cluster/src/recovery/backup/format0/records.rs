@@ -66,10 +66,10 @@ structs! {
     CallMove { from, epoch, exit_confirmed }
     NodeRecord {
         id, name, site, role, incarnation, epoch, cluster_address, sip_advertise, api_url, version, apply_version;
-        draining, drain_reason
+        draining, drain_reason, phone_access
     }
     Binding { spec, revision, since }
-    NewBinding { tenant, number, key, contact, flow, path, call_id, cseq, q_milli, user_agent, expires }
+    NewBinding { tenant, number, key, contact, flow, path, call_id, cseq, q_milli, user_agent, expires; device }
     Flow { node, transport, local, remote, connection }
     Tenant { name, domain, timezone, currency, limits, dial_rules; account, reseller, recording }
     Limits { calls, calls_per_second, registrations; storage_mb }
