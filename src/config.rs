@@ -174,7 +174,7 @@ impl Config {
         self.path.parent().unwrap_or(Path::new("/"))
     }
 
-    /// What provisioned phones are given: the first SIP address's transport and port, and the public URL.
+    /// The first SIP address's transport and port, and the public URL, for provisioned phones.
     pub(crate) fn phone_access(&self) -> Option<PhoneAccess> {
         let listeners = [
             (Transport::Udp, &self.sip_udp),

@@ -30,7 +30,7 @@ impl Template {
         })
     }
 
-    /// What stands in a requested file name where this template's name has the MAC address, normalised.
+    /// The normalised MAC address in a requested file name, if the name has this template's form.
     pub(super) fn mac_in(self, file: &str) -> Option<String> {
         let (before, after) = self.name.split_once(MAC)?;
         let rest = file.strip_suffix(after)?;
