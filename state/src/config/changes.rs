@@ -112,7 +112,7 @@ impl State {
     fn change_one(&mut self, step: &mut ApplyStep<'_>, change: &ConfigChange) -> Result<Change, Refusal> {
         match change {
             ConfigChange::Put { tenant, resource } => {
-                if let AnyResource::Trunk(trunk) = &**resource {
+                if let AnyResource::Trunk(trunk) = resource {
                     self.reset_trunk_health(step, trunk);
                 }
                 self.put_any(step, tenant, resource)

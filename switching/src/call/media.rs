@@ -425,7 +425,7 @@ pub(super) fn payload(codec: tandem_sip::sdp::Codec) -> PayloadType {
 
 fn music_on_hold() -> Clip {
     let segments = vec![AudioSegment { name: "hold-music".to_owned(), samples: None }];
-    Clip { id: u32::MAX - 1, segments: segments, repeats: true }
+    Clip { id: u32::MAX - 1, segments, repeats: true }
 }
 
 fn is_null_address(ip: IpAddr) -> bool {

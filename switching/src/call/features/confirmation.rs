@@ -117,7 +117,7 @@ impl Call {
             confirming.map(|leg| EndPlan { payloads: leg.payloads(), ..leg.end_plan() }).collect();
         let prompts = ["call-from", CALLER_NAME_SOURCE, "accept-call"];
         let segments = prompts.map(|name| AudioSegment { name: name.to_owned(), samples: None }).to_vec();
-        let clip = Clip { id: CLIP, segments: segments, repeats: true };
+        let clip = Clip { id: CLIP, segments, repeats: true };
         let nodes = ends.iter().flat_map(|end| {
             [
                 ProcessorPlan::Player { to: end.end, clip: Some(clip.clone()) },
