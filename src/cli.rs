@@ -15,7 +15,7 @@ pub(crate) use billing::{
     AccountCommand, BlocksCommand, EntryArgs, ExplainCommand, ImportArgs, InvoiceCommand, RatesCommand,
 };
 pub(crate) use cluster::{ClusterCommand, NodeCommand};
-pub(crate) use devices::{DeviceDefaults, DevicesCommand};
+pub(crate) use devices::{DeviceImportOptions, DevicesCommand};
 
 /// A multi-tenant SIP softswitch that runs as a replicated cluster.
 #[derive(Debug, Parser)]

@@ -22,6 +22,7 @@ mod registrations;
 mod resources;
 mod runbook;
 mod salvage;
+mod table_import;
 mod token;
 mod trace;
 

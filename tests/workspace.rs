@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 /// The workspace crates that each crate may depend on.
-const EDGES: [(&str, &[&str]); 17] = [
+const EDGES: [(&str, &[&str]); 18] = [
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
     ("tandem-encoding", &["tandem-encoding-derive"]),
@@ -17,6 +17,7 @@ const EDGES: [(&str, &[&str]); 17] = [
     ("tandem-media", &[]),
     ("tandem-state", &["tandem-callflow", "tandem-fair-slots", "tandem-encoding"]),
     ("tandem-billing", &["tandem-state"]),
+    ("tandem-import", &["tandem-state"]),
     (
         "tandem-switching",
         &["tandem-callflow", "tandem-fair-slots", "tandem-sip", "tandem-media", "tandem-state"],
@@ -45,6 +46,7 @@ const EDGES: [(&str, &[&str]); 17] = [
             "tandem-media",
             "tandem-state",
             "tandem-billing",
+            "tandem-import",
             "tandem-cluster",
         ],
     ),
@@ -79,7 +81,7 @@ const OWNERS: [(&str, &[&str]); 3] = [
 ];
 
 /// These crates must not depend on anything that does I/O, reads a clock, generates random numbers or locks.
-const PURE: [&str; 8] = [
+const PURE: [&str; 9] = [
     "tandem-callflow",
     "tandem-fair-slots",
     "tandem-encoding",
@@ -87,6 +89,7 @@ const PURE: [&str; 8] = [
     "tandem-media",
     "tandem-state",
     "tandem-billing",
+    "tandem-import",
     "tandem-switching",
 ];
 const IMPURE: [&str; 9] = [

@@ -56,7 +56,7 @@ pub(crate) struct Upload {
 }
 
 /// Limits concurrent uploads, because each is held in memory in full.
-static UPLOADS: Semaphore = Semaphore::const_new(4);
+pub(crate) static UPLOADS: Semaphore = Semaphore::const_new(4);
 
 /// The result of a command that was committed and accepted.
 #[derive(Debug)]
@@ -162,7 +162,7 @@ impl FromRequest<Api> for Upload {
     }
 }
 
-async fn read_body(body: Body, bytes_max: usize) -> Result<Vec<u8>, Problem> {
+pub(crate) async fn read_body(body: Body, bytes_max: usize) -> Result<Vec<u8>, Problem> {
     match Limited::new(body, bytes_max).collect().await {
         Ok(collected) => Ok(collected.to_bytes().to_vec()),
         Err(error) if error.is::<LengthLimitError>() => {
@@ -199,7 +199,7 @@ pub(crate) fn schema_mismatch(error: &serde_json::Error) -> Problem {
     Problem::invalid("body", truncate(&error.to_string(), DETAIL_MAX))
 }
 
-fn idempotency_key(parts: &Parts, body: &[u8]) -> Result<Option<IdempotencyKey>, Problem> {
+pub(crate) fn idempotency_key(parts: &Parts, body: &[u8]) -> Result<Option<IdempotencyKey>, Problem> {
     let Some(value) = parts.headers.get("idempotency-key") else { return Ok(None) };
     let key = value.to_str().unwrap_or_default();
     if key.is_empty() || key.len() > KEY_BYTES_MAX {

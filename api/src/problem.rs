@@ -6,13 +6,13 @@ use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use tandem_cluster::archive::ArchiveError;
 use tandem_cluster::{ProposeError, ReadError, StoreFileError};
+use tandem_import::ImportError;
 use tandem_state::Refusal;
 use tandem_state::config::ValidationError;
 use utoipa::ToSchema;
 
 use crate::refusal_text::reword;
 
-use crate::csv_table::CsvError;
 use crate::switch::HangupError;
 
 /// An error response (RFC 9457), sent as `application/problem+json`.
@@ -33,7 +33,7 @@ pub struct Problem {
     /// Field. The request field, parameter or header that caused the error, if there is one. Example: `"role"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field: Option<String>,
-    /// Errors. The individual messages when there are several, such as one for each invalid row of a CSV file.
+    /// Errors. The individual messages when there are several, such as one for each fault of an imported file.
     /// Example: `["line 4: the MAC address is missing"]`.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     #[schema(value_type = Vec<String>)]
@@ -193,8 +193,8 @@ impl IntoResponse for Problem {
     }
 }
 
-impl From<CsvError> for Problem {
-    fn from(bad: CsvError) -> Problem {
+impl From<ImportError> for Problem {
+    fn from(bad: ImportError) -> Problem {
         let problem = Problem::invalid("body", bad.to_string());
         if bad.0.len() > 1 { Problem { errors: bad.0.into(), ..problem } } else { problem }
     }

@@ -8,6 +8,7 @@ mod call;
 mod cluster;
 mod event;
 mod explain;
+mod import_column;
 mod invoice;
 mod object;
 mod phone_model;
@@ -29,10 +30,13 @@ pub use cluster::{
 };
 pub use event::{EventCallView, EventView, ResetView};
 pub use explain::{DecisionView, ExplanationView, SimulationView, StepView};
+pub use import_column::ImportColumnView;
 pub use invoice::{InvoiceDocumentView, InvoiceView};
 pub use object::ObjectView;
-pub use phone_model::{DeviceImportView, PhoneModelView};
-pub use rates::{PriceChangeView, RateImportView, RateVersionView, RerateView, RerateViewItem};
+pub use phone_model::{DeviceImportView, ImportedDeviceView, PhoneModelView};
+pub use rates::{
+    LaterVersionView, PriceChangeView, RateImportView, RateVersionView, RerateView, RerateViewItem,
+};
 pub use recording::{RecordedLegView, RecordingView};
 pub use registration::RegistrationView;
 pub use session::{PhoneView, SecondFactorView, SessionView};

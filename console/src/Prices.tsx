@@ -1,8 +1,9 @@
 // The price lists of a deck: what a new one would change, before it counts.
 
-import { Alert, Button, FileInput, Group, Stack, Table, Text, TextInput, Title } from "@mantine/core";
+import { Alert, Button, Checkbox, FileInput, Group, Stack, Table, Text, TextInput, Title } from "@mantine/core";
 import { type FormEvent, useRef, useState } from "react";
 import { useApi, useLive } from "./api";
+import { ImportReport, type Report, TABLE_FILES } from "./ImportReport";
 import { Refused } from "./session";
 import { Value } from "./Value";
 
@@ -11,7 +12,7 @@ interface Rate {
   connect: string;
   increments: string;
 }
-interface Preview {
+interface Preview extends Report {
   since: string;
   rows: number;
   new: number;
@@ -19,6 +20,7 @@ interface Preview {
   dearer: number;
   cheaper: number;
   changes: { prefix: string; before?: Rate; after?: Rate }[];
+  later: { since: string; rows: number; changed: number }[];
 }
 /** A price list, and how it is to be read. */
 interface List {
@@ -51,6 +53,11 @@ function Changes({ preview }: { preview: Preview }) {
       <Text>
         {counted(rows)}: {dearer} dearer, {cheaper} cheaper, {preview.new} new, {ending} that can't be called any more.
       </Text>
+      {preview.later.map(({ since, rows, changed }) => (
+        <Text key={since}>
+          From {new Date(since).toLocaleString()}: {counted(rows)}, {changed} changed.
+        </Text>
+      ))}
       {changes.length > 0 && (
         <Table.ScrollContainer minWidth={400} mah={320}>
           <Table striped>
@@ -84,6 +91,7 @@ export function Prices({ path }: { path: string }) {
   const [file, setFile] = useState<File | null>(null);
   const [since, setSince] = useState("");
   const [map, setMap] = useState("");
+  const [savesMap, setSavesMap] = useState(false);
   /** What was asked for it belongs to: that is what is used, whatever was chosen since. */
   const [shown, setShown] = useState<{ list: List; preview: Preview }>();
   const chosen = useRef<List>(undefined);
@@ -100,8 +108,8 @@ export function Prices({ path }: { path: string }) {
   };
   const send = ({ file, since, map }: List, isDry: boolean) => {
     const when = since && { since: new Date(since).toISOString() };
-    const query = new URLSearchParams({ dry_run: String(isDry), ...(map && { map }), ...when });
-    return api.ask<Preview>(`${path}?${query}`, "POST", new Blob([file], { type: "text/csv" }));
+    const query = new URLSearchParams({ dry_run: String(isDry), ...(map && { map, save_map: String(savesMap) }), ...when });
+    return api.ask<Preview>(`${path}?${query}`, "POST", new Blob([file], { type: "application/octet-stream" }));
   };
   const choose = (now: Partial<List>) => {
     chosen.current = undefined;
@@ -159,9 +167,9 @@ export function Prices({ path }: { path: string }) {
       <form onSubmit={look}>
         <Group align="end">
           <FileInput
-            label="A price list in CSV"
+            label="A price list in CSV, XLSX or ZIP"
             placeholder="Choose a file"
-            accept=".csv,text/csv"
+            accept={TABLE_FILES}
             required
             miw={200}
             value={file}
@@ -171,6 +179,8 @@ export function Prices({ path }: { path: string }) {
             }}
           />
           <TextInput label="It counts from" type="datetime-local" value={since} onChange={(event) => setSince(event.currentTarget.value)} />
+          <TextInput label="Column mapping" placeholder="per_minute=Rate USD,ignore=Tax" value={map} onChange={(event) => choose({ map: event.currentTarget.value })} />
+          {map && <Checkbox label="Save the mapping with the deck" checked={savesMap} onChange={(event) => setSavesMap(event.currentTarget.checked)} />}
           <Button type="submit" loading={isBusy}>
             What would change?
           </Button>
@@ -181,6 +191,7 @@ export function Prices({ path }: { path: string }) {
           {refused}
         </Alert>
       )}
+      {shown && <ImportReport report={shown.preview} />}
       {shown && <Changes preview={shown.preview} />}
       {shown && (
         <Group>

@@ -74,8 +74,8 @@ pub(crate) struct EntryArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RatesCommand {
-    /// Import a CSV file as a new version of a rate deck. Columns may be in any order. An invalid row rejects the whole
-    /// file
+    /// Import a carrier's rate sheet as a new version of a rate deck. Columns may be in any order. An invalid row
+    /// rejects the whole file
     #[command(
         after_help = "Example:\n  tandem rates import january.csv --deck carrier-a --map per_minute='Rate USD' \
             --since 2027-01-01T00:00:00Z"
@@ -106,20 +106,25 @@ pub(crate) enum RatesCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
-    /// The CSV file with the rates
+    /// The CSV, XLSX or ZIP file with the rates
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     /// The rate deck to import into
     #[arg(long)]
     pub(crate) deck: String,
-    /// Map a field to a column whose header is not recognised; may be repeated. Fields: prefix, country_code,
-    /// area_code, per_minute, connect, increments, first_s, next_s, minimum, off_peak, class, currency, ignore
+    /// Map a field to a column's header or number; may be repeated. Fields: prefix, country_code, area_code, npa, nxx,
+    /// origin, per_minute, new_rate, old_rate, connect, increments, first_s, next_s, minimum, off_peak, class,
+    /// currency, since, until, status, change, ignore. Options: unit, dates, callers, sheet, file, encoding. If
+    /// omitted, the deck's saved mapping applies
     #[arg(long, value_name = "FIELD=HEADER")]
     pub(crate) map: Vec<String>,
+    /// Save the mapping with the deck, for later imports
+    #[arg(long)]
+    pub(crate) save_map: bool,
     /// The time at which the rates take effect (RFC 3339). If omitted, immediately
     #[arg(long, value_name = "TIME")]
     pub(crate) since: Option<String>,
-    /// Show the new, removed, dearer and cheaper prefixes without importing
+    /// Show how the file is understood, and the new, removed, dearer and cheaper prefixes, without importing
     #[arg(long)]
     pub(crate) dry_run: bool,
     #[command(flatten)]

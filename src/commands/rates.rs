@@ -1,14 +1,15 @@
 //! `tandem rates` and `tandem explain`.
 
 use tandem_api::List;
-use tandem_api::views::{ExplanationView, RateImportView, RateVersionView};
+use tandem_api::views::{ExplanationView, LaterVersionView, RateImportView, RateVersionView};
 use tandem_state::billing::money::{Increments, Money};
 use tandem_state::config::Rate;
 
+use super::table_import::{format_columns, format_ignored, format_notes, upload};
 use crate::cli::{Format, ImportArgs};
 use crate::client::{Client, segment};
 use crate::failure::refused;
-use crate::output::{escape_controls, print, show, table};
+use crate::output::{print, show, table};
 
 /// Formats a rate: `0.02`, or with increments and a connect fee, `0.02 60/1 +0.05`.
 fn format_rate(rate: Option<Rate>) -> String {
@@ -34,31 +35,39 @@ fn path(deck: &str) -> String {
 }
 
 pub(super) async fn import(client: Client, args: &ImportArgs) -> anyhow::Result<()> {
-    let bytes = std::fs::read(&args.file)
-        .map_err(|error| refused(format!("{}: {error}", args.file.display()), ""))?;
     let (map, dry_run) = (args.map.join(","), args.dry_run.to_string());
     let mut query = vec![("map", map.as_str()), ("dry_run", dry_run.as_str())];
     query.extend(args.since.as_deref().map(|since| ("since", since)));
-    let view: RateImportView = client.post_file(&path(&args.deck), &query, bytes).await?;
+    query.extend(args.save_map.then_some(("save_map", "true")));
+    let view: RateImportView = upload(&client, &path(&args.deck), &query, &args.file).await?;
     show(args.remote.format(), &view, |view| {
-        let rows = view.changes.iter().take(CHANGES_SHOWN_MAX).cloned();
-        let changes = table(
-            ["PREFIX", "BEFORE", "AFTER"],
-            rows.map(|one| [one.prefix, format_rate(one.before), format_rate(one.after)]),
-        );
-        let RateImportView { rows, new, ending, dearer, cheaper, since, .. } = view;
-        let more = (new + ending + dearer + cheaper).saturating_sub(CHANGES_SHOWN_MAX);
-        let more = if more > 0 { format!("and {more} more\n") } else { String::new() };
-        let unread = match view.unread_columns.as_slice() {
-            [] => String::new(),
-            some => format!("ignored columns: {}\n", escape_controls(&some.join(", "))),
-        };
-        let done = if args.dry_run { "would apply" } else { "apply" };
-        format!(
-            "{changes}{more}{unread}{rows} prefixes {done} from {since} on: {new} new, {ending} ending, {dearer} \
-             dearer, {cheaper} cheaper\n"
-        )
+        let columns = if args.dry_run { format_columns(&view.columns) } else { String::new() };
+        let (changes, ignored, notes) =
+            (format_changes(view), format_ignored(&view.columns), format_notes(&view.notes));
+        format!("{columns}{changes}{ignored}{notes}{}", format_summary(view, args.dry_run))
     })
+}
+
+fn format_changes(view: &RateImportView) -> String {
+    let rows = view.changes.iter().take(CHANGES_SHOWN_MAX).cloned();
+    let rows = rows.map(|one| [one.prefix, format_rate(one.before), format_rate(one.after)]);
+    let more = (view.new + view.ending + view.dearer + view.cheaper).saturating_sub(CHANGES_SHOWN_MAX);
+    let more = if more > 0 { format!("and {more} more\n") } else { String::new() };
+    table(["PREFIX", "BEFORE", "AFTER"], rows) + &more
+}
+
+/// One line for each version.
+fn format_summary(view: &RateImportView, dry_run: bool) -> String {
+    let RateImportView { rows, new, ending, dearer, cheaper, since, .. } = view;
+    let done = if dry_run { "would apply" } else { "apply" };
+    let later = |LaterVersionView { since, rows, changed }: &LaterVersionView| {
+        format!("{rows} prefixes {done} from {since} on: {changed} changed\n")
+    };
+    let later: String = view.later.iter().map(later).collect();
+    format!(
+        "{rows} prefixes {done} from {since} on: {new} new, {ending} ending, {dearer} dearer, \
+         {cheaper} cheaper\n{later}"
+    )
 }
 
 pub(super) async fn versions(client: Client, deck: String, format: Format) -> anyhow::Result<()> {

@@ -328,6 +328,7 @@ fn an_operator_previews_a_rate_deck_import_before_applying_it() {
     browser.command(&json!({"do": "attach", "path": list}));
     browser.click("What would change?");
     browser.await_text("2 prefixes: 1 dearer, 0 cheaper, 1 new, 0 that can't be called any more.");
+    browser.await_text("per_minute");
     let versions = || demo.items(1, "/v1/rate-decks/retail/versions").len();
     assert_eq!(versions(), 0, "nothing has changed yet");
     browser.click("Use these prices");

@@ -81,10 +81,17 @@ fn lcr_picks_the_cheapest_carrier_from_the_imported_rate_decks() {
     let output = imported(&demo, "second", rows, &["--dry-run"]);
     assert_eq!((&output["cheaper"], &output["dearer"]), (&2.into(), &0.into()), "{output}");
     await_decision(&demo, &[1, 3], "first");
-    let (code, _, errors) = import(&demo, "second", "Germany;49;0,01\nBerlin;4930;0.02\n", &[]);
-    assert!(code == 1 && errors.contains("line 2, column Rate: \"0,01\" is not an amount"), "{errors}");
-    let (_, _, errors) = import(&demo, "second", "Germany;49;0,01\nBerlin;4930 4931;0.02\n", &[]);
+    let (code, _, errors) = import(&demo, "second", "Germany;49;0.0l\nBerlin;4930;0.02\n", &[]);
+    assert!(code == 1 && errors.contains("line 2, column Rate: \"0.0l\" is not an amount"), "{errors}");
+    assert!(errors.contains("second.csv"), "{errors}");
+    let (_, _, errors) = import(&demo, "second", "Germany;49;0.0l\nBerlin;4930 4931;0.02\n", &[]);
     assert_eq!(errors.lines().filter(|line| line.starts_with("  line ")).count(), 2, "{errors}");
+    let huge = demo.dir.join("huge.csv");
+    std::fs::File::create(&huge).and_then(|file| file.set_len(257 << 20)).expect("a sparse file");
+    let (code, _, errors) =
+        demo.cli(2, &["rates", "import", &huge.display().to_string(), "--deck", "second"]);
+    assert!(code == 1 && errors.contains("huge.csv: the file exceeds the limit of 256 MiB"), "{errors}");
+    std::fs::remove_file(huge).expect("the sparse file");
     imported(&demo, "second", rows, &[]);
     await_decision(&demo, &[1, 3], "second");
     imported(&demo, "retail", "Germany;49;0.005\n", &[]);

@@ -63,6 +63,11 @@ fn a_new_secret_triggers_check_sync_and_the_old_one_works_until_it_is_fetched() 
     let file = list.display().to_string();
     let import =
         ["devices", "import", &file, "--tenant", &ann.tenant, "--vendor", "yealink", "--model", "t54w"];
+    let (_, preview, error) = demo.cli(1, &[&import[..], &["--dry-run", "--map", "extension=2"]].concat());
+    assert!(
+        preview.contains("READ AS") && preview.ends_with("2 phones would be imported\n"),
+        "{preview}{error}"
+    );
     let (code, stdout, error) = demo.cli(1, &import);
     assert!(code == 0 && stdout.starts_with("2 phones"), "{stdout}{error}");
     let listed = demo.items(1, &format!("/v1/tenants/{}/devices", ann.tenant));

@@ -1,164 +1,156 @@
-//! Bulk import of desk phones from CSV, for provisioning.
+//! Bulk import of desk phones from a table, for provisioning.
 
 use std::collections::BTreeMap;
 
-use csv::{ReaderBuilder, StringRecord, Trim};
 use serde::Deserialize;
+use tandem_import::phones::{self, Phone, PhoneList};
+use tandem_import::{ImportError, Mapping};
 use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::{ConfigChange, Device, Resource, ValidationError};
 use tandem_state::{Command, State, TenantId};
 use utoipa::IntoParams;
 
-use super::Shared;
+use super::{Shared, blocking};
 use crate::change::{Upload, execute};
 use crate::config_edge::HostEnv;
-use crate::csv_table::{CsvError, delimiter, strip_bom};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::refusal_text::reword;
 use crate::response::JsonResponse;
-use crate::views::DeviceImportView;
+use crate::table_upload::TableUpload;
+use crate::views::{DeviceImportView, ImportColumnView, ImportedDeviceView};
 
-/// Defaults for values that the file omits.
+/// The provisioning templates, by `vendor/name`.
+const TEMPLATES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/phones.rs"));
+/// Maximum number of devices in the response.
+const DEVICES_SHOWN_MAX: usize = 1_000;
+/// Maximum number of vendors without a template that the response names.
+const VENDORS_SHOWN_MAX: usize = 20;
+
+/// Options for an import of desk phones.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct DeviceDefaults {
+pub(crate) struct DeviceImportOptions {
     /// The vendor for rows that have none, such as `yealink`.
     #[serde(default)]
     vendor: String,
     /// The model for rows that have none, such as `t54w`.
     #[serde(default)]
     model: String,
+    /// Report how the file is understood, without importing.
+    #[serde(default)]
+    dry_run: bool,
+    /// Comma-separated mappings of a field to a column's header or number, such as `mac=Serial,extension=3`. Use
+    /// `ignore=HEADER` to skip a column.
+    #[serde(default)]
+    map: String,
 }
 
-/// Each column, with its accepted headers. Headers are compared by their letters only.
-const COLUMNS: [(&str, &[&str]); 4] = [
-    ("mac", &["mac", "macaddress", "macaddr", "macadresse"]),
-    ("vendor", &["vendor", "manufacturer", "maker", "brand", "make"]),
-    ("model", &["model", "type", "device", "product"]),
-    ("extension", &["extension", "ext", "number", "user"]),
-];
-
-/// Maximum number of invalid rows that are reported.
-const REPORTED_ROWS_MAX: usize = 20;
-
-/// Import desk phones from CSV
+/// Import desk phones
 ///
-/// Creates or updates one device for each row. The columns are `mac`, `vendor`, `model` and `extension`. Only `mac` is
-/// required if the query gives `vendor` and `model`. An existing device keeps the values that the file omits. One
-/// invalid row rejects the whole file.
+/// Creates or updates one device for each row of a CSV, XLSX or ZIP file. The columns are `mac`, `vendor`, `model` and
+/// `extension`. Only `mac` is required if the query gives `vendor` and `model`. An existing device keeps the values
+/// that the file omits. One invalid row rejects the whole file.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/devices", tag = "devices",
-    params(("tenant" = String, Path), DeviceDefaults),
+    params(("tenant" = String, Path), DeviceImportOptions),
     request_body(content = String, content_type = "text/csv"), responses((status = 200, body = DeviceImportView)))]
 pub(crate) async fn import(
     api: Shared,
     Path(name): Path<String>,
-    Query(defaults): Query<DeviceDefaults>,
-    Upload { session, key, bytes, _permit }: Upload,
+    Query(options): Query<DeviceImportOptions>,
+    TableUpload(Upload { session, key, bytes, _permit }): TableUpload,
 ) -> Result<JsonResponse<DeviceImportView>, Problem> {
-    session.require_operator()?;
     let (tenant, own) = session.tenant(&name)?;
-    let devices = read(&bytes, &defaults, &session.view, (tenant, &own.domain))?;
-    let rows = u32::try_from(devices.len()).unwrap_or(u32::MAX);
+    let mapping = Mapping::parse(&options.map).map_err(ImportError::from)?;
+    let (state, domain, dry_run) = (session.view.clone(), own.domain.clone(), options.dry_run);
+    let (devices, view) = blocking(move || {
+        let importer = Importer { state: &state, tenant, domain: &domain, options, vendors: vendors() };
+        importer.devices(phones::read(&bytes, &mapping)?)
+    })
+    .await??;
+    if dry_run {
+        return Ok(session.respond(view));
+    }
     let changes = devices.into_iter().map(|device| ConfigChange::put(name.as_str(), device)).collect();
     let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(JsonResponse::ok(done.position, DeviceImportView { rows }))
+    Ok(JsonResponse::ok(done.position, view))
 }
 
-fn read(
-    text: &[u8],
-    defaults: &DeviceDefaults,
-    view: &State,
-    (tenant, domain): (TenantId, &str),
-) -> Result<Vec<Device>, CsvError> {
-    let text = strip_bom(text)?;
-    let unreadable = |error: csv::Error| format!("invalid CSV: {error}");
-    let mut reader =
-        ReaderBuilder::new().delimiter(delimiter(text)).flexible(true).trim(Trim::All).from_reader(text);
-    let headers = reader.headers().map_err(unreadable)?.clone();
-    let columns = columns(&headers);
-    if !columns.contains_key("mac") {
-        let header_list: Vec<&str> = headers.iter().collect();
-        return Err(format!("no column is named mac; found: {}", header_list.join(", ")).into());
-    }
-    let (mut devices, mut bad) = (BTreeMap::<String, Device>::new(), Vec::new());
-    for row in reader.records() {
-        let row = row.map_err(unreadable)?;
-        let line = row.position().map_or(0, csv::Position::line);
-        let field =
-            |name: &str| columns.get(name).and_then(|at| row.get(*at)).filter(|text| !text.is_empty());
-        let Some(mac) = field("mac") else {
-            if row.iter().any(|text| !text.is_empty()) {
-                bad.push(format!("line {line}: the MAC address is missing"));
+/// The vendors that have a provisioning template.
+fn vendors() -> Vec<&'static str> {
+    let mut vendors: Vec<&str> =
+        TEMPLATES.iter().filter_map(|(path, _)| Some(path.split_once('/')?.0)).collect();
+    vendors.dedup();
+    vendors
+}
+
+/// Turns the rows of a list into one tenant's devices.
+struct Importer<'a> {
+    state: &'a State,
+    tenant: TenantId,
+    domain: &'a str,
+    options: DeviceImportOptions,
+    vendors: Vec<&'static str>,
+}
+
+impl Importer<'_> {
+    fn devices(&self, list: PhoneList) -> Result<(Vec<Device>, DeviceImportView), ImportError> {
+        let PhoneList { phones, mut errors, report } = list;
+        if phones.len() > CHANGES_MAX {
+            return Err(format!("the file has {} rows; the limit is {CHANGES_MAX}", phones.len()).into());
+        }
+        let mut devices = Vec::new();
+        for phone in &phones {
+            match self.device(phone) {
+                Ok(device) => devices.push(device),
+                Err((value, cause)) => errors.add(phone.line, "", value, &cause),
             }
-            continue;
-        };
-        let mac = Device::normalize_key(mac);
-        let existing = view.find::<Device>(tenant, &mac);
-        let mut device = Device { mac: mac.clone(), ..existing.cloned().unwrap_or_default() };
-        let value_of = |name: &str, defaults: &str, known: &str| {
-            let value_of =
-                field(name).or(Some(defaults).filter(|defaults| !defaults.is_empty())).unwrap_or(known);
-            value_of.to_lowercase().replace([' ', '_'], "-")
-        };
-        device.vendor = value_of("vendor", &defaults.vendor, &device.vendor);
-        device.model = value_of("model", &defaults.model, &device.model);
-        device.extension = field("extension").map(str::to_owned).or(device.extension);
-        let checked = device.complete(existing, domain, &HostEnv).and_then(|()| device.check());
-        if let Err(ValidationError { field, why }) = checked {
-            bad.push(format!("line {line}: {field} {}", crate::refusal_text::reword(&why)));
-        } else if devices.insert(mac.clone(), device).is_some() {
-            bad.push(format!("line {line}: {mac} is listed twice"));
         }
+        errors.check()?;
+        let view = DeviceImportView {
+            rows: u32::try_from(devices.len()).unwrap_or(u32::MAX),
+            devices: devices.iter().take(DEVICES_SHOWN_MAX).map(ImportedDeviceView::of).collect(),
+            columns: report.columns.into_iter().map(ImportColumnView::of).collect(),
+            notes: report.notes.into_iter().chain(self.unsupported(&devices)).collect(),
+        };
+        Ok((devices, view))
     }
-    let more = bad.len().saturating_sub(REPORTED_ROWS_MAX);
-    bad.truncate(REPORTED_ROWS_MAX);
-    bad.extend((more > 0).then(|| format!("and {more} more rows")));
-    match devices.len() {
-        _ if !bad.is_empty() => Err(CsvError(bad)),
-        0 => Err("the file has no rows".to_owned().into()),
-        many if many > CHANGES_MAX => {
-            Err(format!("the file has {many} rows; the limit is {CHANGES_MAX}").into())
+
+    /// The device for a row, or the invalid value and the cause.
+    fn device<'p>(&self, phone: &'p Phone) -> Result<Device, (&'p str, String)> {
+        let existing = self.state.find::<Device>(self.tenant, &phone.mac);
+        let mut device = Device { mac: phone.mac.clone(), ..existing.cloned().unwrap_or_default() };
+        if let Some(vendor) = [&phone.vendor, &self.options.vendor].into_iter().find(|text| !text.is_empty())
+        {
+            device.vendor = phones::vendor(vendor, &self.vendors);
         }
-        _ => Ok(devices.into_values().collect()),
-    }
-}
-
-fn columns(headers: &StringRecord) -> BTreeMap<&'static str, usize> {
-    let letters =
-        |name: &str| name.chars().filter(char::is_ascii_alphabetic).collect::<String>().to_ascii_lowercase();
-    let at = |names: &[&str]| headers.iter().position(|header| names.contains(&letters(header).as_str()));
-    COLUMNS.iter().filter_map(|(column, names)| Some((*column, at(names)?))).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn list(text: &str) -> Result<Vec<Device>, String> {
-        let defaults = DeviceDefaults { vendor: "yealink".into(), model: "t54w".into() };
-        read(text.as_bytes(), &defaults, &State::default(), (TenantId(1), "acme.example"))
-            .map_err(|bad| bad.to_string())
+        if let Some(model) = [&phone.model, &self.options.model].into_iter().find(|text| !text.is_empty()) {
+            device.model = phones::slug(model);
+        }
+        if !phone.extension.is_empty() {
+            let unknown = || (phone.extension.as_str(), "is not an extension of the tenant".to_owned());
+            self.state.extension(self.tenant, &phone.extension).ok_or_else(unknown)?;
+            device.extension = Some(phone.extension.clone());
+        }
+        let checked = device.complete(existing, self.domain, &HostEnv).and_then(|()| device.check());
+        checked
+            .map(|()| device)
+            .map_err(|ValidationError { field, why }| ("", format!("{field} {}", reword(&why))))
     }
 
-    #[test]
-    fn devices_are_parsed_from_columns_in_any_order() {
-        let imported = list("Type;MAC address;Ext.\nT33G;00:15:65:AA:BB:CC;101\n;001565aabbcd;\n").unwrap();
-        let shown: Vec<_> = imported
-            .iter()
-            .map(|one| (one.mac.as_str(), one.model.as_str(), one.extension.as_deref()))
-            .collect();
-        assert_eq!(shown, [("001565aabbcc", "t33g", Some("101")), ("001565aabbcd", "t54w", None)]);
-        assert!(imported.iter().all(|one| !one.phone.is_none() && one.vendor == "yealink"));
-    }
-
-    #[test]
-    fn each_invalid_row_is_reported_and_nothing_is_imported() {
-        let error = list("mac,ext\n001565aabbcc,101\n0015,102\n,103\n00-15-65-aa-bb-cc,104\n").unwrap_err();
-        let parts: Vec<&str> = error.split("; ").collect();
-        assert!(parts[0].starts_with("line 3: mac"), "{error}");
-        let rest = ["line 4: the MAC address is missing", "line 5: 001565aabbcc is listed twice"];
-        assert_eq!(parts[1..], rest);
-        assert_eq!(list("serial\n1\n").unwrap_err(), "no column is named mac; found: serial");
-        assert_eq!(list("mac\n").unwrap_err(), "the file has no rows");
+    /// One note for each vendor whose phones cannot be provisioned.
+    fn unsupported(&self, devices: &[Device]) -> Vec<String> {
+        let mut counts = BTreeMap::<&str, usize>::new();
+        for device in devices.iter().filter(|device| !self.vendors.contains(&device.vendor.as_str())) {
+            *counts.entry(&device.vendor).or_default() += 1;
+        }
+        let note = |(vendor, count)| {
+            format!(
+                "the vendor {vendor} has no provisioning template, so its phones ({count}) get no settings; templates \
+                 exist for {}",
+                self.vendors.join(", ")
+            )
+        };
+        counts.into_iter().take(VENDORS_SHOWN_MAX).map(note).collect()
     }
 }

@@ -1,7 +1,10 @@
 //! JSON types for desk phone quality statistics and device imports.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::config::Device;
 use utoipa::ToSchema;
+
+use super::ImportColumnView;
 
 /// The recent audio quality of one desk phone model.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -25,4 +28,33 @@ pub struct PhoneModelView {
 pub struct DeviceImportView {
     /// Rows. The number of devices that were created or updated. Example: `25`.
     pub rows: u32,
+    /// Devices. The first 1,000 devices, in the order of the file.
+    #[serde(default)]
+    pub devices: Vec<ImportedDeviceView>,
+    /// Columns. How each column of the file was understood.
+    #[serde(default)]
+    pub columns: Vec<ImportColumnView>,
+    /// Notes. Messages about omitted rows, rounded amounts and assumptions. Example: `["line 1 is left out"]`.
+    #[serde(default)]
+    pub notes: Vec<String>,
+}
+
+/// A device as an import creates or updates it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ImportedDeviceView {
+    /// MAC address. In lower case, without separators. Example: `"001565aabbcc"`.
+    pub mac: String,
+    /// Vendor. The phone's manufacturer. Example: `"yealink"`.
+    pub vendor: String,
+    /// Model. The phone model. Example: `"t54w"`.
+    pub model: String,
+    /// Extension. The extension that the phone is assigned to. `null` if the phone is in stock. Example: `"101"`.
+    pub extension: Option<String>,
+}
+
+impl ImportedDeviceView {
+    pub(crate) fn of(device: &Device) -> ImportedDeviceView {
+        let Device { mac, vendor, model, extension, .. } = device.clone();
+        ImportedDeviceView { mac, vendor, model, extension }
+    }
 }

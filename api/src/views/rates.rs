@@ -5,6 +5,7 @@ use tandem_state::billing::rates::PriceChange;
 use tandem_state::config::{Rate, RateTable};
 use utoipa::ToSchema;
 
+use super::ImportColumnView;
 use crate::time::rfc3339;
 
 /// How an imported rate deck differs from the rates that it replaces. Prices are compared for a three-minute call.
@@ -28,6 +29,27 @@ pub struct RateImportView {
     pub changes: Vec<PriceChangeView>,
     /// Ignored columns. The headers of the first 20 columns that Tandem did not read. Example: `["Destination"]`.
     pub unread_columns: Vec<String>,
+    /// Columns. How each column of the file was understood.
+    #[serde(default)]
+    pub columns: Vec<ImportColumnView>,
+    /// Notes. Messages about omitted rows, rounded amounts and assumptions. Example: `["line 1 is left out"]`.
+    #[serde(default)]
+    pub notes: Vec<String>,
+    /// Later versions. One version for each later date at which rows of the file start or end.
+    #[serde(default)]
+    pub later: Vec<LaterVersionView>,
+}
+
+/// A further version that an import creates for rows with a later date.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LaterVersionView {
+    /// Effective from. When the version takes effect.
+    #[schema(format = DateTime)]
+    pub since: String,
+    /// Rows. The number of prefixes in the version. Example: `5200`.
+    pub rows: u32,
+    /// Changed prefixes. The number of prefixes whose price differs from the version before. Example: `14`.
+    pub changed: usize,
 }
 
 /// The old and the new rate of a prefix.

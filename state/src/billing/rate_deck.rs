@@ -24,7 +24,7 @@ pub struct RateDeck {
     /// `"GBP"`.
     #[n(2)]
     pub currency: String,
-    /// Rates. Up to 5,000 rates; import larger decks from CSV. A number without a matching rate cannot be called.
+    /// Rates. Up to 5,000 rates; import larger decks from a file. A number without a matching rate cannot be called.
     #[n(3)]
     pub rates: Vec<Rate>,
     /// Peak hours. Outside these hours, in the calling tenant's time zone, a rate's `off_peak` price applies. The
@@ -41,7 +41,17 @@ pub struct RateDeck {
     #[n(6, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub markup: Option<Markup>,
+    /// Import mapping. How to read this deck's rate sheets, for imports that give no mapping: up to 64 pairs of a field
+    /// and a column. If omitted, an existing deck keeps its mapping; an empty list removes it. Example:
+    /// `["per_minute=Rate USD"]`.
+    #[n(7, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub import_map: Option<Vec<String>>,
 }
+
+/// The most pairs in `import_map`, and the most bytes of each.
+const IMPORT_MAP_MAX: usize = 64;
+const IMPORT_PAIR_BYTES_MAX: usize = 256;
 
 /// Derives prices from another rate deck, such as a carrier's, by adding a percentage.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -177,6 +187,7 @@ impl Resource for RateDeck {
         if self.markup.as_ref().is_some_and(|markup| !allowed_range.contains(&markup.percent)) {
             return Err(ValidationError::new("markup", "has no percentage of 0 to 1000"));
         }
+        check_import_map(self.import_map.as_deref().unwrap_or_default())?;
         let twice = self.rates.windows(2).find_map(|two| match two {
             [one, other] if one.prefix >= other.prefix => Some(&other.prefix),
             _ => None,
@@ -215,11 +226,13 @@ impl Resource for RateDeck {
 
     fn complete(
         &mut self,
-        _former: Option<&RateDeck>,
+        former: Option<&RateDeck>,
         _domain: &str,
         _edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         self.rates.sort_by(|one, other| one.prefix.cmp(&other.prefix));
+        let import_map = self.import_map.take().or_else(|| former?.import_map.clone());
+        self.import_map = import_map.filter(|pairs| !pairs.is_empty());
         Ok(())
     }
 }
@@ -234,6 +247,17 @@ impl RateDeck {
             self.rates.get(found.ok()?)
         })
     }
+}
+
+fn check_import_map(pairs: &[String]) -> Result<(), ValidationError> {
+    let is_pair = |pair: &String| pair.contains('=') && pair.len() <= IMPORT_PAIR_BYTES_MAX;
+    if pairs.len() <= IMPORT_MAP_MAX && pairs.iter().all(is_pair) {
+        return Ok(());
+    }
+    let why = format!(
+        "must have at most {IMPORT_MAP_MAX} pairs FIELD=HEADER of up to {IMPORT_PAIR_BYTES_MAX} bytes"
+    );
+    Err(ValidationError::new("import_map", why))
 }
 
 pub(crate) fn check_currency(currency: &str) -> Result<(), ValidationError> {

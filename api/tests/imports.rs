@@ -1,0 +1,79 @@
+//! Tests the imports of rate sheets and of lists of phones. The crate `tandem-import` tests the file formats.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
+
+mod node;
+
+use node::{Node, Reply};
+use serde_json::{Value, json};
+
+const VERSIONS: &str = "/v1/rate-decks/carrier/versions";
+const DEVICES: &str = "/v1/tenants/acme/devices";
+
+async fn post_declaring(node: &Node, path: &str, length: usize, file: &str) -> Reply {
+    let head = format!("POST {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: {length}");
+    node.raw(format!("{head}\r\nauthorization: Bearer {}\r\n\r\n{file}", node.operator).as_bytes()).await
+}
+
+async fn post(node: &Node, path: &str, file: &str) -> Reply {
+    post_declaring(node, path, file.len(), file).await
+}
+
+async fn apply_deck(node: &Node, deck: Value) {
+    let file = json!({"rate_decks": [deck]});
+    let reply = node.request("POST", "/v1/config", &node.operator, Some(&file), &[]).await;
+    assert_eq!(reply.status, 200, "{}", reply.text);
+}
+
+async fn count(node: &Node, path: &str) -> usize {
+    node.get(path).await.body["items"].as_array().unwrap().len()
+}
+
+#[tokio::test]
+async fn a_rate_sheet_creates_a_version_for_each_date_and_its_mapping_is_saved() {
+    let node = Node::start().await;
+    apply_deck(&node, json!({"name": "carrier", "currency": "GBP"})).await;
+    let sheet = "Prices\nCode;Tariff A;Valid from\n33;0,014;2024-03-01\n33;0,019;2061-01-01\n";
+    assert!(post(&node, VERSIONS, sheet).await.text.contains("cannot find the per_minute column"));
+
+    let path = format!("{VERSIONS}?map=per_minute%3DTariff%20A&save_map=true&since=2060-01-01T00:00:00Z");
+    let preview = post(&node, &format!("{path}&dry_run=true"), sheet).await.body;
+    let column = json!({"number": 2, "header": "Tariff A", "field": "per_minute", "first_value": "0,014"});
+    assert_eq!(preview["columns"][1], column, "{preview}");
+    assert_eq!(preview["changes"][0]["after"]["per_minute"], "0.014");
+    assert_eq!(preview["later"][0]["changed"], 1);
+    assert!(preview["notes"][0].as_str().unwrap().contains("line 1"), "{preview}");
+    assert_eq!(count(&node, VERSIONS).await, 0);
+    assert_eq!(post(&node, &path, sheet).await.status, 200);
+    assert_eq!(count(&node, VERSIONS).await, 2);
+
+    // An apply file that omits the mapping keeps it, and an empty list removes it.
+    let dry_run = format!("{VERSIONS}?dry_run=true");
+    apply_deck(&node, json!({"name": "carrier", "currency": "GBP"})).await;
+    let again = post(&node, &dry_run, sheet).await;
+    assert!(again.status == 200 && again.text.contains("saved mapping applies"), "{}", again.text);
+    assert!(again.text.contains("of an earlier import replaces these rates at 2060"), "{}", again.text);
+    apply_deck(&node, json!({"name": "carrier", "currency": "GBP", "import_map": []})).await;
+    assert_eq!(post(&node, &dry_run, sheet).await.status, 422);
+}
+
+#[tokio::test]
+async fn a_list_of_phones_is_previewed_mapped_and_checked() {
+    let node = Node::with_tenants().await;
+    let list = "MAC,Manufacturer,Desk\n0015.65aa.bbcc,Yealink Network Technology,101\n001565aabbcd,Nobody,\n";
+    let path = format!("{DEVICES}?model=T54W&map=extension%3DDesk");
+    let preview = post(&node, &format!("{path}&dry_run=true"), list).await.body;
+    let first = json!({"mac": "001565aabbcc", "vendor": "yealink", "model": "t54w", "extension": "101"});
+    assert_eq!(preview["devices"][0], first, "{preview}");
+    assert!(
+        preview["notes"][0].as_str().unwrap().contains("nobody has no provisioning template"),
+        "{preview}"
+    );
+    let refused = post(&node, &path, &list.replace("101", "999")).await;
+    assert_eq!(refused.body["detail"], "line 2: \"999\" is not an extension of the tenant");
+    assert_eq!(count(&node, DEVICES).await, 0);
+    assert_eq!(post(&node, &path, list).await.body["rows"], 2);
+    assert_eq!(count(&node, DEVICES).await, 2);
+
+    let too_large = post_declaring(&node, DEVICES, 257 << 20, "").await;
+    assert!(too_large.status == 413 && too_large.text.contains("256 MiB"), "{}", too_large.text);
+}

@@ -1,0 +1,300 @@
+//! Finds the parts of a table: the header, the title and footer lines, and the field that each column holds.
+
+use crate::errors::{Examples, excerpt};
+use crate::mapping::Mapping;
+use crate::report::{ColumnReport, Report};
+use crate::table::{Reader, Row, SAMPLE_ROWS, Table};
+
+/// The name in a mapping that skips a column.
+const IGNORE: &str = "ignore";
+/// The names in a mapping that the table reader interprets.
+const READER_OPTIONS: [&str; 3] = ["sheet", "file", "encoding"];
+
+/// The fields that an import looks for in a table.
+pub(crate) struct Schema<F: 'static> {
+    pub(crate) fields: &'static [FieldSpec<F>],
+    /// The fields that identify a row. A header names at least one of them.
+    pub(crate) keys: &'static [F],
+    /// The other names that a mapping may contain.
+    pub(crate) options: &'static [&'static str],
+    /// Reduces a header to the form in which [`FieldSpec`] lists it.
+    pub(crate) normalize: fn(&str) -> String,
+    /// Whether a cell shows that its row is data rather than a title or a header.
+    pub(crate) is_data: fn(&str) -> bool,
+}
+
+/// A field, its name in a mapping, and its headers, separated by spaces. Headers after a `|` count only if no column
+/// has one of those before it.
+pub(crate) type FieldSpec<F> = (F, &'static str, &'static str);
+
+impl<F: Copy + PartialEq> Schema<F> {
+    pub(crate) fn read(&self, bytes: &[u8], mapping: &Mapping) -> Result<Table, String> {
+        let fields = self.fields.iter().map(|(_, name, _)| *name);
+        let names: Vec<&str> = fields.chain([IGNORE]).chain(self.options.iter().copied()).collect();
+        let is_known = |name: &&str| names.contains(name) || READER_OPTIONS.contains(name);
+        if let Some(unknown) = mapping.iter().map(|(name, _)| name).find(|name| !is_known(name)) {
+            return Err(format!(
+                "cannot map a column to {}; expected one of {}",
+                excerpt(unknown),
+                names.join(", ")
+            ));
+        }
+        Reader::read(bytes, mapping, &|table| self.named_header(table, mapping).map_or(0, |(_, known)| known))
+    }
+
+    /// The field that a header stands for, and how far down its list the header is.
+    fn recognize(&self, header: &str) -> Option<(F, usize)> {
+        let plain = (self.normalize)(excerpt(header));
+        self.fields.iter().find_map(|(field, name, headers)| {
+            let is_listed = |tier: &str| tier.split_whitespace().any(|known| known == plain);
+            let tier = headers.split('|').position(is_listed);
+            Some((*field, tier.or((header == *name).then_some(0))?))
+        })
+    }
+
+    /// The first row that names a key and the most fields, and the number of those fields.
+    fn named_header(&self, table: &Table, mapping: &Mapping) -> Option<(usize, usize)> {
+        let field_of = |cell: &str| {
+            let is_mapped = |name: &str| mapping.get(name).is_some_and(|header| same_header(header, cell));
+            let mapped = self.fields.iter().find(|(_, name, _)| is_mapped(name)).map(|(field, ..)| *field);
+            mapped.filter(|_| !(self.is_data)(cell)).or_else(|| Some(self.recognize(cell)?.0))
+        };
+        let scored = table.rows().take(SAMPLE_ROWS).enumerate().filter_map(|(at, row)| {
+            let fields: Vec<F> = row.filled_cells().filter_map(field_of).collect();
+            // A cell of data can equal a header, as the country code CC does.
+            let is_header = fields.len() > 1 || !row.cells().any(self.is_data);
+            (is_header && fields.iter().any(|field| self.keys.contains(field))).then_some((at, fields.len()))
+        });
+        scored.rev().max_by_key(|(_, known)| *known)
+    }
+
+    /// The header's index, if there is one, and that of the first row after the titles and the header.
+    fn find_start(&self, table: &Table, mapping: &Mapping) -> (Option<usize>, usize) {
+        if let Some((header, _)) = self.named_header(table, mapping) {
+            return (Some(header), header + 1);
+        }
+        let is_data = |row: Row<'_>| !is_label(row) && row.cells().any(self.is_data);
+        let first = table.rows().take(SAMPLE_ROWS).position(is_data).unwrap_or(1);
+        let width = table.row(first).map_or(0, |row| row.filled_cells().count());
+        let is_header = |at: &usize| table.row(*at).is_some_and(|row| row.filled_cells().count() >= width);
+        (first.checked_sub(1).filter(is_header), first)
+    }
+}
+
+/// The use of a column.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Role<F> {
+    Unknown,
+    /// The user chose to skip it, or chose another column for its field.
+    Skipped,
+    Read(F),
+}
+
+/// A table with its parts identified.
+pub(crate) struct Layout<'a, F: 'static> {
+    schema: &'a Schema<F>,
+    pub(crate) mapping: &'a Mapping,
+    pub(crate) header: Option<Row<'a>>,
+    pub(crate) rows: Vec<Row<'a>>,
+    /// Titles, section headings and footers.
+    pub(crate) remarks: Vec<Row<'a>>,
+    pub(crate) roles: Vec<Role<F>>,
+    pub(crate) notes: Vec<String>,
+}
+
+impl<'a, F: Copy + PartialEq> Layout<'a, F> {
+    pub(crate) fn of(table: &'a Table, schema: &'a Schema<F>, mapping: &'a Mapping) -> Result<Self, String> {
+        let (header_at, start) = schema.find_start(table, mapping);
+        let header = header_at.and_then(|at| table.row(at));
+        let mut remarks: Vec<Row<'a>> = table.rows().take(header_at.unwrap_or(start)).collect();
+        let has_values = |row: Row<'_>| row.cells().any(|cell| is_value(cell) || (schema.is_data)(cell));
+        let end = table.rows().rposition(|row| !is_label(row) && has_values(row)).map_or(0, |at| at + 1);
+        let mut rows = Vec::new();
+        for (at, row) in table.rows().enumerate().skip(start) {
+            let is_heading = row.filled_cells().nth(1).is_none() && !has_values(row);
+            let repeats_header = header.is_some_and(|header| header.cells().eq(row.cells()));
+            if at >= end || repeats_header || is_heading { &mut remarks } else { &mut rows }.push(row);
+        }
+        let width = header.iter().chain(&rows).map(|row| row.width()).max().unwrap_or(0);
+        let (roles, notes) = (vec![Role::Unknown; width], table.notes.clone());
+        let mut layout = Layout { schema, mapping, header, rows, remarks, roles, notes };
+        layout.apply_mapping()?;
+        schema.fields.iter().try_for_each(|(field, name, _)| layout.recognize(*field, name))?;
+        Ok(layout)
+    }
+
+    fn apply_mapping(&mut self) -> Result<(), String> {
+        for (_, wanted) in self.mapping.iter().filter(|(name, _)| *name == IGNORE) {
+            self.find(wanted).into_iter().for_each(|column| self.assign(column, Role::Skipped));
+        }
+        for (field, name, _) in self.schema.fields {
+            let Some(wanted) = self.mapping.get(name) else { continue };
+            let column = match self.find(wanted).as_slice() {
+                [] => return Err(format!("no column is named {:?}; {}", excerpt(wanted), self.found())),
+                [column] => *column,
+                _ => {
+                    return Err(format!(
+                        "several columns are named {:?}; use a column number",
+                        excerpt(wanted)
+                    ));
+                }
+            };
+            if matches!(self.roles.get(column), Some(Role::Read(_))) {
+                return Err(format!("the column {:?} is mapped to two fields", self.label(column)));
+            }
+            self.assign(column, Role::Read(*field));
+        }
+        Ok(())
+    }
+
+    /// The columns with this header, or else the column with this number.
+    fn find(&self, wanted: &str) -> Vec<usize> {
+        let columns = 0..self.roles.len();
+        let named: Vec<usize> =
+            columns.clone().filter(|at| same_header(self.header_of(*at), wanted)).collect();
+        let numbered = wanted.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
+        if named.is_empty() {
+            numbered.filter(|at| columns.contains(at)).into_iter().collect()
+        } else {
+            named
+        }
+    }
+
+    /// Gives a field to the column whose header stands for it, unless the mapping has chosen a column.
+    fn recognize(&mut self, field: F, name: &str) -> Result<(), String> {
+        let tier =
+            |column: usize| self.schema.recognize(self.header_of(column)).filter(|(of, _)| *of == field);
+        let mut rivals: Vec<(usize, usize)> =
+            self.unknown().filter_map(|at| Some((tier(at)?.1, at))).collect();
+        rivals.sort_unstable();
+        if self.column(field).is_some() {
+            rivals.iter().for_each(|(_, column)| self.assign(*column, Role::Skipped));
+        } else if let Some((&(best, chosen), others)) = rivals.split_first() {
+            let differs = |other: usize| self.rows.iter().any(|row| row.cell(chosen) != row.cell(other));
+            let (same, different): (Vec<usize>, Vec<usize>) = others
+                .iter()
+                .filter(|(tier, _)| *tier == best)
+                .map(|(_, at)| *at)
+                .partition(|at| !differs(*at));
+            if !different.is_empty() {
+                return Err(self.choice(name, chosen, &different));
+            }
+            same.into_iter().for_each(|column| self.assign(column, Role::Skipped));
+            self.assign(chosen, Role::Read(field));
+        }
+        Ok(())
+    }
+
+    fn choice(&self, name: &str, first: usize, others: &[usize]) -> String {
+        let quantifier = if others.len() == 1 { "both" } else { "all" };
+        let others: Vec<String> = others.iter().map(|column| format!("{:?}", self.label(*column))).collect();
+        let (first, others) = (self.label(first), others.join(" and "));
+        format!("{first:?} and {others} {quantifier} match {name}; choose one, as in --map {name}={first:?}")
+    }
+
+    pub(crate) fn assign(&mut self, column: usize, role: Role<F>) {
+        if let Some(old) = self.roles.get_mut(column) {
+            *old = role;
+        }
+    }
+
+    pub(crate) fn column(&self, field: F) -> Option<usize> {
+        self.roles.iter().position(|role| *role == Role::Read(field))
+    }
+
+    pub(crate) fn has(&self, field: F) -> bool {
+        self.column(field).is_some()
+    }
+
+    /// The columns that are neither read nor skipped.
+    pub(crate) fn unknown(&self) -> impl Iterator<Item = usize> {
+        self.roles.iter().enumerate().filter(|(_, role)| **role == Role::Unknown).map(|(column, _)| column)
+    }
+
+    /// A field's text in a row, which is empty if the table lacks the field.
+    pub(crate) fn cell(&self, row: Row<'a>, field: F) -> &'a str {
+        self.column(field).map_or("", |column| row.cell(column))
+    }
+
+    /// The non-empty cells of a column.
+    pub(crate) fn values(&self, column: usize) -> impl Iterator<Item = &'a str> {
+        self.rows.iter().map(move |row| row.cell(column)).filter(|cell| !cell.is_empty())
+    }
+
+    pub(crate) fn header_of(&self, column: usize) -> &'a str {
+        self.header.map_or("", |header| header.cell(column))
+    }
+
+    /// How messages and mappings refer to a column: by its header, or else by its number.
+    pub(crate) fn label(&self, column: usize) -> String {
+        match self.header_of(column) {
+            "" => (column + 1).to_string(),
+            header => excerpt(header).to_owned(),
+        }
+    }
+
+    pub(crate) fn label_of(&self, field: F) -> String {
+        self.column(field).map(|column| self.label(column)).unwrap_or_default()
+    }
+
+    /// The refusal of a table that lacks a required field.
+    pub(crate) fn missing(&self, name: &str) -> String {
+        format!("cannot find the {name} column; map it with --map {name}=COLUMN; {}", self.found())
+    }
+
+    fn found(&self) -> String {
+        let list = |row: Row<'_>| row.cells().map(excerpt).collect::<Vec<_>>().join(", ");
+        match (self.header, self.rows.first()) {
+            (Some(header), _) => format!("found: {}", list(header)),
+            (None, Some(first)) => {
+                format!(
+                    "the file has no header, so give column numbers from 1; its first row is: {}",
+                    list(*first)
+                )
+            }
+            (None, None) => "the file has no rows".to_owned(),
+        }
+    }
+
+    pub(crate) fn report(&self) -> Report {
+        let columns = self.roles.iter().enumerate().map(|(column, role)| ColumnReport {
+            number: column + 1,
+            header: excerpt(self.header_of(column)).to_owned(),
+            field: self
+                .schema
+                .fields
+                .iter()
+                .find(|(field, ..)| *role == Role::Read(*field))
+                .map(|spec| spec.1),
+            example: excerpt(self.values(column).next().unwrap_or_default()).to_owned(),
+        });
+        let columns =
+            columns.filter(|column| !column.header.is_empty() || !column.example.is_empty()).collect();
+        let mut remarks = Examples::default();
+        for row in &self.remarks {
+            remarks.add(|| format!("line {} ({:?})", row.line(), excerpt(&row.text())));
+        }
+        let remarks = (remarks.count > 0).then(|| format!("title and footer lines are left out: {remarks}"));
+        Report { columns, notes: self.notes.iter().cloned().chain(remarks).collect() }
+    }
+}
+
+fn same_header(one: &str, other: &str) -> bool {
+    let letters = |text| str::split_whitespace(text).flat_map(str::chars).flat_map(char::to_lowercase);
+    letters(one).eq(letters(other))
+}
+
+/// Whether a cell looks like a number, a code or an address rather than like prose.
+fn is_value(cell: &str) -> bool {
+    let is_prose = || {
+        cell.contains(' ') && cell.chars().filter(|c| c.is_alphabetic() && !c.is_ascii_hexdigit()).count() > 3
+    };
+    cell.bytes().any(|byte| byte.is_ascii_digit()) && !is_prose()
+}
+
+/// Whether a row is like `Currency:,GBP` or `Total,250`.
+fn is_label(row: Row<'_>) -> bool {
+    let first = row.filled_cells().next().unwrap_or_default();
+    let is_total = first.split(' ').next().is_some_and(|word| word.eq_ignore_ascii_case("total"));
+    first.ends_with(':') || (is_total && row.filled_cells().count() <= 2)
+}

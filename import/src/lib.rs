@@ -1,0 +1,18 @@
+//! Reads the tables that users import: carriers' rate sheets and dealers' lists of phones.
+//!
+//! An import has three steps. `table` turns a CSV, XLSX or ZIP file into rows of text. `layout` finds the header, the
+//! meaning of each column, and the title and footer lines. [`rates`] and [`phones`] then interpret the cells; start
+//! reading there.
+
+mod errors;
+mod layout;
+mod mapping;
+pub mod phones;
+pub mod rates;
+mod report;
+mod table;
+
+pub use errors::{ImportError, RowErrors};
+pub use mapping::Mapping;
+pub use report::{ColumnReport, Report};
+pub use table::{BYTES_MAX, ROWS_MAX, too_large};

@@ -1,0 +1,52 @@
+//! The user's instructions for reading a file, such as `per_minute=Rate USD` or `sheet=Prices`.
+
+use crate::errors::excerpt;
+
+/// Pairs of a field and a column, or of an option and its value.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Mapping(Vec<(String, String)>);
+
+impl Mapping {
+    /// Parses comma-separated pairs. A comma that is not followed by `name=` is part of a header.
+    pub fn parse(text: &str) -> Result<Mapping, String> {
+        let is_name = |name: &str| name.trim().bytes().all(|b| b.is_ascii_lowercase() || b == b'_');
+        let mut pairs: Vec<String> = Vec::new();
+        for part in text.split(',').filter(|part| !part.is_empty()) {
+            match pairs.last_mut() {
+                Some(last) if !part.split_once('=').is_some_and(|(name, _)| is_name(name)) => {
+                    last.push(',');
+                    last.push_str(part);
+                }
+                _ => pairs.push(part.to_owned()),
+            }
+        }
+        Mapping::from_pairs(&pairs)
+    }
+
+    /// Parses pairs of the form `name=value`.
+    pub fn from_pairs(pairs: &[String]) -> Result<Mapping, String> {
+        let split = |pair: &String| match pair.split_once('=') {
+            Some((name, value)) => Ok((name.trim().to_owned(), value.trim().to_owned())),
+            None => Err(format!("{:?} is not a column mapping of the form FIELD=HEADER", excerpt(pair))),
+        };
+        pairs.iter().map(split).collect::<Result<_, _>>().map(Mapping)
+    }
+
+    /// The pairs in the form `name=value`.
+    pub fn to_pairs(&self) -> Vec<String> {
+        self.iter().map(|(name, value)| format!("{name}={value}")).collect()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
+    }
+
+    /// The last value that is given for a name.
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
+        self.0.iter().rfind(|(given, _)| given == name).map(|(_, value)| value.as_str())
+    }
+}

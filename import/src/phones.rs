@@ -1,0 +1,150 @@
+//! Lists of desk phones, as dealers send them.
+
+use std::collections::BTreeSet;
+
+use crate::errors::{ImportError, RowErrors};
+use crate::layout::{Layout, Role, Schema};
+use crate::mapping::Mapping;
+use crate::report::Report;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Field {
+    Mac,
+    Vendor,
+    Model,
+    Extension,
+}
+
+const SCHEMA: Schema<Field> = Schema {
+    fields: &[
+        (
+            Field::Mac,
+            "mac",
+            "mac macaddress macaddr macadresse | macid macs macaddresses adressemac macnumber devicemac phonemac \
+             lanmac ethernetmac ethernetaddress hardwareaddress",
+        ),
+        (Field::Vendor, "vendor", "vendor manufacturer maker brand make | hersteller fabricant vendorname"),
+        (
+            Field::Model,
+            "model",
+            "model | modelname modelnumber modelno phonemodel devicemodel modell | type device product",
+        ),
+        (
+            Field::Extension,
+            "extension",
+            "extension ext | extensionnumber extensionno extno extnumber extn nebenstelle durchwahl | number user",
+        ),
+    ],
+    keys: &[Field::Mac],
+    options: &[],
+    normalize: |header| {
+        header.chars().filter(char::is_ascii_alphabetic).collect::<String>().to_ascii_lowercase()
+    },
+    is_data: |cell| hex_digits(cell).is_some_and(|digits| (10..=14).contains(&digits.len())),
+};
+
+/// One row of a list. Values that the row omits are empty.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Phone {
+    pub line: usize,
+    /// 12 lower-case hexadecimal digits.
+    pub mac: String,
+    pub vendor: String,
+    pub model: String,
+    pub extension: String,
+}
+
+/// The rows of a list. The caller adds its own findings to `errors`, and then checks them.
+#[derive(Debug)]
+pub struct PhoneList {
+    pub phones: Vec<Phone>,
+    pub errors: RowErrors,
+    pub report: Report,
+}
+
+/// Reads a list of phones.
+pub fn read(bytes: &[u8], mapping: &Mapping) -> Result<PhoneList, ImportError> {
+    let table = SCHEMA.read(bytes, mapping)?;
+    let mut layout = Layout::of(&table, &SCHEMA, mapping)?;
+    find_mac_column(&mut layout)?;
+    check_unread_extension(&layout)?;
+    if layout.rows.is_empty() {
+        return Err("the file has no rows".to_owned().into());
+    }
+    let mut errors = RowErrors::default();
+    let phones = phones(&layout, &mut errors);
+    Ok(PhoneList { phones, errors, report: layout.report() })
+}
+
+/// Without a known header, selects the only column with MAC addresses. A header must mention them, because a serial
+/// number can have twelve digits too.
+fn find_mac_column(layout: &mut Layout<'_, Field>) -> Result<(), String> {
+    let has_macs = |column: &usize| {
+        let header = layout.header_of(*column).to_lowercase();
+        (header.is_empty() || header.contains("mac"))
+            && layout.values(*column).any(|cell| mac(cell).is_some())
+    };
+    match layout.unknown().filter(has_macs).collect::<Vec<_>>().as_slice() {
+        _ if layout.has(Field::Mac) => {}
+        [only] => layout.assign(*only, Role::Read(Field::Mac)),
+        _ => return Err(layout.missing("mac")),
+    }
+    Ok(())
+}
+
+/// Refuses a list whose phones would lose their extensions to an unknown header.
+fn check_unread_extension(layout: &Layout<'_, Field>) -> Result<(), String> {
+    let is_extension = |column: &usize| {
+        let is_number = |cell: &str| cell.bytes().all(|byte| byte.is_ascii_digit());
+        layout.header_of(*column).to_lowercase().contains("ext") && layout.values(*column).any(is_number)
+    };
+    match layout.unknown().find(is_extension).map(|column| layout.label(column)) {
+        Some(label) if !layout.has(Field::Extension) => Err(format!(
+            "the column {label:?} may hold extensions; choose --map extension={label:?} or --map ignore={label:?}"
+        )),
+        _ => Ok(()),
+    }
+}
+
+fn phones(layout: &Layout<'_, Field>, errors: &mut RowErrors) -> Vec<Phone> {
+    let (mut phones, mut seen, column) = (Vec::new(), BTreeSet::new(), layout.label_of(Field::Mac));
+    for row in &layout.rows {
+        let (line, written) = (row.line(), layout.cell(*row, Field::Mac));
+        let [vendor, model, extension] =
+            [Field::Vendor, Field::Model, Field::Extension].map(|field| layout.cell(*row, field).to_owned());
+        match mac(written) {
+            Some(mac) if seen.insert(mac.clone()) => {
+                phones.push(Phone { line, mac, vendor, model, extension })
+            }
+            Some(mac) => errors.add(line, &column, &mac, "is listed twice"),
+            None if written.is_empty() => errors.add(line, "", "", "the MAC address is missing"),
+            None => {
+                errors.add(line, &column, written, "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc")
+            }
+        }
+    }
+    phones
+}
+
+fn hex_digits(written: &str) -> Option<String> {
+    let digits: String = written.chars().filter(|c| !c.is_whitespace() && !":-.'".contains(*c)).collect();
+    digits.bytes().all(|byte| byte.is_ascii_hexdigit()).then(|| digits.to_ascii_lowercase())
+}
+
+fn mac(written: &str) -> Option<String> {
+    hex_digits(written).filter(|digits| digits.len() == 12)
+}
+
+/// A vendor's or model's name as devices store it.
+pub fn slug(written: &str) -> String {
+    written.to_lowercase().replace([' ', '_'], "-")
+}
+
+/// The one of `supported` that a company name such as `Yealink Network Technology` stands for, or else its [`slug`].
+pub fn vendor(written: &str, supported: &[&str]) -> String {
+    let slug = slug(written);
+    let words =
+        slug.split(|c: char| !c.is_alphanumeric()).map(|word| if word == "polycom" { "poly" } else { word });
+    let known = [slug.as_str()].into_iter().chain(words).find(|word| supported.contains(word));
+    known.unwrap_or(&slug).to_owned()
+}

@@ -1,0 +1,67 @@
+//! Carriers' rate sheets. Where a price depends on something that the sheet leaves open, the import is refused with a
+//! message that says how to decide it.
+
+mod amount;
+mod columns;
+mod currency;
+mod date;
+mod prefix;
+mod row;
+mod status;
+mod unread;
+mod versions;
+
+use tandem_state::ClusterTime;
+use tandem_state::billing::rates::Rates;
+
+use crate::errors::ImportError;
+use crate::layout::Layout;
+use crate::mapping::Mapping;
+use crate::report::{Report, RowNotes};
+
+/// The deck that a sheet is imported into.
+#[derive(Debug, Clone, Copy)]
+pub struct Target<'a> {
+    pub currency: &'a str,
+    /// When the import takes effect.
+    pub since: ClusterTime,
+    /// The rates at `since` without this import. A prefix whose rows all start later keeps its rate until then.
+    pub previous: &'a Rates,
+}
+
+/// The rates that apply from a certain time.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Version {
+    pub since: ClusterTime,
+    pub rates: Rates,
+}
+
+/// The content of a rate sheet.
+#[derive(Debug)]
+pub struct RateSheet {
+    pub first: Version,
+    /// One version for each later date at which rows start or end, in order.
+    pub later: Vec<Version>,
+    pub report: Report,
+}
+
+/// Reads a rate sheet. One invalid row rejects it.
+pub fn read(bytes: &[u8], mapping: &Mapping, target: Target<'_>) -> Result<RateSheet, ImportError> {
+    let table = columns::SCHEMA.read(bytes, mapping)?;
+    let mut layout = Layout::of(&table, &columns::SCHEMA, mapping)?;
+    columns::settle(&mut layout)?;
+    let questions: Vec<String> =
+        currency::check(&layout, target.currency).chain(unread::check(&layout)).collect();
+    if !questions.is_empty() {
+        return Err(ImportError(questions));
+    }
+    let mut notes = RowNotes::default();
+    let (entries, mut errors) = row::read_all(&layout, target, &mut notes)?;
+    let entries = versions::resolve(entries, &mut errors, &mut notes);
+    errors.check()?;
+    let mut versions = versions::build(&entries, target, &mut notes)?.into_iter();
+    let first = versions.next().ok_or_else(|| "no row has a price that applies now or later".to_owned())?;
+    let mut report = layout.report();
+    report.notes.extend(notes.texts());
+    Ok(RateSheet { first, later: versions.collect(), report })
+}

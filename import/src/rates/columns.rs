@@ -1,0 +1,249 @@
+//! The columns of a rate sheet: their usual headers, and the decisions that need the values of a whole column.
+
+use super::{amount, currency, prefix};
+use crate::layout::{Layout, Role, Schema};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Field {
+    Prefix,
+    Country,
+    Area,
+    Npa,
+    Nxx,
+    Origin,
+    PerMinute,
+    NewRate,
+    OldRate,
+    Connect,
+    Increments,
+    FirstIncrement,
+    NextIncrement,
+    Minimum,
+    OffPeak,
+    Class,
+    Currency,
+    Since,
+    Until,
+    Status,
+    Change,
+}
+
+pub(super) type Sheet<'a> = Layout<'a, Field>;
+
+pub(super) const MONEY_FIELDS: [Field; 6] =
+    [Field::PerMinute, Field::NewRate, Field::OldRate, Field::Connect, Field::Minimum, Field::OffPeak];
+
+pub(super) const SCHEMA: Schema<Field> = Schema {
+    fields: &[
+        (
+            Field::Prefix,
+            "prefix",
+            "prefix code dialcode destinationcode digits numberprefix | prefixes codes dialcodes destinationcodes \
+             destinationprefix destinationprefixes dialprefix dialingcode diallingcode dialingcodes diallingcodes \
+             dialingprefix dialstring e164 e164prefix breakout breakoutcode numberrange präfix vorwahl préfixe \
+             indicatif prefijo prefisso",
+        ),
+        (Field::Country, "country_code", "countrycode cc | countryprefix countrydialcode callingcode"),
+        (Field::Area, "area_code", "areacode citycode regioncode | areacodes citycodes ndc"),
+        (Field::Npa, "npa", "npa npanxx npanxxx"),
+        (Field::Nxx, "nxx", "nxx"),
+        (
+            Field::Origin,
+            "origin",
+            "origin origins origination originationprefix originationprefixes originprefix originprefixes origincode \
+             origincodes originationcode originationcodes origingroup originzone anumber anumberprefix callerprefix",
+        ),
+        (
+            Field::PerMinute,
+            "per_minute",
+            "perminute rate price priceperminute rateperminute pricemin ratemin costperminute cost | permin rates \
+             ratepermin pricepermin costpermin costmin rateminute priceminute perminuterate currentrate currentprice \
+             peak peakrate peakprice tariff preis minutenpreis preisprominute preismin prix tarif precio tarifa \
+             prezzo interstate intrastate indeterminate interstaterate intrastaterate indeterminaterate inter intra \
+             interrate intrarate ijrate",
+        ),
+        (Field::NewRate, "new_rate", "newrate newprice newratemin newratepermin newrateperminute futurerate"),
+        (Field::OldRate, "old_rate", "oldrate oldprice previousrate previousprice prevrate"),
+        (
+            Field::Connect,
+            "connect",
+            "connect connectfee connectionfee connectioncharge setup setupfee setupcharge | pricepercall percall \
+             ratepercall costpercall connectcharge connectioncost callsetup callsetupfee setupcost flagfall",
+        ),
+        (
+            Field::Increments,
+            "increments",
+            "increments increment billingincrement billingincrements billing interval intervals | pulse rounding \
+             billinginterval roundingrule roundingrules takt taktung",
+        ),
+        (
+            Field::FirstIncrement,
+            "first_s",
+            "firstincrement initialincrement firstinterval initialinterval interval1 minimumduration minduration | \
+             initduration initialduration initincrement initialperiod firstperiod firstpulse mintime minimumtime \
+             minimumcallduration initialbillingincrement",
+        ),
+        (
+            Field::NextIncrement,
+            "next_s",
+            "nextincrement subsequentincrement nextinterval subsequentinterval intervaln interval2 | nextperiod \
+             additionalincrement additionalinterval additionalperiod subsequentperiod nextpulse \
+             subsequentbillingincrement",
+        ),
+        (Field::Minimum, "minimum", "minimum minimumcharge mincharge | minimumcost mincost minimumfee"),
+        (Field::OffPeak, "off_peak", "offpeak offpeakrate offpeakprice"),
+        (Field::Class, "class", "class"),
+        (Field::Currency, "currency", "currency | currencycode curr ccy währung devise moneda"),
+        (
+            Field::Since,
+            "since",
+            "effectivedate effective effectivefrom startdate validfrom effdate begindate activationdate datefrom \
+             fromdate effectivedatetime gültigab | date",
+        ),
+        (
+            Field::Until,
+            "until",
+            "enddate validto validuntil validtill expirydate expirationdate expires expiry effectiveto \
+             effectiveuntil effectiveenddate dateto todate gültigbis",
+        ),
+        (Field::Status, "status", "status ratestatus codestatus"),
+        (Field::Change, "change", "change changes changetype ratechange changeindicator indicator action"),
+    ],
+    keys: &[Field::Prefix, Field::Country, Field::Npa],
+    options: &["unit", "dates", "callers"],
+    normalize,
+    is_data: |cell| amount::is_number(cell) || prefix::is_prefix(cell),
+};
+
+/// The lower-case words of a text.
+pub(super) fn words(text: &str) -> impl Iterator<Item = String> {
+    text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase)
+}
+
+/// Joins the words of a header, without those for currencies and units, which [`currency::check`] examines.
+fn normalize(header: &str) -> String {
+    let is_unit = |word: &str| currency::is_unit(word) || ["in", "utc", "gmt"].contains(&word);
+    let plain: String = words(header).filter(|word| !is_unit(word)).collect();
+    if plain == "min" && currency::named_in(header).next().is_some() { "permin".to_owned() } else { plain }
+}
+
+/// Completes the roles of the columns, and checks that a prefix and a price can be read.
+pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), String> {
+    if sheet.header.is_none() {
+        infer(sheet, Field::Prefix, prefix::is_prefix);
+        infer(sheet, Field::PerMinute, amount::is_fraction);
+    }
+    if !SCHEMA.keys.iter().any(|key| sheet.has(*key)) {
+        return Err(sheet.missing("prefix"));
+    }
+    if !sheet.has(Field::PerMinute) && !sheet.has(Field::NewRate) {
+        return Err(sheet.missing("per_minute"));
+    }
+    if sheet.rows.is_empty() {
+        return Err("the file has no rows".to_owned());
+    }
+    if sheet.mapping.get("per_minute").is_some() && sheet.mapping.get("new_rate").is_none() {
+        reassign(sheet, Field::NewRate, Role::Skipped);
+    }
+    settle_prefix(sheet)?;
+    check_minimum(sheet)
+}
+
+/// In a sheet without a header, gives a field to the only column whose values can be that field.
+fn infer(sheet: &mut Sheet<'_>, field: Field, fits: fn(&str) -> bool) {
+    let found: Vec<usize> = sheet.unknown().filter(|column| sheet.values(*column).any(fits)).collect();
+    if let ([only], false) = (found.as_slice(), sheet.has(field)) {
+        sheet.assign(*only, Role::Read(field));
+    }
+}
+
+fn reassign(sheet: &mut Sheet<'_>, field: Field, role: Role<Field>) {
+    if let Some(column) = sheet.column(field) {
+        sheet.assign(column, role);
+    }
+}
+
+/// Decides which columns make up the prefix.
+fn settle_prefix(sheet: &mut Sheet<'_>) -> Result<(), String> {
+    if let Some(country) = sheet.column(Field::Country) {
+        if normalize(sheet.header_of(country)) == "npa" {
+            return Err(
+                "an NPA is not a country code; Tandem puts +1 before the fields npa and nxx".to_owned()
+            );
+        }
+        if sheet.has(Field::Prefix) && !sheet.values(country).any(prefix::is_prefix) {
+            sheet.assign(country, Role::Skipped);
+        }
+    }
+    let unused: &[Field] = match (sheet.has(Field::Prefix), sheet.has(Field::Npa), sheet.has(Field::Country))
+    {
+        (true, _, true) => &[Field::Npa, Field::Nxx],
+        (true, _, false) => &[Field::Npa, Field::Nxx, Field::Area],
+        (false, true, _) => &[Field::Country, Field::Area],
+        (false, false, _) => &[Field::Nxx],
+    };
+    unused.iter().for_each(|field| reassign(sheet, *field, Role::Unknown));
+    match (sheet.has(Field::Country), sheet.has(Field::Prefix)) {
+        (true, true) => settle_code_beside_country(sheet),
+        (true, false) if sheet.mapping.get("area_code").is_none() => {
+            match repeats_country(sheet, Field::Area) {
+                (repeating @ 2.., all) if repeating == all => Err(unclear_code(sheet, Field::Area)),
+                _ => Ok(()),
+            }
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Next to a country code, a column such as `Code` holds either whole prefixes or area codes.
+fn settle_code_beside_country(sheet: &mut Sheet<'_>) -> Result<(), String> {
+    let (repeating, all) = repeats_country(sheet, Field::Prefix);
+    if repeating == all {
+        return Ok(());
+    }
+    if repeating * 2 >= all || sheet.has(Field::Area) || sheet.mapping.get("prefix").is_some() {
+        return Err(unclear_code(sheet, Field::Prefix));
+    }
+    reassign(sheet, Field::Prefix, Role::Read(Field::Area));
+    Ok(())
+}
+
+/// How many values of a field start with their row's country code, and how many values there are.
+fn repeats_country(sheet: &Sheet<'_>, field: Field) -> (usize, usize) {
+    let pairs = sheet.rows.iter().map(|row| (sheet.cell(*row, Field::Country), sheet.cell(*row, field)));
+    let pairs = pairs.filter(|(country, code)| !country.is_empty() && !code.is_empty());
+    pairs.fold((0, 0), |(repeating, all), (country, code)| {
+        (repeating + usize::from(prefix::digits(code).starts_with(&prefix::digits(country))), all + 1)
+    })
+}
+
+fn unclear_code(sheet: &Sheet<'_>, field: Field) -> String {
+    let (country, code) = (sheet.label_of(Field::Country), sheet.label_of(field));
+    format!(
+        "cannot tell whether {code:?} includes {country:?}; if it does, use --map prefix={code:?} --map \
+         ignore={country:?}, and otherwise --map area_code={code:?}"
+    )
+}
+
+/// Carriers write both a minimum charge and a minimum duration under headers such as `Minimum` and `Min Charge`.
+fn check_minimum(sheet: &Sheet<'_>) -> Result<(), String> {
+    const DURATIONS: [&str; 11] = ["6", "12", "15", "18", "20", "30", "45", "60", "90", "120", "180"];
+    let Some(column) = sheet.column(Field::Minimum).filter(|_| sheet.mapping.get("minimum").is_none()) else {
+        return Ok(());
+    };
+    let label = sheet.label(column);
+    let is_vague =
+        label.eq_ignore_ascii_case("minimum") || words(&label).any(|word| currency::is_seconds(&word));
+    let may_be_seconds = |cell: &str| {
+        DURATIONS.contains(&cell.strip_suffix(".00").unwrap_or(cell))
+            || (is_vague && cell.parse::<u32>().is_ok_and(|whole| whole > 0))
+    };
+    match sheet.rows.iter().find(|row| may_be_seconds(row.cell(column))) {
+        Some(row) => Err(format!(
+            "line {}, column {label}: may be seconds or money; choose with --map first_s={label:?} or --map \
+             minimum={label:?}",
+            row.line()
+        )),
+        None => Ok(()),
+    }
+}

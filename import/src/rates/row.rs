@@ -1,0 +1,268 @@
+//! Interprets the rows of a sheet, each as one entry for each of its prefixes.
+
+use tandem_state::billing::money::{Increments, Money};
+use tandem_state::config::Rate;
+use tandem_state::{ClusterTime, NumberClass};
+
+use super::columns::{Field, MONEY_FIELDS, Sheet};
+use super::date::{self, Bound, Order};
+use super::versions::{Entry, FOREVER, Origin};
+use super::{Target, amount, currency, prefix, status};
+use crate::errors::{RowErrors, excerpt};
+use crate::layout::Role;
+use crate::report::RowNotes;
+use crate::table::{ROWS_MAX, Row};
+
+pub(super) const UNCLEAR_DATE: &str =
+    "may have the day or the month first; choose --map dates=dmy or --map dates=mdy";
+const INCREMENT_MAX_S: u32 = 3_600;
+
+/// The field that makes a row invalid, and why.
+struct Fault(Field, String);
+
+type Parsed<T> = Result<T, Fault>;
+
+fn fault<E: Into<String>>(field: Field) -> impl Fn(E) -> Fault {
+    move |cause| Fault(field, cause.into())
+}
+
+pub(super) fn read_all(
+    sheet: &Sheet<'_>,
+    target: Target<'_>,
+    notes: &mut RowNotes,
+) -> Result<(Vec<Entry>, RowErrors), String> {
+    let mut reader = RowReader::new(sheet, target, notes)?;
+    let (mut entries, mut errors) = (Vec::with_capacity(sheet.rows.len()), RowErrors::default());
+    for &row in &sheet.rows {
+        if let Some((column, cause)) = shape_fault(sheet, row) {
+            errors.add(row.line(), &sheet.label(column), "", cause);
+        } else if let Err(Fault(field, cause)) = reader.read(row, &mut entries) {
+            errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), &cause);
+        }
+        if entries.len() > ROWS_MAX {
+            return Err(format!("the file exceeds the limit of {ROWS_MAX} prefixes"));
+        }
+    }
+    Ok((entries, errors))
+}
+
+/// Detects a CSV record that is truncated, or that an unquoted decimal comma has split.
+fn shape_fault(sheet: &Sheet<'_>, row: Row<'_>) -> Option<(usize, &'static str)> {
+    let (fields, expected) = (row.fields()?, sheet.header.or(sheet.rows.first().copied())?.fields()?);
+    let price = sheet.column(Field::PerMinute).or(sheet.column(Field::NewRate))?;
+    let is_digits = |column: usize| row.cell(column).parse::<u64>().is_ok();
+    if row.width() > expected || (fields > expected && is_digits(price) && is_digits(price + 1)) {
+        return Some((price, "the row has more fields than the header (check for a decimal comma)"));
+    }
+    let mut lost = sheet.roles.iter().enumerate().skip(fields);
+    let (column, _) = lost.find(|(_, role)| matches!(role, Role::Read(_)))?;
+    Some((column, "is missing because the row is too short; the file may be truncated"))
+}
+
+struct RowReader<'a, 'b> {
+    sheet: &'a Sheet<'a>,
+    format: amount::Format<'a>,
+    /// `None` if neither the mapping nor the dates tell.
+    order: Option<Order>,
+    /// The digits with which the callers' numbers start, if the mapping gives them.
+    callers: Option<String>,
+    now: ClusterTime,
+    notes: &'b mut RowNotes,
+}
+
+impl<'a, 'b> RowReader<'a, 'b> {
+    fn new(sheet: &'a Sheet<'a>, target: Target<'a>, notes: &'b mut RowNotes) -> Result<Self, String> {
+        let in_cents = match sheet.mapping.get("unit") {
+            None | Some("whole") => false,
+            Some("cents" | "pence") => true,
+            Some(other) => {
+                return Err(format!("unit must be cents, pence or whole, not {:?}", excerpt(other)));
+            }
+        };
+        let mut amounts =
+            MONEY_FIELDS.iter().filter_map(|field| sheet.column(*field)).flat_map(|at| sheet.values(at));
+        let has_decimal_comma = amounts.any(amount::shows_decimal_comma);
+        let format = amount::Format { currency: target.currency, has_decimal_comma, in_cents };
+        let callers = sheet.mapping.get("callers").map(prefix::single).transpose();
+        let callers = callers.map_err(|_| "callers must be a prefix such as 44")?;
+        Ok(RowReader { sheet, format, order: date_order(sheet)?, callers, now: target.since, notes })
+    }
+
+    fn read(&mut self, row: Row<'a>, entries: &mut Vec<Entry>) -> Parsed<()> {
+        let prefixes = self.prefixes(row)?;
+        let rate = if self.is_priced(row)? { self.rate(row)? } else { None };
+        let (since, is_since_unclear) = self.date(row, Field::Since, Bound::Start)?.unwrap_or_default();
+        let until = self.date(row, Field::Until, Bound::End)?.map_or(FOREVER, |(until, _)| until);
+        if until < since && !is_since_unclear {
+            return Err(Fault(Field::Until, "is before the row's effective date".to_owned()));
+        }
+        let old_price = if since > self.now { self.old_price(row)? } else { None };
+        let (line, origin) = (row.line(), self.origin(row));
+        let entry = |digits: String| {
+            let prefix = digits.parse().unwrap_or_default();
+            Entry { prefix, line, origin, since, is_since_unclear, until, rate: rate.clone(), old_price }
+        };
+        entries.extend(prefixes.into_iter().map(entry));
+        Ok(())
+    }
+
+    fn prefixes(&mut self, row: Row<'a>) -> Parsed<Vec<String>> {
+        let cell = |field| self.sheet.cell(row, field);
+        match cell(Field::Prefix) {
+            "" if self.sheet.has(Field::Npa) => Ok(vec![
+                prefix::north_american(cell(Field::Npa), cell(Field::Nxx)).map_err(fault(Field::Npa))?,
+            ]),
+            "" if self.sheet.has(Field::Country) => self.joined_prefixes(row),
+            "" => Err(Fault(Field::Prefix, "is empty".to_owned())),
+            whole => prefix::list(whole).map_err(fault(Field::Prefix)),
+        }
+    }
+
+    fn joined_prefixes(&mut self, row: Row<'a>) -> Parsed<Vec<String>> {
+        let country = match self.sheet.cell(row, Field::Country) {
+            "" => return Err(Fault(Field::Country, "is empty".to_owned())),
+            cell => prefix::single(cell).map_err(fault(Field::Country))?,
+        };
+        let areas = prefix::area_codes(self.sheet.cell(row, Field::Area)).map_err(fault(Field::Area))?;
+        let join = |area: &String| {
+            let (joined, dropped_zero) = prefix::join(&country, area).map_err(fault(Field::Area))?;
+            if dropped_zero {
+                let example = || format!("{area} as +{joined} (line {})", row.line());
+                self.notes.add("area codes are read without their leading zero", example);
+            }
+            Ok(joined)
+        };
+        areas.iter().map(join).collect()
+    }
+
+    fn is_priced(&self, row: Row<'a>) -> Parsed<bool> {
+        [Field::Status, Field::Change].into_iter().try_fold(true, |all, field| {
+            let cell = self.sheet.cell(row, field);
+            let is_difference = || (field == Field::Change && status::is_difference(cell)).then_some(true);
+            let cause = "is not a status such as increase or blocked; correct it, or skip the column with --map ignore";
+            let is_priced = status::is_priced(cell).or_else(is_difference).ok_or(cause).map_err(fault(field))?;
+            Ok(all && is_priced)
+        })
+    }
+
+    /// The row's rate, without a prefix. `None` if the row says that it has no price.
+    fn rate(&mut self, row: Row<'a>) -> Parsed<Option<Rate>> {
+        let is_new = !self.sheet.cell(row, Field::NewRate).is_empty() || !self.sheet.has(Field::PerMinute);
+        let price = if is_new { Field::NewRate } else { Field::PerMinute };
+        if status::is_no_price(self.sheet.cell(row, price)) {
+            return Ok(None);
+        }
+        let (named, own) = (self.sheet.cell(row, Field::Currency), self.format.currency);
+        if !named.is_empty() && !currency::means(named, own) {
+            return Err(Fault(Field::Currency, format!("differs from the deck's currency, {own}")));
+        }
+        Ok(Some(Rate {
+            prefix: String::new(),
+            per_minute: self.money(row, price)?.ok_or("is empty").map_err(fault(price))?,
+            connect: self.money(row, Field::Connect)?.unwrap_or_default(),
+            increments: self.increments(row)?,
+            minimum: self.money(row, Field::Minimum)?.unwrap_or_default(),
+            off_peak: self.money(row, Field::OffPeak)?,
+            class: class(self.sheet.cell(row, Field::Class)).map_err(fault(Field::Class))?,
+        }))
+    }
+
+    /// The price before the row's effective date. Zero is how sheets fill this column for a new prefix.
+    fn old_price(&mut self, row: Row<'a>) -> Parsed<Option<Money>> {
+        let has_both = self.sheet.has(Field::NewRate) && self.sheet.has(Field::PerMinute);
+        let field = if has_both { Field::PerMinute } else { Field::OldRate };
+        if status::is_no_price(self.sheet.cell(row, field)) {
+            return Ok(None);
+        }
+        Ok(self.money(row, field)?.filter(|price| *price > Money(0)))
+    }
+
+    fn money(&mut self, row: Row<'a>, field: Field) -> Parsed<Option<Money>> {
+        let cell = self.sheet.cell(row, field);
+        if ["", "-", "n/a", "N/A"].contains(&cell) {
+            return Ok(None);
+        }
+        let (amount, is_rounded) = amount::parse(cell, self.format).map_err(fault(field))?;
+        if is_rounded {
+            let example = || format!("{} to {amount} (line {})", excerpt(cell), row.line());
+            self.notes.add("amounts are rounded to six decimal places", example);
+        }
+        Ok(Some(amount))
+    }
+
+    /// Combines the increment columns. A single `60` means `60/60`.
+    fn increments(&self, row: Row<'a>) -> Parsed<Increments> {
+        let seconds = |field, text: &str| {
+            let number = text.trim_end_matches(char::is_alphabetic);
+            let is_seconds =
+                text.get(number.len()..).is_some_and(|unit| unit.is_empty() || currency::is_seconds(unit));
+            let number = number.trim().parse().ok().filter(|number| (1..=INCREMENT_MAX_S).contains(number));
+            let cause =
+                || format!("is not an increment such as 60 or 60/1, of 1 to {INCREMENT_MAX_S} seconds");
+            number.filter(|_| is_seconds).ok_or_else(|| Fault(field, cause()))
+        };
+        let both = self.sheet.cell(row, Field::Increments);
+        if let Some((first, next)) = both.split_once(['/', '-', '+']).or_else(|| both.split_once(' ')) {
+            let (first_s, subsequent_s) =
+                (seconds(Field::Increments, first)?, seconds(Field::Increments, next)?);
+            return Ok(Increments { first_s, subsequent_s });
+        }
+        let first_of = |fields: [Field; 3]| {
+            let mut cells = fields.into_iter().map(|field| (field, self.sheet.cell(row, field)));
+            cells.find(|(_, cell)| !cell.is_empty()).map_or(Ok(1), |(field, cell)| seconds(field, cell))
+        };
+        Ok(Increments {
+            first_s: first_of([Field::FirstIncrement, Field::Increments, Field::NextIncrement])?,
+            subsequent_s: first_of([Field::NextIncrement, Field::Increments, Field::FirstIncrement])?,
+        })
+    }
+
+    /// A date, and whether it could be another one. That is acceptable only if both are in the past.
+    fn date(&self, row: Row<'a>, field: Field, bound: Bound) -> Parsed<Option<(ClusterTime, bool)>> {
+        let cell = self.sheet.cell(row, field);
+        if ["", "-", "n/a", "immediate", "immediately"].iter().any(|word| word.eq_ignore_ascii_case(cell)) {
+            return Ok(None);
+        }
+        let orders = self.order.map_or([Order::DayFirst, Order::MonthFirst], |order| [order; 2]);
+        match orders.map(|order| date::parse(cell, order, bound)) {
+            [Some(one), Some(other)] if one == other || one.max(other) <= self.now => {
+                Ok(Some((one, one != other)))
+            }
+            [None, None] => {
+                Err(Fault(field, "is not a date such as 2027-01-31 or 2027-01-31 14:00".to_owned()))
+            }
+            _ => Err(Fault(field, UNCLEAR_DATE.to_owned())),
+        }
+    }
+
+    fn origin(&self, row: Row<'a>) -> Origin {
+        let cell = self.sheet.cell(row, Field::Origin);
+        let everyone = ["", "*", "all", "any", "default", "other", "row", "rest of world"];
+        if everyone.iter().any(|word| word.eq_ignore_ascii_case(cell)) {
+            return Origin::Any;
+        }
+        let Some(callers) = &self.callers else { return Origin::Unknown };
+        let prefixes =
+            cell.split([',', ';', '|', ' ', '\n']).map(prefix::digits).filter(|digits| !digits.is_empty());
+        let longest = prefixes.filter(|digits| callers.starts_with(digits)).map(|digits| digits.len()).max();
+        longest.map_or(Origin::Other, Origin::Own)
+    }
+}
+
+fn date_order(sheet: &Sheet<'_>) -> Result<Option<Order>, String> {
+    let columns = [Field::Since, Field::Until].into_iter().filter_map(|field| sheet.column(field));
+    match sheet.mapping.get("dates") {
+        Some("dmy") => Ok(Some(Order::DayFirst)),
+        Some("mdy") => Ok(Some(Order::MonthFirst)),
+        Some(other) => Err(format!("dates must be dmy or mdy, not {:?}", excerpt(other))),
+        None => Ok(columns.flat_map(|column| sheet.values(column)).find_map(date::revealed_order)),
+    }
+}
+
+fn class(cell: &str) -> Result<Option<NumberClass>, &'static str> {
+    if cell.is_empty() {
+        return Ok(None);
+    }
+    serde_json::from_value(cell.to_ascii_lowercase().into())
+        .map_err(|_| "is not a number class such as mobile")
+}

@@ -1,0 +1,40 @@
+//! How a file was understood, for the preview of an import.
+
+use std::collections::BTreeMap;
+
+use crate::errors::Examples;
+
+/// How a file was understood.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Report {
+    pub columns: Vec<ColumnReport>,
+    /// Messages about omitted rows, rounded amounts and assumptions.
+    pub notes: Vec<String>,
+}
+
+/// How one column was understood.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ColumnReport {
+    /// The position, starting at 1.
+    pub number: usize,
+    /// Empty if the column has no header.
+    pub header: String,
+    /// `None` if the column was not read.
+    pub field: Option<&'static str>,
+    /// The first value in the column.
+    pub example: String,
+}
+
+/// Notes about rows, grouped by what they say.
+#[derive(Debug, Default)]
+pub(crate) struct RowNotes(BTreeMap<&'static str, Examples>);
+
+impl RowNotes {
+    pub(crate) fn add(&mut self, note: &'static str, example: impl FnOnce() -> String) {
+        self.0.entry(note).or_default().add(example);
+    }
+
+    pub(crate) fn texts(&self) -> impl Iterator<Item = String> {
+        self.0.iter().map(|(note, examples)| format!("{note}: {examples}"))
+    }
+}

@@ -1,0 +1,212 @@
+//! The table reader: turns a CSV, XLSX or ZIP file into rows of trimmed text, in memory that is linear in their size.
+
+mod archive;
+mod delimited;
+mod text;
+mod workbook;
+
+use crate::errors::excerpt;
+use crate::mapping::Mapping;
+
+/// The most bytes of a file, and of the text that it unpacks to.
+pub const BYTES_MAX: usize = 256 * 1024 * 1024;
+/// The most rows of a table.
+pub const ROWS_MAX: usize = 1_500_000;
+/// The most columns of a table.
+const COLUMNS_MAX: usize = 256;
+/// The most cells of a table.
+const CELLS_MAX: usize = 64_000_000;
+/// The rows in which the separator and the header are looked for.
+pub(crate) const SAMPLE_ROWS: usize = 200;
+
+/// The refusal of a file that has more than [`BYTES_MAX`] bytes.
+pub fn too_large() -> String {
+    format!("the file exceeds the limit of {} MiB; remove the columns that are not needed", BYTES_MAX >> 20)
+}
+
+/// The non-empty rows of a file.
+#[derive(Debug, Default)]
+pub(crate) struct Table {
+    /// The text of all cells, without separators.
+    text: String,
+    /// Where each cell ends in `text`.
+    ends: Vec<u32>,
+    rows: Vec<RowIndex>,
+    /// The cells of `ends` that belong to finished rows.
+    finished: usize,
+    /// Messages that name the sheets and files that were not read.
+    pub(crate) notes: Vec<String>,
+}
+
+#[derive(Debug)]
+struct RowIndex {
+    line: usize,
+    cells: std::ops::Range<usize>,
+    fields: Option<usize>,
+}
+
+/// One row of a [`Table`].
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Row<'a> {
+    table: &'a Table,
+    index: &'a RowIndex,
+}
+
+impl Table {
+    pub(crate) fn rows(&self) -> impl DoubleEndedIterator<Item = Row<'_>> + ExactSizeIterator {
+        self.rows.iter().map(|index| Row { table: self, index })
+    }
+
+    pub(crate) fn row(&self, at: usize) -> Option<Row<'_>> {
+        self.rows.get(at).map(|index| Row { table: self, index })
+    }
+
+    /// Sets a cell of the unfinished row. Columns must come in ascending order.
+    fn push_cell(&mut self, column: usize, text: &str) -> Result<(), String> {
+        let text = text.trim();
+        if text.is_empty() {
+            return Ok(());
+        }
+        if column >= COLUMNS_MAX || self.ends.len() >= CELLS_MAX {
+            return Err(format!("the table exceeds the limit of {COLUMNS_MAX} columns or {CELLS_MAX} cells"));
+        }
+        if self.finished + column < self.ends.len() {
+            return Err("the file is damaged: its cells are out of order".to_owned());
+        }
+        self.ends.resize(self.finished + column, self.ends.last().copied().unwrap_or(0));
+        self.text.push_str(text);
+        let end = u32::try_from(self.text.len()).ok().filter(|_| self.text.len() <= BYTES_MAX);
+        self.ends.push(end.ok_or_else(too_large)?);
+        Ok(())
+    }
+
+    /// Finishes a row, and drops it if it is empty.
+    fn finish_row(&mut self, line: usize, fields: Option<usize>) -> Result<(), String> {
+        if self.ends.len() > self.finished {
+            self.rows.push(RowIndex { line, cells: self.finished..self.ends.len(), fields });
+            self.finished = self.ends.len();
+        }
+        match self.rows.len() > ROWS_MAX {
+            true => Err(format!("the file exceeds the limit of {ROWS_MAX} rows")),
+            false => Ok(()),
+        }
+    }
+
+    fn cell(&self, at: usize) -> Option<&str> {
+        let end = |at: usize| usize::try_from(*self.ends.get(at)?).ok();
+        self.text.get(at.checked_sub(1).map_or(Some(0), end)?..end(at)?)
+    }
+}
+
+impl<'a> Row<'a> {
+    /// The line of the file on which the row starts, or its row number in a workbook.
+    pub(crate) fn line(self) -> usize {
+        self.index.line
+    }
+
+    /// The number of cells up to the last non-empty one.
+    pub(crate) fn width(self) -> usize {
+        self.index.cells.len()
+    }
+
+    /// The number of fields in a CSV record, including empty ones. `None` in a workbook.
+    pub(crate) fn fields(self) -> Option<usize> {
+        self.index.fields
+    }
+
+    /// The text of a cell, which is empty beyond the end of the row.
+    pub(crate) fn cell(self, column: usize) -> &'a str {
+        let at = (column < self.width()).then(|| self.index.cells.start + column);
+        at.and_then(|at| self.table.cell(at)).unwrap_or_default()
+    }
+
+    pub(crate) fn cells(self) -> impl Iterator<Item = &'a str> {
+        (0..self.width()).map(move |column| self.cell(column))
+    }
+
+    pub(crate) fn filled_cells(self) -> impl Iterator<Item = &'a str> {
+        self.cells().filter(|cell| !cell.is_empty())
+    }
+
+    pub(crate) fn text(self) -> String {
+        self.filled_cells().collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// Reads one file.
+pub(crate) struct Reader<'a> {
+    mapping: &'a Mapping,
+    /// How well the start of a table fits the import; 0 if it has no usable header. It decides between separators,
+    /// sheets and the files of an archive.
+    fit: &'a dyn Fn(&Table) -> usize,
+    /// The bytes that may still be unpacked.
+    budget: u64,
+}
+
+impl Reader<'_> {
+    pub(crate) fn read(
+        bytes: &[u8],
+        mapping: &Mapping,
+        fit: &dyn Fn(&Table) -> usize,
+    ) -> Result<Table, String> {
+        if bytes.len() > BYTES_MAX {
+            return Err(too_large());
+        }
+        let mut reader = Reader { mapping, fit, budget: archive::UNPACKED_BYTES_MAX };
+        match archive::is_zip(bytes) && !archive::is_workbook(bytes)? {
+            true => reader.read_archive(bytes),
+            false => reader.read_file(bytes, usize::MAX),
+        }
+    }
+
+    /// Reads up to `rows_max` rows of a workbook or a text file.
+    fn read_file(&mut self, bytes: &[u8], rows_max: usize) -> Result<Table, String> {
+        match archive::is_zip(bytes) {
+            true => self.read_workbook(bytes, rows_max),
+            false => delimited::read(&text::decode(bytes, self.mapping.get("encoding"))?, self.fit, rows_max),
+        }
+    }
+}
+
+/// The sheets of a workbook, or the files of an archive.
+struct Parts {
+    /// `sheet` or `file`: what a part is called, and the option that selects one.
+    noun: &'static str,
+    names: Vec<String>,
+}
+
+impl Parts {
+    /// Selects the part that the mapping names, or else the only one that fits.
+    fn select(
+        &self,
+        mapping: &Mapping,
+        mut fits: impl FnMut(&str) -> Result<bool, String>,
+    ) -> Result<&str, String> {
+        let mut found = Vec::new();
+        for name in &self.names {
+            let is_wanted = match mapping.get(self.noun) {
+                Some(wanted) => name.trim().eq_ignore_ascii_case(wanted),
+                None => self.names.len() == 1 || fits(name)?,
+            };
+            found.extend(is_wanted.then_some(name.as_str()));
+        }
+        let (noun, all) = (self.noun, self.list_without(""));
+        match found.as_slice() {
+            [only] => Ok(only),
+            _ => Err(format!(
+                "cannot tell which {noun} to read; choose one with --map {noun}=NAME; found: {all}"
+            )),
+        }
+    }
+
+    fn note(&self, selected: &str) -> Option<String> {
+        let (noun, others) = (self.noun, self.list_without(selected));
+        (self.names.len() > 1)
+            .then(|| format!("only the {noun} {:?} is read, not: {others}", excerpt(selected)))
+    }
+
+    fn list_without(&self, omitted: &str) -> String {
+        let names = self.names.iter().filter(|name| *name != omitted).map(|name| excerpt(name));
+        names.collect::<Vec<_>>().join(", ")
+    }
+}

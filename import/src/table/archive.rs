@@ -1,0 +1,121 @@
+//! Reads ZIP archives. Limits apply to the bytes that are really unpacked, because the declared sizes may be false.
+
+use std::io::{self, Cursor, Read, Write};
+
+use zip::ZipArchive;
+
+use super::{BYTES_MAX, Parts, Reader, SAMPLE_ROWS, Table};
+
+/// The most bytes that are unpacked from one upload. A worksheet's XML is several times as large as its text.
+pub(super) const UNPACKED_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+/// The most files in an archive or a workbook.
+const FILES_MAX: usize = 1_000;
+const TABLE_SUFFIXES: [&str; 5] = [".csv", ".tsv", ".txt", ".xlsx", ".xlsm"];
+
+type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
+
+pub(super) fn is_zip(bytes: &[u8]) -> bool {
+    bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06")
+}
+
+pub(super) fn is_workbook(bytes: &[u8]) -> Result<bool, String> {
+    Ok(names(&open(bytes)?).iter().any(|name| name.eq_ignore_ascii_case("xl/workbook.xml")))
+}
+
+fn open(bytes: &[u8]) -> Result<Archive<'_>, String> {
+    let archive = ZipArchive::new(Cursor::new(bytes)).map_err(unreadable)?;
+    match archive.len() > FILES_MAX {
+        true => Err(format!("the archive exceeds the limit of {FILES_MAX} files")),
+        false => Ok(archive),
+    }
+}
+
+fn names(archive: &Archive<'_>) -> Vec<String> {
+    archive.file_names().map(|name| name.map(String::from).unwrap_or_default()).collect()
+}
+
+fn unreadable(error: impl std::fmt::Display) -> String {
+    format!("cannot unpack the file, which may be truncated or have a password: {error}")
+}
+
+fn is_table(name: &str) -> bool {
+    let lower = name.to_ascii_lowercase();
+    !name.starts_with("__MACOSX/") && TABLE_SUFFIXES.iter().any(|suffix| lower.ends_with(suffix))
+}
+
+impl Reader<'_> {
+    pub(super) fn read_archive(&mut self, bytes: &[u8]) -> Result<Table, String> {
+        let mut archive = open(bytes)?;
+        let all = names(&archive);
+        let files =
+            Parts { noun: "file", names: all.iter().filter(|name| is_table(name)).cloned().collect() };
+        if files.names.is_empty() {
+            return Err("the archive contains no CSV or XLSX file; save the table as CSV or XLSX".to_owned());
+        }
+        let (mapping, fit) = (self.mapping, self.fit);
+        let mut read = |name: &str, rows_max: usize| {
+            let (at, mut unpacked) = (all.iter().position(|other| other == name), Vec::new());
+            self.unpack(&mut archive, at.unwrap_or_default(), BYTES_MAX, &mut unpacked)?;
+            self.read_file(&unpacked, rows_max)
+        };
+        let name = files.select(mapping, |name| Ok(fit(&read(name, SAMPLE_ROWS)?) > 0))?;
+        let mut table = read(name, usize::MAX)?;
+        table.notes.extend(files.note(name));
+        Ok(table)
+    }
+
+    /// Checks the unpacked size of a workbook, because the XLSX library has no limits. That library streams worksheets,
+    /// and holds the other parts in memory.
+    pub(super) fn check_unpacked_size(&mut self, bytes: &[u8]) -> Result<(), String> {
+        let mut archive = open(bytes)?;
+        for (at, name) in names(&archive).iter().enumerate() {
+            let bytes_max = if name.starts_with("xl/worksheets/") { usize::MAX } else { BYTES_MAX };
+            self.unpack(&mut archive, at, bytes_max, &mut io::sink())?;
+        }
+        Ok(())
+    }
+
+    fn unpack(
+        &mut self,
+        archive: &mut Archive<'_>,
+        at: usize,
+        bytes_max: usize,
+        to: &mut impl Write,
+    ) -> Result<(), String> {
+        let limit = self.budget.min(u64::try_from(bytes_max).unwrap_or(u64::MAX));
+        let file = archive.by_index(at).map_err(unreadable)?;
+        let size = match file.size() {
+            declared if declared > limit => declared,
+            _ => io::copy(&mut file.take(limit + 1), to).map_err(unreadable)?,
+        };
+        if size > limit {
+            let (file, all) = (BYTES_MAX >> 20, UNPACKED_BYTES_MAX >> 20);
+            return Err(format!(
+                "the unpacked data exceeds the limit of {file} MiB for a file or {all} MiB in all"
+            ));
+        }
+        self.budget -= size;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Mapping;
+
+    #[test]
+    fn a_file_that_unpacks_to_more_than_it_declares_stops_at_the_limit() {
+        let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
+        zip.start_file("a.csv", zip::write::SimpleFileOptions::default()).unwrap();
+        zip.write_all(&[b'1'; 50_000]).unwrap();
+        let mut bytes = zip.finish().unwrap().into_inner();
+        while let Some(at) = bytes.windows(4).position(|size| size == 50_000_u32.to_le_bytes()) {
+            bytes[at..at + 4].copy_from_slice(&10_u32.to_le_bytes());
+        }
+        let mut reader = Reader { mapping: &Mapping::default(), fit: &|_| 0, budget: 1_000 };
+        let mut unpacked = Vec::new();
+        assert!(reader.unpack(&mut open(&bytes).unwrap(), 0, BYTES_MAX, &mut unpacked).is_err());
+        assert!(unpacked.len() <= 1_001, "{}", unpacked.len());
+    }
+}

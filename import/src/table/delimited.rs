@@ -1,0 +1,101 @@
+//! Reads CSV, and detects its separator.
+
+use std::collections::BTreeMap;
+
+use csv::{ReaderBuilder, StringRecord};
+
+use super::{SAMPLE_ROWS, Table};
+
+/// The usual separators. The last one wins a tie, because a comma may also be a decimal mark.
+const SEPARATORS: [u8; 4] = *b",|;\t";
+/// Separators that count only if they yield a header, because they also occur inside values.
+const RARE_SEPARATORS: [u8; 4] = *b" :^~";
+
+pub(super) fn read(text: &str, fit: &dyn Fn(&Table) -> usize, rows_max: usize) -> Result<Table, String> {
+    match declared_separator(text) {
+        Some((separator, rest)) => parse(rest, separator, rows_max),
+        None => parse(text, detect_separator(text, fit), rows_max),
+    }
+}
+
+/// Excel's first line `sep=;`. The rest keeps that line's end, so that line numbers stay right.
+fn declared_separator(text: &str) -> Option<(u8, &str)> {
+    let declared = text.trim_start_matches('"').strip_prefix("sep=")?;
+    let separator = declared.bytes().next().filter(u8::is_ascii)?;
+    Some((separator, declared.get(declared.find(['\r', '\n'])?..)?))
+}
+
+/// The separator that yields the best header, and then the most rows of equal width.
+fn detect_separator(text: &str, fit: &dyn Fn(&Table) -> usize) -> u8 {
+    let scored = |separator: u8| {
+        let mut sample = Table::default();
+        // The rows before a fault are a valid sample. Reading the whole file reports the fault.
+        let _ = parse_into(&mut sample, text, separator, SAMPLE_ROWS);
+        let regularity = regularity(&sample);
+        ((fit(&sample), regularity, regularity.0 == 0 && separator == b','), separator)
+    };
+    let best = |separators: [u8; 4]| separators.map(scored).into_iter().max_by_key(|(score, _)| *score);
+    match best(SEPARATORS) {
+        Some(((0, ..), usual)) => {
+            best(RARE_SEPARATORS).filter(|((fit, ..), _)| *fit > 1).map_or(usual, |(_, rare)| rare)
+        }
+        usual => usual.map_or(b',', |(_, separator)| separator),
+    }
+}
+
+/// How many rows have the most common number of fields above one, and that number.
+fn regularity(sample: &Table) -> (usize, usize) {
+    let mut counts = BTreeMap::<usize, usize>::new();
+    for fields in sample.rows().filter_map(|row| row.fields()).filter(|fields| *fields > 1) {
+        *counts.entry(fields).or_default() += 1;
+    }
+    counts.into_iter().map(|(fields, rows)| (rows, fields)).max().unwrap_or_default()
+}
+
+fn parse(text: &str, separator: u8, rows_max: usize) -> Result<Table, String> {
+    let mut table = Table::default();
+    parse_into(&mut table, text, separator, rows_max).map(|()| table)
+}
+
+fn parse_into(table: &mut Table, text: &str, separator: u8, rows_max: usize) -> Result<(), String> {
+    let mut reader = ReaderBuilder::new()
+        .delimiter(separator)
+        .has_headers(false)
+        .flexible(true)
+        .from_reader(text.as_bytes());
+    let (mut record, mut start, mut line) = (StringRecord::new(), 0, 1);
+    let line_end = if text.contains('\n') { '\n' } else { '\r' };
+    while table.rows.len() < rows_max
+        && reader.read_record(&mut record).map_err(|error| format!("invalid CSV: {error}"))?
+    {
+        let end = usize::try_from(reader.position().byte()).unwrap_or(usize::MAX);
+        let raw = text.get(start..end).unwrap_or_default();
+        let source = raw.trim_start_matches(['\r', '\n']);
+        let first_line = line + raw.chars().take(raw.len() - source.len()).filter(|c| *c == line_end).count();
+        if record.as_slice().contains(line_end) && swallows_rows(source, &record, separator) {
+            return Err(format!(
+                "line {first_line}: a quote is not closed, so the field would include the following rows"
+            ));
+        }
+        record.iter().enumerate().try_for_each(|(column, cell)| table.push_cell(column, cell))?;
+        table.finish_row(first_line, Some(record.len()))?;
+        (start, line) = (end, line + raw.matches(line_end).count());
+    }
+    Ok(())
+}
+
+/// Whether a record of several lines results from a stray quote rather than from a line break in a cell.
+fn swallows_rows(source: &str, record: &StringRecord, separator: u8) -> bool {
+    let separator = char::from(separator);
+    let is_row = |line: &str| {
+        let is_number = |cell: &str| cell.starts_with(|c: char| c.is_ascii_digit());
+        let is_list = line.chars().all(|c| c.is_ascii_digit() || c == ' ' || c == separator);
+        !is_list
+            && line.split(separator).count() >= record.len().max(2)
+            && line.split(separator).any(is_number)
+    };
+    record.iter().filter(|cell| cell.contains(['\r', '\n'])).any(|cell| {
+        let quoted = format!("\"{}\"", cell.replace('"', "\"\""));
+        !source.contains(&quoted) || cell.split(['\r', '\n']).skip(1).any(is_row)
+    })
+}
