@@ -153,7 +153,8 @@ async fn an_outgoing_connection_sends_messages_queued_while_connecting() {
     transport.send(&path, Bytes::from_static(OPTIONS)).expect("queued");
     assert_eq!(transport.connect(remote, None), Ok(path));
     let (mut stream, from) = timeout(TIMEOUT, carrier.accept()).await.expect("in time").expect("accepted");
-    assert_eq!(from, path.local);
+    assert_eq!(from.ip(), path.local.ip());
+    assert_ne!(from.port(), path.local.port(), "the path names the listening port, for Via and Contact");
     let mut buffer = vec![0; OPTIONS.len()];
     timeout(TIMEOUT, stream.read_exact(&mut buffer)).await.expect("in time").expect("read");
     assert_eq!(buffer, OPTIONS);

@@ -171,9 +171,9 @@ mod tests {
     #[test]
     fn only_complete_keys_are_parsed() {
         let read = |rest: &str| Crypto::parse(&format!("1 {LONG} inline:{rest}")).is_some();
-        assert!(read(KEY) && read(&format!("{KEY}|2^20")));
+        assert!(read(KEY) && read(&format!("{KEY}|2^20")) && read(&format!("{KEY}|2^20|1:4")));
         assert!(
-            !read("AAAA") && !read(&format!("{KEY}|2^20|1:4")) && !read(&format!("{KEY} UNENCRYPTED_SRTP"))
+            !read("AAAA") && !read(&format!("{KEY}|2^20|1:0")) && !read(&format!("{KEY} UNENCRYPTED_SRTP"))
         );
         let gcm = "1 AEAD_AES_128_GCM inline:WVNfX19zZW1jdGwgKCkgewkyMjA7fQp9CnVubA==";
         assert_eq!(Crypto::parse(gcm).map(|crypto| crypto.to_string()).as_deref(), Some(gcm));

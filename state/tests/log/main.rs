@@ -10,3 +10,4 @@ mod generators;
 mod golden;
 mod properties;
 mod sample_log;
+mod sample_log_v3;

@@ -10,7 +10,7 @@ use tandem_state::config::*;
 use tandem_state::*;
 
 /// A proposal of node `id`, in its first incarnation.
-fn node_proposal(id: u64, seq: u64, command: Command) -> Proposal {
+pub(crate) fn node_proposal(id: u64, seq: u64, command: Command) -> Proposal {
     let origin =
         Origin { node: NodeId(id), incarnation: Incarnation(1), seq, low_water: seq.saturating_sub(5) };
     Proposal { origin, principal: Principal::Node(NodeId(id)), idempotency: None, command }
@@ -26,7 +26,7 @@ fn operator_proposal(seq: u64, command: Command) -> Proposal {
     }
 }
 
-fn node(id: u64) -> NodeRecord {
+pub(crate) fn node(id: u64) -> NodeRecord {
     NodeRecord {
         id: NodeId(id),
         name: format!("n{id}"),

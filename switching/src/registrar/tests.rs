@@ -1,5 +1,6 @@
 use super::*;
 use crate::fixture::*;
+use tandem_state::config::{ConfigChange, Device};
 use tandem_state::{NodeId, Party, TenantId};
 
 fn user(tenant: u32, number: &str) -> User {
@@ -73,8 +74,9 @@ fn a_plain_refresh_needs_no_log_entry_until_the_coarse_expiry_is_near() {
 fn a_binding_notes_the_device_whose_credentials_it_has() {
     const MAC: &str = "001565aabbcc";
     let mut state = state();
-    let device = tandem_state::config::Device { mac: MAC.into(), ..Default::default() };
-    state.config.devices.insert((TenantId(1), MAC.to_owned()), std::sync::Arc::new(device));
+    let device =
+        Device { mac: MAC.into(), vendor: "yealink".into(), model: "t54w".into(), ..Device::default() };
+    apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", device)] });
     let credentials = format!(
         "Authorization: Digest username=\"{MAC}\", realm=\"acme.example\", nonce=\"n\", uri=\"sip:acme.example\", \
          response=\"r\", qop=auth, cnonce=\"c\", nc=00000001"
