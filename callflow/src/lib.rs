@@ -22,8 +22,8 @@ pub use prompt::Prompt;
 pub use speech::Text;
 pub use step::{
     Action, AdmissionResult, ConferenceCommand, ConferenceStep, ConferenceStepState, ConferenceUpdate, Dial,
-    Event, Fax, FaxStepState, ForwardCondition, Hangup, Hold, Mailbox, MailboxAction, Menu, MonitorMode,
-    MonitorTarget, Play, QueueDecision, QueueStatus, QueueStep, QueueStepState, ResourceRef, Setting, Step,
-    StepState, Supervise, SuperviseStepState, Voicemail, WebhookReply, WebhookRequest,
+    Event, Fax, FaxStepState, ForwardCondition, Forwarding, Hangup, Hold, Mailbox, MailboxAction, Menu,
+    MonitorMode, MonitorTarget, Play, QueueDecision, QueueStatus, QueueStep, QueueStepState, ResourceRef,
+    Setting, Step, StepState, Supervise, SuperviseStepState, Voicemail, WebhookReply, WebhookRequest,
 };
 pub use variables::Variables;

@@ -32,7 +32,7 @@ use crate::prompt::Prompt;
 use crate::speech::Text;
 
 pub use collect::Collect;
-pub use dial::Dial;
+pub use dial::{Dial, Forwarding};
 pub use fax::{Fax, StepState as FaxStepState};
 pub use follow::Follow;
 pub use hangup::Hangup;
@@ -444,6 +444,17 @@ impl Step {
     pub(crate) fn next(&self, outcome: &str) -> Option<&str> {
         let instead = || self.then.get(self.fallback_outcome(outcome)?);
         self.then.get(outcome).or_else(instead).map(String::as_str)
+    }
+
+    /// How far this step follows the call forwarding of the extensions that it rings.
+    pub fn forwarding(&self) -> Forwarding {
+        let alone = if self.then.is_empty() { Forwarding::Full } else { Forwarding::Single };
+        match &self.settings {
+            StepSettings::Dial(dial) if dial.ignore_forwarding => Forwarding::Ignored,
+            StepSettings::Dial(dial) if dial.to.len() == 1 => alone,
+            StepSettings::Transfer(_) => alone,
+            _ => Forwarding::Group,
+        }
     }
 
     /// The steps that can follow without any time passing.

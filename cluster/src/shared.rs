@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
 use tandem_state::nodes::lease::LeaseTiming;
-use tandem_state::{Batch, ClusterTime, Event, Incarnation, NodeId, Outcome, State};
+use tandem_state::{Batch, ClusterTime, Command, Event, Incarnation, NodeId, Outcome, Proposal, State};
 use tokio::sync::{broadcast, watch};
 
 use crate::feed::FeedItem;
@@ -128,9 +128,11 @@ impl Shared {
         }
     }
 
-    /// Sends the events to the feed's subscribers.
-    pub(crate) fn feed(&self, position: u64, time: ClusterTime, events: Vec<Event>) {
-        if !events.is_empty() {
+    /// Sends a batch's events to the feed's subscribers. A call's checkpoint wakes them even without an event, because
+    /// BLF follows the call's legs.
+    pub(crate) fn feed(&self, position: u64, time: ClusterTime, batch: &Batch, events: Vec<Event>) {
+        let is_checkpoint = |proposal: &Proposal| matches!(proposal.command, Command::Checkpoint { .. });
+        if !events.is_empty() || batch.proposals.iter().any(is_checkpoint) {
             let _ = self.feed.send(FeedItem::Applied { position, time, events: events.into() });
         }
     }

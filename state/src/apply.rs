@@ -142,6 +142,7 @@ impl State {
                 self.record_auth_failures(step, *node_epoch, phones)
             }
             Command::SetTrunkRegistration { trunk, failure } => self.set_trunk_registration(trunk, *failure),
+            Command::JoinInteraction { call, leg } => self.join_interaction(*call, *leg),
             Command::LiftBan { address } => self.lift_ban(step, *address),
             Command::PostEntry { tenant, entry } => self.post_manual_entry(step, *tenant, entry),
             Command::LiftBlock { tenant, number } => self.lift_block(step, *tenant, number),

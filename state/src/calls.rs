@@ -9,6 +9,7 @@ pub(crate) mod leg;
 pub(crate) mod lifecycle;
 pub(crate) mod monitor;
 pub(crate) mod monitoring;
+pub(crate) mod parties;
 pub(crate) mod salvage;
 pub(crate) mod scheduled_call;
 pub(crate) mod scheduler;

@@ -414,6 +414,15 @@ pub enum Command {
         #[n(2)]
         failure: Option<u16>,
     },
+    /// Joins a call and its consultation call into one interaction, for an attended transfer.
+    #[n(34, since = 3)]
+    JoinInteraction {
+        #[n(1)]
+        call: CallId,
+        /// A leg of the consultation call.
+        #[n(2)]
+        leg: LegId,
+    },
 }
 
 impl Command {
@@ -443,6 +452,7 @@ impl Command {
             | Command::ServeSip { .. }
             | Command::LiftBan { .. }
             | Command::SetTrunkRegistration { .. }
+            | Command::JoinInteraction { .. }
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }
@@ -483,6 +493,7 @@ impl Command {
             | Command::ReportAuthFailures { .. }
             | Command::LiftBan { .. }
             | Command::SetTrunkRegistration { .. }
+            | Command::JoinInteraction { .. }
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }

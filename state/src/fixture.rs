@@ -159,6 +159,7 @@ fn bind_over(number: &str, cseq: u32, transport: Transport) -> Command {
         q_milli: 1000,
         user_agent: "test".into(),
         device: String::new(),
+        uses_sha256: false,
         expires: ClusterTime(10_000_000),
     };
     Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None }

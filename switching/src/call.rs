@@ -36,7 +36,7 @@ pub use features::monitoring::Monitoring;
 pub use features::pickup::Pickup;
 pub use flow::VOICEMAIL_SOURCE_PREFIX;
 pub use flow::position::FlowPosition;
-pub use flow::targets::{ResolveRequest, ResolvedTarget};
+pub use flow::targets::{Consultation, ResolveRequest, ResolvedTarget};
 pub use interface::{Effect, Input, Output, Proposal};
 pub use leg::Leg;
 pub use media::extra_streams::{count_extra_streams, extra_streams_of};
@@ -186,6 +186,7 @@ pub struct Call {
     /// An input that waits for more media ends to be opened.
     deferred_input: Option<Box<Input>>,
     transfer: Option<features::transfer::Transfer>,
+    left_queue: Option<Box<features::agent_drop::LeftQueue>>,
     credit: charging::Credit,
     carrier_rejection: Option<signalling::carrier_rejection::CarrierRejection>,
     recorder: features::recording::Recorder,
@@ -268,6 +269,9 @@ impl Call {
     fn dispatch(&mut self, now: Now, input: Input) {
         match input {
             Input::Cancelled => self.on_cancel(now),
+            Input::CancelledLeg(leg) if leg == self.caller.id => self.on_cancel(now),
+            // A transferor's CANCEL crossed the transfer.
+            Input::CancelledLeg(_) => {}
             Input::CallerGone => self.on_caller_gone(now),
             Input::Request { leg, key, message, flow } => self.on_request(now, leg, key, message, flow),
             Input::Ack { leg, message } => self.on_ack(now, leg, &message),
@@ -315,6 +319,7 @@ impl Machine for Call {
     fn handle_input(&mut self, now: Now, input: Input) {
         let input = self.queue_if_frozen(input).and_then(|input| self.defer_if_short_of_ends(input));
         input.into_iter().for_each(|input| self.dispatch(now, input));
+        self.update_connected_lines(now);
         self.move_to_conference_node();
         self.update_recording(now);
         self.update_paid_time(now);
@@ -381,6 +386,7 @@ impl Machine for Call {
         self.retransmit_2xx(now);
         self.retransmit_provisional(now);
         self.on_session_timer(now);
+        self.update_connected_lines(now);
         self.update_recording(now);
         self.update_paid_time(now);
     }

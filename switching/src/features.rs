@@ -1,7 +1,7 @@
 //! PBX features that read the replicated state: queues, conferences, voicemail, recording and monitoring.
 
 pub(crate) mod conference;
-pub(crate) mod linked_calls;
+pub mod linked_calls;
 pub(crate) mod monitoring;
 pub(crate) mod queue;
 pub mod recording;

@@ -141,6 +141,7 @@ pub(crate) fn binding() -> NewBinding {
         q_milli: 1_000,
         user_agent: String::new(),
         device: String::new(),
+        uses_sha256: false,
         expires: ClusterTime(9_000),
     }
 }

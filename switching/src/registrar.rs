@@ -15,7 +15,7 @@ use tandem_state::{
 
 use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
-use crate::requests::authentication::{User, claimed_device};
+use crate::requests::authentication::{User, claimed_device, has_sha256_credentials};
 pub use outbound::accepted_headers;
 use registration::BindingId;
 
@@ -47,9 +47,9 @@ impl Default for RegistrarLimits {
 const COARSE_FACTOR: u64 = 8;
 /// A refresh is committed when fewer than this many granted periods remain of the coarse expiry.
 const COARSE_LEFT: u64 = 2;
-/// The state machine version from which a binding holds its device. Before it, the device would be dropped, and each
+/// The state machine version from which a binding holds its [`Login`]. Before it, those fields would be dropped, and each
 /// refresh would count as a change.
-const DEVICE_SINCE: u16 = 3;
+const LOGIN_SINCE: u16 = 3;
 
 /// The registrar's decision on a REGISTER.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -106,16 +106,25 @@ pub fn plan(
     match request.contacts() {
         Contacts::Star => remove_all(&bound, source, request),
         Contacts::List(contacts) => {
-            let device = device_mac(state, source.user, request);
-            changes(&bound, now, limits, source, request, &contacts, device)
+            changes(&bound, now, limits, source, request, &contacts, login(state, source.user, request))
         }
     }
 }
 
-/// The MAC address of the provisioned device that registers. Empty for other phones.
-fn device_mac<'a>(state: &'a State, user: &User, request: &Message) -> &'a str {
-    let device = claimed_device(state, user.tenant, request).filter(|_| state.apply_version >= DEVICE_SINCE);
-    device.map_or("", |device| device.mac.as_str())
+/// What a binding keeps of a REGISTER's credentials.
+#[derive(Debug, Clone, Copy, Default)]
+struct Login<'a> {
+    /// The MAC address of a provisioned device. Empty for other phones.
+    device: &'a str,
+    uses_sha256: bool,
+}
+
+fn login<'a>(state: &'a State, user: &User, request: &Message) -> Login<'a> {
+    if state.apply_version < LOGIN_SINCE {
+        return Login::default();
+    }
+    let device = claimed_device(state, user.tenant, request).map_or("", |device| device.mac.as_str());
+    Login { device, uses_sha256: has_sha256_credentials(request) }
 }
 
 /// Whether a REGISTER would need a Raft log entry, assuming that its claimed identity is true. This can be checked
@@ -167,7 +176,7 @@ fn changes(
     source: &Source<'_>,
     request: &Message,
     contacts: &[NameAddr<'_>],
-    device: &str,
+    login: Login<'_>,
 ) -> Plan {
     if request.values(Header::Contact).count() != contacts.len() {
         return refused(400);
@@ -199,7 +208,7 @@ fn changes(
             return Plan::Refused { status: 423, min_expires_s: Some(limits.expires_min_s) };
         }
         let granted = requested_s.min(limits.expires_max_s);
-        let spec = new_binding(now, source, request, contact, key, granted, device);
+        let spec = new_binding(now, source, request, contact, key, granted, login);
         planned.push(bind(existing, now, source, spec, granted));
     }
     if planned.iter().filter(|change| change.adds() > 0).count() > limits.contacts_max {
@@ -272,7 +281,7 @@ fn new_binding(
     contact: &NameAddr<'_>,
     key: BindingKey,
     granted_s: u32,
-    device: &str,
+    login: Login<'_>,
 ) -> NewBinding {
     let granted_ms = u64::from(granted_s) * 1_000;
     NewBinding {
@@ -287,7 +296,8 @@ fn new_binding(
         q_milli: contact.q_thousandths(),
         user_agent: truncated(request.header(Header::UserAgent).unwrap_or_default(), 128),
         expires: now.cluster.plus_ms(granted_ms.saturating_mul(COARSE_FACTOR)),
-        device: device.to_owned(),
+        device: login.device.to_owned(),
+        uses_sha256: login.uses_sha256,
     }
 }
 
@@ -322,6 +332,7 @@ fn is_plain_refresh(old: &NewBinding, new: &NewBinding) -> bool {
         && old.call_id == new.call_id
         // `needs_commit` also asks about a REGISTER that has no credentials yet.
         && (new.device.is_empty() || old.device == new.device)
+        && (!new.uses_sha256 || old.uses_sha256)
 }
 
 fn unbind(binding: &Binding, source: &Source<'_>) -> Change {

@@ -33,8 +33,8 @@ use crate::metric::Count;
 use crate::registrar;
 use crate::registrar::registration::BindingId;
 use authentication::{
-    AuthResult, CallRates, Nonces, USED_NONCES_MAX, User, authenticate, claimed_account, display_aor, salt,
-    wants_md5,
+    AuthResult, CallRates, Nonces, USED_NONCES_MAX, User, authenticate, claimed_account, display_aor,
+    has_sha256_credentials, is_registered_with_sha256, salt, wants_md5,
 };
 use challenges::ChallengedClients;
 use failed_logins::{FailedLogins, LoginSource};
@@ -217,7 +217,12 @@ impl RequestHandler {
         }
         let nonces = Nonces { key: &self.config.nonces, used: &mut self.used_nonces, node: ctx.node() };
         match authenticate(ctx.view, nonces, ctx.now, from.ip(), &request.message) {
-            AuthResult::Authenticated(user) => return Some((user, request)),
+            AuthResult::Authenticated(user) => {
+                if has_sha256_credentials(&request.message) {
+                    self.challenged.note_sha256(from.ip(), &request.message);
+                }
+                return Some((user, request));
+            }
             AuthResult::Challenged { realm, stale } => {
                 if stale {
                     self.count(Count::of("tandem_auth_stale_total"));
@@ -265,7 +270,12 @@ impl RequestHandler {
         let gave_up = message.header(Header::Authorization).is_none()
             && self.challenged.gave_up(ctx.now.steady_ms, flow.remote.ip(), message);
         let is_old = !supports_sha256(message.header(Header::UserAgent).unwrap_or_default());
-        let offered = match gave_up || is_old || wants_md5(ctx.view, message) {
+        let has_used_sha256 = || {
+            let from = flow.remote.ip();
+            self.challenged.has_used_sha256(from, message)
+                || is_registered_with_sha256(ctx.view, from, message)
+        };
+        let offered = match ((gave_up || is_old) && !has_used_sha256()) || wants_md5(ctx.view, message) {
             true => vec![challenge(realm, &nonce, Algorithm::Md5, stale)],
             false => challenges(realm, &nonce, stale).to_vec(),
         };

@@ -2,6 +2,7 @@
 //! Applies DND, call waiting, blocked callers and call forwarding. [`trunks`] routes calls to and from the PSTN.
 
 pub(crate) mod caller_id;
+mod consultation;
 mod dial_plan;
 pub mod explain;
 pub(crate) mod feature_codes;
@@ -11,24 +12,22 @@ pub(crate) mod pbx;
 mod phones;
 pub mod rating;
 pub mod reconnect;
+mod targets;
 pub mod trunks;
 
 pub(crate) use dial_plan::{e164, external_number, is_tenant_host, without_hash};
 pub use phones::{Phone, sent_by, signalling_paths};
 pub(crate) use phones::{is_reachable, substitute_flow};
+pub use targets::resolve_targets;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tandem_media::plan::EndId;
-use tandem_sip::name_addr::NameAddr;
 use tandem_state::config::{Extension, NumberTarget};
-use tandem_state::{Call, CallDirection, CallId, Cause, Flow, LegId, NodeId, Party, State, TenantId};
+use tandem_state::{CallDirection, Cause, Flow, NodeId, Party, State, TenantId};
 
-use crate::call::{FlowPosition, ResolveRequest, ResolvedTarget, SetupTarget};
-use crate::context::NodeContext;
+use crate::call::FlowPosition;
 use crate::features::linked_calls;
-use caller_id::Caller;
 use dial_plan::own_number;
 use feature_codes::FeatureCode;
 use phones::targets_of;
@@ -171,6 +170,13 @@ pub fn route(
             Some(("Hot desk", FlowPosition::hot_desk(state, tenant, hot_desk_user)))
         }
         Some(FeatureCode::Monitor(of)) => Some(("Supervision", FlowPosition::monitor(of))),
+        Some(FeatureCode::LeaveVoicemail(of)) => {
+            let extension = state.extension(tenant, of).ok_or_else(|| unknown(Cause::UnknownNumber))?;
+            if rejection_cause(state, tenant, extension, from) == Some(Cause::Declined) {
+                return Err(unknown(Cause::Declined));
+            }
+            Some(("Voicemail", FlowPosition::voicemail(of)))
+        }
         Some(FeatureCode::Intercom(to)) => return intercom(state, here, tenant, from, to),
         Some(FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull) | None => None,
     };
@@ -249,118 +255,6 @@ fn intercom(
     }
     route.targets.iter_mut().for_each(|target| target.is_intercom = true);
     Ok(route)
-}
-
-/// The maximum number of phones that a call flow rings at once, across all extensions.
-const RESOLVED_MAX: usize = 20;
-
-/// Resolves the targets that an existing call rings, for a call flow or a transfer. `open` allocates an end of the
-/// call's media session, while any are left.
-pub fn resolve_targets(
-    ctx: &NodeContext<'_>,
-    tenant: TenantId,
-    ResolveRequest { from, original_caller, to, is_pin_verified, is_own_call, replaces_leg, .. }: &ResolveRequest,
-    mut open: impl FnMut() -> Option<(EndId, SocketAddr)>,
-) -> Vec<ResolvedTarget> {
-    let mut left = RESOLVED_MAX;
-    let mut allocate = |targets: Vec<Target>| {
-        let allocated = targets.into_iter().take(left).map_while(|target| {
-            let (end, media) = open()?;
-            Some(SetupTarget { leg: ctx.generate_leg_id(), end, media, target })
-        });
-        let phones: Vec<SetupTarget> = allocated.collect();
-        left -= phones.len();
-        phones
-    };
-    let other = replaces_leg.and_then(|(_, leg)| ctx.view.call_of(leg)).filter(|call| call.tenant == tenant);
-    // If the other call is in a call flow, dial its number again instead of replacing a leg.
-    let flow = other.filter(|call| call.is_in_flow()).map(|call| vec![call.to.number.clone()]);
-    if let Some((by, leg)) = replaces_leg.filter(|_| flow.is_none()) {
-        let found = other.and_then(|call| attended_transfer_target(ctx, call, leg, by));
-        let (to, target) = found.map_or_else(Default::default, |(to, target)| (to, Some(target)));
-        let (phones, cause) = (allocate(target.into_iter().collect()), Cause::NotRegistered);
-        return vec![ResolvedTarget { to, phones, position: None, cause }];
-    }
-    // Transfers to external numbers count towards the extension's call limit.
-    let (made, limit) = ctx.view.calls_placed(tenant, &from.number);
-    let caller = Caller {
-        own: Some(from),
-        original: original_caller.as_ref(),
-        is_pin_verified: *is_pin_verified,
-        ..Caller::default()
-    };
-    let others = made.saturating_sub((*is_own_call).into());
-    let may_call = |number: &str| others < limit || ctx.view.is_emergency(tenant, number);
-    // These feature codes act on the caller's own extension, so another party must not transfer the caller to them.
-    let is_original_caller = original_caller.as_ref().is_some_and(|caller| caller.number == from.number);
-    let is_forced = |number: &str| {
-        !is_original_caller
-            && matches!(feature_codes::parse(number), Some(FeatureCode::Set(_) | FeatureCode::HotDesk(_)))
-    };
-    let resolved = flow.as_ref().unwrap_or(to).iter().map(|number| {
-        let number = feature_codes::speed_dial(ctx.view, tenant, &from.number, number).unwrap_or(number);
-        let unknown_party = || Party { number: number.to_owned(), name: String::new() };
-        let mut cause = Cause::NotRegistered;
-        let (to, targets, position) = match ctx.view.extension(tenant, number) {
-            Some(extension) => {
-                let to = Party { number: extension.number.clone(), name: extension.name.clone() };
-                let phones = || targets_of(ctx.view, ctx.here, (tenant, extension), &from.number);
-                let caller = original_caller.as_ref().unwrap_or(from);
-                let rejection_cause = rejection_cause(ctx.view, tenant, extension, &caller.number);
-                cause = rejection_cause.unwrap_or(cause);
-                (to, if rejection_cause.is_some() { Vec::new() } else { phones() }, None)
-            }
-            None if is_forced(number) => {
-                cause = Cause::Forbidden;
-                (unknown_party(), Vec::new(), None)
-            }
-            None if !may_call(number) => {
-                cause = Cause::LimitReached;
-                (unknown_party(), Vec::new(), None)
-            }
-            None => match trunks::route_for_caller(ctx, tenant, caller, number) {
-                Ok(route) => (route.to, route.targets, route.position),
-                Err(refused) => {
-                    if external_number(ctx.view, tenant, number).is_some() {
-                        cause = refused.cause;
-                    }
-                    (refused.to, Vec::new(), None)
-                }
-            },
-        };
-        ResolvedTarget { to, phones: allocate(targets), position, cause }
-    });
-    resolved.collect()
-}
-
-/// For an attended transfer: the party that is bridged to `leg`, and the target that replaces its dialog. A tenant's
-/// phone gets INVITE with Replaces, with a linked call as the fallback. Any other party is reached through a linked
-/// call.
-fn attended_transfer_target(
-    ctx: &NodeContext<'_>,
-    call: &Call,
-    leg: LegId,
-    by: CallId,
-) -> Option<(Party, Target)> {
-    let other = call.bridge.keys().find(|other| **other != leg)?;
-    let other = ctx.view.calls.legs.get(other)?;
-    let by_call = linked_calls::target(ctx, ctx.view.calls.legs.get(&leg)?, &other.party, by);
-    if !other.trunk.is_empty() || ctx.view.extension(call.tenant, &other.party.number).is_none() {
-        return Some((other.party.clone(), by_call?));
-    }
-    let dialog = &other.dialog;
-    let tag = |of: &str| Some(NameAddr::parse(of).ok()?.tag()?.to_owned());
-    let replaces =
-        format!("{};to-tag={};from-tag={}", dialog.call_id, tag(&dialog.remote)?, tag(&dialog.local)?);
-    let (flow, sent_by) = (other.flow.clone(), sent_by(ctx.view, &other.flow));
-    let target = Target {
-        path: dialog.route_set.clone(),
-        fallbacks: by_call.into_iter().collect(),
-        replaces: Some(replaces),
-        srtp: ctx.view.extension(call.tenant, &other.party.number).is_some_and(|extension| extension.srtp),
-        ..Target::new(flow, sent_by, dialog.remote_target.clone())
-    };
-    Some((other.party.clone(), target))
 }
 
 #[cfg(test)]

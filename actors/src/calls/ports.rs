@@ -10,6 +10,7 @@ use tandem_state::config::StoredAudio;
 use tandem_state::{CallId, Cause, Command, NodeEpoch, Quality, TenantId};
 use tandem_switching::call::{self, Effect, ResolveRequest};
 use tandem_switching::failover::takeover;
+use tandem_switching::features::linked_calls;
 use tandem_switching::{Call, Now, features, routing};
 use tandem_transport::rtp::{Session, SessionCounters};
 
@@ -124,7 +125,8 @@ impl CallPorts {
             Effect::RecordingEnded(recording) => self.calls.media.recordings.on_recording_ended(recording),
             Effect::CloseMedia => self.close_media(slot),
             Effect::CloseMediaAfterHandover => self.lingers.store(true, Ordering::Relaxed),
-            Effect::ForwardHangUp(cause) => self.forward_hangup(cause),
+            Effect::ForwardHangUp(cause) => self.forward_hangup(self.call, cause),
+            Effect::HangUpConsultation(call) => self.hang_up(call, Cause::NormalClearing),
             Effect::AvoidAddress(address) => self.calls.env.hops.avoid(address),
             Effect::UnregisterLeg(leg) => self.calls.env.dialogs.remove(leg.into(), slot),
         }
@@ -186,6 +188,11 @@ impl CallPorts {
     fn resolve_after_catch_up(&self, slot: &Arc<Slot<Call>>, target_request: ResolveRequest) {
         let (calls, media, slot) = (Arc::clone(&self.calls), self.media.clone(), Arc::clone(slot));
         tokio::spawn(async move {
+            if let Some(command) = linked_calls::join_interaction(&calls.node.cluster.view(), &target_request)
+            {
+                // A refusal means that the consultation call has ended, which the resolution finds too.
+                calls.node.propose(command).await;
+            }
             if let Ok(position) = calls.node.cluster.read_index().await {
                 calls.node.cluster.wait_applied(position, APPLIED_WAIT).await;
             }
@@ -204,8 +211,16 @@ impl CallPorts {
         });
     }
 
-    fn forward_hangup(&self, cause: Cause) {
-        let (calls, call) = (Arc::clone(&self.calls), self.call);
+    /// Ends another call, at any node.
+    fn hang_up(&self, call: CallId, cause: Cause) {
+        match self.calls.call(call) {
+            Some(slot) => slot.answer(call::Input::HangUp(cause)),
+            None => self.forward_hangup(call, cause),
+        }
+    }
+
+    fn forward_hangup(&self, call: CallId, cause: Cause) {
+        let calls = Arc::clone(&self.calls);
         tokio::spawn(async move {
             if let Err(error) = hang_up_on_owner(&calls.node, call, cause).await {
                 tracing::warn!(%call, %error, "cannot forward the hangup to the call's new owner");

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_state::config::Subscription;
-use tandem_state::{Flow, State, TenantId};
+use tandem_state::{ClusterTime, Flow, State, TenantId};
 use tandem_switching::endpoint::Input;
 use tandem_switching::presence::blf::{self, BusyExtensions, NotifyParams};
 
@@ -21,14 +21,26 @@ pub(crate) struct Subscriptions {
 #[derive(Default)]
 struct NotifierState {
     busy: BusyExtensions,
-    /// The tenant and last CSeq of each subscription that this node has notified.
-    last: HashMap<String, (TenantId, u32)>,
+    /// The last NOTIFY of each subscription that this node has notified.
+    last: HashMap<String, SentNotify>,
+}
+
+#[derive(Clone, Copy)]
+struct SentNotify {
+    tenant: TenantId,
+    cseq: u32,
+    /// The document's version. `None` if another node may have notified the phone since.
+    version: Option<u32>,
+    /// The subscription's expiry at that time. A refresh at another node changes it.
+    until: ClusterTime,
 }
 
 /// The interval between scans for expired subscriptions.
 const SCAN_INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of subscriptions that one Raft log entry removes.
 const REMOVED_MAX: usize = 500;
+/// A subscription that is younger than this, in units of 10 ms, has not been refreshed yet.
+const NEW_SUBSCRIPTION_TICKS: u32 = 500;
 /// Lets the response to the SUBSCRIBE reach the phone before the first NOTIFY.
 const FIRST_NOTIFY_DELAY: Duration = Duration::from_millis(50);
 
@@ -82,10 +94,24 @@ fn notify(
         // Another node may have sent earlier NOTIFYs, so the CSeq is derived from the time to keep it increasing.
         let by_time =
             u32::try_from(ctx.now.cluster.since_ms(subscription.since) / 10).unwrap_or(u32::MAX / 2);
-        let cseq = state.last.get(&subscription.id).map_or(1, |(_, last)| last + 1).max(by_time + 1);
-        let params = NotifyParams { tenant, subscription, subscribe_flow, cseq };
+        let last = state.last.get_mut(&subscription.id);
+        let cseq = last.as_ref().map_or(1, |last| last.cseq + 1).max(by_time + 1);
+        // Versions count from 0 (RFC 4235 section 4.1). After a change of node, the CSeq is a safe higher one.
+        let is_refreshed_here = subscribe_flow.is_some();
+        let version = match last {
+            Some(last) => {
+                last.version.take().filter(|_| is_refreshed_here || last.until == subscription.until)
+            }
+            None => None,
+        };
+        let is_first = is_refreshed_here
+            && by_time < NEW_SUBSCRIPTION_TICKS
+            && !state.last.contains_key(&subscription.id);
+        let version = version.map_or(if is_first { 0 } else { cseq }, |version| version + 1);
+        let params = NotifyParams { tenant, subscription, subscribe_flow, cseq, version };
         let request = blf::build_notify(&ctx, &state.busy, params, &subscriptions.client.product)?;
-        state.last.insert(subscription.id.clone(), (tenant, cseq));
+        let sent = SentNotify { tenant, cseq, version: Some(version), until: subscription.until };
+        state.last.insert(subscription.id.clone(), sent);
         Some(request)
     });
     if let Some((request, lease_epoch)) = request.zip(ctx.lease.epoch) {
@@ -106,7 +132,7 @@ pub(crate) fn on_response(subscriptions: &Arc<Subscriptions>, response: &Message
         .header(tandem_sip::header::Header::From)
         .and_then(|from| NameAddr::parse(from).ok()?.tag().map(str::to_owned));
     let Some(id) = id.filter(|_| ends_subscription) else { return };
-    if let Some((tenant, _)) = subscriptions.with(|state| state.last.remove(&id)) {
+    if let Some(SentNotify { tenant, .. }) = subscriptions.with(|state| state.last.remove(&id)) {
         subscriptions.client.node.remove::<Subscription>(vec![(tenant, id)]);
     }
 }
@@ -117,7 +143,7 @@ pub(crate) async fn serve(subscriptions: Arc<Subscriptions>) {
         tokio::time::sleep(SCAN_INTERVAL).await;
         let view = subscriptions.client.node.cluster.view();
         subscriptions.with(|state| {
-            state.last.retain(|id, (tenant, _)| view.config.watches.contains_key(&(*tenant, id.clone())))
+            state.last.retain(|id, sent| view.config.watches.contains_key(&(sent.tenant, id.clone())))
         });
         if !subscriptions.client.node.cluster.is_leader() {
             continue;

@@ -253,6 +253,9 @@ impl EndpointState {
         outputs.into_iter().for_each(|output| self.execute_request_output(output));
         if let Some((joiner, member)) = joiner.zip(member) {
             let dialog = joiner.leg.into();
+            if joiner.may_ring() {
+                self.endpoint.link_invite(joiner.key.clone(), dialog);
+            }
             dispatch.client.sockets.trace.link_legs(call, [dialog].into());
             dispatch.client.env.dialogs.insert(vec![dialog], &member.slot);
             member.slot.answer(call::Input::Pickup(Box::new(joiner)));

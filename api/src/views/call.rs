@@ -25,10 +25,20 @@ pub struct CallView {
     pub tenant: String,
     /// State. `trying`, `ringing`, `answered` or `held`. Example: `"answered"`.
     pub state: String,
-    /// From. The caller's number. Example: `"101"`.
+    /// From. The number of the calling party that is in the call now, after any transfer. Example: `"101"`.
     pub from: String,
-    /// To. The called number. Example: `"+442079460000"`.
+    /// To. The number of the party that is connected now, or else the called number. Example: `"+442079460000"`.
     pub to: String,
+    /// Original caller. The number that placed the call. Example: `"101"`.
+    #[serde(default)]
+    pub original_from: String,
+    /// Originally called. The number that the call began with. Example: `"600"`.
+    #[serde(default)]
+    pub original_to: String,
+    /// Interaction. Links the calls of one conversation, such as the two that an attended transfer joins. Example:
+    /// `"0a1b2c3d4e5f40718293a4b5c6d7e8f9"`.
+    #[serde(default)]
+    pub interaction: String,
     /// Start time. When the INVITE arrived.
     #[schema(format = DateTime)]
     pub start: String,
@@ -64,12 +74,16 @@ pub struct LegView {
 
 impl CallView {
     pub(crate) fn of(state: &State, call: &Call) -> CallView {
+        let (from, to) = state.present_parties(call);
         CallView {
             id: call.id.to_string(),
             tenant: tenant_name(state, call.tenant),
             state: variant_name(call.phase),
-            from: call.from.number.clone(),
-            to: call.to.number.clone(),
+            from: from.number.clone(),
+            to: to.number.clone(),
+            original_from: call.from.number.clone(),
+            original_to: call.to.number.clone(),
+            interaction: call.interaction.to_string(),
             start: rfc3339(call.start),
             answer: call.answer.map(rfc3339),
             node: node_name(state, call.owner),

@@ -9,7 +9,10 @@ use crate::duration::Span;
 use crate::graph::Then;
 
 /// Rings up to ten extensions: all together (ring group), one after another (hunt group), or staggered. The first
-/// extension to answer gets the call, and the call flow ends. The extensions' call forwarding is ignored.
+/// extension to answer gets the call, and the call flow ends.
+///
+/// An extension's forwards for `always`, `busy` and `unreachable` ring their target in its place. In a group, a forward
+/// to voicemail or to another call flow is not followed. A step with one extension and no `then` is like a direct call.
 ///
 /// If no extension answers, the outcome is the first of these that applies:
 ///
@@ -44,6 +47,23 @@ pub struct Dial {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub delay: Option<Span>,
+    /// Ignore call forwarding. The extensions' own phones ring, whatever forwards their users have set.
+    #[n(5, since = 3)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub ignore_forwarding: bool,
+}
+
+/// How far a step follows the call forwarding of the extensions that it rings.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum Forwarding {
+    Ignored,
+    /// Forwards that apply before any phone rings are followed, if they lead to a phone or an external number.
+    #[default]
+    Group,
+    /// Like `Group`, and an unconditional forward may lead to voicemail or another call flow.
+    Single,
+    /// As for a direct call.
+    Full,
 }
 
 /// The replicated state of a `dial` step. The ringing phones are stored with the call's legs.

@@ -187,6 +187,7 @@ impl Sim {
                 | Effect::Fax(_)
                 | Effect::RecordName
                 | Effect::Webhook { .. }
+                | Effect::HangUpConsultation(_)
                 | Effect::CloseMediaAfterHandover
                 | Effect::SetMedia(_)
                 | Effect::Record { .. }

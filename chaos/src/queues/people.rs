@@ -96,6 +96,7 @@ impl QueueSimulation {
                 q_milli: 1_000,
                 user_agent: String::new(),
                 device: String::new(),
+                uses_sha256: false,
                 expires: ClusterTime(u64::MAX),
             };
             self.apply(Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None })?;

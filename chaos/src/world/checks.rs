@@ -52,6 +52,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::ReportAuthFailures { .. } => "Refused",
         Command::LiftBan { .. } => "LiftBan",
         Command::SetTrunkRegistration { .. } => "SetTrunkRegistration",
+        Command::JoinInteraction { .. } => "JoinInteraction",
         Command::Checkpoint { .. } => "Checkpoint",
         Command::EndCall { .. } => "EndCall",
         Command::RefuseCall { .. } => "RefuseCall",

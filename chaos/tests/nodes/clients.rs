@@ -200,6 +200,7 @@ impl Client {
             q_milli: 1000,
             user_agent: String::new(),
             device: String::new(),
+            uses_sha256: false,
             expires: view.time.plus_ms(24 * 3600 * 1000),
         };
         let replaces = former.map(|former| former.revision);

@@ -76,6 +76,7 @@ pub(crate) fn bind(
             q_milli: 1000,
             user_agent: "bench".into(),
             device: String::new(),
+            uses_sha256: false,
             expires,
         },
         replaces,

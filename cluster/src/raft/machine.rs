@@ -82,7 +82,7 @@ impl Machine {
         metrics::counter!("tandem_raft_applied_total").increment(batch.proposals.len() as u64);
         metrics::histogram!("tandem_raft_apply_seconds").record(started.elapsed().as_secs_f64());
         self.shared.complete_proposals(position, batch, applied.outcomes);
-        self.shared.feed(position, self.state.time, applied.events);
+        self.shared.feed(position, self.state.time, batch, applied.events);
         Ok(())
     }
 

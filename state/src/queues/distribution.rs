@@ -23,6 +23,8 @@ const MISSED_MS: u64 = 10_000;
 const MISSED_MS_MAX: u64 = 320_000;
 /// How many waiting callers are searched for one whose skill requirement an idle agent meets.
 const SKILL_SEARCH_MAX: usize = 100;
+/// The state machine version from which a caller that an agent has answered can wait in a queue again.
+const RETURN_SINCE: u16 = 3;
 
 impl Call {
     /// The state of the `queue` step, if the call flow is at one.
@@ -65,6 +67,11 @@ impl State {
             }
             (None, Some(step_state)) if step_state.wants_callback => {}
             (None, Some(step_state)) => self.join_queue(step, call, step_state.queue),
+            (Some(queued @ Queued { stage: QueueStage::Served(..), .. }), Some(step_state))
+                if self.apply_version >= RETURN_SINCE =>
+            {
+                self.return_to_queue(step, call, queued, step_state)
+            }
             (Some(queued), Some(step_state)) if queued.queue == step_state.queue => {
                 call.queued = Some(self.update_queued(step, call, queued, step_state.unanswered_offers));
             }
@@ -115,6 +122,25 @@ impl State {
         to.iter().for_each(|agent| self.record_missed_offer(step.now, call.tenant, agent));
         self.emit_queue_event(step, call, &queued, QueueEventKind::Missed(to));
         queued
+    }
+
+    /// Handles a caller that is back at a `queue` step after an agent answered. If the agent dropped the call, the step
+    /// has counted one more unanswered offer, and the caller keeps its place. Otherwise the agent transferred it.
+    fn return_to_queue(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+        mut queued: Queued,
+        step_state: QueueStepState,
+    ) {
+        let QueueStage::Served(by, answered) = queued.stage.clone() else { return };
+        if queued.queue == step_state.queue && step_state.unanswered_offers > queued.unanswered_offers {
+            queued.stage = QueueStage::Offered(Vec::from_iter(self.is_agent(call.tenant, &by).then_some(by)));
+            call.queued = Some(self.update_queued(step, call, queued, step_state.unanswered_offers));
+        } else {
+            self.start_wrap_up(step, call, &queued, by, answered);
+            self.join_queue(step, call, step_state.queue);
+        }
     }
 
     /// Handles a caller that is past the `queue` step: the call flow moved on, or the call was answered.

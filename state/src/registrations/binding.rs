@@ -100,6 +100,9 @@ pub struct NewBinding {
     /// The MAC address of the provisioned device whose credentials the REGISTER had. Empty for other phones.
     #[n(12, since = 3)]
     pub device: String,
+    /// The phone authenticated with SHA-256, so no node offers it MD5 alone.
+    #[n(13, since = 3)]
+    pub uses_sha256: bool,
 }
 
 /// A binding in the table.

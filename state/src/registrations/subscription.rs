@@ -52,6 +52,10 @@ pub struct Subscription {
     #[n(11, since = 2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub code: String,
+    /// Event ID. The `id` parameter of the phone's `Event` header, which each NOTIFY repeats. Example: `"4"`.
+    #[n(12, since = 3)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub event_id: String,
 }
 
 /// A SIP event package: `dialog` for call state (BLF, RFC 4235), `messages` for voicemail (MWI, RFC 3842), or
@@ -86,7 +90,7 @@ impl Resource for Subscription {
 
     fn check(&self) -> Result<(), ValidationError> {
         check_name("id", &self.id)?;
-        let texts = [&self.contact, &self.call_id, &self.remote, &self.local, &self.code];
+        let texts = [&self.contact, &self.call_id, &self.remote, &self.local, &self.code, &self.event_id];
         let fits = |text: &&String| text.len() <= URI_MAX && !text.contains(['\r', '\n']);
         if texts.iter().all(fits) {
             Ok(())

@@ -203,6 +203,7 @@ pub(super) fn binding() -> impl Strategy<Value = NewBinding> {
             path,
             user_agent: call_id.clone(),
             device: String::new(),
+            uses_sha256: false,
             call_id,
             cseq: cseq % 5,
             q_milli: q % 1020,
@@ -469,6 +470,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::ReportAuthFailures { .. }
         | Command::LiftBan { .. }
         | Command::SetTrunkRegistration { .. }
+        | Command::JoinInteraction { .. }
         | Command::PostEntry { .. }
         | Command::LiftBlock { .. }
         | Command::Rerate { .. }

@@ -114,6 +114,7 @@ fn bind(number: &str, transport: Transport, replaces: Option<Revision>) -> Comma
         q_milli: 1000,
         user_agent: "story".into(),
         device: String::new(),
+        uses_sha256: false,
         expires: ClusterTime(90_000),
     };
     Command::Bind { node_epoch: NodeEpoch(1), binding, replaces }

@@ -24,6 +24,11 @@ impl Call {
             self.respond_without_body(id, key, message, 200, None);
             return self.on_transferor_hangup(now, id);
         }
+        if self.is_agent_drop(now, id) {
+            self.respond_without_body(id, key, message, 200, None);
+            self.terminate_leg(id);
+            return self.return_to_queue(now);
+        }
         let Some(leg) = self.leg_mut(id) else { return };
         if leg.awaits_confirmation() {
             self.respond_without_body(id, key, message, 200, None);
@@ -115,7 +120,7 @@ impl Call {
     }
 
     /// Removes and returns the relayed requests that have no final response yet.
-    fn take_pending_requests(&mut self) -> Vec<(LegId, ServerKey, Message)> {
+    pub(super) fn take_pending_requests(&mut self) -> Vec<(LegId, ServerKey, Message)> {
         self.take_pending_exchange().into_iter().chain(self.take_pending_infos()).collect()
     }
 

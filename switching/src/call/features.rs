@@ -1,5 +1,6 @@
 //! Features of one call: transfer, pickup, recording, monitoring, fax, emergency and originated calls.
 
+pub(super) mod agent_drop;
 pub(super) mod confirmation;
 pub(super) mod emergency;
 pub(super) mod fax;

@@ -77,6 +77,8 @@ pub(super) struct FlowState {
     event: Option<Event>,
     /// The party whose phone last redirected the call with a 3xx, and the number of redirects.
     pub(super) redirected: (Option<Party>, u32),
+    /// The extensions whose call forwarding the call has passed through.
+    pub(super) forwarded: Vec<String>,
 }
 
 /// How the caller takes part in a conference.
@@ -102,6 +104,7 @@ pub(super) const RINGBACK: &str = "ringing";
 impl FlowState {
     pub(super) fn new(position: FlowPosition, caller_identity: Identity, domain: String) -> FlowState {
         let recordings_done = position.recordings_done;
+        let forwarded = Vec::from_iter(position.forwarder().map(str::to_owned));
         FlowState {
             position,
             caller_identity,
@@ -126,6 +129,7 @@ impl FlowState {
             message: None,
             event: None,
             redirected: (None, 0),
+            forwarded,
         }
     }
 
@@ -263,6 +267,9 @@ impl Call {
     }
 
     fn perform_action(&mut self, now: Now, action: Action) {
+        if matches!(action, Action::Play(_)) {
+            self.complete_transfer_at_voicemail(now);
+        }
         let Some(running) = &mut self.flow_state else { return };
         match action {
             Action::Play(prompts) => {
@@ -340,6 +347,10 @@ impl Call {
             }
             // These have already been turned into other actions.
             Action::PrepareWebhook(..) | Action::Say(_) | Action::SetVariable(..) => {}
+            Action::End(_) if self.transfer.is_some() => {
+                let cause = running.cause.unwrap_or(Cause::NoAnswer);
+                self.on_transfer_failed(now, cause);
+            }
             Action::End(_) => {
                 let unanswered = running.cause.unwrap_or(Cause::Declined);
                 let was_answered = self.caller.stage == Stage::Confirmed;
@@ -501,9 +512,9 @@ impl Call {
 
     // ---- voicemail retrieval ----
 
-    /// The caller's extension; `None` for a caller on a trunk.
+    /// The caller's extension; `None` for a caller on a trunk or a link.
     fn caller_extension(&self) -> Option<String> {
-        Some(self.caller.party.number.clone()).filter(|_| self.caller.trunk_line.is_none())
+        Some(self.caller.party.number.clone()).filter(|_| self.caller.may_use_feature_codes())
     }
 
     fn perform_mailbox_action(&mut self, mail: MailboxAction) {
@@ -544,7 +555,7 @@ impl Call {
         let (recording, number) =
             (self.id.0.wrapping_add(running.recordings_done.into()), running.recordings_done);
         running.recording = Some(recording);
-        let Party { number: from, name } = truncate_party(&self.from);
+        let Party { number: from, name } = truncate_party(&self.caller.party);
         let message = VoiceMessage {
             id: VoiceMessage::id_of(self.start, self.id, number),
             extension,

@@ -9,7 +9,9 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::config::StoredAudio;
 use tandem_state::event::RecordingEventKind;
-use tandem_state::{CallEpoch, Cause, Command, Flow, LegId, NodeEpoch, NodeId, Quality, Refusal, Reply};
+use tandem_state::{
+    CallEpoch, CallId, Cause, Command, Flow, LegId, NodeEpoch, NodeId, Quality, Refusal, Reply,
+};
 
 use super::{Handshake, Monitoring, Pickup, ResolveRequest, ResolvedTarget, SignallingPath};
 use crate::features::Request;
@@ -19,6 +21,8 @@ use crate::features::Request;
 pub enum Input {
     /// The caller sent CANCEL (RFC 3261 section 9.2). The transaction layer has already responded to it.
     Cancelled,
+    /// Like [`Input::Cancelled`], but without effect if this leg is not the caller's any more.
+    CancelledLeg(LegId),
     /// The caller's connection closed, which ends the INVITE transaction.
     CallerGone,
     /// An in-dialog request (section 12.2.2).
@@ -201,6 +205,8 @@ pub enum Effect {
     CloseMediaAfterHandover,
     /// Forward an uncommitted hangup to the call's new owner.
     ForwardHangUp(Cause),
+    /// End this call, in which the transferor had reached the call flow that now has the transferee.
+    HangUpConsultation(CallId),
     /// This carrier address has failed: try other addresses first for a while.
     AvoidAddress(SocketAddr),
     /// Stop routing this leg's messages to the call.

@@ -27,6 +27,9 @@ pub struct Leg {
     pub id: LegId,
     pub(super) direction: LegDirection,
     pub(super) party: Party,
+    /// The party withholds its caller ID.
+    pub(super) is_private: bool,
+    pub(super) connected: super::signalling::connected_line::ConnectedLine,
     pub(super) flow: Flow,
     /// The `host:port` of the flow node, as the peer knows it.
     pub(super) sent_by: String,
@@ -223,12 +226,17 @@ impl Leg {
         matches!(self.stage, Stage::Inviting { cancel: None, .. })
     }
 
-    /// Whether the response deadline applies: our INVITE has had no response, or a carrier has sent only 100 Trying and
-    /// another route is available.
+    /// Whether the response deadline applies: our INVITE has had no response, a carrier has sent only 100 Trying and
+    /// another route is available, or a phone rings instead of replacing its dialog.
     pub(super) fn awaits_response(&self) -> bool {
         let has_other_route = self.trunk_line.is_some() && !self.fallbacks.is_empty() && !self.is_ringing;
         matches!(self.stage, Stage::Inviting { provisional: false, cancel: None, .. })
-            || (has_other_route && self.may_answer())
+            || ((has_other_route || self.is_replacing_at_phone()) && self.may_answer())
+    }
+
+    /// Whether our INVITE asks a phone to replace a dialog, with a linked call as the fallback.
+    pub(super) fn is_replacing_at_phone(&self) -> bool {
+        self.replaces.is_some() && !self.fallbacks.is_empty()
     }
 
     /// Starts to retransmit our 2xx until its ACK arrives.

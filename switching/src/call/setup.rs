@@ -17,6 +17,7 @@ use super::failover::retarget::SignallingPath;
 use super::flow::position::FlowPosition;
 use super::flow::{FlowState, UNNUMBERED};
 use super::leg::{Hold, Leg, LegMedia, Stage};
+use super::signalling::connected_line::ConnectedLine;
 use super::signalling::messages;
 use super::{Call, CheckpointState, Creation, Output, Phase, Settings};
 use crate::context::NodeContext;
@@ -240,6 +241,7 @@ impl Call {
             spare_ends: setup.spare_ends,
             deferred_input: None,
             transfer: None,
+            left_queue: None,
             credit: Default::default(),
             carrier_rejection: None,
             recorder: Default::default(),
@@ -260,6 +262,8 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     let sent_by = setup.sent_by.clone();
     let mut leg = leg(setup.leg, LegDirection::In, setup.from.clone(), flow, sent_by, dialog, media);
     leg.trunk_line = setup.trunk_line.clone();
+    leg.is_private = caller_id::requests_privacy(&setup.invite);
+    leg.connected.read_allow(&setup.invite);
     leg.media.remote = messages::sdp_body(&setup.invite);
     leg.filter_trunk_codecs();
     leg.enable_srtp_if_offered(&setup.settings.secret);
@@ -291,6 +295,7 @@ pub(super) fn callee_leg(caller_identity: &Identity, domain: &str, to: &Party, t
     (leg.fallbacks, leg.replaces, leg.wants_srtp, leg.has_channel_limit) =
         (fallbacks.into(), replaces, srtp, has_channel_limit);
     leg.is_intercom = is_intercom;
+    leg.connected = ConnectedLine::showing(caller_identity.clone());
     trunk_line.into_iter().for_each(|trunk_line| leg.set_trunk(trunk_line));
     leg
 }
@@ -317,6 +322,8 @@ pub(super) fn leg(
         id,
         direction,
         party,
+        is_private: false,
+        connected: Default::default(),
         flow,
         sent_by,
         fallbacks: Default::default(),

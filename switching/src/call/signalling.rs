@@ -4,6 +4,7 @@ pub(super) mod abandoned_invite;
 pub(super) mod answer;
 pub(super) mod carrier_rejection;
 pub(super) mod challenge;
+pub(super) mod connected_line;
 pub(super) mod dial;
 pub(super) mod endpoint;
 pub(super) mod fork;

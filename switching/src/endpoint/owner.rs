@@ -119,18 +119,19 @@ impl Endpoint {
             return MessageOwner::Here;
         }
         let has_leg = |leg: &LegId| ctx.local.has_dialog((*leg).into());
+        let is_cancel = *message.method() == Method::Cancel;
         match call::call_of_invite(ctx.view, message) {
             None => match feature_codes::pickup_call_of(ctx.view, message)
                 .or_else(|| Some(linked_calls::replaced_leg(ctx.view, message)?.0))
+                // The CANCEL of a link that has joined a ringing call.
+                .or_else(|| ctx.view.calls_by_sip_call_id(message.call_id()).next().filter(|_| is_cancel))
             {
                 Some(call) if call.owner != ctx.node() => MessageOwner::At(call.owner),
                 _ => MessageOwner::Here,
             },
             Some(call) if call.owner != ctx.node() => MessageOwner::At(call.owner),
             // The CANCEL is too late, and gets a response that says so.
-            Some(call) if *message.method() == Method::Cancel && call.legs.iter().any(has_leg) => {
-                MessageOwner::Here
-            }
+            Some(call) if is_cancel && call.legs.iter().any(has_leg) => MessageOwner::Here,
             Some(_) => MessageOwner::Drop,
         }
     }

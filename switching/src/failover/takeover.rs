@@ -131,7 +131,7 @@ fn answered_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<Answered
 }
 
 /// The call's position in the current version of its call flow.
-fn flow_position(ctx: &NodeContext<'_>, record: &state::Call) -> Option<FlowPosition> {
+pub(crate) fn flow_position(ctx: &NodeContext<'_>, record: &state::Call) -> Option<FlowPosition> {
     Some(step(ctx, record)?.paid_by(record.program.payer.as_deref()))
 }
 
@@ -155,7 +155,7 @@ fn step(ctx: &NodeContext<'_>, record: &state::Call) -> Option<FlowPosition> {
             .map(|flow_position| flow_position.at_step_of(&record.program));
     }
     let flow = ctx.view.callflow(record.tenant, &record.program.flow);
-    FlowPosition::recordings_done(flow, zone, &record.program)
+    FlowPosition::restore(flow, zone, &record.program)
 }
 
 /// The legs that the lost node was ringing, each with its best path. Legs without a path are left out.

@@ -57,6 +57,7 @@ pub(crate) fn admission(
     if !is_moderator
         && !has_moderator_pin
         && !is_called
+        && !is_transferred_by_participant(state, (tenant, call), name)
         && !conference.pin.is_empty()
         && pin != conference.pin
     {
@@ -89,6 +90,12 @@ pub(crate) fn wrong_pin_command(
         pins.iter().any(|pin| pin.len() == typed.len()) && !pins.iter().any(|pin| pin.starts_with(typed));
     let change = ConferenceChange::WrongPin { is_external: by.is_none() };
     is_wrong_pin.then(|| Command::Moderate { tenant, room: name.to_owned(), change })
+}
+
+/// Whether a participant has brought this caller in by an attended transfer.
+fn is_transferred_by_participant(state: &State, (tenant, call): (TenantId, CallId), name: &str) -> bool {
+    let interaction = state.calls.active.get(&call).map(|call| call.interaction);
+    state.participants_of(tenant, name).any(|(other, _)| Some(other.interaction) == interaction)
 }
 
 /// Whether Tandem dialled this party into the conference, on behalf of the conference or of a moderator.

@@ -1,4 +1,4 @@
-//! Linked calls: joins two Tandem calls for an attended transfer (RFC 5589 section 7). If the target's phone supports
+//! Linked calls: joins two Tandem calls for an attended or semi-attended transfer (RFC 5589 section 7). If the target's phone supports
 //! `Replaces` (RFC 3891), the phone swaps the dialogs. Otherwise one call dials the other: the node sends itself an
 //! INVITE with `Replaces`, which is routed to the other call's owner. Each call keeps its own CDR, charge and owner,
 //! and fails over independently.
@@ -8,8 +8,11 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
-use tandem_state::{Call, CallId, CallPhase, Flow, LegId, LegRecord, Party, State, TenantId, Transport};
+use tandem_state::{
+    Call, CallId, CallPhase, Command, Flow, LegId, LegRecord, Party, State, TenantId, Transport,
+};
 
+use crate::call::ResolveRequest;
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::requests::authentication::User;
@@ -59,12 +62,21 @@ pub(crate) fn target(ctx: &NodeContext<'_>, leg: &LegRecord, other: &Party, by: 
     Some(Target { replaces, ..Target::new(flow, sent_by, contact) })
 }
 
+/// The command that gives the two calls of an attended transfer one interaction, so that their CDRs belong together.
+pub fn join_interaction(view: &State, request: &ResolveRequest) -> Option<Command> {
+    let (call, leg) = request.replaces_leg.filter(|_| view.joins_interactions())?;
+    Some(Command::JoinInteraction { call, leg })
+}
+
 /// The leg that an INVITE's `Replaces` header names, with its call. This does not authorise the request.
 pub(crate) fn replaced_leg<'a>(view: &'a State, invite: &Message) -> Option<(&'a Call, &'a LegRecord)> {
     let mut parts = invite.header(Header::Replaces)?.split(';').map(str::trim);
     let call_id = parts.next()?;
-    let id: LegId = parts.find_map(|part| DialogId::of_tag(part.strip_prefix("to-tag=")?))?.into();
-    let leg = view.calls.legs.get(&id).filter(|leg| leg.dialog.call_id == call_id)?;
+    // Phones differ in which tag of a BLF dialog they send as `to-tag`.
+    let tags =
+        parts.filter_map(|part| part.strip_prefix("to-tag=").or_else(|| part.strip_prefix("from-tag=")));
+    let mut legs = tags.filter_map(|tag| view.calls.legs.get(&DialogId::of_tag(tag)?.into()));
+    let leg = legs.find(|leg| leg.dialog.call_id == call_id)?;
     Some((view.calls.active.get(&leg.call)?, leg))
 }
 

@@ -81,6 +81,7 @@ pub(crate) fn blf_state(state: &State, tenant: TenantId, number: &str, code: &st
     let setting = match feature_codes::parse(code)? {
         FeatureCode::Set(setting) => setting,
         FeatureCode::HotDesk(guest) => Setting::Sit(guest.to_owned()),
+        FeatureCode::Park(slot) => return Some(feature_codes::parked_call(state, tenant, slot).is_some()),
         _ => return None,
     };
     let is = |now: &str, named: &str| !now.is_empty() && (named.is_empty() || now == named);

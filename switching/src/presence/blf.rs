@@ -14,16 +14,20 @@ use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
+use tandem_sip::transport::Transport;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{EventPackage, Extension, Kind, Reference, Subscription};
-use tandem_state::{Binding, Flow, LegDirection, LegId, LegRecord, NodeId, Role, State, TenantId};
+use tandem_state::{
+    Binding, Call, Flow, LegDirection, LegId, LegRecord, NodeId, Party, Role, State, TenantId,
+};
 
+use crate::call::FlowPosition;
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
-use crate::features::settings;
+use crate::features::{linked_calls, settings};
 use crate::presence::mwi;
-use crate::routing;
+use crate::routing::{self, feature_codes};
 
 /// A tenant and an extension number.
 pub type ExtensionKey = (TenantId, String);
@@ -56,13 +60,14 @@ impl BusyExtensions {
         });
         affected
             .chain(changed_feature_codes(&before, now))
+            .chain(changed_parking_slots(&before, now))
             .chain(orphaned_subscriptions(&before, now))
             .collect()
     }
 
     /// The extensions whose call, registration or DND state has changed.
     fn changed(&mut self, before: &State, now: &State) -> BTreeSet<ExtensionKey> {
-        let mut changed = BTreeSet::new();
+        let (mut changed, mut renamed) = (BTreeSet::new(), Vec::new());
         for item in before.calls.legs.diff(&now.calls.legs) {
             let (old, new) = match item {
                 DiffItem::Add(_, leg) => (None, Some(leg)),
@@ -72,6 +77,8 @@ impl BusyExtensions {
             if old.map(blf_fields) == new.map(blf_fields) {
                 continue;
             }
+            let call = old.and(new).and_then(|leg| now.calls.active.get(&leg.call));
+            renamed.extend(call.into_iter().flat_map(|call| call.legs.iter().copied()));
             if let Some((extension_key, leg)) = old.and_then(|leg| Some((party(before, leg)?, leg.id))) {
                 let is_free = self.legs.get_mut(&extension_key).is_some_and(|legs| {
                     legs.remove(&leg);
@@ -103,16 +110,15 @@ impl BusyExtensions {
                 _ => None,
             }));
         }
-        // A caller is connected as soon as the call is answered, even if the caller's own leg is unchanged.
-        let answered = before.calls.active.diff(&now.calls.active).filter_map(|item| match item {
-            DiffItem::Update { old: (_, old), new: (_, new) }
-                if old.answer.is_none() && new.answer.is_some() =>
-            {
-                Some(new)
-            }
-            _ => None,
+        // A leg's state and its peer also change with the rest of its call.
+        let calls = before.calls.active.diff(&now.calls.active).filter_map(|item| match item {
+            DiffItem::Update { new: (_, call), .. } => Some(call),
+            DiffItem::Add(..) | DiffItem::Remove(..) => None,
         });
-        changed.extend(answered.map(|call| (call.tenant, call.from.number.clone())));
+        let legs = calls.flat_map(|call| &call.legs).chain(&renamed);
+        let pairs = legs.filter_map(|leg| before.calls.legs.get(leg).zip(now.calls.legs.get(leg)));
+        let differing = pairs.filter(|(old, new)| shown(before, old) != shown(now, new));
+        changed.extend(differing.filter_map(|(_, leg)| party(now, leg)));
         changed
     }
 
@@ -150,6 +156,24 @@ fn changed_feature_codes(before: &State, now: &State) -> Vec<(TenantId, String)>
     affected.collect()
 }
 
+/// The subscriptions to parking slots that have become occupied or free.
+fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)> {
+    fn slot(call: &Call) -> Option<(TenantId, &str)> {
+        Some((call.tenant, FlowPosition::parking_slot(&call.program)?))
+    }
+    let changed = before.calls.active.diff(&now.calls.active).flat_map(|item| match item {
+        DiffItem::Add(_, call) | DiffItem::Remove(_, call) => [slot(call), None],
+        DiffItem::Update { old: (_, old), new: (_, new) } if slot(old) != slot(new) => [slot(old), slot(new)],
+        DiffItem::Update { .. } => [None, None],
+    });
+    let subscriptions = changed.flatten().flat_map(|(tenant, slot)| {
+        let rows =
+            now.config.watches.range((tenant, String::new())..).take_while(move |(row, _)| row.0 == tenant);
+        rows.filter(move |(_, subscription)| subscription.code == slot).map(|(row, _)| row.clone())
+    });
+    subscriptions.collect()
+}
+
 /// The subscriptions of phones whose flow node has just gone down. That node may have left NOTIFYs unsent.
 fn orphaned_subscriptions(before: &State, now: &State) -> Vec<(TenantId, String)> {
     let is_lost = |node: &NodeId| now.is_down(*node) && !before.is_down(*node);
@@ -178,8 +202,15 @@ fn is_connected(state: &State, leg: &LegRecord) -> bool {
         || (has_called && state.calls.active.get(&leg.call).is_some_and(|call| call.answer.is_some()))
 }
 
+/// What BLF shows of a leg beyond its own record.
+fn shown<'a>(state: &'a State, leg: &LegRecord) -> (bool, Option<&'a Party>) {
+    (is_connected(state, leg), state.peer_party(leg))
+}
+
+/// The extension whose phone is on this leg. A link only stands for a party whose own leg is in another call.
 fn party(state: &State, leg: &LegRecord) -> Option<ExtensionKey> {
-    Some((state.calls.active.get(&leg.call)?.tenant, leg.party.number.clone()))
+    let call = state.calls.active.get(&leg.call).filter(|_| !linked_calls::is_loopback_flow(&leg.flow))?;
+    Some((call.tenant, leg.party.number.clone()))
 }
 
 /// The subscriptions to an extension.
@@ -209,6 +240,8 @@ pub struct NotifyParams<'a> {
     pub subscribe_flow: Option<&'a Flow>,
     /// Must be higher than the CSeq of the previous NOTIFY.
     pub cseq: u32,
+    /// The version of a dialog-info document.
+    pub version: u32,
 }
 
 /// Builds the next NOTIFY. `None` if another node must send it, or if the phone is not registered.
@@ -218,7 +251,7 @@ pub fn build_notify(
     params: NotifyParams<'_>,
     product: &str,
 ) -> Option<Notify> {
-    let NotifyParams { tenant, subscription, subscribe_flow, cseq } = params;
+    let NotifyParams { tenant, subscription, subscribe_flow, cseq, version } = params;
     let (view, now) = (ctx.view, ctx.now.cluster);
     let binding = binding_of(view, tenant, subscription)?;
     let flow = subscribe_flow.cloned().or_else(|| flow_from(ctx, binding))?;
@@ -238,10 +271,17 @@ pub fn build_notify(
             let blf_fields =
                 is_lit.map_or((subscription.of.as_str(), is_dnd), |is_lit| (&subscription.code, is_lit));
             let legs = busy.legs(view, &extension_key).filter(|_| is_lit.is_none());
+            let parked = feature_codes::parse(&subscription.code)
+                .filter(|_| is_lit == Some(true))
+                .and_then(|_| feature_codes::parked_call(view, tenant, &subscription.code));
+            let dialogs = match parked {
+                Some(call) => bodies::parked_dialog(view, domain, call),
+                None => legs.map(|leg| bodies::dialog(view, domain, leg)).collect(),
+            };
             (
                 "dialog",
                 "application/dialog-info+xml",
-                bodies::dialog_info(view, domain, blf_fields, cseq, legs),
+                bodies::dialog_info(domain, blf_fields, version, dialogs),
             )
         }
         EventPackage::Presence => {
@@ -259,6 +299,10 @@ pub fn build_notify(
             bodies::messages(view, tenant, domain, &subscription.of),
         ),
     };
+    let event = match subscription.event_id.as_str() {
+        "" => event.to_owned(),
+        id => format!("{event};id={id}"),
+    };
     // A fresh dialog ID of this node makes the branch unique.
     let branch = DialogId::from(ctx.generate_leg_id()).branch(cseq, "");
     let request = RequestBuilder::new(Method::Notify, &subscription.contact).via(
@@ -271,14 +315,23 @@ pub fn build_notify(
     let message = request
         .max_forwards(70)
         .dialog_headers(&local, &subscription.remote, &subscription.call_id, cseq)
-        .header(Header::Contact, &format!("<sip:{}@{sent_by}>", subscription.of))
-        .header(Header::Event, event)
+        .header(Header::Contact, &contact(view, subscription, &flow))
+        .header(Header::Event, &event)
         .header(Header::SubscriptionState, &state)
         .header(Header::UserAgent, product)
         .body(kind, body.into_bytes())
         .build()
         .ok()?;
     Some(Notify { message, flow })
+}
+
+/// Tandem's Contact in a subscription's dialog. Without the transport, a phone on TCP or TLS would refresh over UDP.
+pub(crate) fn contact(state: &State, subscription: &Subscription, flow: &Flow) -> String {
+    let (user, sent_by) = (&subscription.of, routing::sent_by(state, flow));
+    match to_sip(flow.transport) {
+        Transport::Udp => format!("<sip:{user}@{sent_by}>"),
+        other => format!("<sip:{user}@{sent_by};transport={}>", other.uri_name()),
+    }
 }
 
 /// The subscriber's binding: the one whose Contact has the same host and port, or else the extension's latest.
@@ -358,6 +411,7 @@ mod tests {
                 subscription: &subscription("101"),
                 subscribe_flow: None,
                 cseq: 5,
+                version: 4,
             };
             let notify = build_notify(&ctx, busy, params, "Tandem").unwrap();
             notify.message.body_text().unwrap().to_owned()

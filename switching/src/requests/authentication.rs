@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use tandem_sip::digest::{Credentials, DigestResult, NonceKey, NonceState, StoredHa1, UsedNonces};
+use tandem_sip::digest::{Algorithm, Credentials, DigestResult, NonceKey, NonceState, StoredHa1, UsedNonces};
 use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
 use tandem_sip::method::Method;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{Device, DigestRestriction, Digests, Extension, Tenant, Token};
-use tandem_state::{AuthFailureReason, NodeId, Party, State, TenantId};
+use tandem_state::{AuthFailureReason, NewBinding, NodeId, Party, State, TenantId};
 
 use crate::endpoint::quirks;
 use crate::machine::Now;
@@ -228,6 +228,21 @@ fn credentials(request: &Message) -> Option<Credentials<'_>> {
 /// The request's address of record: To for a REGISTER, otherwise From.
 fn address_of_record(request: &Message) -> &str {
     if *request.method() == Method::Register { request.to().uri } else { request.from().uri }
+}
+
+/// Whether the request's credentials use SHA-256. This does not verify them.
+pub(crate) fn has_sha256_credentials(request: &Message) -> bool {
+    credentials(request).is_some_and(|credentials| credentials.algorithm != Algorithm::Md5)
+}
+
+/// Whether the phone that sent this request from this host registered with SHA-256, at any node.
+pub(crate) fn is_registered_with_sha256(state: &State, from: IpAddr, request: &Message) -> bool {
+    let Some((tenant, number)) = claimed_account(state, request) else { return false };
+    let user_agent = request.header(Header::UserAgent).unwrap_or_default();
+    let is_same_phone = |binding: &NewBinding| {
+        binding.flow.remote.ip() == from && user_agent.starts_with(&binding.user_agent)
+    };
+    state.bindings_of(tenant, &number).any(|binding| binding.spec.uses_sha256 && is_same_phone(&binding.spec))
 }
 
 /// Whether the request's extension is configured for MD5-only challenges.

@@ -1,12 +1,14 @@
 //! MD5 fallback: tracks the clients that this node challenged and that have not sent credentials since.
 //!
 //! Some clients read only the first of several challenges, or give up if any of them names an unknown algorithm. When
-//! such a client retries without credentials, it is offered only MD5, which RFC 3261 requires it to support.
+//! such a client retries without credentials, it is offered only MD5, which RFC 3261 requires it to support. A
+//! client that has authenticated with SHA-256 never falls back: it may have kept no other digest of its password.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::IpAddr;
 
+use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 
 /// After this time a client is offered all algorithms again, because the phone may have been fixed.
@@ -19,6 +21,8 @@ const CLIENTS_MAX: usize = 20_000;
 pub(crate) struct ChallengedClients {
     /// Keyed by the hash of the source address and the From URI.
     clients: BTreeMap<u64, Challenge>,
+    /// The clients that authenticated here with SHA-256, each with its `User-Agent`.
+    sha256: BTreeSet<u64>,
 }
 
 #[derive(Debug)]
@@ -48,6 +52,18 @@ impl ChallengedClients {
         false
     }
 
+    /// Records that the client authenticated with SHA-256.
+    pub(crate) fn note_sha256(&mut self, from: IpAddr, request: &Message) {
+        if self.sha256.len() >= CLIENTS_MAX {
+            self.sha256.clear();
+        }
+        self.sha256.insert(phone(from, request));
+    }
+
+    pub(crate) fn has_used_sha256(&self, from: IpAddr, request: &Message) -> bool {
+        self.sha256.contains(&phone(from, request))
+    }
+
     /// Records that the client sent credentials, right or wrong, and so understood the challenge.
     pub(crate) fn answered(&mut self, from: IpAddr, request: &Message) {
         let client = client(from, request);
@@ -59,6 +75,10 @@ impl ChallengedClients {
 
 fn client(from: IpAddr, request: &Message) -> u64 {
     hash_of((from, request.from().uri))
+}
+
+fn phone(from: IpAddr, request: &Message) -> u64 {
+    hash_of((client(from, request), request.header(Header::UserAgent)))
 }
 
 fn hash_of(what: impl Hash) -> u64 {

@@ -102,7 +102,7 @@ impl RequestHandler {
             && linked_calls::is_requested_by_call(ctx.view, call, &request.message)
             && let Some(user) = linked_calls::user(ctx.view, call, &request.message)
         {
-            return self.replace_leg(ctx, call, leg.id, user, request);
+            return self.join_call(ctx, call, Some(leg.id), user, request);
         }
         let unknown = call::unsupported_option_tags(&request.message);
         if !unknown.is_empty() {
@@ -118,6 +118,10 @@ impl RequestHandler {
             return self.answer(request, answer.stateless());
         }
         if linked_calls::is_loopback_flow(&request.flow) {
+            if request.message.header(Header::Replaces).is_some() {
+                // The consultation call has ended.
+                return self.answer(request, Answer::of(481));
+            }
             let call =
                 trunks::inbound_parties(ctx.view, &tandem_state::config::Trunk::default(), &request.message);
             return self.on_inbound_call(ctx, request, call, None);
@@ -125,6 +129,11 @@ impl RequestHandler {
         if let Some(InboundCall { trunk_line, call }) =
             trunks::identify_inbound(ctx.view, request.flow.remote.ip(), &request.message)
         {
+            // A carrier cannot replace a dialog.
+            if request.message.values(Header::Require).any(|option| option.eq_ignore_ascii_case("replaces")) {
+                return self
+                    .answer(request, Answer::of(420).with(Header::Unsupported, "replaces").stateless());
+            }
             return self.on_inbound_call(ctx, request, call, Some(trunk_line));
         }
         let admitted = match pbx::caller(ctx.view, &request.flow) {
@@ -133,11 +142,7 @@ impl RequestHandler {
         };
         let Some((user, request)) = admitted else { return };
         if request.message.header(Header::Replaces).is_some() {
-            let own = linked_calls::replaced_leg(ctx.view, &request.message);
-            return match own.filter(|(call, leg)| linked_calls::is_own_leg(&user, call, leg)) {
-                Some((call, leg)) => self.replace_leg(ctx, call, leg.id, user, request),
-                None => self.answer(request, Answer::of(481)),
-            };
+            return self.on_replaces(ctx, user, request);
         }
         let Some(mut dialled) = dialled(&request.message) else {
             return self.answer(request, Answer::of(484));
@@ -154,14 +159,7 @@ impl RequestHandler {
         if let Some(code @ (FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull)) =
             feature_codes::parse(&dialled.number)
         {
-            let taken = feature_codes::find_pickup(ctx.view, user.tenant, by, code);
-            let taken = taken.filter(|taken| taken.call.owner == ctx.node());
-            return match taken.map(|taken| (taken.call.id, taken.replaces_leg)) {
-                Some((call, replaces_leg)) => {
-                    self.emit(Output::Join(Box::new(JoinRequest { call, user, request, replaces_leg })))
-                }
-                None => self.answer(request, Answer::of(404)),
-            };
+            return self.on_pickup_code(ctx, code, user, request.clone());
         }
         match self.route_extension_call(ctx, &user, &dialled, &request.message) {
             Ok(route) => self.accept_call(ctx, user, route, request, None),
@@ -173,16 +171,54 @@ impl RequestHandler {
         }
     }
 
-    /// Replaces a leg of an existing call with this INVITE.
-    fn replace_leg(
+    /// Handles a code for pickup, call pull or a parking slot.
+    fn on_pickup_code(&mut self, ctx: &NodeContext<'_>, code: FeatureCode<'_>, user: User, request: Request) {
+        let by = &user.party.number;
+        match (feature_codes::find_pickup(ctx.view, user.tenant, by, code), code) {
+            (Some(taken), _) if taken.call.owner == ctx.node() => {
+                self.join_call(ctx, taken.call, taken.replaces_leg, user, request)
+            }
+            // The user has another call, and is about to park it by an attended transfer.
+            (None, FeatureCode::Park(slot))
+                if linked_calls::bridged_legs(ctx.view, user.tenant, by).next().is_some() =>
+            {
+                let to = Party { number: slot.to_owned(), name: "Parking".to_owned() };
+                self.accept_call(ctx, user, Route::to_flow(to, FlowPosition::free_slot()), request, None);
+            }
+            _ => self.answer(request, Answer::of(404)),
+        }
+    }
+
+    /// Handles an extension's INVITE with `Replaces` (RFC 3891). It picks up a call that rings at any of the tenant's
+    /// phones (RFC 5359 section 2.16), or continues one of the user's own calls.
+    fn on_replaces(&mut self, ctx: &NodeContext<'_>, user: User, request: Request) {
+        let replaced = linked_calls::replaced_leg(ctx.view, &request.message);
+        let is_early_only =
+            request.message.header(Header::Replaces).is_some_and(|value| value.contains("early-only"));
+        match replaced.filter(|(call, _)| call.tenant == user.tenant) {
+            Some((call, leg)) if feature_codes::is_ringing(leg) => {
+                self.join_call(ctx, call, None, hot_desk_user(ctx.view, user), request)
+            }
+            Some((_, leg)) if is_early_only && leg.answered.is_some() => {
+                self.answer(request, Answer::of(486))
+            }
+            Some((call, leg)) if linked_calls::is_own_leg(&user, call, leg) => {
+                self.join_call(ctx, call, Some(leg.id), user, request)
+            }
+            _ => self.answer(request, Answer::of(481)),
+        }
+    }
+
+    /// Adds this INVITE to an existing call, as a pickup or in place of one of its legs.
+    fn join_call(
         &mut self,
         ctx: &NodeContext<'_>,
         call: &CallRecord,
-        leg: LegId,
+        replaces_leg: Option<LegId>,
         user: User,
         request: Request,
     ) {
-        let join_request = JoinRequest { call: call.id, user, request, replaces_leg: Some(leg) };
+        let join_request = JoinRequest { call: call.id, user, request, replaces_leg };
         match call.owner == ctx.node() {
             true => self.emit(Output::Join(Box::new(join_request))),
             false => self.answer(join_request.request, Answer::of(480)),

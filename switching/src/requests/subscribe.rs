@@ -13,6 +13,7 @@ use super::{Output as HandlerOutput, RequestHandler};
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::features::settings;
+use crate::presence::blf;
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 use crate::requests::task::{Input, Output, RequestTask};
@@ -22,6 +23,8 @@ use crate::routing;
 const EXPIRES: u32 = 3_600;
 const EXPIRES_MIN: u32 = 60;
 const EXPIRES_MAX: u32 = 86_400;
+/// The state machine version from which a subscription holds its event ID.
+const EVENT_ID_SINCE: u16 = 3;
 
 /// The supported event packages.
 const PACKAGES: [(&str, EventPackage); 3] = [
@@ -108,8 +111,17 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         since: now,
         until,
         code,
+        event_id: event_id(request)
+            .filter(|_| known.view.apply_version >= EVENT_ID_SINCE)
+            .unwrap_or_default(),
     };
     Ok(PlannedSubscription { subscription, expires_s })
+}
+
+/// The `id` parameter of the `Event` header (RFC 6665 section 8.2.1).
+fn event_id(request: &Message) -> Option<String> {
+    let mut parameters = request.header(Header::Event)?.split(';').map(str::trim);
+    parameters.find_map(|parameter| parameter.strip_prefix("id=")).map(str::to_owned)
 }
 
 /// The task that commits a subscription.
@@ -152,7 +164,7 @@ impl RequestTask for SubscribeTask {
             // An unsubscribe also succeeds if the subscription is already gone or never existed.
             Input::Proposed(Some(outcome)) if outcome.is_ok() || *expires_s == 0 => {
                 let Some(flow) = self.request.as_ref().map(|request| request.flow.clone()) else { return };
-                let contact = format!("<sip:{}@{}>", subscription.of, routing::sent_by(known.view, &flow));
+                let contact = blf::contact(known.view, subscription, &flow);
                 let answer = Answer::of(200).with(Header::Expires, expires_s.to_string());
                 let answer = answer.with(Header::Contact, contact).tagged(subscription.id.clone());
                 let notify = Output::Notify(self.tenant, Box::new(subscription.clone()), flow);

@@ -5,7 +5,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{Extension, VOICEMAIL};
-use tandem_state::{Call, Cause, LegDirection, LegId, Party, State, TenantId};
+use tandem_state::{Call, Cause, LegDirection, LegId, LegRecord, Party, State, TenantId};
 
 use crate::call::FlowPosition;
 use crate::features::linked_calls;
@@ -16,6 +16,8 @@ use crate::routing::{NoRoute, Route};
 pub(crate) enum FeatureCode<'a> {
     /// `*97`: play the extension's voicemail.
     Voicemail,
+    /// `*99102`: leave a voicemail for 102, whose phones do not ring.
+    LeaveVoicemail(&'a str),
     /// `*8`: group pickup. `**102`: directed pickup of 102.
     PickUp(Option<&'a str>),
     /// `*40`: call pull, which moves the user's active call to this phone.
@@ -58,7 +60,9 @@ pub(crate) fn parse(dialled: &str) -> Option<FeatureCode<'_>> {
             let hot_desk = || dialled.strip_prefix("*0").filter(is_number).map(FeatureCode::HotDesk);
             let monitor = || dialled.strip_prefix("*3").filter(is_number).map(FeatureCode::Monitor);
             let slot = || dialled.strip_prefix("*5").filter(is_number).filter(|slot| slot.len() <= 2);
+            let voicemail = || dialled.strip_prefix("*99").filter(is_number).map(FeatureCode::LeaveVoicemail);
             other
+                .or_else(voicemail)
                 .or_else(intercom)
                 .or_else(hot_desk)
                 .or_else(monitor)
@@ -136,26 +140,38 @@ pub(crate) fn find_pickup<'a>(
     };
     let rings = |call: &&Call| {
         let legs = call.legs.iter().filter_map(|leg| state.calls.legs.get(leg));
-        let mut ringing = legs.filter(|leg| leg.direction == LegDirection::Out && leg.answered.is_none());
+        let mut ringing = legs.filter(|leg| is_ringing(leg));
         ringing.any(|leg| is_meant(&leg.party.number))
     };
     let calls = || state.calls.active.values().filter(|call| call.tenant == tenant);
     let whole = |call| PickupTarget { call, replaces_leg: None };
     match code {
-        FeatureCode::Park(slot) => {
-            calls().find(|call| FlowPosition::is_parked_at(&call.program, slot)).map(whole)
-        }
+        FeatureCode::Park(slot) => parked_call(state, tenant, slot).map(whole),
         FeatureCode::PickUp(_) => calls().filter(rings).min_by_key(|call| call.start).map(whole),
         // Prefer the active call to one on hold.
         FeatureCode::CallPull => linked_calls::bridged_legs(state, tenant, by)
             .max_by_key(|(_, leg)| (!leg.held, leg.answered))
             .map(|(call, leg)| PickupTarget { call, replaces_leg: Some(leg.id) }),
         FeatureCode::Voicemail
+        | FeatureCode::LeaveVoicemail(_)
         | FeatureCode::Set(_)
         | FeatureCode::Monitor(_)
         | FeatureCode::Intercom(_)
         | FeatureCode::HotDesk(_) => None,
     }
+}
+
+/// Whether the leg rings a phone, so that its call can be picked up.
+pub(crate) fn is_ringing(leg: &LegRecord) -> bool {
+    let is_phone = leg.trunk.is_empty() && !linked_calls::is_loopback_flow(&leg.flow);
+    is_phone && leg.direction == LegDirection::Out && leg.answered.is_none()
+}
+
+/// The call that is parked in this slot.
+pub(crate) fn parked_call<'a>(state: &'a State, tenant: TenantId, slot: &str) -> Option<&'a Call> {
+    let is_there =
+        |call: &&Call| call.tenant == tenant && FlowPosition::parking_slot(&call.program) == Some(slot);
+    state.calls.active.values().find(is_there)
 }
 
 /// The call that an INVITE would pick up, so that the INVITE can be forwarded to the call's owner. Only an INVITE with
@@ -171,7 +187,7 @@ pub(crate) fn pickup_call_of<'a>(state: &'a State, invite: &Message) -> Option<&
 /// The route for a call that `by` transfers to a parking slot. Busy if the slot is occupied.
 pub(crate) fn park(state: &State, tenant: TenantId, by: &Party, slot: &str) -> Result<Route, NoRoute> {
     let to = Party { number: slot.to_owned(), name: "Parked".to_owned() };
-    if find_pickup(state, tenant, &by.number, FeatureCode::Park(slot)).is_some() {
+    if parked_call(state, tenant, slot).is_some() {
         return Err(NoRoute { to, cause: Cause::Busy });
     }
     Ok(Route::to_flow(to, FlowPosition::parked(slot, &by.number)))
@@ -184,6 +200,7 @@ mod tests {
     #[test]
     fn a_feature_code_is_distinguished_from_a_number() {
         assert_eq!(parse("*97"), Some(FeatureCode::Voicemail));
+        assert_eq!(parse("*99102"), Some(FeatureCode::LeaveVoicemail("102")));
         assert_eq!(parse("*8"), Some(FeatureCode::PickUp(None)));
         assert_eq!(parse("*45"), Some(FeatureCode::Set(Setting::Pause)));
         assert_eq!(

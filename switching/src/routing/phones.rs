@@ -191,6 +191,7 @@ mod tests {
             q_milli: 1_000,
             user_agent: String::new(),
             device: String::new(),
+            uses_sha256: false,
             expires: tandem_state::ClusterTime(9_000_000),
         };
         apply(state, 2_000, Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None });

@@ -65,6 +65,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::ReportAuthFailures { .. }
             | Command::LiftBan { .. }
             | Command::SetTrunkRegistration { .. }
+            | Command::JoinInteraction { .. }
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::Rerate { .. }

@@ -44,6 +44,7 @@ impl Phones {
             q_milli: 1000,
             user_agent: "simulated".to_owned(),
             device: String::new(),
+            uses_sha256: false,
             expires: view.now.plus_ms(random.between(500, 8_000)),
         };
         Some(Command::Bind { node_epoch: view.epoch(), binding, replaces: known.map(|known| known.revision) })

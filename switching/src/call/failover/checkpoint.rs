@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use tandem_state::bounds::INVITE_MAX;
 use tandem_state::{
     AttemptEnd, BridgeRole, CallChange, CallEvent, CallPhase, Cause, ClusterTime, Command, DialogRecord,
-    Invite, LegId, LegRecord, MediaRecord, NewCall, Program, ProgramStep, Refusal, Reply, StepKind,
+    Invite, LegDirection, LegId, LegRecord, MediaRecord, NewCall, Program, ProgramStep, Refusal, Reply,
+    StepKind,
 };
 
 use crate::call::leg::{Hold, Leg, Stage};
@@ -163,8 +164,14 @@ impl Call {
     /// The legs to remove from the replicated state, mostly those that lost to the winner. Removal is idempotent.
     fn losers(&self) -> Vec<LegId> {
         let winner = self.winner().map(|leg| leg.id);
-        if !self.replicates_invite || (winner.is_none() && self.flow_state.is_none()) {
+        if !self.replicates_invite {
             return Vec::new();
+        }
+        if winner.is_none() && self.flow_state.is_none() {
+            // A transferor that a semi-attended transfer has replaced.
+            let replaced =
+                self.callees.iter().filter(|leg| leg.direction == LegDirection::In && leg.is_over());
+            return replaced.map(|leg| leg.id).collect();
         }
         let has_lost = |leg: &&Leg| {
             // The transferor's leg stays, because a successor has to signal to it too.

@@ -95,18 +95,18 @@ impl Call {
         let epoch = record.epoch;
         let block = u32::try_from(epoch.0).unwrap_or(u32::MAX);
         let answered_cseq = callee.as_ref().map_or(0, |callee| callee.record.dialog.local_cseq);
-        let caller = restore_leg(caller, EndId(0), block);
-        let callee = callee.map(|callee| restore_leg(callee, EndId(1), block));
-        let (is_called, party) = (caller.direction == LegDirection::Out, caller.party.clone());
-        let caller_identity = |domain: &str| match &invite {
-            // The original caller has transferred this party.
-            _ if is_called => caller_id::named(&party, domain),
-            Some(invite) => caller_id::of_caller(&record.from, domain, invite),
-            None => caller_id::named(&record.from, domain),
+        let restore = |taken, end| {
+            let leg = restore_leg(taken, end, block);
+            let is_private = |invite: &Message| {
+                invite.call_id() == leg.dialog.call_id && caller_id::requests_privacy(invite)
+            };
+            Leg { is_private: invite.as_ref().is_some_and(is_private), ..leg }
         };
+        let caller = restore(caller, EndId(0));
+        let callee = callee.map(|callee| restore(callee, EndId(1)));
         let flow_state = position
             .filter(|_| callee.is_none())
-            .map(|(position, domain)| Box::new(FlowState::new(position, caller_identity(&domain), domain)));
+            .map(|(position, domain)| Box::new(FlowState::new(position, caller.identity(&domain), domain)));
         let elapsed_ms = now.cluster.since_ms(record.answer.unwrap_or(record.start));
         let until_ms = now.steady_ms + settings.duration_max_ms.saturating_sub(elapsed_ms);
         let mut call = Call {
@@ -150,6 +150,7 @@ impl Call {
             spare_ends,
             deferred_input: None,
             transfer: None,
+            left_queue: None,
             credit: Default::default(),
             carrier_rejection: None,
             recorder: Default::default(),
@@ -170,6 +171,7 @@ impl Call {
             attempts.values_mut().filter(is_same_party).for_each(|attempt| attempt.end = Some(end.clone()));
         }
         call.restore_attempts(attempts);
+        call.restore_connected_lines();
         let ids: Vec<LegId> = call.leg_ids().collect();
         for id in ids {
             call.emit(Output::RegisterLeg(id));

@@ -6,7 +6,7 @@ use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::sdp::{Direction, Sdp};
 use tandem_sip::transaction::ServerKey;
-use tandem_state::LegId;
+use tandem_state::{LegDirection, LegId};
 
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::Leg;
@@ -17,6 +17,14 @@ use crate::machine::Now;
 impl Leg {
     pub(in crate::call) fn is_link(&self) -> bool {
         linked_calls::is_loopback_flow(&self.flow)
+    }
+
+    /// Whether this link joins two calls of one tenant. An on-net call's link is addressed to a node, not to the domain
+    /// that its Call-ID names.
+    pub(in crate::call) fn is_transfer_link(&self) -> bool {
+        let to = if self.direction == LegDirection::In { &self.dialog.local } else { &self.dialog.remote };
+        let domain = self.dialog.call_id.split_once('@').map(|(_, domain)| format!("@{domain}>"));
+        self.is_link() && domain.is_some_and(|domain| to.contains(&domain))
     }
 
     /// In-call feature codes are only for the tenant's extensions. A party behind a link uses them in its own call.

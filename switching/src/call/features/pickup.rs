@@ -16,6 +16,7 @@ use crate::call::signalling::messages;
 use crate::call::{Call, Creation, Output, Phase, Settings};
 use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
+use crate::routing::caller_id;
 
 /// The party that picks a call up, with its INVITE.
 #[derive(Debug, Clone)]
@@ -35,6 +36,13 @@ pub struct Pickup {
     pub replaces_leg: Option<LegId>,
 }
 
+impl Pickup {
+    /// Whether the INVITE may stay unanswered, so that its CANCEL must reach the call: a linked call's.
+    pub fn may_ring(&self) -> bool {
+        crate::features::linked_calls::is_loopback_flow(&self.flow)
+    }
+}
+
 impl Call {
     /// Connects the caller to the new leg, or rejects that leg if the call cannot be picked up any more.
     pub(in crate::call) fn on_pickup(&mut self, now: Now, pickup: Pickup) {
@@ -48,8 +56,7 @@ impl Call {
         leg.use_epoch_blocks(self.epoch);
         self.callees.push(leg);
         let waits = matches!(self.phase, Phase::Dialling { .. } | Phase::InFlow { .. });
-        let can_pick_up =
-            waits && self.creation == Creation::Created && !self.is_moving() && self.transfer.is_none();
+        let can_pick_up = waits && self.creation == Creation::Created && !self.is_moving();
         if !can_pick_up {
             return self.release_leg(now, id, Cause::UnknownNumber);
         }
@@ -91,9 +98,12 @@ impl Call {
         let Some(mut leg) = pickup_leg(pickup, &self.settings) else { return };
         leg.use_epoch_blocks(self.epoch);
         self.callees.push(leg);
+        if former == self.caller.id && matches!(self.caller.stage, Stage::Invited { .. }) {
+            return self.replace_ringing_caller(now, id);
+        }
         // The replaced leg's pending target refresh does not matter.
         let is_moving = self.legs_awaiting_refresh().any(|leg| leg.id != former);
-        let is_free = self.exchange.is_none() && self.transfer.is_none() && !is_moving;
+        let is_free = !self.is_negotiating() && self.transfer.is_none() && !is_moving;
         let winner = match self.phase {
             Phase::Bridged { winner, .. } if is_free && [winner, self.caller.id].contains(&former) => winner,
             _ => return self.release_leg(now, id, Cause::Unreachable),
@@ -113,6 +123,30 @@ impl Call {
         self.release_callees(now, Some(id), Cause::NormalClearing);
         self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
         self.complete_pickup();
+    }
+
+    /// Semi-attended transfer: the link from the transferee's call becomes the caller, and the targets keep ringing.
+    fn replace_ringing_caller(&mut self, now: Now, id: LegId) {
+        let has_offers = self.caller.media.remote.is_some()
+            && self.find_leg(id).is_some_and(|leg| leg.media.remote.is_some());
+        let is_ringing = matches!(self.phase, Phase::Dialling { .. }) && self.creation == Creation::Created;
+        if !(is_ringing && has_offers && self.find_leg(id).is_some_and(Leg::is_link)) || self.is_emergency {
+            return self.release_leg(now, id, Cause::Unreachable);
+        }
+        let transferor = self.caller.id;
+        self.swap_with_caller(id);
+        self.release_leg(now, transferor, Cause::Cancelled);
+        // The targets have the transferor's offer, so their answer is matched to the link's codecs or transcoded.
+        self.callees
+            .iter_mut()
+            .filter(|leg| leg.is_open_attempt())
+            .for_each(|leg| leg.offers_own_codecs = true);
+        self.early_media_leg = None;
+        if let Some(running) = &mut self.flow_state {
+            running.caller_identity = self.caller.identity(&running.domain);
+        }
+        self.send_provisional(now, 180, None);
+        self.checkpoint(None);
     }
 
     /// Swaps the roles of this callee and the caller.
@@ -181,6 +215,8 @@ fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
     let flow = request_flow(&flow, &invite, &dialog.remote_target);
     let mut leg = leg(id, LegDirection::In, party, flow, sent_by, dialog, leg_media(id, end, here));
     leg.media.remote = messages::sdp_body(&invite);
+    leg.is_private = caller_id::requests_privacy(&invite);
+    leg.connected.read_allow(&invite);
     leg.enable_srtp_if_offered(&settings.secret);
     leg.init_webrtc(settings);
     leg.stage = Stage::Invited { key, invite };

@@ -1,4 +1,4 @@
-//! Blind and attended transfer, by REFER (RFC 3515, RFC 5589) or by the DTMF code `*2`. Tandem handles the REFER itself
+//! Blind, attended and semi-attended transfer, by REFER (RFC 3515, RFC 5589) or by the DTMF code `*2`. Tandem handles the REFER itself
 //! and never forwards it.
 //!
 //! The transferee becomes the caller and hears ringback. The transferor stays until the target answers, and is
@@ -16,11 +16,10 @@ use tandem_state::{Cause, LegId, LegRecord, Party};
 use crate::call::failover::retarget::SignallingPath;
 use crate::call::flow::FlowState;
 use crate::call::flow::position::FlowPosition;
-use crate::call::leg::Stage;
-use crate::call::{Call, Creation, Phase};
+use crate::call::leg::{Leg, Stage};
+use crate::call::{Call, Consultation, Creation, Phase};
 use crate::machine::Now;
 use crate::refusal;
-use crate::routing::caller_id;
 
 /// A transfer in progress.
 #[derive(Debug, Clone)]
@@ -35,12 +34,43 @@ pub(in crate::call) struct Transfer {
     pub(in crate::call) replaces: Option<LegId>,
     /// The target did not answer, and the transferor is being recalled.
     is_recall: bool,
+    /// Semi-attended transfer: the number to dial if the consultation call cannot be joined. Some phones cancel that
+    /// call as they send the REFER.
+    fallback: Option<String>,
 }
 
 impl Transfer {
+    fn by(transferor_leg: LegId, transferor: Party) -> Transfer {
+        Transfer {
+            transferor_leg,
+            transferor,
+            refer_cseq: None,
+            replaces: None,
+            is_recall: false,
+            fallback: None,
+        }
+    }
+
     /// A transfer in which the caller replaces `leg` in another call. If it fails, the caller's own call ends.
     pub(in crate::call) fn replacing(leg: LegId, transferor: Party) -> Transfer {
-        Transfer { transferor_leg: leg, transferor, refer_cseq: None, replaces: Some(leg), is_recall: true }
+        Transfer { replaces: Some(leg), is_recall: true, ..Transfer::by(leg, transferor) }
+    }
+
+    pub(in crate::call) fn is_by_supervisor(&self) -> bool {
+        self.replaces.is_some() && self.refer_cseq.is_none()
+    }
+
+    /// Notes that the consultation call has reached no person yet.
+    pub(in crate::call) fn note_consultation(&mut self, consultation: Consultation, to: &Party) {
+        if consultation != Consultation::Ringing {
+            self.replaces = None;
+        }
+        self.fallback = (consultation == Consultation::Ringing).then(|| to.number.clone());
+    }
+
+    /// Notes that the target rings for the transferee.
+    pub(in crate::call) fn note_ringing(&mut self) {
+        self.fallback = None;
     }
 }
 
@@ -120,14 +150,13 @@ impl Call {
         };
         self.respond_without_body(id, key, request, 202, None);
         let (refer_cseq, replaces) = (Some(request.cseq().number), refer_target.replaces);
-        self.transfer =
-            Some(Transfer { transferor_leg: id, transferor, refer_cseq, replaces, is_recall: false });
+        self.transfer = Some(Transfer { refer_cseq, replaces, ..Transfer::by(id, transferor) });
         self.notify_transfer_status("100 Trying", false);
         self.start_transfer(now, id, winner, position);
     }
 
     fn is_unsettled(&self) -> bool {
-        self.exchange.is_some() || self.is_moving() || self.creation != Creation::Created
+        self.is_negotiating() || self.is_moving() || self.creation != Creation::Created
     }
 
     /// Handles DTMF from a connected party.
@@ -141,31 +170,28 @@ impl Call {
         let transferor = leg.party.clone();
         let Phase::Bridged { winner, .. } = self.phase else { return };
         if let Some(position) = FlowPosition::transfer(&number).filter(|_| !self.is_unsettled()) {
-            self.transfer = Some(Transfer {
-                transferor_leg: id,
-                transferor,
-                refer_cseq: None,
-                replaces: None,
-                is_recall: false,
-            });
+            self.transfer = Some(Transfer::by(id, transferor));
             self.start_transfer(now, id, winner, position);
         }
     }
 
     /// Starts the transfer of the peer of leg `id`.
     fn start_transfer(&mut self, now: Now, id: LegId, winner: LegId, position: FlowPosition) {
-        let own = self.leg_mut(id).and_then(|leg| {
-            Some(NameAddr::parse(&leg.dialog.remote).ok()?.parse_uri().ok()?.host.to_owned())
-        });
+        let domain = self.find_leg(id).map(Leg::domain).unwrap_or_default();
         if id == self.caller.id {
             self.swap_with_caller(winner);
         }
-        self.transfer_to_flow(now, position, own.unwrap_or_default());
+        self.transfer_to_flow(now, position, domain);
     }
 
     /// Sends the answered caller into the call flow at `position`.
     pub(in crate::call) fn transfer_to_flow(&mut self, now: Now, position: FlowPosition, domain: String) {
-        let caller_identity = caller_id::named(&self.caller.party, &domain);
+        let caller_identity = self.caller.identity(&domain);
+        // A successor recalls the transferor by this, after the transferor's leg is gone.
+        let position = match self.transfer.as_ref().filter(|transfer| !transfer.is_by_supervisor()) {
+            Some(transfer) => position.paid_by(Some(&transfer.transferor)),
+            None => position,
+        };
         self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) };
         self.flow_state = Some(Box::new(FlowState::with_media(position, caller_identity, domain)));
         self.run_step(now, Event::Started);
@@ -179,8 +205,29 @@ impl Call {
     /// The transferor has hung up, and the call continues. If the transferor was the callee, its attempt ends.
     pub(in crate::call) fn on_transferor_hangup(&mut self, now: Now, id: LegId) {
         self.terminate_leg(id);
-        let party = self.transfer.as_ref().map(|transfer| transfer.transferor.clone()).unwrap_or_default();
-        self.end_answered_attempts(now.cluster, |to| to.number == party.number);
+        self.end_transferor_attempts(now);
+        if !matches!(self.phase, Phase::Answering { .. }) {
+            self.checkpoint(None);
+        }
+    }
+
+    pub(in crate::call) fn end_transferor_attempts(&mut self, now: Now) {
+        if let Some(number) = self.transfer.as_ref().map(|transfer| transfer.transferor.number.clone()) {
+            self.end_answered_attempts(now.cluster, |to| to.number == number);
+        }
+    }
+
+    /// Completes a transfer whose target has forwarded the caller to voicemail.
+    pub(in crate::call) fn complete_transfer_at_voicemail(&mut self, now: Now) {
+        let position =
+            self.flow_state.as_ref().map(|running| &running.position).filter(|_| self.transfer.is_some());
+        let Some(target) = position.and_then(|position| position.forwarder().and(position.payer.clone()))
+        else {
+            return;
+        };
+        self.end_transferor_attempts(now);
+        self.begin_flow_attempt(now, target);
+        self.complete_transfer(now);
     }
 
     /// Completes a transfer: sends the final NOTIFY and hangs up the transferor.
@@ -190,11 +237,19 @@ impl Call {
             self.notify_transfer_status("200 OK", true);
             self.transfer = None;
             self.release_leg(now, by, Cause::NormalClearing);
+            // The transferor's BLF is lit until its leg has left the replicated state.
+            match &mut self.flow_state {
+                Some(running) => running.needs_checkpoint = true,
+                None => self.checkpoint(None),
+            }
         }
     }
 
     /// The target did not answer: reconnects the transferor, or recalls it once if it has hung up.
     pub(in crate::call) fn on_transfer_failed(&mut self, now: Now, cause: Cause) {
+        if self.dial_consultation_target(now) {
+            return;
+        }
         let status = refusal::response_for_direction(self.direction, cause).status;
         self.notify_transfer_status(&format!("{status} {}", reason_phrase(status)), true);
         let Some(transfer) = self.transfer.take() else { return };
@@ -213,15 +268,31 @@ impl Call {
         self.transfer_to_flow(now, position, domain);
     }
 
+    /// Turns a semi-attended transfer into a blind one. Returns false if the transfer has no such fallback.
+    fn dial_consultation_target(&mut self, now: Now) -> bool {
+        let Some(transfer) = &mut self.transfer else { return false };
+        let Some(position) = transfer.fallback.take().and_then(|number| FlowPosition::transfer(&number))
+        else {
+            return false;
+        };
+        transfer.replaces = None;
+        let domain = self.flow_state.take().map(|running| running.domain()).unwrap_or_default();
+        self.transfer_to_flow(now, position, domain);
+        true
+    }
+
     /// Resumes a transfer after a takeover. The transferor is hung up, and recalled if the target does not answer.
     pub(in crate::call) fn resume_transfer(&mut self, ringing_legs: &[(LegRecord, SignallingPath)]) {
-        if self.flow_state.as_ref().is_some_and(|running| running.position.only_dials()) {
-            let by = ringing_legs.iter().find(|(leg, _)| leg.answered.is_some());
-            self.transfer = by.map(|(leg, _)| {
-                let (transferor_leg, transferor) = (leg.id, leg.party.clone());
-                Transfer { transferor_leg, transferor, refer_cseq: None, replaces: None, is_recall: false }
-            });
-        }
+        let position = self.flow_state.as_ref().map(|running| &running.position);
+        let Some(position) = position.filter(|position| position.only_dials()) else { return };
+        let present = ringing_legs.iter().find(|(leg, _)| leg.answered.is_some());
+        let present = present.map(|(leg, _)| Transfer::by(leg.id, leg.party.clone()));
+        let gone = || {
+            let transferor = position.payer.clone()?;
+            let is_recall = transferor.number == position.progress.step();
+            Some(Transfer { is_recall, ..Transfer::by(LegId(0), transferor) })
+        };
+        self.transfer = present.or_else(gone);
     }
 
     fn notify_transfer_status(&mut self, status: &str, is_last: bool) {

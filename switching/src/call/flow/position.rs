@@ -9,8 +9,8 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use tandem_callflow::simulation::{SimulatedCaller, TranscriptLine, simulate};
 use tandem_callflow::{
-    ConferenceStep, Dial, Fax, Hangup, Hold, Mailbox, Menu, Play, Progress, QueueStep, Setting, Span, Step,
-    Supervise, Voicemail,
+    ConferenceStep, Dial, Fax, Forwarding, Hangup, Hold, Mailbox, Menu, Play, Progress, QueueStep, Setting,
+    Span, Step, Supervise, Voicemail,
 };
 use tandem_state as state;
 use tandem_state::config::{Callflow, Extension, Pbx, VOICEMAIL};
@@ -38,6 +38,10 @@ pub struct FlowPosition {
 const TRANSFER: &str = "(put through)";
 /// Call parking. The step IDs hold the parking slot and the extension that parked the call.
 const PARKED: &str = "(parked)";
+/// A consultation call to a free parking slot, which waits for the transfer. The step ID is the same string.
+const FREE_SLOT: &str = "(free slot)";
+/// Leaving a voicemail. The step ID is the extension.
+const LEAVE_VOICEMAIL: &str = "(voicemail)";
 /// PBX failover. The step IDs hold the PBX and its fallback number, starting with the one that the step rings.
 const PBX: &str = "(pbx)";
 /// A queue. The step ID is its name.
@@ -138,8 +142,8 @@ impl FlowPosition {
 
     /// A flow that originates the scheduled call `id` to this number.
     pub(crate) fn scheduled_call(id: &str, number: &str) -> Option<FlowPosition> {
-        let dial =
-            Dial { to: vec![number.to_owned()], ring: Some(ORIGINATE_RING_TIMEOUT), ..Dial::default() };
+        let (to, ring) = (vec![number.to_owned()], Some(ORIGINATE_RING_TIMEOUT));
+        let dial = Dial { to, ring, ignore_forwarding: true, ..Dial::default() };
         FlowPosition::built_in(ORIGINATE_FLOW, id, dial.into())
     }
 
@@ -202,7 +206,8 @@ impl FlowPosition {
         };
         let after = forward.after.unwrap_or(Span::seconds(20));
         let ring = Some(after).filter(|_| !forward.no_answer.is_empty());
-        let mut rings = Step::from(Dial { to: vec![number.clone()], ring, ..Dial::default() });
+        let mut rings =
+            Step::from(Dial { to: vec![number.clone()], ring, ignore_forwarding: true, ..Dial::default() });
         // A declined call is treated as busy.
         let outcomes = [
             ("busy", "busy"),
@@ -305,7 +310,9 @@ impl FlowPosition {
 
     fn pbx_failover(extension: &str, other: &str) -> Option<FlowPosition> {
         let (rings, down) = (format!("{extension}/{other}"), format!("{other}/{extension}"));
-        let dial = |to: &str| Step::from(Dial { to: vec![to.to_owned()], ..Dial::default() });
+        let dial = |to: &str| {
+            Step::from(Dial { to: vec![to.to_owned()], ignore_forwarding: true, ..Dial::default() })
+        };
         let (mut first, second) = (dial(extension), dial(other));
         // Busy or no answer shows that the PBX is up.
         first.then = [("unreachable".to_owned(), down.clone())].into();
@@ -313,10 +320,55 @@ impl FlowPosition {
         FlowPosition::first(Arc::new(Callflow { name: PBX.to_owned(), start: rings, steps }), "UTC")
     }
 
-    /// Whether a replicated call is parked in this slot.
-    pub(crate) fn is_parked_at(program: &state::Program, slot: &str) -> bool {
-        let is_there = |step: &state::ProgramStep| step.id.split('/').any(|part| part == slot);
-        program.flow == PARKED && program.path.last().is_some_and(is_there)
+    /// The slot in which a replicated call is parked.
+    pub(crate) fn parking_slot(program: &state::Program) -> Option<&str> {
+        let step = program.path.last().filter(|_| program.flow == PARKED)?;
+        step.id.split('/').find(|part| part.starts_with('*'))
+    }
+
+    /// A flow that plays music to a user who has dialled a free parking slot, until the user completes the transfer.
+    pub(crate) fn free_slot() -> Option<FlowPosition> {
+        FlowPosition::built_in(FREE_SLOT, FREE_SLOT, Hold::default().into())
+    }
+
+    /// A flow that records a voicemail for this extension.
+    pub(crate) fn voicemail(of: &str) -> Option<FlowPosition> {
+        FlowPosition::built_in(
+            LEAVE_VOICEMAIL,
+            of,
+            Voicemail { of: of.to_owned(), ..Voicemail::default() }.into(),
+        )
+    }
+
+    /// The start of the current step, for a party that is transferred to it. `None` if the step is private to the
+    /// caller who reached it.
+    pub(crate) fn for_transferee(self) -> Option<FlowPosition> {
+        let name = self.name();
+        let is_open =
+            !name.starts_with('(') || [FORWARDED, QUEUE, CONFERENCE, LEAVE_VOICEMAIL].contains(&name);
+        let progress = Progress::at(&self.flow.steps, self.progress.step(), None).filter(|_| is_open)?;
+        Some(FlowPosition { progress, recordings_done: 0, ..self })
+    }
+
+    /// The call flow's name.
+    pub(crate) fn name(&self) -> &str {
+        &self.flow.name
+    }
+
+    /// The extension whose call forwarding this flow is.
+    pub(in crate::call) fn forwarder(&self) -> Option<&str> {
+        self.flow.start.split_once('/').map(|(_, number)| number).filter(|_| self.flow.name == FORWARDED)
+    }
+
+    /// How far the current step follows the call forwarding of the extensions that it rings.
+    pub(in crate::call) fn step_forwarding(&self) -> Forwarding {
+        // A parked caller stays parked if the recall is not answered.
+        let step = self.flow.steps.get(self.progress.step()).filter(|_| self.flow.name != PARKED);
+        step.map(Step::forwarding).unwrap_or_default()
+    }
+
+    pub(in crate::call) fn is_at_queue(&self) -> bool {
+        matches!(self.progress.step_state(), tandem_callflow::StepState::QueueStep(_))
     }
 
     /// A built-in flow with one step.
@@ -326,7 +378,7 @@ impl FlowPosition {
     }
 
     /// Restores a call's position from the replicated state. The flow restarts if it no longer has that step.
-    pub fn recordings_done(
+    pub fn restore(
         flow: Option<Arc<Callflow>>,
         zone: &str,
         program: &state::Program,
@@ -357,6 +409,12 @@ impl FlowPosition {
             } else {
                 FlowPosition::parked(other, one)
             };
+        }
+        if program.flow == FREE_SLOT {
+            return FlowPosition::free_slot();
+        }
+        if program.flow == LEAVE_VOICEMAIL {
+            return FlowPosition::voicemail(&step.id).map(|position| position.at_step_of(program));
         }
         if program.flow == MAILBOX {
             return FlowPosition::mailbox();

@@ -3,7 +3,7 @@
 
 use std::net::SocketAddr;
 
-use tandem_callflow::Event;
+use tandem_callflow::{Event, Forwarding};
 use tandem_media::plan::EndId;
 use tandem_state::bounds::ATTEMPTS_MAX;
 use tandem_state::{Attempt, AttemptEnd, CallDirection, CallId, Cause, LegDirection, LegId, Party};
@@ -12,6 +12,7 @@ use super::position::FlowPosition;
 use super::{RINGBACK, UNNUMBERED};
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::features::confirmation::AnswerConfirmation;
+use crate::call::features::transfer::Transfer;
 use crate::call::leg::{Leg, Stage};
 use crate::call::setup::{SetupTarget, callee_leg};
 use crate::call::{Call, Effect, Phase, Ringing};
@@ -19,14 +20,24 @@ use crate::machine::Now;
 use crate::refusal;
 
 /// A request to resolve numbers to the targets that a call in progress rings.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ResolveRequest {
     /// The party on whose behalf the numbers are dialled.
     pub from: Party,
     /// The original caller, if `from` forwards or transfers that caller.
     pub original_caller: Option<Party>,
+    /// The caller withholds the caller ID.
+    pub is_private: bool,
     /// The numbers, as `from` would dial them.
     pub to: Vec<String>,
+    /// How far the call forwarding of the dialled extensions applies.
+    pub forwarding: Forwarding,
+    /// The extensions that have already forwarded this call.
+    pub forwarded: Vec<String>,
+    /// The name of the call flow that dials.
+    pub flow: String,
+    /// The parties that are already ringing.
+    pub ringing: Vec<String>,
     /// The caller has entered the PIN that outbound calls require.
     pub is_pin_verified: bool,
     /// `from` made this call and it has no trunk leg yet, so it must not be counted twice against `from`'s call limit.
@@ -34,6 +45,8 @@ pub struct ResolveRequest {
     /// Attended transfer: this call's ID and a leg of another call. The target is that leg's peer, whose dialog the new
     /// one replaces.
     pub replaces_leg: Option<(CallId, LegId)>,
+    /// `from` is a supervisor, who may replace another extension's leg.
+    pub is_supervisor: bool,
     /// Free media ends for the targets, each with its local RTP address.
     pub ends: Vec<(EndId, SocketAddr)>,
 }
@@ -48,6 +61,27 @@ pub struct ResolvedTarget {
     pub position: Option<FlowPosition>,
     /// The failure cause if `phones` is empty.
     pub cause: Cause,
+    /// The extension whose call forwarding leads to `to`, and which pays for it.
+    pub forwarded_by: Option<Party>,
+    /// Set if this is the target of a consultation call that has reached no person yet.
+    pub consultation: Option<Consultation>,
+}
+
+/// The state of a consultation call when its user completes the transfer early.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Consultation {
+    /// Its target is ringing (semi-attended transfer).
+    Ringing,
+    /// A call flow has answered this call, which the transfer ends.
+    InFlow(CallId),
+}
+
+impl ResolvedTarget {
+    /// A party without any phone.
+    pub(crate) fn unreachable(to: Party) -> ResolvedTarget {
+        let (phones, cause) = (Vec::new(), Cause::NotRegistered);
+        ResolvedTarget { to, phones, position: None, cause, forwarded_by: None, consultation: None }
+    }
 }
 
 impl Call {
@@ -76,32 +110,51 @@ impl Call {
                 }
             }
         }
-        let ends = self.free_ends();
-        let replaces_leg =
-            self.transfer.as_ref().and_then(|transfer| transfer.replaces).map(|leg| (self.id, leg));
+        let common = self.resolve_request(to);
+        let transfer = self.transfer.as_ref();
         let payer = self.payer();
         let original_caller = payer.as_ref().map(|_| self.caller.party.clone());
         let from = payer.unwrap_or_else(|| self.from.clone());
-        let is_pin_verified =
-            self.flow_state.as_ref().is_some_and(|running| running.position.is_pin_protected());
         let is_internal = self.direction == CallDirection::Internal
             && self.legs_in_use().all(|leg| leg.trunk_line.is_none());
-        let is_own_call = is_internal && from.number == self.from.number;
-        self.emit(Effect::ResolveTargets(Box::new(ResolveRequest {
+        let position = self.flow_state.as_ref().map(|running| &running.position);
+        let request = ResolveRequest {
+            is_own_call: is_internal && from.number == self.from.number,
             from,
             original_caller,
+            forwarding: position.map(FlowPosition::step_forwarding).unwrap_or_default(),
+            is_pin_verified: position.is_some_and(FlowPosition::is_pin_protected),
+            replaces_leg: transfer.and_then(|transfer| transfer.replaces).map(|leg| (self.id, leg)),
+            is_supervisor: transfer.is_some_and(Transfer::is_by_supervisor),
+            ..common
+        };
+        self.emit(Effect::ResolveTargets(Box::new(request)));
+    }
+
+    /// The parts of a request that do not depend on who dials.
+    pub(in crate::call) fn resolve_request(&mut self, to: Vec<String>) -> ResolveRequest {
+        let ends = self.free_ends();
+        let running = self.flow_state.as_deref();
+        let ringing = self.callees.iter().filter(|leg| leg.is_open_attempt());
+        ResolveRequest {
             to,
-            is_pin_verified,
-            is_own_call,
-            replaces_leg,
             ends,
-        })));
+            is_private: self.caller.is_private,
+            forwarded: running.map(|running| running.forwarded.clone()).unwrap_or_default(),
+            flow: running.map(|running| running.position.name().to_owned()).unwrap_or_default(),
+            ringing: ringing.map(|leg| leg.party.number.clone()).collect(),
+            ..ResolveRequest::default()
+        }
     }
 
     /// The party that forwards or transfers the caller. Its permissions and limits apply to a resulting outbound call
     /// (decision 0044).
     fn payer(&self) -> Option<Party> {
         let redirected = self.flow_state.as_ref().and_then(|running| running.redirected.0.clone());
+        let forwarded = || {
+            let position = &self.flow_state.as_deref()?.position;
+            position.forwarder().and(position.payer.clone())
+        };
         let transferred = || self.transfer.as_ref().map(|transfer| transfer.transferor.clone());
         let by_flow = || {
             let position = &self.flow_state.as_deref()?.position;
@@ -111,7 +164,7 @@ impl Call {
         };
         // After a takeover, the payer is known only from earlier attempts.
         let before = || self.other_attempts.iter().rev().find_map(|attempt| attempt.by.clone());
-        redirected.or_else(transferred).or_else(by_flow).or_else(before)
+        redirected.or_else(forwarded).or_else(transferred).or_else(by_flow).or_else(before)
     }
 
     /// Drops the legs that have ended, and returns their media ends for reuse.
@@ -128,8 +181,21 @@ impl Call {
         done.into_iter().map(|leg| (leg.media.end, leg.media.local_address)).collect()
     }
 
-    /// Rings the resolved targets. Each number is a separate attempt.
     pub(in crate::call) fn on_targets_resolved(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
+        let consultation =
+            resolved.first().and_then(|target| Some((target.consultation?, target.to.clone())));
+        if let Some((transfer, (consultation, to))) = self.transfer.as_mut().zip(consultation.as_ref()) {
+            transfer.note_consultation(*consultation, to);
+        }
+        self.ring_targets(now, resolved);
+        // A conference admits the transferee without a PIN only while the transferor is still in it.
+        if let Some((Consultation::InFlow(call), _)) = consultation {
+            self.emit(Effect::HangUpConsultation(call));
+        }
+    }
+
+    /// Rings the resolved targets. Each number is a separate attempt.
+    fn ring_targets(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
         let (Some(running), Phase::Dialling { .. }) = (self.flow_state.clone(), &self.phase) else { return };
         if let [ResolvedTarget { to, position: Some(position), .. }] = &resolved[..] {
             // If a tenant's flow is ringing other targets too, they keep ringing.
@@ -139,7 +205,12 @@ impl Call {
             }
         }
         let first = self.callees.len();
-        for ResolvedTarget { to, phones, position, cause } in resolved {
+        let others = self.callees.iter().filter(|leg| leg.is_open_attempt()).count();
+        let rung = resolved.iter().filter(|target| !target.phones.is_empty()).count();
+        // A mobile's voicemail must not take a call that somebody else could answer.
+        let confirms_forwards = running.has_media && (others + rung > 1 || running.position.is_at_queue());
+        for ResolvedTarget { to, phones, position, cause, forwarded_by, .. } in resolved {
+            let is_confirmed = confirms_forwards && forwarded_by.is_some();
             let number = self.next_attempt();
             // Leave one attempt for a later local answer.
             if number >= ATTEMPTS_MAX {
@@ -153,7 +224,8 @@ impl Call {
             let line = phones.first().and_then(|phone| phone.target.trunk_line.as_ref());
             // In an originated call, the party that Tandem called is responsible for the onward call.
             let is_called = self.caller.direction == LegDirection::Out;
-            let maker = || self.payer().or_else(|| is_called.then(|| self.from.clone()));
+            let maker =
+                || forwarded_by.or_else(|| self.payer()).or_else(|| is_called.then(|| self.from.clone()));
             let is_external = line.is_some() || (to.number.starts_with('+') && position.is_none());
             let by = is_external.then(maker).flatten();
             let charge = line.and_then(|line| line.charge.clone());
@@ -162,7 +234,8 @@ impl Call {
             for phone in phones {
                 let mut leg = callee_leg(&running.caller_identity, &running.domain, &to, &phone);
                 leg.use_epoch_blocks(self.epoch);
-                if running.requires_confirmation(&leg) || self.originate_to.is_some() {
+                let is_confirmed = is_confirmed && leg.trunk_line.is_some();
+                if is_confirmed || running.requires_confirmation(&leg) || self.originate_to.is_some() {
                     // The leg is first connected to Tandem, so it is offered Tandem's codecs.
                     (leg.confirmation, leg.offers_own_codecs) = (AnswerConfirmation::Required, true);
                 }
@@ -191,13 +264,32 @@ impl Call {
         }
         let payer = if position.is_paid_by_callee() { Some(to.clone()) } else { self.payer() };
         let position = position.paid_by(payer.as_ref());
+        self.transfer.iter_mut().for_each(|transfer| transfer.replaces = None);
         self.release_callees(now, None, Cause::AnsweredElsewhere);
         self.end_unanswered_attempts(now, Cause::AnsweredElsewhere);
-        if let Some(transfer) = &self.transfer {
-            let number = transfer.transferor.number.clone();
-            self.end_answered_attempts(now.cluster, |to| to.number == number);
+        let was_answered = self.caller.stage == Stage::Confirmed;
+        // Call forwarding first rings phones, which have attempts of their own, and a transfer may still fail.
+        let only_rings = was_answered && position.forwarder().is_some();
+        if !only_rings {
+            self.end_transferor_attempts(now);
+            self.begin_flow_attempt(now, to);
         }
-        // An unanswered caller is answered when the flow first plays something.
+        match was_answered {
+            true => self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) },
+            false => self.wait_for_targets(now, self.settings.ring_ms),
+        }
+        if let Some(running) = &mut self.flow_state {
+            running.forwarded.extend(position.forwarder().map(str::to_owned));
+            (running.position, running.redirected.0, running.needs_checkpoint) = (position, None, true);
+        }
+        if !only_rings {
+            self.complete_transfer(now);
+        }
+        self.run_step(now, Event::Started);
+    }
+
+    /// Makes a call flow the current attempt. An unanswered caller is answered when the flow first plays something.
+    pub(in crate::call) fn begin_flow_attempt(&mut self, now: Now, to: Party) {
         let was_answered = self.caller.stage == Stage::Confirmed;
         let (number, answer) =
             if was_answered { (self.next_attempt(), Some(now.cluster)) } else { (UNNUMBERED, None) };
@@ -219,15 +311,6 @@ impl Call {
             former.end.get_or_insert(AttemptEnd { at: now.cluster, cause: Cause::AnsweredElsewhere });
         }
         self.other_attempts.extend(Some(former).filter(|former| former.number != UNNUMBERED));
-        match was_answered {
-            true => self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) },
-            false => self.wait_for_targets(now, self.settings.ring_ms),
-        }
-        self.complete_transfer(now);
-        if let Some(running) = &mut self.flow_state {
-            (running.position, running.redirected.0, running.needs_checkpoint) = (position, None, true);
-        }
-        self.run_step(now, Event::Started);
     }
 
     /// No target answered: a plain call ends, and a call flow continues.
@@ -237,7 +320,9 @@ impl Call {
         }
         self.release_callees(now, None, cause);
         self.end_unanswered_attempts(now, cause);
-        if self.transfer.is_some() {
+        let is_forwarding =
+            self.flow_state.as_ref().is_some_and(|running| running.position.forwarder().is_some());
+        if self.transfer.is_some() && !is_forwarding {
             return self.on_transfer_failed(now, cause);
         }
         match self.caller.stage {
@@ -265,6 +350,9 @@ impl Call {
     pub(in crate::call) fn bridge_answered_caller(&mut self, now: Now, winner: LegId) {
         self.send_ack_if_due(winner);
         self.phase = Phase::Bridged { winner, until_ms: self.max_duration_deadline_ms(now) };
+        if self.winner().is_some_and(Leg::is_over) {
+            return self.return_to_queue(now);
+        }
         self.flow_state = None;
         self.answer_pickup(now, winner);
         // A pickup leg was answered with the caller's codecs, but the caller may still be on hold.

@@ -49,6 +49,7 @@ impl Call {
 
     /// Makes this leg the winner, releases the other callees and proposes the answer.
     pub(in crate::call) fn select_winner(&mut self, now: Now, id: LegId) {
+        self.remember_queue(now, id);
         if self.flow_state.is_some() {
             self.promote_winning_attempt(now, id);
         }

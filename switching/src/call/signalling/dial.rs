@@ -22,6 +22,8 @@ pub(in crate::call) const RESPONSE_TIMEOUT_MS: u64 = 5_000;
 /// The timeout for a carrier that has sent only 100 Trying, if another route exists. Post-dial delay to distant mobile
 /// networks is about 12 s.
 const TRYING_TIMEOUT_MS: u64 = 20_000;
+/// A phone that supports `Replaces` answers at once. One that still rings after this time ignores the header.
+const REPLACES_TIMEOUT_MS: u64 = 1_500;
 /// How long a target rings before that is replicated.
 const RINGING_CHECKPOINT_DELAY_MS: u64 = 250;
 
@@ -360,9 +362,10 @@ impl Call {
             return;
         }
         let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) else { return };
+        let timeout_ms = if leg.is_replacing_at_phone() { REPLACES_TIMEOUT_MS } else { TRYING_TIMEOUT_MS };
         let Stage::Inviting { provisional, cancel, .. } = &mut leg.stage else { return };
         if !std::mem::replace(provisional, true) {
-            leg.response_deadline_ms = now.steady_ms.saturating_add(TRYING_TIMEOUT_MS);
+            leg.response_deadline_ms = now.steady_ms.saturating_add(timeout_ms);
         }
         leg.is_ringing |= message.status() > Some(100);
         if let Some(cause) = *cancel {
@@ -373,6 +376,7 @@ impl Call {
         if status <= 100 {
             return;
         }
+        self.transfer.iter_mut().for_each(|transfer| transfer.note_ringing());
         if *ringing == Ringing::No && matches!(self.caller.stage, Stage::Invited { .. }) {
             *ringing =
                 Ringing::Since { propose_at_ms: now.steady_ms.saturating_add(RINGING_CHECKPOINT_DELAY_MS) };

@@ -30,7 +30,7 @@ const INTERCOM_ALERT: &str = "<http://localhost>;info=alert-autoanswer;delay=0";
 const INTERCOM_INFO: &str = "<sip:localhost>;answer-after=0";
 
 /// The option tags that a request may list in `Require`.
-const EXTENSIONS: [&str; 2] = [RELIABLE, "timer"];
+const EXTENSIONS: [&str; 3] = [RELIABLE, "timer", "replaces"];
 
 /// The option tags in the request's `Require` header that calls do not support.
 pub(crate) fn unsupported_option_tags(request: &Message) -> Vec<&str> {
@@ -116,14 +116,18 @@ impl Leg {
             .header(Header::UserAgent, product);
         let session = self.session_offer();
         // Some carriers reject an INVITE that does not support 100rel.
-        let supported = if self.trunk_line.is_some() { "timer, 100rel" } else { "timer" };
+        let supported = match (&self.trunk_line, &session) {
+            (Some(_), _) => "timer, 100rel",
+            (None, Some(_)) => "timer, replaces",
+            (None, None) => "replaces",
+        };
         let request = request
             .optional_header(Header::Replaces, self.replaces.as_deref())
             .optional_header(Header::Require, self.replaces.as_ref().map(|_| "replaces"))
             .optional_header(Header::SessionExpires, session.as_deref())
             // An INVITE after a 422 must repeat the peer's minimum (RFC 4028 section 7.4).
             .optional_header(Header::MinSe, self.min_se.map(|seconds| seconds.to_string()).as_deref())
-            .optional_header(Header::Supported, session.as_ref().map(|_| supported));
+            .header(Header::Supported, supported);
         // Each phone vendor honours one of these two headers.
         let (alert, info) =
             (self.is_intercom.then_some(INTERCOM_ALERT), self.is_intercom.then_some(INTERCOM_INFO));
@@ -166,11 +170,14 @@ impl Leg {
         let branch = self.branch(self.dialog.local_cseq, "");
         let target_refresh = matches!(method, Method::Invite | Method::Update);
         let contact = target_refresh.then(|| self.contact());
+        let connected = self.connected_identity().filter(|_| target_refresh);
+        connected.iter().for_each(|_| self.connected.mark_sent());
         let session = self.session_offer().filter(|_| target_refresh && self.session_timer.is_some());
         let request = request
             .via(to_sip(self.flow.transport).name(), &self.sent_by, &branch)
             .optional_header(Header::Contact, contact.as_deref())
             .optional_header(Header::Allow, target_refresh.then_some(ALLOW))
+            .optional_header(Header::PAssertedIdentity, connected.as_deref())
             .optional_header(Header::Reason, reason)
             .optional_header(Header::SessionExpires, session.as_deref())
             .optional_header(Header::Supported, session.as_ref().map(|_| "timer"))
@@ -267,9 +274,14 @@ impl Leg {
             matches!(request.method(), Method::Invite | Method::Update) && (200..300).contains(&status);
         let session = session_timer::answer(request).filter(|_| is_session);
         let rseq = self.rseq(request, status);
+        let connected = self.connected_identity().filter(|_| is_session);
+        // Some phones offer an attended transfer only to a peer that supports Replaces.
+        let supported = (dialog_forming && self.trunk_line.is_none()).then_some("replaces");
         let response = ResponseBuilder::to(request, status, &self.id.to_string())
             .optional_header(Header::Contact, contact.as_deref())
             .optional_header(Header::Allow, allow.then_some(ALLOW))
+            .optional_header(Header::Supported, supported)
+            .optional_header(Header::PAssertedIdentity, connected.as_deref())
             .optional_header(Header::RetryAfter, retry_after.as_deref())
             .optional_header(Header::Unsupported, required.as_deref())
             .optional_header(Header::RSeq, rseq.as_deref())
@@ -301,11 +313,13 @@ impl Leg {
             self.dialog.remote = to.to_owned();
         }
         self.stage = Stage::Confirmed;
+        self.connected.read_allow(message);
     }
 
     /// Applies a target refresh (RFC 3261 section 12.2).
     pub(in crate::call) fn refresh_target(&mut self, message: &Message) {
         self.dialog.refresh_target(message);
+        self.connected.read_allow(message);
     }
 
     /// Whether a request belongs to this dialog (RFC 3261 section 12.2.2). Our tag selected the leg; the Call-ID and

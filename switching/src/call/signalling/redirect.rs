@@ -1,7 +1,7 @@
 //! Call forwarding by 3xx redirect (RFC 3261 section 8.1.3.4), as desk phones do it. The new target is dialled with the
 //! permissions of the forwarding phone's user, and billed to that user.
 
-use tandem_callflow::Event;
+use tandem_callflow::{Event, Forwarding};
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
@@ -9,7 +9,7 @@ use tandem_state::LegId;
 
 use crate::call::flow::FlowState;
 use crate::call::flow::position::FlowPosition;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::Stage;
 use crate::call::{Call, Effect, Phase, ResolveRequest};
 use crate::machine::Now;
 use crate::routing::caller_id;
@@ -34,20 +34,16 @@ impl Call {
         if let Some(running) = &mut self.flow_state {
             running.redirected_by(party.clone());
         }
-        let ends = self.free_ends();
-        if !self.callees.iter().any(Leg::is_open_attempt) {
+        let common = self.resolve_request(vec![number]);
+        let is_alone = common.ringing.is_empty();
+        if is_alone {
             self.wait_for_targets(now, self.settings.ring_ms);
         }
+        let is_direct =
+            is_alone && self.flow_state.as_ref().is_some_and(|running| running.position.only_dials());
+        let forwarding = if is_direct { Forwarding::Full } else { Forwarding::Group };
         let original_caller = Some(self.caller.party.clone());
-        let resolve_request = ResolveRequest {
-            from: party,
-            original_caller,
-            to: vec![number],
-            is_pin_verified: false,
-            is_own_call: false,
-            replaces_leg: None,
-            ends,
-        };
+        let resolve_request = ResolveRequest { from: party, original_caller, forwarding, ..common };
         self.emit(Effect::ResolveTargets(Box::new(resolve_request)));
         true
     }

@@ -119,6 +119,7 @@ impl Call {
 
     /// Handles a re-INVITE or UPDATE, with or without an SDP offer.
     fn on_offer(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
+        self.read_linked_party(id, &message);
         let sdp_body = super::messages::sdp_body(&message);
         if *message.method() == Method::Update && sdp_body.is_none() {
             return self.on_update_without_sdp(id, key, &message);
@@ -228,6 +229,10 @@ impl Call {
             if agreed && *message.method() == Method::Invite && self.has_sent_request(id, cseq) {
                 self.repeat_ack(id, message);
             }
+            // An UPDATE with the connected line also refreshes the session, or turns its timer off (RFC 4028).
+            if let Some(leg) = self.leg_mut(id).filter(|_| agreed && *message.method() == Method::Update) {
+                leg.update_session_from_2xx(now, message);
+            }
             return;
         };
         match message.status().unwrap_or(500) {
@@ -320,6 +325,15 @@ impl Call {
             leg.await_ack(now.steady_ms, key, response, cseq);
         }
         self.exchange = Some(Exchange { stage: ExchangeStage::Answered, ..exchange });
+    }
+
+    /// Whether an offer is still being negotiated. One that only lacks an ACK without SDP is not.
+    pub(in crate::call) fn is_negotiating(&self) -> bool {
+        let is_agreed = |exchange: &Exchange| {
+            exchange.stage == ExchangeStage::Answered
+                && super::messages::sdp_body(&exchange.request).is_some()
+        };
+        self.exchange.as_ref().is_some_and(|exchange| !is_agreed(exchange))
     }
 
     /// Ends the exchange when its ACK arrives.

@@ -3,13 +3,20 @@
 use tandem_callflow::WebhookReply;
 use tandem_media::plan::EndId;
 use tandem_sip::transaction::ServerKey;
-use tandem_state::{CallEpoch, LegDirection, LegId, NodeEpoch, NodeId, Party};
+use tandem_state::{CallEpoch, Flow, LegDirection, LegId, NodeEpoch, NodeId, Party};
 
 use super::harness::{Harness, first, restored_position, signalling_path};
 use super::phone::Words;
 use super::record::Record;
 use super::trunks::charged_trunk_line;
-use crate::call::{Call, Input, InterruptedCall, Pickup, ResolvedTarget, Takeover, TakeoverLeg};
+use crate::call::{
+    Call, Consultation, FlowPosition, Input, InterruptedCall, Pickup, ResolvedTarget, Takeover, TakeoverLeg,
+};
+
+fn forwarding_to_voicemail(number: &str) -> Option<FlowPosition> {
+    let extension = serde_json::json!({"number": number, "forward": {"busy": "voicemail"}});
+    FlowPosition::forwarding(&serde_json::from_value(extension).unwrap(), false)
+}
 
 impl Harness {
     /// The owner is lost, and the next node takes the call over from the replicated record.
@@ -77,14 +84,15 @@ impl Harness {
     }
 
     /// `found 102=102a,102b 103=`: resolves the extensions that a call flow rings to phones, each on a new leg. With
-    /// `paid`, they are charged PSTN targets.
+    /// `paid`, they are charged PSTN targets; with `ringing`, a consultation call rings them. `103=flow` is a call flow,
+    /// and `103=forwarding` an extension that forwards to voicemail when it is busy.
     pub(super) fn resolve_targets(&mut self, words: &[&str]) {
         self.dial_count += 1;
         let mut resolved = Vec::new();
         for (number, names) in words.iter().filter_map(|word| word.split_once('=')) {
             let mut phones = Vec::new();
-            let is_flow = names == "flow";
-            for name in names.split(',').filter(|name| !name.is_empty() && !is_flow) {
+            let (is_flow, is_forwarded) = (names == "flow", names == "forwarding");
+            for name in names.split(',').filter(|name| !name.is_empty() && !is_flow && !is_forwarded) {
                 let at = self.phone_at(name);
                 let leg = LegId(self.phones[at].leg.0 + 0x100 * self.dial_count);
                 self.former_legs.insert(self.phones[at].leg, name.to_owned());
@@ -98,8 +106,16 @@ impl Harness {
                 phones.push(phone);
             }
             let to = Party { number: number.into(), name: String::new() };
-            let (position, cause) = (first().filter(|_| is_flow), tandem_state::Cause::NotRegistered);
-            resolved.push(ResolvedTarget { to, phones, position, cause });
+            let position = first()
+                .filter(|_| is_flow)
+                .or_else(|| forwarding_to_voicemail(number).filter(|_| is_forwarded));
+            let consultation = words.contains(&"ringing").then_some(Consultation::Ringing);
+            resolved.push(ResolvedTarget {
+                phones,
+                position,
+                consultation,
+                ..ResolvedTarget::unreachable(to)
+            });
         }
         self.input(Input::TargetsResolved(resolved));
     }
@@ -111,10 +127,11 @@ impl Harness {
         let key = ServerKey::of(&invite);
         self.keys.insert(key.clone(), name.to_owned());
         let (phone, number) = (&self.phones[at], u16::try_from(at).unwrap());
+        let flow = self.flow(phone);
         let pickup = Pickup {
             leg: phone.leg,
             party: Party { number: name[..3].into(), name: String::new() },
-            flow: self.flow(phone),
+            flow: Flow { remote: if words.has("linked") { flow.local } else { flow.remote }, ..flow },
             sent_by: "198.51.100.1:5060".into(),
             media: (EndId(number.into()), ([198, 51, 100, 1], 40_000 + 2 * number).into()),
             invite,

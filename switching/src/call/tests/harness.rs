@@ -564,7 +564,7 @@ pub(super) fn first() -> Option<FlowPosition> {
 }
 
 pub(super) fn restored_position(call: &tandem_state::Call) -> FlowPosition {
-    FlowPosition::recordings_done(Some(flow()), "Europe/London", &call.program).unwrap()
+    FlowPosition::restore(Some(flow()), "Europe/London", &call.program).unwrap()
 }
 
 fn clip_of(plan: &MediaPlan) -> Option<u32> {

@@ -3,6 +3,7 @@
 use tandem_media::plan::{EndPlan, MediaKind, MediaPlan, ProcessorPlan};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
+use tandem_sip::method::Method;
 use tandem_state::config::StoredAudio;
 use tandem_state::{Attempt, CallChange, Command, LegRecord};
 
@@ -49,6 +50,10 @@ pub(super) fn message(message: &Message, whole: bool) -> Vec<String> {
             lines.push(format!("  {}: {value}", header.as_str()));
         }
     }
+    // The identity in a 200 is left out unless it is asked for, because nearly every transcript has one.
+    let connected =
+        message.header(Header::PAssertedIdentity).filter(|_| *message.method() == Method::Update || whole);
+    lines.extend(connected.map(|identity| format!("  P-Asserted-Identity: {identity}")));
     let body = message.body_text().unwrap_or_default();
     let sdp = message.has_body_of("application/sdp");
     let significant =
@@ -178,6 +183,7 @@ pub(super) fn effect(effect: &Effect) -> String {
         Effect::Fax(fax) => format!("fax {}", fax.sends),
         Effect::CloseMedia => "close media".into(),
         Effect::CloseMediaAfterHandover => "leave media".into(),
+        Effect::HangUpConsultation(_) => "hang up the consultation call".into(),
         Effect::ForwardHangUp(cause) => format!("pass on the hang-up: {cause:?}"),
         Effect::AvoidAddress(address) => format!("avoid: {address}"),
         Effect::UnregisterLeg(leg) => format!("forget {leg}"),

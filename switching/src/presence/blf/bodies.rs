@@ -3,21 +3,22 @@
 use std::borrow::Cow;
 
 use tandem_state::config::VoicemailMessage as VoiceMessage;
-use tandem_state::{LegDirection, LegRecord, State, TenantId};
+use tandem_state::{Call, LegDirection, LegRecord, Party, State, TenantId};
 
+use crate::call::invite_of;
 use crate::features::voicemail;
+use crate::routing::{caller_id, feature_codes};
 
 /// The full dialog-info of an extension. An idle extension gets one terminated dialog, because some phones need that.
 /// DND is shown as a confirmed dialog, which lights the BLF key.
-pub(super) fn dialog_info<'a>(
-    state: &State,
+pub(super) fn dialog_info(
     domain: &str,
     (number, is_dnd): (&str, bool),
     version: u32,
-    legs: impl Iterator<Item = &'a LegRecord>,
+    dialogs: String,
 ) -> String {
     let entity = xml_escape(&format!("sip:{number}@{domain}")).into_owned();
-    let mut dialog_info: String = legs.map(|leg| dialog(state, domain, leg)).collect();
+    let mut dialog_info = dialogs;
     if dialog_info.is_empty() {
         let state = if is_dnd { "confirmed" } else { "terminated" };
         dialog_info = format!("<dialog id=\"{}\"><state>{state}</state></dialog>", xml_escape(number));
@@ -29,23 +30,50 @@ pub(super) fn dialog_info<'a>(
     )
 }
 
-fn dialog(state: &State, domain: &str, leg: &LegRecord) -> String {
+/// The `dialog` element of a phone's leg, from the phone's point of view.
+pub(super) fn dialog(state: &State, domain: &str, leg: &LegRecord) -> String {
     let stage = if super::is_connected(state, leg) { "confirmed" } else { "early" };
-    // The direction is from the phone's point of view.
     let direction = if leg.direction == LegDirection::In { "initiator" } else { "recipient" };
+    // A watcher builds the `Replaces` header of a pickup from these. The phone's own tag is never disclosed, because
+    // with it a watcher could send requests in the dialog.
+    let identifiers = match feature_codes::is_ringing(leg) {
+        true => format!(
+            " call-id=\"{}\" local-tag=\"early\" remote-tag=\"{}\"",
+            xml_escape(&leg.dialog.call_id),
+            leg.id
+        ),
+        false => String::new(),
+    };
     let call = state.calls.active.get(&leg.call);
-    let other = call.map(|call| if leg.direction == LegDirection::In { &call.to } else { &call.from });
-    let remote = other.map(|other| {
-        let uri = xml_escape(&format!("sip:{}@{domain}", other.number)).into_owned();
-        let name = if other.name.is_empty() {
-            String::new()
-        } else {
-            format!(" display=\"{}\"", xml_escape(&other.name))
-        };
-        format!("<remote><identity{name}>{uri}</identity><target uri=\"{uri}\"/></remote>")
-    });
-    let remote = remote.unwrap_or_default();
-    format!("<dialog id=\"{}\" direction=\"{direction}\"><state>{stage}</state>{remote}</dialog>", leg.id)
+    let remote =
+        call.zip(state.peer_party(leg)).map(|(call, peer)| remote(domain, call, peer)).unwrap_or_default();
+    format!(
+        "<dialog id=\"{}\"{identifiers} direction=\"{direction}\"><state>{stage}</state>{remote}</dialog>",
+        leg.id
+    )
+}
+
+/// The `dialog` element of an occupied parking slot, which names the parked party.
+pub(super) fn parked_dialog(state: &State, domain: &str, call: &Call) -> String {
+    let remote = remote(domain, call, state.party_in_flow(call));
+    format!(
+        "<dialog id=\"{}\" direction=\"recipient\"><state>confirmed</state>{remote}</dialog>",
+        call.start.0
+    )
+}
+
+/// The `remote` element. A caller who withholds the caller ID stays anonymous.
+fn remote(domain: &str, call: &Call, party: &Party) -> String {
+    let identity = match invite_of(call).filter(|_| party.number == call.from.number) {
+        Some(invite) => caller_id::of_caller(party, domain, &invite),
+        None => caller_id::named(party, domain),
+    };
+    let uri = xml_escape(&identity.uri);
+    let name = match identity.name.as_str() {
+        "" => String::new(),
+        name => format!(" display=\"{}\"", xml_escape(name)),
+    };
+    format!("<remote><identity{name}>{uri}</identity><target uri=\"{uri}\"/></remote>")
 }
 
 /// PIDF (RFC 3863): whether the extension is available, and whether it is on a call.

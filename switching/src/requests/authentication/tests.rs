@@ -290,6 +290,7 @@ fn another_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host()
         q_milli: 1_000,
         user_agent: String::new(),
         device: String::new(),
+        uses_sha256: false,
         expires: tandem_state::ClusterTime(9_000_000),
     };
     let bind =

@@ -1,0 +1,56 @@
+//! Returns a caller to its place in a queue if the agent hangs up as soon as it has answered, as when a handset slips.
+
+use tandem_callflow::Event;
+use tandem_state::{LegId, Party};
+
+use crate::call::flow::FlowState;
+use crate::call::{Call, Phase};
+use crate::machine::Now;
+
+/// No conversation is shorter than this. It allows for one round trip over a satellite link.
+const DROP_WITHIN_MS: u64 = 1_000;
+
+/// The queue step that the caller has just left for an agent.
+#[derive(Debug, Clone)]
+pub(in crate::call) struct LeftQueue {
+    flow_state: Box<FlowState>,
+    /// The number through which the caller reached the queue.
+    queue: Party,
+    agent: LegId,
+    until_ms: u64,
+}
+
+impl Call {
+    /// Keeps the queue step for a moment, if the caller is in a queue. The agent's attempt is not current yet.
+    pub(in crate::call) fn remember_queue(&mut self, now: Now, agent: LegId) {
+        let flow_state = self.flow_state.as_ref().filter(|running| running.position.is_at_queue());
+        self.left_queue = flow_state.filter(|_| self.is_in_flow()).cloned().map(|flow_state| {
+            let (queue, until_ms) = (self.attempt.to.clone(), now.steady_ms.saturating_add(DROP_WITHIN_MS));
+            Box::new(LeftQueue { flow_state, queue, agent, until_ms })
+        });
+    }
+
+    /// Whether a BYE on this leg is an agent's that came too soon for any conversation.
+    pub(in crate::call) fn is_agent_drop(&self, now: Now, id: LegId) -> bool {
+        let is_connected = self.winner().is_some_and(|winner| winner.id == id) && self.transfer.is_none();
+        is_connected
+            && self.left_queue.as_ref().is_some_and(|left| left.agent == id && now.steady_ms <= left.until_ms)
+    }
+
+    /// Resumes the queue step as after an unanswered offer. An answer that is being committed is awaited first.
+    pub(in crate::call) fn return_to_queue(&mut self, now: Now) {
+        let is_bridged = matches!(self.phase, Phase::Bridged { .. });
+        let Some(left) = self.left_queue.take_if(|_| is_bridged) else { return };
+        let LeftQueue { flow_state, queue, .. } = *left;
+        for (from, key, request) in self.take_pending_requests() {
+            self.respond_without_body(from, key, &request, 487, None);
+        }
+        let agent = self.attempt.to.number.clone();
+        self.end_answered_attempts(now.cluster, |to| to.number == agent);
+        self.begin_flow_attempt(now, queue);
+        self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) };
+        self.flow_state = Some(flow_state);
+        self.run_step(now, Event::Unanswered("no_answer"));
+        self.set_media();
+    }
+}

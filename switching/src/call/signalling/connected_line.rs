@@ -1,0 +1,164 @@
+//! Connected-line identity (RFC 3325, RFC 5876): tells each of the tenant's phones who it is connected to, in
+//! `P-Asserted-Identity`. The header goes into the 200 or, after a transfer, pickup or forward, into an UPDATE. A phone
+//! that lists its methods without UPDATE gets a re-INVITE instead. Carriers and other tenants are told nothing.
+
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_sip::name_addr::NameAddr;
+use tandem_state::{LegId, Party};
+
+use super::messages::name_addr;
+use crate::call::failover::retarget::TargetRefresh;
+use crate::call::leg::{Leg, Stage};
+use crate::call::{Call, Phase};
+use crate::machine::Now;
+use crate::routing::caller_id::{self, Identity};
+
+/// What a leg's phone shows as the other party.
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct ConnectedLine {
+    /// `None` while the phone shows what its user dialled.
+    identity: Option<Identity>,
+    /// The phone has not been told `identity` yet.
+    is_due: bool,
+    /// Whether the phone's `Allow` header lists UPDATE. `None` if it sent no such header.
+    allows_update: Option<bool>,
+}
+
+impl ConnectedLine {
+    /// The state of a phone that got this identity in `From`.
+    pub(in crate::call) fn showing(identity: Identity) -> ConnectedLine {
+        ConnectedLine { identity: Some(identity), ..ConnectedLine::default() }
+    }
+
+    /// Notes the methods that the phone allows.
+    pub(in crate::call) fn read_allow(&mut self, message: &Message) {
+        if message.header(Header::Allow).is_some() {
+            self.allows_update = Some(message.values(Header::Allow).any(|method| method == "UPDATE"));
+        }
+    }
+
+    /// Notes that a request has carried the identity.
+    pub(in crate::call) fn mark_sent(&mut self) {
+        self.is_due = false;
+    }
+
+    /// Compares users, not hosts: a phone may know its domain by an address.
+    fn shows(&self, identity: &Identity) -> bool {
+        let user = |identity: &Identity| identity.uri.split('@').next().map(str::to_owned);
+        self.identity.as_ref().is_some_and(|shown| user(shown) == user(identity))
+    }
+}
+
+impl Leg {
+    /// The identity that other parties see of this leg's party.
+    pub(in crate::call) fn identity(&self, domain: &str) -> Identity {
+        if self.is_private { caller_id::anonymous() } else { caller_id::named(&self.party, domain) }
+    }
+
+    /// The host by which the phone knows its tenant.
+    pub(in crate::call) fn domain(&self) -> String {
+        let host = |address: &str| Some(NameAddr::parse(address).ok()?.parse_uri().ok()?.host.to_owned());
+        let hosts = [&self.dialog.remote, &self.dialog.local].into_iter().filter_map(|address| host(address));
+        hosts.into_iter().find(|host| host != "anonymous.invalid").unwrap_or_default()
+    }
+
+    /// The value of `P-Asserted-Identity` for a response or a target refresh.
+    pub(in crate::call) fn connected_identity(&self) -> Option<String> {
+        let identity = self.connected.identity.as_ref().filter(|_| self.is_told_connected_line())?;
+        Some(name_addr(&identity.name, &identity.uri, None))
+    }
+
+    fn is_told_connected_line(&self) -> bool {
+        self.trunk_line.is_none() && (!self.is_link() || self.is_transfer_link())
+    }
+
+    /// Whether a request on this leg would cross no pending INVITE transaction.
+    fn is_idle(&self) -> bool {
+        let is_acknowledged = self.unacknowledged.is_none() && self.ack_due.is_none();
+        self.stage == Stage::Confirmed && is_acknowledged && self.refresh == TargetRefresh::Done
+    }
+}
+
+impl Call {
+    /// Tells each phone whose peer has changed.
+    pub(in crate::call) fn update_connected_lines(&mut self, now: Now) {
+        if self.is_frozen() {
+            return;
+        }
+        for (id, identity) in self.connected_identities() {
+            let Some(leg) = self.leg_mut(id) else { continue };
+            if !leg.connected.shows(&identity) {
+                // A pending 200 carries the identity. A linked call takes it only from a request.
+                leg.connected.is_due = leg.stage == Stage::Confirmed || leg.is_link();
+                leg.connected.identity = Some(identity);
+            }
+            self.send_connected_line(now, id);
+        }
+    }
+
+    /// Assumes after a takeover that each phone shows its peer. The re-INVITEs repeat the identity anyway.
+    pub(in crate::call) fn restore_connected_lines(&mut self) {
+        for (id, identity) in self.connected_identities() {
+            self.leg_mut(id).into_iter().for_each(|leg| leg.connected.identity = Some(identity.clone()));
+        }
+    }
+
+    /// What each connected leg should show.
+    fn connected_identities(&self) -> Vec<(LegId, Identity)> {
+        let caller = &self.caller;
+        match (self.winner(), &self.phase) {
+            (Some(winner), _) => [(caller, winner), (winner, caller)]
+                .into_iter()
+                .filter(|(leg, _)| leg.is_told_connected_line())
+                .map(|(leg, peer)| (leg.id, peer.identity(&leg.domain())))
+                .collect(),
+            // The caller was transferred to a queue, a parking slot or another call flow.
+            (None, Phase::InFlow { .. })
+                if caller.connected.identity.is_some() && self.transfer.is_none() =>
+            {
+                let is_told = caller.is_told_connected_line() && self.attempt.to != caller.party;
+                Vec::from_iter(
+                    is_told.then(|| (caller.id, caller_id::named(&self.attempt.to, &caller.domain()))),
+                )
+            }
+            (None, _) => Vec::new(),
+        }
+    }
+
+    fn send_connected_line(&mut self, now: Now, id: LegId) {
+        let is_settled = self.exchange.is_none() && !matches!(self.phase, Phase::Answering { .. });
+        let Some(leg) = self.leg_mut(id).filter(|leg| leg.connected.is_due && is_settled && leg.is_idle())
+        else {
+            return;
+        };
+        match leg.connected.allows_update.or(leg.is_link().then_some(true)) {
+            Some(true) => drop(self.send_request(id, &Method::Update, None)),
+            Some(false) => {
+                leg.reinvite_is_optional = true;
+                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+                self.send_due_refreshes(now);
+            }
+            None => {}
+        }
+    }
+
+    /// Takes the party behind a link from the linked call's request, as after a further transfer in that call.
+    pub(in crate::call) fn read_linked_party(&mut self, id: LegId, request: &Message) {
+        let Some(party) = asserted_party(request) else { return };
+        let is_bridged = matches!(self.phase, Phase::Bridged { .. });
+        let is_new = |leg: &&mut Leg| leg.is_transfer_link() && leg.party.number != party.number;
+        if let Some(leg) = self.leg_mut(id).filter(is_new).filter(|_| is_bridged) {
+            leg.is_private = party.number == "anonymous";
+            leg.party = party;
+            self.checkpoint(None);
+        }
+    }
+}
+
+fn asserted_party(request: &Message) -> Option<Party> {
+    let asserted = NameAddr::parse(request.header(Header::PAssertedIdentity)?).ok()?;
+    let number = asserted.parse_uri().ok()?.number()?.into_owned();
+    Some(Party { number, name: asserted.display_text().into_owned() })
+}

@@ -1,0 +1,81 @@
+//! The target of an attended or semi-attended transfer: whatever the transferor's consultation call has reached.
+//!
+//! | The consultation call is | The transferee |
+//! |---|---|
+//! | connected to a tenant's phone | is offered to the phone with `Replaces`, or else joined by a linked call |
+//! | connected to another party, or ringing | is joined by a linked call ([`linked_calls`]) |
+//! | answered by a call flow, queue, conference or voicemail | starts the same step, and the consultation call ends |
+
+use tandem_sip::name_addr::NameAddr;
+use tandem_state::{Call, CallId, CallPhase, Cause, LegRecord, Party};
+
+use super::targets::{Destination, Resolver};
+use super::{Target, sent_by};
+use crate::call::{Consultation, FlowPosition};
+use crate::context::NodeContext;
+use crate::failover::takeover;
+use crate::features::linked_calls;
+
+/// `None` if the request names no consultation call, or one that the transferor has already ended.
+pub(super) fn destination(resolver: &Resolver<'_>) -> Option<Destination> {
+    let Resolver { ctx, tenant, request } = resolver;
+    let (by, leg) = request.replaces_leg?;
+    let failed = |cause| Destination::failed(Party::default(), cause);
+    let Some((call, leg)) = ctx.view.call_of(leg).zip(ctx.view.calls.legs.get(&leg)) else {
+        return request.is_supervisor.then(|| failed(Cause::NotRegistered));
+    };
+    let is_own_leg = leg.trunk.is_empty() && leg.party.number == request.from.number;
+    if call.tenant != *tenant || call.id == by || !(is_own_leg || request.is_supervisor) {
+        return Some(failed(Cause::Forbidden));
+    }
+    let found = match call.phase {
+        CallPhase::Trying | CallPhase::Ringing => ringing(ctx, call, leg, by),
+        CallPhase::Answered | CallPhase::Held if call.is_in_flow() => Some(in_flow(resolver, call)),
+        CallPhase::Answered | CallPhase::Held => connected(ctx, call, leg, by),
+    };
+    Some(found.unwrap_or_else(|| failed(Cause::NotRegistered)))
+}
+
+fn ringing(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) -> Option<Destination> {
+    let link = linked_calls::target(ctx, leg, &call.to, by)?;
+    let mut destination = Destination::new(call.to.clone(), vec![link], None);
+    destination.resolved.consultation = Some(Consultation::Ringing);
+    Some(destination)
+}
+
+/// A step that belongs to the transferor alone, such as a PIN prompt, is not handed on: its number is dialled again.
+fn in_flow(resolver: &Resolver<'_>, call: &Call) -> Destination {
+    let position = takeover::flow_position(resolver.ctx, call).and_then(FlowPosition::for_transferee);
+    let mut destination = match position {
+        Some(position) => {
+            let (_, to) = resolver.ctx.view.present_parties(call);
+            Destination::new(to.clone(), Vec::new(), Some(position))
+        }
+        None => resolver.resolve(&call.to.number),
+    };
+    destination.resolved.consultation = Some(Consultation::InFlow(call.id));
+    destination
+}
+
+fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) -> Option<Destination> {
+    let other = ctx.view.calls.legs.get(call.bridge.keys().find(|other| **other != leg.id)?)?;
+    let link = linked_calls::target(ctx, leg, &other.party, by);
+    let is_phone = other.trunk.is_empty() && !linked_calls::is_loopback_flow(&other.flow);
+    let target = match ctx.view.extension(call.tenant, &other.party.number).filter(|_| is_phone) {
+        Some(extension) => {
+            Target { fallbacks: link.into_iter().collect(), srtp: extension.srtp, ..phone(ctx, other)? }
+        }
+        None => link?,
+    };
+    Some(Destination::new(other.party.clone(), vec![target], None))
+}
+
+/// The target that replaces this leg's dialog at its phone (RFC 3891).
+fn phone(ctx: &NodeContext<'_>, leg: &LegRecord) -> Option<Target> {
+    let dialog = &leg.dialog;
+    let tag = |of: &str| Some(NameAddr::parse(of).ok()?.tag()?.to_owned());
+    let replaces =
+        format!("{};to-tag={};from-tag={}", dialog.call_id, tag(&dialog.remote)?, tag(&dialog.local)?);
+    let target = Target::new(leg.flow.clone(), sent_by(ctx.view, &leg.flow), dialog.remote_target.clone());
+    Some(Target { path: dialog.route_set.clone(), replaces: Some(replaces), ..target })
+}

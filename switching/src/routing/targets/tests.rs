@@ -1,0 +1,108 @@
+use serde_json::json;
+use tandem_state::config::ConfigChange;
+use tandem_state::{BindingKey, ClusterTime, Command, NewBinding, NodeEpoch, State};
+
+use super::*;
+use crate::fixture::{self, apply};
+
+/// Extensions 101 to 104 with these settings. All but 104 have a registered phone.
+fn office(settings: &[(&str, serde_json::Value)]) -> State {
+    let mut state = fixture::state();
+    state.apply_version = 3;
+    let plain = state.extension(TenantId(1), "101").unwrap().clone();
+    for number in ["101", "102", "103", "104"] {
+        let own = settings.iter().find(|(of, _)| *of == number).map_or(json!({}), |(_, own)| own.clone());
+        let Extension { forward, refuses, do_not_disturb, .. } = serde_json::from_value(own).unwrap();
+        let extension =
+            Extension { number: number.into(), forward, refuses, do_not_disturb, ..plain.clone() };
+        apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", extension)] });
+    }
+    for number in ["101", "102", "103"] {
+        let (key, expires) = (BindingKey::Contact(format!("sip:{number}@192.0.2.1")), ClusterTime(99_000));
+        let binding = NewBinding { number: number.into(), key, expires, ..fixture::binding() };
+        apply(&mut state, 1_000, Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None });
+    }
+    state
+}
+
+fn request(to: &[&str], forwarding: Forwarding) -> ResolveRequest {
+    let party = |number: &str| Party { number: number.into(), name: String::new() };
+    ResolveRequest {
+        from: party("600"),
+        original_caller: Some(party("+441632960111")),
+        to: to.iter().map(|number| (*number).to_owned()).collect(),
+        forwarding,
+        ..ResolveRequest::default()
+    }
+}
+
+fn resolved(state: &State, request: &ResolveRequest) -> Vec<String> {
+    let node = fixture::Node::default();
+    let open = || Some((EndId(1), SocketAddr::from(([127, 0, 0, 1], 4000))));
+    let describe = |target: ResolvedTarget| {
+        let by = target.forwarded_by.map(|by| format!(" for {}", by.number)).unwrap_or_default();
+        match (target.position, target.phones.is_empty()) {
+            (Some(_), _) => format!("forwarding of {}", target.to.number),
+            (None, false) => format!("{}{by}", target.to.number),
+            (None, true) => format!("{}{by}: {:?}", target.to.number, target.cause),
+        }
+    };
+    resolve_targets(&node.context(state, 2_000), TenantId(1), request, open)
+        .into_iter()
+        .map(describe)
+        .collect()
+}
+
+#[test]
+fn a_ring_group_follows_forwards_that_apply_at_once() {
+    let state = office(&[
+        ("101", json!({"forward": {"no_answer": "103"}})),
+        ("102", json!({"forward": {"always": "104"}})),
+        ("104", json!({"forward": {"unreachable": "103"}})),
+    ]);
+    assert_eq!(resolved(&state, &request(&["101", "102"], Forwarding::Group)), ["101", "103 for 104"]);
+    assert_eq!(resolved(&state, &request(&["103", "104"], Forwarding::Group)), ["103"], "103 rings once");
+    assert_eq!(
+        resolved(&state, &request(&["102", "104"], Forwarding::Ignored)),
+        ["102", "104: NotRegistered"]
+    );
+}
+
+#[test]
+fn a_members_voicemail_takes_only_a_call_that_is_meant_for_that_member() {
+    let state = office(&[
+        ("101", json!({"forward": {"always": "voicemail"}})),
+        ("102", json!({"forward": {"busy": "voicemail"}, "do_not_disturb": true})),
+    ]);
+    assert_eq!(resolved(&state, &request(&["101", "102"], Forwarding::Group)), ["101: Busy", "102: Busy"]);
+    assert_eq!(resolved(&state, &request(&["101"], Forwarding::Single)), ["forwarding of 101"]);
+    assert_eq!(
+        resolved(&state, &request(&["102"], Forwarding::Single)),
+        ["102: Busy"],
+        "the step has an outcome"
+    );
+    assert_eq!(resolved(&state, &request(&["102"], Forwarding::Full)), ["forwarding of 102"]);
+}
+
+#[test]
+fn a_forwarding_loop_rings_the_extension_that_it_returns_to() {
+    let state = office(&[
+        ("101", json!({"forward": {"always": "102"}})),
+        ("102", json!({"forward": {"always": "101"}})),
+    ]);
+    assert_eq!(resolved(&state, &request(&["101"], Forwarding::Group)), ["101 for 102"]);
+    let again = ResolveRequest { forwarded: vec!["101".into()], ..request(&["101"], Forwarding::Full) };
+    assert_eq!(resolved(&state, &again), ["101"]);
+}
+
+#[test]
+fn blocked_and_anonymous_callers_are_declined_behind_a_forward_too() {
+    let state = office(&[
+        ("101", json!({"refuses": ["anonymous"], "forward": {"always": "103"}})),
+        ("102", json!({"refuses": ["+441632960111"]})),
+        ("104", json!({"forward": {"always": "102"}})),
+    ]);
+    let group = request(&["101", "104"], Forwarding::Group);
+    assert_eq!(resolved(&state, &group), ["103 for 101", "102 for 104: Declined"]);
+    assert_eq!(resolved(&state, &ResolveRequest { is_private: true, ..group })[0], "101: Declined");
+}
