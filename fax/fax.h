@@ -11,6 +11,7 @@ struct fax {
     /* What this machine calls itself. */
     const char *number;
     bool is_agreed, is_over, is_ok;
+    bool is_last_page, is_received, is_announced;
     int pages;
     /* What the other machine calls itself; or why the fax failed. */
     char remark[192];

@@ -8,7 +8,9 @@
  *   P  An IFP packet. The number is its sequence number when it comes, and how often to send it when it goes.
  *
  * The number of an S or T that goes is 2 once the machines have agreed on a modem (DCS), and 1 once the other one has
- * confirmed the last page that was to be sent.
+ * confirmed the last page that was to be sent. It is 256 plus the count of pages, once, when a received fax is complete
+ * in fax.pdf. The confirmation of its last page (MCF) goes out only in answer to later messages, so the node can store
+ * the file first.
  */
 #include "fax.h"
 
@@ -19,7 +21,7 @@
 #include <spandsp.h>
 
 enum { SOUND = 'S', TICK = 'T', PACKET = 'P' };
-enum { DELIVERED = 1, AGREED = 2 };
+enum { DELIVERED = 1, AGREED = 2, RECEIVED = 256 };
 enum { FRAME = 160, BODY_MAX = 2048, BIT_RATE_MAX = 14400 };
 /* Frames after the end, in which the other machine hears the last of it. */
 enum { LAST_FRAMES = 50 };
@@ -80,10 +82,22 @@ static int progress(const struct terminal *terminal)
     return is_delivered(terminal) ? DELIVERED : terminal->fax->is_agreed ? AGREED : 0;
 }
 
+/* Notes the moment at which the confirmation of the last page is queued. With ECM, a PPS carries the EOP. */
+static void see_page_end(struct fax *fax, bool is_incoming, const uint8_t *frame, int length)
+{
+    int type = frame[2] & 0xfe, command = type == T30_PPS && length > 3 ? frame[3] & 0xfe : type;
+    if (!is_incoming)
+        fax->is_received |= fax->is_last_page && (type == T30_MCF || type == T30_RTP);
+    else if (type != T30_RR && type != T30_CRP)
+        fax->is_last_page = command == T30_EOP || command == T30_PRI_EOP;
+}
+
 static void see_frame(t30_state_t *t30, void *of, int direction, const uint8_t *frame, int length)
 {
-    (void)t30, (void)direction;
+    (void)t30;
     struct fax *fax = of;
+    if (!fax->sends && length > 2)
+        see_page_end(fax, direction, frame, length);
     fax->is_agreed |= length > 2 && (frame[2] & 0xfe) == T30_DCS;
 }
 
@@ -146,10 +160,26 @@ static bool begin(struct terminal *terminal, const struct message *first)
     return terminal->t30 != NULL;
 }
 
+/* Answers a message with silence and RECEIVED. False if the PDF lacks a page: that fax must not be confirmed. */
+static bool announce(struct terminal *terminal, int kind)
+{
+    const int16_t silence[FRAME] = { 0 };
+    int pages = write_pdf(terminal->fax->tiff, "fax.pdf");
+    if (pages == 0 || pages < pages_of(terminal->t30)) {
+        t30_set_status(terminal->t30, T30_ERR_FILEERROR);
+        return false;
+    }
+    terminal->fax->is_announced = true;
+    give(kind, RECEIVED + pages, silence, kind == SOUND ? sizeof silence : 0);
+    return true;
+}
+
 /* False: the fax can't go on. */
 static bool answer(struct terminal *terminal, struct message *message)
 {
     int16_t said[FRAME] = { 0 };
+    if (terminal->fax->is_received && !terminal->fax->is_announced && message->kind != PACKET)
+        return announce(terminal, message->kind);
     switch (message->kind) {
     case SOUND:
         if (!terminal->modem && !begin(terminal, message))

@@ -138,11 +138,13 @@ impl Node {
         blocking(move || node.files.part(hash, offset, PART)).await
     }
 
-    /// The other nodes in order of preference: other sites first, witnesses last.
+    /// The other nodes in order of preference: other sites first, then witnesses, and nodes without a lease last.
     fn replica_nodes(&self) -> Vec<NodeId> {
         let (view, others) = (self.shared.view.load(), self.others());
         let mut replica_nodes: Vec<_> = others.iter().filter_map(|id| view.nodes.records.get(id)).collect();
-        replica_nodes.sort_by_key(|record| (record.role == Role::Witness, record.site == self.record.site));
+        replica_nodes.sort_by_key(|record| {
+            (view.is_down(record.id), record.role == Role::Witness, record.site == self.record.site)
+        });
         replica_nodes.into_iter().map(|record| record.id).collect()
     }
 

@@ -117,6 +117,31 @@ fn between_tenants(demo: &Demo, by: &str) {
     );
 }
 
+#[test]
+fn a_fax_that_cannot_be_stored_is_not_confirmed_to_its_sender() {
+    let demo = Demo::start();
+    let (desk, office) = (demo.account(), demo.account_of("globex", "101"));
+    put(&demo, "PUT", "/v1/tenants/globex/objects/letter", LETTER);
+    demo.apply(&json!({"tenants": [{"name": "globex", "limits": {"storage_mb": 0},
+        "numbers": [{"number": "+442079460000", "to": {"flow": "fax"}}],
+        "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": {"of": office.number}}}}]}]}));
+    send_letter(&demo, &desk.number, "+442079460000");
+    let count = |result: &str| -> f64 {
+        let name = format!("tandem_faxes_total{{result=\"{result}\"}}");
+        (1..=3).filter_map(|node| demo.metric(node, &name)).sum()
+    };
+    eventually(FAX_TIMEOUT, "both ends have a result", || {
+        (count("ok") + count("failed") >= 2.0).then_some(())
+    });
+    assert!(count("ok") < 1.0, "the sender saw success");
+    let has_reason = |node: u8| {
+        let log = std::fs::read_to_string(demo.dir.join(format!("n{node}/tandem.log")));
+        log.is_ok_and(|log| log.contains("storage quota is exhausted"))
+    };
+    eventually(SOON, "the receiver logs the reason", || (1..=3).any(has_reason).then_some(()));
+    assert!(demo.items(1, "/v1/tenants/globex/messages").is_empty());
+}
+
 /// Routes number 600 to this fax step.
 fn route_to_fax_step(demo: &Demo, step: &Value) {
     let config = json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "fax"}}],

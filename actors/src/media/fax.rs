@@ -1,5 +1,8 @@
 //! Fax. Each fax is sent or received by its own `tandem-fax` process, which exchanges audio or T.38 with the media
 //! session through a wire. A remote machine that crashes the process cannot affect other calls.
+//!
+//! The sender of a received fax gets the confirmation of its last page (MCF in ITU-T T.30) only after the PDF is
+//! replicated and its message is committed.
 
 mod frames;
 mod pipes;
@@ -15,13 +18,15 @@ use tandem_callflow::{Event, Fax};
 use tandem_cluster::Cluster;
 use tandem_media::external::ExternalLink;
 use tandem_media::plan::{MediaPlan, ProcessorPlan};
+use tandem_state::bounds::FILE_MAX;
 use tandem_state::config::{Object, StoredAudio, VoicemailMessage};
-use tandem_state::{CallId, Party, TenantId};
+use tandem_state::{CallId, FileHash, Party, TenantId};
 use tandem_switching::Call;
 use tandem_switching::call::Input;
 use tandem_switching::features::recording;
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
+use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 
 use self::frames::Frames;
@@ -49,6 +54,9 @@ const REPORT_MAX: u64 = 4_096;
 /// The limits on concurrent faxes per node and per tenant. Each fax is a process.
 const CONCURRENT_MAX: usize = 200;
 const CONCURRENT_PER_TENANT_MAX: usize = 50;
+
+/// Limits the PDFs that are in memory at once, on their way to or from the file store.
+static DOCUMENTS: Semaphore = Semaphore::const_new(4);
 
 pub(crate) struct Faxes {
     pub(crate) cluster: Cluster,
@@ -174,10 +182,21 @@ async fn run_process(
         .env_clear();
     let missing = |error: io::Error| io::Error::new(error.kind(), format!("{PROGRAM}: {error}"));
     let mut program = program.spawn().map_err(missing)?;
-    let report = relay_frames(faxes, fax_call.call, wire, &mut program).await?;
-    let pages = report.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0);
-    let is_complete = report.starts_with("ok ");
-    if !is_sending && pages > 0 {
+    let (input, output) = program.stdin.take().zip(program.stdout.take()).ok_or(io::ErrorKind::BrokenPipe)?;
+    let (mut pipes, until) = (Pipes::new(input, output), Instant::now() + DURATION_MAX);
+    let mut stored_pages = 0;
+    if let Some(pages) = relay_frames(faxes, fax_call.call, wire, &mut pipes, until).await {
+        // An error kills the process before it has confirmed the fax, so the sender tries again.
+        store_received(faxes, fax_call, &fax.of, (pages, true), folder).await?;
+        stored_pages = pages;
+        // The frames that queued meanwhile would make the process send its confirmation in a burst.
+        while wire.inbound.pop().is_some() {}
+        relay_frames(faxes, fax_call.call, wire, &mut pipes, until).await;
+    }
+    let report = read_report(fax_call.call, pipes, &mut program).await?;
+    let pages = report.split(' ').nth(1).and_then(|pages| pages.parse::<u32>().ok()).unwrap_or(0);
+    let is_complete = report.starts_with("ok ") || (stored_pages > 0 && pages <= stored_pages);
+    if !is_sending && pages > stored_pages {
         store_received(faxes, fax_call, &fax.of, (pages, is_complete), folder).await?;
     }
     if is_complete { Ok(()) } else { Err(io::Error::other(report)) }
@@ -198,37 +217,53 @@ fn program_path() -> PathBuf {
 async fn render(faxes: &Arc<Faxes>, tenant: TenantId, document: &str, folder: &Path) -> io::Result<()> {
     let hash = faxes.cluster.view().find::<Object>(tenant, document).map(|object| object.hash);
     let hash = hash.ok_or_else(|| io::Error::other(format!("document {document} not found")))?;
-    let bytes =
-        faxes.cluster.file(hash).await?.ok_or_else(|| io::Error::other("no node has the document"))?;
     let path = folder.join("document.pdf");
-    tokio::fs::write(&path, bytes).await?;
+    copy_from_store(&faxes.cluster, hash, &path).await?;
     let mut program = Command::new(RENDERER);
     program.arg("-mono").args(RENDER_ARGS).arg(&path).arg(folder.join("page")).kill_on_drop(true);
-    let rendered = timeout(RENDER_TIMEOUT, program.output()).await?;
+    program.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    let rendered = timeout(RENDER_TIMEOUT, program.status()).await?;
     let rendered = rendered.map_err(|error| io::Error::new(error.kind(), format!("{RENDERER}: {error}")))?;
-    if rendered.status.success() { Ok(()) } else { Err(io::Error::other("cannot render the document")) }
+    if rendered.success() { Ok(()) } else { Err(io::Error::other("cannot render the document")) }
 }
 
-/// Relays frames between the wire and the process until either the process or the call ends. Returns the last line of
-/// the process's report.
+async fn copy_from_store(cluster: &Cluster, hash: FileHash, to: &Path) -> io::Result<()> {
+    let _permit = DOCUMENTS.acquire().await.map_err(io::Error::other)?;
+    let bytes = cluster.file(hash).await?.ok_or_else(|| io::Error::other("no node has the document"))?;
+    tokio::fs::write(to, bytes).await
+}
+
+async fn copy_to_store(cluster: &Cluster, from: &Path) -> io::Result<FileHash> {
+    let _permit = DOCUMENTS.acquire().await.map_err(io::Error::other)?;
+    if tokio::fs::metadata(from).await?.len() > FILE_MAX {
+        return Err(io::Error::other("the fax is larger than a stored file can be"));
+    }
+    let pdf = tokio::fs::read(from).await?;
+    cluster.store_file(pdf).await.map_err(io::Error::other)
+}
+
+/// Relays frames between the wire and the process until either the process or the call ends. Returns earlier, with the
+/// page count, when a received fax waits for its confirmation.
 async fn relay_frames(
     faxes: &Arc<Faxes>,
     call: CallId,
     wire: &Frames,
-    program: &mut Child,
-) -> io::Result<String> {
-    let (Some(input), Some(output), Some(errors)) =
-        (program.stdin.take(), program.stdout.take(), program.stderr.take())
-    else {
-        return Err(io::ErrorKind::BrokenPipe.into());
-    };
-    let (mut pipes, until) = (Pipes::new(input, output), Instant::now() + DURATION_MAX);
+    pipes: &mut Pipes,
+    until: Instant,
+) -> Option<u32> {
     while faxes.wires.has(call) && Instant::now() < until {
-        if !matches!(timeout(PROCESS_TIMEOUT, pipes.exchange(wire)).await, Ok(Ok(()))) {
-            break;
+        let received_pages = timeout(PROCESS_TIMEOUT, pipes.exchange(wire)).await.ok()?.ok()?;
+        if received_pages.is_some() {
+            return received_pages;
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
+    None
+}
+
+/// Closes the pipes, which ends the process, and returns the last line of its report.
+async fn read_report(call: CallId, pipes: Pipes, program: &mut Child) -> io::Result<String> {
+    let errors = program.stderr.take().ok_or(io::ErrorKind::BrokenPipe)?;
     let by = if pipes.had_t38 { "T.38" } else { "G.711" };
     drop(pipes);
     let mut report = Vec::new();
@@ -247,11 +282,11 @@ async fn store_received(
     (pages, is_complete): (u32, bool),
     folder: &Path,
 ) -> io::Result<()> {
-    let pdf = tokio::fs::read(folder.join("fax.pdf")).await?;
     let state = faxes.cluster.view();
     if !state.has_storage(fax_call.tenant, 0) {
         return Err(io::Error::other("the tenant's storage quota is exhausted"));
     }
+    let sound = copy_to_store(&faxes.cluster, &folder.join("fax.pdf")).await?;
     let now = faxes.cluster.now();
     let message = VoicemailMessage {
         id: VoicemailMessage::id_of(now, fax_call.call, 0),
@@ -260,7 +295,7 @@ async fn store_received(
         name: fax_call.from.name.clone(),
         time: now,
         call: fax_call.call,
-        sound: faxes.cluster.store_file(pdf).await.map_err(io::Error::other)?,
+        sound,
         pages,
         gaps: u32::from(!is_complete),
         ..VoicemailMessage::default()

@@ -15,6 +15,8 @@ const TICK: u8 = b'T';
 const PACKET: u8 = b'P';
 const DELIVERED: u16 = 1;
 const NEGOTIATED: u16 = 2;
+/// The process adds the number of received pages to this.
+const RECEIVED: u16 = 256;
 /// The maximum number of copies sent of one datagram.
 const COPIES_MAX: u16 = 3;
 
@@ -26,24 +28,32 @@ pub(super) struct Pipes {
     receiver: udptl::Receiver,
     /// Whether the fax used T.38 at any point.
     pub(super) had_t38: bool,
+    /// The page count of a fax whose PDF is complete, until [`Pipes::exchange`] has returned it.
+    received_pages: Option<u32>,
 }
 
 impl Pipes {
     pub(super) fn new(input: ChildStdin, output: ChildStdout) -> Pipes {
         let (input, output) = (BufWriter::new(input), BufReader::new(output));
         let (sender, receiver) = Default::default();
-        Pipes { input, output, sender, receiver, had_t38: false }
+        Pipes { input, output, sender, receiver, had_t38: false, received_pages: None }
     }
 
     /// Passes every queued frame to the process, and queues its responses. Fails if the process has exited.
-    pub(super) async fn exchange(&mut self, wire: &Frames) -> io::Result<()> {
+    ///
+    /// Stops early and returns the page count when a received fax is complete. The next call makes the process confirm
+    /// that fax to its sender.
+    pub(super) async fn exchange(&mut self, wire: &Frames) -> io::Result<Option<u32>> {
         while let Some(frame) = wire.inbound.pop() {
             match frame {
                 Frame::Audio(inbound) => self.exchange_audio(wire, &inbound).await?,
                 Frame::Tick(agreed) => self.tick(wire, agreed).await?,
             }
+            if self.received_pages.is_some() {
+                break;
+            }
         }
-        Ok(())
+        Ok(self.received_pages.take())
     }
 
     async fn exchange_audio(&mut self, wire: &Frames, inbound: &Samples) -> io::Result<()> {
@@ -85,6 +95,7 @@ impl Pipes {
         match (kind, number) {
             (AUDIO | TICK, DELIVERED) => wire.delivered.notify_one(),
             (AUDIO, NEGOTIATED) => wire.negotiated.notify_one(),
+            (AUDIO | TICK, RECEIVED..) => self.received_pages = Some(u32::from(number - RECEIVED)),
             _ => {}
         }
         Ok((kind, number, body))
