@@ -13,6 +13,7 @@ use tandem_switching::failover::authority::is_stale_invite;
 use tandem_switching::registrar::registration::BindingId;
 
 use crate::media::recordings::Recordings;
+use crate::registrations::propagation;
 use crate::sip::client::Client;
 use crate::sip::receive::incoming;
 use crate::sip::service_addresses;
@@ -36,6 +37,7 @@ impl PeerHandler for Peers {
             Some(CallPeerRequest::Trace { filter }) => {
                 CallPeerResponse::Trace(self.client.sockets.trace.find(self.client.node.id, &filter))
             }
+            Some(CallPeerRequest::AwaitApplied { position }) => return self.await_applied(position),
             None => CallPeerResponse::Refused,
         };
         Box::pin(std::future::ready(encode(&response)))
@@ -61,6 +63,14 @@ impl PeerHandler for Peers {
 }
 
 impl Peers {
+    fn await_applied(&self, position: u64) -> PeerFuture {
+        let cluster = self.client.node.cluster.clone();
+        Box::pin(async move {
+            let is_applied = cluster.wait_applied(position, propagation::WAIT_MAX).await;
+            encode(&if is_applied { CallPeerResponse::Done } else { CallPeerResponse::Refused })
+        })
+    }
+
     fn hang_up(&self, call: CallId, cause: Cause) -> CallPeerResponse {
         let Some(slot) = self.client.env.calls.slot(&call) else { return CallPeerResponse::NotFound };
         if slot.send(call::Input::HangUp(cause)).is_ok() {

@@ -32,6 +32,7 @@ mod pbx;
 mod pickup;
 mod provisioning;
 mod queues;
+mod reachability;
 mod recordings;
 mod scheduled_calls;
 mod sipp;

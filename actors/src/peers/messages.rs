@@ -102,6 +102,13 @@ pub(crate) enum CallPeerRequest {
         #[n(1)]
         filter: TraceFilter,
     },
+    /// Asks the receiver to respond once it has applied a Raft log position. An older release refuses it.
+    #[n(5)]
+    AwaitApplied {
+        /// The position to wait for.
+        #[n(1)]
+        position: u64,
+    },
 }
 
 /// The response to a [`CallPeerRequest`].

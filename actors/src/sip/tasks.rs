@@ -15,6 +15,7 @@ use crate::node::LocalNode;
 use crate::presence::subscriptions::{self, Subscriptions};
 use crate::registrations::Registrations;
 use crate::registrations::phone_status::phone_status;
+use crate::registrations::propagation::Propagation;
 use crate::sip::admission::Admission;
 use crate::sip::mailboxes::Endpoints;
 
@@ -28,6 +29,7 @@ pub(crate) struct Tasks {
     pub(crate) admission: Arc<Admission>,
     pub(crate) registrations: Arc<Registrations>,
     pub(crate) subscriptions: Arc<Subscriptions>,
+    pub(crate) propagation: Propagation,
 }
 
 /// Runs a task to completion.
@@ -72,9 +74,11 @@ pub(crate) fn refresh_gauges(tasks: &Tasks) {
 }
 
 async fn drive(tasks: &Arc<Tasks>, task: &mut dyn RequestTask) {
+    let mut has_bound = false;
     while !task.is_finished() {
         if let Some(output) = task.poll_output() {
-            if let Some(input) = carry_out(tasks, output).await {
+            has_bound |= matches!(output, Output::Bound(..));
+            if let Some(input) = carry_out(tasks, output, has_bound).await {
                 tasks.env.decide(|ctx| task.handle_input(ctx, input));
             }
             continue;
@@ -85,7 +89,8 @@ async fn drive(tasks: &Arc<Tasks>, task: &mut dyn RequestTask) {
     }
 }
 
-async fn carry_out(tasks: &Arc<Tasks>, output: Output) -> Option<Input> {
+/// `has_bound`: the task has committed a binding.
+async fn carry_out(tasks: &Arc<Tasks>, output: Output, has_bound: bool) -> Option<Input> {
     match output {
         Output::Propose(command) => return Some(Input::Proposed(tasks.node.propose(*command).await)),
         Output::CatchUp => {
@@ -98,6 +103,14 @@ async fn carry_out(tasks: &Arc<Tasks>, output: Output) -> Option<Input> {
         }
         Output::QueryPhones(bindings) => {
             return Some(Input::Phones(phone_status(&tasks.env, &bindings).await));
+        }
+        Output::Answer(request, answer) if has_bound => {
+            // The wait runs in a task of its own, so that it holds no REGISTER permit.
+            let tasks = Arc::clone(tasks);
+            tokio::spawn(async move {
+                tasks.propagation.wait(&tasks.node.cluster).await;
+                tasks.endpoints.send(endpoint::Input::Answer { request: *request, answer });
+            });
         }
         Output::Answer(request, answer) => {
             tasks.endpoints.send(endpoint::Input::Answer { request: *request, answer });

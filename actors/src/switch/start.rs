@@ -226,6 +226,7 @@ fn assemble(
         admission: admission.clone(),
         registrations: registrations.clone(),
         subscriptions: subscriptions.clone(),
+        propagation: Default::default(),
     });
     let calls = Arc::new(Calls {
         webhooks: WebhookClient::new(node.cluster.clone()),
