@@ -11,6 +11,7 @@
 
 mod api;
 mod audit_queue;
+mod caller_id;
 mod change;
 mod config_edge;
 mod connections;

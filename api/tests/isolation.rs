@@ -161,6 +161,17 @@ async fn a_reseller_manages_only_its_own_tenants() {
     assert!(listed.text.contains("acme") && listed.text.contains("globex"), "{}", listed.text);
     let extension = json!({"password": "a-long-one-please"});
     assert_eq!(put("/v1/tenants/acme/extensions/102", token, extension).await.status, 200);
+    let presenting = |number: &str| json!({"caller_id": number});
+    assert_eq!(
+        put("/v1/tenants/globex/extensions/101", &node.operator, presenting("+4930")).await.status,
+        200
+    );
+    let admin = node.tenant_token("acme").await;
+    assert_eq!(put("/v1/tenants/acme/extensions/102", &admin, presenting("+4930")).await.status, 422);
+    for (number, status) in [("+441", 200), ("+442", 422), ("+4940", 422), ("+4930", 200)] {
+        let reply = put("/v1/tenants/acme/extensions/102", token, presenting(number)).await;
+        assert_eq!(reply.status, status, "a reseller sets {number}: {}", reply.text);
+    }
     assert_eq!(put("/v1/tenants/acme", token, json!({"domain": "acme.example"})).await.status, 403);
     let entry = body_for("/v1/tenants/{tenant}/ledger");
     let own = node.request("POST", "/v1/tenants/globex/ledger", token, Some(&entry), &[]).await;
@@ -168,6 +179,30 @@ async fn a_reseller_manages_only_its_own_tenants() {
     assert_ne!(node.request("POST", "/v1/tenants/acme/ledger", token, Some(&entry), &[]).await.status, 403);
     let gone = node.request("DELETE", "/v1/tenants/globex", &node.operator, None, &[]).await;
     assert!(gone.text.contains("reseller"), "{}", gone.text);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_tenant_sets_only_a_caller_id_that_it_owns_or_was_granted() {
+    let node = Node::with_tenants().await;
+    let admin = node.tenant_token("acme").await;
+    let set = async |token: &str, extension: &str, number: &str| {
+        let path = format!("/v1/tenants/acme/extensions/{extension}");
+        let body = json!({"caller_id": number, "password": "a-long-one-please"});
+        node.request("PUT", &path, token, Some(&body), &[]).await
+    };
+    for foreign in ["+442", "+4930"] {
+        let refused = set(&admin, "101", foreign).await;
+        assert!(refused.status == 422 && refused.text.contains("ask your provider"), "{}", refused.text);
+    }
+    for own in ["+441", ""] {
+        assert_eq!(set(&admin, "101", own).await.status, 200, "{own}");
+    }
+    assert_eq!(set(&node.operator, "101", "+4930").await.status, 200);
+    for extension in ["101", "102"] {
+        assert_eq!(set(&admin, extension, "+4930").await.status, 200, "{extension}");
+    }
+    assert_eq!(set(&admin, "102", "+4940").await.status, 422);
     node.stop().await;
 }
 

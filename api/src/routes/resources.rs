@@ -11,6 +11,7 @@ use utoipa_axum::routes;
 
 use super::Shared;
 use crate::api::Api;
+use crate::caller_id;
 use crate::change::{JsonRequest, WriteRequest, execute, schema_mismatch};
 use crate::config_edge::HostEnv;
 use crate::freshness::ReadConsistency;
@@ -318,6 +319,9 @@ pub(super) async fn put<T: ResourceTable>(
     {
         let devices = session.view.devices_for_domain(id, domain, &HostEnv);
         changes.extend(devices.into_iter().map(|device| ConfigChange::put(tenant.clone(), device)));
+    }
+    if let Some((id, _)) = known {
+        caller_id::check_changes(&session, id, &changes)?;
     }
     references::check_changes(api, &session.view, &changes).await?;
     let done = execute(api, &session, idempotency_key, Command::Configure { changes }).await?;

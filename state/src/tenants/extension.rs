@@ -37,7 +37,8 @@ pub struct Extension {
     #[schema(write_only)]
     pub secret: Digests,
     /// Caller ID. The E.164 number that outbound calls present. If empty, Tandem uses the first DID that routes to the
-    /// extension, or else the tenant's first DID. Example: `"+442079460101"`.
+    /// extension, or else the tenant's first DID. A tenant can set only one of its DIDs, or a number that the provider
+    /// has set on one of its extensions. Example: `"+442079460101"`.
     #[n(4)]
     pub caller_id: String,
     /// SIP password. At least 10 characters and at most 256 bytes; common passwords are refused. Tandem stores only its
