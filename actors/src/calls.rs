@@ -104,6 +104,10 @@ impl Calls {
     pub(crate) fn drop_lost_calls(&self, ids: impl IntoIterator<Item = CallId>) {
         let mut abandoned = Abandoned::default();
         for (id, slot) in ids.into_iter().filter_map(|id| Some((id, self.call(id)?))) {
+            if slot.with(Call::outlives_its_lease) {
+                tracing::warn!(call = %id, "keeping an emergency call that was answered without a quorum");
+                continue;
+            }
             if slot.with(Call::is_frozen) {
                 tracing::info!(call = %id, "call handed over to another node");
                 metrics::counter!("tandem_calls_handed_over_total").increment(1);

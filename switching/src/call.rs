@@ -182,6 +182,8 @@ pub struct Call {
     is_emergency: bool,
     /// When an emergency call connects without its commit, or repeats the proposal.
     emergency_timer_ms: Option<u64>,
+    /// An emergency call was connected without its commit, and none has followed yet.
+    is_answer_uncommitted: bool,
     spare_ends: media::extra_streams::SpareEnds,
     /// An input that waits for more media ends to be opened.
     deferred_input: Option<Box<Input>>,

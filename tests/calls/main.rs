@@ -11,6 +11,7 @@ mod conferences;
 mod console;
 mod credit;
 mod edge;
+mod emergency;
 mod faulty_carriers;
 mod faxes;
 mod feeds;

@@ -25,6 +25,10 @@ pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
         if slot.with(Call::epoch) == record.epoch {
             return;
         }
+        if slot.with(Call::outlives_its_lease) {
+            // The record says that the call still rings, but its parties are talking here.
+            return calls.write_final_cdr(id);
+        }
         // The call moved away and came back before its previous machine here had ended.
         calls.remove_call(&slot);
     }

@@ -146,6 +146,10 @@ impl Call {
         if !is_caller_lost && call.originate_to.is_none() {
             call.emit(Output::Adopt { invite, flow });
         }
+        if !record.legs.contains(&call.caller.id) {
+            // The caller has a new leg, so no stored leg remains.
+            call.discarded_legs.extend(record.legs.iter().copied());
+        }
         call.cancel_previous_legs(ringing_legs);
         match is_caller_lost {
             true => call.finish(now, Cause::NodeLost),
@@ -236,6 +240,7 @@ impl Call {
             frozen: None,
             is_emergency: setup.is_emergency,
             emergency_timer_ms: None,
+            is_answer_uncommitted: false,
             early_audio: Default::default(),
             spare_ends: setup.spare_ends,
             deferred_input: None,

@@ -18,6 +18,8 @@ pub struct DialogId(pub u128);
 
 /// The low bits that mark the ID of an unreplicated dialog. No other ID ends in them.
 const UNREPLICATED_MARK: u128 = 0xa10e;
+/// The same for a dialog of an emergency call that began with a quorum.
+const EMERGENCY_MARK: u128 = 0xe112;
 const MARK_MASK: u128 = 0xffff;
 
 impl DialogId {
@@ -32,9 +34,21 @@ impl DialogId {
         self.0 & MARK_MASK == UNREPLICATED_MARK
     }
 
-    /// Flips one bit if the ID happens to carry the unreplicated mark.
+    /// Marks the ID as that of an emergency call that began with a quorum. Its node can connect the call without a
+    /// lease, although another node may take it over.
+    #[must_use]
+    pub fn emergency(self) -> DialogId {
+        DialogId(self.0 & !MARK_MASK | EMERGENCY_MARK)
+    }
+
+    /// Whether the dialog belongs to an emergency call, replicated or not.
+    pub fn is_emergency(self) -> bool {
+        self.is_unreplicated() || self.0 & MARK_MASK == EMERGENCY_MARK
+    }
+
+    /// Flips one bit if the ID happens to carry a mark.
     pub(crate) fn replicated(self) -> DialogId {
-        DialogId(self.0 ^ u128::from(self.is_unreplicated()))
+        DialogId(self.0 ^ u128::from(self.is_emergency()))
     }
 
     pub fn of_tag(tag: &str) -> Option<DialogId> {

@@ -58,12 +58,11 @@ impl Endpoint {
     pub(super) fn follow_lease(&mut self, ctx: &NodeContext<'_>) {
         let Some(epoch) = ctx.lease.epoch else { return };
         if self.epoch.replace(epoch).is_some_and(|former| former != epoch) {
-            let is_lost = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| !dialog.is_unreplicated());
+            let is_lost = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| !dialog.is_emergency());
             self.table.abandon(|branch| is_lost(DialogId::of_branch(branch)));
             self.table.abandon_invites(|tag| is_lost(DialogId::of_tag(tag)));
-            let (kept, lost) = std::mem::take(&mut self.invites)
-                .into_iter()
-                .partition(|(_, dialog)| dialog.is_unreplicated());
+            let (kept, lost) =
+                std::mem::take(&mut self.invites).into_iter().partition(|(_, dialog)| dialog.is_emergency());
             self.invites = kept;
             let lost: BTreeMap<ServerKey, DialogId> = lost;
             lost.keys().for_each(|key| self.table.forget(key));

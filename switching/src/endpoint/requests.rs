@@ -30,6 +30,15 @@ pub(crate) fn not_ready_response(ctx: &NodeContext<'_>) -> Answer {
     Answer::retry_later(UNREADY_RETRY_S + ctx.local.random() % (UNREADY_RETRY_S + 1))
 }
 
+/// Whether the request starts an emergency call, belongs to an unreplicated one, or is needed to connect another one.
+fn is_accepted_while_fenced(ctx: &NodeContext<'_>, request: &Message) -> bool {
+    let is_early = matches!(request.method(), Method::Prack);
+    match DialogId::of_incoming(request) {
+        Some(dialog) => dialog.is_unreplicated() || (dialog.is_emergency() && is_early),
+        None => requests::is_emergency_invite(ctx, request),
+    }
+}
+
 impl Endpoint {
     pub(super) fn on_new_request(
         &mut self,
@@ -38,10 +47,7 @@ impl Endpoint {
         message: Message,
         flow: Flow,
     ) {
-        let is_unreplicated = || DialogId::of_incoming(&message).map(DialogId::is_unreplicated);
-        if !ctx.lease.is_valid
-            && !is_unreplicated().unwrap_or_else(|| requests::is_emergency_invite(ctx, &message))
-        {
+        if !ctx.lease.is_valid && !is_accepted_while_fenced(ctx, &message) {
             return self.on_request_while_fenced(ctx, &key, message, flow);
         }
         // Check the method first (RFC 3261 section 8.2.1), then the dialog.

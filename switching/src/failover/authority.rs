@@ -2,7 +2,8 @@
 //! rules immediately before the system call.
 //!
 //! A node without a lease is *fenced*: it sends no requests, and no final responses except 503 and the 200 to a BYE.
-//! Emergency calls made without a quorum are exempt: they are not replicated, so no other node ever signals for them. A
+//! Emergency calls made without a quorum are exempt: they are not replicated, so no other node ever signals for them.
+//! Other emergency calls may send what connects them, but nothing that could break a successor's copy of the call. A
 //! blocked message is dropped as on a lossy link. Its sender retransmits it, or has given up by the time the node has a
 //! lease again.
 //!
@@ -77,27 +78,40 @@ fn header<'a>(message: &'a [u8], name: Header<'_>) -> Option<&'a str> {
 }
 
 /// Whether a node may still send a message of a call that it owned `under` a lease. A node with a later lease has lost
-/// all its calls, except unreplicated emergency calls.
+/// all its calls, except emergency calls that it connected by itself.
 pub fn may_send_under_lease(lease: Lease, under: NodeEpoch, message: &Message) -> bool {
-    lease.is_current(under) || DialogId::of_outgoing(message).is_some_and(DialogId::is_unreplicated)
+    lease.is_current(under) || DialogId::of_outgoing(message).is_some_and(DialogId::is_emergency)
 }
 
-/// Whether a fenced node may send this message: a provisional response, 503, the 200 to a BYE, or any message of an
-/// unreplicated emergency call.
+/// Whether a fenced node may send this message: a provisional response, 503, the 200 to a BYE, any message of an
+/// unreplicated emergency call, or one that connects another emergency call. Challenges pass, because an emergency
+/// caller is authenticated too.
 pub fn may_send_while_fenced(message: &[u8]) -> bool {
-    is_in_unreplicated_dialog(message).unwrap_or(false) || is_harmless_response(message)
+    let is_challenge = message.starts_with(b"SIP/2.0 401") || message.starts_with(b"SIP/2.0 407");
+    let is_exempt = |dialog: DialogId| {
+        dialog.is_unreplicated() || (dialog.is_emergency() && is_safe_beside_successor(message))
+    };
+    is_challenge || dialog_of(message).is_some_and(is_exempt) || is_harmless_response(message)
 }
 
-/// `None` if the message names no local dialog. Challenges pass, because an emergency caller is authenticated too.
-fn is_in_unreplicated_dialog(message: &[u8]) -> Option<bool> {
-    if message.starts_with(b"SIP/2.0 401") || message.starts_with(b"SIP/2.0 407") {
-        return Some(true);
-    }
-    let dialog = match message.starts_with(b"SIP/2.0 ") {
+/// The local dialog that an outgoing message names.
+fn dialog_of(message: &[u8]) -> Option<DialogId> {
+    match message.starts_with(b"SIP/2.0 ") {
         true => DialogId::of_tag(parameter(header(message, Header::To)?, "tag=")?),
         false => DialogId::of_branch(parameter(header(message, Header::Via)?, "branch=")?),
-    };
-    Some(dialog?.is_unreplicated())
+    }
+}
+
+/// Whether a message sets a call up, or passes on a party's own hangup. An error response, a re-INVITE or a BYE after a
+/// timeout could end a call that another node has taken over.
+fn is_safe_beside_successor(message: &[u8]) -> bool {
+    if message.starts_with(b"INVITE ") {
+        return header(message, Header::To).is_some_and(|to| parameter(to, "tag=").is_none());
+    }
+    if message.starts_with(b"BYE ") {
+        return header(message, Header::Reason).and_then(|reason| parameter(reason, "cause=")) == Some("16");
+    }
+    ["SIP/2.0 200", "ACK ", "PRACK ", "CANCEL "].iter().any(|start| message.starts_with(start.as_bytes()))
 }
 
 fn parameter<'a>(value: &'a str, name: &str) -> Option<&'a str> {
@@ -164,6 +178,27 @@ mod tests {
             assert_eq!((dialog.origin_node(), dialog.replicated().is_unreplicated()), (NodeId(1), false));
         }
         assert!(may_send_while_fenced(&response("407", "INVITE")), "an emergency caller is challenged too");
+    }
+
+    #[test]
+    fn a_fenced_node_connects_a_replicated_emergency_call_but_does_not_fail_it() {
+        let dialog = DialogId((1 << 64) | 7).emergency();
+        let may_send = |start: &str, more: &str| {
+            let text =
+                format!("{start}\r\nVia: SIP/2.0/UDP a;branch={}\r\n{more}\r\n\r\n", dialog.branch(1, ""));
+            may_send_while_fenced(text.as_bytes())
+        };
+        let tagged = format!("To: <sip:112@a>;tag={dialog}");
+        for start in ["SIP/2.0 200 OK", "ACK sip:a SIP/2.0", "PRACK sip:a SIP/2.0", "CANCEL sip:a SIP/2.0"] {
+            assert!(may_send(start, &tagged), "{start}");
+        }
+        for start in ["SIP/2.0 480 X", "INVITE sip:a SIP/2.0", "UPDATE sip:a SIP/2.0"] {
+            assert!(!may_send(start, &tagged), "{start}");
+        }
+        assert!(may_send("INVITE sip:a SIP/2.0", "To: <sip:112@a>"), "the next carrier is tried");
+        assert!(may_send("BYE sip:a SIP/2.0", "Reason: Q.850;cause=16"));
+        assert!(!may_send("BYE sip:a SIP/2.0", "Reason: Q.850;cause=102;text=\"No media\""));
+        assert!(!dialog.is_unreplicated() && !dialog.replicated().is_emergency());
     }
 
     #[test]

@@ -8,13 +8,14 @@ use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state as state;
 use tandem_state::config::ScheduledCall;
-use tandem_state::{Binding, CallPhase, Flow, LegDirection, LegRecord, NodeId, TenantId, Transport};
+use tandem_state::{Binding, CallPhase, Flow, LegDirection, LegId, LegRecord, NodeId, TenantId, Transport};
 
 use crate::call::{
     self, Call, EndId, FlowPosition, Input, InterruptedCall, Settings, Setup, SetupTarget, SignallingPath,
     Takeover, TakeoverLeg, invite_of, legs_of,
 };
 use crate::context::NodeContext;
+use crate::endpoint::dialog::DialogId;
 use crate::endpoint::nat::address_of;
 use crate::features::{linked_calls, monitoring, scheduled_call};
 use crate::routing::trunks::{self, TrunkLine};
@@ -106,7 +107,7 @@ impl TakeoverPlan {
                 settings.clone(),
             ),
             TakeoverStage::Ringing(ringing_call) => {
-                resume_ringing(ctx, self.record, *ringing_call, media, settings.clone())
+                resume_ringing(ctx, self.record, self.exit_confirmed, *ringing_call, media, settings.clone())
             }
         }
     }
@@ -235,6 +236,7 @@ fn ringing_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<RingingCa
 fn resume_ringing(
     ctx: &NodeContext<'_>,
     record: state::Call,
+    exit_confirmed: bool,
     ringing_call: RingingCall,
     media: &[SocketAddr],
     settings: Settings,
@@ -249,7 +251,13 @@ fn resume_ringing(
         originate_to,
     } = ringing_call;
     let (towards_caller, towards_targets) = media.split_first()?;
-    let (targets, spare_ends) = SetupTarget::allocate(ctx, targets, towards_targets);
+    let (mut targets, spare_ends) = SetupTarget::allocate(ctx, targets, towards_targets);
+    let is_emergency = ctx.view.is_emergency(record.tenant, &record.to.number);
+    let marked = |leg: LegId| LegId::from(DialogId::from(leg).emergency());
+    targets.iter_mut().filter(|_| is_emergency).for_each(|target| target.leg = marked(target.leg));
+    // A previous owner that is still running may connect an emergency call too. With a new To tag, the caller sees two
+    // forks of its INVITE and keeps the first that answers (RFC 3261 section 13.2.2.4).
+    let leg = if is_emergency && !exit_confirmed { marked(ctx.generate_leg_id()) } else { caller.id };
     let is_caller_lost = signalling_path.is_none();
     let signalling_path = signalling_path
         .unwrap_or_else(|| SignallingPath { flow: caller.flow.clone(), sent_by: String::new() });
@@ -268,13 +276,13 @@ fn resume_ringing(
         flow: signalling_path.flow,
         trunk_line: trunk_line(ctx, &caller),
         sent_by: signalling_path.sent_by,
-        leg: caller.id,
+        leg,
         media: *towards_caller,
         targets,
         spare_ends,
         position: flow_position,
         settings,
-        is_emergency: ctx.view.is_emergency(record.tenant, &record.to.number),
+        is_emergency,
         replicates_invite: true,
         originate_to,
     };

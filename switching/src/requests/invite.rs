@@ -389,9 +389,11 @@ impl RequestHandler {
         let (mut targets, spare_ends) = SetupTarget::allocate(ctx, route.targets, towards_targets);
         let mut leg = ctx.generate_leg_id();
         let is_emergency = ctx.view.is_emergency(user.tenant, &route.to.number);
-        if is_emergency && !(ctx.lease.is_valid && ctx.local.has_recent_quorum_contact()) {
+        if is_emergency {
+            let has_quorum = ctx.lease.is_valid && ctx.local.has_recent_quorum_contact();
+            let mark = if has_quorum { DialogId::emergency } else { DialogId::unreplicated };
             let legs = targets.iter_mut().map(|target| &mut target.leg).chain([&mut leg]);
-            legs.for_each(|leg| *leg = DialogId::from(*leg).unreplicated().into());
+            legs.for_each(|leg| *leg = mark(DialogId::from(*leg)).into());
         }
         let setup = Setup {
             id,

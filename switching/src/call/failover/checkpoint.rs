@@ -42,12 +42,15 @@ impl Call {
         kind: Proposal,
         outcome: Option<Result<Reply, Refusal>>,
     ) {
-        if matches!(outcome, Some(Err(Refusal::StaleCallEpoch { .. }))) {
+        if matches!(outcome, Some(Err(Refusal::StaleCallEpoch { .. }))) && !self.outlives_its_lease() {
             // Another node owns the call, and this node has not applied that entry yet.
             return self.on_ownership_lost_by_outcome();
         }
         if outcome.is_none() && matches!(kind, Proposal::Answer | Proposal::Checkpoint) {
             self.schedule_emergency_retry(now);
+        }
+        if matches!((kind, &outcome), (Proposal::Answer | Proposal::Checkpoint, Some(Ok(_)))) {
+            self.is_answer_uncommitted = false;
         }
         match kind {
             Proposal::Create => self.on_create_outcome(now, outcome),

@@ -146,6 +146,7 @@ impl Call {
             frozen: None,
             is_emergency: false,
             emergency_timer_ms: None,
+            is_answer_uncommitted: false,
             early_audio: Default::default(),
             spare_ends,
             deferred_input: None,

@@ -18,6 +18,12 @@ impl Call {
         self.is_emergency && self.creation != Creation::Created
     }
 
+    /// Whether this node keeps the call even if the Raft log moves or ends it. The log knows this emergency call only as
+    /// ringing, so no successor can continue the conversation.
+    pub fn outlives_its_lease(&self) -> bool {
+        self.is_answer_uncommitted && self.frozen.is_none() && matches!(self.phase, Phase::Bridged { .. })
+    }
+
     /// Limits the wait for the answer's checkpoint. A call that began without a quorum does not wait at all.
     pub(in crate::call) fn on_emergency_answered(&mut self, now: Now) {
         if !self.is_emergency {
@@ -57,7 +63,10 @@ impl Call {
         }
         self.emergency_timer_ms = None;
         match self.phase {
-            Phase::Answering { .. } => self.on_answer_outcome(now, Some(Ok(Reply::Done))),
+            Phase::Answering { .. } => {
+                self.is_answer_uncommitted = true;
+                self.on_answer_outcome(now, Some(Ok(Reply::Done)));
+            }
             Phase::Bridged { .. } | Phase::Dialling { .. } => {}
             _ => return,
         }

@@ -1,0 +1,81 @@
+//! Emergency calls that are still ringing when their node's lease expires.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
+
+use crate::support::demo::Demo;
+use crate::support::phone::Phone;
+use crate::support::{SOON, eventually};
+use serde_json::json;
+use std::net::{Ipv4Addr, SocketAddrV4};
+
+/// A caller at this node, and the public safety answering point (PSAP) behind the only trunk.
+fn caller_and_psap(demo: &Demo, node: u8) -> (Phone, Phone) {
+    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, 91), 5060);
+    demo.apply(&json!({
+        "trunks": [{"name": "a", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}],
+        "tenants": [{"name": "acme", "dial_rules": {"country": "44", "emergency": ["999"]}}],
+    }));
+    let account = demo.account_of("acme", "101");
+    (Phone::registered(demo, &account, node), Phone::at(&account, carrier, demo.sip(node)))
+}
+
+fn await_replicated_call(demo: &Demo) {
+    eventually(SOON, "the call is replicated", || demo.items(1, "/v1/calls").pop());
+}
+
+/// Returns once the node rejects a REGISTER for lack of a lease.
+fn await_fenced(demo: &Demo, node: u8) {
+    let mut probe = Phone::new(demo, &demo.account_of("acme", "102"), node);
+    let rejected = || demo.metric(node, "tandem_sip_no_lease_total").unwrap_or(0.0);
+    let before = rejected();
+    eventually(SOON, "the lease expires", || {
+        probe.try_register("", 0, SOON);
+        (rejected() > before).then_some(())
+    });
+}
+
+#[test]
+fn a_ringing_emergency_call_connects_after_the_quorum_and_the_lease_are_lost() {
+    let demo = Demo::start();
+    let (mut ann, mut psap) = caller_and_psap(&demo, 3);
+    let mut out = ann.call("999");
+    let mut inc = psap.ring_incoming();
+    await_replicated_call(&demo);
+    [1, 2].into_iter().for_each(|node| demo.kill(node));
+    await_fenced(&demo, 3);
+
+    psap.answer(&mut inc, 200, "OK");
+    ann.expect(&mut out, 200);
+    psap.await_ack(&inc);
+    assert_eq!(psap.bye(&mut inc).status(), Some(200));
+    assert!(ann.receives("BYE", SOON));
+
+    [1, 2].into_iter().for_each(|node| demo.restart(node));
+    let cdr = eventually(3 * SOON, "the CDR", || demo.items(3, "/v1/cdrs").pop());
+    assert_eq!(cdr["status"], "answered", "{cdr}");
+}
+
+#[cfg(feature = "faults")]
+#[test]
+fn an_emergency_call_that_an_isolated_node_connected_continues_when_the_partition_heals() {
+    let demo = Demo::start();
+    let (mut ann, mut psap) = caller_and_psap(&demo, 3);
+    let mut out = ann.call("999");
+    let mut inc = psap.ring_incoming();
+    await_replicated_call(&demo);
+    for node in ["n1", "n2"] {
+        assert_eq!(demo.fault(3, &format!("cut {node}")), "done");
+    }
+    // The successor dials again. The answer to the first INVITE crosses its CANCEL.
+    let _redialled = psap.ring_incoming();
+    psap.answer(&mut inc, 200, "OK");
+    ann.expect(&mut out, 200);
+    psap.await_ack(&inc);
+
+    assert_eq!(demo.fault(3, "heal"), "done");
+    let log = || std::fs::read_to_string(demo.dir.join("n3/tandem.log")).unwrap_or_default();
+    let has_lease = || demo.get(3, "/readyz").is_ok_and(|(status, _)| status == 200);
+    eventually(3 * SOON, "the node has a new lease", || has_lease().then_some(()));
+    assert!(!log().contains("dropping a call"), "{}", log());
+    assert_eq!(psap.bye(&mut inc).status(), Some(200));
+    assert!(ann.receives("BYE", SOON));
+}
