@@ -6,7 +6,7 @@ use std::time::Duration;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tandem_cluster::Cluster;
 use tandem_state::State;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 
 use crate::audit_queue::AuditQueue;
 use crate::connections::ClientPool;
@@ -37,6 +37,8 @@ pub struct Limits {
     pub body_bytes_max: usize,
     /// Maximum size of an operator's request body, which may hold a provider's whole configuration.
     pub operator_body_bytes_max: usize,
+    /// Maximum concurrent backups. Each keeps a view of the state, and needs 64 MiB to derive its key.
+    pub backups_max: usize,
 }
 
 impl Default for Limits {
@@ -51,6 +53,7 @@ impl Default for Limits {
             heartbeat: Duration::from_secs(10),
             body_bytes_max: 8 * 1024 * 1024,
             operator_body_bytes_max: 512 * 1024 * 1024,
+            backups_max: 2,
         }
     }
 }
@@ -66,6 +69,7 @@ pub struct Api {
     pub(crate) liveness: Arc<Liveness>,
     pub(crate) audit_queue: Arc<AuditQueue>,
     pub(crate) login_throttle: Arc<LoginThrottle>,
+    pub(crate) backups: Arc<Semaphore>,
     consistent_reads: Arc<ConsistentReads>,
     stopping: Arc<watch::Sender<bool>>,
 }
@@ -84,6 +88,7 @@ impl Api {
             login_throttle: Arc::default(),
             consistent_reads: Arc::default(),
             streams: ClientPool::new(limits.streams_max),
+            backups: Arc::new(Semaphore::new(limits.backups_max)),
             stopping: Arc::new(watch::Sender::new(false)),
             cluster,
             switch,

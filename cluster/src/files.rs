@@ -78,9 +78,7 @@ impl Node {
                 let part = blocking(part).await.map_err(|error| error.to_string())?;
                 Ok(encode(&part).into())
             }
-            FileRequest::Replicate { hash } => {
-                Ok(encode(&self.fetch_file(hash, vec![from]).await.is_some()).into())
-            }
+            FileRequest::Replicate { hash } => Ok(encode(&self.fetch_file(hash, vec![from]).await).into()),
         }
     }
 
@@ -107,18 +105,23 @@ impl Node {
 
     /// See `Cluster::file`.
     pub(crate) async fn file(self: &Arc<Self>, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
-        let node = Arc::clone(self);
-        match blocking(move || node.files.read(hash)).await? {
-            Some(bytes) => Ok(Some(bytes)),
-            None => Ok(self.fetch_file(hash, self.replica_nodes()).await),
+        let local = self.read_file(hash).await?;
+        if local.is_some() || !self.fetch_file(hash, self.replica_nodes()).await {
+            return Ok(local);
         }
+        self.read_file(hash).await
+    }
+
+    async fn read_file(self: &Arc<Self>, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
+        let node = Arc::clone(self);
+        blocking(move || node.files.read(hash)).await
     }
 
     /// See `Cluster::fetch_missing_files`.
     pub(crate) async fn fetch_missing_files(self: &Arc<Self>) -> Result<(), FileHash> {
         let needed: BTreeSet<FileHash> = self.shared.view.load_full().files().collect();
         for hash in needed.into_iter().filter(|hash| !self.files.has(*hash)) {
-            if self.fetch_file(hash, self.replica_nodes()).await.is_none() {
+            if !self.fetch_file(hash, self.replica_nodes()).await {
                 return Err(hash);
             }
         }
@@ -131,7 +134,7 @@ impl Node {
         hash: FileHash,
         offset: u64,
     ) -> io::Result<Option<(u64, Vec<u8>)>> {
-        if !self.files.has(hash) && self.fetch_file(hash, self.replica_nodes()).await.is_none() {
+        if !self.files.has(hash) && !self.fetch_file(hash, self.replica_nodes()).await {
             return Ok(None);
         }
         let node = Arc::clone(self);
@@ -148,24 +151,27 @@ impl Node {
         replica_nodes.into_iter().map(|record| record.id).collect()
     }
 
-    /// Fetches and stores a file from the first of these nodes that has an intact copy.
-    async fn fetch_file(self: &Arc<Self>, hash: FileHash, from: Vec<NodeId>) -> Option<Vec<u8>> {
+    /// Fetches and stores a file from the first of these nodes that has an intact copy. Returns whether this node
+    /// has the file now.
+    async fn fetch_file(self: &Arc<Self>, hash: FileHash, from: Vec<NodeId>) -> bool {
+        let Ok(_permit) = self.files.fetches.acquire().await else { return false };
+        if self.files.has(hash) {
+            return true;
+        }
         for source in from {
             let Some(bytes) = self.fetch_from(hash, source).await else { continue };
             if hash_of(&bytes) != hash {
                 tracing::warn!(%hash, %source, "a peer sent a corrupt file");
                 continue;
             }
-            let (node, copy) = (Arc::clone(self), bytes.clone());
-            match blocking(move || node.files.write(&copy)).await {
-                Ok(_) => return Some(bytes),
-                Err(error) => {
-                    tracing::error!(%hash, %error, "cannot write a replicated file");
-                    return None;
-                }
+            let node = Arc::clone(self);
+            let written = blocking(move || node.files.write(&bytes)).await;
+            if let Err(error) = &written {
+                tracing::error!(%hash, %error, "cannot write a replicated file");
             }
+            return written.is_ok();
         }
-        None
+        false
     }
 
     async fn fetch_from(&self, hash: FileHash, source: NodeId) -> Option<Vec<u8>> {
@@ -239,7 +245,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         let needed: BTreeSet<FileHash> = view.files().collect();
         drop(view);
         for hash in needed.iter().filter(|hash| !node.files.has(**hash)) {
-            if node.fetch_file(*hash, node.replica_nodes()).await.is_none() {
+            if !node.fetch_file(*hash, node.replica_nodes()).await {
                 tracing::warn!(%hash, "a referenced file is missing, and no reachable node has it");
             }
         }

@@ -407,6 +407,25 @@ async fn a_torn_log_is_repaired_but_a_corrupt_log_stops_the_node_and_names_the_f
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn more_files_than_a_node_fetches_at_once_reach_every_node() {
+    let world = World::three().await;
+    world.settle().await;
+    let mut transfers = tokio::task::JoinSet::new();
+    for octet in 0..18_u8 {
+        let nodes = [0, 1, 2].map(|offset| world.node((usize::from(octet) + offset) % 3).clone());
+        transfers.spawn(async move {
+            let [first, others @ ..] = nodes;
+            let hash = first.store_file(vec![octet; 200_000]).await.unwrap();
+            for other in others {
+                assert!(other.file(hash).await.unwrap().is_some_and(|file| file == vec![octet; 200_000]));
+            }
+        });
+    }
+    transfers.join_all().await;
+    world.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_voter_cannot_be_removed_while_too_few_others_have_an_intact_archive() {
     let mut world = World::three().await;
     world.propose(0, tenant("acme")).await.outcome.unwrap();

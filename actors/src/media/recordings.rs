@@ -16,7 +16,7 @@ use tandem_state::config::StoredAudio;
 use tandem_state::{CallEpoch, NodeId, Refusal, Role, TenantId};
 use tandem_switching::call::CALLER_NAME_SOURCE;
 use tandem_switching::features::recording;
-use tokio::sync::oneshot;
+use tokio::sync::{Semaphore, oneshot};
 
 use crate::node::LocalNode;
 use crate::peers::messages::{CallPeerMessage, Piece, decode, encode};
@@ -69,6 +69,10 @@ const SCAN_INTERVAL: Duration = Duration::from_secs(2);
 const IDLE_TIME: Duration = Duration::from_secs(6);
 /// A recording with missing pieces is committed as it is after this many checks.
 const CHECKS_MAX: u32 = 10;
+
+/// Limits the recordings that are assembled at once, because each is in memory until it is stored. The others wait on
+/// disk.
+static ASSEMBLIES: Semaphore = Semaphore::const_new(2);
 
 impl Recordings {
     pub(crate) fn open(node: Arc<LocalNode>, directory: PathBuf) -> io::Result<Recordings> {
@@ -215,6 +219,7 @@ impl Recordings {
 
     /// Commits a recording that has ended. After a failure, a later scan retries.
     async fn commit(&self, name: &str, is_over: bool) {
+        let Ok(_permit) = ASSEMBLIES.acquire().await else { return };
         let (reply, read) = oneshot::channel();
         if self.jobs.try_send(DiskJob::Read(name.to_owned(), reply)).is_err() {
             return;

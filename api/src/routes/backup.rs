@@ -1,11 +1,14 @@
 //! Streams an encrypted backup of the cluster while the node runs.
 
 use std::io::{self, Write};
+use std::sync::Arc;
+use std::time::Duration;
 
 use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
+use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use utoipa::ToSchema;
 
@@ -27,6 +30,10 @@ pub(crate) struct BackupBody {
 const PASSPHRASE_MIN: usize = 12;
 /// Chunks that are buffered for a slow client.
 const CHUNKS_MAX: usize = 4;
+/// A backup is aborted if its client reads nothing for this long, so that it does not keep others from starting.
+const STALL_TIMEOUT: Duration = Duration::from_secs(300);
+/// The `Retry-After` while too many backups are running.
+const RETRY_S: u32 = 60;
 
 /// Download a backup
 ///
@@ -43,6 +50,9 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
             format!("the passphrase must have at least {PASSPHRASE_MIN} characters"),
         ));
     }
+    let busy =
+        |_| Problem::too_many("this node is busy with other backups; wait, or use another node", RETRY_S);
+    let permit = Arc::clone(&api.backups).try_acquire_owned().map_err(busy)?;
     let missing = |file| {
         Problem::unavailable(format!(
             "file {file} is not on this node yet, and no other node could supply it; try again"
@@ -54,7 +64,9 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
     let cluster = api.cluster.clone();
     tokio::task::spawn_blocking(move || {
         let errors = chunks.clone();
-        match cluster.backup(&passphrase, ChunkWriter(chunks)) {
+        let outcome = cluster.backup(&passphrase, ChunkWriter(chunks));
+        drop(permit);
+        match outcome {
             Ok(head) => tracing::info!(position = head.position, "backup completed"),
             Err(error) => {
                 tracing::warn!(%error, "backup failed");
@@ -75,7 +87,8 @@ struct ChunkWriter(mpsc::Sender<io::Result<Bytes>>);
 impl Write for ChunkWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let broken_pipe = |_| io::Error::from(io::ErrorKind::BrokenPipe);
-        self.0.blocking_send(Ok(Bytes::copy_from_slice(bytes))).map_err(broken_pipe)?;
+        let sent = self.0.send_timeout(Ok(Bytes::copy_from_slice(bytes)), STALL_TIMEOUT);
+        Handle::current().block_on(sent).map_err(broken_pipe)?;
         Ok(bytes.len())
     }
 

@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sha2::{Digest, Sha256};
 use tandem_state::FileHash;
+use tokio::sync::Semaphore;
 
 use crate::storage::disk::{Disk, replace_file};
 
@@ -21,7 +22,12 @@ pub(crate) struct Files {
     present: Mutex<BTreeSet<FileHash>>,
     /// Serializes writes, because two writers of the same content would share a temporary file.
     writing: Mutex<()>,
+    /// One permit for each file that is being fetched from a peer, and is in memory until it is verified.
+    pub(crate) fetches: Semaphore,
 }
+
+/// The number of files that a node fetches at once.
+const FETCHES_MAX: usize = 4;
 
 impl Files {
     /// Opens the store, and removes temporary files left by a crash.
@@ -40,6 +46,7 @@ impl Files {
             directory,
             present: Mutex::new(present),
             writing: Mutex::default(),
+            fetches: Semaphore::new(FETCHES_MAX),
         })
     }
 
