@@ -122,7 +122,9 @@ fn a_fax_that_cannot_be_stored_is_not_confirmed_to_its_sender() {
     let demo = Demo::start();
     let (desk, office) = (demo.account(), demo.account_of("globex", "101"));
     put(&demo, "PUT", "/v1/tenants/globex/objects/letter", LETTER);
-    demo.apply(&json!({"tenants": [{"name": "globex", "limits": {"storage_mb": 0},
+    demo.apply(&json!({"tenants": [
+        {"name": "acme", "numbers": [{"number": "+442075866660", "to": {"extension": desk.number}}]},
+        {"name": "globex", "limits": {"storage_mb": 0},
         "numbers": [{"number": "+442079460000", "to": {"flow": "fax"}}],
         "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": {"of": office.number}}}}]}]}));
     send_letter(&demo, &desk.number, "+442079460000");

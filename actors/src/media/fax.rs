@@ -286,7 +286,7 @@ async fn store_received(
     if !state.has_storage(fax_call.tenant, 0) {
         return Err(io::Error::other("the tenant's storage quota is exhausted"));
     }
-    let sound = copy_to_store(&faxes.cluster, &folder.join("fax.pdf")).await?;
+    let pdf = copy_to_store(&faxes.cluster, &folder.join("fax.pdf")).await?;
     let now = faxes.cluster.now();
     let message = VoicemailMessage {
         id: VoicemailMessage::id_of(now, fax_call.call, 0),
@@ -295,7 +295,7 @@ async fn store_received(
         name: fax_call.from.name.clone(),
         time: now,
         call: fax_call.call,
-        sound,
+        sound: pdf,
         pages,
         gaps: u32::from(!is_complete),
         ..VoicemailMessage::default()

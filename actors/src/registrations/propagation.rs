@@ -10,8 +10,8 @@ use tokio::task::JoinSet;
 
 use crate::peers::messages::{CallPeerRequest, encode};
 
-/// The longest time that a slow or failed node can delay the response.
-pub(crate) const WAIT_MAX: Duration = Duration::from_secs(1);
+/// The timeout for one round of requests. A response waits for at most two: the one in flight, and its own.
+pub(crate) const WAIT_MAX: Duration = Duration::from_millis(500);
 
 /// Batches the waits: one request to each node is in flight at a time, however many phones register.
 #[derive(Default)]
@@ -21,16 +21,13 @@ pub(crate) struct Propagation {
 }
 
 impl Propagation {
-    /// Returns when every full node with a lease has applied this node's current view, or after [`WAIT_MAX`].
+    /// Returns when every full node with a lease has applied this node's current view, or has timed out.
     pub(crate) async fn wait(&self, cluster: &Cluster) {
         let position = cluster.view().position;
-        let round = async {
-            let mut awaited = self.awaited.lock().await;
-            if *awaited < position {
-                *awaited = await_other_nodes(cluster).await;
-            }
-        };
-        let _ = tokio::time::timeout(WAIT_MAX, round).await;
+        let mut awaited = self.awaited.lock().await;
+        if *awaited < position {
+            *awaited = await_other_nodes(cluster).await;
+        }
     }
 }
 

@@ -146,7 +146,7 @@ impl Call {
         if !is_caller_lost && call.originate_to.is_none() {
             call.emit(Output::Adopt { invite, flow });
         }
-        if !record.legs.contains(&call.caller.id) {
+        if call.is_emergency && !record.legs.contains(&call.caller.id) {
             // The caller has a new leg, so no stored leg remains.
             call.discarded_legs.extend(record.legs.iter().copied());
         }

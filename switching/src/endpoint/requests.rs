@@ -32,9 +32,9 @@ pub(crate) fn not_ready_response(ctx: &NodeContext<'_>) -> Answer {
 
 /// Whether the request starts an emergency call, belongs to an unreplicated one, or is needed to connect another one.
 fn is_accepted_while_fenced(ctx: &NodeContext<'_>, request: &Message) -> bool {
-    let is_early = matches!(request.method(), Method::Prack);
+    let is_prack = matches!(request.method(), Method::Prack);
     match DialogId::of_incoming(request) {
-        Some(dialog) => dialog.is_unreplicated() || (dialog.is_emergency() && is_early),
+        Some(dialog) => dialog.is_unreplicated() || (dialog.is_emergency() && is_prack),
         None => requests::is_emergency_invite(ctx, request),
     }
 }

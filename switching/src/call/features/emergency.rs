@@ -18,8 +18,8 @@ impl Call {
         self.is_emergency && self.creation != Creation::Created
     }
 
-    /// Whether this node keeps the call even if the Raft log moves or ends it. The log knows this emergency call only as
-    /// ringing, so no successor can continue the conversation.
+    /// Whether this node keeps the call even if the Raft log moves or ends it. The log knows this emergency call only
+    /// as ringing, so no successor can continue the conversation.
     pub fn outlives_its_lease(&self) -> bool {
         self.is_answer_uncommitted && self.frozen.is_none() && matches!(self.phase, Phase::Bridged { .. })
     }
