@@ -24,8 +24,8 @@ pub struct RegisterRequest<'a> {
     /// Zero removes the binding.
     pub expires_s: u32,
     pub user_agent: &'a str,
-    /// The digest credentials, and whether a proxy asked for them.
-    pub credentials: Option<(&'a str, bool)>,
+    /// The digest credentials for each challenge, and whether a proxy asked for them.
+    pub credentials: &'a [(String, bool)],
 }
 
 impl RegisterRequest<'_> {
@@ -42,9 +42,9 @@ impl RegisterRequest<'_> {
             headers::Expires::from(self.expires_s).into(),
             headers::UserAgent::new(self.user_agent).into(),
         ];
-        headers.extend(self.credentials.map(|(value, is_for_proxy)| match is_for_proxy {
-            true => rsip::Header::from(headers::ProxyAuthorization::new(value)),
-            false => headers::Authorization::new(value).into(),
+        headers.extend(self.credentials.iter().map(|(value, is_for_proxy)| match *is_for_proxy {
+            true => rsip::Header::from(headers::ProxyAuthorization::new(value.as_str())),
+            false => headers::Authorization::new(value.as_str()).into(),
         }));
         headers.push(headers::ContentLength::default().into());
         let request = rsip::Request {

@@ -55,8 +55,8 @@ pub struct TrunkRegistration {
     phase: Phase,
     cseq: u32,
     expires_s: u32,
-    /// The challenge to answer in the next request, and whether a proxy sent it.
-    challenge: Option<(String, bool)>,
+    /// The challenges to answer in the current attempt: at most one of a proxy and one of the registrar.
+    challenges: Vec<Challenge>,
     /// The challenges of the current attempt: whether each came from a proxy, and whether it reported a stale nonce.
     answered: Vec<(bool, bool)>,
     /// Consecutive failed attempts.
@@ -66,6 +66,29 @@ pub struct TrunkRegistration {
     /// The flow and Contact of the last request. The registration stays at that address while it responds.
     last: Option<(Flow, String)>,
     is_ending: bool,
+}
+
+#[derive(Debug, Clone)]
+struct Challenge {
+    value: String,
+    is_from_proxy: bool,
+    /// The requests that have answered it.
+    nonce_count: u32,
+}
+
+impl Challenge {
+    /// The credentials for the next request, and whether they are for a proxy.
+    fn answer(&mut self, auth: &Login, uri: &str, cnonce: &str) -> Option<(String, bool)> {
+        self.nonce_count += 1;
+        let challenge = ServerChallenge::parse(&self.value).ok()?;
+        let ha1 = match challenge.algorithm {
+            Algorithm::Md5 => ha1_md5,
+            Algorithm::Sha256 => ha1_sha256,
+        };
+        let ha1 = ha1(&auth.username, challenge.realm, &auth.password.0);
+        let client = ClientCredentials { username: &auth.username, ha1: &ha1, cnonce, nc: self.nonce_count };
+        Some((challenge.authorization(client, Method::Register.as_str(), uri), self.is_from_proxy))
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,7 +107,7 @@ impl TrunkRegistration {
             phase: Phase::Due { at_ms: 0 },
             cseq: 0,
             expires_s: EXPIRES_S,
-            challenge: None,
+            challenges: Vec::new(),
             answered: Vec::new(),
             failures: 0,
             failed_addresses: Vec::new(),
@@ -133,8 +156,8 @@ impl TrunkRegistration {
 
     /// Makes the next request due at once.
     pub fn refresh(&mut self) {
-        (self.phase, self.challenge) = (Phase::Due { at_ms: 0 }, None);
-        self.answered.clear();
+        self.phase = Phase::Due { at_ms: 0 };
+        self.forget_challenges();
     }
 
     /// Removes the binding at the carrier, if there may be one.
@@ -184,7 +207,7 @@ impl TrunkRegistration {
             cseq: self.cseq,
             expires_s: if self.is_ending { 0 } else { self.expires_s },
             user_agent: product,
-            credentials: credentials.as_ref().map(|(value, is_for_proxy)| (value.as_str(), *is_for_proxy)),
+            credentials: &credentials,
         };
         let message = request.build()?;
         self.last = Some((flow.clone(), contact));
@@ -210,18 +233,16 @@ impl TrunkRegistration {
             .find_map(|(proxy, hop)| Some((domain(&self.trunk, proxy), flow(ctx, *hop, proxy.host)?)))
     }
 
-    /// Answers the pending challenge. Each nonce is used once; the next request is challenged again.
-    fn credentials(&mut self, auth: &Login, uri: &str) -> Option<(String, bool)> {
-        let (value, is_from_proxy) = self.challenge.take()?;
-        let challenge = ServerChallenge::parse(&value).ok()?;
-        let ha1 = match challenge.algorithm {
-            Algorithm::Md5 => ha1_md5,
-            Algorithm::Sha256 => ha1_sha256,
-        };
-        let ha1 = ha1(&auth.username, challenge.realm, &auth.password.0);
+    /// Answers the challenges of the current attempt (section 22.3).
+    fn credentials(&mut self, auth: &Login, uri: &str) -> Vec<(String, bool)> {
         let cnonce = format!("{:08x}", self.cseq);
-        let client = ClientCredentials { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc: 1 };
-        Some((challenge.authorization(client, Method::Register.as_str(), uri), is_from_proxy))
+        self.challenges.iter_mut().filter_map(|challenge| challenge.answer(auth, uri, &cnonce)).collect()
+    }
+
+    /// A nonce serves one attempt; the next attempt is challenged again.
+    fn forget_challenges(&mut self) {
+        self.challenges.clear();
+        self.answered.clear();
     }
 
     /// Handles a response. One to an earlier request is ignored.
@@ -250,7 +271,8 @@ impl TrunkRegistration {
             return false;
         }
         self.answered.push((is_from_proxy, is_stale));
-        self.challenge = Some((value.to_owned(), is_from_proxy));
+        self.challenges.retain(|challenge| challenge.is_from_proxy != is_from_proxy);
+        self.challenges.push(Challenge { value: value.to_owned(), is_from_proxy, nonce_count: 0 });
         true
     }
 
@@ -267,7 +289,7 @@ impl TrunkRegistration {
         let half_ms = u64::from(granted.unwrap_or(self.expires_s).min(self.expires_s)) * 500;
         let remote = self.last.as_ref().map(|(flow, _)| flow.remote);
         self.failed_addresses.retain(|failed| Some(*failed) != remote);
-        self.answered.clear();
+        self.forget_challenges();
         (self.status, self.failures) = (RegistrationStatus::Registered, 0);
         let wait_ms = if half_ms == 0 { RETRY_MS } else { half_ms.max(REFRESH_MIN_MS) };
         self.phase = Phase::Due { at_ms: ctx.now.steady_ms + wait_ms };
@@ -275,7 +297,7 @@ impl TrunkRegistration {
 
     /// Ends the attempt. After a timeout or 5xx, an address that has not failed yet is tried at once.
     fn fail(&mut self, ctx: &NodeContext<'_>, status: u16, retry_after_ms: Option<u64>) {
-        self.answered.clear();
+        self.forget_challenges();
         if self.is_ending {
             self.phase = Phase::Over;
             return;

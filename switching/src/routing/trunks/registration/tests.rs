@@ -113,6 +113,21 @@ fn a_repeated_challenge_is_a_failure_unless_the_nonce_was_stale() {
 }
 
 #[test]
+fn a_proxys_challenge_is_answered_again_beside_the_registrars() {
+    let mut carrier = Carrier::new(&trunk());
+    carrier.respond(407, "Proxy-Authenticate: Digest realm=\"p\", nonce=\"m\", qop=\"auth\"\r\n");
+    carrier.respond(401, CHALLENGE);
+    let (request, _) = carrier.respond(200, "");
+    assert!(request.header(Header::ProxyAuthorization).unwrap().contains("nc=00000002"));
+    assert!(request.header(Header::Authorization).is_some());
+    let (refresh, _) = carrier.respond(200, "");
+    assert_eq!(
+        [Header::ProxyAuthorization, Header::Authorization].map(|name| refresh.header(name)),
+        [None; 2]
+    );
+}
+
+#[test]
 fn the_removal_answers_its_challenge() {
     let mut carrier = Carrier::registered();
     carrier.registration.end();
