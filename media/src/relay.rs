@@ -175,6 +175,7 @@ impl Relay {
 
     /// Rewrites the packet in place for its next sink. Send it, then call again with the same buffer.
     pub fn forward(&mut self, fan_out: &mut FanOut, packet: &mut [u8]) -> Option<Forward> {
+        let has_processors = self.has_processors();
         loop {
             let source = self.end_mut(fan_out.source.end)?;
             let (sink, translation) = source.sinks.get(fan_out.next_sink)?;
@@ -186,6 +187,9 @@ impl Relay {
             };
             let Some(sink) = self.end_mut(end) else { continue };
             let Some(to) = sink.target().filter(|_| !sink.is_sending_dtmf()) else { continue };
+            if has_processors {
+                sink.note_relayed(fan_out.now_us, payload_type);
+            }
             let header = sink.rewrite(fan_out, payload_type, packet.len());
             packet::write(header, packet);
             return Some(Forward { end, to });

@@ -10,7 +10,7 @@ use super::{Forward, Relay};
 use crate::codec::Coding;
 use crate::packet::Header;
 use crate::plan::{EndId, OutgoingDtmf, PayloadType};
-use crate::processor::{FRAME, FRAME_US, event_code};
+use crate::processor::{FRAME, FRAME_US, PayloadKind, event_code};
 
 /// The length of a digit: 100 ms.
 const FRAMES: u16 = 5;
@@ -18,6 +18,8 @@ const FRAMES: u16 = 5;
 const REPEATS: u16 = 2;
 /// The pause between two digits.
 const PAUSE_US: u64 = 60_000;
+/// How long a relayed event withholds generated audio. An event's packets are up to 50 ms apart.
+const RELAYED_EVENT_US: u64 = 60_000;
 /// Digits that may wait. Further ones are dropped.
 const QUEUE_MAX: usize = 32;
 /// The event's level: -10 dBm0.
@@ -70,7 +72,8 @@ impl DtmfSender {
         let code = *self.queue.front().filter(|_| now_us + FRAME_US / 2 >= self.next_us)?;
         let packets = if self.payload.codec.is_event() { FRAMES + REPEATS } else { FRAMES };
         let number = self.sent;
-        (self.sent, self.next_us) = ((number + 1) % packets, now_us + FRAME_US);
+        let due_us = if number == 0 { now_us } else { self.next_us };
+        (self.sent, self.next_us) = ((number + 1) % packets, due_us + FRAME_US);
         if self.sent == 0 {
             self.queue.pop_front();
             self.next_us += PAUSE_US;
@@ -92,6 +95,19 @@ impl Relay {
 impl End {
     pub(super) fn is_sending_dtmf(&self) -> bool {
         self.dtmf.as_ref().is_some_and(|sender| sender.sent > 0)
+    }
+
+    /// Notes that a packet of this payload type is relayed to the party. Generated audio between the packets of an
+    /// event would give each of them a new timestamp, and the party would count as many digits.
+    pub(super) fn note_relayed(&mut self, now_us: u64, payload_type: u8) {
+        if matches!(self.payloads.kind(payload_type), PayloadKind::TelephoneEvent) {
+            self.relayed_event_until_us = now_us + RELAYED_EVENT_US;
+        }
+    }
+
+    /// Whether generated audio must wait for a digit, relayed or generated.
+    pub(super) fn withholds_audio(&self, now_us: u64) -> bool {
+        self.is_sending_dtmf() || now_us < self.relayed_event_until_us
     }
 
     fn send_dtmf(&mut self, now_us: u64, out: &mut [u8]) -> Option<(SocketAddr, usize)> {

@@ -42,6 +42,8 @@ pub(super) struct End {
     pub(super) last_rtp_us: Option<u64>,
     pub(super) keepalive: Option<Keepalive>,
     pub(super) dtmf: Option<Box<DtmfSender>>,
+    /// Until when a relayed DTMF event takes the place of generated audio.
+    pub(super) relayed_event_until_us: u64,
     pub(super) packetizer: Option<Box<Packetizer>>,
     /// The payload type of DTMF events to report, and the timestamp of the last event.
     dtmf_payload_type: Option<u8>,
@@ -84,6 +86,7 @@ impl End {
             last_rtp_us: None,
             keepalive: None,
             dtmf: None,
+            relayed_event_until_us: 0,
             packetizer: None,
             dtmf_payload_type: None,
             last_dtmf_timestamp: None,
@@ -114,7 +117,7 @@ impl End {
         self.latch.set_signalled(now_us, SignalledPeer { sdp_address, sip_source, symmetric, uses_ice });
         self.latch.trust(&plan.trusted_networks);
         self.dtmf = DtmfSender::planned(self.dtmf.take(), plan.outgoing_dtmf.as_ref());
-        self.packetizer = Packetizer::planned(self.packetizer.take(), plan.ptime_ms);
+        self.set_ptime(plan.ptime_ms);
         if self.latch.latched().is_none() {
             self.incoming.redirect();
         }
@@ -129,6 +132,15 @@ impl End {
             // Unchanged keys keep their rollover counters and replay lists.
             Some(keys) if self.srtp.as_ref().is_some_and(|srtp| srtp.has_keys(keys)) => {}
             keys => self.srtp = keys.map(|keys| Box::new(Srtp::new(keys))),
+        }
+    }
+
+    /// Each packet time has its own sequence numbers, so a change starts a new source.
+    fn set_ptime(&mut self, ptime_ms: Option<u16>) {
+        let before = self.packetizer.as_deref().map(Packetizer::octets);
+        self.packetizer = Packetizer::planned(self.packetizer.take(), ptime_ms);
+        if self.packetizer.as_deref().map(Packetizer::octets) != before {
+            self.outgoing.source_restarted();
         }
     }
 

@@ -38,6 +38,10 @@ impl Packetizer {
         Some(before.filter(|before| before.octets == octets).unwrap_or_else(|| Box::new(new())))
     }
 
+    pub(super) fn octets(&self) -> usize {
+        self.octets
+    }
+
     /// Adds a frame, and returns the packet that it completes. A gap or another source discards a partial packet.
     pub(super) fn push(&mut self, (source, number): (EndId, u32), frame: &[u8]) -> Option<Packet> {
         let following = number.wrapping_add(1);

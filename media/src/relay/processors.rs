@@ -184,7 +184,7 @@ impl End {
         out: &mut [u8],
         encode_payload: impl FnOnce(&mut End, (u8, Coding), &mut [u8]) -> Option<usize>,
     ) -> Option<(SocketAddr, usize)> {
-        let (payload_type, coding) = self.payloads.send_codec().filter(|_| !self.is_sending_dtmf())?;
+        let (payload_type, coding) = self.payloads.send_codec().filter(|_| !self.withholds_audio(now_us))?;
         if self.packetizer.is_some() && coding != Coding::Opus {
             let mut frame = [0; FRAME];
             encode_payload(self, (payload_type, coding), &mut frame).filter(|length| *length == FRAME)?;

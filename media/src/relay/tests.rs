@@ -1,5 +1,7 @@
 //! Tests of the exact output of whole sessions.
 
+mod per_leg;
+
 use std::net::SocketAddr;
 
 use proptest::prelude::*;
