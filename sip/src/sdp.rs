@@ -116,6 +116,12 @@ impl Sdp {
         lines().find(|line| relay::is_relayable(line)).or_else(|| lines().next())
     }
 
+    /// Of several audio lines, the one at the position that the other side's SDP uses. Otherwise as [`Sdp::audio`].
+    pub fn audio_agreed_with(&self, other: Option<&Sdp>) -> Option<&Media> {
+        let line = other.and_then(relay::main_line).and_then(|at| self.media.get(at));
+        line.filter(|line| line.kind == "audio" && line.port != 0).or_else(|| self.audio())
+    }
+
     /// Where the media of this line is to be sent: address and port. `None` for a rejected line.
     pub fn destination<'a>(&'a self, media: &'a Media) -> Option<(&'a str, u16)> {
         let connection = media.connection.as_ref().or(self.connection.as_ref())?;

@@ -224,6 +224,32 @@ impl Media {
         }
     }
 
+    /// Gives each dynamic payload type of this answer the number that its codec has in `offer`. The line stays as it is
+    /// if two formats would get the same number.
+    pub fn adopt_payload_types(&mut self, offer: &Media) {
+        let dynamic: Vec<Codec> =
+            self.codecs().into_iter().filter(|codec| codec.payload_type >= 96).collect();
+        let renumbered = |format: &str| {
+            let codec = dynamic.iter().find(|codec| format.parse() == Ok(codec.payload_type));
+            let number = codec.and_then(|codec| offer.payload_type_for(codec));
+            number.map_or_else(|| format.to_owned(), |number| number.to_string())
+        };
+        let formats: Vec<String> = self.formats.iter().map(|format| renumbered(format)).collect();
+        let distinct = formats.iter().collect::<std::collections::BTreeSet<_>>().len();
+        if formats == self.formats || distinct < formats.len() {
+            return;
+        }
+        self.formats = formats;
+        let names_format =
+            |name: &str| ["rtpmap", "fmtp", "rtcp-fb"].iter().any(|one| name.eq_ignore_ascii_case(one));
+        let attributes = self.attributes.iter_mut().filter(|attribute| names_format(&attribute.name));
+        for value in attributes.filter_map(|attribute| attribute.value.as_mut()) {
+            if let Some((format, rest)) = value.split_once(' ') {
+                *value = format!("{} {rest}", renumbered(format));
+            }
+        }
+    }
+
     /// Keeps the formats that the other side's line has too, under whichever number.
     pub fn retain_shared_with(&mut self, other: &Media) {
         let codecs = self.codecs();

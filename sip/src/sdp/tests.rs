@@ -176,3 +176,21 @@ fn invalid_sdp_gives_a_specific_error() {
     assert_eq!(Sdp::parse(&format!("{OFFER}{}", "a=x\r\n".repeat(600))), Err(SdpError::TooLong));
     assert_eq!(Sdp::parse(""), Err(SdpError::Version));
 }
+
+#[test]
+fn an_answer_adopts_the_offers_dynamic_payload_types_unless_they_collide() {
+    let adopted = |formats: &str| {
+        let text = format!(
+            "v=0\r\no=bob 1 1 IN IP4 10.0.0.2\r\ns=-\r\nc=IN IP4 10.0.0.2\r\nt=0 0\r\n\
+             m=audio 5000 RTP/AVP {formats}\r\n\
+             a=rtpmap:96 telephone-event/8000\r\na=fmtp:96 0-15\r\na=rtpmap:101 iLBC/8000\r\n"
+        );
+        let mut line = Sdp::parse(&text).unwrap().media.remove(0);
+        line.adopt_payload_types(offer().audio().unwrap());
+        line
+    };
+    let line = adopted("8 96");
+    assert_eq!(line.formats, ["8", "101"]);
+    assert_eq!((line.telephone_event(), line.attribute("fmtp")), (Some(101), Some("101 0-15")));
+    assert_eq!(adopted("8 96 101").formats, ["8", "96", "101"]);
+}

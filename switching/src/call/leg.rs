@@ -81,6 +81,8 @@ pub struct Leg {
     /// DTMF digits collected towards an in-call feature code.
     pub(super) dtmf: super::features::transfer::DtmfCollector,
     pub(super) generated_dtmf: super::media::dtmf::GeneratedDtmf,
+    /// The SDP answer that an UPDATE in the early dialog has replaced.
+    pub(super) superseded_answer: Option<Arc<str>>,
     /// The target has a channel limit, so the INVITE waits until a channel is reserved in the Raft log.
     pub(super) has_channel_limit: bool,
     /// The INVITE requests auto-answer.

@@ -78,6 +78,11 @@ impl Leg {
         let mut offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
         let mut far = Sdp::parse(far).ok()?;
         offer.iter_mut().for_each(|offer| self.choose_audio_line(offer, &mut far));
+        // Many phones expect their own numbers in the answer. The media plan maps them to the other leg's.
+        let answered = relay::main_line(&far).and_then(|at| far.media.get_mut(at));
+        if let Some((answered, offered)) = answered.zip(offer.as_ref().and_then(Sdp::audio)) {
+            answered.adopt_payload_types(offered);
+        }
         Some(self.build_relayed_sdp(&far, offer.as_ref()))
     }
 
@@ -202,7 +207,7 @@ impl Leg {
         let Some((offer, answer)) = read(&self.media.local).zip(read(&self.media.remote)) else {
             return false;
         };
-        let Some(offered) = offer.audio() else { return false };
+        let Some(offered) = offer.audio_agreed_with(Some(&answer)) else { return false };
         let Some(answered) = answer.audio() else { return answer.media.iter().all(|line| line.port == 0) };
         // A payload type that the answer does not define has the meaning that the offer gave it.
         let types = answered.formats.iter().filter_map(|format| format.parse().ok());
@@ -268,9 +273,12 @@ impl Leg {
     pub(super) fn with_local_ports<T>(&self, shape: &Sdp, build: impl FnOnce(&LocalMedia<'_>) -> T) -> T {
         let here = self.media.local_address;
         let port_of = |(which, line): (_, &Media)| {
-            // A further audio line is an alternative to the main one. An encrypted leg is offered no plain alternative.
+            // A further audio line is an alternative to the main one. An encrypted leg is offered no plain alternative,
+            // and neither is a trunk with a codec list, which applies to the main line.
             if line.kind == "audio" {
-                return (self.media.key.is_none() && self.media.webrtc.is_none()).then_some(here.port());
+                let takes_any_codec = self.trunk_line.as_ref().is_none_or(|trunk| trunk.codecs.is_empty());
+                let is_plain = self.media.key.is_none() && self.media.webrtc.is_none();
+                return (is_plain && takes_any_codec).then_some(here.port());
             }
             // WebRTC clients bundle all streams on one transport, on which Tandem carries only audio.
             let line = self
@@ -345,7 +353,8 @@ impl Leg {
         let (local, remote) = (read(&self.media.local), read(&self.media.remote));
         let theirs = remote.as_ref().and_then(Sdp::audio);
         let mut payloads = Vec::new();
-        for codec in local.as_ref().and_then(Sdp::audio).map(Media::codecs).unwrap_or_default() {
+        let line = local.as_ref().and_then(|local| local.audio_agreed_with(remote.as_ref()));
+        for codec in line.map(Media::codecs).unwrap_or_default() {
             let number = theirs.map_or(Some(codec.payload_type), |theirs| theirs.payload_type_for(&codec));
             let (Some(number), ours) = (number, payload(codec)) else { continue };
             if number != ours.number {
@@ -354,6 +363,20 @@ impl Leg {
             payloads.push(PayloadType { is_receive_only: number != ours.number, ..ours });
         }
         payloads
+    }
+
+    /// Whether the peer's SDP lists a primary codec of `other`.
+    pub(super) fn shares_codec_with(&self, other: &str) -> bool {
+        let audio = |text: &str| Sdp::parse(text).ok()?.audio().cloned();
+        let lines = self.media.remote.as_deref().and_then(audio).zip(audio(other));
+        lines.is_some_and(|(own, other)| {
+            other.codecs().iter().any(|codec| !codec.is_auxiliary() && own.payload_type_for(codec).is_some())
+        })
+    }
+
+    /// Whether the peer has another payload type for a codec than our SDP has.
+    fn has_renumbered_payload(&self) -> bool {
+        self.payloads().iter().any(|payload| payload.is_receive_only)
     }
 
     /// Whether our last SDP put this peer on hold.
@@ -401,7 +424,7 @@ impl Leg {
     pub(super) fn negotiated_payload(&self) -> Option<tandem_sip::sdp::Codec> {
         let local = Sdp::parse(self.media.local.as_deref()?).ok()?;
         let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
-        let mut line = local.audio()?.clone();
+        let mut line = local.audio_agreed_with(remote.as_ref())?.clone();
         if let Some(remote_line) = remote.as_ref().and_then(Sdp::audio) {
             line.retain_shared_with(remote_line);
         }
@@ -466,7 +489,11 @@ impl Call {
             let (one, other) = (self.caller.media.end, callee.media.end);
             let both = [(one, other), (other, one)].map(|(from, to)| ProcessorPlan::Transcoder { from, to });
             plan.processors.extend(both);
-        } else if callee.direction == LegDirection::In || self.caller.is_link() {
+        } else if callee.direction == LegDirection::In
+            || self.caller.is_link()
+            || callee.offers_own_codecs
+            || [&self.caller, callee].into_iter().any(Leg::has_renumbered_payload)
+        {
             // Each leg has its own payload type numbers.
             self.set_payloads(&mut plan, callee);
         }

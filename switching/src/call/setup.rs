@@ -358,6 +358,7 @@ pub(super) fn leg(
         min_se: None,
         pending_ping: None,
         generated_dtmf: Default::default(),
+        superseded_answer: None,
     }
 }
 

@@ -8,6 +8,7 @@ use tandem_sip::transaction::ServerKey;
 use tandem_state::LegId;
 
 use crate::call::leg::{Leg, Stage};
+use crate::call::signalling::messages;
 use crate::call::{Call, Output, Phase};
 use crate::machine::Now;
 
@@ -37,6 +38,8 @@ impl Leg {
         let mut offer = Sdp::parse(offer).ok()?;
         let mut in_use = Sdp::parse(self.media.local.as_deref()?).ok()?;
         let codec = self.negotiated_payload()?;
+        // An offer without the codec in use is refused.
+        offer.audio()?.payload_type_for(&codec)?;
         for line in in_use.media.iter_mut().filter(|line| line.kind == "audio") {
             let events = line.telephone_event();
             line.retain_formats(|format| {
@@ -52,8 +55,16 @@ impl Leg {
         {
             line.retain_formats(|format| agreed.formats.iter().any(|agreed| agreed == format));
         }
-        self.media.remote = Some(offer.to_string().into());
+        let replaced = self.media.remote.replace(offer.to_string().into());
+        self.superseded_answer = self.superseded_answer.take().or(replaced);
         Some(self.set_local_sdp(answer))
+    }
+
+    /// The SDP in a response to the initial INVITE. A response may repeat the first answer even after an UPDATE, and
+    /// that must not undo the UPDATE (RFC 6337 section 3.1).
+    pub(in crate::call) fn sdp_of_response(&self, response: &Message) -> Option<Arc<str>> {
+        let sdp = messages::sdp_body(response)?;
+        if self.superseded_answer.as_ref() == Some(&sdp) { self.media.remote.clone() } else { Some(sdp) }
     }
 }
 
@@ -78,6 +89,14 @@ impl Call {
         }
         self.set_media();
         true
+    }
+
+    /// The leg that gets a digit which leg `id` sends by INFO before the answer, as for an IVR in early media.
+    pub(in crate::call) fn early_dtmf_target(&self, id: LegId) -> Option<LegId> {
+        let is_two_way =
+            matches!(self.phase, Phase::Dialling { .. }) && self.early_audio != EarlyAudio::OneWay;
+        let callee = self.early_media_leg.filter(|_| is_two_way && id == self.caller.id)?;
+        self.find_leg(callee).filter(|leg| leg.takes_dtmf_in_media()).map(|leg| leg.id)
     }
 
     /// Starts the limit of the trunks of the caller and of leg `id`, unless one runs already.

@@ -35,7 +35,7 @@ impl Call {
         leg.update_session_from_2xx(now, message);
         leg.answered = Some(now.cluster);
         // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
-        let sdp = super::messages::sdp_body(message).or_else(|| leg.media.remote.clone());
+        let sdp = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
         leg.media.remote = sdp;
         leg.ack_due = Some(leg.first_cseq());
         if leg.is_answered_without_srtp() || leg.is_answered_without_offered_codec() {
@@ -63,11 +63,9 @@ impl Call {
         let is_proposed = is_proposed && self.keeps_early_codec(id);
         match self.caller.stage {
             Stage::Invited { .. } if has_own_codecs => {
-                if !self.caller.answer_with(&sdp) && self.caller.own_sdp().is_none() {
+                if self.answer_caller_with_its_codecs(id, &sdp).is_none() {
                     return self.finish(now, Cause::MediaNotAcceptable);
                 }
-                self.caller.store_negotiated_codec();
-                self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
             }
             Stage::Invited { .. } if is_proposed => {}
             Stage::Invited { .. } => {
@@ -84,6 +82,21 @@ impl Call {
             self.propose_answer();
         }
         self.on_emergency_answered(now);
+    }
+
+    /// Builds the caller's SDP answer where leg `id` was offered Tandem's own codecs and has answered with `sdp`. If
+    /// the caller did not offer that codec, Tandem transcodes.
+    pub(in crate::call) fn answer_caller_with_its_codecs(
+        &mut self,
+        id: LegId,
+        sdp: &str,
+    ) -> Option<Arc<str>> {
+        if !self.caller.shares_codec_with(sdp) || !self.caller.answer_with(sdp) {
+            self.caller.own_sdp()?;
+        }
+        self.caller.store_negotiated_codec();
+        self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
+        self.caller.media.local.clone()
     }
 
     /// Proposes the answer's checkpoint. The caller's 200 is sent after the commit.

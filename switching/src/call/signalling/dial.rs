@@ -90,6 +90,7 @@ impl Call {
         leg.invited_at_ms = now.steady_ms;
         leg.is_ringing = false;
         leg.last_rseqs.clear();
+        leg.superseded_answer = None;
         leg.initial_invite = Some(invite.clone());
         leg.stage = Stage::Inviting { invite: invite.clone(), provisional: false, cancel: None };
         let (id, flow) = (leg.id, leg.flow.clone());
@@ -385,9 +386,9 @@ impl Call {
     /// caller.
     fn relay_early_media(&mut self, now: Now, id: LegId, message: &Message) -> Option<std::sync::Arc<str>> {
         let offered = self.caller.media.remote.is_some() && self.caller.stage != Stage::Confirmed;
-        let sdp = super::messages::sdp_body(message)?;
         let has_responded = self.early_media_leg == Some(id);
         let leg = self.leg_mut(id)?;
+        let (sdp, has_own_codecs) = (leg.sdp_of_response(message)?, leg.offers_own_codecs);
         let is_known = has_responded && leg.media.remote.as_ref() == Some(&sdp);
         leg.media.remote = Some(sdp.clone());
         if !offered || *self.early_media_leg.get_or_insert(id) != id {
@@ -397,6 +398,7 @@ impl Call {
             return self.caller.media.local.clone();
         }
         let local = match self.keeps_early_codec(id) {
+            _ if has_own_codecs => self.answer_caller_with_its_codecs(id, &sdp),
             true => self.caller.media.local.clone(),
             false => self.caller.relay_answer(&sdp),
         };

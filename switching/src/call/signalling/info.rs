@@ -36,6 +36,10 @@ impl Call {
                 .into_iter()
                 .for_each(|(end, digit)| self.on_dtmf(now, end, digit));
         }
+        if let Some((callee, digit)) = self.early_dtmf_target(id).zip(digit(&message)) {
+            self.respond_without_body(id, key, &message, 200, None);
+            return self.send_dtmf_in_media(callee, digit);
+        }
         let peer = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Bridged { .. }));
         let (Some(peer), true) = (peer, self.infos.len() < INFOS_MAX) else {
             return self.respond_without_body(id, key, &message, 500, Some(1));

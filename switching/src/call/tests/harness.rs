@@ -40,6 +40,8 @@ pub(super) struct Harness {
     pub(super) now_ms: u64,
     pub(super) over: bool,
     pub(super) whole: bool,
+    /// Media plans are shown with their links, payload types and DTMF.
+    shows_details: bool,
     /// Outputs that have not been rendered yet.
     pub(super) outputs: Vec<Output>,
     /// Proposals without an outcome, in order.
@@ -82,6 +84,7 @@ impl Harness {
             now_ms: 0,
             over: false,
             whole: false,
+            shows_details: false,
             outputs: Vec::new(),
             proposed: Vec::new(),
             closing: false,
@@ -174,7 +177,7 @@ impl Harness {
     /// - `carrier`: the targets are on a trunk, and further flows are those of a second trunk; `paid` charges the call,
     ///   and `channels` counts it against a channel limit
     /// - `help`: an emergency call; `alone`: one that begins without a quorum
-    /// - `whole`: shows all headers
+    /// - `whole`: shows all headers; `details`: shows the links, payload types and DTMF of media plans
     /// - `sdp`, `tcp`, `ring=MS`, `talk=MS`
     pub(super) fn start(&mut self, words: &Words) {
         assert!(self.try_start(words), "the INVITE must create a dialog");
@@ -183,6 +186,7 @@ impl Harness {
     /// Returns false if the INVITE creates no call.
     pub(super) fn try_start(&mut self, words: &Words) -> bool {
         self.whole = words.has("whole");
+        self.shows_details = words.has("details");
         self.replicates_invite = words.has("moves");
         let names: Vec<&str> = words.value("targets").unwrap_or("102a").split(',').collect();
         self.phones = vec![Phone::new("101", LegId(0xa), 1, true)];
@@ -494,6 +498,7 @@ impl Harness {
             Output::Respond { key, message } => sent(&self.keys[key], "<", message),
             Output::Request { message, .. } => sent(&self.name_of(message), "<", message),
             Output::Effect(Effect::Send { message, .. }) => sent(&self.name_of(message), "<", message),
+            Output::Effect(Effect::SetMedia(plan)) if self.shows_details => show::plan_in_detail(plan),
             Output::Effect(effect) => vec![show::effect(effect)],
             Output::Adopt { .. } => vec!["adopt the INVITE".into()],
             Output::Abandon => vec!["abandon".into()],

@@ -177,11 +177,22 @@ impl Phone {
             None => return "Content-Length: 0\r\n\r\n".to_owned(),
         };
         let text = self.sdp(kind);
+        if words.has("multipart") {
+            let text = format!(
+                "--part\r\nContent-Type: application/pidf+xml\r\n\r\n<presence/>\r\n\
+                 --part\r\nContent-Type: application/sdp\r\n\r\n{text}\r\n--part--\r\n"
+            );
+            let length = text.len();
+            return format!(
+                "Content-Type: multipart/mixed;boundary=part\r\nContent-Length: {length}\r\n\r\n{text}"
+            );
+        }
         format!("Content-Type: application/sdp\r\nContent-Length: {}\r\n\r\n{text}", text.len())
     }
 
     /// Builds SDP of a kind: `sendrecv`, `sendonly`, `recvonly`, `inactive`, `nowhere` (RFC 2543 hold), `pcmu`, `g722`,
-    /// `g729`, `video` or `fax`.
+    /// `g729`, `video` or `fax`. `events` and `events96` add telephone-event as 101 or 96, and `moved` has another
+    /// port. `two_lines` offers a G.729 line before the usual one, and `second_line` rejects that line.
     fn sdp(&self, kind: &str) -> String {
         if kind == "fax" {
             return format!(
@@ -195,17 +206,25 @@ impl Phone {
             "pcmu" => ("0", "a=rtpmap:0 PCMU/8000\r\n"),
             "g722" => ("9", "a=rtpmap:9 G722/8000\r\n"),
             "g729" => ("18", "a=rtpmap:18 G729/8000\r\n"),
+            "events" => ("8 101", "a=rtpmap:8 PCMA/8000\r\na=rtpmap:101 telephone-event/8000\r\n"),
+            "events96" => ("8 96", "a=rtpmap:8 PCMA/8000\r\na=rtpmap:96 telephone-event/8000\r\n"),
             _ => ("8 0", "a=rtpmap:8 PCMA/8000\r\na=rtpmap:0 PCMU/8000\r\n"),
         };
         let direction = match kind {
             "sendonly" | "recvonly" | "inactive" => kind,
             _ => "sendrecv",
         };
+        let first_line = match kind {
+            "two_lines" => "m=audio 4006 RTP/AVP 18\r\n",
+            "second_line" => "m=audio 0 RTP/AVP 18\r\n",
+            _ => "",
+        };
+        let port = if kind == "moved" { 4010 } else { 4000 };
         let video =
             if kind == "video" { "m=video 4002 RTP/AVP 96\r\na=rtpmap:96 H264/90000\r\n" } else { "" };
         format!(
             "v=0\r\no=phone 7 1 IN IP4 {host}\r\ns=-\r\nc=IN IP4 {host}\r\nt=0 0\r\n\
-             m=audio 4000 RTP/AVP {formats}\r\n{maps}a={direction}\r\n{video}"
+             {first_line}m=audio {port} RTP/AVP {formats}\r\n{maps}a={direction}\r\n{video}"
         )
     }
 }

@@ -69,6 +69,24 @@ pub(super) fn plan(plan: &MediaPlan) -> String {
     format!("media {}{nodes}{watched}", pairs.join(" and "))
 }
 
+/// Renders a plan with one more line for each end: its source, its payload types, and its DTMF.
+pub(super) fn plan_in_detail(of: &MediaPlan) -> Vec<String> {
+    let details = |end: &EndPlan| {
+        let source = of.source_of(end.end).map_or_else(|| "nobody".to_owned(), |source| source.0.to_string());
+        let mut line = format!("  {} hears {source}", end.end.0);
+        for payload in &end.payloads {
+            let direction = if payload.is_receive_only { " inbound only" } else { "" };
+            line.push_str(&format!(", {} is {}{direction}", payload.number, payload.codec.name));
+        }
+        line.extend(end.dtmf_payload_type.map(|number| format!(", reports digits of {number}")));
+        line.extend(end.outgoing_dtmf.as_ref().map(|dtmf| {
+            format!(", gets digits {} as {} {}", dtmf.latest, dtmf.payload.codec.name, dtmf.payload.number)
+        }));
+        line
+    };
+    [plan(of)].into_iter().chain(of.ends.iter().map(details)).collect()
+}
+
 fn node(node: &ProcessorPlan) -> String {
     match node {
         ProcessorPlan::Player { clip: Some(clip), .. } => {
