@@ -22,7 +22,7 @@ fn valid(name: &str) -> Message {
 #[test]
 fn every_valid_message_parses_and_round_trips() {
     let files = files("valid");
-    assert!(files.len() >= 28);
+    assert!(files.len() >= 30);
     for (name, bytes) in files {
         let message = Message::parse(bytes).unwrap_or_else(|error| panic!("{name}: {error}"));
         let again = Message::parse(message.bytes().clone()).unwrap();
@@ -50,6 +50,7 @@ fn every_invalid_message_is_refused_for_its_reason() {
         ("cseq_without_method", Invalid("CSeq")),
         ("display_name_with_comma", Invalid("From")),
         ("empty_call_id", Invalid("Call-ID")),
+        ("empty_via_parameters", Invalid("Via")),
         ("fold_before_any_header", HeaderLine),
         ("header_without_colon", HeaderLine),
         ("header_without_name", HeaderLine),
@@ -76,6 +77,7 @@ fn every_invalid_message_is_refused_for_its_reason() {
         ("two_from", Repeated("From")),
         ("two_spaces_in_start_line", StartLine),
         ("unknown_version", Version),
+        ("unknown_version_in_via", Version),
         ("via_ipv6_without_brackets", Invalid("Via")),
         ("via_port_too_large", Invalid("Via")),
     ];
@@ -108,6 +110,13 @@ fn unknown_methods_are_kept() {
     assert_eq!(m.max_forwards(), Some(255));
     assert_eq!(valid("percent_in_tokens").method().as_str(), "RE%47IST%45R");
     assert_eq!(valid("percent_in_tokens").values(Header::Contact).count(), 2);
+}
+
+#[test]
+fn an_escaped_nul_in_a_display_name_is_replaced() {
+    let message = valid("escaped_control_characters");
+    assert_eq!(message.to().uri, "sip:bob@acme.example");
+    assert!(!message.bytes().contains(&0));
 }
 
 #[test]

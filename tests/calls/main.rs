@@ -10,6 +10,7 @@ mod carriers;
 mod conferences;
 mod console;
 mod credit;
+mod dialects;
 mod edge;
 mod faulty_carriers;
 mod faxes;
