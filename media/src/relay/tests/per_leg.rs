@@ -207,10 +207,10 @@ fn an_event_beside_transcoded_audio_keeps_one_timestamp() {
 #[test]
 fn media_from_a_trunks_network_latches_with_its_first_packet() {
     let (mut relay, mut plan) = (session(2), plan());
-    let (gateway, stranger) = (address("203.0.113.77:7000"), address("203.0.114.1:7000"));
+    let (gateway, outside) = (address("203.0.113.77:7000"), address("203.0.114.1:7000"));
     plan.ends[1].trusted_networks = vec![address("203.0.113.0:0").ip()..=address("203.0.113.255:0").ip()];
     relay.apply(0, &plan);
-    assert_eq!(relayed(&mut relay, 0, B, stranger, header(1)), []);
+    assert_eq!(relayed(&mut relay, 0, B, outside, header(1)), []);
     assert_eq!(relayed(&mut relay, 0, A, gateway, header(1)), [], "only the trunk's end trusts the network");
     assert_eq!(relayed(&mut relay, 20, B, gateway, header(2)).len(), 1);
     assert_eq!(relayed(&mut relay, 20, A, alice(), header(2))[0].0.to, gateway);
