@@ -10,6 +10,7 @@ mod carriers;
 mod conferences;
 mod console;
 mod credit;
+mod dialects;
 mod edge;
 mod emergency;
 mod faulty_carriers;
