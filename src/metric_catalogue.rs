@@ -228,10 +228,6 @@ const SIP: &[Metric] = &[
         "tandem_sip_connections_refused_total",
         "SIP connections refused because a connection limit was reached.",
     ),
-    counter(
-        "tandem_sip_reconnected_total",
-        "In-dialog SIP requests sent over another connection, because the dialog's own connection had closed.",
-    ),
     counter("tandem_sip_malformed_total", "Received SIP messages that could not be parsed."),
     counter(
         "tandem_sip_malformed_unanswered_total",

@@ -134,7 +134,8 @@ impl Latch {
         self.learned.map(|learned| learned.address)
     }
 
-    /// Whether this is the SDP host, the SIP source host or a trusted one. If signalling names no host, every host qualifies.
+    /// Whether this is the SDP host, the SIP source host or a trusted one. If signalling names no host, every host
+    /// qualifies.
     pub fn is_known(&self, host: IpAddr) -> bool {
         let hosts = [self.signalled.sdp_address.map(|address| address.ip()), self.signalled.sip_source];
         hosts == [None, None]

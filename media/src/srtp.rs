@@ -289,7 +289,8 @@ impl Srtp {
         Some(len)
     }
 
-    /// Removes the MKI, which is not authenticated. It stands before the tag, or last with AES-GCM (RFC 7714 section 8.2).
+    /// Removes the MKI, which is not authenticated. It stands before the tag, or last with AES-GCM (RFC 7714 section
+    /// 8.2).
     fn without_mki<'a>(&self, packet: &'a mut [u8], tag_len: usize) -> Option<&'a mut [u8]> {
         let len = packet.len().checked_sub(self.keys.their_mki_len.into())?;
         if len < packet.len() && matches!(self.keys.suite, Suite::AesCm80 | Suite::AesCm32) {

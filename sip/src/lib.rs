@@ -10,10 +10,10 @@
 //! # Use of `rsip`
 //!
 //! Tandem parses received messages with its own scanner, because rsip's parser rejects valid messages (unknown methods,
-//! folded lines, quoted parameters) and copies every header. rsip builds the REGISTER requests of trunks ([`register`]), provides the status codes ([`status`]), generates
-//! messages for differential tests, and is the baseline in the benchmark. Its URI type is not used because it cannot
-//! hold a user with parameters or an escaped host, nor its digest type, which needs the clear password where Tandem
-//! stores only HA1.
+//! folded lines, quoted parameters) and copies every header. rsip builds the REGISTER requests of trunks
+//! ([`register`]), provides the status codes ([`status`]), generates messages for differential tests, and is the
+//! baseline in the benchmark. Its URI type is not used because it cannot hold a user with parameters or an escaped
+//! host, nor its digest type, which needs the clear password where Tandem stores only HA1.
 
 pub mod build;
 pub mod dialog;

@@ -47,8 +47,8 @@ impl Default for RegistrarLimits {
 const COARSE_FACTOR: u64 = 8;
 /// A refresh is committed when fewer than this many granted periods remain of the coarse expiry.
 const COARSE_LEFT: u64 = 2;
-/// The state machine version from which a binding holds its [`Login`]. Before it, those fields would be dropped, and each
-/// refresh would count as a change.
+/// The state machine version from which a binding holds its [`Login`]. Before it, those fields would be dropped, and
+/// each refresh would count as a change.
 const LOGIN_SINCE: u16 = 3;
 
 /// The registrar's decision on a REGISTER.

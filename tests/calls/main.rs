@@ -9,6 +9,7 @@ mod calls;
 mod carriers;
 mod conferences;
 mod console;
+mod consultations;
 mod credit;
 mod dialects;
 mod edge;

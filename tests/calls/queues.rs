@@ -221,3 +221,22 @@ fn a_queue_callback_keeps_the_callers_position() {
     carla.hang_up(&mut with_ann);
     await_wallboard(&demo, 3, &[], ["idle", "away"]);
 }
+
+#[test]
+fn a_caller_keeps_its_place_when_an_agent_answers_and_hangs_up_at_once() {
+    let (demo, [a, b, x, y]) = queue_demo(&json!({}));
+    let [mut first, mut second] = [&a, &b].map(|account| Phone::registered(&demo, account, 1));
+    let mut waiting = first.call("700");
+    first.expect(&mut waiting, 200);
+    let mut behind = second.call("700");
+    second.expect(&mut behind, 200);
+    await_wallboard(&demo, 1, &[&a, &b], ["away", "away"]);
+    let mut clumsy = Phone::registered(&demo, &x, 2);
+    let mut offer = clumsy.incoming();
+    clumsy.answer(&mut offer, 200, "OK");
+    // The BYE does not wait for the ACK, so that the time of a commit cannot make it late.
+    assert_eq!(clumsy.bye(&mut offer).status(), Some(200));
+    await_wallboard(&demo, 1, &[&a, &b], ["paused", "away"]);
+    let from = Phone::registered(&demo, &y, 3).incoming().invite.get("From").map(str::to_owned);
+    assert!(from.is_some_and(|from| from.contains(&format!("sip:{}@", a.number))));
+}

@@ -29,6 +29,8 @@ pub struct Phone {
     pub local: SocketAddrV4,
     /// Extra headers for its REGISTER requests.
     pub register_headers: Vec<(&'static str, &'static str)>,
+    /// Extra headers for its INVITEs and its 200s to INVITEs.
+    pub invite_headers: Vec<(&'static str, String)>,
     /// The challenge that the last REGISTER answered. While this is `None`, the request cannot have had any effect.
     pub last_challenge: Option<Challenge>,
     transport: Transport,
@@ -103,6 +105,7 @@ impl Phone {
             account: account.clone(),
             local,
             register_headers: Vec::new(),
+            invite_headers: Vec::new(),
             last_challenge: None,
             transport,
             inbox: VecDeque::new(),

@@ -81,7 +81,8 @@ impl Held {
             }
         }
         for ended in self.ending.extract_if(.., |one| one.is_over()) {
-            // Both may have used the same Contact at the same registrar, in which case the removal took the new binding.
+            // Both may have used the same Contact at the same registrar, in which case the removal took the new
+            // binding.
             let successor = self.current.get_mut(ended.trunk_name()).map(|(successor, _)| successor);
             successor.filter(|one| one.flow().is_some()).into_iter().for_each(TrunkRegistration::refresh);
         }

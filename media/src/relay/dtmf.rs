@@ -1,5 +1,5 @@
-//! Sends DTMF digits to a party that cannot get them by relay: as RFC 4733 events, or as in-band tones. The party's other
-//! audio is withheld while a digit lasts.
+//! Sends DTMF digits to a party that cannot get them by relay: as RFC 4733 events, or as in-band tones. The party's
+//! other audio is withheld while a digit lasts.
 
 use std::collections::VecDeque;
 use std::f32::consts::TAU;

@@ -1,6 +1,7 @@
 //! Regroups the 20 ms frames that Tandem generates into the packet time that a party asked for (`a=ptime`).
 //!
-//! This applies to G.711 and G.722, which have one octet for each tick of the RTP clock. Every Opus receiver accepts 20 ms.
+//! This applies to G.711 and G.722, which have one octet for each tick of the RTP clock. Every Opus receiver accepts 20
+//! ms.
 
 use crate::codec::ENCODED_MAX;
 use crate::plan::EndId;

@@ -42,8 +42,8 @@ impl Relay {
         self.events.pop_front()
     }
 
-    /// Writes the next generated packet that is due (DTMF, processor audio, T.38 or keep-alive) into `out`, and returns its
-    /// destination and length. Call every 20 ms until it returns `None`.
+    /// Writes the next generated packet that is due (DTMF, processor audio, T.38 or keep-alive) into `out`, and returns
+    /// its destination and length. Call every 20 ms until it returns `None`.
     pub fn poll_packet(&mut self, now_us: u64, out: &mut [u8]) -> Option<(Forward, usize)> {
         if let Some(packet) = self.send_dtmf(now_us, out) {
             return Some(packet);

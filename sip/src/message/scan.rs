@@ -163,8 +163,8 @@ fn normalise(bytes: &Bytes, head: &Head) -> Result<Bytes, ParseError> {
     Ok(as_text(bytes.slice(..message_end(bytes, head)?), head))
 }
 
-/// If lines are folded or the headers have a NUL or are not UTF-8, returns a copy of the same length with the lines unfolded and
-/// invalid bytes replaced.
+/// If lines are folded or the headers have a NUL or are not UTF-8, returns a copy of the same length with the lines
+/// unfolded and invalid bytes replaced.
 pub(super) fn as_text(bytes: Bytes, head: &Head) -> Bytes {
     let text = bytes.get(..head.end).unwrap_or_default();
     if head.folds.is_empty() && memchr(0, text).is_none() && std::str::from_utf8(text).is_ok() {

@@ -137,7 +137,8 @@ impl State {
         self.apply_version >= TRUNK_REGISTRATION_SINCE
     }
 
-    /// The SIP status with which a trunk's registration last failed, if the trunk registers and has not since succeeded.
+    /// The SIP status with which a trunk's registration last failed, if the trunk registers and has not since
+    /// succeeded.
     pub fn registration_failure(&self, trunk: &str) -> Option<u16> {
         let failure = self.trunks.health.get(trunk)?.registration_failure?;
         self.find::<Trunk>(TenantId::PROVIDER, trunk)?.registers().then_some(failure)

@@ -45,7 +45,7 @@ pub(crate) fn node(id: u64) -> NodeRecord {
     }
 }
 
-fn renew(id: u64, attempt: u64) -> Proposal {
+pub(crate) fn renew(id: u64, attempt: u64) -> Proposal {
     let mark = DiskProgress { incarnation: Incarnation(1), process: 77, term: 1, position: attempt };
     node_proposal(id, 0, Command::Renew { node_epoch: NodeEpoch(1), attempt, lease_ms: 1_800, mark })
 }
@@ -157,7 +157,7 @@ fn attempt(answer: Option<u64>, end: Option<(u64, Cause)>) -> Attempt {
     }
 }
 
-fn create(id: u128, invite: Option<Invite>) -> Command {
+pub(crate) fn create(id: u128, invite: Option<Invite>) -> Command {
     let dial = StepKind::Dial { number: "102".into(), ring_until: ClusterTime(60_000) };
     let call = NewCall {
         id: CallId(id),

@@ -1,10 +1,10 @@
-//! The sample log of state machine version 3: its additions, before and after the version is raised.
+//! The sample log of state machine version 3, with its new commands and fields.
 
 use serde_json::json;
 use tandem_state::config::{ConfigChange, Trunk};
-use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal};
+use tandem_state::{Batch, CallId, ClusterTime, Command, LegId, NodeRecord, Proposal};
 
-use crate::sample_log::{genesis, node, node_proposal};
+use crate::sample_log::{create, genesis, node, node_proposal, renew};
 
 fn trunk(proxy: &str) -> Command {
     let trunk = json!({
@@ -19,8 +19,8 @@ fn trunk(proxy: &str) -> Command {
 
 fn raise() -> Vec<Proposal> {
     let upgraded = |id| Command::NodeStarted { node: NodeRecord { apply_version: 3, ..node(id) } };
-    let started = (1..=3).map(|id| node_proposal(id, 10, upgraded(id)));
-    started.chain([node_proposal(1, 11, Command::RaiseApplyVersion { to: 3 })]).collect()
+    let started = (1..=3).map(|id| node_proposal(id, 5, upgraded(id)));
+    started.chain([node_proposal(1, 6, Command::RaiseApplyVersion { to: 3 })]).collect()
 }
 
 pub(crate) fn entries() -> Vec<Batch> {
@@ -29,8 +29,12 @@ pub(crate) fn entries() -> Vec<Batch> {
     let registration = |trunk: &str, failure| Command::SetTrunkRegistration { trunk: trunk.into(), failure };
     vec![
         genesis(),
-        one(9, trunk("sip:192.0.2.1")),
-        at(10_000, raise()),
+        at(2_000, raise()),
+        at(
+            2_100,
+            vec![renew(1, 2), node_proposal(1, 7, create(1, None)), node_proposal(1, 8, create(2, None))],
+        ),
+        at(2_200, vec![node_proposal(1, 9, Command::JoinInteraction { call: CallId(2), leg: LegId(11) })]),
         one(12, trunk("sip:192.0.2.1")),
         one(13, registration("carrier-a", Some(403))),
         one(14, registration("carrier-b", Some(403))),

@@ -35,8 +35,8 @@ pub fn is_relayable(invite: &Message) -> bool {
     }
 }
 
-/// Whether an INVITE has a body that Tandem must understand but cannot (RFC 3261 section 8.2.3). A multipart body without
-/// SDP, such as a location, and a body that is marked as optional leave the offer to the response.
+/// Whether an INVITE has a body that Tandem must understand but cannot (RFC 3261 section 8.2.3). A multipart body
+/// without SDP, such as a location, and a body that is marked as optional leave the offer to the response.
 pub fn has_unreadable_body(invite: &Message) -> bool {
     let has = |header: &str, text: &str| {
         invite.header(header).is_some_and(|value| value.to_ascii_lowercase().contains(text))
@@ -86,7 +86,8 @@ impl Leg {
         Some(self.build_relayed_sdp(&far, offer.as_ref()))
     }
 
-    /// Where an offer has several audio lines, keeps the one that the other leg's `answer` accepts, if this leg can use it.
+    /// Where an offer has several audio lines, keeps the one that the other leg's `answer` accepts, if this leg can use
+    /// it.
     fn choose_audio_line(&mut self, offer: &mut Sdp, answer: &mut Sdp) {
         let has_several = |sdp: &Sdp| sdp.media.iter().filter(|line| line.kind == "audio").count() > 1;
         let Some((first, accepted)) = relay::main_line(offer).zip(relay::main_line(answer)) else { return };
@@ -346,8 +347,8 @@ impl Leg {
         plan
     }
 
-    /// The payload types of our SDP that the peer's SDP lists too. Where the peer has another number for a codec, Tandem
-    /// sends with that number and receives both (RFC 3264 section 5.1).
+    /// The payload types of our SDP that the peer's SDP lists too. Where the peer has another number for a codec,
+    /// Tandem sends with that number and receives both (RFC 3264 section 5.1).
     pub(super) fn payloads(&self) -> Vec<PayloadType> {
         let read = |text: &Option<Arc<str>>| Sdp::parse(text.as_deref()?).ok();
         let (local, remote) = (read(&self.media.local), read(&self.media.remote));
@@ -366,7 +367,7 @@ impl Leg {
     }
 
     /// Whether the peer's SDP lists a primary codec of `other`.
-    pub(super) fn shares_codec_with(&self, other: &str) -> bool {
+    pub(in crate::call) fn shares_codec_with(&self, other: &str) -> bool {
         let audio = |text: &str| Sdp::parse(text).ok()?.audio().cloned();
         let lines = self.media.remote.as_deref().and_then(audio).zip(audio(other));
         lines.is_some_and(|(own, other)| {

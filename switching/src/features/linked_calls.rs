@@ -1,7 +1,7 @@
-//! Linked calls: joins two Tandem calls for an attended or semi-attended transfer (RFC 5589 section 7). If the target's phone supports
-//! `Replaces` (RFC 3891), the phone swaps the dialogs. Otherwise one call dials the other: the node sends itself an
-//! INVITE with `Replaces`, which is routed to the other call's owner. Each call keeps its own CDR, charge and owner,
-//! and fails over independently.
+//! Linked calls: joins two Tandem calls for an attended or semi-attended transfer (RFC 5589 section 7). If the target's
+//! phone supports `Replaces` (RFC 3891), the phone swaps the dialogs. Otherwise one call dials the other: the node
+//! sends itself an INVITE with `Replaces`, which is routed to the other call's owner. Each call keeps its own CDR,
+//! charge and owner, and fails over independently.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -75,7 +75,7 @@ pub(crate) fn replaced_leg<'a>(view: &'a State, invite: &Message) -> Option<(&'a
     // Phones differ in which tag of a BLF dialog they send as `to-tag`.
     let tags =
         parts.filter_map(|part| part.strip_prefix("to-tag=").or_else(|| part.strip_prefix("from-tag=")));
-    let mut legs = tags.filter_map(|tag| view.calls.legs.get(&DialogId::of_tag(tag)?.into()));
+    let mut legs = tags.filter_map(|tag| view.calls.legs.get(&LegId::from(DialogId::of_tag(tag)?)));
     let leg = legs.find(|leg| leg.dialog.call_id == call_id)?;
     Some((view.calls.active.get(&leg.call)?, leg))
 }

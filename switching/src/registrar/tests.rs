@@ -75,7 +75,8 @@ fn a_binding_notes_the_device_whose_credentials_it_has() {
     const MAC: &str = "001565aabbcc";
     let mut state = state();
     let device =
-        Device { mac: MAC.into(), vendor: "yealink".into(), model: "t54w".into(), ..Device::default() };
+        serde_json::json!({"mac": MAC, "vendor": "yealink", "model": "t54w", "secret": "s".repeat(16)});
+    let device: Device = serde_json::from_value(device).unwrap();
     apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", device)] });
     let credentials = format!(
         "Authorization: Digest username=\"{MAC}\", realm=\"acme.example\", nonce=\"n\", uri=\"sip:acme.example\", \

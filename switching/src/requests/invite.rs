@@ -174,7 +174,7 @@ impl RequestHandler {
     /// Handles a code for pickup, call pull or a parking slot.
     fn on_pickup_code(&mut self, ctx: &NodeContext<'_>, code: FeatureCode<'_>, user: User, request: Request) {
         let by = &user.party.number;
-        match (feature_codes::find_pickup(ctx.view, user.tenant, by, code), code) {
+        match (feature_codes::find_pickup(ctx.view, user.tenant, by, code.clone()), code) {
             (Some(taken), _) if taken.call.owner == ctx.node() => {
                 self.join_call(ctx, taken.call, taken.replaces_leg, user, request)
             }

@@ -239,3 +239,21 @@ fn an_emergency_call_is_accepted_by_a_node_that_rejects_other_calls() {
     assert_eq!(status(&harness.calls("+44123")), Some(503));
     assert!(matches!(harness.calls("999")[..], [Output::Begin(_)]));
 }
+
+#[test]
+fn a_phone_that_registered_with_sha256_is_never_offered_md5_alone() {
+    let offers_sha256_after_retries = |uses_sha256| {
+        let mut harness = Harness::new();
+        harness.state.apply_version = 3;
+        let binding =
+            tandem_state::NewBinding { uses_sha256, user_agent: String::new(), ..fixture::binding() };
+        let node_epoch = tandem_state::NodeEpoch(1);
+        apply(&mut harness.state, 2_000, Command::Bind { node_epoch, binding, replaces: None });
+        // Another node has checked the credentials that followed each of these challenges.
+        let challenges =
+            (1..=3).map(|cseq| format!("{:?}", harness.receive(register("101", "acme.example", cseq, &[]))));
+        challenges.map(|challenge| challenge.contains("SHA-256")).collect::<Vec<bool>>()
+    };
+    assert_eq!(offers_sha256_after_retries(true), [true, true, true]);
+    assert_eq!(offers_sha256_after_retries(false), [true, false, false]);
+}

@@ -5,6 +5,8 @@ use tandem_sip::uri::Uri;
 use tandem_state::billing::money::Money;
 use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
+use super::targets;
+use crate::call::ResolveRequest;
 use crate::context::NodeContext;
 use crate::refusal;
 use crate::routing::caller_id::Caller;
@@ -176,10 +178,19 @@ fn outcome_of_route(
         };
     }
     // A queue step lists no targets.
-    let unanswered =
-        |to: &[String]| (!to.is_empty() && !to.iter().any(|one| is_reachable(one))).then_some("unreachable");
+    let forwarded = |number: &str| {
+        let (to, forwarding) = (vec![number.to_owned()], position.forwarding_for(number));
+        let flow = position.name().to_owned();
+        let request =
+            ResolveRequest { from: from.clone(), to, forwarding, flow, ..ResolveRequest::default() };
+        targets::forward_of(ctx, tenant, &request, number)
+    };
+    let rings = |number: &String| forwarded(number).map_or_else(|| is_reachable(number), |(_, rings)| rings);
+    let unanswered = |to: &[String]| (!to.is_empty() && !to.iter().any(rings)).then_some("unreachable");
     for one in position.dry_run(ctx.now, &unanswered).into_iter().take(FLOW_STEPS_MAX) {
         steps.push(("flow", format!("{}: {}", one.step, one.text)));
+        let forwards = one.dialled.iter().filter_map(|number| Some((number, forwarded(number)?.0)));
+        steps.extend(forwards.map(|(number, to)| ("forward", format!("{number} forwards the call to {to}"))));
         let others = one.dialled.iter().filter(|number| ctx.view.extension(tenant, number).is_none());
         steps
             .extend(others.filter_map(|number| {

@@ -1,5 +1,5 @@
-//! Resolves the numbers that a call in progress dials, for a call flow, a redirect or a transfer. An extension's blocked
-//! callers, DND and call forwarding apply here as they do to a direct call.
+//! Resolves the numbers that a call in progress dials, for a call flow, a redirect or a transfer. An extension's
+//! blocked callers, DND and call forwarding apply here as they do to a direct call.
 
 use std::net::SocketAddr;
 
@@ -62,6 +62,23 @@ pub fn resolve_targets(
         ResolvedTarget { phones, ..resolved }
     };
     destinations.into_iter().map(allocate).collect()
+}
+
+/// Where the extension `number` forwards a call flow's call before any phone rings, and whether that target can take
+/// it.
+pub(super) fn forward_of(
+    ctx: &NodeContext<'_>,
+    tenant: TenantId,
+    request: &ResolveRequest,
+    number: &str,
+) -> Option<(String, bool)> {
+    let extension = ctx.view.extension(tenant, number)?;
+    let Destination { resolved, targets } = Resolver { ctx, tenant, request }.resolve(number);
+    if let Some(position) = resolved.position {
+        let to = position.forwards_to(extension, super::is_reachable(ctx, tenant, extension))?;
+        return Some((to.to_owned(), true));
+    }
+    resolved.forwarded_by.map(|_| (resolved.to.number, !targets.is_empty()))
 }
 
 pub(super) struct Resolver<'a> {

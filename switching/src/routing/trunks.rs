@@ -1,5 +1,5 @@
-//! SIP trunks to PSTN carriers: selects the trunks and addresses for an outbound call, and its caller ID. Also builds the
-//! OPTIONS pings for trunks.
+//! SIP trunks to PSTN carriers: selects the trunks and addresses for an outbound call, and its caller ID. Also builds
+//! the OPTIONS pings for trunks.
 
 mod inbound;
 mod lcr;

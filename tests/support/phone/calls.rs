@@ -69,6 +69,7 @@ impl Phone {
     fn invite_with(&mut self, leg: &mut Leg, sdp: &str) -> Message {
         let mut request = leg.request("INVITE").with("Contact", &self.contact());
         request.headers.insert(0, ("Via".into(), self.via()));
+        self.invite_headers.iter().for_each(|(name, value)| request.add(name, value));
         if let Some(challenge) = &mut leg.challenge {
             let (name, value) = challenge.answer(&self.credentials(), "INVITE", &leg.target);
             request.add(name, &value);
@@ -191,6 +192,7 @@ impl Phone {
         let mut response = Message::response(&call.invite, status, reason, call.leg.tag());
         if !sdp.is_empty() {
             response = response.with("Contact", &self.contact()).with_sdp(sdp);
+            self.invite_headers.iter().for_each(|(name, value)| response.add(name, value));
         }
         self.respond(&call.invite, &response);
         if (200..300).contains(&status) {

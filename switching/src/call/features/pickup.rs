@@ -80,7 +80,8 @@ impl Call {
         self.answer_attempt(now);
         self.phase = Phase::Answering { winner: id };
         self.release_callees(now, Some(id), Cause::AnsweredElsewhere);
-        self.store_codecs();
+        self.caller.store_negotiated_codec();
+        self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
         self.complete_pickup();
     }
 
@@ -156,8 +157,8 @@ impl Call {
         }
     }
 
-    /// Answers the new leg's offer, and the caller's if it is still open, with the codecs that both share. Returns
-    /// false if there are none.
+    /// Answers the new leg's offer, and the caller's if it is still open, with the codecs that both share, or
+    /// else with codecs that Tandem transcodes. Returns false if there are none.
     fn negotiate_pickup(&mut self, id: LegId) -> bool {
         let is_answered = self.caller.stage == Stage::Confirmed;
         // On a leg that Tandem called, the remote SDP lists the party's codecs.
@@ -165,6 +166,10 @@ impl Call {
         let caller_sdp = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
         let Some(caller_sdp) = caller_sdp.clone() else { return false };
         let Some(leg) = self.leg_mut(id) else { return false };
+        if !leg.shares_codec_with(&caller_sdp) {
+            let is_supported = leg.own_sdp().is_some();
+            return is_supported && (is_answered || self.caller.own_sdp().is_some());
+        }
         if !leg.answer_with(&caller_sdp) {
             return false;
         }

@@ -1,5 +1,5 @@
-//! Blind, attended and semi-attended transfer, by REFER (RFC 3515, RFC 5589) or by the DTMF code `*2`. Tandem handles the REFER itself
-//! and never forwards it.
+//! Blind, attended and semi-attended transfer, by REFER (RFC 3515, RFC 5589) or by the DTMF code `*2`. Tandem handles
+//! the REFER itself and never forwards it.
 //!
 //! The transferee becomes the caller and hears ringback. The transferor stays until the target answers, and is
 //! reconnected if the transfer fails. A transferor that has hung up by then is recalled.

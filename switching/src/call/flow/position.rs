@@ -9,8 +9,8 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use tandem_callflow::simulation::{SimulatedCaller, TranscriptLine, simulate};
 use tandem_callflow::{
-    ConferenceStep, Dial, Fax, Forwarding, Hangup, Hold, Mailbox, Menu, Play, Progress, QueueStep, Setting,
-    Span, Step, Supervise, Voicemail,
+    ConferenceStep, Dial, Fax, Forwarding, Hangup, Hold, Mailbox, Menu, Play, Progress, QueueStep,
+    ResourceRef, Setting, Span, Step, Supervise, Voicemail,
 };
 use tandem_state as state;
 use tandem_state::config::{Callflow, Extension, Pbx, VOICEMAIL};
@@ -365,6 +365,14 @@ impl FlowPosition {
         // A parked caller stays parked if the recall is not answered.
         let step = self.flow.steps.get(self.progress.step()).filter(|_| self.flow.name != PARKED);
         step.map(Step::forwarding).unwrap_or_default()
+    }
+
+    /// How far the steps that ring this extension follow its call forwarding.
+    pub(crate) fn forwarding_for(&self, number: &str) -> Forwarding {
+        let rings = |step: &&Step| {
+            step.kind() == "dial" && step.references().contains(&ResourceRef::Extension(number))
+        };
+        self.flow.steps.values().find(rings).map(Step::forwarding).unwrap_or_default()
     }
 
     pub(in crate::call) fn is_at_queue(&self) -> bool {

@@ -1,5 +1,6 @@
-//! DTMF between two bridged legs. Each leg gets a digit by the method that it supports: RFC 4733 events if it negotiated
-//! them, else SIP INFO, else in-band tones. Events that both legs negotiated alike are relayed as RTP and do not come here.
+//! DTMF between two bridged legs. Each leg gets a digit by the method that it supports: RFC 4733 events if it
+//! negotiated them, else SIP INFO, else in-band tones. Events that both legs negotiated alike are relayed as RTP and do
+//! not come here.
 
 use tandem_media::plan::{OutgoingDtmf, PayloadType};
 use tandem_sip::method::Method;

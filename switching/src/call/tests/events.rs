@@ -84,8 +84,8 @@ impl Harness {
     }
 
     /// `found 102=102a,102b 103=`: resolves the extensions that a call flow rings to phones, each on a new leg. With
-    /// `paid`, they are charged PSTN targets; with `ringing`, a consultation call rings them. `103=flow` is a call flow,
-    /// and `103=forwarding` an extension that forwards to voicemail when it is busy.
+    /// `paid`, they are charged PSTN targets; with `ringing`, a consultation call rings them. `103=flow` is a call
+    /// flow, and `103=forwarding` an extension that forwards to voicemail when it is busy.
     pub(super) fn resolve_targets(&mut self, words: &[&str]) {
         self.dial_count += 1;
         let mut resolved = Vec::new();

@@ -69,7 +69,8 @@ structs! {
         draining, drain_reason, phone_access
     }
     Binding { spec, revision, since }
-    NewBinding { tenant, number, key, contact, flow, path, call_id, cseq, q_milli, user_agent, expires; device }
+    NewBinding { tenant, number, key, contact, flow, path, call_id, cseq, q_milli, user_agent, expires; device,
+        uses_sha256 }
     Flow { node, transport, local, remote, connection }
     Tenant { name, domain, timezone, currency, limits, dial_rules; account, reseller, recording }
     Limits { calls, calls_per_second, registrations; storage_mb }
