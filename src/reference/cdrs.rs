@@ -7,11 +7,15 @@ use super::schema::{Schemas, in_api_types};
 use super::{Page, source};
 
 const INTRODUCTION: &str = "\
-Tandem writes one call detail record (CDR) for each attempt of a call. [Billing](../guide/billing.md) explains how to \
+Tandem writes one call detail record (CDR) for each *attempt*: one try to reach one destination, such as an extension, \
+a PSTN number or a call flow. A call through an IVR has one CDR for the IVR and one for each extension that it rings. \
+The CDRs of one call share `call`, and `interaction` also links calls across transfers; see the \
+[example](../guide/billing.md#cdrs-and-attempts). [Billing](../guide/billing.md) explains how to \
 list and export them. The CSV layout has the JSON fields as its columns, with those of `quality` last.";
 
 const CAUSES: &str = "\
-The SIP status is what the caller receives if the call was not answered. The Q.850 code is in the `Reason` header. An \
+The SIP status is the final response to the caller's INVITE, so it applies only if the caller has not been answered \
+yet. An answered call ends with a BYE instead. The Q.850 code is in the `Reason` header. An \
 outbound call that no carrier accepts gets 503 for `unreachable`. A PSTN caller whose call cannot be forwarded for \
 lack of credit or permission gets 480, which does not reveal the reason.";
 
