@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
 use tandem_state::bounds::{FILE_MAX, truncate};
 use tandem_state::command::IdempotencyKey;
+use tandem_state::config::with_example;
 use tandem_state::{Command, Refusal, Reply};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -218,7 +219,7 @@ fn from_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
 
 /// The problem for valid JSON that does not match the schema. The error quotes the input, so it is truncated.
 pub(crate) fn schema_mismatch(error: &serde_json::Error) -> Problem {
-    Problem::invalid("body", truncate(&error.to_string(), DETAIL_MAX))
+    Problem::invalid("body", with_example(truncate(&error.to_string(), DETAIL_MAX)))
 }
 
 pub(crate) fn idempotency_key(parts: &Parts, body: &[u8]) -> Result<Option<IdempotencyKey>, Problem> {

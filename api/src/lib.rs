@@ -37,6 +37,7 @@ pub mod time;
 mod tls;
 pub mod token;
 pub mod views;
+mod warnings;
 
 pub use api::{Api, Limits};
 pub use console::has_console;

@@ -11,7 +11,7 @@ use tandem_state::Refusal;
 use tandem_state::config::ValidationError;
 use utoipa::ToSchema;
 
-use crate::refusal_text::reword;
+use crate::refusal_text::{missing_prompt, reword};
 
 use crate::switch::HangupError;
 
@@ -208,7 +208,7 @@ impl From<Refusal> for Problem {
             | Refusal::NoExtension(_)
             | Refusal::NoSuch(_)
             | Refusal::NoBinding
-            | Refusal::NoCall => Problem::not_found(text),
+            | Refusal::NoCall => Problem::not_found(missing_prompt(&text).unwrap_or(text)),
             Refusal::Invalid { field, why } => Problem::refused_value(field, &why),
             Refusal::NotInForce { needs, current } => Problem::conflict(format!(
                 "nothing was changed: this request needs state machine version {needs}, and version {current} is \

@@ -136,6 +136,19 @@ pub(crate) fn reword(stored: &str) -> String {
     }
 }
 
+/// The text for a call flow or a queue that names a missing prompt, which the stored text calls an object.
+pub(crate) fn missing_prompt(stored: &str) -> Option<String> {
+    let (prompt, referrer) = stored.strip_prefix("no object ")?.split_once(", which ")?;
+    let (tenant, name) = prompt.split_once('/')?;
+    (referrer.starts_with("flow ") || referrer.starts_with("queue ")).then(|| {
+        format!(
+            "no prompt {prompt}, which {referrer}; list the uploaded prompts with \
+             `tandem objects list --tenant {tenant}`, or upload this one with \
+             `tandem objects put --tenant {tenant} {name} FILE`"
+        )
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use std::path::Path;
@@ -146,6 +159,14 @@ mod tests {
     fn fragments_are_replaced_and_values_are_kept() {
         assert_eq!(reword("\"é\" is none of the steps"), "\"é\" is not a step of this flow");
         assert_eq!(reword("no tenant acme"), "no tenant acme");
+    }
+
+    #[test]
+    fn a_missing_prompt_is_called_a_prompt_but_a_missing_fax_document_is_not() {
+        let text = missing_prompt("no object acme/welkom, which flow acme/desk names").unwrap();
+        assert!(text.starts_with("no prompt acme/welkom, which flow acme/desk names; list"), "{text}");
+        assert!(text.ends_with("`tandem objects put --tenant acme welkom FILE`"), "{text}");
+        assert_eq!(missing_prompt("no object acme/offer, which appointment acme/a names"), None);
     }
 
     fn sources(folder: &Path) -> String {

@@ -8,7 +8,7 @@ use crate::openapi::openapi;
 
 /// Route prefix, minimum role to read, and minimum role to write. The longest matching prefix applies. A route that
 /// matches none is for operators only.
-const RIGHTS: [(&str, UserRole, UserRole); 20] = [
+const RIGHTS: [(&str, UserRole, UserRole); 21] = [
     ("/v1/tenants", Supervisor, Operator),
     ("/v1/tenants/{tenant}", Supervisor, TenantAdmin),
     ("/v1/tenants/{tenant}/account", TenantAdmin, Operator),
@@ -29,6 +29,7 @@ const RIGHTS: [(&str, UserRole, UserRole); 20] = [
     ("/v1/tenants/{tenant}/rooms/{room}/lock", Supervisor, Supervisor),
     ("/v1/tenants/{tenant}/rooms/{room}/present", Supervisor, Supervisor),
     ("/v1/tenants/{tenant}/users", TenantAdmin, TenantAdmin),
+    ("/v1/tenants/{tenant}/warnings", TenantAdmin, TenantAdmin),
 ];
 
 /// Operations within a tenant that only operators may use.

@@ -52,6 +52,7 @@ fn cors_layer(api: &Api) -> CorsLayer {
         .allow_origin(AllowOrigin::predicate(is_node))
         .allow_methods([Method::GET, Method::PUT, Method::POST, Method::DELETE])
         .allow_headers([header::AUTHORIZATION, header::CONTENT_TYPE, IDEMPOTENCY_KEY, LAST_EVENT_ID])
+        .expose_headers([crate::warnings::WARNING])
         .max_age(Duration::from_secs(600))
 }
 
@@ -110,6 +111,7 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(account::list))
         .routes(routes!(rerate::rerate))
         .routes(routes!(account::list_all_blocks))
+        .routes(routes!(config::dangling))
         .routes(routes!(explain::explain))
         .routes(routes!(flow_simulation::run))
         .routes(routes!(phone_models::list))

@@ -85,6 +85,11 @@ pub trait Kind: Clone + Debug + Eq + Record {
         Vec::new()
     }
 
+    /// The numbers that the step looks up only when a call reaches it. They need not exist.
+    fn numbers(&self) -> &[String] {
+        &[]
+    }
+
     /// The variables that the step reads.
     fn reads_variables(&self) -> Vec<&str> {
         Vec::new()
@@ -356,6 +361,13 @@ macro_rules! table {
             pub fn references(&self) -> Vec<ResourceRef<'_>> {
                 match &self.settings {
                     $(StepSettings::$type(step) => step.references(),)*
+                }
+            }
+
+            /// The numbers that the step looks up only when a call reaches it. They need not exist.
+            pub fn numbers(&self) -> &[String] {
+                match &self.settings {
+                    $(StepSettings::$type(step) => step.numbers(),)*
                 }
             }
 

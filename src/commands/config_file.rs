@@ -6,11 +6,12 @@ use std::path::Path;
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
 use tandem_state::config::apply_file::ApplyFile;
+use tandem_state::config::with_example;
 
 use crate::cli::Format;
 use crate::client::Client;
 use crate::failure::refused;
-use crate::output::{json, print, progress, show, yaml};
+use crate::output::{escape_controls, json, print, progress, show, yaml};
 use crate::text_file;
 
 /// The API's response to an apply request.
@@ -18,6 +19,8 @@ use crate::text_file;
 struct Applied {
     changes: Vec<String>,
     dry_run: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 pub(super) async fn apply(
@@ -65,7 +68,8 @@ pub(super) async fn export(client: Client, with_secrets: bool, format: Option<Fo
 }
 
 fn format_changes(applied: &Applied) -> String {
-    let changes: String = applied.changes.iter().map(|line| format!("{line}\n")).collect();
+    let warnings = applied.warnings.iter().map(|line| format!("warning: {}\n", escape_controls(line)));
+    let changes: String = applied.changes.iter().map(|line| format!("{line}\n")).chain(warnings).collect();
     match (applied.changes.len(), applied.dry_run) {
         (0, _) => "nothing to change\n".to_owned(),
         (count, true) => format!("{changes}{count} would change; nothing was changed\n"),
@@ -112,7 +116,7 @@ fn describe(text: &str, error: &serde_saphyr::Error) -> (u64, String) {
             let lines = earlier.map(|first| format!(", in lines {first} and {line}")).unwrap_or_default();
             format!("`{key}` is given twice{lines}; merge the two")
         }
-        other => other.to_string().split(" at line ").next().unwrap_or_default().to_owned(),
+        other => with_example(other.to_string().split(" at line ").next().unwrap_or_default()),
     };
     (line, why)
 }
@@ -147,6 +151,16 @@ mod tests {
     }
 
     #[test]
+    fn warnings_follow_the_changes() {
+        let applied =
+            r#"{"changes": ["- extension acme/102"], "dry_run": true, "warnings": ["102 is named"]}"#;
+        assert_eq!(
+            format_changes(&serde_json::from_str(applied).unwrap()),
+            "- extension acme/102\nwarning: 102 is named\n1 would change; nothing was changed\n"
+        );
+    }
+
+    #[test]
     fn json_is_yaml_too() {
         let sent = serde_json::to_value(parse(FILE).unwrap()).unwrap();
         assert_eq!(parse(&sent.to_string()).unwrap(), parse(FILE).unwrap());
@@ -177,6 +191,12 @@ mod tests {
         assert!(why.contains("nmae") && !why.contains("hush"), "{why}");
         let (line, _) = parse(&FILE.replace("{calls: 100}", "{calls: many}")).unwrap_err();
         assert_eq!(line, 4);
+    }
+
+    #[test]
+    fn a_destination_without_its_key_gets_an_example() {
+        let (_, why) = parse(&FILE.replace("{extension: \"101\"}", "\"101\"")).unwrap_err();
+        assert!(why.ends_with("such as `to: {extension: \"101\"}`"), "{why}");
     }
 
     #[test]

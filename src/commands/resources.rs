@@ -36,10 +36,25 @@ pub(super) async fn list(
             let fields = std::iter::once(key).chain(first.keys().chain(all).map(String::as_str));
             let fields: Vec<&str> = fields.filter(|field| known.insert(*field)).collect();
             let head: Vec<String> = fields.iter().map(|field| field.to_uppercase()).collect();
-            let row = |one: &Value| fields.iter().map(|field| format_value(one.get(field)).into()).collect();
+            let cell = |one: &Value, field: &str| {
+                format_value(one.get(field).filter(|_| list != "trunks" || !is_unmeasured(one, field)))
+            };
+            let row = |one: &Value| fields.iter().map(|field| cell(one, field).into()).collect();
             columns(head.iter().map(String::as_str).collect(), found.items.iter().map(row))
         }
     })
+}
+
+/// Whether a trunk's statistic still has the value that the API gives before any call.
+fn is_unmeasured(trunk: &Value, field: &str) -> bool {
+    let has = |field: &str, value: u64| trunk.get(field).and_then(Value::as_u64) == Some(value);
+    let has_no_accepted_call = has("rings_after_ms", 0) && has("mos_x100", 0) && has("answered_percent", 100);
+    match field {
+        "mos_x100" => has(field, 0),
+        "answered_percent" | "rings_after_ms" => has_no_accepted_call,
+        "taken_percent" => has_no_accepted_call && has(field, 100),
+        _ => false,
+    }
 }
 
 /// Formats a field's value for a table cell.
@@ -55,5 +70,26 @@ fn format_value(value: Option<&Value>) -> String {
             fields.collect::<Vec<String>>().join(", ")
         }
         Some(value @ (Value::Bool(_) | Value::Number(_))) => value.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_trunk_shows_only_the_statistics_that_were_measured() {
+        let shown = |taken: u32, rings_after_ms: u32, mos: u32| {
+            let trunk = json!({"calls": 0, "taken_percent": taken, "answered_percent": 100,
+                "rings_after_ms": rings_after_ms, "mos_x100": mos});
+            let fields = ["calls", "taken_percent", "answered_percent", "rings_after_ms", "mos_x100"];
+            fields.map(|field| !is_unmeasured(&trunk, field))
+        };
+        assert_eq!(shown(100, 0, 0), [true, false, false, false, false]);
+        assert_eq!(shown(0, 0, 0), [true, true, false, false, false]);
+        assert_eq!(shown(100, 1_800, 0), [true, true, true, true, false]);
+        assert_eq!(shown(100, 1_800, 410), [true; 5]);
     }
 }

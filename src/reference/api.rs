@@ -20,6 +20,8 @@ operation names the lowest [role](../guide/tenants.md#users-and-roles) that may 
 applied only once, at any node.
 - **Consistency.** A node answers reads from its own replica, which may lag. Each response gives its Raft log \
 position in `X-Tandem-Applied`.
+- **Warnings.** A PUT or DELETE that leaves a [reference](../guide/tenants.md#references-between-resources) without a \
+target succeeds, and its response has an `X-Tandem-Warning` header for each such reference.
 - **Pages.** A list is returned as `{\"items\": [...], \"next_cursor\": ...}`. `next_cursor` is `null` on the last page.
 
 Most reads accept `at_least` and `consistent`, and lists accept `limit` and `cursor`:";

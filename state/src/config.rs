@@ -5,13 +5,18 @@ pub mod apply_file;
 mod changes;
 pub(crate) mod credentials;
 pub mod diff;
+mod examples;
 mod index;
+mod mentions;
+mod reference_report;
 mod resource;
 pub mod submitted;
 
 use tandem_encoding::Record;
 
+pub use examples::with_example;
 pub use index::ConfigIndex;
+pub use reference_report::ReferenceReport;
 pub use resource::*;
 
 /// One change to the configuration.

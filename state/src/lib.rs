@@ -71,6 +71,7 @@ pub use nodes::{
 };
 pub use numbers::calling_code::without_national_prefix;
 pub use numbers::class::NumberClass;
+pub use numbers::dialled::e164;
 pub use outcome::{Applied, Outcome, Refusal, Reply};
 pub use queues::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
 pub use recordings::RecordingStatus;

@@ -2,6 +2,7 @@
 
 pub(crate) mod calling_code;
 pub(crate) mod class;
+pub(crate) mod dialled;
 pub(crate) mod did;
 
 use crate::config::{Kind, Number};

@@ -65,7 +65,7 @@ fn an_uploaded_prompt_plays_after_the_node_that_received_it_dies() {
             "say": {"play": {"prompt": "our-hello"}}}}]}]}"#;
     let apply = || demo.request(1, "POST", "/v1/config", flow).expect("the node answers");
     let (code, text) = apply();
-    assert!(code == 404 && text.contains("no object acme/our-hello"), "{code} {text}");
+    assert!(code == 404 && text.contains("no prompt acme/our-hello"), "{code} {text}");
 
     let file = scratch("our-hello").join("hello.wav");
     tone::write(&file, 700.0, 5);

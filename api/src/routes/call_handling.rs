@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tandem_state::Command;
 use tandem_state::config::{Calendar, ConfigChange, Extension, Forward, Resource, Secret, UserRole};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::change::{JsonRequest, execute};
+use crate::change::JsonRequest;
 use crate::config_edge::HostEnv;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::session::Session;
+use crate::warnings::{Warned, configure};
 
 /// The call handling settings of an extension, which its user can change.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, ToSchema)]
@@ -100,7 +100,7 @@ pub(crate) async fn change(
     api: Shared,
     Path((tenant, number)): Path<(String, String)>,
     JsonRequest { session, key, body }: JsonRequest<CallHandling>,
-) -> Result<JsonResponse<CallHandling>, Problem> {
+) -> Result<Warned<JsonResponse<CallHandling>>, Problem> {
     let CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, .. } = body;
     let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
     let known = find_extension(&session, &tenant, &number)?.clone();
@@ -108,6 +108,6 @@ pub(crate) async fn change(
         Extension { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, ..known.clone() };
     updated.complete(Some(&known), "", &HostEnv)?;
     let changes = vec![ConfigChange::put(tenant, updated.clone())];
-    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(JsonResponse::ok(done.position, (&updated).into()))
+    let done = configure(&api, &session, key, changes).await?;
+    Ok(done.map(|position| JsonResponse::ok(position, CallHandling::from(&updated))))
 }

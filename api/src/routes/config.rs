@@ -1,13 +1,13 @@
-//! Exports and applies the whole replicated configuration, for `tandem export` and `tandem apply`.
+//! Exports, applies and checks the replicated configuration as a whole, as `tandem export` and `tandem apply` do.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::encode;
 use tandem_state::bounds::CHANGES_MAX;
-use tandem_state::config::ConfigChange;
 use tandem_state::config::apply_file::ApplyFile;
 use tandem_state::config::diff::{PlanError, plan};
+use tandem_state::config::{ConfigChange, ReferenceReport};
 use tandem_state::{Command, Reply, State};
 use utoipa::{IntoParams, ToSchema};
 
@@ -18,9 +18,10 @@ use crate::config_edge::HostEnv;
 use crate::freshness::ReadConsistency;
 use crate::media_file::references;
 use crate::problem::Problem;
-use crate::query::Query;
+use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::session::Session;
+use crate::warnings::report;
 
 /// Maximum encoded size of one command's changes. A larger Raft entry would delay the heartbeats behind it.
 const PART_BYTES: usize = 1024 * 1024;
@@ -46,6 +47,31 @@ pub(crate) struct AppliedView {
     changes: Vec<String>,
     /// Dry run. The changes were only reported, not made.
     dry_run: bool,
+    /// Warnings. One line for each reference that the changes leave without a target. Omitted if there is none.
+    /// Example: `["device acme/001565aabbcc: keys names 109, which is not an extension"]`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+}
+
+/// The references in a tenant's configuration that lead nowhere.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct WarningsView {
+    /// Warnings. One line for each reference that leads nowhere.
+    /// Example: `["device acme/001565aabbcc: keys names 109, which is not an extension"]`.
+    warnings: Vec<String>,
+}
+
+/// List references that lead nowhere
+///
+/// Checks the numbers in the tenant's forwards, speed dials, BLF keys, call flows, dial-out lists and scheduled calls.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/warnings", tag = "config",
+    params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = WarningsView)))]
+pub(crate) async fn dangling(
+    session: Session,
+    Path(tenant): Path<String>,
+) -> Result<JsonResponse<WarningsView>, Problem> {
+    let (id, _) = session.tenant(&tenant)?;
+    Ok(session.respond(WarningsView { warnings: report(&session, &session.view).dangling(id) }))
 }
 
 /// Options for exporting the configuration.
@@ -86,12 +112,12 @@ pub(crate) async fn apply(
     session.require_operator()?;
     let view = Arc::clone(&session.view);
     let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune)).await;
-    let ApplyPlan { lines, busy, parts } = planned.map_err(|_| Problem::internal())??;
+    let ApplyPlan { lines, warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
     for changes in &parts {
         references::check_changes(&api, &session.view, changes).await?;
     }
     if options.dry_run || (parts.is_empty() && key.is_none()) {
-        return Ok(session.respond(AppliedView { changes: lines, dry_run: options.dry_run }));
+        return Ok(session.respond(AppliedView { changes: lines, dry_run: options.dry_run, warnings }));
     }
     if !busy.is_empty() {
         let busy = busy.join(", ");
@@ -105,7 +131,7 @@ pub(crate) async fn apply(
         // Spawned, so that all parts are written even if the client disconnects.
         let written = tokio::spawn(async move { write(&api, &session, parts).await }).await;
         let position = written.map_err(|_| Problem::internal())??;
-        return Ok(JsonResponse::ok(position, AppliedView { changes: lines, dry_run: false }));
+        return Ok(JsonResponse::ok(position, AppliedView { changes: lines, dry_run: false, warnings }));
     }
     let keyed = key.is_some();
     let changes = parts.into_iter().next().unwrap_or_default();
@@ -120,12 +146,13 @@ pub(crate) async fn apply(
         | Reply::Ended(_)
         | Reply::Entered(..) => lines,
     };
-    Ok(JsonResponse::ok(done.position, AppliedView { changes, dry_run: false }))
+    Ok(JsonResponse::ok(done.position, AppliedView { changes, dry_run: false, warnings }))
 }
 
 /// The changes that an apply file would make.
 struct ApplyPlan {
     lines: Vec<String>,
+    warnings: Vec<String>,
     busy: Vec<String>,
     /// The changes in a valid order, grouped into one part per command.
     parts: Vec<Vec<ConfigChange>>,
@@ -147,10 +174,14 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
         }
         bytes += more;
     }
-    if plan.busy.is_empty() {
-        view.check_changes(parts.iter().flatten())?;
-    }
-    Ok(ApplyPlan { lines: plan.lines, busy: plan.busy, parts })
+    let changes = || parts.iter().flatten();
+    let preview = ReferenceReport { state: view, is_for_operator: true }.preview(changes());
+    let warnings = match preview {
+        Ok(after) => ReferenceReport { state: &after, is_for_operator: true }.warnings(view, changes()),
+        Err(refusal) if plan.busy.is_empty() => return Err(refusal.into()),
+        Err(_) => Vec::new(),
+    };
+    Ok(ApplyPlan { lines: plan.lines, warnings, busy: plan.busy, parts })
 }
 
 /// Commits the parts in order, and returns the log position of the last.

@@ -19,6 +19,7 @@ use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::views::ObjectView;
+use crate::warnings::Warned;
 
 /// List a tenant's files
 ///
@@ -101,7 +102,7 @@ pub(crate) async fn remove(
     api: Shared,
     Path(path): Path<(String, String)>,
     order: WriteRequest,
-) -> Result<NoContent, Problem> {
+) -> Result<Warned<NoContent>, Problem> {
     resources::remove::<Object>(&api, path, order).await
 }
 

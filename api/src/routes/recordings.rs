@@ -15,6 +15,7 @@ use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::views::RecordingView;
+use crate::warnings::Warned;
 
 /// The recording state of a call.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
@@ -78,7 +79,7 @@ pub(crate) async fn remove(
     api: Shared,
     Path(path): Path<(String, String)>,
     order: WriteRequest,
-) -> Result<NoContent, Problem> {
+) -> Result<Warned<NoContent>, Problem> {
     resources::remove::<Recording>(&api, path, order).await
 }
 

@@ -5,13 +5,13 @@ use std::ops::Bound;
 
 use serde_json::{Map, Value};
 use tandem_state::config::*;
-use tandem_state::{Command, State, TenantId};
+use tandem_state::{State, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::Shared;
 use crate::api::Api;
-use crate::change::{JsonRequest, WriteRequest, execute, schema_mismatch};
+use crate::change::{JsonRequest, WriteRequest, schema_mismatch};
 use crate::config_edge::HostEnv;
 use crate::freshness::ReadConsistency;
 use crate::media_file::references;
@@ -20,6 +20,7 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
+use crate::warnings::{Warned, configure};
 
 /// A resource's fields as a request body gives them.
 type Fields = Map<String, Value>;
@@ -63,7 +64,7 @@ macro_rules! paths {
                     api: Shared,
                     Path(path): Path<(String, String)>,
                     change: JsonRequest<Fields>,
-                ) -> Result<JsonResponse<Value>, Problem> {
+                ) -> Result<Warned<JsonResponse<Value>>, Problem> {
                     super::put::<$type>(&api, path, change).await
                 }
 
@@ -76,7 +77,7 @@ macro_rules! paths {
                     api: Shared,
                     Path(path): Path<(String, String)>,
                     order: WriteRequest,
-                ) -> Result<NoContent, Problem> {
+                ) -> Result<Warned<NoContent>, Problem> {
                     super::remove::<$type>(&api, path, order).await
                 }
             }
@@ -160,7 +161,7 @@ macro_rules! paths_of_provider {
                     api: Shared,
                     Path(key): Path<String>,
                     change: JsonRequest<Fields>,
-                ) -> Result<JsonResponse<Value>, Problem> {
+                ) -> Result<Warned<JsonResponse<Value>>, Problem> {
                     super::put::<$type>(&api, (PROVIDER.to_owned(), key), change).await
                 }
 
@@ -172,7 +173,7 @@ macro_rules! paths_of_provider {
                     api: Shared,
                     Path(key): Path<String>,
                     order: WriteRequest,
-                ) -> Result<NoContent, Problem> {
+                ) -> Result<Warned<NoContent>, Problem> {
                     super::remove::<$type>(&api, (PROVIDER.to_owned(), key), order).await
                 }
             }
@@ -282,7 +283,7 @@ pub(super) async fn put<T: ResourceTable>(
     api: &Api,
     (tenant, key): (String, String),
     JsonRequest { session, key: idempotency_key, body }: JsonRequest<Fields>,
-) -> Result<JsonResponse<Value>, Problem> {
+) -> Result<Warned<JsonResponse<Value>>, Problem> {
     let known = match owner(&session, &tenant) {
         // The tenant is being created.
         Err(_) if T::IS_TENANT && session.require_operator().is_ok() => None,
@@ -320,18 +321,18 @@ pub(super) async fn put<T: ResourceTable>(
         changes.extend(devices.into_iter().map(|device| ConfigChange::put(tenant.clone(), device)));
     }
     references::check_changes(api, &session.view, &changes).await?;
-    let done = execute(api, &session, idempotency_key, Command::Configure { changes }).await?;
+    let done = configure(api, &session, idempotency_key, changes).await?;
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };
     let id = id.ok_or_else(|| Problem::conflict("the tenant was deleted concurrently"))?;
-    Ok(JsonResponse::ok(done.position, to_json(&view, *id, &one)))
+    Ok(done.map(|position| JsonResponse::ok(position, to_json(&view, *id, &one))))
 }
 
 pub(super) async fn remove<T: ResourceTable>(
     api: &Api,
     (tenant, key): (String, String),
     WriteRequest { session, key: idempotency_key }: WriteRequest,
-) -> Result<NoContent, Problem> {
+) -> Result<Warned<NoContent>, Problem> {
     // An earlier request with the same `Idempotency-Key` may already have deleted the tenant.
     if !T::IS_TENANT || session.require_operator().is_err() {
         owner(&session, &tenant)?;
@@ -351,8 +352,8 @@ pub(super) async fn remove<T: ResourceTable>(
         session.require_operator()?;
     }
     let changes = vec![ConfigChange::remove::<T>(tenant, T::normalize_key(&key))];
-    let done = execute(api, &session, idempotency_key, Command::Configure { changes }).await?;
-    Ok(NoContent { position: done.position })
+    let done = configure(api, &session, idempotency_key, changes).await?;
+    Ok(done.map(|position| NoContent { position }))
 }
 
 /// Parses a resource from a body. The key comes from the path. Read-only fields are dropped, so that a client can send

@@ -12,6 +12,7 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
+use crate::warnings::Warned;
 
 /// List a tenant's scheduled calls
 ///
@@ -51,7 +52,7 @@ pub(crate) async fn put(
     api: Shared,
     Path(path): Path<(String, String)>,
     change: JsonRequest<Map<String, Value>>,
-) -> Result<JsonResponse<Value>, Problem> {
+) -> Result<Warned<JsonResponse<Value>>, Problem> {
     let identity = &change.session.identity;
     let text_of = |field| change.body.get(field).and_then(Value::as_str).filter(|text| !text.is_empty());
     if identity.role < UserRole::TenantAdmin
@@ -73,7 +74,7 @@ pub(crate) async fn remove(
     api: Shared,
     Path(path): Path<(String, String)>,
     order: WriteRequest,
-) -> Result<NoContent, Problem> {
+) -> Result<Warned<NoContent>, Problem> {
     may_change(&order.session, &path)?;
     resources::remove::<ScheduledCall>(&api, path, order).await
 }

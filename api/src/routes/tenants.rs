@@ -13,6 +13,7 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
+use crate::warnings::Warned;
 
 /// List tenants
 ///
@@ -55,7 +56,7 @@ pub(crate) async fn put(
     api: Shared,
     Path(tenant): Path<String>,
     change: JsonRequest<Map<String, Value>>,
-) -> Result<JsonResponse<Value>, Problem> {
+) -> Result<Warned<JsonResponse<Value>>, Problem> {
     resources::put::<Tenant>(&api, (tenant.clone(), tenant), change).await
 }
 
@@ -69,6 +70,6 @@ pub(crate) async fn remove(
     api: Shared,
     Path(tenant): Path<String>,
     order: WriteRequest,
-) -> Result<NoContent, Problem> {
+) -> Result<Warned<NoContent>, Problem> {
     resources::remove::<Tenant>(&api, (tenant.clone(), tenant), order).await
 }

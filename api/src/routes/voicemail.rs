@@ -15,6 +15,7 @@ use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::views::VoicemailView;
+use crate::warnings::Warned;
 
 /// An update of a voicemail message.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -93,6 +94,6 @@ pub(crate) async fn remove(
     api: Shared,
     Path(path): Path<(String, String)>,
     order: WriteRequest,
-) -> Result<NoContent, Problem> {
+) -> Result<Warned<NoContent>, Problem> {
     resources::remove::<VoicemailMessage>(&api, path, order).await
 }

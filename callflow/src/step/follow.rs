@@ -70,6 +70,10 @@ impl Kind for Follow {
         super::dial::fallback_outcome(outcome)
     }
 
+    fn numbers(&self) -> &[String] {
+        &self.to
+    }
+
     fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
         let beep = Prompt::built_in("beep");
         match (*state, event) {

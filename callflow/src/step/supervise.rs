@@ -65,6 +65,10 @@ impl Kind for Supervise {
         if self.0.is_empty() { Err("no extension is named".to_owned()) } else { Ok(()) }
     }
 
+    fn numbers(&self) -> &[String] {
+        std::slice::from_ref(&self.0)
+    }
+
     fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
         let end = || vec![Action::End("done".to_owned())];
         match event {

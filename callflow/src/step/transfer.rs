@@ -46,6 +46,10 @@ impl Kind for Transfer {
         outcome != "no_answer"
     }
 
+    fn numbers(&self) -> &[String] {
+        std::slice::from_ref(&self.to)
+    }
+
     fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
             Event::Started => {

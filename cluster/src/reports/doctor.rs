@@ -87,6 +87,8 @@ const FREE_GOOD_BYTES: u64 = 16 * 1024 * 1024 * 1024;
 const FREE_BAD_BYTES: u64 = 512 * 1024 * 1024;
 /// Each call uses two sockets, and each TCP phone one.
 const FILES_GOOD: u64 = 65_536;
+/// The limit on open files that the packaged systemd unit sets.
+const FILES_ADVISED: u64 = 262_144;
 
 impl Node {
     /// See `Cluster::doctor`.
@@ -391,14 +393,20 @@ fn evaluate_space(free: u64, total: u64) -> Finding {
 /// Checks the process's limit on open files.
 fn files() -> Finding {
     let limits = std::fs::read_to_string("/proc/self/limits").unwrap_or_default();
+    evaluate_files(&limits)
+}
+
+fn evaluate_files(limits: &str) -> Finding {
     let line = limits.lines().find(|line| line.starts_with("Max open files"));
     let soft = line.and_then(|line| line.split_whitespace().nth(3));
     match soft.map(str::parse::<u64>) {
         Some(Ok(soft)) if soft < FILES_GOOD => Finding::bad(
             "open files",
             Level::Warning,
-            format!("the limit is {soft}; each call uses two, each TCP phone one"),
-            "raise LimitNOFILE in the unit, or ulimit -n",
+            format!("the limit is {soft}, below {FILES_GOOD}; each call uses four, each TCP phone one"),
+            format!(
+                "set LimitNOFILE={FILES_ADVISED} in the unit, or run `ulimit -n {FILES_ADVISED}` before the start"
+            ),
         ),
         Some(_) => Finding::ok("open files", soft.unwrap_or_default()),
         None => Finding::ok("open files", "the limit is unknown on this system"),
@@ -441,6 +449,16 @@ mod tests {
                     .map(|(free, total)| evaluate_space(free, total))
             ),
             [Level::Ok, Level::Ok, Level::Warning, Level::Failure]
+        );
+    }
+
+    #[test]
+    fn a_low_limit_on_open_files_gets_a_target_value() {
+        let low = evaluate_files("Max open files 1024 1024 files");
+        assert!(low.todo.contains("LimitNOFILE=262144"), "{low:?}");
+        assert_eq!(
+            levels([low, evaluate_files("Max open files 65536 65536 files")]),
+            [Level::Warning, Level::Ok]
         );
     }
 

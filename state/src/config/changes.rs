@@ -79,10 +79,19 @@ impl State {
 
     /// Dry run of [`Command::Configure`](crate::Command::Configure), without its limit on the number of changes.
     pub fn check_changes<'a>(&self, changes: impl Iterator<Item = &'a ConfigChange>) -> Result<(), Refusal> {
+        let mut draft = self.clone();
+        for change in changes {
+            draft.draft_change(change)?;
+        }
+        Ok(())
+    }
+
+    /// Makes one change to a copy of the state, outside the Raft log.
+    pub(super) fn draft_change(&mut self, change: &ConfigChange) -> Result<(), Refusal> {
         let origin = Origin { node: NodeId(0), incarnation: Incarnation(0), seq: 0, low_water: 0 };
         let (principal, position, now) = (&Principal::Node(origin.node), self.position, self.time);
         let mut step = ApplyStep { origin: &origin, principal, position, now, effects: Vec::new() };
-        self.clone().change_all(&mut step, changes).map(drop)
+        self.change_one(&mut step, change).map(drop)
     }
 
     fn change_all<'a>(
@@ -122,7 +131,7 @@ impl State {
     }
 
     /// Resolves a tenant's name to its ID. An empty name is the provider.
-    fn owner(&self, tenant: &str) -> Result<TenantId, Refusal> {
+    pub(super) fn owner(&self, tenant: &str) -> Result<TenantId, Refusal> {
         let known =
             if tenant.is_empty() { Some(&TenantId::PROVIDER) } else { self.tenants.by_name.get(tenant) };
         known.copied().ok_or_else(|| Refusal::NoTenant(excerpt(tenant)))

@@ -1,0 +1,102 @@
+//! Warnings about references that lead nowhere. A change succeeds despite them, and its response carries them.
+
+use axum::http::{HeaderName, HeaderValue};
+use axum::response::{IntoResponse, Response};
+use tandem_state::command::IdempotencyKey;
+use tandem_state::config::{ConfigChange, ReferenceReport};
+use tandem_state::{Command, Refusal, State};
+
+use crate::api::Api;
+use crate::change::execute;
+use crate::problem::Problem;
+use crate::session::Session;
+
+/// The header that a response has once for each warning.
+pub(crate) const WARNING: HeaderName = HeaderName::from_static("x-tandem-warning");
+
+/// Maximum size of a response's warnings. Reverse proxies commonly refuse more than 4 KiB of headers.
+const HEADER_BYTES_MAX: usize = 3_000;
+
+/// The result of a change, with its warnings.
+#[derive(Debug)]
+pub(crate) struct Warned<T> {
+    value: T,
+    warnings: Vec<String>,
+}
+
+impl<T> Warned<T> {
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Warned<U> {
+        Warned { value: convert(self.value), warnings: self.warnings }
+    }
+}
+
+impl<T: IntoResponse> IntoResponse for Warned<T> {
+    fn into_response(self) -> Response {
+        let mut response = self.value.into_response();
+        for value in header_values(&self.warnings).into_iter().flat_map(HeaderValue::try_from) {
+            response.headers_mut().append(WARNING, value);
+        }
+        response
+    }
+}
+
+/// The warnings that fit, in ASCII, followed by the number of the others.
+fn header_values(warnings: &[String]) -> Vec<String> {
+    let mut bytes = 0;
+    let fits = |text: &String| {
+        bytes += WARNING.as_str().len() + text.len();
+        bytes <= HEADER_BYTES_MAX
+    };
+    let escaped = warnings.iter().map(|text| text.escape_default().to_string());
+    let mut values: Vec<String> = escaped.take_while(fits).collect();
+    let more = warnings.len() - values.len();
+    if more > 0 {
+        values.push(format!("{more} more; see GET /v1/tenants/{{tenant}}/warnings"));
+    }
+    values
+}
+
+/// The report on `state` that this session may read.
+pub(crate) fn report<'a>(session: &Session, state: &'a State) -> ReferenceReport<'a> {
+    ReferenceReport { state, is_for_operator: session.is_operator() }
+}
+
+/// Commits configuration changes, and returns their log position.
+pub(crate) async fn configure(
+    api: &Api,
+    session: &Session,
+    key: Option<IdempotencyKey>,
+    changes: Vec<ConfigChange>,
+) -> Result<Warned<u64>, Problem> {
+    let done = execute(api, session, key, Command::Configure { changes: changes.clone() }).await;
+    let done = done.map_err(|problem| with_all_references(session, &changes, problem))?;
+    let after = api.cluster.view();
+    let warnings = report(session, &after).warnings(&session.view, changes.iter());
+    Ok(Warned { value: done.position, warnings })
+}
+
+/// The stored refusal of a removal names only the first references, so a dry run finds all of them.
+fn with_all_references(session: &Session, changes: &[ConfigChange], problem: Problem) -> Problem {
+    if !matches!(changes, [ConfigChange::Remove { .. }]) {
+        return problem;
+    }
+    match report(session, &session.view).preview(changes.iter()) {
+        Err(Refusal::Invalid { field, why }) if problem.field.as_ref() == Some(&field) => {
+            Problem::refused_value(field, &why)
+        }
+        Ok(_) | Err(_) => problem,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn warnings_beyond_the_size_limit_are_counted() {
+        let values = header_values(&vec!["w".repeat(84); 100]);
+        assert_eq!(values.len(), 31);
+        assert_eq!(values[30], "70 more; see GET /v1/tenants/{tenant}/warnings");
+        assert_eq!(header_values(&["a\nb".to_owned()]), ["a\\nb"]);
+    }
+}

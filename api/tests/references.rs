@@ -1,0 +1,71 @@
+//! Tests what the API says about references between resources.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
+
+mod node;
+
+use node::{Node, Reply};
+use serde_json::{Value, json};
+
+const EXTENSION: &str = "/v1/tenants/acme/extensions/102";
+
+async fn send(node: &Node, method: &str, path: &str, body: Value) -> Reply {
+    node.request(method, path, &node.operator, Some(&body), &[]).await
+}
+
+async fn delete(node: &Node, path: &str) -> Reply {
+    node.request("DELETE", path, &node.operator, None, &[]).await
+}
+
+#[tokio::test]
+async fn a_forward_without_a_target_gets_a_warning_on_every_path() {
+    let node = Node::with_tenants().await;
+    let nowhere = "extension acme/101: forward.busy names 102, which is not an extension, a number of the tenant or \
+        a PSTN number";
+    let forwarded =
+        send(&node, "PUT", "/v1/tenants/acme/reach/101", json!({"forward": {"busy": "102"}})).await;
+    assert_eq!((forwarded.status, forwarded.header("x-tandem-warning")), (200, Some(nowhere)));
+    assert_eq!(node.get("/v1/tenants/acme/warnings").await.body, json!({"warnings": [nowhere]}));
+
+    let created = send(&node, "PUT", EXTENSION, json!({"password": "very-secret"})).await;
+    assert_eq!((created.status, created.header("x-tandem-warning")), (200, None));
+    assert_eq!(node.get("/v1/tenants/acme/warnings").await.body, json!({"warnings": []}));
+
+    let deleted = "extension acme/101: forward.busy names extension 102, which this change deletes";
+    let file = json!({"tenants": [{"name": "acme", "extensions": [{"number": "101"}]}]});
+    let planned = send(&node, "POST", "/v1/config?prune=true&dry_run=true", file).await;
+    assert_eq!(planned.body["warnings"], json!([deleted]), "{}", planned.text);
+    let removed = delete(&node, EXTENSION).await;
+    assert_eq!((removed.status, removed.header("x-tandem-warning")), (204, Some(deleted)));
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_refused_delete_names_every_reference() {
+    let node = Node::with_tenants().await;
+    let queues: Vec<Value> = (1..=7).map(|n| json!({"name": format!("q{n}"), "agents": ["102"]})).collect();
+    let extensions =
+        json!([{"number": "101", "speed_dials": {"1": "102"}}, {"number": "102", "password": "very-secret"}]);
+    let file = json!({"tenants": [{"name": "acme", "extensions": extensions, "queues": queues}]});
+    assert_eq!(send(&node, "POST", "/v1/config", file).await.status, 200);
+
+    let pruned = json!({"tenants": [{"name": "acme", "extensions": [{"number": "101"}]}]});
+    for refused in
+        [delete(&node, EXTENSION).await, send(&node, "POST", "/v1/config?prune=true", pruned).await]
+    {
+        let end = "queue q6, queue q7; it is also named by extension 101 (speed_dials.1)";
+        assert!(refused.status == 422 && refused.text.contains(end), "{}", refused.text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_mistyped_reference_is_refused_with_advice() {
+    let node = Node::with_tenants().await;
+    let flow = json!({"start": "greet", "steps": {"greet": {"play": {"prompt": "welkom"}}}});
+    let refused = send(&node, "PUT", "/v1/tenants/acme/flows/desk", flow).await;
+    assert!(refused.status == 404 && refused.text.contains("no prompt acme/welkom"), "{}", refused.text);
+
+    let refused = send(&node, "PUT", "/v1/tenants/acme/numbers/600", json!({"to": "101"})).await;
+    assert!(refused.status == 422 && refused.text.contains("`to: {extension: "), "{}", refused.text);
+    node.stop().await;
+}

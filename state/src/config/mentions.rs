@@ -1,0 +1,163 @@
+//! The fields that hold a number which is looked up only at call time, such as a forward or a BLF key.
+//!
+//! Unlike a [`Reference`], such a *mention* may lead nowhere: the state machine neither checks it nor indexes it.
+
+use crate::config::*;
+use crate::ids::TenantId;
+use crate::numbers::dialled::e164;
+use crate::tables::State;
+
+/// What a field's number may be.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Expected {
+    /// Anything that an extension can dial.
+    Destination,
+    Extension,
+    /// Any number, because the field only presents it or compares callers with it.
+    Identity,
+}
+
+/// A number in a field of a resource.
+#[derive(Debug)]
+pub(super) struct Mention<'a> {
+    /// The type of the resource that has the field.
+    pub(super) kind: Kind,
+    pub(super) key: &'a str,
+    /// The field's path, such as `forward.busy`.
+    pub(super) field: String,
+    pub(super) number: &'a str,
+    pub(super) expected: Expected,
+}
+
+/// Where a mention leads.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Target {
+    /// An extension or a number of the tenant.
+    Own(Reference),
+    /// A PSTN number, an emergency number or a feature code.
+    Other,
+    Nowhere,
+}
+
+impl Mention<'_> {
+    /// Looks the number up as routing does.
+    pub(super) fn target(&self, state: &State, tenant: TenantId) -> Target {
+        let own = |kind, key: &str| {
+            let reference = Reference { kind, key: key.to_owned() };
+            state.has(tenant, &reference).then_some(Target::Own(reference))
+        };
+        let feature_code = || self.number.starts_with('*').then_some(Target::Other);
+        let found = own(Kind::Extension, self.number).or_else(feature_code);
+        if found.is_some() || self.expected == Expected::Extension {
+            return found.unwrap_or(Target::Nowhere);
+        }
+        let public = e164(state.tenant(tenant).and_then(|config| config.dial_rules.as_ref()), self.number);
+        let is_valid = public.is_some()
+            || state.is_emergency(tenant, self.number)
+            || self.expected == Expected::Identity;
+        let otherwise = if is_valid { Target::Other } else { Target::Nowhere };
+        own(Kind::Number, public.as_deref().unwrap_or(self.number)).unwrap_or(otherwise)
+    }
+}
+
+/// The mentions of all resources of a tenant.
+pub(super) fn of_tenant(state: &State, tenant: TenantId) -> impl Iterator<Item = Mention<'_>> {
+    let extensions = state.all_of::<Extension>(tenant).flat_map(of_extension);
+    extensions
+        .chain(state.all_of::<Conference>(tenant).flat_map(of_conference))
+        .chain(state.all_of::<Callflow>(tenant).flat_map(of_callflow))
+        .chain(state.all_of::<Device>(tenant).flat_map(of_device))
+        .chain(state.all_of::<ScheduledCall>(tenant).flat_map(of_scheduled_call))
+}
+
+/// The mentions of one resource.
+pub(super) fn of_resource(resource: &AnyResource) -> Vec<Mention<'_>> {
+    match resource {
+        AnyResource::Extension(extension) => of_extension(extension),
+        AnyResource::Conference(room) => of_conference(room),
+        AnyResource::Callflow(flow) => of_callflow(flow),
+        AnyResource::Device(device) => of_device(device),
+        AnyResource::ScheduledCall(call) => of_scheduled_call(call),
+        AnyResource::User(user) => of_user(user),
+        _ => Vec::new(),
+    }
+}
+
+/// Collects the mentions of one resource.
+struct Fields<'a, T> {
+    holder: &'a T,
+    found: Vec<Mention<'a>>,
+}
+
+impl<'a, T: ResourceTable> Fields<'a, T> {
+    fn of(holder: &'a T) -> Self {
+        Fields { holder, found: Vec::new() }
+    }
+
+    fn add(&mut self, field: &str, expected: Expected, numbers: impl IntoIterator<Item = &'a String>) {
+        let (kind, key) = (T::KIND, self.holder.key());
+        for number in numbers.into_iter().filter(|number| !number.is_empty()) {
+            self.found.push(Mention { kind, key, field: field.to_owned(), number, expected });
+        }
+    }
+}
+
+fn of_extension(extension: &Extension) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(extension);
+    if let Some(Forward { always, busy, no_answer, unreachable, .. }) = extension.forward.as_deref() {
+        let all =
+            [("always", always), ("busy", busy), ("no_answer", no_answer), ("unreachable", unreachable)];
+        for (condition, to) in all.into_iter().filter(|(_, to)| to.as_str() != VOICEMAIL) {
+            fields.add(&format!("forward.{condition}"), Expected::Destination, [to]);
+        }
+    }
+    for (key, to) in &extension.speed_dials {
+        fields.add(&format!("speed_dials.{key}"), Expected::Destination, [to]);
+    }
+    fields.add("pbx.when_down", Expected::Destination, extension.pbx.iter().map(|pbx| &pbx.when_down));
+    fields.add("caller_id", Expected::Identity, [&extension.caller_id]);
+    fields.add("refuses", Expected::Identity, &extension.refuses);
+    let exempt = extension.calendar.iter().flat_map(|calendar| &calendar.except);
+    fields.add("calendar.except", Expected::Identity, exempt);
+    fields.found
+}
+
+fn of_conference(room: &Conference) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(room);
+    fields.add("calls", Expected::Destination, &room.calls);
+    fields.found
+}
+
+fn of_callflow(flow: &Callflow) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(flow);
+    for (name, step) in &flow.steps {
+        let expected = if step.kind() == "supervise" { Expected::Extension } else { Expected::Destination };
+        fields.add(&format!("steps.{name}"), expected, step.numbers());
+    }
+    fields.found
+}
+
+fn of_device(device: &Device) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(device);
+    fields.add("keys", Expected::Extension, &device.keys);
+    fields.found
+}
+
+fn of_scheduled_call(call: &ScheduledCall) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(call);
+    // The calling extension is a reference, and a queue callback is not configuration.
+    if call.callback.is_none() && call.calling_extension() != call.calls {
+        fields.add("calls", Expected::Destination, [&call.calls]);
+    }
+    if let ScheduledTarget::Number(number) = &call.to {
+        fields.add("to.number", Expected::Destination, [number]);
+    }
+    fields.found
+}
+
+/// The extension of a provider's user, which belongs to the user's `tenant`.
+pub(super) fn of_user(user: &User) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(user);
+    fields.add("extension", Expected::Extension, user.tenant.as_ref().and(user.extension.as_ref()));
+    fields.found
+}

@@ -1,0 +1,172 @@
+//! Tells users about references: all those that block a removal, and those that a change leaves without a target.
+//!
+//! `apply` uses none of this, so these texts are not replicated and may change.
+
+use std::collections::BTreeSet;
+
+use super::mentions::{self, Expected, Mention, Target};
+use crate::bounds::excerpt;
+use crate::config::*;
+use crate::ids::TenantId;
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+/// How the stored refusals begin that name only some of the references to a resource.
+const INCOMPLETE: [&str; 3] = ["is referred to by ", "is the reseller of ", "is that of reseller "];
+
+/// Reports on the references in a state.
+#[derive(Debug, Clone, Copy)]
+pub struct ReferenceReport<'a> {
+    pub state: &'a State,
+    /// Whether the reader may learn of the provider's users.
+    pub is_for_operator: bool,
+}
+
+impl<'a> ReferenceReport<'a> {
+    /// The state that the changes would produce. A refused removal names every reference to the resource.
+    pub fn preview<'c>(self, changes: impl Iterator<Item = &'c ConfigChange>) -> Result<State, Refusal> {
+        let mut draft = self.state.clone();
+        for change in changes {
+            if let Err(refusal) = draft.draft_change(change) {
+                let report = ReferenceReport { state: &draft, is_for_operator: self.is_for_operator };
+                return Err(report.completed(change, refusal));
+            }
+        }
+        Ok(draft)
+    }
+
+    /// The warnings about the changes that turned `before` into this state.
+    pub fn warnings<'c>(
+        self,
+        before: &State,
+        changes: impl Iterator<Item = &'c ConfigChange>,
+    ) -> Vec<String> {
+        let (mut warnings, mut renumbered) = (BTreeSet::new(), BTreeSet::new());
+        for change in changes {
+            match change {
+                ConfigChange::Put { resource: AnyResource::Tenant(tenant), .. } => {
+                    renumbered.insert(tenant.name.as_str());
+                }
+                ConfigChange::Put { tenant, resource } => {
+                    warnings.extend(self.of_put(before, tenant, resource))
+                }
+                ConfigChange::Remove { tenant, kind, key } => {
+                    warnings.extend(cancelled_calls(
+                        before,
+                        tenant,
+                        &Reference { kind: *kind, key: key.clone() },
+                    ));
+                    if matches!(kind, Kind::Extension | Kind::Number) {
+                        renumbered.insert(tenant.as_str());
+                    }
+                }
+            }
+        }
+        warnings.extend(renumbered.into_iter().flat_map(|tenant| self.of_new_numbering(before, tenant)));
+        warnings.into_iter().collect()
+    }
+
+    /// A warning for each number in the tenant's resources that leads nowhere.
+    pub fn dangling(self, tenant: TenantId) -> Vec<String> {
+        let all = self.mentions_in(tenant).into_iter();
+        all.filter_map(|mention| self.warning(self.state, tenant, &mention)).collect()
+    }
+
+    fn of_put(self, before: &State, owner: &str, resource: &AnyResource) -> Vec<String> {
+        let name = match resource {
+            AnyResource::User(user) => user.tenant.as_deref().unwrap_or(owner),
+            _ => owner,
+        };
+        let Some((tenant, _)) = self.state.tenant_by_name(name) else { return Vec::new() };
+        let written = mentions::of_resource(resource).into_iter();
+        written.filter_map(|mention| self.warning(before, tenant, &mention)).collect()
+    }
+
+    /// The warnings about stored mentions, after the tenant has lost numbers or changed its dial rules.
+    fn of_new_numbering(self, before: &State, name: &str) -> Vec<String> {
+        let Some((tenant, _)) = self.state.tenant_by_name(name) else { return Vec::new() };
+        let all = self.mentions_in(tenant).into_iter();
+        let had_target = all.filter(|mention| mention.target(before, tenant) != Target::Nowhere);
+        had_target.filter_map(|mention| self.warning(before, tenant, &mention)).collect()
+    }
+
+    fn warning(self, before: &State, tenant: TenantId, mention: &Mention<'_>) -> Option<String> {
+        let number = excerpt(mention.number);
+        let fault = match (mention.target(before, tenant), mention.target(self.state, tenant)) {
+            (Target::Own(gone), Target::Other | Target::Nowhere) if !self.state.has(tenant, &gone) => {
+                format!("{} {}, which this change deletes", gone.kind.noun(), gone.key)
+            }
+            (_, Target::Nowhere) if mention.expected == Expected::Extension => {
+                format!("{number}, which is not an extension")
+            }
+            (_, Target::Nowhere) => {
+                format!("{number}, which is not an extension, a number of the tenant or a PSTN number")
+            }
+            (_, Target::Own(_) | Target::Other) => return None,
+        };
+        let Mention { kind, key, field, .. } = mention;
+        let owner = if *kind == Kind::User { String::new() } else { self.state.tenant_name(tenant) + "/" };
+        Some(format!("{} {owner}{key}: {field} names {fault}", kind.noun()))
+    }
+
+    fn mentions_in(self, tenant: TenantId) -> Vec<Mention<'a>> {
+        let users = self.provider_users(tenant).into_iter().flat_map(mentions::of_user);
+        mentions::of_tenant(self.state, tenant).chain(users).collect()
+    }
+
+    /// The provider's users that name this tenant.
+    fn provider_users(self, tenant: TenantId) -> Vec<&'a User> {
+        let name = self.state.tenant_name(tenant);
+        let users = self.state.all_of::<User>(TenantId::PROVIDER);
+        users.filter(|user| self.is_for_operator && user.tenant.as_ref() == Some(&name)).collect()
+    }
+
+    /// Replaces the list of references in a refused removal with the complete one.
+    fn completed(self, change: &ConfigChange, refusal: Refusal) -> Refusal {
+        let ConfigChange::Remove { tenant, kind, key } = change else { return refusal };
+        let Ok(owner) = self.state.owner(if *kind == Kind::Tenant { key } else { tenant }) else {
+            return refusal;
+        };
+        match refusal {
+            Refusal::Invalid { field, why } if INCOMPLETE.iter().any(|start| why.starts_with(*start)) => {
+                let why = match kind {
+                    Kind::Tenant => self.references_to_tenant(owner, key),
+                    _ => self.references_to(owner, &Reference { kind: *kind, key: key.clone() }),
+                };
+                Refusal::Invalid { field, why }
+            }
+            other => other,
+        }
+    }
+
+    fn references_to_tenant(self, id: TenantId, name: &str) -> String {
+        let resold =
+            self.state.resold_by(name).map(|(_, tenant)| format!("tenant {} (reseller)", tenant.name));
+        let users = self.provider_users(id).into_iter().map(|user| format!("user {} (tenant)", user.email));
+        format!("is referred to by {}", resold.chain(users).collect::<Vec<String>>().join(", "))
+    }
+
+    fn references_to(self, owner: TenantId, resource: &Reference) -> String {
+        let name = |by: &Reference| format!("{} {}", by.kind.noun(), by.key);
+        let referrers = || self.state.referring_to(owner, resource);
+        let blocking: Vec<String> = referrers().filter(|by| !by.kind.cascades()).map(name).collect();
+        let mut others: Vec<String> =
+            referrers().filter(|by| by.kind == Kind::ScheduledCall).map(name).collect();
+        let own = Target::Own(resource.clone());
+        let found = self.mentions_in(owner).into_iter().filter(|one| one.target(self.state, owner) == own);
+        others.extend(found.map(|one| format!("{} {} ({})", one.kind.noun(), one.key, one.field)));
+        let text = format!("is referred to by {}", blocking.join(", "));
+        if others.is_empty() { text } else { format!("{text}; it is also named by {}", others.join(", ")) }
+    }
+}
+
+/// A warning for each scheduled call that is deleted with a resource.
+fn cancelled_calls(before: &State, tenant: &str, removed: &Reference) -> Vec<String> {
+    let Some((id, _)) = before.tenant_by_name(tenant) else { return Vec::new() };
+    let (noun, key) = (removed.kind.noun(), &removed.key);
+    let calls = before.referring_to(id, removed).filter(|by| by.kind == Kind::ScheduledCall);
+    calls.map(|call| format!("appointment {tenant}/{} is deleted with {noun} {key}", call.key)).collect()
+}
+
+#[cfg(test)]
+mod tests;
