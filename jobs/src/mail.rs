@@ -1,6 +1,7 @@
 //! Sends e-mail through SMTP relays: voicemail, faxes and invoices. The outbox is in the replicated state, so it
 //! survives the failure of any node.
 
+mod rejections;
 mod voicemail;
 
 use std::collections::HashMap;
@@ -13,6 +14,7 @@ use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, MailTls, Voic
 use tandem_state::{Command, State, TenantId};
 use tandem_transport::smtp::{self, Email, MailError, Relay};
 
+use self::rejections::Rejections;
 use crate::runner::{Failure, Job};
 
 /// The timeout of a mail's first SMTP exchange. It doubles with each retry, so that a slow server eventually accepts
@@ -28,11 +30,12 @@ type MailKey = (TenantId, String);
 pub(crate) struct Outbox {
     cluster: Cluster,
     timed_out: TimedOutRelays,
+    rejections: Rejections,
 }
 
 impl Outbox {
     pub(crate) fn new(cluster: Cluster) -> Outbox {
-        Outbox { cluster, timed_out: TimedOutRelays::default() }
+        Outbox { cluster, timed_out: TimedOutRelays::default(), rejections: Rejections::default() }
     }
 }
 
@@ -52,7 +55,7 @@ impl Job for Outbox {
 
     async fn run(&self, key: &MailKey, failures: u32) -> Result<(), String> {
         let timeout = TIMEOUT.saturating_mul(1 << failures.min(8)).min(TIMEOUT_MAX);
-        send(&self.cluster, key, &self.timed_out, timeout).await
+        send(self, key, timeout).await
     }
 
     fn log_failure(&self, (tenant, id): &MailKey, failure: &Failure, _: bool) {
@@ -93,12 +96,8 @@ impl TimedOutRelays {
 
 /// Submits a mail to the first relay that accepts it, and removes it from the state. If that removal fails, the mail is
 /// sent again with the same `Message-ID`.
-async fn send(
-    cluster: &Cluster,
-    (tenant, id): &MailKey,
-    timed_out: &TimedOutRelays,
-    timeout: Duration,
-) -> Result<(), String> {
+async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), String> {
+    let (Outbox { cluster, timed_out, rejections }, (tenant, id)) = (outbox, key);
     let view = cluster.view();
     let Some(mail) = view.find::<Mail>(*tenant, id) else { return Ok(()) };
     let invoice = mail.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
@@ -116,8 +115,13 @@ async fn send(
     let (mut relays, demoted) =
         (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), timed_out.names());
     relays.sort_by_key(|relay| demoted.contains(&relay.name));
+    let own_host = view.nodes.records.get(&cluster.node_id()).map_or("", |node| node.sip_advertise.as_str());
     for relay in relays {
-        let Some((server, email)) = server_of(relay).zip(written(relay)) else { continue };
+        if let Some(reason) = rejections.reason(key, relay, Instant::now()) {
+            why = reason;
+            continue;
+        }
+        let Some((server, email)) = server_of(relay, own_host).zip(written(relay)) else { continue };
         match smtp::send(&server, email, timeout).await {
             Ok(()) => {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
@@ -130,13 +134,16 @@ async fn send(
                     timed_out.add(&relay.name);
                 }
                 why = format!("{}: {error}", relay.name);
+                if matches!(error, MailError::Rejected(_)) {
+                    rejections.add(key, relay, why.clone(), Instant::now());
+                }
             }
         }
     }
     Err(why)
 }
 
-fn server_of(relay: &MailRelay) -> Option<Relay> {
+fn server_of(relay: &MailRelay, own_host: &str) -> Option<Relay> {
     let (tls, host, port) = relay.endpoint()?;
     let tls = match tls {
         MailTls::None => smtp::MailTls::None,
@@ -144,7 +151,7 @@ fn server_of(relay: &MailRelay) -> Option<Relay> {
         MailTls::Implicit => smtp::MailTls::Implicit,
     };
     let login = relay.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
-    Some(Relay { host: host.to_owned(), port, tls, login })
+    Some(Relay { host: host.to_owned(), port, tls, login, own_host: own_host.to_owned() })
 }
 
 fn voicemail_email(

@@ -17,3 +17,4 @@ pub mod redirect;
 pub mod rtp;
 pub mod sip;
 pub mod smtp;
+mod system_ca;

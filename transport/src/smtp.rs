@@ -1,12 +1,17 @@
 //! Submits e-mail to an SMTP relay (RFC 5321).
 
+use std::net::IpAddr;
 use std::time::Duration;
 
 use lettre::address::{Address, Envelope};
+use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::Credentials;
-use lettre::transport::smtp::client::{Tls, TlsParameters};
+use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
+use lettre::transport::smtp::extension::ClientId;
 use lettre::{AsyncSmtpTransport, AsyncTransport, Tokio1Executor};
 use mail_builder::MessageBuilder;
+
+use crate::system_ca::SYSTEM_CA;
 
 /// An SMTP relay.
 #[derive(Debug, Clone)]
@@ -19,6 +24,8 @@ pub struct Relay {
     pub tls: MailTls,
     /// User name and password.
     pub login: Option<(String, String)>,
+    /// This node's host name or IP address, for `EHLO`.
+    pub own_host: String,
 }
 
 /// The TLS mode of an SMTP connection.
@@ -60,6 +67,9 @@ pub enum MailError {
     /// The server cannot be reached, or refuses the mail.
     #[error("{0}")]
     Refused(String),
+    /// The server refuses this mail permanently, for example for its recipient or its size.
+    #[error("{0}")]
+    Rejected(String),
     /// The server did not finish the SMTP exchange in time.
     #[error("the server did not accept the mail within {} s", .0.as_secs())]
     TimedOut(Duration),
@@ -77,22 +87,46 @@ pub async fn send(relay: &Relay, email: Email, timeout: Duration) -> Result<(), 
     let client = client(relay).map_err(|error| MailError::Refused(chain(&error)))?;
     // lettre's own timeout covers only the TCP connect.
     match tokio::time::timeout(timeout, client.send_raw(&envelope, &message)).await {
-        Ok(sent) => sent.map(drop).map_err(|error| MailError::Refused(chain(&error))),
+        Ok(sent) => sent.map(drop).map_err(|error| refusal(&error)),
         Err(_) => Err(MailError::TimedOut(timeout)),
     }
 }
 
-fn client(relay: &Relay) -> Result<AsyncSmtpTransport<Tokio1Executor>, lettre::transport::smtp::Error> {
+/// The replies 550 to 559 concern the mail. Other permanent replies, such as a failed login, concern the session.
+fn refusal(error: &Error) -> MailError {
+    let concerns_mail = error.status().is_some_and(|code| code.to_string().starts_with("55"));
+    if concerns_mail { MailError::Rejected(chain(error)) } else { MailError::Refused(chain(error)) }
+}
+
+/// Trusts the system's CA certificates, and the public ones that lettre has built in.
+fn tls_parameters(host: &str) -> Result<TlsParameters, Error> {
+    let mut builder = TlsParameters::builder(host.to_owned());
+    for certificate in &SYSTEM_CA.certificates {
+        builder = builder.add_root_certificate(Certificate::from_der(certificate.to_vec())?);
+    }
+    builder.build()
+}
+
+fn client_id(host: &str) -> ClientId {
+    match host.trim_matches(['[', ']']).parse::<IpAddr>() {
+        Ok(IpAddr::V4(address)) => ClientId::Ipv4(address),
+        Ok(IpAddr::V6(address)) => ClientId::Ipv6(address),
+        Err(_) if host.is_empty() => ClientId::default(),
+        Err(_) => ClientId::Domain(host.to_owned()),
+    }
+}
+
+fn client(relay: &Relay) -> Result<AsyncSmtpTransport<Tokio1Executor>, Error> {
     // Fails only if the provider is installed already.
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let parameters = || TlsParameters::new(relay.host.clone());
+    let parameters = || tls_parameters(&relay.host);
     let tls = match relay.tls {
         MailTls::None => Tls::None,
         MailTls::StartTls => Tls::Required(parameters()?),
         MailTls::Implicit => Tls::Wrapper(parameters()?),
     };
     let client = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&relay.host);
-    let client = client.port(relay.port).tls(tls).timeout(None);
+    let client = client.port(relay.port).tls(tls).hello_name(client_id(&relay.own_host)).timeout(None);
     Ok(match relay.login.clone() {
         Some((name, password)) => client.credentials(Credentials::new(name, password)).build(),
         None => client.build(),
@@ -168,13 +202,35 @@ mod tests {
         port
     }
 
+    #[test]
+    fn the_greeting_names_this_node() {
+        let greetings =
+            ["n1.example.net", "192.0.2.1", "[2001:db8::1]"].map(|host| client_id(host).to_string());
+        assert_eq!(greetings, ["n1.example.net", "[192.0.2.1]", "[IPv6:2001:db8::1]"]);
+    }
+
+    #[tokio::test]
+    async fn only_a_permanent_reply_about_the_mail_is_a_rejection() {
+        const REPLIES: [(&[&str], bool); 3] = [
+            (&["220 ready", "250 hello", "250 sender", "550 no such user", "221 bye"], true),
+            (&["220 ready", "250 hello", "250 sender", "450 try later", "221 bye"], false),
+            (&["220 ready", "250 hello", "530 log in first", "221 bye"], false),
+        ];
+        for (replies, is_permanent) in REPLIES {
+            let (port, own_host) = (server_that_stalls_after(replies).await, "n1.example.net".to_owned());
+            let relay = Relay { host: "127.0.0.1".into(), port, tls: MailTls::None, login: None, own_host };
+            let error = send(&relay, email(), Duration::from_secs(20)).await.unwrap_err();
+            assert_eq!(matches!(error, MailError::Rejected(_)), is_permanent, "{error:?}");
+        }
+    }
+
     #[tokio::test]
     async fn a_server_that_falls_silent_at_any_step_times_out() {
         const REPLIES: [&str; 5] = ["220 ready", "250 hello", "250 sender", "250 recipient", "354 go on"];
         let plain = (0..=REPLIES.len()).map(|step| (step, MailTls::None));
         for (step, tls) in plain.chain([(0, MailTls::Implicit)]) {
             let port = server_that_stalls_after(REPLIES.get(..step).unwrap()).await;
-            let relay = Relay { host: "127.0.0.1".into(), port, tls, login: None };
+            let relay = Relay { host: "127.0.0.1".into(), port, tls, login: None, own_host: String::new() };
             let sent = send(&relay, email(), Duration::from_millis(200)).await;
             assert!(matches!(sent, Err(MailError::TimedOut(_))), "after {step} replies: {sent:?}");
         }
