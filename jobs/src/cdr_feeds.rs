@@ -4,6 +4,8 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use jiff::tz::TimeZone;
 use ring::hmac;
 use tandem_billing::cdr::{CdrView, classic, csv};
@@ -97,11 +99,15 @@ async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Resu
         let views: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::of(&view, cdr)).collect();
         let (kind, body) = format_body(&view, feed.format, views)?;
         let (time, signature) = sign(feed, &body);
+        let id = format!("{}_{from}_{next}", feed.name.replace('.', "_"));
         let request = http
             .post(&feed.url)
             .header("content-type", kind)
             .header("x-tandem-feed", &feed.name)
             .header("x-tandem-first", from.to_string())
+            .header("webhook-id", &id)
+            .header("webhook-timestamp", &time)
+            .header("webhook-signature", standard_signature(&feed.secret.0, &id, &time, &body))
             .header("x-tandem-time", time)
             .header("x-tandem-signature", signature);
         let response = request.body(body).send().await.map_err(|error| error.without_url().to_string())?;
@@ -145,4 +151,25 @@ fn sign(feed: &CdrFeed, body: &str) -> (String, String) {
     let tag = hmac::sign(&key, format!("{time}.{body}").as_bytes());
     let hex = tag.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
     (time, hex)
+}
+
+/// The `webhook-signature` of Standard Webhooks. A secret of the form `whsec_BASE64` stands for the decoded key.
+fn standard_signature(secret: &str, id: &str, time: &str, body: &str) -> String {
+    let decoded = secret.strip_prefix("whsec_").and_then(|encoded| STANDARD.decode(encoded).ok());
+    let key = hmac::Key::new(hmac::HMAC_SHA256, decoded.as_deref().unwrap_or(secret.as_bytes()));
+    format!("v1,{}", STANDARD.encode(hmac::sign(&key, format!("{id}.{time}.{body}").as_bytes())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_standard_signature_takes_a_plain_or_an_encoded_secret() {
+        // The expected value comes from Python's `hmac` module.
+        for secret in ["0123456789abcdef01234567", "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3"] {
+            let signature = standard_signature(secret, "cdrs_0_2", "1798106400", "{}");
+            assert_eq!(signature, "v1,OC7Nc61oHzXOsTxed1NEPxER4gMwdLvvMRLM8NfL+Kk=");
+        }
+    }
 }

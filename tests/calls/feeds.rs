@@ -38,6 +38,9 @@ fn every_cdr_is_posted_with_a_signature_despite_server_and_node_outages() {
     let signed = format!("{}.{}", first.header("x-tandem-time").expect("a time"), first.body);
     let signature = first.header("x-tandem-signature").expect("a signature");
     assert_eq!(signature, hmac(&demo, "a-secret-of-the-provider", &signed));
+    assert_eq!(first.header("webhook-timestamp"), first.header("x-tandem-time"));
+    assert!(first.header("webhook-id").is_some_and(|id| id.starts_with("billing_")), "{first:?}");
+    assert!(first.header("webhook-signature").is_some_and(|value| value.starts_with("v1,")), "{first:?}");
 
     is_down.store(true, Ordering::SeqCst);
     calls(&[1, 2]);
