@@ -9,7 +9,7 @@ RELEASE = $(CARGO_TARGET_DIR)/release
 DEBUG = $(CARGO_TARGET_DIR)/debug
 FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
 
-.PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos bench fmt lint
+.PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos fuzz bench fmt lint
 .DEFAULT_GOAL := help
 
 help: ## this list
@@ -82,6 +82,11 @@ chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEE
 	@console/build.sh
 	@tests/run chaos
 
+fuzz: ## fuzz the SIP, SDP, RTCP and UDPTL parsers (FUZZ_SECONDS=60 for each)
+	@deploy/install/build.sh
+	@deploy/install/fuzz.sh
+	@fuzz/run
+
 bench: ## benchmarks beside Kamailio, rtpengine and etcd, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
 	@deploy/install/build.sh
 	@deploy/install/bench.sh
@@ -93,6 +98,7 @@ bench: ## benchmarks beside Kamailio, rtpengine and etcd, into docs/internals/be
 
 fmt: ## format the code
 	$(CARGO) fmt --all
+	$(CARGO) fmt --manifest-path fuzz/Cargo.toml
 
 lint: ## format, Clippy for every feature set, and the linters of the other languages
 	@deploy/install/lint.sh
