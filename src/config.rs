@@ -32,6 +32,8 @@ pub(crate) struct Config {
     pub(crate) sip_tls: Vec<SocketAddr>,
     /// Without it, SIP TLS listeners present a certificate from the cluster's own CA.
     pub(crate) tls: Option<Tls>,
+    /// The certificate for carriers that ask for one.
+    pub(crate) client_tls: Option<Tls>,
     /// The host in Via and Contact.
     pub(crate) sip_advertise: String,
     pub(crate) service: Option<Service>,
@@ -156,6 +158,10 @@ impl Config {
             sip_udp: sip.udp,
             sip_tcp: sip.tcp,
             sip_tls: sip.tls,
+            client_tls: tls.as_ref().filter(|tls| tls.client_auth != Some(false)).map(|tls| Tls {
+                certificate: folder.join(tls.client_certificate.as_ref().unwrap_or(&tls.certificate)),
+                key: folder.join(tls.client_key.as_ref().unwrap_or(&tls.key)),
+            }),
             tls: tls.map(|tls| Tls { certificate: folder.join(tls.certificate), key: folder.join(tls.key) }),
             sip_advertise,
             service,

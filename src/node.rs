@@ -76,11 +76,11 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let (watchdog_link, wanted) = (watchdog::WatchdogLink::new(cluster.clone())?, service.wanted.subscribe());
     services.spawn_urgent("guard", move || watchdog_link.clone().report_loop(wanted.clone()));
     start_services(&services, config, &cluster, prometheus.clone());
-    let certificate = certificate::reloadable(config, &cluster, &services)?;
-    let switch = switch::Switch::new(&cluster, services, service.clone(), shares, certificate.clone());
+    let certificates = certificate::reloadable(config, &cluster, &services)?;
+    let switch = switch::Switch::new(&cluster, services, service.clone(), shares, certificates.clone());
     let limits = Limits { connections_max: shares.api, ..Limits::default() };
     let api = Api::new(cluster.clone(), switch.for_api(), prometheus, limits);
-    let https = config.tls.is_some().then_some(certificate);
+    let https = config.tls.is_some().then_some(certificates.server);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
     let serving = tokio::spawn(async {
         // The panic has closed the listener. Abort, so that the whole node is restarted.

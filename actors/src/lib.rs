@@ -45,4 +45,4 @@ pub use sip::trace::{TraceEntry, TraceFilter};
 pub use supervision::services::Services;
 pub use switch::{Config, StartError, Switch, start};
 pub use tandem_switching::routing::explain::{Explanation, Outcome};
-pub use tandem_transport::sip::{Certificate, Stream};
+pub use tandem_transport::sip::{Certificate, ClientCertificate, Stream};

@@ -104,6 +104,13 @@ pub(super) struct TlsTable {
     pub(super) certificate: PathBuf,
     /// The PEM private key. Type: path. Default: required.
     pub(super) key: PathBuf,
+    /// Whether the node presents a certificate to a carrier that asks for one (mutual TLS). Type: boolean.
+    /// Default: `true`.
+    pub(super) client_auth: Option<bool>,
+    /// The PEM certificate, with its chain, for such carriers. Type: path. Default: `certificate`.
+    pub(super) client_certificate: Option<PathBuf>,
+    /// The PEM private key of `client_certificate`. Type: path. Default: `key`.
+    pub(super) client_key: Option<PathBuf>,
 }
 
 /// This table is optional. It defines floating SIP addresses; see

@@ -125,3 +125,14 @@ fn sip_advertises_the_service_address_and_rtp_the_nodes_own() {
         assert!(error.contains(expected), "{error}");
     }
 }
+
+#[test]
+fn the_client_certificate_is_the_nodes_unless_it_is_given_or_switched_off() {
+    let with =
+        |more: &str| parse(&format!("{WHOLE}[tls]\ncertificate = 'a.pem'\nkey = 'a.key'\n{more}")).unwrap();
+    assert_eq!(with("").client_tls, with("").tls);
+    let own = Tls { certificate: "/etc/tandem/b.pem".into(), key: "/etc/tandem/b.key".into() };
+    assert_eq!(with("client_certificate = 'b.pem'\nclient_key = 'b.key'").client_tls, Some(own));
+    assert_eq!(with("client_auth = false").client_tls, None);
+    assert_eq!(parse(WHOLE).unwrap().client_tls, None);
+}

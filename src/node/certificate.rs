@@ -1,5 +1,5 @@
-//! The TLS certificate that this node presents to phones and browsers. It comes from files, which are reloaded when
-//! they change, or from the cluster's CA.
+//! The TLS certificates that this node presents: one to phones and browsers, and one to carriers that ask for it. They
+//! come from files, which are reloaded when they change. Without files, phones get one from the cluster's CA.
 
 mod files;
 
@@ -9,17 +9,24 @@ use std::time::Duration;
 
 use rustls::crypto::ring;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
+use rustls::sign::CertifiedKey;
 use rustls::{ServerConfig, version};
-use tandem_actors::Certificate;
-use tandem_actors::Services;
+use tandem_actors::{Certificate, ClientCertificate, Services};
 use tandem_cluster::Cluster;
 
 use self::files::File;
 use crate::config::{Config, Tls};
 use crate::failure::refused;
 
-/// The interval for checking whether the certificate has changed.
+/// The interval for checking whether a certificate has changed.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The certificates that are in use.
+#[derive(Clone, Default)]
+pub(super) struct Certificates {
+    pub(super) server: Certificate,
+    pub(super) client: ClientCertificate,
+}
 
 /// A certificate chain and its key, unparsed.
 #[derive(Clone, PartialEq, Eq)]
@@ -28,73 +35,116 @@ enum RawCertificate {
     Der(Vec<Vec<u8>>, Vec<u8>),
 }
 
-/// Loads the certificate and starts reloading it. If a new one is invalid, the node logs an error and keeps the old
+/// The place where a loaded certificate is put into use.
+#[derive(Clone)]
+enum Slot {
+    Server(Certificate),
+    Client(ClientCertificate),
+}
+
+/// Keeps one certificate up to date.
+#[derive(Clone)]
+struct Loader {
+    /// Without files, the cluster's CA provides the certificate.
+    files: Option<Tls>,
+    cluster: Cluster,
+    slot: Slot,
+}
+
+/// Loads the certificates and starts reloading them. If a new one is invalid, the node logs an error and keeps the old
 /// one.
 pub(super) fn reloadable(
     config: &Config,
     cluster: &Cluster,
     services: &Services,
-) -> anyhow::Result<Certificate> {
-    let certificate = Certificate::default();
-    if config.sip_tls.is_empty() && config.tls.is_none() {
-        return Ok(certificate);
+) -> anyhow::Result<Certificates> {
+    let certificates = Certificates::default();
+    let loader = |files: Option<Tls>, slot: Slot| Loader { files, cluster: cluster.clone(), slot };
+    if !config.sip_tls.is_empty() || config.tls.is_some() {
+        let slot = Slot::Server(Arc::clone(&certificates.server));
+        loader(config.tls.clone(), slot).start("certificate", services)?;
     }
-    let used = read(config.tls.as_ref(), cluster)?;
-    install(&certificate, used.clone())
-        .map_err(|error| refused(error.to_string(), "check [tls] in the configuration file"))?;
-    let (config, cluster, reloadable) = (config.tls.clone(), cluster.clone(), certificate.clone());
-    services.spawn("certificate", move || {
-        reload(config.clone(), cluster.clone(), reloadable.clone(), used.clone())
-    });
-    Ok(certificate)
+    if config.client_tls.is_some() {
+        let slot = Slot::Client(Arc::clone(&certificates.client));
+        loader(config.client_tls.clone(), slot).start("client-certificate", services)?;
+    }
+    Ok(certificates)
 }
 
-/// Puts a renewed certificate into use.
-async fn reload(config: Option<Tls>, cluster: Cluster, reloadable: Certificate, mut used: RawCertificate) {
-    loop {
-        tokio::time::sleep(RELOAD_INTERVAL).await;
-        let now = match read(config.as_ref(), &cluster) {
-            Ok(now) if now != used => now,
-            Ok(_) => continue,
-            Err(error) => {
-                tracing::warn!(error = format!("{error:#}"), "cannot reload the certificate");
-                continue;
+impl Loader {
+    fn start(self, service: &'static str, services: &Services) -> anyhow::Result<()> {
+        let used = self.read()?;
+        self.install(used.clone())
+            .map_err(|error| refused(error.to_string(), "check [tls] in the configuration file"))?;
+        services.spawn(service, move || self.clone().reload(used.clone()));
+        Ok(())
+    }
+
+    /// Puts a renewed certificate into use.
+    async fn reload(self, mut used: RawCertificate) {
+        let (setting, _) = self.settings();
+        loop {
+            tokio::time::sleep(RELOAD_INTERVAL).await;
+            let now = match self.read() {
+                Ok(now) if now != used => now,
+                Ok(_) => continue,
+                Err(error) => {
+                    tracing::warn!(error = format!("{error:#}"), "cannot reload the certificate");
+                    continue;
+                }
+            };
+            used = now.clone();
+            match self.install(now) {
+                Ok(()) => tracing::info!(setting, "reloaded the TLS certificate"),
+                Err(error) => {
+                    tracing::error!(%error, "the new certificate is invalid: keeping the previous one")
+                }
+            }
+        }
+    }
+
+    /// The configuration keys that name the certificate and its key.
+    fn settings(&self) -> (&'static str, &'static str) {
+        match self.slot {
+            Slot::Server(_) => ("tls.certificate", "tls.key"),
+            Slot::Client(_) => ("tls.client_certificate", "tls.client_key"),
+        }
+    }
+
+    fn read(&self) -> anyhow::Result<RawCertificate> {
+        let Some(Tls { certificate, key }) = &self.files else {
+            let (chain, key) = self.cluster.own_certificate();
+            return Ok(RawCertificate::Der(chain, key));
+        };
+        let (certificate_setting, key_setting) = self.settings();
+        Ok(RawCertificate::Files(read_file(certificate_setting, certificate)?, read_file(key_setting, key)?))
+    }
+
+    fn install(&self, read: RawCertificate) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+        let (chain, key) = match read {
+            RawCertificate::Files(certificate, key) => files::parse(&certificate, &key)?,
+            RawCertificate::Der(chain, key) => {
+                let chain = chain.into_iter().map(CertificateDer::from).collect();
+                (chain, PrivatePkcs8KeyDer::from(key).into())
             }
         };
-        used = now.clone();
-        match install(&reloadable, now) {
-            Ok(()) => tracing::info!("reloaded the TLS certificate"),
-            Err(error) => tracing::error!(%error, "the new certificate is invalid: keeping the previous one"),
+        let provider = ring::default_provider();
+        match &self.slot {
+            Slot::Server(slot) => {
+                let config = ServerConfig::builder_with_provider(Arc::new(provider))
+                    .with_protocol_versions(&[&version::TLS13, &version::TLS12])?
+                    .with_no_client_auth()
+                    .with_single_cert(chain, key)?;
+                slot.store(Some(Arc::new(config)));
+            }
+            Slot::Client(slot) => slot.store(Some(Arc::new(CertifiedKey::from_der(chain, key, &provider)?))),
         }
+        Ok(())
     }
 }
 
-fn read(tls: Option<&Tls>, cluster: &Cluster) -> anyhow::Result<RawCertificate> {
-    let Some(Tls { certificate, key }) = tls else {
-        let (chain, key) = cluster.own_certificate();
-        return Ok(RawCertificate::Der(chain, key));
-    };
-    let file = |path: &Path| {
-        let hint = "tls.certificate and tls.key must be files that the node can read";
-        let bytes =
-            std::fs::read(path).map_err(|error| refused(format!("{}: {error}", path.display()), hint));
-        bytes.map(|bytes| File { path: path.to_owned(), bytes })
-    };
-    Ok(RawCertificate::Files(file(certificate)?, file(key)?))
-}
-
-fn install(to: &Certificate, read: RawCertificate) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
-    let (chain, key) = match read {
-        RawCertificate::Files(certificate, key) => files::parse(&certificate, &key)?,
-        RawCertificate::Der(chain, key) => {
-            let chain = chain.into_iter().map(CertificateDer::from).collect();
-            (chain, PrivatePkcs8KeyDer::from(key).into())
-        }
-    };
-    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
-        .with_protocol_versions(&[&version::TLS13, &version::TLS12])?
-        .with_no_client_auth()
-        .with_single_cert(chain, key)?;
-    to.store(Some(Arc::new(config)));
-    Ok(())
+fn read_file(setting: &'static str, path: &Path) -> anyhow::Result<File> {
+    let hint = format!("{setting} must be a file that the node can read");
+    let bytes = std::fs::read(path).map_err(|error| refused(format!("{}: {error}", path.display()), hint))?;
+    Ok(File { setting, path: path.to_owned(), bytes })
 }

@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tandem_actors::{
-    CallHangupError, Certificate, Explanation, Outcome, ServiceAddresses, Services, TraceEntry, TraceFilter,
+    CallHangupError, Explanation, Outcome, ServiceAddresses, Services, TraceEntry, TraceFilter,
 };
 use tandem_api::views::{DecisionView, ExplanationView, StepView};
 use tandem_api::{
@@ -16,6 +16,7 @@ use tandem_state::billing::money::Money;
 use tandem_state::{Binding, CallId, Cdr, Principal, Role, TenantId};
 
 use crate::config::Config;
+use crate::node::certificate::Certificates;
 use crate::node::limits::FileBudget;
 
 /// The time that calls get at shutdown to end and commit their CDRs.
@@ -27,19 +28,20 @@ pub(super) struct Switch {
     services: Services,
     service: ServiceAddresses,
     shares: FileBudget,
-    certificate: Certificate,
+    certificates: Certificates,
 }
 
 fn switch_config(
     config: &Config,
     cluster: &Cluster,
-    Switch { service, shares, certificate, .. }: &Switch,
+    Switch { service, shares, certificates, .. }: &Switch,
 ) -> tandem_actors::Config {
     tandem_actors::Config {
         udp: config.sip_udp.clone(),
         tcp: config.sip_tcp.clone(),
         tls: config.sip_tls.clone(),
-        certificate: Certificate::clone(certificate),
+        certificate: Arc::clone(&certificates.server),
+        client_certificate: Arc::clone(&certificates.client),
         service: service.clone(),
         rtp_listen: config.rtp_listen,
         rtp_advertise: config.rtp_advertise,
@@ -64,10 +66,10 @@ impl Switch {
         services: Services,
         service: ServiceAddresses,
         shares: FileBudget,
-        certificate: Certificate,
+        certificates: Certificates,
     ) -> Switch {
         let shown = ApiAdapter { cluster: cluster.clone(), running: OnceLock::new() };
-        Switch { adapter: Arc::new(shown), services, service, shares, certificate }
+        Switch { adapter: Arc::new(shown), services, service, shares, certificates }
     }
 
     /// Starts SIP, media and the supervision tree.

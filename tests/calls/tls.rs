@@ -4,10 +4,18 @@ use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
 use crate::support::subnet;
 use crate::support::{SOON, eventually, scratch};
-use std::net::SocketAddrV4;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::server::WebPkiClientVerifier;
+use rustls::{RootCertStore, ServerConfig, ServerConnection, StreamOwned};
+use std::io::Read;
+use std::net::{SocketAddrV4, TcpListener};
 use std::path::Path;
 use std::process::Command;
+use std::sync::Arc;
 use std::time::Duration;
+
+const TLS_TABLE: &str = "[tls]\ncertificate = \"cert.pem\"\nkey = \"key.pem\"\n";
 
 /// The subject and alternative names of the certificate that a node presents.
 fn presented_names(at: SocketAddrV4) -> Option<String> {
@@ -44,8 +52,7 @@ pub(crate) fn certificate(dir: &Path, name: &str, at: SocketAddrV4) {
 
 /// Configures the first node to use the certificate next to its config file.
 pub(crate) fn with_its_certificate(demo: Demo) -> Demo {
-    let tls = "[tls]\ncertificate = \"cert.pem\"\nkey = \"key.pem\"\n";
-    demo.reconfigured(|node, config| if node == 1 { config + tls } else { config })
+    demo.reconfigured(|node, config| if node == 1 { config + TLS_TABLE } else { config })
 }
 
 /// The carrier uses TLS and SRTP, and presents a certificate for its IP address that the nodes trust.
@@ -151,4 +158,48 @@ fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile(
         assert!(ladder.contains(expected), "no {expected} in:\n{ladder}");
     }
     assert_eq!(ladder.matches("response=\"").count(), ladder.matches("response=\"***\"").count());
+}
+
+/// A TLS server with the certificate in `own`, which accepts only clients with the certificate in `client`.
+fn requiring_client_certificate(own: &Path, client: &Path) -> Arc<ServerConfig> {
+    let read = |dir: &Path| CertificateDer::from_pem_file(dir.join("cert.pem")).expect("a certificate");
+    let key = PrivateKeyDer::from_pem_file(own.join("key.pem")).expect("a key");
+    let mut roots = RootCertStore::empty();
+    roots.add(read(client)).expect("a valid root certificate");
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider));
+    let builder = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+    let builder =
+        builder.expect("TLS versions").with_client_cert_verifier(verifier.build().expect("a verifier"));
+    Arc::new(builder.with_single_cert(vec![read(own)], key).expect("a matching key"))
+}
+
+#[test]
+fn a_carrier_that_requires_mutual_tls_gets_the_nodes_certificate() {
+    let net = subnet();
+    let (dir, at) = (scratch(&format!("carrier-{net}")), SocketAddrV4::new([127, 0, net, 91].into(), 5061));
+    certificate(&dir, "carrier.example", at);
+    let trusted = vec![format!("SSL_CERT_FILE={}", dir.join("cert.pem").display())];
+    let unconfigured = Demo::start_new_with_env(net, &trusted);
+    unconfigured.stop();
+    let node = unconfigured.dir.join("n1");
+    certificate(&node, "n1.example", unconfigured.sip(1));
+    let config = std::fs::read_to_string(node.join("tandem.toml")).expect("the node's config");
+    std::fs::write(node.join("tandem.toml"), config + TLS_TABLE).expect("the node's config");
+    let demo = Demo::start_with_env(net, unconfigured.dir.clone(), &trusted);
+
+    let (server, carrier) =
+        (requiring_client_certificate(&dir, &node), TcpListener::bind(at).expect("a port"));
+    carrier.set_nonblocking(true).expect("a socket option");
+    let trunk = serde_json::json!({"name": "carrier", "proxy": format!("sips:{at}"), "options_ping": "5s"});
+    demo.apply(&serde_json::json!({"trunks": [trunk]}));
+    // The other nodes have no certificate, so their handshakes fail.
+    let method = eventually(Duration::from_secs(30), "a request over mutual TLS", || {
+        let (socket, _) = carrier.accept().ok()?;
+        socket.set_read_timeout(Some(SOON)).ok()?;
+        let (connection, mut method) = (ServerConnection::new(Arc::clone(&server)).ok()?, [0_u8; 7]);
+        StreamOwned::new(connection, socket).read_exact(&mut method).ok()?;
+        Some(method)
+    });
+    assert_eq!(&method, b"OPTIONS");
 }

@@ -43,7 +43,7 @@ pub use gate::{Gate, OpenGate};
 pub use path::Path;
 pub use stream::Stream;
 pub use tandem_sip::Transport;
-pub use tls::Certificate;
+pub use tls::{Certificate, ClientCertificate, ClientTls};
 
 /// Listen addresses and limits.
 #[derive(Debug, Clone, Default)]
@@ -56,6 +56,8 @@ pub struct SipConfig {
     pub tls: Vec<SocketAddr>,
     /// The server certificate for TLS.
     pub certificate: Certificate,
+    /// The settings of outgoing TLS connections.
+    pub client_tls: ClientTls,
     /// Limits of queues and tables.
     pub limits: Limits,
 }
@@ -224,6 +226,7 @@ impl SipTransport {
             sender,
             Arc::clone(&counters),
             Handle::current(),
+            config.client_tls,
         );
         let mut readers = vec![tokio::spawn(fencing::watch(gate, connections.clone())).abort_handle()];
         let plain = listeners.into_iter().map(|listener| (listener, None));

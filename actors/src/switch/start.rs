@@ -16,7 +16,9 @@ use tandem_switching::registrar::registration::BindingId;
 use tandem_switching::requests::HandlerConfig;
 use tandem_switching::{call, registrar};
 use tandem_transport::rtp::{Engine, Event, RtpConfig};
-use tandem_transport::sip::{Certificate, Gate, Incoming, Limits, SipConfig, SipTransport};
+use tandem_transport::sip::{
+    Certificate, ClientCertificate, ClientTls, Gate, Incoming, Limits, SipConfig, SipTransport,
+};
 use tokio::sync::{Mutex, mpsc};
 
 use super::Switch;
@@ -65,6 +67,8 @@ pub struct Config {
     pub tls: Vec<SocketAddr>,
     /// The server certificate for SIP over TLS.
     pub certificate: Certificate,
+    /// The certificate for carriers that require mutual TLS.
+    pub client_certificate: ClientCertificate,
     /// The floating service addresses, which move to another node on failure.
     pub service: ServiceAddresses,
     /// The address that RTP sockets bind to.
@@ -164,7 +168,8 @@ fn bind_sip(
     let Config { udp, tcp, tls, certificate, service, connections_max, .. } = config.clone();
     let limits = Limits { connections_max, unauthenticated_max: connections_max / 4, ..Limits::default() };
     let gate: Arc<dyn Gate> = Arc::new(Authority::new(&node.cluster, Arc::clone(dialogs)));
-    let sip = SipConfig { udp, tcp, tls, certificate, limits };
+    let client_tls = ClientTls { certificate: Arc::clone(&config.client_certificate), roots: None };
+    let sip = SipConfig { udp, tcp, tls, certificate, client_tls, limits };
     let (transport, incoming) = SipTransport::bind_gated(sip, gate).map_err(StartError::Sip)?;
     Ok((Sockets::new(Arc::clone(node), transport, service), incoming))
 }

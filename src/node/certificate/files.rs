@@ -15,6 +15,8 @@ type Chain = Vec<CertificateDer<'static>>;
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct File {
+    /// The configuration key that names the file.
+    pub(super) setting: &'static str,
     pub(super) path: PathBuf,
     pub(super) bytes: Vec<u8>,
 }
@@ -36,8 +38,9 @@ impl File {
 /// The chain, starting with the key's certificate, and the key.
 pub(super) fn parse(certificate: &File, key: &File) -> Result<(Chain, PrivateKeyDer<'static>), String> {
     let (certificate_path, key_path) = (certificate.path.display(), key.path.display());
-    let chain = chain(certificate).map_err(|why| format!("tls.certificate: {certificate_path} {why}"))?;
-    let key = private_key(key).map_err(|why| format!("tls.key: {key_path} {why}"))?;
+    let chain =
+        chain(certificate).map_err(|why| format!("{}: {certificate_path} {why}", certificate.setting))?;
+    let key = private_key(key).map_err(|why| format!("{}: {key_path} {why}", key.setting))?;
     match own_certificate_first(chain, &key) {
         Ok(chain) => Ok((chain, key)),
         Err(Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) => {
@@ -95,7 +98,7 @@ mod tests {
     use super::*;
 
     fn file(name: &str, bytes: impl Into<Vec<u8>>) -> File {
-        File { path: name.into(), bytes: bytes.into() }
+        File { setting: "tls.key", path: name.into(), bytes: bytes.into() }
     }
 
     fn generate() -> (rcgen::Certificate, rcgen::KeyPair) {

@@ -7,7 +7,7 @@ use crate::ids::TenantId;
 use crate::numbers::dialled::e164;
 use crate::tables::State;
 
-/// What a field's number may be.
+/// The kind of number that a field takes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Expected {
     /// Anything that an extension can dial.

@@ -101,7 +101,7 @@ impl Connection {
             return connections.ended(self.path, CloseReason::Unreachable).await;
         };
         let Some(name) = name else { return self.run(stream, connections).await };
-        match timeout_at(until, tls::connect(stream, name)).await {
+        match timeout_at(until, tls::connect(stream, name, connections.client_tls())).await {
             Ok(Ok(stream)) => self.run(stream, connections).await,
             Ok(Err(error)) => {
                 tracing::warn!(path = %self.path, %error, "a carrier's TLS handshake failed");

@@ -19,7 +19,7 @@ use super::connection::{self, Connection};
 use super::counters::Counters;
 use super::fencing::AddressPair;
 use super::stream::Stream;
-use super::tls::Certificate;
+use super::tls::{Certificate, ClientTls};
 use super::{ConnectError, Gate, Incoming, Limits, Path, SendError, Transport};
 
 /// Shared by the transport, its listeners and its connections.
@@ -36,6 +36,7 @@ struct Inner {
     consumer: Sender<Incoming>,
     counters: Arc<Counters>,
     runtime: Handle,
+    client_tls: ClientTls,
 }
 
 #[derive(Debug, Default)]
@@ -68,16 +69,21 @@ impl Connections {
         &self.inner.counters
     }
 
+    pub(super) fn client_tls(&self) -> ClientTls {
+        self.inner.client_tls.clone()
+    }
+
     pub(super) fn new(
         limits: Limits,
         gate: Arc<dyn Gate>,
         consumer: Sender<Incoming>,
         counters: Arc<Counters>,
         runtime: Handle,
+        client_tls: ClientTls,
     ) -> Self {
         let unauthenticated = Some(FairSlots::new(limits.unauthenticated_max.max(1)));
         let table = Mutex::new(Table { unauthenticated, ..Table::default() });
-        Self { inner: Arc::new(Inner { table, limits, gate, consumer, counters, runtime }) }
+        Self { inner: Arc::new(Inner { table, limits, gate, consumer, counters, runtime, client_tls }) }
     }
 
     pub(super) fn len(&self) -> usize {

@@ -1,17 +1,32 @@
-//! SIP over TLS: the node's server certificate, which can be replaced at run time, and verification of carriers'
-//! certificates.
+//! SIP over TLS: the node's server and client certificates, which can be replaced at run time, and verification of
+//! carriers' certificates.
 
 use std::io;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
 use rustls::pki_types::ServerName;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
+use crate::system_ca::SYSTEM_CA;
+
 /// The replaceable TLS server configuration. Each new connection uses the current value.
 pub type Certificate = Arc<ArcSwapOption<ServerConfig>>;
+
+/// The replaceable certificate for peers that ask for one (mutual TLS). Each new connection uses the current value.
+pub type ClientCertificate = Arc<ArcSwapOption<CertifiedKey>>;
+
+/// The settings of outgoing TLS connections.
+#[derive(Debug, Clone, Default)]
+pub struct ClientTls {
+    /// The certificate that this node presents.
+    pub certificate: ClientCertificate,
+    /// The CA certificates that verify peers. If `None`, the system's.
+    pub roots: Option<Arc<RootCertStore>>,
+}
 
 /// Performs the server side of a TLS handshake.
 pub(super) async fn accept(
@@ -22,29 +37,26 @@ pub(super) async fn accept(
     TlsAcceptor::from(config).accept(stream).await
 }
 
-/// Performs the client side of a TLS handshake, and verifies `name` against the system's CA certificates.
+/// Performs the client side of a TLS handshake, and verifies the peer's certificate against `name`.
 pub(super) async fn connect(
     stream: TcpStream,
     name: ServerName<'static>,
+    settings: ClientTls,
 ) -> io::Result<client::TlsStream<TcpStream>> {
-    static TRUSTED: OnceLock<Arc<ClientConfig>> = OnceLock::new();
-    let config = match TRUSTED.get() {
-        Some(config) => Arc::clone(config),
-        None => Arc::clone(TRUSTED.get_or_init(|| Arc::new(system_roots_config()))),
-    };
-    TlsConnector::from(config).connect(name, stream).await
+    let config = settings.config().map_err(io::Error::other)?;
+    TlsConnector::from(Arc::new(config)).connect(name, stream).await
 }
 
-/// A client configuration that trusts the CA certificates in /etc/ssl/certs or SSL_CERT_FILE.
-fn system_roots_config() -> ClientConfig {
-    let mut roots = RootCertStore::empty();
-    let found = rustls_native_certs::load_native_certs();
-    for error in &found.errors {
-        tracing::warn!(%error, "cannot read the system's CA certificates");
+impl ClientTls {
+    /// Each connection gets its own configuration, because a resumed session would keep a replaced certificate.
+    fn config(self) -> Result<ClientConfig, rustls::Error> {
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
+        let roots = self.roots.unwrap_or_else(|| Arc::clone(&SYSTEM_CA.roots));
+        let builder = builder.with_root_certificates(roots);
+        Ok(match self.certificate.load_full() {
+            Some(own) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(own))),
+            None => builder.with_no_client_auth(),
+        })
     }
-    let (added, _) = roots.add_parsable_certificates(found.certs);
-    tracing::info!(added, "loaded the system's CA certificates to verify carriers");
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
-    builder.expect("ring has TLS 1.2 and 1.3").with_root_certificates(roots).with_no_client_auth()
 }
