@@ -39,7 +39,8 @@ pub(crate) const NOT_STARTED: &str = "failed to start";
 
 fn timing(lease: Duration) -> Timing {
     Timing {
-        propose_deadline: Duration::from_secs(4),
+        // A long lease stands for slow disks, where a commit takes several flushes and needs the real deadline.
+        propose_deadline: Duration::from_secs(4).max(lease).min(Timing::default().propose_deadline),
         lease,
         preferred_site_after: Duration::from_secs(8),
         snapshot_after: 50,
