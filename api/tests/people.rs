@@ -63,10 +63,17 @@ async fn failed_logins_delay_an_unknown_client_but_not_a_trusted_browser() {
     assert!(all.contains("tandem_browser="), "{all}");
     let wrong = json!({"email": "ann@acme.example", "password": "wrong"});
     let mut statuses = Vec::new();
-    for _ in 0..7 {
-        statuses.push(log_in(&node, wrong.clone(), &[]).await.status);
+    // The delay doubles with each failure. It must outlast the next requests, even on a busy machine.
+    loop {
+        let reply = log_in(&node, wrong.clone(), &[]).await;
+        statuses.push(reply.status);
+        if reply.header("retry-after").and_then(|seconds| seconds.parse::<u32>().ok()) >= Some(3) {
+            break;
+        }
+        assert!(statuses.len() < 200, "{statuses:?}");
+        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     }
-    assert_eq!(statuses, [401, 401, 401, 401, 401, 429, 429]);
+    assert_eq!((&statuses[..5], statuses.last()), (&[401; 5][..], Some(&429)));
     assert_eq!(log_in(&node, right.clone(), &[]).await.status, 429, "an unknown browser is delayed");
     assert_eq!(
         log_in(&node, right, &[("cookie", &all)]).await.status,

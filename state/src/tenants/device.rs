@@ -38,7 +38,8 @@ pub struct Device {
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub secret: Secret,
-    /// BLF keys. Up to 100 extensions that the phone monitors on its BLF keys, in key order. Example: `["102","103"]`.
+    /// BLF keys. Up to 100 extensions, parking slots or feature codes that the phone monitors on its BLF keys, in key
+    /// order. Example: `["102","*51"]`.
     #[n(6, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub keys: Vec<String>,
@@ -63,6 +64,12 @@ pub struct Device {
 /// How long the previous SIP password stays valid for a phone that has not fetched the new one.
 const PREVIOUS_PASSWORD_MS: u64 = 24 * 3_600_000;
 const KEYS_MAX: usize = 100;
+/// The state machine version from which a key can hold a parking slot or another feature code.
+const CODE_KEYS_SINCE: u16 = 3;
+
+fn invalid_keys() -> ValidationError {
+    ValidationError::new("keys", format!("are more than {KEYS_MAX}, or none of 1 to 15 digits"))
+}
 
 /// A secret string. Tandem stores it, and never writes it to a log. Example: `"JBSWY3DPEHPK3PXPJBSWY3DP"`.
 #[derive(Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
@@ -110,18 +117,22 @@ impl Resource for Device {
                 ));
             }
         }
-        let is_number =
-            |key: &String| (1..=15).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_digit());
+        let is_number = |key: &String| {
+            let digits = key.strip_prefix('*').unwrap_or(key);
+            (1..=15).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit())
+        };
         if self.keys.len() > KEYS_MAX || !self.keys.iter().all(is_number) {
-            return Err(ValidationError::new(
-                "keys",
-                format!("are more than {KEYS_MAX}, or none of 1 to 15 digits"),
-            ));
+            return Err(invalid_keys());
         }
         if !(16..=128).contains(&self.secret.0.len()) {
             return Err(ValidationError::new("secret", "has fewer than 16 or more than 128 bytes"));
         }
         Ok(())
+    }
+
+    fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
+        let has_code = self.keys.iter().any(|key| key.starts_with('*'));
+        if has_code && state.apply_version < CODE_KEYS_SINCE { Err(invalid_keys()) } else { Ok(()) }
     }
 
     fn normalize_key(written: &str) -> String {

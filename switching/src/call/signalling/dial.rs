@@ -4,7 +4,7 @@
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::sdp::own;
-use tandem_state::{Attempt, CallEvent, Cause, Command, LegId, Refusal, Reply};
+use tandem_state::{Attempt, CallEvent, Cause, Command, LegId, Refusal, Reply, Transport};
 
 use super::carrier_rejection::CarrierRejection;
 use crate::call::failover::retarget::SignallingPath;
@@ -206,6 +206,17 @@ impl Call {
         self.send_invite(now, index)
     }
 
+    /// Sends a new INVITE with SRTP to a phone on TLS that has rejected unencrypted media.
+    fn retry_with_srtp(&mut self, now: Now, id: LegId) -> bool {
+        let may_need_srtp = |leg: &crate::call::Leg| {
+            let is_tls_phone = leg.flow.transport == Transport::Tls && leg.trunk_line.is_none();
+            leg.id == id && leg.is_open_attempt() && is_tls_phone && !leg.wants_srtp
+        };
+        let Some(index) = self.callees.iter().position(may_need_srtp) else { return false };
+        self.callees.get_mut(index).into_iter().for_each(|leg| leg.wants_srtp = true);
+        self.send_invite(now, index)
+    }
+
     /// Whether Tandem supports one of the caller's codecs.
     fn supports_caller_codec(&self) -> bool {
         match self.caller.stage {
@@ -312,6 +323,7 @@ impl Call {
             401 | 407 if self.retry_with_credentials(now, id, &message) => {}
             422 if self.retry_with_longer_session(now, id, &message) => {}
             415 | 488 | 606 if self.retry_with_own_codecs(now, id) => {}
+            488 | 606 if self.retry_with_srtp(now, id) => {}
             // An emergency call tries the next route after any failure.
             300..=699 if self.is_emergency && self.dial_next_flow(now, id) => {}
             // A 408 from a carrier after ringing means no answer, not a route failure.

@@ -178,7 +178,7 @@ impl Harness {
     ///   and `channels` counts it against a channel limit
     /// - `help`: an emergency call; `alone`: one that begins without a quorum
     /// - `whole`: shows all headers; `details`: shows the links, payload types and DTMF of media plans
-    /// - `sdp`, `tcp`, `ring=MS`, `talk=MS`
+    /// - `sdp`, `tcp`, `tls`, `ring=MS`, `talk=MS`
     pub(super) fn start(&mut self, words: &Words) {
         assert!(self.try_start(words), "the INVITE must create a dialog");
     }
@@ -211,6 +211,9 @@ impl Harness {
         self.settings.duration_max_ms = ms("talk", self.settings.duration_max_ms);
         if words.has("tcp") {
             self.transport = Transport::Tcp;
+        }
+        if words.has("tls") {
+            self.transport = Transport::Tls;
         }
         self.is_linked = words.has("joined");
         let flows = words.value("flows").map_or(1, |count| count.parse().unwrap());

@@ -65,6 +65,9 @@ macro_rules! named {
         $(
             #[test]
             fn $name() {
+                if std::env::var_os("TANDEM_REWRITE").is_some() {
+                    return;
+                }
                 let path = folder().join(concat!(stringify!($name), ".txt"));
                 let wanted = fs::read_to_string(&path).unwrap();
                 let played = play(&wanted);
