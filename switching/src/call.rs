@@ -298,6 +298,7 @@ impl Call {
             Input::NoRtpAfterTakeover(end) => self.repeat_offer(now, end),
             Input::EndMediaTimeout { end, since_ms } => self.ping_silent_leg(now, end, since_ms),
             Input::Handshake { end, handshake } => self.on_dtls_handshake(end, handshake),
+            Input::PacketCount(packets) => self.on_agent_packets(now, packets),
             Input::MediaStats(quality) => self.on_media_stats(now, quality),
             // Forwarded by a previous owner. Like any CANCEL, it has no effect on an answered call.
             Input::HangUp(Cause::Cancelled) => self.on_cancel(now),

@@ -160,7 +160,6 @@ fn a_phone_that_ignores_replaces_is_joined_by_a_link() {
     office.consult_and_transfer(&number, 200, |carla| {
         let call = consulted.insert(carla.incoming());
         carla.answer(call, 200, "OK");
-        carla.await_ack(call);
     });
     let second = office.carla.ring_incoming();
     office.carla.await_cancel(&second);

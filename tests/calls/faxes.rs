@@ -99,10 +99,12 @@ fn between_tenants(demo: &Demo, by: &str) {
     send_letter(demo, &desk.number, "+442079460000");
     let message = await_letter(demo, "globex");
     assert_eq!((&message["from"], &message["extension"]), (&json!("+442075866660"), &json!(office.number)));
-    let logs =
-        (1..=3).filter_map(|node| std::fs::read_to_string(demo.dir.join(format!("n{node}/tandem.log"))).ok());
-    let logs: String = logs.collect();
-    assert!(logs.lines().any(|line| line.contains("a fax is over") && line.contains(by)), "{logs}");
+    // The message is stored before the last page is confirmed.
+    eventually(Duration::from_secs(30), "the end of the fax", || {
+        let log = |node| std::fs::read_to_string(demo.dir.join(format!("n{node}/tandem.log"))).ok();
+        let logs: String = (1..=3).filter_map(log).collect();
+        logs.lines().any(|line| line.contains("a fax is over") && line.contains(by)).then_some(())
+    });
     eventually(Duration::from_secs(30), "the scheduled fax is completed", || {
         demo.items(1, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });

@@ -59,6 +59,13 @@ fn set_agent_state(demo: &Demo, agent: &Account, state: &str) {
     assert_eq!(status, 200, "{body}");
 }
 
+/// An agent who hangs up in the first second, without any audio, has dropped the call.
+fn hang_up_after_a_conversation(agent: &mut Phone, call: &mut Call) {
+    agent.await_ack(call);
+    std::thread::sleep(Duration::from_millis(1_100));
+    assert_eq!(agent.bye(call).status(), Some(200));
+}
+
 fn answer_next(agent: &mut Phone) -> Call {
     let mut call = agent.ring_incoming();
     agent.answer(&mut call, 200, "OK");
@@ -93,7 +100,7 @@ fn two_callers_wait_in_one_queue_and_two_agents_at_two_nodes_take_them_in_order(
     assert!(with_bob.invite.get("From").is_some_and(|from| from.contains(&b.number)));
     await_wallboard(&demo, 1, &[], ["talking", "talking"]);
 
-    dave.hang_up(&mut with_ann);
+    hang_up_after_a_conversation(&mut dave, &mut with_ann);
     ann.await_bye(&first);
     bob.hang_up(&mut second);
     carla.await_bye(&with_bob);
@@ -218,7 +225,7 @@ fn a_queue_callback_keeps_the_callers_position() {
     carla.await_bye(&with_bob);
     let mut with_ann = answer_next(&mut carla);
     assert!(with_ann.invite.get("From").is_some_and(|from| from.contains(&a.number)), "the position is kept");
-    carla.hang_up(&mut with_ann);
+    hang_up_after_a_conversation(&mut carla, &mut with_ann);
     await_wallboard(&demo, 3, &[], ["idle", "away"]);
 }
 

@@ -123,6 +123,7 @@ impl CallPorts {
             Effect::RecordName => self.calls.media.recordings.begin_name(call::name_recording_id(self.call)),
             Effect::Webhook { number, webhook } => self.call_webhook(slot, number, *webhook),
             Effect::RecordingEnded(recording) => self.calls.media.recordings.on_recording_ended(recording),
+            Effect::CountPackets(end) => self.count_packets(slot, end),
             Effect::CloseMedia => self.close_media(slot),
             Effect::CloseMediaAfterHandover => self.lingers.store(true, Ordering::Relaxed),
             Effect::ForwardHangUp(cause) => self.forward_hangup(self.call, cause),
@@ -225,6 +226,17 @@ impl CallPorts {
             if let Err(error) = hang_up_on_owner(&calls.node, call, cause).await {
                 tracing::warn!(%call, %error, "cannot forward the hangup to the call's new owner");
             }
+        });
+    }
+
+    fn count_packets(&self, slot: &Arc<Slot<Call>>, end: EndId) {
+        let (media, slot) = (self.media.clone(), Arc::clone(slot));
+        tokio::spawn(async move {
+            let counters = tokio::time::timeout(COUNTERS_WAIT, media.counters()).await.ok().flatten();
+            let of_end = |counters: SessionCounters| {
+                Some(counters.ends.get(usize::try_from(end.0).ok()?)?.received.packets)
+            };
+            slot.answer(call::Input::PacketCount(counters.and_then(of_end).unwrap_or(0)));
         });
     }
 

@@ -171,6 +171,8 @@ impl Sim {
                 self.input(id, call, call::Input::TargetsResolved(targets));
             }
             Err(Effect::Feature(request)) => self.feature(id, call, epoch, request),
+            // The simulated phones send no RTP, and every answered call counts as a conversation.
+            Err(Effect::CountPackets(_)) => self.input(id, call, call::Input::PacketCount(u64::MAX)),
             Err(Effect::CloseMedia) => {
                 let stats = call::Input::MediaStats(Quality::default());
                 self.schedule_for_node(1, 30, id, NodeEvent::Input(call, epoch, stats));

@@ -27,7 +27,7 @@ impl Call {
         if self.is_agent_drop(now, id) {
             self.respond_without_body(id, key, message, 200, None);
             self.terminate_leg(id);
-            return self.return_to_queue(now);
+            return self.check_agent_drop();
         }
         let Some(leg) = self.leg_mut(id) else { return };
         if leg.awaits_confirmation() {

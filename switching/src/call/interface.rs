@@ -100,6 +100,8 @@ pub enum Input {
     ConferenceHost { at: NodeId },
     /// The media statistics that [`Effect::CloseMedia`] requested.
     MediaStats(Quality),
+    /// The number of RTP packets that [`Effect::CountPackets`] requested.
+    PacketCount(u64),
     /// An operator, a tenant administrator or the node ends the call.
     HangUp(Cause),
     /// The node must stop signalling for the call: the cluster ended it after the node's lease expired, or gave it to
@@ -198,6 +200,8 @@ pub enum Effect {
     },
     /// This recording has ended. Its last chunks are still in flight.
     RecordingEnded(u128),
+    /// Count the RTP packets that this end has received, and reply with [`Input::PacketCount`].
+    CountPackets(EndId),
     /// Close the media session, and reply with [`Input::MediaStats`].
     CloseMedia,
     /// Close the media session after a short delay, without statistics. The call's new owner is sending re-INVITEs to

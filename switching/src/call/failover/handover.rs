@@ -47,7 +47,8 @@ impl Call {
     /// requester must try again.
     pub(in crate::call) fn hand_over(&mut self, to: NodeId) {
         let is_bridged = matches!(self.phase, Phase::Bridged { .. } | Phase::InFlow { .. });
-        let settled = |leg: &crate::call::Leg| leg.unacknowledged.is_none() && leg.ack_due.is_none();
+        let settled =
+            |leg: &crate::call::Leg| leg.unacknowledged.is_none() && leg.ack_due.is_none() && !leg.is_over();
         let settled = settled(&self.caller) && self.winner().is_none_or(settled);
         if !is_bridged
             || self.creation != crate::call::Creation::Created

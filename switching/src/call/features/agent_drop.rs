@@ -1,14 +1,17 @@
-//! Returns a caller to its place in a queue if the agent hangs up as soon as it has answered, as when a handset slips.
+//! Returns a caller to its place in a queue if the agent hangs up as soon as it has answered, without any audio.
 
 use tandem_callflow::Event;
-use tandem_state::{LegId, Party};
+use tandem_state::{Cause, LegId, Party};
 
 use crate::call::flow::FlowState;
-use crate::call::{Call, Phase};
+use crate::call::leg::Leg;
+use crate::call::{Call, Effect, Phase};
 use crate::machine::Now;
 
-/// No conversation is shorter than this. It allows for one round trip over a satellite link.
+/// How soon after the answer the agent's BYE must come. It allows for one round trip over a satellite link.
 const DROP_WITHIN_MS: u64 = 1_000;
+/// An agent who has sent this many RTP packets, a tenth of a second, has been heard.
+const HEARD_PACKETS: u64 = 5;
 
 /// The queue step that the caller has just left for an agent.
 #[derive(Debug, Clone)]
@@ -37,10 +40,21 @@ impl Call {
             && self.left_queue.as_ref().is_some_and(|left| left.agent == id && now.steady_ms <= left.until_ms)
     }
 
-    /// Resumes the queue step as after an unanswered offer. An answer that is being committed is awaited first.
-    pub(in crate::call) fn return_to_queue(&mut self, now: Now) {
-        let is_bridged = matches!(self.phase, Phase::Bridged { .. });
-        let Some(left) = self.left_queue.take_if(|_| is_bridged) else { return };
+    /// Asks whether the agent who has hung up was heard. An answer that is being committed is awaited first.
+    pub(in crate::call) fn check_agent_drop(&mut self) {
+        let agent = self.winner().filter(|_| matches!(self.phase, Phase::Bridged { .. }));
+        if let Some(end) = agent.map(|agent| agent.media.end) {
+            self.emit(Effect::CountPackets(end));
+        }
+    }
+
+    /// Ends the call if the agent was heard, and otherwise resumes the queue step as after an unanswered offer.
+    pub(in crate::call) fn on_agent_packets(&mut self, now: Now, packets: u64) {
+        let has_hung_up = self.winner().is_some_and(Leg::is_over) && self.transfer.is_none();
+        let Some(left) = self.left_queue.take_if(|_| has_hung_up) else { return };
+        if packets >= HEARD_PACKETS {
+            return self.finish(now, Cause::NormalClearing);
+        }
         let LeftQueue { flow_state, queue, .. } = *left;
         for (from, key, request) in self.take_pending_requests() {
             self.respond_without_body(from, key, &request, 487, None);

@@ -351,7 +351,7 @@ impl Call {
         self.send_ack_if_due(winner);
         self.phase = Phase::Bridged { winner, until_ms: self.max_duration_deadline_ms(now) };
         if self.winner().is_some_and(Leg::is_over) {
-            return self.return_to_queue(now);
+            return self.check_agent_drop();
         }
         self.flow_state = None;
         self.answer_pickup(now, winner);

@@ -151,6 +151,7 @@ impl Harness {
                 let (end, since_ms) = (EndId(end.parse().unwrap()), ms.parse().unwrap());
                 self.input(Input::EndMediaTimeout { end, since_ms });
             }
+            ["packets", count] => self.input(Input::PacketCount(count.parse().unwrap())),
             ["media", "figures"] => self.input(Input::MediaStats(Quality::default())),
             ["media", "figures", "with", "sound"] => {
                 self.input(Input::MediaStats(Quality { caller_packets: 50, ..Quality::default() }))

@@ -202,6 +202,7 @@ pub(super) fn effect(effect: &Effect) -> String {
         Effect::CloseMedia => "close media".into(),
         Effect::CloseMediaAfterHandover => "leave media".into(),
         Effect::HangUpConsultation(_) => "hang up the consultation call".into(),
+        Effect::CountPackets(end) => format!("count the packets of end {}", end.0),
         Effect::ForwardHangUp(cause) => format!("pass on the hang-up: {cause:?}"),
         Effect::AvoidAddress(address) => format!("avoid: {address}"),
         Effect::UnregisterLeg(leg) => format!("forget {leg}"),
