@@ -375,6 +375,18 @@ impl Leg {
         })
     }
 
+    /// Our SDP for this leg, taken off hold, if the peer has listed no codec of `other` and Tandem can transcode.
+    pub(super) fn sdp_for_transcoding(&self, other: &str) -> Option<Arc<str>> {
+        let codecs = [self.negotiated_payload()?, Sdp::parse(other).ok()?.audio()?.primary_codec()?];
+        if self.shares_codec_with(other) || !codecs.iter().all(|codec| own::is_supported(&codec.label())) {
+            return None;
+        }
+        let mut sdp = Sdp::parse(self.media.local.as_deref()?).ok()?;
+        let at = relay::main_line(&sdp)?;
+        sdp.media.get_mut(at)?.set_direction(Direction::SendRecv);
+        Some(sdp.to_string().into())
+    }
+
     /// Whether the peer has another payload type for a codec than our SDP has.
     fn has_renumbered_payload(&self) -> bool {
         self.payloads().iter().any(|payload| payload.is_receive_only)

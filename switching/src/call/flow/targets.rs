@@ -360,6 +360,8 @@ impl Call {
             LegDirection::Out => leg.media.remote.clone(),
             LegDirection::In => leg.media.local.clone(),
         });
+        // A caller that lacks the winner's codec would reject it, and so keeps its own.
+        let other_sdp = other_sdp.map(|sdp| self.caller.sdp_for_transcoding(&sdp).unwrap_or(sdp));
         let needs_confirmation = self.leg_mut(winner).is_some_and(|leg| leg.direction == LegDirection::Out);
         let is_fine = |other_sdp: &str| match needs_confirmation {
             true => self.caller.is_compatible_with(other_sdp),
