@@ -77,6 +77,7 @@ chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEE
 	@deploy/install/lint.sh
 	@deploy/install/chaos.sh
 	@deploy/install/firefox.sh
+	@deploy/install/linphone.sh
 	@deploy/install/deb.sh
 	@deploy/install/machine.sh
 	@console/build.sh

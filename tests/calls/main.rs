@@ -20,6 +20,7 @@ mod feeds;
 mod flows;
 mod follow_me;
 mod forwarding;
+mod g729;
 mod gateways;
 mod inbound;
 mod invoices;
@@ -39,6 +40,7 @@ mod reachability;
 mod recordings;
 mod scheduled_calls;
 mod sipp;
+mod softphones;
 mod supervisors;
 #[path = "../support/mod.rs"]
 mod support;

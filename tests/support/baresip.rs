@@ -2,6 +2,7 @@
 //! controlled over TCP by JSON in netstrings.
 
 use super::demo::Account;
+use super::wan_link::Site;
 use super::{SOON, eventually, scratch, tone};
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream};
@@ -92,14 +93,7 @@ impl Baresip {
             audio_format.next().unwrap_or(8000),
             audio_format.next().and_then(|channels| channels.try_into().ok()).unwrap_or(1),
         );
-        let account_line = format!(
-            "<sip:{number}@{domain}>;auth_user={number};auth_pass={password};outbound=\"sip:{server};\
-             transport={transport}\";\
-             regint=60;answermode=auto;audio_codecs={codec}\n",
-            number = account.number,
-            domain = account.domain,
-            password = account.password,
-        );
+        let account_line = registered_account(account, server, (transport, codec), "auto");
         Baresip::run(at, audio_format, &account_line, "", hertz)
     }
 
@@ -181,6 +175,31 @@ impl Drop for Baresip {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
+}
+
+/// Configures a [softphone](super::softphone) that reads commands from its standard input. Returns its command line.
+pub(super) fn prepare(site: &Site, account: &Account, server: SocketAddrV4) -> Vec<String> {
+    let at = SocketAddr::new(site.host.parse().expect("an address"), SIP_PORT);
+    let config = config(at, SocketAddr::new(at.ip(), SIP_PORT - 600), &site.dir) + "module\t\t\tstdio.so\n";
+    let account = registered_account(account, server.into(), ("udp", "PCMA/8000/1"), "manual");
+    for (file, text) in [("config", config), ("accounts", account), ("contacts", String::new())] {
+        std::fs::write(site.dir.join(file), text).expect("baresip's files");
+    }
+    vec!["baresip".into(), "-f".into(), site.dir.display().to_string()]
+}
+
+/// The line of the `accounts` file for an extension.
+fn registered_account(
+    account: &Account,
+    server: SocketAddr,
+    (transport, codec): (&str, &str),
+    answer_mode: &str,
+) -> String {
+    let Account { number, domain, password, .. } = account;
+    format!(
+        "<sip:{number}@{domain}>;auth_user={number};auth_pass={password};outbound=\"sip:{server};\
+         transport={transport}\";regint=60;answermode={answer_mode};audio_codecs={codec}\n"
+    )
 }
 
 fn config(at: SocketAddr, control: SocketAddr, dir: &Path) -> String {

@@ -1,5 +1,5 @@
 //! Support code for the end-to-end tests: a three-node demo cluster on its own subnet, test phones in Rust, SIPp and
-//! baresip, a lossy link, and polling with a deadline.
+//! real softphones, lossy links, and polling with a deadline.
 #![allow(dead_code, missing_docs, unreachable_pub, reason = "each test binary uses a part of it")]
 #![allow(clippy::panic, clippy::indexing_slicing, reason = "a test must panic on unexpected input")]
 
@@ -9,6 +9,7 @@ pub mod calendars;
 pub mod carrier;
 pub mod demo;
 pub mod ivr;
+pub mod linphone;
 pub mod lossy_link;
 pub mod mails;
 pub mod markdown;
@@ -18,11 +19,13 @@ pub mod pjsua;
 pub mod proxy;
 pub mod rtp;
 pub mod sipp;
+pub mod softphone;
 pub mod standing_calls;
 mod subnet;
 pub mod talk;
 pub mod timing;
 pub mod tone;
+pub mod wan_link;
 pub mod web;
 
 use std::path::PathBuf;

@@ -40,6 +40,8 @@ pub struct Phone {
     /// Whether its INVITEs carry an SDP offer. If not, the offer is in the peer's 200 and the answer in the ACK (late
     /// offer).
     pub sends_offer: bool,
+    /// Whether its SDP has G.729 instead of G.711.
+    pub has_only_g729: bool,
     /// Whether it answers every re-INVITE with 481.
     rejects_reinvites: bool,
     call_id: String,
@@ -112,6 +114,7 @@ impl Phone {
             sent_responses: HashMap::new(),
             retransmission: None,
             sends_offer: true,
+            has_only_g729: false,
             rejects_reinvites: false,
             call_id: unique_id(),
             cseq: 0,
@@ -223,6 +226,7 @@ impl Phone {
 
     pub fn sdp(&self, direction: &str) -> String {
         let sdp = audio_sdp(self.rtp_address(), 1, direction);
+        let sdp = if self.has_only_g729 { to_g729_sdp(&sdp) } else { sdp };
         if self.transport.is_websocket() { to_webrtc_sdp(&sdp) } else { sdp }
     }
 
@@ -371,6 +375,12 @@ fn is_response_to(response: &Message, request: &Message) -> bool {
         && response.get("Call-ID") == request.get("Call-ID")
         && response.cseq() == request.cseq()
         && response.get("From").and_then(tag_of) == request.get("From").and_then(tag_of)
+}
+
+fn to_g729_sdp(sdp: &str) -> String {
+    sdp.replace("RTP/AVP 0 8", "RTP/AVP 18")
+        .replace("a=rtpmap:0 PCMU/8000", "a=rtpmap:18 G729/8000")
+        .replace("a=rtpmap:8 PCMA/8000", "a=fmtp:18 annexb=no")
 }
 
 /// Converts SDP to what a browser sends: WebRTC requires DTLS-SRTP (RFC 8827).

@@ -1,60 +1,18 @@
-"""A PJSIP phone behind a link with delay: pjsua.py HOST DELAY_MS SERVER ACCOUNT PASSWORD FOLDER [CALLEE]
+"""A PJSIP phone: pjsua.py HOST SERVER ACCOUNT PASSWORD FOLDER [COMMAND...]
 
-The phone lives in a network namespace of its own. Two TUN devices and a delay line join it to the caller's namespace,
-because netem is not in every kernel. It registers, answers or calls, plays FOLDER/tone.wav and records what it hears
-in FOLDER/heard.wav.
+It registers, plays FOLDER/tone.wav in each call, and records what it hears in FOLDER/heard.wav. It runs the commands
+of its arguments, and then those of its standard input, one per line. A command is a name in `Phone.run`.
 """
 
-import collections
-import ctypes
-import fcntl
 import os
 import select
-import signal
-import struct
-import subprocess
 import sys
-import time
 from pathlib import Path
 
-TUNSETIFF, IFF_TUN, IFF_NO_PI, CLONE_NEWNET, PR_SET_PDEATHSIG = 0x400454CA, 0x1, 0x1000, 0x40000000, 1
-libc = ctypes.CDLL(None, use_errno=True)
+from pjsua2 import pjsua2 as pj
 
 
-def tun(name, *settings):
-    device = os.open("/dev/net/tun", os.O_RDWR)
-    fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH", name.encode(), IFF_TUN | IFF_NO_PI))
-    # The nodes have loopback addresses.
-    Path(f"/proc/sys/net/ipv4/conf/{name}/route_localnet").write_text("1")
-    for setting in (f"link set {name} up", *settings):
-        subprocess.run(["ip", *setting.split()], check=True)
-    return device
-
-
-def delay_line(one, other, delay_s):
-    waiting = collections.deque()
-    while True:
-        timeout = max(0, waiting[0][0] - time.monotonic()) if waiting else None
-        for device in select.select([one, other], [], [], timeout)[0]:
-            waiting.append((time.monotonic() + delay_s, other if device == one else one, os.read(device, 65536)))
-        while waiting and waiting[0][0] <= time.monotonic():
-            os.write(*waiting.popleft()[1:])
-
-
-def move_behind_delay(host, delay_s):
-    name = f"phone{host.rsplit('.', 1)[1]}"
-    outside = tun(name, f"route add {host} dev {name}")
-    if libc.unshare(CLONE_NEWNET) != 0:
-        raise OSError(ctypes.get_errno(), "unshare")
-    inside = tun("uplink", f"address add {host} dev uplink", "route add default dev uplink")
-    if os.fork() == 0:
-        libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-        delay_line(outside, inside, delay_s)
-
-
-def run_phone(host, server, account, password, folder, callee):
-    from pjsua2 import pjsua2 as pj
-
+def start_endpoint(host):
     endpoint, config = pj.Endpoint(), pj.EpConfig()
     config.uaConfig.threadCnt, config.logConfig.level, config.logConfig.consoleLevel = 0, 4, 4
     config.medConfig.noVad, config.medConfig.clockRate, config.medConfig.ecTailLen = True, 8000, 0
@@ -71,40 +29,90 @@ def run_phone(host, server, account, password, folder, callee):
     pcma = endpoint.codecGetParam("PCMA/8000")
     pcma.setting.plc = False
     endpoint.codecSetParam("PCMA/8000", pcma)
-    player, recorder, calls = pj.AudioMediaPlayer(), pj.AudioMediaRecorder(), []
-    player.createPlayer(str(folder / "tone.wav"))
-    recorder.createRecorder(str(folder / "heard.wav"))
+    return endpoint
 
-    class Call(pj.Call):
-        def onCallMediaState(self, _):
-            audio = self.getAudioMedia(-1)
-            player.startTransmit(audio)
-            audio.startTransmit(recorder)
 
-    class Account(pj.Account):
-        def onIncomingCall(self, incoming):
-            calls.append(Call(self, incoming.callId))
-            answer = pj.CallOpParam(True)
-            answer.statusCode = 200
-            calls[-1].answer(answer)
+def with_status(status):
+    parameters = pj.CallOpParam(True)
+    parameters.statusCode = status
+    return parameters
 
-    settings, user = pj.AccountConfig(), Account()
-    number, domain = account.split("@")
-    settings.idUri, settings.regConfig.registrarUri = f"sip:{account}", f"sip:{domain}"
-    settings.sipConfig.proxies.append(f"sip:{server};lr")
-    settings.sipConfig.authCreds.append(pj.AuthCredInfo("digest", "*", number, 0, password))
-    settings.mediaConfig.transportConfig.boundAddress = host
-    user.create(settings)
-    if callee:
-        calls.append(Call(user))
-        calls[-1].makeCall(f"sip:{callee}@{domain}", pj.CallOpParam(True))
+
+class Call(pj.Call):
+    def __init__(self, phone, call_id=pj.PJSUA_INVALID_ID):
+        super().__init__(phone, call_id)
+        self.phone = phone
+        phone.calls.append(self)
+
+    def onCallState(self, _):
+        info = self.getInfo()
+        if info.state == pj.PJSIP_INV_STATE_EARLY and info.role == pj.PJSIP_ROLE_UAC:
+            print(f"{info.remoteUri} is ringing.", flush=True)
+
+    def onCallMediaState(self, _):
+        audio = self.getAudioMedia(-1)
+        if self.getInfo().media[0].status == pj.PJSUA_CALL_MEDIA_LOCAL_HOLD:
+            return
+        self.phone.player.startTransmit(audio)
+        audio.startTransmit(self.phone.recorder)
+
+    def onCallReplaceRequest(self, request):
+        request.newCall = Call(self.phone)
+
+
+class Phone(pj.Account):
+    def __init__(self, host, server, account, password, folder):
+        super().__init__()
+        self.player, self.recorder = pj.AudioMediaPlayer(), pj.AudioMediaRecorder()
+        self.player.createPlayer(str(folder / "tone.wav"))
+        self.recorder.createRecorder(str(folder / "heard.wav"))
+        self.calls, self.first_response = [], 180
+        settings = pj.AccountConfig()
+        number, domain = account.split("@")
+        settings.idUri, settings.regConfig.registrarUri = f"sip:{account}", f"sip:{domain}"
+        settings.sipConfig.proxies.append(f"sip:{server};lr")
+        settings.sipConfig.authCreds.append(pj.AuthCredInfo("digest", "*", number, 0, password))
+        settings.mediaConfig.transportConfig.boundAddress = host
+        self.create(settings)
+
+    def onIncomingCall(self, incoming):
+        Call(self, incoming.callId).answer(with_status(self.first_response))
+
+    def run(self, command):
+        """A command applies to the latest call."""
+        active = [call for call in self.calls if call.isActive()]
+        match command.split():
+            case ["auto-answer"]:
+                self.first_response = 200
+            case ["dial", uri]:
+                Call(self).makeCall(uri, pj.CallOpParam(True))
+            case ["answer"]:
+                active[-1].answer(with_status(200))
+            case ["hold"]:
+                active[-1].setHold(pj.CallOpParam(True))
+            case ["resume"]:
+                parameters = pj.CallOpParam(True)
+                parameters.opt.flag = pj.PJSUA_CALL_UNHOLD
+                active[-1].reinvite(parameters)
+            case ["transfer", uri]:
+                active[-1].xfer(uri, pj.CallOpParam(True))
+            case ["join"]:
+                active[-2].xferReplaces(active[-1], pj.CallOpParam(True))
+            case ["hang-up"]:
+                active[-1].hangup(pj.CallOpParam(True))
+            case _:
+                raise ValueError(f"unknown command: {command}")
+
+
+def main(host, server, account, password, folder, *commands):
+    endpoint = start_endpoint(host)
+    phone = Phone(host, server, account, password, Path(folder))
     while True:
+        for command in commands:
+            phone.run(command)
         endpoint.libHandleEvents(20)
-
-
-def main(host, delay_ms, server, account, password, folder, callee=None):
-    move_behind_delay(host, int(delay_ms) / 1000)
-    run_phone(host, server, account, password, Path(folder), callee)
+        has_input = select.select([sys.stdin], [], [], 0)[0]
+        commands = os.read(sys.stdin.fileno(), 4096).decode().splitlines() if has_input else ()
 
 
 if __name__ == "__main__":

@@ -1,13 +1,13 @@
 //! A real PJSIP phone (pjsua2), 30 ms away from the nodes. For tests in [a namespace](super::namespace).
 
-use std::path::{Path, PathBuf};
+use std::net::SocketAddrV4;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use super::demo::{Account, ChildGuard, Demo};
-use super::{scratch, tone};
+use super::tone;
+use super::wan_link::{Site, WanLink, python, script};
 
-/// One-way delay between the phone and the nodes.
-const DELAY_MS: &str = "30";
 /// Samples in 20 ms.
 const FRAME: usize = 160;
 
@@ -19,19 +19,17 @@ pub struct Pjsua {
 impl Pjsua {
     /// Registers at a node and plays a tone in each call. It calls `callee` if given, and otherwise answers.
     pub fn start(demo: &Demo, account: &Account, node: u8, hertz: f64, callee: Option<&str>) -> Pjsua {
-        let host = format!("192.0.2.{}", demo.host().octets()[3]);
-        let dir = scratch(&format!("pjsua-{}-{host}", demo.net));
-        tone::write_with_format(&dir.join("tone.wav"), hertz, 60, (8_000, 1));
-        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/pjsua.py");
-        let (server, name) = (demo.sip(node).to_string(), format!("{}@{}", account.number, account.domain));
-        let (script, folder) = (script.to_string_lossy(), dir.to_string_lossy().into_owned());
-        let mut arguments = vec![&*script, &host, DELAY_MS, &server, &name, &account.password, &folder];
-        arguments.extend(callee);
-        // `deploy/install/python.sh` creates this environment next to the build directory's `tmp`.
-        let python = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../python/bin/python");
+        let site = WanLink::DIRECT.site(demo);
+        tone::write(&site.dir.join("tone.wav"), hertz, 60);
+        let dial = callee.map(|number| format!("dial sip:{number}@{}", account.domain));
+        let (phone, command) =
+            (command_line(&site, account, demo.sip(node)), dial.as_deref().unwrap_or("auto-answer"));
+        let arguments: Vec<&str> =
+            site.arguments.iter().chain(&phone).map(String::as_str).chain([command]).collect();
+        let dir = site.dir.clone();
         let log = std::fs::File::create(dir.join("log")).expect("a log");
         let out = log.try_clone().expect("a log");
-        Pjsua { _process: ChildGuard::start(&python, &arguments, out.into(), log.into()), dir }
+        Pjsua { _process: ChildGuard::start(&python(), &arguments, out.into(), log.into()), dir }
     }
 
     /// For each 20 ms frame that the phone has played so far, whether it contained this tone.
@@ -53,6 +51,19 @@ impl Pjsua {
     pub fn log(&self) -> String {
         std::fs::read_to_string(self.dir.join("log")).unwrap_or_default()
     }
+}
+
+/// The command line of a phone at this site.
+pub(super) fn command_line(site: &Site, account: &Account, server: SocketAddrV4) -> Vec<String> {
+    vec![
+        python().display().to_string(),
+        script("pjsua.py"),
+        site.host.clone(),
+        server.to_string(),
+        format!("{}@{}", account.number, account.domain),
+        account.password.clone(),
+        site.dir.display().to_string(),
+    ]
 }
 
 /// The longest run of frames without the tone.

@@ -1,0 +1,230 @@
+//! A real softphone behind a [WAN link](super::wan_link), which a test operates as a user would. Each phone plays its
+//! own tone. A test observes the phone's audio, and its SIP messages on the link.
+
+use std::collections::BTreeSet;
+use std::io::Write as _;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use super::demo::{Account, Demo};
+use super::tone::{self, Recording};
+use super::wan_link::{WanLink, python};
+use super::{baresip, eventually, linphone, pjsua};
+
+/// Allows for several retransmissions on a satellite link.
+const TIMEOUT: Duration = Duration::from_secs(40);
+/// The tones of the phones at the three nodes.
+const TONES: [f64; 3] = [500.0, 700.0, 1_100.0];
+/// The number of samples that one check of the audio covers: 250 ms.
+const WINDOW: usize = 2_000;
+const WAV_HEADER_BYTES: usize = 44;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Make {
+    /// pjsua2 with PCMA.
+    Pjsua,
+    /// baresip with PCMA. Debian's version has no command for an attended transfer.
+    Baresip,
+    /// Linphone with only this codec.
+    Linphone(&'static str),
+}
+
+pub struct Softphone {
+    pub account: Account,
+    pub make: Make,
+    hertz: f64,
+    dir: PathBuf,
+    child: Child,
+}
+
+impl Softphone {
+    /// Starts a phone that registers at `node`.
+    pub fn start(demo: &Demo, make: Make, node: u8, link: WanLink) -> Softphone {
+        let (account, site, server) = (demo.account(), link.site(demo), demo.sip(node));
+        let hertz = TONES[usize::from(node) - 1];
+        tone::write(&site.dir.join("tone.wav"), hertz, 120);
+        let program = match make {
+            Make::Pjsua => pjsua::command_line(&site, &account, server),
+            Make::Baresip => baresip::prepare(&site, &account, server),
+            Make::Linphone(codec) => linphone::prepare(&site.dir, &account, server, codec),
+        };
+        let log = std::fs::File::create(site.dir.join("log")).expect("a log");
+        let child = Command::new(python())
+            .args(site.arguments)
+            .args(program)
+            .current_dir(&site.dir)
+            .env("HOME", &site.dir)
+            .stdin(Stdio::piped())
+            .stdout(log.try_clone().expect("a log"))
+            .stderr(log)
+            .spawn()
+            .expect("Python is installed: deploy/install/python.sh");
+        let phone = Softphone { account, make, hertz, dir: site.dir, child };
+        if matches!(make, Make::Linphone(_)) {
+            linphone::USE_FILES.into_iter().for_each(|command| phone.send(command));
+        }
+        phone
+    }
+
+    fn send(&self, command: &str) {
+        let mut input = self.child.stdin.as_ref().expect("a pipe");
+        input.write_all(format!("{command}\n").as_bytes()).expect("the phone is running");
+    }
+
+    /// Sends the command, given in the words of pjsua.py, baresip and Linphone.
+    fn command(&self, [pjsua, baresip, linphone]: [&str; 3], number: Option<&str>) {
+        let verb = match self.make {
+            Make::Pjsua => pjsua,
+            Make::Baresip => baresip,
+            Make::Linphone(_) => linphone,
+        };
+        match number {
+            Some(number) => self.send(&format!("{verb} sip:{number}@{}", self.account.domain)),
+            None => self.send(verb),
+        }
+    }
+
+    pub fn dial(&self, number: &str) {
+        self.command(["dial", "/dial", "call"], Some(number));
+    }
+
+    /// Dials, and waits until the phone reports the ringing. baresip has no such report.
+    #[track_caller]
+    pub fn dial_until_ringing(&self, number: &str) {
+        let count = || self.read("log").matches(" ringing.").count();
+        let before = count();
+        self.dial(number);
+        self.wait("reports the ringing", || (count() > before).then_some(()));
+    }
+
+    /// Answers the call that rings as a result of `cause`.
+    #[track_caller]
+    pub fn answer_after(&self, cause: impl FnOnce()) {
+        self.rings_after(cause);
+        self.command(["answer", "/accept", "answer"], None);
+    }
+
+    #[track_caller]
+    pub fn rings_after(&self, cause: impl FnOnce()) {
+        let from = self.messages().len();
+        cause();
+        self.await_message(from, "sent SIP/2.0 180", "");
+    }
+
+    #[track_caller]
+    pub fn hold(&self) {
+        let from = self.messages().len();
+        self.command(["hold", "/hold", "pause"], None);
+        let accepted = self.await_message(from, "received SIP/2.0 200", "a=recvonly");
+        self.await_message(accepted, "sent ACK", "");
+    }
+
+    pub fn resume(&self) {
+        self.command(["resume", "/resume", "resume"], None);
+    }
+
+    pub fn transfer_to(&self, number: &str) {
+        self.command(["transfer", "/transfer", "transfer"], Some(number));
+    }
+
+    /// Transfers the held call to the consultation call.
+    pub fn join_calls(&self) {
+        match self.make {
+            Make::Linphone(_) => self.send(&linphone::join_command(&self.read("log"))),
+            Make::Pjsua => self.send("join"),
+            Make::Baresip => panic!("baresip cannot make an attended transfer"),
+        }
+    }
+
+    pub fn hang_up(&self) {
+        self.command(["hang-up", "/hangup", "terminate"], None);
+    }
+
+    /// The SIP messages so far. Each starts with `sent ` or `received `.
+    pub fn messages(&self) -> Vec<String> {
+        let log = self.read("sip.log");
+        log.split("\n== ").filter_map(|entry| Some(entry.split_once(' ')?.1.to_owned())).collect()
+    }
+
+    /// Waits for a message at index `from` or later that has this start and contains `text`. Returns its index.
+    #[track_caller]
+    pub fn await_message(&self, from: usize, start: &str, text: &str) -> usize {
+        let is_wanted = |message: &String| message.starts_with(start) && message.contains(text);
+        let position = || self.messages().iter().skip(from).position(is_wanted);
+        from + self.wait(&format!("{start} {text}"), position)
+    }
+
+    /// Waits until each answered call has had its BYE.
+    #[track_caller]
+    pub fn await_idle(&self) {
+        self.wait("has no call", || {
+            let messages = self.messages();
+            let answered = call_ids(&messages, "SIP/2.0 200 ", " INVITE\r\n");
+            answered.is_subset(&call_ids(&messages, "BYE ", "")).then_some(())
+        });
+    }
+
+    #[track_caller]
+    pub fn await_tone_of(&self, other: &Softphone) {
+        let what = format!("hears {}", other.account.number);
+        self.await_audio(&what, |audio| audio.energy_share(other.hertz) > 0.5);
+    }
+
+    /// Waits for audio that is not the tone of `former`.
+    #[track_caller]
+    pub fn await_music_instead_of(&self, former: &Softphone) {
+        let is_music =
+            |audio: &Recording| audio.seconds_of_audio() > 0.125 && audio.energy_share(former.hertz) < 0.05;
+        self.await_audio("hears music", is_music);
+    }
+
+    /// Waits for a matching window of audio that the phone records from now on.
+    #[track_caller]
+    fn await_audio(&self, what: &str, is_wanted: impl Fn(&Recording) -> bool) {
+        let mut start = self.recording().0;
+        self.wait(what, || {
+            let (length, latest) = self.recording();
+            // Linphone may start its file again.
+            start = start.min(length);
+            (length >= start + WINDOW && is_wanted(&latest)).then_some(())
+        });
+    }
+
+    /// The number of recorded samples, and the last window of them.
+    fn recording(&self) -> (usize, Recording) {
+        // baresip stops recording at the first hold, so the link records for it.
+        let file = if self.make == Make::Baresip { "link.wav" } else { "heard.wav" };
+        let bytes = std::fs::read(self.dir.join(file)).unwrap_or_default();
+        let (pairs, _) = bytes.get(WAV_HEADER_BYTES..).unwrap_or_default().as_chunks::<2>();
+        let latest = pairs[pairs.len().saturating_sub(WINDOW)..].iter().map(|pair| i16::from_le_bytes(*pair));
+        (pairs.len(), Recording { rate: 8_000, samples: latest.collect() })
+    }
+
+    fn read(&self, file: &str) -> String {
+        String::from_utf8_lossy(&std::fs::read(self.dir.join(file)).unwrap_or_default()).into_owned()
+    }
+
+    #[track_caller]
+    fn wait<T>(&self, what: &str, check: impl FnMut() -> Option<T>) -> T {
+        let what = format!("{:?} {}: {what}; see {}", self.make, self.account.number, self.dir.display());
+        eventually(TIMEOUT, &what, check)
+    }
+}
+
+impl Drop for Softphone {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+/// The Call-IDs of the messages in either direction that have this start and contain `text`.
+fn call_ids<'a>(messages: &'a [String], start: &str, text: &str) -> BTreeSet<&'a str> {
+    messages
+        .iter()
+        .filter_map(|message| Some(message.split_once(' ')?.1))
+        .filter(|message| message.starts_with(start) && message.contains(text))
+        .filter_map(|message| message.lines().find_map(|line| line.strip_prefix("Call-ID: ")))
+        .collect()
+}
