@@ -201,3 +201,27 @@ fn other_formats_and_files_beyond_the_limits_are_refused() {
         assert!(why.contains(expected), "{why}");
     }
 }
+
+#[test]
+fn a_workbook_is_read_as_other_programs_write_it() {
+    let relationships = r#"<Relationships><Relationship Id="a" Type="x/worksheet" Target="/xl/worksheets/old.xml"/>
+        <Relationship Id="b" Type="x/worksheet" Target="/xl/Worksheets/new.xml"/></Relationships>"#;
+    let sheets = r#"<x:workbook><x:sheets><x:sheet name="Old" state="hidden" r:id="a"/><x:sheet name="A&amp;B" r:id="b"/>
+        </x:sheets></x:workbook>"#;
+    let strings =
+        "<sst><si><r><t>Co</t></r><r><t>de</t></r><rPh><t>hint</t></rPh></si><si><t>R&#97;te</t></si></sst>";
+    let cells = r#"<x:worksheet><x:sheetData><x:row r="3"><x:c r="B3" t="s"><x:v>0</x:v></x:c><x:c r="AA3" t="s">
+        <x:v>1</x:v></x:c></x:row><x:row r="5"><x:c r="A5"/><x:c><x:v>31</x:v></x:c><x:c r="AA5"><x:f>1/4</x:f>
+        <x:v>2.5E-1</x:v></x:c></x:row></x:sheetData></x:worksheet>"#;
+    let with = |cells: &str| {
+        let parts = [
+            ("xl/workbook.xml", sheets),
+            ("xl/_rels/workbook.xml.rels", relationships),
+            ("xl/sharedStrings.xml", strings),
+            ("xl/worksheets/new.xml", cells),
+        ];
+        read(&zip(&parts), "")
+    };
+    assert_eq!(price(&with(cells).unwrap()), "0.25");
+    assert!(with(&cells.replace("</x:sheetData></x:worksheet>", "")).unwrap_err().contains("truncated"));
+}

@@ -12,7 +12,7 @@ pub(super) const UNPACKED_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 const FILES_MAX: usize = 1_000;
 const TABLE_SUFFIXES: [&str; 5] = [".csv", ".tsv", ".txt", ".xlsx", ".xlsm"];
 
-type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
+pub(super) type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
 
 pub(super) fn is_zip(bytes: &[u8]) -> bool {
     bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06")
@@ -22,7 +22,7 @@ pub(super) fn is_workbook(bytes: &[u8]) -> Result<bool, String> {
     Ok(names(&open(bytes)?).iter().any(|name| name.eq_ignore_ascii_case("xl/workbook.xml")))
 }
 
-fn open(bytes: &[u8]) -> Result<Archive<'_>, String> {
+pub(super) fn open(bytes: &[u8]) -> Result<Archive<'_>, String> {
     let archive = ZipArchive::new(Cursor::new(bytes)).map_err(unreadable)?;
     match archive.len() > FILES_MAX {
         true => Err(format!("the archive exceeds the limit of {FILES_MAX} files")),
@@ -30,7 +30,7 @@ fn open(bytes: &[u8]) -> Result<Archive<'_>, String> {
     }
 }
 
-fn names(archive: &Archive<'_>) -> Vec<String> {
+pub(super) fn names(archive: &Archive<'_>) -> Vec<String> {
     archive.file_names().map(|name| name.map(String::from).unwrap_or_default()).collect()
 }
 
@@ -64,8 +64,8 @@ impl Reader<'_> {
         Ok(table)
     }
 
-    /// Checks the unpacked size of a workbook, because the XLSX library has no limits. That library streams worksheets,
-    /// and holds the other parts in memory.
+    /// Checks the unpacked size of a workbook before it is parsed. Worksheets are streamed, and the other parts are
+    /// held in memory.
     pub(super) fn check_unpacked_size(&mut self, bytes: &[u8]) -> Result<(), String> {
         let mut archive = open(bytes)?;
         for (at, name) in names(&archive).iter().enumerate() {

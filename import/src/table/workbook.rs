@@ -1,97 +1,165 @@
-//! Reads XLSX workbooks cell by cell, so that a sparse sheet needs no memory for its empty cells.
+//! Reads XLSX workbooks (ECMA-376) cell by cell, so that a sparse sheet needs no memory for its empty cells. Decision
+//! 0050 says why no spreadsheet library does this.
 
-use std::borrow::Cow;
-use std::io::Cursor;
+mod styles;
+mod xml;
 
-use calamine::{DataRef, Reader as _, SheetType, SheetVisible, Style, Xlsx};
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 
+use self::styles::Format;
+use self::xml::{CellText, Node, unreadable};
+use super::archive::{self, Archive};
 use super::{Parts, Reader, SAMPLE_ROWS, Table};
 
 /// The most visible sheets in a workbook.
 const SHEETS_MAX: usize = 100;
 
-type Workbook<'a> = Xlsx<Cursor<&'a [u8]>>;
-
 impl Reader<'_> {
     pub(super) fn read_workbook(&mut self, bytes: &[u8], rows_max: usize) -> Result<Table, String> {
         self.check_unpacked_size(bytes)?;
-        let mut workbook = Xlsx::new(Cursor::new(bytes)).map_err(unreadable)?;
-        let visible = workbook.sheets_metadata().iter();
-        let visible = visible
-            .filter(|sheet| sheet.visible == SheetVisible::Visible && sheet.typ == SheetType::WorkSheet);
-        let sheets = Parts { noun: "sheet", names: visible.map(|sheet| sheet.name.clone()).collect() };
+        let mut workbook = Workbook::open(bytes)?;
+        let sheets =
+            Parts { noun: "sheet", names: workbook.sheets.iter().map(|(name, _)| name.clone()).collect() };
         if sheets.names.len() > SHEETS_MAX {
             return Err(format!("the workbook exceeds the limit of {SHEETS_MAX} sheets"));
         }
-        let fits = |name: &str| Ok((self.fit)(&read_sheet(&mut workbook, name, SAMPLE_ROWS)?) > 0);
+        let fits = |name: &str| Ok((self.fit)(&workbook.read_sheet(name, SAMPLE_ROWS)?) > 0);
         let name = sheets.select(self.mapping, fits)?;
-        let mut table = read_sheet(&mut workbook, name, rows_max)?;
+        let mut table = workbook.read_sheet(name, rows_max)?;
         table.notes.extend(sheets.note(name));
         Ok(table)
     }
 }
 
-fn unreadable(error: calamine::XlsxError) -> String {
-    format!("cannot read the workbook; save it again as XLSX or CSV: {error}")
+struct Workbook<'a> {
+    archive: Archive<'a>,
+    /// The name and the part of each visible worksheet.
+    sheets: Vec<(String, String)>,
+    values: Values,
 }
 
-fn read_sheet(workbook: &mut Workbook<'_>, name: &str, rows_max: usize) -> Result<Table, String> {
-    let mut cells = workbook.worksheet_cells_reader(name).map_err(unreadable)?;
-    let (mut table, mut line) = (Table::default(), 1);
-    let index = |number: u32| usize::try_from(number).unwrap_or(usize::MAX);
-    let currencies: Vec<Option<String>> = cells.styles().iter().map(currency).collect();
-    while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(unreadable)? {
-        let (row, column) = cell.get_position();
-        if index(row).saturating_add(1) != line {
-            table.finish_row(line, None)?;
-            line = index(row).saturating_add(1);
-        }
-        if table.rows.len() >= rows_max {
-            break;
-        }
-        let shown = match (cell.get_value(), currencies.get(style)) {
-            (value @ (DataRef::Float(_) | DataRef::Int(_)), Some(Some(sign))) => {
-                format!("{} {sign}", text(value)).into()
+/// What a cell's stored value refers to.
+struct Values {
+    /// The shared strings in one buffer, and where each ends.
+    strings: (String, Vec<usize>),
+    formats: Vec<Format>,
+    is_1904: bool,
+}
+
+/// The cell that is being read.
+#[derive(Default)]
+struct Cell {
+    column: usize,
+    /// The `t` attribute; empty for a number.
+    kind: String,
+    style: usize,
+}
+
+impl<'a> Workbook<'a> {
+    fn open(bytes: &'a [u8]) -> Result<Workbook<'a>, String> {
+        let mut archive = archive::open(bytes)?;
+        let parts = worksheet_parts(&mut archive)?;
+        let (mut sheets, mut is_1904) = (Vec::new(), false);
+        xml::read(&mut archive, "xl/workbook.xml", |node| match node {
+            Node::Open("sheet", sheet) if sheet.get("state").is_none_or(|state| state == "visible") => {
+                sheets.extend(sheet.get("name").zip(sheet.get("id").and_then(|id| parts.get(&id).cloned())));
             }
-            (value, _) => text(value),
-        };
-        table.push_cell(index(column), &shown)?;
+            Node::Open("workbookPr", properties) => {
+                is_1904 |= properties.get("date1904").is_some_and(|value| value == "1" || value == "true");
+            }
+            _ => {}
+        })?;
+        if sheets.is_empty() {
+            return Err(unreadable("it has no visible worksheet"));
+        }
+        let values =
+            Values { strings: shared_strings(&mut archive)?, formats: styles::read(&mut archive)?, is_1904 };
+        Ok(Workbook { archive, sheets, values })
     }
-    table.finish_row(line, None).map(|()| table)
+
+    fn read_sheet(&mut self, name: &str, rows_max: usize) -> Result<Table, String> {
+        let part = self.sheets.iter().find(|(other, _)| other == name).map_or("", |(_, part)| part);
+        let (mut table, mut text) = (Table::default(), CellText::default());
+        // A row or a cell without a reference follows the previous one.
+        let (mut line, mut next_column, mut cell) = (0, 0, Cell::default());
+        let exists = xml::scan(&mut self.archive, part, |node| {
+            text.follow(&node);
+            match node {
+                Node::Open("row", _) if table.rows.len() >= rows_max => return Ok(ControlFlow::Break(())),
+                Node::Open("row", row) => (line, next_column) = (row.number("r").unwrap_or(line + 1), 0),
+                Node::Close("row") => table.finish_row(line, None)?,
+                Node::Open("c", attributes) => {
+                    let column = attributes.get("r").and_then(|at| column_of(&at)).unwrap_or(next_column);
+                    let (kind, style) = (attributes.get("t").unwrap_or_default(), attributes.number("s"));
+                    (cell, next_column) =
+                        (Cell { column, kind, style: style.unwrap_or(0) }, column.saturating_add(1));
+                }
+                Node::Close("c") => table.push_cell(cell.column, &self.values.show(&cell, text.take())?)?,
+                _ => {}
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        if exists { Ok(table) } else { Err(unreadable(format_args!("the sheet {name} is missing"))) }
+    }
 }
 
-/// The currency that a cell's format shows, as in `0.00 [$€-407]` or `"$"0.00`. The built-in formats are written with
-/// `$` but show the reader's own currency, so they name none.
-fn currency(style: &Style) -> Option<String> {
-    const FIRST_CUSTOM_FORMAT: u32 = 164;
-    let format = style.number_format.as_ref()?;
-    let sign = match format.format_code.split_once("[$") {
-        Some((_, rest)) => rest.split(['-', ']']).next()?.trim(),
-        None => format.format_code.matches(['$', '€', '£', '¥', '₹', '¢']).next()?,
+impl Values {
+    fn show(&self, cell: &Cell, stored: String) -> Result<String, String> {
+        Ok(match cell.kind.as_str() {
+            _ if stored.is_empty() => stored,
+            "s" => self.string(&stored).ok_or_else(|| unreadable("a cell's text is missing"))?.to_owned(),
+            "b" => (stored != "0").to_string(),
+            "" | "n" => match stored.trim().parse() {
+                Ok(number) => {
+                    self.formats.get(cell.style).unwrap_or(&Format::Plain).show(number, self.is_1904)
+                }
+                Err(_) => stored,
+            },
+            _ => stored,
+        })
+    }
+
+    fn string(&self, index: &str) -> Option<&str> {
+        let ((text, ends), index) = (&self.strings, index.trim().parse::<usize>().ok()?);
+        let start = index.checked_sub(1).map_or(Some(&0), |before| ends.get(before))?;
+        text.get(*start..*ends.get(index)?)
+    }
+}
+
+/// The part of each worksheet, by the ID of its relationship.
+fn worksheet_parts(archive: &mut Archive<'_>) -> Result<BTreeMap<String, String>, String> {
+    let mut parts = BTreeMap::new();
+    xml::read(archive, "xl/_rels/workbook.xml.rels", |node| {
+        if let Node::Open("Relationship", link) = node
+            && link.get("Type").is_some_and(|kind| kind.ends_with("/worksheet"))
+        {
+            let part = |target: String| {
+                target.strip_prefix('/').map_or_else(|| format!("xl/{target}"), str::to_owned)
+            };
+            parts.extend(link.get("Id").zip(link.get("Target").map(part)));
+        }
+    })?;
+    Ok(parts)
+}
+
+fn shared_strings(archive: &mut Archive<'_>) -> Result<(String, Vec<usize>), String> {
+    let (mut strings, mut ends, mut text) = (String::new(), Vec::new(), CellText::default());
+    xml::read(archive, "xl/sharedStrings.xml", |node| {
+        text.follow(&node);
+        if matches!(node, Node::Close("si")) {
+            strings.push_str(&text.take());
+            ends.push(strings.len());
+        }
+    })?;
+    Ok((strings, ends))
+}
+
+/// The column index of a reference such as `AB12`.
+fn column_of(reference: &str) -> Option<usize> {
+    let mut letters = reference.bytes().take_while(u8::is_ascii_alphabetic);
+    let add = |sum: usize, letter: u8| {
+        sum.checked_mul(26)?.checked_add(usize::from(letter.to_ascii_uppercase() - b'@'))
     };
-    let is_built_in = sign == "$" && format.format_id.is_some_and(|id| id < FIRST_CUSTOM_FORMAT);
-    (!sign.is_empty() && !is_built_in).then(|| sign.to_owned())
-}
-
-fn text<'a>(value: &'a DataRef<'_>) -> Cow<'a, str> {
-    match value {
-        DataRef::Empty => "".into(),
-        DataRef::SharedString(text) => (*text).into(),
-        DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => text.into(),
-        DataRef::Int(number) => number.to_string().into(),
-        // Spreadsheets show 15 significant digits. Further digits are the error of binary fractions.
-        DataRef::Float(number) => format!("{number:.14e}").parse().unwrap_or(*number).to_string().into(),
-        DataRef::Bool(value) => value.to_string().into(),
-        DataRef::Error(error) => error.to_string().into(),
-        DataRef::DateTime(time) => match time.to_ymd_hms_milli() {
-            (.., hour, minute, second, _) if time.as_f64() < 1.0 => {
-                format!("{hour:02}:{minute:02}:{second:02}")
-            }
-            (year, month, day, 0, 0, 0, _) => format!("{year}-{month:02}-{day:02}"),
-            (year, month, day, hour, minute, second, _) => {
-                format!("{year}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
-            }
-        }
-        .into(),
-    }
+    letters.try_fold(0, add)?.checked_sub(1)
 }
