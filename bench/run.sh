@@ -278,7 +278,9 @@ bench_media() {
     say "menus, recordings, transcoding, a conference"
     for _ in $(seq "$rounds"); do
         one=$("$bin/examples/sessions")
-        for kind in menu_100 recording_100 g722_100 opus_100 room_{,opus_}{10,50,100}; do take "$one" media/$kind ".$kind"; done
+        for kind in {relay,menu,recording,g722,opus}_100 room_{,g722_,opus_}{10,50,100}; do
+            take "$one" "media/$kind" ".$kind"
+        done
     done
 }
 
@@ -383,12 +385,14 @@ table() { # table PART
         row '... maximum, ms' browser/silence_ms_max - ''
         ;;
     media)
+        row '100 relayed calls, CPU-s per minute' media/relay_100 - ''
         row '100 callers in an IVR menu, CPU-s per minute' media/menu_100 - ''
         row '100 voicemail recordings, CPU-s per minute' media/recording_100 - ''
         row '100 calls between G.711 and G.722, CPU-s per minute' media/g722_100 - ''
         row '100 calls between G.711 and Opus, CPU-s per minute' media/opus_100 - ''
         for size in 10 50 100; do
             row "Conference of $size with three speakers, G.711, CPU-s per minute" media/room_$size - ''
+            row '... in G.722' media/room_g722_$size - ''
             row '... in Opus' media/room_opus_$size - ''
         done
         ;;

@@ -1,17 +1,13 @@
-//! Measures sessions in which Tandem generates, decodes or transcodes audio: CPU seconds per minute of each kind,
-//! without system calls. Prints one JSON object.
+//! Measures sessions in which Tandem relays, generates, decodes or transcodes audio: CPU seconds per minute of each
+//! kind, without system calls. Prints one JSON object.
 //!
 //! `cargo run --release -p tandem-media --example sessions`
-#![allow(
-    clippy::disallowed_types,
-    clippy::disallowed_methods,
-    clippy::print_stdout,
-    reason = "a benchmark reads the clock and prints its results"
-)]
+#![allow(clippy::print_stdout, clippy::expect_used, reason = "a benchmark prints its results, or fails")]
 
 use std::net::SocketAddr;
-use std::time::Instant;
 
+use tandem_media::audio::Sound;
+use tandem_media::band::Band;
 use tandem_media::conference::ConferenceMixers;
 use tandem_media::packet::{Header, write};
 use tandem_media::plan::{
@@ -22,6 +18,25 @@ use tandem_media::{EndId, Relay};
 
 /// Frames of 20 ms in a minute.
 const FRAMES_PER_MINUTE: u32 = 3_000;
+/// A measurement is repeated for this long, because the kernel adds up CPU time only every few milliseconds.
+const CPU_SECONDS_MIN: f64 = 0.3;
+
+/// The CPU time of this thread in seconds. Other work on the machine does not count.
+fn cpu_seconds() -> f64 {
+    let statistics =
+        std::fs::read_to_string("/proc/thread-self/schedstat").expect("Linux's scheduler statistics");
+    let nanoseconds = statistics.split(' ').next().and_then(|first| first.parse::<f64>().ok());
+    nanoseconds.expect("a number") / 1e9
+}
+
+/// The mean of repeated measurements.
+fn mean(measure: impl Fn() -> f64) -> f64 {
+    let (mut sum, mut count) = (0.0, 0.0);
+    while sum < CPU_SECONDS_MIN {
+        (sum, count) = (sum + measure(), count + 1.0);
+    }
+    sum / count
+}
 
 fn payload(name: &str) -> PayloadType {
     match name {
@@ -45,7 +60,11 @@ fn session(codecs: &[&str], processors: Vec<ProcessorPlan>) -> Relay {
     for ssrc in (0..).take(ends.len()) {
         relay.add_end(StreamSeed { ssrc, sequence: 0, timestamp: 0 });
     }
-    relay.apply(0, &MediaPlan { ends, processors, ..MediaPlan::default() });
+    let plan = match &ends[..] {
+        [one, other] if processors.is_empty() => MediaPlan::bridge(one.clone(), other.clone()),
+        _ => MediaPlan { ends, processors, ..MediaPlan::default() },
+    };
+    relay.apply(0, &plan);
     relay
 }
 
@@ -63,7 +82,7 @@ fn minute(codecs: &[&str], processors: Vec<ProcessorPlan>) -> f64 {
             [&[0x80; 12][..], &audio].concat()
         })
         .collect();
-    let (mut out, began) = (vec![0; 512], Instant::now());
+    let (mut out, began) = (vec![0; 512], cpu_seconds());
     for frame in 0..FRAMES_PER_MINUTE {
         let now_us = u64::from(frame) * 20_000;
         for ((id, codec), packet) in (0..).zip(codecs).zip(&mut packets) {
@@ -78,18 +97,22 @@ fn minute(codecs: &[&str], processors: Vec<ProcessorPlan>) -> f64 {
                 ssrc: id + 7,
             };
             write(header, packet);
-            relay.handle_rtp(now_us, EndId(id), SocketAddr::from(([192, 0, 2, 1], 4000)), packet);
+            let from = SocketAddr::from(([192, 0, 2, 1], 4000));
+            let mut fan_out =
+                relay.handle_rtp(now_us, EndId(id), from, packet).expect("the packet is accepted");
+            while relay.forward(&mut fan_out, packet).is_some() {}
         }
         while relay.poll_packet(now_us, &mut out).is_some() {}
         while relay.poll_event().is_some() {}
     }
-    began.elapsed().as_secs_f64()
+    cpu_seconds() - began
 }
 
 /// CPU seconds for one minute of a conference with three active speakers. Each participant has its own session.
 fn conference(codec: &str, members: usize) -> f64 {
     let end = EndId(0);
-    let samples = Some((0..8_000).map(|at| (at * 37 % 9_000) - 4_500).collect());
+    let samples = (0..8_000_i16).map(|at| (at.wrapping_mul(37) % 9_000) - 4_500).collect();
+    let samples = Some(Sound { band: Band::Narrow, samples });
     let clip =
         Some(Clip { id: 1, segments: vec![AudioSegment { name: String::new(), samples }], repeats: true });
     let mut speaker = session(&[codec], vec![ProcessorPlan::Player { to: end, clip }]);
@@ -110,7 +133,7 @@ fn conference(codec: &str, members: usize) -> f64 {
     let mut sessions: Vec<Relay> =
         (0..members).map(|_| session(&[codec], vec![participant.clone()])).collect();
     let (mut mixers, mut delivered, mut out, began) =
-        (ConferenceMixers::default(), 0, vec![0; 512], Instant::now());
+        (ConferenceMixers::default(), 0, vec![0; 512], cpu_seconds());
     for (now_us, packet) in (0..).step_by(20_000).zip(&packets) {
         // The other participants suppress silence and send no packets.
         for session in sessions.iter_mut().take(3) {
@@ -124,32 +147,33 @@ fn conference(codec: &str, members: usize) -> f64 {
         mixers.next_frame();
     }
     assert_eq!(delivered, members * packets.len(), "every participant receives every frame");
-    began.elapsed().as_secs_f64()
+    cpu_seconds() - began
 }
 
 fn main() {
     let caller = EndId(0);
-    let segments =
-        vec![AudioSegment { name: String::new(), samples: Some((0..8_000).map(|at| at % 1_000).collect()) }];
+    // The built-in prompts are wideband.
+    let prompt = Sound { band: Band::Wide, samples: (0..16_000).map(|at| at % 1_000).collect() };
+    let segments = vec![AudioSegment { name: String::new(), samples: Some(prompt) }];
     let clip = Some(Clip { id: 1, segments, repeats: true });
     let menu = vec![ProcessorPlan::Player { to: caller, clip }, ProcessorPlan::DtmfDetector { of: caller }];
     let recording = [&menu[..], &[ProcessorPlan::Recorder { of: caller, recording: 1 }]].concat();
     let both = [(0, 1), (1, 0)]
         .map(|(from, to)| ProcessorPlan::Transcoder { from: EndId(from), to: EndId(to) })
         .to_vec();
-    let hundred = |minute: f64| minute * 100.0;
-    println!(
-        "{{\"menu_100\":{:.3},\"recording_100\":{:.3},\"g722_100\":{:.3},\"opus_100\":{:.3},\"room_10\":{:.3},\
-         \"room_50\":{:.3},\"room_100\":{:.3},\"room_opus_10\":{:.3},\"room_opus_50\":{:.3},\"room_opus_100\":{:.3}}}",
-        hundred(minute(&["PCMA"], menu)),
-        hundred(minute(&["PCMA"], recording)),
-        hundred(minute(&["PCMA", "G722"], both.clone())),
-        hundred(minute(&["PCMA", "opus"], both)),
-        conference("PCMA", 10),
-        conference("PCMA", 50),
-        conference("PCMA", 100),
-        conference("opus", 10),
-        conference("opus", 50),
-        conference("opus", 100),
-    );
+    let hundred = |codecs: &[&str], plans: &[ProcessorPlan]| 100.0 * mean(|| minute(codecs, plans.to_vec()));
+    let mut results = vec![
+        ("relay_100".to_owned(), hundred(&["PCMA", "PCMA"], &[])),
+        ("menu_100".to_owned(), hundred(&["PCMA"], &menu)),
+        ("recording_100".to_owned(), hundred(&["PCMA"], &recording)),
+        ("g722_100".to_owned(), hundred(&["PCMA", "G722"], &both)),
+        ("opus_100".to_owned(), hundred(&["PCMA", "opus"], &both)),
+    ];
+    for (name, codec) in [("room", "PCMA"), ("room_g722", "G722"), ("room_opus", "opus")] {
+        let room = |members| (format!("{name}_{members}"), mean(|| conference(codec, members)));
+        results.extend([10, 50, 100].map(room));
+    }
+    let fields: Vec<String> =
+        results.iter().map(|(name, seconds)| format!("\"{name}\":{seconds:.4}")).collect();
+    println!("{{{}}}", fields.join(","));
 }

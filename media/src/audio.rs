@@ -1,9 +1,12 @@
-//! Reads and writes WAV files, and converts them to the processors' audio format (8 kHz, mono).
+//! Reads and writes WAV files, and converts them to the processors' audio format: mono, in one of two bands.
 
+use std::sync::Arc;
+
+use crate::band::Band;
 use crate::g711::Law;
 
-/// Sample rate in Hz.
-pub const RATE: u32 = 8000;
+/// The narrowband sample rate in Hz.
+pub const RATE: u32 = Band::Narrow.rate();
 /// Maximum length of a recording or WAV file, in seconds.
 pub const SECONDS_MAX: usize = 3_600;
 
@@ -39,15 +42,39 @@ enum Coding {
     Pcm(usize),
 }
 
+/// Mono audio that calls can play.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Sound {
+    /// The sample rate.
+    pub band: Band,
+    /// The samples.
+    pub samples: Arc<[i16]>,
+}
+
+impl Sound {
+    /// Decodes a WAV file. A file above 8 kHz is wideband.
+    pub fn from_wav(file: &[u8]) -> Result<Sound, WavError> {
+        let (format, data) = parse(file)?;
+        let band = Band::for_rate(format.rate);
+        Ok(Sound { band, samples: samples(&format, data, band)?.into() })
+    }
+}
+
 /// Decodes a WAV file to 8 kHz mono samples.
 pub fn decode_wav(file: &[u8]) -> Result<Vec<i16>, WavError> {
+    let (format, data) = parse(file)?;
+    samples(&format, data, Band::Narrow)
+}
+
+/// The format and the audio data of a WAV file.
+fn parse(file: &[u8]) -> Result<(Format, &[u8]), WavError> {
     let rest = file.strip_prefix(b"RIFF").and_then(|rest| rest.get(4..)).ok_or(WavError::NotWav)?;
     let mut chunks = rest.strip_prefix(b"WAVE").ok_or(WavError::NotWav)?;
     let mut format = None;
     while let Some((name, body, following)) = chunk(chunks) {
         match name {
             b"fmt " => format = Some(parse_format(body).ok_or(WavError::Format)?),
-            b"data" => return samples(&format.ok_or(WavError::NotWav)?, body),
+            b"data" => return Ok((format.ok_or(WavError::NotWav)?, body)),
             _ => {}
         }
         chunks = following;
@@ -85,7 +112,7 @@ fn parse_format(body: &[u8]) -> Option<Format> {
     fits.then_some(Format { coding, channels, rate })
 }
 
-fn samples(format: &Format, data: &[u8]) -> Result<Vec<i16>, WavError> {
+fn samples(format: &Format, data: &[u8], band: Band) -> Result<Vec<i16>, WavError> {
     let width = if let Coding::Pcm(octets) = format.coding { octets } else { 1 };
     let rate = usize::try_from(format.rate).unwrap_or(usize::MAX);
     if data.len() / (width * format.channels) > rate.saturating_mul(SECONDS_MAX) {
@@ -102,7 +129,7 @@ fn samples(format: &Format, data: &[u8]) -> Result<Vec<i16>, WavError> {
         .map(|frame| frame.chunks_exact(width).map(|octets| f32::from(one(octets))).sum::<f32>())
         .map(|sum| if format.channels == 2 { sum / 2.0 } else { sum })
         .collect();
-    let audio = resample(&mixed, format.rate, RATE);
+    let audio = resample(&mixed, format.rate, band.rate());
     if audio.is_empty() { Err(WavError::Empty) } else { Ok(audio) }
 }
 
@@ -145,7 +172,7 @@ pub fn resample(audio: &[f32], rate: u32, to: u32) -> Vec<i16> {
     (0..u32::try_from(index(len)).unwrap_or(0)).zip(weights.iter().cycle()).map(new).collect()
 }
 
-/// Sums in eight lanes, which the compiler vectorises. Speed matters: every node resamples all prompts at startup.
+/// Sums in eight lanes, which the compiler vectorises. Speed matters: a call waits while its prompt is resampled.
 fn dot_product(samples: &[f32], weights: &[f32]) -> f32 {
     let (weights, last_weights) = weights.get(..samples.len()).unwrap_or(weights).as_chunks::<8>();
     let mut lanes = [0.0; 8];
@@ -173,8 +200,8 @@ pub(crate) fn round_to_i16(sample: f32) -> i16 {
     sample.round().clamp(f32::from(i16::MIN), f32::from(i16::MAX)) as i16
 }
 
-/// Builds a WAV file from interleaved mu-law octets at [`RATE`].
-pub fn encode_wav(audio: &[u8], channels: u8) -> Vec<u8> {
+/// Builds a WAV file from interleaved mu-law octets.
+pub fn encode_wav(audio: &[u8], band: Band, channels: u8) -> Vec<u8> {
     let length = |octets: usize| u32::try_from(octets).unwrap_or(u32::MAX).to_le_bytes();
     let mut file = Vec::with_capacity(audio.len() + 60);
     file.extend(b"RIFF");
@@ -183,8 +210,8 @@ pub fn encode_wav(audio: &[u8], channels: u8) -> Vec<u8> {
     file.extend(length(18));
     // Format tag (mu-law), channels, sample rate, byte rate, block alignment, 8 bits per sample, no extension.
     file.extend([7, 0, channels, 0]);
-    file.extend(RATE.to_le_bytes());
-    file.extend((RATE * u32::from(channels)).to_le_bytes());
+    file.extend(band.rate().to_le_bytes());
+    file.extend((band.rate() * u32::from(channels)).to_le_bytes());
     file.extend([channels, 0, 8, 0, 0, 0]);
     file.extend(b"fact");
     file.extend(length(4));
@@ -236,9 +263,24 @@ mod tests {
     #[test]
     fn an_encoded_wav_file_decodes_to_the_same_samples() {
         let octets: Vec<u8> = (0..=254).collect();
-        let audio = decode_wav(&encode_wav(&octets, 1)).unwrap();
+        let audio = decode_wav(&encode_wav(&octets, Band::Narrow, 1)).unwrap();
         assert_eq!(audio, octets.iter().map(|octet| Law::Mu.decode(*octet)).collect::<Vec<i16>>());
-        assert_eq!(decode_wav(&encode_wav(&[Law::Mu.encode(1_000); 80], 2)).unwrap().len(), 40);
+        assert_eq!(decode_wav(&encode_wav(&[Law::Mu.encode(1_000); 80], Band::Narrow, 2)).unwrap().len(), 40);
+    }
+
+    #[test]
+    fn a_sound_keeps_the_band_of_its_file() {
+        for rate in [16_000, 44_100] {
+            let phase = |at: u32| f64::from(at) / f64::from(rate) * 6_000.0 * std::f64::consts::TAU;
+            let tone: Vec<i16> = (0..rate).map(|at| (8_000.0 * phase(at).sin()) as i16).collect();
+            let Sound { band, samples } = Sound::from_wav(&pcm(rate, 1, &tone)).unwrap();
+            assert_eq!((band, samples.len()), (Band::Wide, 16_000));
+            assert!(crate::band::tests::level(&samples, band, 6_000.0) > 0.95, "{rate}");
+        }
+        for band in [Band::Narrow, Band::Wide] {
+            let sound = Sound::from_wav(&encode_wav(&[0x80; 10], band, 1));
+            assert_eq!(sound, Ok(Sound { band, samples: [32_124; 10].into() }));
+        }
     }
 
     #[test]

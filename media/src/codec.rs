@@ -1,11 +1,13 @@
-//! The codecs that Tandem can encode and decode. Internal audio is always 8 kHz mono, so processors are
-//! codec-independent.
+//! The codecs that Tandem can encode and decode. Internal audio is mono in one of two [bands](crate::band). Decoders
+//! and encoders convert between the bands, so processors are codec-independent.
 //!
 //! To add a codec, add a file in `codec/` and a variant to [`Coding`], [`Decoder`] and [`Encoder`].
 
 mod g722;
 mod opus;
 
+use self::g722::G722;
+use crate::band::{Band, Pcm, Resampler, WIDE_FRAME, in_band};
 use crate::g711::Law;
 use crate::plan::Codec;
 use crate::processor::FRAME;
@@ -15,7 +17,7 @@ use crate::processor::FRAME;
 pub enum Coding {
     /// One octet for each sample (ITU-T G.711).
     G711(Law),
-    /// ITU-T G.722, lower sub-band only (4 of its 7 kHz).
+    /// ITU-T G.722: one octet for two samples.
     G722,
     /// RFC 6716.
     Opus,
@@ -23,8 +25,8 @@ pub enum Coding {
 
 /// Maximum size of a generated payload, in octets: 60 ms of G.711.
 pub(crate) const ENCODED_MAX: usize = 480;
-/// Maximum number of samples decoded from one packet: 120 ms.
-const SAMPLES_MAX: usize = 6 * FRAME;
+/// The longest audio that is decoded from one packet: 120 ms.
+const FRAMES_MAX: usize = 6;
 
 impl Coding {
     /// Maps a negotiated codec to its implementation, if Tandem has one.
@@ -41,70 +43,111 @@ impl Coding {
         }
     }
 
+    /// The widest band that Tandem exchanges in this codec.
+    pub fn band(self) -> Band {
+        match self {
+            Coding::G711(_) => Band::Narrow,
+            Coding::G722 | Coding::Opus => Band::Wide,
+        }
+    }
+
     /// RTP clock ticks per 8 kHz sample.
     pub(crate) fn ticks_per_sample(self) -> u32 {
         if self == Coding::Opus { 6 } else { 1 }
     }
 }
 
+/// The audio of one packet.
+#[derive(Debug, Default)]
+pub(crate) struct Decoded {
+    /// At 8 kHz, whatever the codec.
+    pub(crate) narrow: Vec<i16>,
+    /// At 16 kHz. Empty for a narrowband codec.
+    pub(crate) wide: Vec<i16>,
+}
+
 /// Decodes RTP payloads to samples.
 #[derive(Debug)]
 pub(crate) enum Decoder {
     G711(Law),
-    G722(g722::Band),
-    Opus(opus::Decoder),
+    G722(Box<G722>, Box<Resampler>),
+    Opus(opus::Decoder, Box<Resampler>),
 }
 
-/// Encodes samples to RTP payloads.
+/// Encodes samples to RTP payloads. A resampler exists while the frames are in the other band.
 #[derive(Debug)]
 pub(crate) enum Encoder {
-    G711(Law),
-    G722(g722::Band),
+    G711(Law, Option<Box<Resampler>>),
+    G722(Box<G722>, Option<Box<Resampler>>),
     Opus(opus::Encoder),
+}
+
+impl Decoded {
+    pub(crate) fn clear(&mut self) {
+        self.narrow.clear();
+        self.wide.clear();
+    }
 }
 
 impl Decoder {
     pub(crate) fn new(coding: Coding) -> Decoder {
         match coding {
             Coding::G711(law) => Decoder::G711(law),
-            Coding::G722 => Decoder::G722(g722::Band::default()),
-            Coding::Opus => Decoder::Opus(opus::Decoder::new()),
+            Coding::G722 => Decoder::G722(Box::default(), Box::default()),
+            Coding::Opus => Decoder::Opus(opus::Decoder::new(), Box::default()),
         }
     }
 
-    /// Decodes one payload, replacing the contents of `samples`.
-    pub(crate) fn decode(&mut self, payload: &[u8], samples: &mut Vec<i16>) {
-        samples.clear();
-        let payload = payload.get(..SAMPLES_MAX).unwrap_or(payload);
-        match self {
-            Decoder::G711(law) => samples.extend(payload.iter().map(|octet| law.decode(*octet))),
-            Decoder::G722(band) => samples.extend(payload.iter().map(|octet| band.decode(*octet))),
-            Decoder::Opus(decoder) => decoder.decode(payload, SAMPLES_MAX, samples),
-        }
+    /// Decodes one payload, replacing the contents of `audio`.
+    pub(crate) fn decode(&mut self, payload: &[u8], audio: &mut Decoded) {
+        audio.clear();
+        let Decoded { narrow, wide } = audio;
+        let payload = payload.get(..FRAMES_MAX * FRAME).unwrap_or(payload);
+        let resampler = match self {
+            Decoder::G711(law) => return narrow.extend(payload.iter().map(|octet| law.decode(*octet))),
+            Decoder::G722(decoder, resampler) => {
+                wide.extend(payload.iter().flat_map(|octet| decoder.decode(*octet)));
+                resampler
+            }
+            Decoder::Opus(decoder, resampler) => {
+                decoder.decode(payload, FRAMES_MAX * WIDE_FRAME, wide);
+                resampler
+            }
+        };
+        resampler.narrow(wide, |sample| narrow.push(sample));
     }
 }
 
 impl Encoder {
     pub(crate) fn new(coding: Coding) -> Encoder {
         match coding {
-            Coding::G711(law) => Encoder::G711(law),
-            Coding::G722 => Encoder::G722(g722::Band::default()),
-            Coding::Opus => Encoder::Opus(opus::Encoder::new()),
+            Coding::G711(law) => Encoder::G711(law, None),
+            Coding::G722 => Encoder::G722(Box::default(), None),
+            Coding::Opus => Encoder::Opus(opus::Encoder::default()),
         }
     }
 
-    /// Encodes one frame and returns its length in octets. `to` must hold at least [`ENCODED_MAX`] octets.
-    pub(crate) fn encode(&mut self, samples: &[i16; FRAME], to: &mut [u8]) -> usize {
+    /// Encodes one frame of either band and returns its length in octets. `to` must hold at least [`ENCODED_MAX`]
+    /// octets.
+    pub(crate) fn encode(&mut self, frame: &Pcm, to: &mut [u8]) -> usize {
         match self {
-            Encoder::G711(law) => {
+            Encoder::G711(law, resampler) => in_band(Band::Narrow, frame, resampler, |samples| {
                 to.iter_mut().zip(samples).for_each(|(octet, sample)| *octet = law.encode(*sample));
-                FRAME
-            }
-            Encoder::G722(band) => {
-                to.iter_mut().zip(samples).for_each(|(octet, sample)| *octet = band.encode(*sample));
-                FRAME
-            }
-            Encoder::Opus(encoder) => encoder.encode(samples, to),
+            }),
+            Encoder::G722(encoder, resampler) => in_band(Band::Wide, frame, resampler, |samples| {
+                let pairs = samples.as_chunks().0;
+                to.iter_mut().zip(pairs).for_each(|(octet, pair)| *octet = encoder.encode(*pair));
+            }),
+            Encoder::Opus(encoder) => return encoder.encode(frame, to),
+        }
+        FRAME
+    }
+
+    /// Prepares to continue the stream of another encoder. A G.722 decoder tracks its encoder's state, and distorts the
+    /// audio for a moment if that state jumps.
+    pub(crate) fn follow(&mut self, other: &Encoder) {
+        if let (Encoder::G722(own, _), Encoder::G722(other, _)) = (self, other) {
+            own.clone_from(other);
         }
     }
 }
@@ -112,54 +155,52 @@ impl Encoder {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::band::tests::{level, tone};
 
-    fn tone(hertz: f64, from: usize) -> [i16; FRAME] {
-        std::array::from_fn(|at| {
-            let turn = std::f64::consts::TAU * hertz * (from + at) as f64 / 8000.0;
-            #[expect(clippy::cast_possible_truncation, reason = "the amplitude fits in i16")]
-            let sample = (turn.sin() * 8_000.0) as i16;
-            sample
-        })
-    }
-
-    /// The fraction of the signal's energy at one frequency.
-    fn share(samples: &[i16], hertz: f64) -> f64 {
-        let turn = 2.0 * (std::f64::consts::TAU * hertz / 8000.0).cos();
-        let energy: f64 = samples.iter().map(|s| f64::from(*s).powi(2)).sum();
-        let (a, b) = samples.iter().fold((0.0, 0.0), |(a, b), s| (f64::from(*s) + turn * a - b, a));
-        (a * a + b * b - turn * a * b) / (energy * samples.len() as f64 / 2.0)
+    /// Encodes and decodes one second of a tone.
+    fn round_trip(coding: Coding, band: Band, hertz: f64) -> Decoded {
+        let (mut encoder, mut decoder) = (Encoder::new(coding), Decoder::new(coding));
+        let (mut coded, mut packet, mut all) = ([0; ENCODED_MAX], Decoded::default(), Decoded::default());
+        for frame in tone(band, hertz).chunks(band.frame_len()) {
+            let length = encoder.encode(&Pcm::new(band, frame.iter().copied()), &mut coded);
+            decoder.decode(&coded[..length], &mut packet);
+            assert_eq!(packet.narrow.len(), FRAME, "{coding:?}");
+            all.narrow.extend(&packet.narrow);
+            all.wide.extend(&packet.wide);
+        }
+        all
     }
 
     #[test]
-    fn a_tone_survives_a_round_trip_through_every_codec() {
+    fn a_tone_of_either_band_survives_a_round_trip_through_every_codec() {
         let codec = |name: &str, clock_rate, channels| Codec { name: name.into(), clock_rate, channels };
         for codec in
             [codec("pcma", 8000, 1), codec("PCMU", 8000, 1), codec("G722", 8000, 1), codec("opus", 48_000, 2)]
         {
-            let coding = Coding::of(&codec).unwrap();
-            let (mut encoder, mut decoder) = (Encoder::new(coding), Decoder::new(coding));
-            let (mut coded, mut samples, mut decoded) = ([0; ENCODED_MAX], Vec::new(), Vec::new());
-            for frame in 0..50 {
-                let length = encoder.encode(&tone(700.0, frame * FRAME), &mut coded);
-                decoder.decode(&coded[..length], &mut samples);
-                assert_eq!(samples.len(), FRAME, "{codec:?}");
-                decoded.extend_from_slice(&samples);
+            for band in [Band::Narrow, Band::Wide] {
+                let heard = round_trip(Coding::of(&codec).unwrap(), band, 700.0).narrow;
+                let level = level(&heard, Band::Narrow, 700.0);
+                assert!((0.85..1.15).contains(&level), "{codec:?} {band:?}: {level}");
             }
-            let late = &decoded[4_000..];
-            assert!(share(late, 700.0) > 0.95, "{codec:?}: {}", share(late, 700.0));
-            let loudest = late.iter().map(|sample| sample.unsigned_abs()).max().unwrap();
-            assert!((6_000..=10_000).contains(&loudest), "{codec:?}: {loudest}");
         }
         assert_eq!(Coding::of(&codec("G729", 8000, 1)), None);
     }
 
     #[test]
+    fn wideband_codecs_carry_6_khz() {
+        for coding in [Coding::G722, Coding::Opus] {
+            let level = level(&round_trip(coding, Band::Wide, 6_000.0).wide, Band::Wide, 6_000.0);
+            assert!((0.7..1.15).contains(&level), "{coding:?}: {level}");
+        }
+    }
+
+    #[test]
     fn decoders_tolerate_invalid_payloads() {
         for coding in [Coding::G711(Law::A), Coding::G722, Coding::Opus] {
-            let (mut decoder, mut samples) = (Decoder::new(coding), Vec::new());
+            let (mut decoder, mut audio) = (Decoder::new(coding), Decoded::default());
             for garbage in [&[][..], &[0xff; 3], &[0x55; 1_400]] {
-                decoder.decode(garbage, &mut samples);
-                assert!(samples.len() <= SAMPLES_MAX);
+                decoder.decode(garbage, &mut audio);
+                assert!(audio.narrow.len() <= FRAMES_MAX * FRAME);
             }
         }
     }

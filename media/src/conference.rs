@@ -6,25 +6,24 @@
 //! [add](ConferenceMixers::mix) the audio from other workers, and participants receive the result
 //! ([`Relay::poll_conference_packet`](crate::Relay::poll_conference_packet)). Silent participants all receive the same
 //! mix, which is encoded once per codec.
+//!
+//! Each participant speaks and listens in the [band](crate::band) of its codec, and each band has its own sum. Where
+//! the bands meet, the mixer resamples each sum once and adds it to the other. A conference in one band never
+//! resamples.
+
+mod sums;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 
+use self::sums::BandCrossing;
+pub use self::sums::MixedFrame;
+use crate::audio::Sound;
+use crate::band::{Band, Pcm};
 use crate::codec::{Coding, ENCODED_MAX, Encoder};
 use crate::plan::ConferenceId;
-use crate::processor::FRAME;
 
 /// Maximum number of queued frames from another worker. A longer queue would add permanent delay.
 const QUEUED_MAX: usize = 4;
-
-/// The summed audio of a conference for 20 ms.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct MixedFrame {
-    /// Audio for all participants.
-    pub public: [i32; FRAME],
-    /// Audio only for participants who hear whispers.
-    pub whisper: [i32; FRAME],
-}
 
 /// The conference mixers of one media worker.
 #[derive(Debug, Default)]
@@ -39,9 +38,13 @@ pub(crate) struct ConferenceMixer {
     remote_frames: Vec<(usize, VecDeque<MixedFrame>)>,
     chime: Option<Chime>,
     /// Recorded names of joining participants, each with its playback position.
-    names: VecDeque<(Arc<[i16]>, usize)>,
-    /// Number of participants on this worker in the current frame.
-    participants: usize,
+    names: VecDeque<(Sound, usize)>,
+    /// Whether this worker has narrowband and wideband participants in the current frame.
+    has_narrow: bool,
+    has_wide: bool,
+    /// Carry each band's sum to the participants of the other band.
+    widening: BandCrossing,
+    narrowing: BandCrossing,
     /// Number of participants with join and leave chimes, in the current and in the previous frame.
     chiming: [usize; 2],
     /// The mix for silent participants, one entry per codec.
@@ -58,25 +61,6 @@ struct SharedMix {
     len: Option<usize>,
 }
 
-impl Default for MixedFrame {
-    fn default() -> Self {
-        MixedFrame { public: [0; FRAME], whisper: [0; FRAME] }
-    }
-}
-
-impl MixedFrame {
-    fn add(&mut self, other: &MixedFrame) {
-        self.public
-            .iter_mut()
-            .zip(&other.public)
-            .for_each(|(sum, sample)| *sum = sum.saturating_add(*sample));
-        self.whisper
-            .iter_mut()
-            .zip(&other.whisper)
-            .for_each(|(sum, sample)| *sum = sum.saturating_add(*sample));
-    }
-}
-
 impl ConferenceMixers {
     /// Whether this worker has no conferences.
     pub fn is_empty(&self) -> bool {
@@ -86,7 +70,7 @@ impl ConferenceMixers {
     /// Call after all local participants have contributed. Passes each local sum to `publish` for the other workers,
     /// then adds the frames received from them.
     pub fn mix(&mut self, mut publish: impl FnMut(&ConferenceId, &MixedFrame)) {
-        self.0.retain(|_, mixer| mixer.participants > 0 || mixer.chiming != [0, 0]);
+        self.0.retain(|_, mixer| mixer.has_narrow || mixer.has_wide || mixer.chiming != [0, 0]);
         for (id, mixer) in &mut self.0 {
             mixer.play_chime();
             mixer.play_names();
@@ -96,6 +80,7 @@ impl ConferenceMixers {
             for (_, frames) in &mut mixer.remote_frames {
                 frames.pop_front().iter().for_each(|audio| mixer.audio.add(audio));
             }
+            mixer.cross_bands();
         }
     }
 
@@ -103,7 +88,7 @@ impl ConferenceMixers {
     pub fn next_frame(&mut self) {
         for mixer in self.0.values_mut() {
             (mixer.audio, mixer.has_audio) = (MixedFrame::default(), false);
-            (mixer.participants, mixer.chiming) = (0, [0, mixer.chiming[0]]);
+            (mixer.has_narrow, mixer.has_wide, mixer.chiming) = (false, false, [0, mixer.chiming[0]]);
             mixer.shared.iter_mut().for_each(|shared| shared.len = None);
         }
     }
@@ -132,32 +117,41 @@ impl ConferenceMixers {
 }
 
 impl ConferenceMixer {
-    /// Counts one participant and adds its audio, if any. With `chimes`, its joining and leaving trigger a chime.
-    pub(crate) fn add_participant(&mut self, audio: Option<&[i16; FRAME]>, is_whisper: bool, chimes: bool) {
-        self.participants += 1;
+    /// Counts one participant. With `chimes`, its joining and leaving trigger a chime.
+    pub(crate) fn add_participant(&mut self, band: Band, chimes: bool) {
+        *(if band == Band::Wide { &mut self.has_wide } else { &mut self.has_narrow }) = true;
         self.chiming[0] += usize::from(chimes);
-        if let Some(audio) = audio {
-            let sum = if is_whisper { &mut self.audio.whisper } else { &mut self.audio.public };
-            sum.iter_mut().zip(audio).for_each(|(sum, sample)| *sum += i32::from(*sample));
-            self.has_audio = true;
+    }
+
+    pub(crate) fn add_audio(&mut self, audio: &Pcm, is_whisper: bool) {
+        self.audio.add_samples(audio, is_whisper);
+        self.has_audio = true;
+    }
+
+    /// Adds each band's sum to the other, if that has listeners. Nobody's own audio crosses back to them.
+    fn cross_bands(&mut self) {
+        let widened = self.widening.convert(&self.audio, Band::Narrow, self.has_wide);
+        let narrowed = self.narrowing.convert(&self.audio, Band::Wide, self.has_narrow);
+        for [public, whisper] in widened.iter().chain(&narrowed) {
+            self.audio.add_samples(public, false);
+            self.audio.add_samples(whisper, true);
         }
     }
 
     /// Queues the recorded name of a joining participant. Names play one after another.
-    pub(crate) fn announce(&mut self, name: Arc<[i16]>) {
+    pub(crate) fn announce(&mut self, name: Sound) {
         self.names.push_back((name, 0));
     }
 
     /// Plays the next recorded name once the chime has finished.
     fn play_names(&mut self) {
         let Some((name, at)) = self.names.front_mut().filter(|_| self.chime.is_none()) else { return };
-        let rest = name.get(*at..).unwrap_or_default();
-        self.audio.public.iter_mut().zip(rest).for_each(|(sum, sample)| *sum += i32::from(*sample));
-        self.has_audio = true;
-        *at += FRAME;
-        if *at >= name.len() {
+        let frame = Pcm::new(name.band, name.samples.iter().skip(*at).copied());
+        *at += frame.len();
+        if *at >= name.samples.len() {
             self.names.pop_front();
         }
+        self.add_audio(&frame, false);
     }
 
     /// Plays a chime when a participant has joined or left.
@@ -167,55 +161,36 @@ impl ConferenceMixer {
             self.chime = Some(Chime { rises: now > before, at: 0 });
         }
         if let Some(chime) = &mut self.chime {
-            self.audio.public.iter_mut().for_each(|sum| *sum += i32::from(chime.next()));
-            self.has_audio = true;
+            let frame = Pcm::new(Band::Narrow, std::iter::repeat_with(|| chime.next()));
             if chime.is_over() {
                 self.chime = None;
             }
+            self.add_audio(&frame, false);
         }
     }
 
     /// The mix minus a participant's own audio.
-    pub(crate) fn mix_minus(&self, own: &[i16; FRAME], hears_whispers: bool) -> [i16; FRAME] {
-        let mut output = self.full_mix(hears_whispers);
-        let samples = self.audio.public.iter().zip(&self.audio.whisper).zip(own);
-        output.iter_mut().zip(samples).for_each(|(output, ((public, whisper), own))| {
-            let whisper = if hears_whispers { *whisper } else { 0 };
-            *output = clamped(public.saturating_add(whisper).saturating_sub(i32::from(*own)));
-        });
-        output
+    pub(crate) fn mix_minus(&self, own: &Pcm, hears_whispers: bool) -> Pcm {
+        self.audio.minus(own, hears_whispers)
     }
 
     /// The full mix, as a silent participant hears it.
-    pub(crate) fn full_mix(&self, hears_whispers: bool) -> [i16; FRAME] {
-        let mut output = self.audio.public.map(clamped);
-        if hears_whispers {
-            let both = self.audio.public.iter().zip(&self.audio.whisper);
-            output
-                .iter_mut()
-                .zip(both)
-                .for_each(|(output, (public, whisper))| *output = clamped(public.saturating_add(*whisper)));
-        }
-        output
+    pub(crate) fn full_mix(&self, band: Band, hears_whispers: bool) -> Pcm {
+        self.audio.minus(&Pcm::silence(band), hears_whispers)
     }
 
-    /// The full mix without whispers, encoded at most once per frame and codec.
-    pub(crate) fn encoded_mix(&mut self, coding: Coding) -> &[u8] {
+    /// The full mix without whispers, encoded at most once per frame and codec, and its encoder.
+    pub(crate) fn encoded_mix(&mut self, coding: Coding) -> Option<(&[u8], &Encoder)> {
         if !self.shared.iter().any(|shared| shared.coding == coding) {
             let (encoder, octets) = (Encoder::new(coding), [0; ENCODED_MAX]);
             self.shared.push(SharedMix { coding, encoder, octets, len: None });
         }
-        let output = self.full_mix(false);
-        let shared = self.shared.iter_mut().find(|shared| shared.coding == coding);
-        shared.map_or(&[], |SharedMix { encoder, octets, len, .. }| {
-            let len = *len.get_or_insert_with(|| encoder.encode(&output, octets));
-            octets.get(..len).unwrap_or_default()
-        })
+        let SharedMix { encoder, octets, len, .. } =
+            self.shared.iter_mut().find(|shared| shared.coding == coding)?;
+        let mix = || self.audio.minus(&Pcm::silence(coding.band()), false);
+        let len = *len.get_or_insert_with(|| encoder.encode(&mix(), octets));
+        Some((octets.get(..len)?, encoder))
     }
-}
-
-fn clamped(sample: i32) -> i16 {
-    i16::try_from(sample.clamp(i16::MIN.into(), i16::MAX.into())).unwrap_or_default()
 }
 
 /// Two notes: rising for a join, falling for a leave.
@@ -253,41 +228,66 @@ mod tests {
         ConferenceId("hall".into())
     }
 
+    fn constant(sample: i16) -> Pcm {
+        Pcm::new(Band::Narrow, std::iter::repeat(sample))
+    }
+
+    fn speak(mixer: &mut ConferenceMixer, sample: i16, is_whisper: bool) {
+        mixer.add_participant(Band::Narrow, false);
+        mixer.add_audio(&constant(sample), is_whisper);
+    }
+
+    #[test]
+    fn a_whisper_from_another_worker_crosses_the_bands_and_stays_a_whisper() {
+        let (mut mixers, mut remote) = (ConferenceMixers::default(), MixedFrame::default());
+        remote.add_samples(&Pcm::new(Band::Wide, std::iter::repeat(300)), true);
+        speak(mixers.get_or_create(&conference_id()), 20, false);
+        mixers.receive_remote(&conference_id(), 1, remote);
+        mixers.mix(|_, _| {});
+        let mixer = mixers.get_mut(&conference_id()).unwrap();
+        assert_eq!([false, true].map(|whispers| mixer.mix_minus(&constant(20), whispers)[100]), [0, 300]);
+    }
+
     #[test]
     fn participants_hear_each_other_and_a_whisper_reaches_only_its_listeners() {
         let mut mixers = ConferenceMixers::default();
         let mixer = mixers.get_or_create(&conference_id());
-        mixer.add_participant(Some(&[100; FRAME]), false, false);
-        mixer.add_participant(Some(&[20; FRAME]), false, false);
-        mixer.add_participant(Some(&[3; FRAME]), true, false);
+        speak(mixer, 100, false);
+        speak(mixer, 20, false);
+        speak(mixer, 3, true);
         mixers.mix(|_, _| {});
         let mixer = mixers.get_mut(&conference_id()).unwrap();
-        assert_eq!(mixer.mix_minus(&[100; FRAME], false)[0], 20);
-        assert_eq!(mixer.mix_minus(&[20; FRAME], true)[0], 103);
-        assert_eq!((mixer.full_mix(false)[0], mixer.full_mix(true)[0]), (120, 123));
+        assert_eq!(mixer.mix_minus(&constant(100), false)[0], 20);
+        assert_eq!(mixer.mix_minus(&constant(20), true)[0], 103);
+        assert_eq!(
+            (mixer.full_mix(Band::Narrow, false)[0], mixer.full_mix(Band::Narrow, true)[0]),
+            (120, 123)
+        );
         mixers.next_frame();
-        assert_eq!(mixers.get_mut(&conference_id()).unwrap().full_mix(true)[0], 0);
+        assert_eq!(mixers.get_mut(&conference_id()).unwrap().full_mix(Band::Narrow, true)[0], 0);
     }
 
     #[test]
     fn a_loud_mix_is_clipped() {
         let mut mixers = ConferenceMixers::default();
-        (0..2).for_each(|_| {
-            mixers.get_or_create(&conference_id()).add_participant(Some(&[i16::MAX; FRAME]), false, false)
-        });
-        assert_eq!(mixers.get_or_create(&conference_id()).full_mix(false)[0], i16::MAX);
+        (0..2).for_each(|_| speak(mixers.get_or_create(&conference_id()), i16::MAX, false));
+        assert_eq!(mixers.get_or_create(&conference_id()).full_mix(Band::Narrow, false)[0], i16::MAX);
     }
 
     #[test]
     fn frames_from_other_workers_are_mixed_in_order_with_bounded_delay() {
         let mut mixers = ConferenceMixers::default();
-        let audio = |sample| MixedFrame { public: [sample; FRAME], ..MixedFrame::default() };
+        let audio = |sample| {
+            let mut audio = MixedFrame::default();
+            audio.add_samples(&constant(sample), false);
+            audio
+        };
         mixers.receive_remote(&conference_id(), 1, audio(9));
         let mut output = |before: &mut dyn FnMut(&mut ConferenceMixers)| {
-            mixers.get_or_create(&conference_id()).add_participant(None, false, true);
+            mixers.get_or_create(&conference_id()).add_participant(Band::Narrow, true);
             before(&mut mixers);
             mixers.mix(|_, _| {});
-            let output = mixers.get_mut(&conference_id()).unwrap().full_mix(false)[0];
+            let output = mixers.get_mut(&conference_id()).unwrap().full_mix(Band::Narrow, false)[0];
             mixers.next_frame();
             output
         };
@@ -308,10 +308,12 @@ mod tests {
         let mut mixers = ConferenceMixers::default();
         let mut output = |names: &[i16]| {
             let mixer = mixers.get_or_create(&conference_id());
-            mixer.add_participant(None, false, true);
-            names.iter().for_each(|sample| mixer.announce(vec![*sample; FRAME].into()));
+            mixer.add_participant(Band::Narrow, true);
+            names.iter().for_each(|sample| {
+                mixer.announce(Sound { band: Band::Narrow, samples: [*sample; 160].into() })
+            });
             mixers.mix(|_, _| {});
-            let output = mixers.get_mut(&conference_id()).unwrap().full_mix(false)[7];
+            let output = mixers.get_mut(&conference_id()).unwrap().full_mix(Band::Narrow, false)[7];
             mixers.next_frame();
             output
         };
@@ -326,7 +328,7 @@ mod tests {
         let mut mixers = ConferenceMixers::default();
         let mut frame = |participants: usize| {
             (0..participants)
-                .for_each(|_| mixers.get_or_create(&conference_id()).add_participant(None, false, true));
+                .for_each(|_| mixers.get_or_create(&conference_id()).add_participant(Band::Narrow, true));
             let mut is_published = false;
             mixers.mix(|_, _| is_published = true);
             mixers.next_frame();

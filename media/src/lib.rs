@@ -13,6 +13,7 @@
 //! Start reading at [`plan`], then [`relay`].
 
 pub mod audio;
+pub mod band;
 pub mod codec;
 pub mod conference;
 pub mod external;
@@ -27,6 +28,7 @@ pub mod relay;
 pub mod rtcp;
 pub mod srtp;
 pub mod stream;
+pub mod track;
 pub mod udptl;
 
 pub use plan::{EndId, EndPlan, Link, MediaPlan};

@@ -7,6 +7,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
+use crate::audio::Sound;
 use crate::external::{ExternalLink, T38};
 
 /// The index of an end in its session, assigned from 0 when its ports are opened.
@@ -227,8 +228,8 @@ pub struct Clip {
 pub struct AudioSegment {
     /// The name by which the samples are looked up.
     pub name: String,
-    /// Samples at 8 kHz. `None` is treated as empty.
-    pub samples: Option<Arc<[i16]>>,
+    /// The audio. `None` is treated as empty.
+    pub samples: Option<Sound>,
 }
 
 impl PartialEq for AudioSegment {

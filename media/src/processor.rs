@@ -16,10 +16,12 @@ pub(crate) use dtmf::{event_code, event_digit};
 use std::collections::VecDeque;
 use std::fmt::Debug;
 
+use crate::band::{Band, Pcm};
 use crate::external::ExternalLink;
 use crate::plan::{EndId, ProcessorPlan};
+use crate::track::Track;
 
-/// Samples in a frame of 20 ms.
+/// Samples in a narrowband frame of 20 ms.
 pub const FRAME: usize = 160;
 /// Duration of a frame.
 pub const FRAME_US: u64 = 20_000;
@@ -37,8 +39,8 @@ pub enum Event {
     Recorded {
         /// The recording's ID.
         recording: u128,
-        /// Mu-law audio: 8,000 octets per second, or twice that, interleaved, for a stereo call recording.
-        audio: Vec<u8>,
+        /// One second, or less in the final chunk.
+        audio: Track,
         /// This is the final chunk.
         is_last: bool,
     },
@@ -51,9 +53,23 @@ pub(crate) struct DecodedPacket<'a> {
     /// The RTP timestamp, converted to 8 kHz samples.
     pub(crate) time: u32,
     pub(crate) payload: &'a [u8],
-    /// The decoded audio.
+    /// The decoded audio at 8 kHz.
     pub(crate) samples: &'a [i16],
+    /// The same audio at 16 kHz. Empty for a narrowband codec.
+    pub(crate) wide: &'a [i16],
     pub(crate) kind: PayloadKind,
+}
+
+impl<'a> DecodedPacket<'a> {
+    /// A packet of narrowband audio.
+    pub(crate) fn narrowband(end: EndId, time: u32, samples: &'a [i16]) -> Self {
+        DecodedPacket { end, time, payload: &[], samples, wide: &[], kind: PayloadKind::Audio }
+    }
+
+    /// The audio in the band of its codec.
+    fn native(&self) -> (Band, &'a [i16]) {
+        if self.wide.is_empty() { (Band::Narrow, self.samples) } else { (Band::Wide, self.wide) }
+    }
 }
 
 /// The kind of payload in a packet.
@@ -71,7 +87,7 @@ pub(crate) struct Frame {
     pub(crate) to: EndId,
     /// The processor's frame counter.
     pub(crate) number: u32,
-    pub(crate) samples: [i16; FRAME],
+    pub(crate) samples: Pcm,
 }
 
 /// The interface of all processors.

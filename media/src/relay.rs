@@ -17,10 +17,14 @@ mod processors;
 mod report;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod wideband_tests;
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
+use crate::band::Resampler;
+use crate::codec::Decoded;
 use crate::ice;
 use crate::packet::{self, Header};
 use crate::plan::{EndId, MediaKind, MediaPlan};
@@ -38,7 +42,9 @@ pub struct Relay {
     ends: Vec<End>,
     processors: Vec<Box<dyn Processor>>,
     /// Scratch buffer for the decoded audio of the current packet.
-    samples: Vec<i16>,
+    decoded: Decoded,
+    /// Narrows a wideband conference mix for the call recorders.
+    mix_resampler: Option<Box<Resampler>>,
     events: VecDeque<processor::Event>,
     cname: u64,
     timeout_armed_us: Option<u64>,
@@ -114,7 +120,8 @@ impl Relay {
         Self {
             ends: Vec::new(),
             processors: Vec::new(),
-            samples: Vec::new(),
+            decoded: Decoded::default(),
+            mix_resampler: None,
             events: VecDeque::new(),
             cname,
             timeout_armed_us: None,

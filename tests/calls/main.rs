@@ -46,3 +46,4 @@ mod unauthenticated;
 mod video;
 mod voicemail;
 mod webhooks;
+mod wideband;

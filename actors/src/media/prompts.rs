@@ -6,13 +6,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tandem_callflow::prompt;
 use tandem_cluster::Cluster;
-use tandem_media::audio;
+use tandem_media::audio::Sound;
 use tandem_media::plan::MediaPlan;
 use tandem_state::config::{Object, VoicemailMessage};
 use tandem_state::{FileHash, State, TenantId};
 use tandem_switching::call::{CALLER_NAME_SOURCE, VOICEMAIL_SOURCE_PREFIX};
-
-type Samples = Arc<[i16]>;
 
 /// The source of a prompt.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -26,13 +24,13 @@ pub(crate) enum PromptSource {
 /// The decoded samples of recently played prompts.
 pub(crate) struct PromptCache {
     cluster: Cluster,
-    cached: Mutex<HashMap<PromptSource, Samples>>,
+    cached: Mutex<HashMap<PromptSource, Sound>>,
     /// Serialises decoding, so that concurrent calls decode a prompt only once.
     loading: tokio::sync::Mutex<()>,
 }
 
-/// The capacity of the cache in samples: over an hour of audio, 64 MB.
-const SAMPLES_MAX: usize = 32 * 1024 * 1024;
+/// The capacity of the cache in samples: over an hour of wideband audio, 128 MB.
+const SAMPLES_MAX: usize = 64 * 1024 * 1024;
 
 impl PromptCache {
     pub(crate) fn new(cluster: Cluster) -> PromptCache {
@@ -62,19 +60,19 @@ impl PromptCache {
         to_load
     }
 
-    fn cached(&self, file: &PromptSource) -> Option<Samples> {
+    fn cached(&self, file: &PromptSource) -> Option<Sound> {
         self.cached.lock().unwrap_or_else(PoisonError::into_inner).get(file).cloned()
     }
 
-    fn insert(&self, file: PromptSource, samples: Samples) {
+    fn insert(&self, file: PromptSource, sound: Sound) {
         let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut length = cached.values().map(|samples| samples.len()).sum::<usize>() + samples.len();
+        let mut length = cached.values().chain([&sound]).map(|sound| sound.samples.len()).sum::<usize>();
         cached.retain(|_, other| {
             let fits = length <= SAMPLES_MAX;
-            length -= if fits { 0 } else { other.len() };
+            length -= if fits { 0 } else { other.samples.len() };
             fits
         });
-        cached.insert(file, samples);
+        cached.insert(file, sound);
     }
 }
 
@@ -94,18 +92,18 @@ pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
         let decoded = match &file {
             PromptSource::BuiltIn(name) => {
                 let bytes = prompt::shipped(name);
-                tokio::task::spawn_blocking(move || audio::decode_wav(bytes?).ok())
+                tokio::task::spawn_blocking(move || Sound::from_wav(bytes?).ok())
             }
             PromptSource::Tenant(hash) => {
                 let bytes = cache.cluster.file(*hash).await.unwrap_or_else(|error| {
                     tracing::error!(%hash, %error, "cannot read an audio file");
                     None
                 });
-                tokio::task::spawn_blocking(move || audio::decode_wav(&bytes?).ok())
+                tokio::task::spawn_blocking(move || Sound::from_wav(&bytes?).ok())
             }
         };
         match decoded.await.ok().flatten() {
-            Some(samples) => cache.insert(file, samples.into()),
+            Some(sound) => cache.insert(file, sound),
             None => tracing::error!(?file, "the prompt is missing or is not a playable WAV file"),
         }
     }
@@ -118,7 +116,7 @@ mod tests {
     #[test]
     fn every_built_in_prompt_can_be_decoded() {
         for (name, file) in prompt::all_shipped() {
-            assert!(audio::decode_wav(file).is_ok_and(|samples| samples.len() > 1_000), "{name}");
+            assert!(Sound::from_wav(file).is_ok_and(|sound| sound.samples.len() > 2_000), "{name}");
         }
     }
 }

@@ -9,9 +9,8 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use tandem_media::audio::{self, SECONDS_MAX};
-use tandem_media::g711::Law;
 use tandem_media::plan::MediaPlan;
+use tandem_media::track::Track;
 use tandem_state::config::StoredAudio;
 use tandem_state::{CallEpoch, NodeId, Refusal, Role, TenantId};
 use tandem_switching::call::CALLER_NAME_SOURCE;
@@ -28,7 +27,7 @@ pub(crate) struct Recordings {
     /// The recordings in progress on this node, by their IDs in media plans.
     open: Mutex<HashMap<u128, ActiveRecording>>,
     /// Callers' recorded names, kept in memory while their calls are on this node.
-    names: Mutex<HashMap<u128, Vec<u8>>>,
+    names: Mutex<HashMap<u128, Vec<Track>>>,
     /// The files in the spool directory.
     files: Mutex<BTreeMap<String, SpoolFile>>,
 }
@@ -112,15 +111,15 @@ impl Recordings {
         if names.peek().is_none() {
             return;
         }
-        let recorded = lock(&self.names).get(&recording).cloned().unwrap_or_default();
-        let samples: Arc<[i16]> = recorded.iter().map(|octet| Law::Mu.decode(*octet)).collect();
-        names.for_each(|name| name.samples = Some(Arc::clone(&samples)));
+        let recorded = lock(&self.names).get(&recording).map(|parts| Track::join(parts));
+        let sound = recorded.unwrap_or_default().to_sound();
+        names.for_each(|name| name.samples = Some(sound.clone()));
     }
 
     /// Handles a piece from the media session.
-    pub(crate) fn on_piece(self: &Arc<Self>, recording: u128, audio: Vec<u8>, is_last: bool) {
+    pub(crate) fn on_piece(self: &Arc<Self>, recording: u128, audio: Track, is_last: bool) {
         if let Some(name) = lock(&self.names).get_mut(&recording) {
-            return name.extend(audio);
+            return name.push(audio);
         }
         let mut all = lock(&self.open);
         let Some(open) = all.get_mut(&recording) else { return };
@@ -132,7 +131,7 @@ impl Recordings {
             all.remove(&recording);
         }
         drop(all);
-        let piece = Piece { tenant, taken, epoch, number, audio };
+        let piece = Piece { tenant, taken, epoch, number, audio: audio.narrow, wideband: audio.wide };
         let name = name_of(&piece);
         if !piece.audio.is_empty() {
             let message = encode(&CallPeerMessage::RecordingPiece(piece.clone()));
@@ -155,7 +154,7 @@ impl Recordings {
         tokio::spawn(async move {
             tokio::time::sleep(LAST_PIECE_TIMEOUT).await;
             if lock(&recordings.open).contains_key(&recording) {
-                recordings.on_piece(recording, Vec::new(), true);
+                recordings.on_piece(recording, Track::default(), true);
             }
         });
     }
@@ -237,16 +236,16 @@ impl Recordings {
             return tracing::error!(recording = name, "recording too old to commit; its file stays on disk");
         }
         let sorted = pieces.into_iter().map(|piece| {
-            let Piece { taken: metadata, epoch, number, audio, .. } = piece;
-            ((epoch, number), recording::Chunk { metadata, audio })
+            let Piece { taken: metadata, epoch, number, audio: narrow, wideband: wide, .. } = piece;
+            ((epoch, number), recording::Chunk { metadata, audio: Track { narrow, wide } })
         });
         let sorted: recording::Chunks = sorted.collect();
         // Give a node that has the missing pieces time to commit the recording first.
         if !recording::is_complete(&sorted) && self.count_check(name) < CHECKS_MAX {
             return;
         }
-        let Some((taken, audio)) = recording::assemble(sorted) else { return self.delete(name) };
-        if propose_recording(&self.node, tenant, taken, &audio).await {
+        let Some((taken, file)) = recording::assemble(sorted) else { return self.delete(name) };
+        if propose_recording(&self.node, tenant, taken, file).await {
             self.delete(name);
             let message = encode(&CallPeerMessage::RecordingCommitted(name.to_owned()));
             replica_nodes(&self.node)
@@ -264,10 +263,9 @@ impl Recordings {
 }
 
 /// Stores the WAV file and proposes the recording. Returns true if it is committed or can never be.
-async fn propose_recording(local: &LocalNode, tenant: TenantId, taken: StoredAudio, recorded: &[u8]) -> bool {
+async fn propose_recording(local: &LocalNode, tenant: TenantId, taken: StoredAudio, file: Vec<u8>) -> bool {
     let id = taken.id().to_owned();
-    let truncated = recorded.get(..SECONDS_MAX * 8_000).unwrap_or(recorded);
-    let audio = match local.cluster.store_file(audio::encode_wav(truncated, taken.channels())).await {
+    let audio = match local.cluster.store_file(file).await {
         Ok(audio) => audio,
         Err(error) => {
             tracing::warn!(id, %error, "cannot store a recording's file; will retry");
@@ -375,6 +373,31 @@ mod tests {
     use super::*;
     use tandem_state::config::VoicemailMessage;
 
+    /// A piece as the releases without wideband audio read and write it.
+    #[derive(Debug, PartialEq, tandem_encoding::Record)]
+    struct NarrowbandPiece {
+        #[n(1)]
+        tenant: TenantId,
+        #[n(2)]
+        taken: StoredAudio,
+        #[n(3)]
+        epoch: CallEpoch,
+        #[n(4)]
+        number: u32,
+        #[n(5)]
+        audio: Vec<u8>,
+    }
+
+    #[test]
+    fn nodes_with_and_without_wideband_audio_read_each_others_pieces() {
+        let (tenant, taken, epoch) =
+            (TenantId(1), StoredAudio::Message(VoicemailMessage::default()), CallEpoch(1));
+        let old = NarrowbandPiece { tenant, taken: taken.clone(), epoch, number: 3, audio: vec![7; 100] };
+        let new = Piece { tenant, taken, epoch, number: 3, audio: vec![7; 100], wideband: vec![8; 200] };
+        assert_eq!(decode(&encode(&old)), Some(Piece { wideband: Vec::new(), ..new.clone() }));
+        assert_eq!(decode(&encode(&new)), Some(old));
+    }
+
     #[test]
     fn pieces_are_read_up_to_the_first_truncated_one() {
         let path = std::env::temp_dir().join(format!("tandem-pieces-{}", std::process::id()));
@@ -384,6 +407,7 @@ mod tests {
             epoch: CallEpoch(1),
             number,
             audio: vec![7; 100],
+            wideband: vec![8; 200],
         };
         let stored = |number| {
             let bytes = encode(&piece(number));

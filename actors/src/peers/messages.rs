@@ -66,6 +66,9 @@ pub(crate) struct Piece {
     /// Mu-law, 8 kHz.
     #[n(5)]
     pub(crate) audio: Vec<u8>,
+    /// The same audio at 16 kHz, if the party has a wideband codec. A node that skips this field stores `audio`.
+    #[n(6, since = 3)]
+    pub(crate) wideband: Vec<u8>,
 }
 
 /// Requests that expect a [`CallPeerResponse`].

@@ -3,13 +3,12 @@
 use std::ops::RangeInclusive;
 
 use tandem_media::audio;
+use tandem_media::band::Band;
 
 use super::{FileError, MINUTES_MAX};
 
 /// The supported sample rates in Hz.
 const RATES: RangeInclusive<u32> = 4_000..=384_000;
-/// Audio above the narrowband rate is stored at this rate, which keeps all that a wideband codec carries.
-const WIDEBAND_RATE: u32 = 16_000;
 /// The seconds that are resampled at once. The filter also gets the second before them and the second after them.
 const BLOCK_S: usize = 10;
 
@@ -73,7 +72,7 @@ impl Mono {
     }
 
     fn output_rate(&self) -> u32 {
-        if self.rate > audio::RATE { WIDEBAND_RATE } else { audio::RATE }
+        Band::for_rate(self.rate).rate()
     }
 
     /// Resamples the pending input, and outputs the result up to the index `end`.

@@ -55,7 +55,7 @@ pub(crate) async fn show(
 /// Returns the audio as WAV, or a received fax as PDF.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages/{id}/sound", tag = "messages",
     params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
-    responses((status = 200, description = "WAV (mu-law, 8 kHz), or PDF for a fax", content_type = "audio/wav")))]
+    responses((status = 200, description = "WAV (mu-law, 8 or 16 kHz), or PDF for a fax", content_type = "audio/wav")))]
 pub(crate) async fn audio(
     api: Shared,
     session: Session,

@@ -1,161 +1,95 @@
-//! ITU-T G.722, lower sub-band only: audio sampled at 8 kHz has no upper band. Table names follow the recommendation.
+//! ITU-T G.722 at 64 kbit/s. A pair of mirror filters splits 16 kHz audio into two sub-bands, and each octet carries
+//! one sample of both: two bits for the upper sub-band and six for the lower.
 
-/// Inverse quantizer outputs, relative to the scale factor: for all six bits of a code, and for the four bits that
-/// drive adaptation.
-const QM6: [i32; 64] = [
-    -136, -136, -136, -136, -24808, -21904, -19008, -16704, -14984, -13512, -12280, -11192, -10232, -9360,
-    -8576, -7856, -7192, -6576, -6000, -5456, -4944, -4464, -4008, -3576, -3168, -2776, -2400, -2032, -1688,
-    -1360, -1040, -728, 24808, 21904, 19008, 16704, 14984, 13512, 12280, 11192, 10232, 9360, 8576, 7856,
-    7192, 6576, 6000, 5456, 4944, 4464, 4008, 3576, 3168, 2776, 2400, 2032, 1688, 1360, 1040, 728, 432, 136,
-    -432, -136,
-];
-const QM4: [i32; 16] =
-    [0, -20456, -12896, -8968, -6288, -4240, -2584, -1200, 20456, 12896, 8968, 6288, 4240, 2584, 1200, 0];
-/// Quantizer decision levels.
-const Q6: [i32; 30] = [
-    0, 35, 72, 110, 150, 190, 233, 276, 323, 370, 422, 473, 530, 587, 650, 714, 786, 858, 940, 1023, 1121,
-    1219, 1339, 1458, 1612, 1765, 1980, 2195, 2557, 2919,
-];
-/// Scale factor adaptation: logarithmic multipliers, and the table that converts from logarithmic to linear.
-const WL: [i32; 8] = [-60, -30, 58, 172, 334, 538, 1198, 3042];
-const RL42: [usize; 16] = [0, 7, 6, 5, 4, 3, 2, 1, 7, 6, 5, 4, 3, 2, 1, 0];
-const ILB: [i32; 32] = [
-    2048, 2093, 2139, 2186, 2233, 2282, 2332, 2383, 2435, 2489, 2543, 2599, 2656, 2714, 2774, 2834, 2896,
-    2960, 3025, 3091, 3158, 3228, 3298, 3371, 3444, 3520, 3597, 3676, 3756, 3838, 3922, 4008,
-];
-/// The upper sub-band bits that encode silence.
-const NO_UPPER_BAND: u8 = 0xc0;
+mod adpcm;
 
-/// ADPCM state of the lower sub-band, for either the encoder or the decoder.
-#[derive(Debug, Clone)]
-pub(crate) struct Band {
-    /// The predictor output, and the contribution of its zero section.
-    predicted: i32,
-    zero_section: i32,
-    /// The last two reconstructed and partially reconstructed signal values.
-    reconstructed: [i32; 2],
-    partials: [i32; 2],
-    poles: [i32; 2],
-    zeros: [i32; 6],
-    differences: [i32; 6],
-    /// The logarithmic and the linear scale factor.
-    log: i32,
-    scale: i32,
+use self::adpcm::{LowerBand, UpperBand};
+use crate::band::clamped;
+
+/// The even coefficients of the mirror filters. The odd ones are the same in reverse order.
+const QMF: [i32; 12] = [3, -11, 12, 32, -210, 951, 3876, -805, 362, -156, 53, -11];
+
+/// The state of an encoder or of a decoder.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct G722 {
+    lower: LowerBand,
+    upper: UpperBand,
+    /// The filters' latest input pairs, oldest first.
+    history: [[i32; 2]; QMF.len()],
 }
 
-impl Default for Band {
-    fn default() -> Self {
-        Band {
-            predicted: 0,
-            zero_section: 0,
-            reconstructed: [0; 2],
-            partials: [0; 2],
-            poles: [0; 2],
-            zeros: [0; 6],
-            differences: [0; 6],
-            log: 0,
-            scale: 32,
-        }
-    }
-}
-
-fn at<const N: usize>(table: &[i32; N], index: usize) -> i32 {
-    table.get(index).copied().unwrap_or(0)
-}
-
-fn clamped(value: i32) -> i32 {
-    value.clamp(i16::MIN.into(), i16::MAX.into())
-}
-
-/// Returns `size` if both values have the same sign, otherwise `-size`.
-fn step(one: i32, other: i32, size: i32) -> i32 {
-    if (one < 0) == (other < 0) { size } else { -size }
-}
-
-fn sample(value: i32) -> i16 {
-    i16::try_from(clamped(value)).unwrap_or_default()
-}
-
-impl Band {
-    pub(super) fn encode(&mut self, heard: i16) -> u8 {
-        let error = clamped((i32::from(heard) >> 1) - self.predicted);
-        let size = if error < 0 { -(error + 1) } else { error };
-        let fits = |threshold: &i32| size < (threshold * self.scale) >> 12;
-        let level = Q6.iter().skip(1).position(fits).unwrap_or(Q6.len() - 1) + 1;
-        let level = u8::try_from(level).unwrap_or(0);
-        // Codes count down: 63, 62 and then from 31 for negative errors; from 61 for positive ones.
-        let code = match (error < 0, level) {
-            (true, 1 | 2) => 64 - level,
-            (true, _) => 34 - level,
-            (false, _) => 62 - level,
-        };
-        self.adapt(code);
-        NO_UPPER_BAND | code
+impl G722 {
+    pub(super) fn encode(&mut self, samples: [i16; 2]) -> u8 {
+        let [first, second] = self.filter(samples.map(i32::from));
+        (self.upper.encode((second - first) >> 14) << 6) | self.lower.encode((second + first) >> 14)
     }
 
-    pub(super) fn decode(&mut self, octet: u8) -> i16 {
-        let code = octet & 0x3f;
-        let reconstructed = self.predicted + ((self.scale * at(&QM6, code.into())) >> 15);
-        self.adapt(code);
-        sample(reconstructed.clamp(-16_384, 16_383) << 1)
+    pub(super) fn decode(&mut self, octet: u8) -> [i16; 2] {
+        let (lower, upper) = (self.lower.decode(octet & 0x3f), self.upper.decode(octet >> 6));
+        let [sums, differences] = self.filter([lower + upper, lower - upper]);
+        [differences, sums].map(|sample| clamped(sample >> 11))
     }
 
-    /// Updates the scale factor and the predictor. Encoder and decoder do this identically.
-    fn adapt(&mut self, code: u8) {
-        let short = usize::from(code >> 2);
-        let difference = (self.scale * at(&QM4, short)) >> 15;
-        let speed = RL42.get(short).copied().unwrap_or(0);
-        self.log = (((self.log * 127) >> 7) + at(&WL, speed)).clamp(0, 18_432);
-        let mantissa = at(&ILB, usize::try_from((self.log >> 6) & 31).unwrap_or(0));
-        let shift = 8 - (self.log >> 11);
-        self.scale = (if shift < 0 { mantissa << -shift } else { mantissa >> shift }) << 2;
-        self.predict(difference);
-    }
-
-    fn predict(&mut self, difference: i32) {
-        let reconstructed = clamped(self.predicted + difference);
-        let sum = clamped(self.zero_section + difference);
-        let [last, before] = self.partials;
-        let [first, second] = self.poles;
-
-        let turned = -step(sum, last, clamped(first << 2));
-        let next = (turned.min(32_767) >> 7) + step(sum, before, 128) + ((second * 32_512) >> 15);
-        let second = next.clamp(-12_288, 12_288);
-        let limit = 15_360 - second;
-        let first = clamped(step(sum, last, 192) + ((first * 32_640) >> 15)).clamp(-limit, limit);
-
-        let size = if difference == 0 { 0 } else { 128 };
-        for (zero, past) in self.zeros.iter_mut().zip(&self.differences) {
-            *zero = clamped(step(*past, difference, size) + ((*zero * 32_640) >> 15));
-        }
-        self.differences.rotate_right(1);
-        if let Some(newest) = self.differences.first_mut() {
-            *newest = difference;
-        }
-        (self.reconstructed, self.partials, self.poles) =
-            ([reconstructed, self.reconstructed[0]], [sum, last], [first, second]);
-
-        let weigh = |factor: i32, value: i32| (factor * clamped(value << 1)) >> 15;
-        let pole_section =
-            clamped(weigh(first, self.reconstructed[0]) + weigh(second, self.reconstructed[1]));
-        let parts = self.zeros.iter().zip(&self.differences).rev();
-        self.zero_section = parts.fold(0, |sum, (zero, past)| clamped(sum + weigh(*zero, *past)));
-        self.predicted = clamped(pole_section + self.zero_section);
+    /// Adds a pair, and returns the filtered first and second members of the pairs.
+    fn filter(&mut self, pair: [i32; 2]) -> [i32; 2] {
+        self.history.copy_within(1.., 0);
+        self.history[QMF.len() - 1] = pair;
+        let weighted = self.history.iter().zip(QMF.iter().zip(QMF.iter().rev()));
+        weighted.fold([0, 0], |[one, other], ([first, second], (even, odd))| {
+            [one + first * even, other + second * odd]
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use sha1::{Digest, Sha1};
+
     use super::*;
 
+    /// One second of noise and a rising sawtooth, which fades from loud to faint.
+    fn signal() -> Vec<i16> {
+        let mut state = 1_u32;
+        let sample = |at: i32| {
+            state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+            let noise = (state >> 16).cast_signed() - 32_768;
+            clamped(((noise >> 2) + (at * at / 64) % 32_768 - 16_384) >> (at / 2_000))
+        };
+        (0..16_000).map(sample).collect()
+    }
+
+    fn digest(bytes: &[u8]) -> String {
+        Sha1::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
+    }
+
+    /// The digests are those of FFmpeg 5.1's output for the same signal:
+    /// `ffmpeg -f s16le -ar 16000 -i signal -f g722 coded`, and then `ffmpeg -f g722 -i coded -f s16le decoded`.
     #[test]
-    fn silence_stays_silent_and_encoder_and_decoder_stay_in_sync() {
-        let (mut encoder, mut decoder) = (Band::default(), Band::default());
-        for at in 0..8_000_i32 {
-            let input = if at < 4_000 { 0 } else { sample((at * 97) % 9_000 - 4_500) };
-            let heard = decoder.decode(encoder.encode(input));
-            assert!(at >= 4_000 || heard.unsigned_abs() < 32, "{at}: {heard}");
-            assert_eq!((encoder.predicted, encoder.scale), (decoder.predicted, decoder.scale), "{at}");
+    fn encoder_and_decoder_match_ffmpeg_bit_for_bit() {
+        let (mut encoder, mut decoder) = (G722::default(), G722::default());
+        let coded: Vec<u8> = signal().as_chunks().0.iter().map(|pair| encoder.encode(*pair)).collect();
+        assert_eq!(digest(&coded), "9608314e5e7c9af729397782c34bbd8489edfc73");
+        let decoded = coded.iter().flat_map(|octet| decoder.decode(*octet)).flat_map(i16::to_le_bytes);
+        assert_eq!(digest(&decoded.collect::<Vec<u8>>()), "5390cc92e42be96fbd9c5c3447725030b83dfb22");
+    }
+
+    #[test]
+    fn silence_stays_silent() {
+        let (mut encoder, mut decoder) = (G722::default(), G722::default());
+        let mut heard = (0..4_000).flat_map(|_| decoder.decode(encoder.encode([0, 0])));
+        assert!(heard.all(|sample| sample.unsigned_abs() < 32));
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn no_input_overflows(pairs: Vec<[i16; 2]>, octets: Vec<u8>, repeats in 1_usize..200) {
+            let (mut encoder, mut decoder) = (G722::default(), G722::default());
+            for pair in pairs {
+                (0..repeats).for_each(|_| _ = encoder.encode(pair));
+            }
+            for octet in octets {
+                (0..repeats).for_each(|_| _ = decoder.decode(octet));
+            }
         }
     }
 }

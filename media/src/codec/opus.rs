@@ -4,21 +4,23 @@ use std::fmt;
 
 use opus::{Application, Bitrate, Channels};
 
-use crate::audio::RATE;
-use crate::processor::FRAME;
+use crate::band::{Band, Pcm};
 
-/// A higher bit rate would not improve narrowband audio.
-const BITS_PER_SECOND: i32 = 20_000;
+/// Bits per second. A higher rate would hardly improve speech in that band.
+const NARROW_BIT_RATE: i32 = 20_000;
+const WIDE_BIT_RATE: i32 = 28_000;
 /// On a scale of 0 to 10. At this setting a frame takes about 0.1 ms to encode.
 const COMPLEXITY: i32 = 2;
 
 pub(crate) struct Decoder(Option<opus::Decoder>);
 
-pub(crate) struct Encoder(Option<opus::Encoder>);
+/// Encodes each frame in its own band: narrowband audio would gain nothing from the higher cost of wideband coding.
+#[derive(Default)]
+pub(crate) struct Encoder(Option<(Band, opus::Encoder)>);
 
 impl Decoder {
     pub(super) fn new() -> Decoder {
-        Decoder(opus::Decoder::new(RATE, Channels::Mono).ok())
+        Decoder(opus::Decoder::new(Band::Wide.rate(), Channels::Mono).ok())
     }
 
     pub(super) fn decode(&mut self, payload: &[u8], samples_max: usize, samples: &mut Vec<i16>) {
@@ -31,19 +33,21 @@ impl Decoder {
 }
 
 impl Encoder {
-    pub(super) fn new() -> Encoder {
-        let encoder = opus::Encoder::new(RATE, Channels::Mono, Application::Voip).ok();
-        Encoder(encoder.map(|mut encoder| {
-            // The encoder also works with its defaults, so errors are ignored.
-            let _ = encoder.set_bitrate(Bitrate::Bits(BITS_PER_SECOND));
-            let _ = encoder.set_complexity(COMPLEXITY);
-            encoder
-        }))
+    pub(super) fn encode(&mut self, frame: &Pcm, to: &mut [u8]) -> usize {
+        if self.0.as_ref().is_none_or(|(band, _)| *band != frame.band()) {
+            self.0 = new_encoder(frame.band()).map(|encoder| (frame.band(), encoder));
+        }
+        self.0.as_mut().and_then(|(_, encoder)| encoder.encode(frame, to).ok()).unwrap_or(0)
     }
+}
 
-    pub(super) fn encode(&mut self, samples: &[i16; FRAME], to: &mut [u8]) -> usize {
-        self.0.as_mut().and_then(|encoder| encoder.encode(samples, to).ok()).unwrap_or(0)
-    }
+fn new_encoder(band: Band) -> Option<opus::Encoder> {
+    let mut encoder = opus::Encoder::new(band.rate(), Channels::Mono, Application::Voip).ok()?;
+    let bit_rate = if band == Band::Wide { WIDE_BIT_RATE } else { NARROW_BIT_RATE };
+    // The encoder also works with its defaults, so errors are ignored.
+    let _ = encoder.set_bitrate(Bitrate::Bits(bit_rate));
+    let _ = encoder.set_complexity(COMPLEXITY);
+    Some(encoder)
 }
 
 impl fmt::Debug for Decoder {

@@ -1,11 +1,13 @@
-//! Stereo call recording. Each party has its own channel, and one clock keeps the channels aligned.
+//! Stereo call recording at 8 kHz. Each party has its own channel, and one clock keeps the channels aligned.
 
 use std::collections::VecDeque;
 
 use super::jitter_buffer::JitterBuffer;
-use super::{DecodedPacket, Event, FRAME, FRAME_US, Frame, PayloadKind, Processor};
+use super::{DecodedPacket, Event, FRAME_US, Frame, PayloadKind, Processor};
+use crate::band::{Band, Pcm};
 use crate::g711::Law;
 use crate::plan::{EndId, ProcessorPlan};
+use crate::track::Track;
 
 /// Chunk size in octets: one second of both channels.
 const CHUNK_LEN: usize = 16_000;
@@ -32,11 +34,12 @@ impl CallRecorder {
 
     /// Appends 20 ms of both channels.
     fn record_frame(&mut self, events: &mut VecDeque<Event>) {
-        let [left, right] = self.buffer.each_mut().map(|buffer| buffer.pop_frame().unwrap_or([0; FRAME]));
-        let both = left.into_iter().zip(right).flat_map(|(left, right)| [left, right]);
+        let [left, right] =
+            self.buffer.each_mut().map(|buffer| buffer.pop_frame().unwrap_or(Pcm::silence(Band::Narrow)));
+        let both = left.iter().zip(right.iter()).flat_map(|(left, right)| [*left, *right]);
         self.audio.extend(both.map(|sample| Law::Mu.encode(sample)));
         if self.audio.len() >= CHUNK_LEN {
-            let audio = std::mem::replace(&mut self.audio, Vec::with_capacity(CHUNK_LEN));
+            let audio = Track::narrowband(std::mem::replace(&mut self.audio, Vec::with_capacity(CHUNK_LEN)));
             events.push_back(Event::Recorded { recording: self.recording, audio, is_last: false });
         }
     }
@@ -50,7 +53,7 @@ impl Processor for CallRecorder {
     fn on_packet(&mut self, packet: DecodedPacket<'_>, _: &mut VecDeque<Event>) {
         let side = self.of.iter().zip(&mut self.buffer).find(|(end, _)| **end == packet.end);
         if let Some((_, buffer)) = side.filter(|_| packet.kind == PayloadKind::Audio) {
-            buffer.push(packet.samples);
+            buffer.push(packet);
         }
     }
 
@@ -71,7 +74,7 @@ impl Processor for CallRecorder {
     }
 
     fn finish(&mut self, events: &mut VecDeque<Event>) {
-        let audio = std::mem::take(&mut self.audio);
+        let audio = Track::narrowband(std::mem::take(&mut self.audio));
         events.push_back(Event::Recorded { recording: self.recording, audio, is_last: true });
     }
 }
@@ -87,17 +90,14 @@ mod tests {
         for frame in 0..60 {
             for (end, sample) in [(0, 1_000), (1, -1_000)] {
                 if end == 0 || frame < 10 {
-                    let (samples, kind) = ([sample; FRAME], PayloadKind::Audio);
-                    let packet =
-                        DecodedPacket { end: EndId(end), time: 0, payload: &[], samples: &samples, kind };
-                    recorder.on_packet(packet, &mut events);
+                    recorder.on_packet(DecodedPacket::narrowband(EndId(end), 0, &[sample; 160]), &mut events);
                 }
             }
             assert_eq!(recorder.poll_frame(frame * FRAME_US, &mut events), None);
         }
         recorder.finish(&mut events);
         let chunks = events.into_iter().map(|event| match event {
-            Event::Recorded { recording: 7, audio, is_last } => (audio, is_last),
+            Event::Recorded { recording: 7, audio, is_last } => (audio.narrow, is_last),
             other => panic!("{other:?}"),
         });
         let chunks: Vec<(Vec<u8>, bool)> = chunks.collect();

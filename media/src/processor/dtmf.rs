@@ -71,8 +71,10 @@ mod tests {
         let (mut detector, mut events) = (DtmfDetector::new(EndId(0)), VecDeque::new());
         let mut send = |time, payload: &[u8]| {
             let kind = PayloadKind::TelephoneEvent;
-            detector
-                .on_packet(DecodedPacket { end: EndId(0), time, payload, samples: &[], kind }, &mut events);
+            detector.on_packet(
+                DecodedPacket { end: EndId(0), time, payload, samples: &[], wide: &[], kind },
+                &mut events,
+            );
         };
         send(160, &[1, 10, 0, 160]);
         send(160, &[1, 10, 1, 64]);

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use super::jitter_buffer::JitterBuffer;
 use super::{DecodedPacket, Event, FRAME, FRAME_US, Frame, PayloadKind, Processor};
+use crate::band::{Band, Pcm};
 use crate::external::{ExternalLink, T38};
 use crate::plan::{EndId, ProcessorPlan};
 
@@ -49,7 +50,7 @@ impl ExternalProcessor {
             self.missing = if self.buffer.frames() >= PREFILL_FRAMES { 0 } else { self.missing };
             return None;
         }
-        let next = self.buffer.pop_frame();
+        let next = self.buffer.pop_frame().and_then(|frame| frame.first_chunk().copied());
         self.missing = if next.is_none() { PREFILL_FRAMES } else { 0 };
         next
     }
@@ -66,7 +67,7 @@ impl Processor for ExternalProcessor {
 
     fn on_packet(&mut self, received: DecodedPacket<'_>, _: &mut VecDeque<Event>) {
         if received.end == self.end && received.kind == PayloadKind::Audio {
-            self.buffer.push(received.samples);
+            self.buffer.push(received);
         }
     }
 
@@ -82,7 +83,7 @@ impl Processor for ExternalProcessor {
         let samples =
             self.link.as_ref().and_then(|link| link.0.exchange_audio(received)).unwrap_or([0; FRAME]);
         self.frames = self.frames.wrapping_add(1);
-        Some(Frame { to: self.end, number: self.frames, samples })
+        Some(Frame { to: self.end, number: self.frames, samples: Pcm::new(Band::Narrow, samples) })
     }
 }
 
@@ -118,13 +119,7 @@ mod tests {
         let mut sent = Vec::new();
         for frame in 0..6_u64 {
             let samples = [i16::try_from(frame).unwrap() + 1; FRAME];
-            let received = DecodedPacket {
-                end: EndId(0),
-                time: 0,
-                payload: &[],
-                samples: &samples,
-                kind: PayloadKind::Audio,
-            };
+            let received = DecodedPacket::narrowband(EndId(0), 0, &samples);
             processor.on_packet(received, &mut events);
             sent.push(processor.poll_frame(frame * FRAME_US, &mut events).unwrap().samples[0]);
         }

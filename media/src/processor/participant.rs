@@ -1,10 +1,11 @@
 //! Connects the remote party of one end to a [conference](crate::conference).
 
 use std::collections::VecDeque;
-use std::sync::Arc;
 
 use super::jitter_buffer::JitterBuffer;
-use super::{DecodedPacket, Event, FRAME, PayloadKind, Processor};
+use super::{DecodedPacket, Event, PayloadKind, Processor};
+use crate::audio::Sound;
+use crate::band::{Band, Pcm};
 use crate::conference::ConferenceMixer;
 use crate::plan::{AudioSegment, ConferenceId, EndId, ListenMode, ProcessorPlan, SpeakMode};
 
@@ -25,14 +26,14 @@ pub(crate) struct Participant {
     chimes: bool,
     buffer: JitterBuffer,
     /// The participant's contribution to the current frame.
-    contribution: Option<[i16; FRAME]>,
+    contribution: Option<Pcm>,
     /// Frames until the noise gate closes.
     hangover: u32,
     /// The number of frames sent to the participant.
     frames: u32,
     is_due: bool,
     /// The recorded name, until it is queued for announcement.
-    name: Option<Arc<[i16]>>,
+    name: Option<Sound>,
 }
 
 impl Participant {
@@ -58,13 +59,28 @@ impl Participant {
         }
     }
 
+    /// The band in which the participant speaks and listens.
+    pub(crate) fn band(&self) -> Band {
+        self.buffer.band()
+    }
+
+    pub(crate) fn set_band(&mut self, band: Band) {
+        self.buffer.set_band(band);
+    }
+
     /// Adds the participant's next 20 ms to the mix.
     pub(crate) fn contribute(&mut self, conference: &mut ConferenceMixer) {
         self.contribution = self.buffer.pop_frame();
-        let is_loud = self.contribution.iter().flatten().any(|sample| sample.unsigned_abs() > NOISE_GATE);
+        let is_loud = |frame: &Pcm| frame.iter().any(|sample| sample.unsigned_abs() > NOISE_GATE);
+        let is_loud = self.contribution.as_ref().is_some_and(is_loud);
         self.hangover = if is_loud { HANGOVER_FRAMES } else { self.hangover.saturating_sub(1) };
-        self.contribution.take_if(|_| self.hangover == 0 || self.says == SpeakMode::Nothing);
-        conference.add_participant(self.contribution.as_ref(), self.says == SpeakMode::Whisper, self.chimes);
+        if self.hangover == 0 || self.says == SpeakMode::Nothing {
+            self.contribution = None;
+        }
+        conference.add_participant(self.band(), self.chimes);
+        self.contribution
+            .iter()
+            .for_each(|audio| conference.add_audio(audio, self.says == SpeakMode::Whisper));
         self.name.take().into_iter().for_each(|name| conference.announce(name));
         self.is_due = self.hears != ListenMode::Nothing;
     }
@@ -78,14 +94,14 @@ impl Participant {
     }
 
     /// The participant's individual mix, or `None` if it gets the mix that silent participants share.
-    pub(crate) fn individual_mix(&self, conference: &ConferenceMixer) -> Option<[i16; FRAME]> {
+    pub(crate) fn individual_mix(&self, conference: &ConferenceMixer) -> Option<Pcm> {
         let hears_whispers = self.hears == ListenMode::AllAndWhispers;
         match &self.contribution {
             // Subtract the participant's own audio.
             Some(own) if hears_whispers || self.says == SpeakMode::All => {
                 Some(conference.mix_minus(own, hears_whispers))
             }
-            _ => hears_whispers.then(|| conference.full_mix(true)),
+            _ => hears_whispers.then(|| conference.full_mix(self.band(), true)),
         }
     }
 }
@@ -105,7 +121,7 @@ impl Processor for Participant {
 
     fn on_packet(&mut self, packet: DecodedPacket<'_>, _: &mut VecDeque<Event>) {
         if packet.end == self.end && packet.kind == PayloadKind::Audio {
-            self.buffer.push(packet.samples);
+            self.buffer.push(packet);
         }
     }
 

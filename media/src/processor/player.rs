@@ -2,7 +2,9 @@
 
 use std::collections::VecDeque;
 
-use super::{Event, FRAME, FRAME_US, Frame, Processor};
+use super::{Event, FRAME_US, Frame, Processor};
+use crate::audio::Sound;
+use crate::band::{Band, Pcm};
 use crate::plan::{Clip, EndId, ProcessorPlan};
 
 /// Maximum number of frames sent in a burst to catch up. After a longer delay the clock is reset instead.
@@ -15,6 +17,8 @@ pub(super) struct Player {
     clip: Option<Clip>,
     /// The playback position: segment index and sample index.
     position: (usize, usize),
+    /// The band of the latest segment. Silence keeps it, so that the encoder is not disturbed.
+    band: Band,
     is_end_reported: bool,
     next_us: Option<u64>,
     frames: u32,
@@ -22,18 +26,26 @@ pub(super) struct Player {
 
 impl Player {
     pub(super) fn new(to: EndId, clip: Option<Clip>) -> Self {
-        Player { to, clip, position: (0, 0), is_end_reported: false, next_us: None, frames: 0 }
+        Player {
+            to,
+            clip,
+            position: (0, 0),
+            band: Band::Narrow,
+            is_end_reported: false,
+            next_us: None,
+            frames: 0,
+        }
     }
 
-    /// The next sample, or `None` after the end of the clip.
-    fn sample(&mut self) -> Option<i16> {
+    /// The band and the unplayed samples of the current segment, or `None` after the end of the clip.
+    fn rest(&mut self) -> Option<(Band, &[i16])> {
         let clip = self.clip.as_ref()?;
         // Visits each segment at most once, and the first one twice if the clip repeats.
         for _ in 0..=clip.segments.len() {
-            let samples = clip.segments.get(self.position.0)?.samples.as_deref().unwrap_or_default();
-            if let Some(sample) = samples.get(self.position.1) {
-                self.position.1 += 1;
-                return Some(*sample);
+            if let Some(Sound { band, samples }) = &clip.segments.get(self.position.0)?.samples
+                && let Some(rest @ [_, ..]) = samples.get(self.position.1..)
+            {
+                return Some((*band, rest));
             }
             self.position = (self.position.0 + 1, 0);
             if clip.repeats && self.position.0 == clip.segments.len() {
@@ -41,6 +53,22 @@ impl Player {
             }
         }
         None
+    }
+
+    /// The next 20 ms. A segment of the other band waits for the following frame.
+    fn next_samples(&mut self) -> Pcm {
+        let band = self.rest().map(|(band, _)| band).unwrap_or(self.band);
+        self.band = band;
+        let (mut frame, mut filled) = (Pcm::silence(band), 0);
+        while let Some(free @ [_, ..]) = frame.get_mut(filled..)
+            && let Some((_, rest)) = self.rest().filter(|(next, _)| *next == band)
+        {
+            let len = free.len().min(rest.len());
+            free.iter_mut().zip(rest).for_each(|(to, from)| *to = *from);
+            self.position.1 += len;
+            filled += len;
+        }
+        frame
     }
 }
 
@@ -63,7 +91,7 @@ impl Processor for Player {
         }
         let is_late = now_us - due_us > LATE_MAX * FRAME_US;
         self.next_us = Some(if is_late { now_us } else { due_us } + FRAME_US);
-        let samples = [(); FRAME].map(|()| self.sample().unwrap_or(0));
+        let samples = self.next_samples();
         let clip =
             self.clip.as_ref().filter(|clip| self.position.0 >= clip.segments.len() && !self.is_end_reported);
         if let Some(id) = clip.map(|clip| clip.id) {
@@ -81,8 +109,8 @@ mod tests {
     use crate::plan::AudioSegment;
 
     fn clip(id: u32, segments: &[usize], repeats: bool) -> Option<Clip> {
-        let segment =
-            |length: &usize| AudioSegment { name: String::new(), samples: Some(vec![7; *length].into()) };
+        let sound = |length: usize| Sound { band: Band::Narrow, samples: vec![7; length].into() };
+        let segment = |length: &usize| AudioSegment { name: String::new(), samples: Some(sound(*length)) };
         Some(Clip { id, segments: segments.iter().map(segment).collect(), repeats })
     }
 
@@ -104,6 +132,14 @@ mod tests {
     fn segments_play_without_gaps_and_are_followed_by_silence() {
         let mut player = Player::new(EndId(0), clip(1, &[100, 100], false));
         assert_eq!(audible_samples(&mut player, 4), (vec![160, 40, 0, 0], Some(1)));
+    }
+
+    #[test]
+    fn segments_of_both_bands_play_whole_and_at_their_own_rate() {
+        let mut clip = clip(1, &[200, 400, 100], false).unwrap();
+        clip.segments[1].samples.as_mut().unwrap().band = Band::Wide;
+        let mut player = Player::new(EndId(0), Some(clip));
+        assert_eq!(audible_samples(&mut player, 6), (vec![160, 40, 320, 80, 100, 0], Some(4)));
     }
 
     #[test]

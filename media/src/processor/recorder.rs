@@ -1,4 +1,4 @@
-//! Records one remote party as mu-law, in chunks of one second.
+//! Records one remote party as mu-law, in chunks of one second. A wideband party is recorded in both bands.
 
 use std::collections::VecDeque;
 
@@ -6,8 +6,9 @@ use super::{DecodedPacket, Event, PayloadKind, Processor};
 use crate::audio::SECONDS_MAX;
 use crate::g711::Law;
 use crate::plan::{EndId, ProcessorPlan};
+use crate::track::Track;
 
-/// Chunk size in octets: one second.
+/// Chunk size in narrowband octets: one second.
 const CHUNK_LEN: usize = 8_000;
 /// Timestamp gaps up to this length are recorded as silence. A larger one is treated as a jump of the sender's clock.
 const PAUSE_MAX: u32 = 8_000 * 60;
@@ -19,7 +20,7 @@ const SILENCE: u8 = 0xff;
 pub(super) struct Recorder {
     of: EndId,
     recording: u128,
-    audio: Vec<u8>,
+    audio: Track,
     /// The next expected timestamp, once a packet has arrived.
     next: Option<u32>,
     /// Octets left until the length limit. It stops a sender from inflating the recording with timestamp jumps.
@@ -28,25 +29,29 @@ pub(super) struct Recorder {
 
 impl Recorder {
     pub(super) fn new(of: EndId, recording: u128) -> Self {
-        Recorder {
-            of,
-            recording,
-            audio: Vec::with_capacity(CHUNK_LEN),
-            next: None,
-            left: SECONDS_MAX * CHUNK_LEN,
+        Recorder { of, recording, audio: Track::default(), next: None, left: SECONDS_MAX * CHUNK_LEN }
+    }
+
+    /// Adds narrowband octets, each with its two wideband octets if the party has a wideband codec.
+    fn add(&mut self, octets: impl Iterator<Item = (u8, Option<[u8; 2]>)>, events: &mut VecDeque<Event>) {
+        for (narrow, wide) in octets {
+            let Some(left) = self.left.checked_sub(1) else { return };
+            self.left = left;
+            self.audio.narrow.push(narrow);
+            wide.into_iter().for_each(|pair| self.audio.wide.extend(pair));
+            if self.audio.narrow.len() == CHUNK_LEN {
+                self.emit_chunk(false, events);
+            }
         }
     }
 
-    fn add(&mut self, octets: impl IntoIterator<Item = u8>, events: &mut VecDeque<Event>) {
-        for octet in octets {
-            let Some(left) = self.left.checked_sub(1) else { return };
-            self.left = left;
-            self.audio.push(octet);
-            if self.audio.len() == CHUNK_LEN {
-                let audio = std::mem::replace(&mut self.audio, Vec::with_capacity(CHUNK_LEN));
-                events.push_back(Event::Recorded { recording: self.recording, audio, is_last: false });
-            }
+    fn emit_chunk(&mut self, is_last: bool, events: &mut VecDeque<Event>) {
+        let mut audio = std::mem::take(&mut self.audio);
+        // A chunk during which the codec changed is complete only in narrowband.
+        if audio.wide.len() != 2 * audio.narrow.len() {
+            audio.wide = Vec::new();
         }
+        events.push_back(Event::Recorded { recording: self.recording, audio, is_last });
     }
 }
 
@@ -57,7 +62,7 @@ impl Processor for Recorder {
 
     /// Places each packet by its timestamp. Lost or suppressed audio becomes silence, and late packets are dropped.
     fn on_packet(&mut self, packet: DecodedPacket<'_>, events: &mut VecDeque<Event>) {
-        if packet.end != self.of || packet.kind != PayloadKind::Audio {
+        if packet.end != self.of || packet.kind != PayloadKind::Audio || packet.samples.is_empty() {
             return;
         }
         let begins = packet.time;
@@ -68,13 +73,15 @@ impl Processor for Recorder {
         let length = u32::try_from(packet.samples.len()).unwrap_or(0);
         self.next = Some(begins.wrapping_add(length));
         let pause = usize::try_from(if pause > PAUSE_MAX { 0 } else { pause }).unwrap_or(0);
-        self.add(std::iter::repeat_n(SILENCE, pause), events);
-        self.add(packet.samples.iter().map(|sample| Law::Mu.encode(*sample)), events);
+        let wide_silence = (!packet.wide.is_empty()).then_some([SILENCE; 2]);
+        self.add(std::iter::repeat_n((SILENCE, wide_silence), pause), events);
+        let encode = |sample: i16| Law::Mu.encode(sample);
+        let mut pairs = packet.wide.as_chunks::<2>().0.iter().map(|pair| pair.map(encode));
+        self.add(packet.samples.iter().map(|sample| (encode(*sample), pairs.next())), events);
     }
 
     fn finish(&mut self, events: &mut VecDeque<Event>) {
-        let audio = std::mem::take(&mut self.audio);
-        events.push_back(Event::Recorded { recording: self.recording, audio, is_last: true });
+        self.emit_chunk(true, events);
     }
 }
 
@@ -86,9 +93,8 @@ mod tests {
     fn lost_packets_become_silence_late_ones_are_dropped_and_all_chunks_are_emitted() {
         let (mut recorder, mut events) = (Recorder::new(EndId(0), 7), VecDeque::new());
         let mut send = |time: u32, octet: u8| {
-            let (end, samples, kind) = (EndId(0), [Law::Mu.decode(octet); 160], PayloadKind::Audio);
-            recorder
-                .on_packet(DecodedPacket { end, time, payload: &[], samples: &samples, kind }, &mut events);
+            let samples = [Law::Mu.decode(octet); 160];
+            recorder.on_packet(DecodedPacket::narrowband(EndId(0), time, &samples), &mut events);
         };
         send(u32::MAX - 159, 1);
         send(160, 3);
@@ -99,7 +105,7 @@ mod tests {
         let chunks: Vec<(Vec<u8>, bool)> = events
             .into_iter()
             .map(|event| match event {
-                Event::Recorded { recording: 7, audio, is_last } => (audio, is_last),
+                Event::Recorded { recording: 7, audio, is_last } => (audio.narrow, is_last),
                 other => panic!("{other:?}"),
             })
             .collect();
@@ -113,11 +119,26 @@ mod tests {
     }
 
     #[test]
+    fn only_a_chunk_that_is_wideband_throughout_has_both_bands() {
+        let (mut recorder, mut events) = (Recorder::new(EndId(0), 7), VecDeque::new());
+        // The codec changes in the second chunk, and a packet is lost in the third.
+        for number in (0..150).filter(|number| *number != 120) {
+            let wide: &[i16] = if number < 75 { &[] } else { &[1; 320] };
+            let packet = DecodedPacket::narrowband(EndId(0), number * 160, &[1; 160]);
+            recorder.on_packet(DecodedPacket { wide, ..packet }, &mut events);
+        }
+        let lengths = events.into_iter().map(|event| match event {
+            Event::Recorded { audio, .. } => (audio.narrow.len(), audio.wide.len()),
+            other => panic!("{other:?}"),
+        });
+        assert_eq!(lengths.collect::<Vec<_>>(), [(8_000, 0), (8_000, 0), (8_000, 16_000)]);
+    }
+
+    #[test]
     fn repeated_timestamp_jumps_cannot_exceed_the_one_hour_limit() {
         let (mut recorder, mut events) = (Recorder::new(EndId(0), 7), VecDeque::new());
         for leap in 0..100 {
-            let (end, time, kind) = (EndId(0), leap * PAUSE_MAX, PayloadKind::Audio);
-            let packet = DecodedPacket { end, time, payload: &[], samples: &[1; 160], kind };
+            let packet = DecodedPacket::narrowband(EndId(0), leap * PAUSE_MAX, &[1; 160]);
             recorder.on_packet(packet, &mut events);
         }
         assert_eq!(events.len(), SECONDS_MAX);

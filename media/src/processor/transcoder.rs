@@ -2,11 +2,12 @@
 
 use std::collections::VecDeque;
 
+use super::jitter_buffer::JitterBuffer;
 use super::{DecodedPacket, Event, FRAME, Frame, PayloadKind, Processor};
 use crate::plan::{EndId, ProcessorPlan};
 
-/// Maximum number of buffered samples. The oldest are dropped on overflow.
-const BUFFER_SAMPLES: usize = 10 * FRAME;
+/// Maximum number of buffered frames. The oldest are dropped on overflow.
+const BUFFER_FRAMES: usize = 10;
 /// How far a late packet can be behind: one second.
 const LATE_SAMPLES_MAX: i32 = 8_000;
 
@@ -15,7 +16,7 @@ const LATE_SAMPLES_MAX: i32 = 8_000;
 pub(super) struct Transcoder {
     from: EndId,
     to: EndId,
-    buffer: VecDeque<i16>,
+    buffer: JitterBuffer,
     /// The next expected timestamp, in samples.
     next: Option<u32>,
     frames: u32,
@@ -23,7 +24,7 @@ pub(super) struct Transcoder {
 
 impl Transcoder {
     pub(super) fn new(from: EndId, to: EndId) -> Self {
-        Transcoder { from, to, buffer: VecDeque::with_capacity(BUFFER_SAMPLES), next: None, frames: 0 }
+        Transcoder { from, to, buffer: JitterBuffer::with_capacity(BUFFER_FRAMES), next: None, frames: 0 }
     }
 }
 
@@ -33,7 +34,7 @@ impl Processor for Transcoder {
     }
 
     fn on_packet(&mut self, packet: DecodedPacket<'_>, _: &mut VecDeque<Event>) {
-        if packet.end != self.from || packet.kind != PayloadKind::Audio {
+        if packet.end != self.from || packet.kind != PayloadKind::Audio || packet.samples.is_empty() {
             return;
         }
         let pause = packet.time.wrapping_sub(self.next.unwrap_or(packet.time));
@@ -49,17 +50,12 @@ impl Processor for Transcoder {
         // Preserve gaps from loss or silence suppression in the output.
         let frame = u32::try_from(FRAME).unwrap_or(1);
         self.frames = self.frames.wrapping_add(pause / frame);
-        self.buffer.extend(packet.samples);
-        let too_many = self.buffer.len().saturating_sub(BUFFER_SAMPLES);
-        self.buffer.drain(..too_many);
+        self.buffer.set_band(packet.native().0);
+        self.buffer.push(packet);
     }
 
     fn poll_frame(&mut self, _: u64, _: &mut VecDeque<Event>) -> Option<Frame> {
-        if self.buffer.len() < FRAME {
-            return None;
-        }
-        let mut samples = [0; FRAME];
-        samples.iter_mut().zip(self.buffer.drain(..FRAME)).for_each(|(to, from)| *to = from);
+        let samples = self.buffer.pop_frame()?;
         self.frames = self.frames.wrapping_add(1);
         Some(Frame { to: self.to, number: self.frames, samples })
     }
@@ -74,11 +70,7 @@ mod tests {
         let (mut transcoder, mut events) = (Transcoder::new(EndId(0), EndId(1)), VecDeque::new());
         let mut hear = |time: u32, length: usize| {
             let samples = vec![7; length];
-            let kind = PayloadKind::Audio;
-            transcoder.on_packet(
-                DecodedPacket { end: EndId(0), time, payload: &[], samples: &samples, kind },
-                &mut events,
-            );
+            transcoder.on_packet(DecodedPacket::narrowband(EndId(0), time, &samples), &mut events);
             std::iter::from_fn(|| transcoder.poll_frame(0, &mut VecDeque::new()))
                 .map(|frame| frame.number)
                 .collect::<Vec<_>>()

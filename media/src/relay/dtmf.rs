@@ -7,10 +7,11 @@ use std::net::SocketAddr;
 
 use super::end::End;
 use super::{Forward, Relay};
+use crate::band::{Band, Pcm};
 use crate::codec::Coding;
 use crate::packet::Header;
 use crate::plan::{EndId, OutgoingDtmf, PayloadType};
-use crate::processor::{FRAME, FRAME_US, event_code};
+use crate::processor::{FRAME_US, event_code};
 
 /// The length of a digit: 100 ms.
 const FRAMES: u16 = 5;
@@ -129,12 +130,12 @@ fn write_event(code: u8, number: u16, frame_ticks: u32, out: &mut [u8]) -> Optio
 }
 
 /// One frame of a digit's two tones (ITU-T Q.23).
-fn tones(code: u8, frame: u16) -> [i16; FRAME] {
+fn tones(code: u8, frame: u16) -> Pcm {
     const KEYPAD: [u8; 16] = [1, 2, 3, 12, 4, 5, 6, 13, 7, 8, 9, 14, 10, 0, 11, 15];
     let key = KEYPAD.iter().position(|key| *key == code).unwrap_or(0);
     let row = [697.0, 770.0, 852.0, 941.0].get(key / 4).copied().unwrap_or(0.0);
     let column = [1209.0, 1336.0, 1477.0, 1633.0].get(key % 4).copied().unwrap_or(0.0);
-    let mut samples = [0; FRAME];
+    let mut samples = Pcm::silence(Band::Narrow);
     for (sample, at) in samples.iter_mut().zip(frame * 160..) {
         let tone = |hertz: f32| (TAU * hertz * f32::from(at) / 8_000.0).sin();
         *sample = crate::audio::round_to_i16(AMPLITUDE * (tone(row) + tone(column)));

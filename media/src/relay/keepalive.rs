@@ -5,10 +5,11 @@
 
 use super::end::End;
 use super::{Forward, Relay};
+use crate::band::Pcm;
 use crate::codec::Coding;
 use crate::packet::Header;
 use crate::plan::{EndId, MediaKind, PayloadType};
-use crate::processor::{Event, FRAME};
+use crate::processor::Event;
 
 /// Idle time in both directions before a burst, and the time until the next one.
 const IDLE_US: u64 = 60_000;
@@ -109,7 +110,10 @@ impl End {
         // For a codec that the switch cannot encode, the last payload is empty too.
         let coding = coding.filter(|_| sent + 1 == BURST);
         self.write_packet(now_us, SOURCE, (header, clock_rate), out, |end, payload| {
-            Some(coding.map_or(0, |coding| end.encode((number, coding), &[0; FRAME], payload)))
+            Some(
+                coding
+                    .map_or(0, |coding| end.encode((number, coding), &Pcm::silence(coding.band()), payload)),
+            )
         })
     }
 }

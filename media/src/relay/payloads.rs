@@ -1,6 +1,7 @@
 //! The payload types of a leg and their mapping between legs. The mapping is built when a plan is applied, so each
 //! packet costs one table lookup.
 
+use crate::band::Band;
 use crate::codec::Coding;
 use crate::plan::PayloadType;
 use crate::processor::PayloadKind;
@@ -56,6 +57,11 @@ impl Payloads {
         self.negotiated
             .iter()
             .find_map(|negotiated| Some((negotiated.number, Coding::of(&negotiated.codec)?)))
+    }
+
+    /// The band of the codec for generated audio.
+    pub(super) fn band(&self) -> Band {
+        self.send_codec().map_or(Band::Narrow, |(_, coding)| coding.band())
     }
 
     fn counterpart(&self, theirs: &Self, number: u8) -> Option<u8> {

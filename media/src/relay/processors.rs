@@ -6,6 +6,7 @@ use super::end::End;
 use super::packetizer::Packet;
 use super::{FanOut, Forward, Relay};
 use crate::audio::RATE;
+use crate::band::{Band, Pcm, in_band};
 use crate::codec::{Coding, Decoder, ENCODED_MAX, Encoder};
 use crate::conference::{ConferenceMixer, ConferenceMixers};
 use crate::packet::{self, HEADER_LEN, Header};
@@ -97,18 +98,15 @@ impl Relay {
                 continue;
             };
             let Some(mixer) = mixers.get_mut(&participant.conference) else { continue };
-            let (own_mix, id) = (participant.individual_mix(mixer), participant.end);
-            self.record_conference_mix(own_mix.as_ref(), mixer);
+            let own_mix = participant.individual_mix(mixer);
+            let (id, band) = (participant.end, participant.band());
+            self.record_conference_mix(own_mix.as_ref(), mixer, band);
             let end = usize::try_from(id.0).ok().and_then(|at| self.ends.get_mut(at));
             let Some(end) = end else { continue };
             let written =
                 end.write_frame(now_us, (EndId::CONFERENCE, number), out, |end, codec, out| match &own_mix {
                     Some(own) => Some(end.encode(codec, own, out)),
-                    None => {
-                        let common = mixer.encoded_mix(codec.1);
-                        out.get_mut(..common.len())?.copy_from_slice(common);
-                        Some(common.len())
-                    }
+                    None => end.copy_shared_mix(codec, mixer, out),
                 });
             if let Some((to, len)) = written {
                 return Some((Forward { end: id, to }, len));
@@ -118,14 +116,15 @@ impl Relay {
     }
 
     /// Passes the mix that a participant hears to the call recorders that need it.
-    fn record_conference_mix(&mut self, own_mix: Option<&[i16; FRAME]>, mixer: &ConferenceMixer) {
+    fn record_conference_mix(&mut self, own_mix: Option<&Pcm>, mixer: &ConferenceMixer, band: Band) {
         if !self.processors.iter().any(|processor| processor.needs_conference_mix()) {
             return;
         }
-        let samples = own_mix.copied().unwrap_or_else(|| mixer.full_mix(false));
-        let kind = PayloadKind::Audio;
-        let packet = DecodedPacket { end: EndId::CONFERENCE, time: 0, payload: &[], samples: &samples, kind };
-        self.processors.iter_mut().for_each(|processor| processor.on_packet(packet, &mut self.events));
+        let mix = own_mix.copied().unwrap_or_else(|| mixer.full_mix(band, false));
+        in_band(Band::Narrow, &mix, &mut self.mix_resampler, |samples| {
+            let packet = DecodedPacket::narrowband(EndId::CONFERENCE, 0, samples);
+            self.processors.iter_mut().for_each(|processor| processor.on_packet(packet, &mut self.events));
+        });
     }
 
     /// Removes all processors when the session ends. Buffered recordings are flushed as events.
@@ -140,11 +139,15 @@ impl Relay {
             self.processors.push(known.map_or_else(|| processor::new(plan), |at| former.remove(at)));
         }
         former.iter_mut().for_each(|processor| processor.finish(&mut self.events));
+        for participant in self.processors.iter_mut().filter_map(|processor| processor.as_participant()) {
+            let end = usize::try_from(participant.end.0).ok().and_then(|at| self.ends.get(at));
+            participant.set_band(end.map_or(Band::Narrow, |end| end.payloads.band()));
+        }
     }
 
     pub(super) fn feed_processors(&mut self, id: EndId, header: Header, packet: &[u8]) {
-        let mut samples = std::mem::take(&mut self.samples);
-        samples.clear();
+        let mut audio = std::mem::take(&mut self.decoded);
+        audio.clear();
         let Some(end) = self.end_mut(id) else { return };
         let (number, payload) = (header.payload_type, packet::payload(packet));
         let audio_coding = end.payloads.coding(number);
@@ -152,27 +155,40 @@ impl Relay {
             if end.decoder.as_ref().is_none_or(|(known, _)| *known != number) {
                 end.decoder = Some((number, Decoder::new(coding)));
             }
-            end.decoder.iter_mut().for_each(|(_, decoder)| decoder.decode(payload, &mut samples));
+            end.decoder.iter_mut().for_each(|(_, decoder)| decoder.decode(payload, &mut audio));
         }
         let kind = audio_coding.map_or_else(|| end.payloads.kind(number), |_| PayloadKind::Audio);
         let time = header.timestamp / audio_coding.map_or(1, Coding::ticks_per_sample);
-        let decoded = DecodedPacket { end: id, time, payload, samples: &samples, kind };
+        let decoded =
+            DecodedPacket { end: id, time, payload, samples: &audio.narrow, wide: &audio.wide, kind };
         self.processors.iter_mut().for_each(|processor| processor.on_packet(decoded, &mut self.events));
-        self.samples = samples;
+        self.decoded = audio;
     }
 }
 
 impl End {
-    pub(super) fn encode(
-        &mut self,
-        (number, coding): (u8, Coding),
-        samples: &[i16; FRAME],
-        out: &mut [u8],
-    ) -> usize {
-        if self.encoder.as_ref().is_none_or(|(known, _)| *known != number) {
-            self.encoder = Some((number, Encoder::new(coding)));
+    pub(super) fn encode(&mut self, codec: (u8, Coding), samples: &Pcm, out: &mut [u8]) -> usize {
+        self.encoder_for(codec).encode(samples, out)
+    }
+
+    fn encoder_for(&mut self, (number, coding): (u8, Coding)) -> &mut Encoder {
+        if self.encoder.as_ref().is_some_and(|(known, _)| *known != number) {
+            self.encoder = None;
         }
-        self.encoder.as_mut().map_or(0, |(_, encoder)| encoder.encode(samples, out))
+        &mut self.encoder.get_or_insert_with(|| (number, Encoder::new(coding))).1
+    }
+
+    /// Writes the payload that a conference's silent participants share, and returns its length.
+    fn copy_shared_mix(
+        &mut self,
+        codec: (u8, Coding),
+        mixer: &mut ConferenceMixer,
+        out: &mut [u8],
+    ) -> Option<usize> {
+        let (payload, encoder) = mixer.encoded_mix(codec.1)?;
+        out.get_mut(..payload.len())?.copy_from_slice(payload);
+        self.encoder_for(codec).follow(encoder);
+        Some(payload.len())
     }
 
     /// Writes a 20 ms packet for the remote party; `encode_payload` fills in the payload for the given codec. Returns

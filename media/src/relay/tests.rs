@@ -324,13 +324,18 @@ proptest! {
 
 #[test]
 fn a_player_uses_the_codec_of_its_end_and_a_bridge_continues_its_stream() {
+    use crate::audio::Sound;
+    use crate::band::Band;
     use crate::plan::{AudioSegment, Clip, ProcessorPlan};
     let mut relay = session(2);
     let mut caller = EndPlan::symmetric(A, Some(alice()));
     caller.payloads = vec![PayloadType::new(101, "telephone-event", 8000), PayloadType::new(8, "PCMA", 8000)];
     let clip = Clip {
         id: 1,
-        segments: vec![AudioSegment { name: "x".into(), samples: Some(vec![0; 100].into()) }],
+        segments: vec![AudioSegment {
+            name: "x".into(),
+            samples: Some(Sound { band: Band::Narrow, samples: [0; 100].into() }),
+        }],
         repeats: false,
     };
     let processors =

@@ -5,24 +5,61 @@ use super::Sdp;
 use super::media::{Codec, Direction, Media};
 use super::relay::{self, LocalMedia};
 
-/// The supported codecs in order of preference, with payload type, clock rate and channels (RFC 3551, RFC 7587).
-const SUPPORTED: [(u8, &str, u32, u8); 4] =
+/// A codec's payload type, name, clock rate and channels.
+type Entry = (u8, &'static str, u32, u8);
+
+/// The supported codecs (RFC 3551, RFC 7587).
+const SUPPORTED: [Entry; 4] =
     [(8, "PCMA", 8000, 1), (0, "PCMU", 8000, 1), (9, "G722", 8000, 1), (107, "opus", 48_000, 2)];
-/// The number of leading entries that are cheap to encode (G.711).
+/// The number of leading entries that are narrowband (G.711). The others are wideband.
 const G711_ENTRIES: usize = 2;
 /// DTMF (RFC 4733), with the payload type that most phones use.
 const TELEPHONE_EVENT: (u8, &str) = (101, "telephone-event");
 
-/// Answers an offer with its first supported codec, preferring G.711, plus DTMF. Returns `None` if no offered codec is
-/// supported.
-pub fn answer(offer: &Sdp, ours: &LocalMedia<'_>) -> Option<Sdp> {
+/// The codecs that Tandem chooses where a party supports several.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Preference {
+    /// G.711, which is the cheapest to encode and carries fax tones.
+    Narrowband,
+    /// G.722 or Opus.
+    Wideband,
+    /// The first in the party's offer. Tandem's own offer starts with G.711.
+    Theirs,
+}
+
+impl Preference {
+    /// The band of the codec with this [label](Codec::label).
+    pub fn like(label: &str) -> Preference {
+        match Preference::Wideband.codecs().iter().any(|entry| codec(*entry).label() == label) {
+            true => Preference::Wideband,
+            false => Preference::Narrowband,
+        }
+    }
+
+    fn codecs(self) -> &'static [Entry] {
+        let (narrowband, wideband) = SUPPORTED.split_at(G711_ENTRIES);
+        match self {
+            Preference::Narrowband => narrowband,
+            Preference::Wideband => wideband,
+            Preference::Theirs => &SUPPORTED,
+        }
+    }
+
+    /// The first preferred codec of an offer, or else its first supported one.
+    pub fn choose(self, offered: &[Codec]) -> Option<&Codec> {
+        let first_of = |entries: &[Entry]| {
+            offered.iter().find(|codec| entries.iter().any(|one| is_same_codec(codec, one)))
+        };
+        first_of(self.codecs()).or_else(|| first_of(&SUPPORTED))
+    }
+}
+
+/// Answers an offer with one codec, plus DTMF. Returns `None` if no offered codec is supported.
+pub fn answer(offer: &Sdp, ours: &LocalMedia<'_>, preference: Preference) -> Option<Sdp> {
     let mut sdp = relay::main_line_only(relay::rewrite(offer, ours));
     let line = sdp.media.iter_mut().find(|line| line.port != 0)?;
     let codecs = line.codecs();
-    let voice = |spoken: &[(u8, &str, u32, u8)]| {
-        codecs.iter().find(|codec| spoken.iter().any(|one| is_same_codec(codec, one)))
-    };
-    let voice = voice(SUPPORTED.get(..G711_ENTRIES)?).or_else(|| voice(&SUPPORTED))?;
+    let voice = preference.choose(&codecs)?;
     // Prefer the telephone-event with the audio codec's clock rate (RFC 4733 section 2.1).
     let events = || codecs.iter().filter(|codec| codec.is_telephone_event());
     let events = events().find(|codec| codec.clock_rate == voice.clock_rate).or_else(|| events().next());
@@ -37,34 +74,38 @@ pub fn answer(offer: &Sdp, ours: &LocalMedia<'_>) -> Option<Sdp> {
 
 /// Whether Tandem supports the codec with this [label](Codec::label).
 pub fn is_supported(label: &str) -> bool {
-    let is_same_codec = |(payload_type, name, clock_rate, channels): (u8, &str, u32, u8)| {
-        let codec = Codec { payload_type, name: name.to_owned(), clock_rate, channels, fmtp: None };
-        codec.label() == label
-    };
-    SUPPORTED.into_iter().any(is_same_codec)
+    SUPPORTED.into_iter().any(|entry| codec(entry).label() == label)
 }
 
-fn is_same_codec(codec: &Codec, (_, name, clock_rate, channels): &(u8, &str, u32, u8)) -> bool {
+fn codec((payload_type, name, clock_rate, channels): Entry) -> Codec {
+    Codec { payload_type, name: name.to_owned(), clock_rate, channels, fmtp: None }
+}
+
+fn is_same_codec(codec: &Codec, (_, name, clock_rate, channels): &Entry) -> bool {
     codec.name.eq_ignore_ascii_case(name) && codec.clock_rate == *clock_rate && codec.channels == *channels
 }
 
-/// An offer with all supported codecs.
-pub fn offer(session_id: u64, version: u64, address: &str, port: u16) -> Sdp {
-    Sdp { media: vec![line(port)], ..Sdp::new(session_id, version, address) }
+/// An offer with all supported codecs, the preferred ones first.
+pub fn offer(session_id: u64, version: u64, address: &str, port: u16, preference: Preference) -> Sdp {
+    let mut entries = SUPPORTED;
+    entries.sort_by_key(|entry| !preference.codecs().contains(entry));
+    Sdp { media: vec![line_with(port, &entries)], ..Sdp::new(session_id, version, address) }
 }
 
 /// An audio m-line on this port with all supported codecs.
 pub fn line(port: u16) -> Media {
-    let codec = |(payload_type, name, clock_rate, channels): (u8, &str, u32, u8)| Codec {
-        payload_type,
-        name: name.to_owned(),
-        clock_rate,
-        channels,
-        fmtp: None,
-    };
+    line_with(port, &SUPPORTED)
+}
+
+/// An audio m-line on this port with only G.711.
+pub fn g711_line(port: u16) -> Media {
+    line_with(port, Preference::Narrowband.codecs())
+}
+
+fn line_with(port: u16, entries: &[Entry]) -> Media {
     let (payload_type, name) = TELEPHONE_EVENT;
     let events = Codec { fmtp: Some("0-15".to_owned()), ..codec((payload_type, name, 8000, 1)) };
-    let codecs: Vec<Codec> = SUPPORTED.into_iter().map(codec).chain([events]).collect();
+    let codecs: Vec<Codec> = entries.iter().copied().map(codec).chain([events]).collect();
     let mut line = Media::audio(port, &codecs);
     line.set_direction(Direction::SendRecv);
     line
@@ -75,9 +116,13 @@ mod tests {
     use super::*;
 
     fn answered(lines: &str) -> Option<String> {
+        answered_with(lines, Preference::Narrowband)
+    }
+
+    fn answered_with(lines: &str, preference: Preference) -> Option<String> {
         let offer = format!("v=0\r\no=- 1 1 IN IP4 10.0.0.1\r\ns=-\r\nc=IN IP4 10.0.0.1\r\nt=0 0\r\n{lines}");
         let ours = LocalMedia { session_id: 7, version: 3, address: "192.0.2.1", ports: &[Some(4000)] };
-        let text = answer(&Sdp::parse(&offer).unwrap(), &ours)?.to_string();
+        let text = answer(&Sdp::parse(&offer).unwrap(), &ours, preference)?.to_string();
         let (_, media) = text.split_once("m=")?;
         Some(media.replace("\r\n", "|"))
     }
@@ -99,8 +144,24 @@ mod tests {
     }
 
     #[test]
+    fn the_preference_chooses_among_the_offered_codecs() {
+        let chosen = |formats: &str| {
+            [Preference::Theirs, Preference::Narrowband, Preference::Wideband].map(|preference| {
+                let answer =
+                    answered_with(&format!("m=audio 5004 RTP/AVP {formats}\r\n"), preference).unwrap();
+                answer.split([' ', '|']).nth(3).unwrap().to_owned()
+            })
+        };
+        assert_eq!(chosen("18 9 0 8"), ["9", "0", "9"]);
+        assert_eq!(chosen("8 9"), ["8", "8", "9"]);
+        assert_eq!((chosen("9"), chosen("0")), (["9"; 3].map(String::from), ["0"; 3].map(String::from)));
+    }
+
+    #[test]
     fn an_offer_lists_all_supported_codecs() {
-        let text = offer(7, 3, "192.0.2.1", 4000).to_string();
+        let text = offer(7, 3, "192.0.2.1", 4000, Preference::Wideband).to_string();
+        assert!(text.contains("m=audio 4000 RTP/AVP 9 107 8 0 101\r\n"), "{text}");
+        let text = offer(7, 3, "192.0.2.1", 4000, Preference::Theirs).to_string();
         assert!(text.contains("m=audio 4000 RTP/AVP 8 0 9 107 101\r\n"), "{text}");
         assert!(text.contains("a=rtpmap:107 opus/48000/2\r\n"), "{text}");
         assert!(text.contains("a=rtpmap:8 PCMA/8000\r\n") && text.contains("a=sendrecv\r\n"), "{text}");

@@ -33,7 +33,7 @@ pub struct VoicemailMessage {
     /// Duration. The length of the message in seconds. Example: `23`.
     #[n(6)]
     pub seconds: u32,
-    /// File hash. The SHA-256 of the audio file (WAV, mu-law, 8 kHz), or of a fax's PDF, in hexadecimal.
+    /// File hash. The SHA-256 of the audio file (WAV, mu-law, 8 or 16 kHz), or of a fax's PDF, in hexadecimal.
     /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(7)]
     #[schema(value_type = String)]

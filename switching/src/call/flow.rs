@@ -15,6 +15,7 @@ use tandem_media::plan::{
 };
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
+use tandem_sip::sdp::own::Preference;
 use tandem_sip::transaction::ServerKey;
 use tandem_state as state;
 use tandem_state::bounds::truncate_party;
@@ -51,6 +52,8 @@ pub(super) struct FlowState {
     pub(super) participant: Option<ConferenceMembership>,
     /// Set while a fax is in progress.
     pub(super) t38_policy: Option<T38Policy>,
+    /// The current fax has asked a wideband caller to change to G.711.
+    pub(super) has_offered_g711: bool,
     /// The node that hosts the caller's conference, if it is not this one.
     pub(super) conference_node: Option<NodeId>,
     /// Loop detection: the start of the current window, and the jumps to other call flows in it.
@@ -113,6 +116,7 @@ impl FlowState {
             pending_queue_event: None,
             participant: None,
             t38_policy: None,
+            has_offered_g711: false,
             conference_node: None,
             jumps: (0, 0),
             webhook_requests: 0,
@@ -369,7 +373,13 @@ impl Call {
             return self.finish(now, Cause::NoAnswer);
         }
         let accepts_t38 = self.accepts_t38();
-        if self.caller.own_sdp().or_else(|| accepts_t38.then(|| self.caller.answer_t38())?).is_none() {
+        let preference = if self.is_faxing() { Preference::Narrowband } else { Preference::Theirs };
+        if self
+            .caller
+            .own_sdp(preference)
+            .or_else(|| accepts_t38.then(|| self.caller.answer_t38())?)
+            .is_none()
+        {
             return self.finish(now, Cause::MediaNotAcceptable);
         }
         self.caller.store_negotiated_codec();
@@ -409,13 +419,14 @@ impl Call {
     /// SDP gets an offer.
     pub(super) fn answer_offer_locally(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
         let (product, is_invite) = (self.settings.product.clone(), *request.method() == Method::Invite);
-        let accepts_t38 = self.accepts_t38();
+        let (accepts_t38, is_faxing) = (self.accepts_t38(), self.is_faxing());
         let Some(leg) = self.leg_mut(id) else { return };
+        let preference = if is_faxing { Preference::Narrowband } else { leg.band() };
         if leg.awaits_ack() || matches!(leg.refresh, TargetRefresh::Sent { .. }) {
             return self.respond_without_body(id, key, request, 491, None);
         }
         let Some(local) =
-            leg.own_sdp_for_reoffer(super::signalling::messages::sdp_body(request), accepts_t38)
+            leg.own_sdp_for_reoffer(super::signalling::messages::sdp_body(request), accepts_t38, preference)
         else {
             return self.respond_without_body(id, key, request, 488, None);
         };

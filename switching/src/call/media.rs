@@ -16,6 +16,7 @@ use tandem_media::srtp::{Keys, MasterKey, Secret, Suite};
 use tandem_media::stream;
 use tandem_sip::message::Message;
 use tandem_sip::sdp::crypto::Crypto;
+use tandem_sip::sdp::own::Preference;
 use tandem_sip::sdp::relay::{self, LocalMedia};
 use tandem_sip::sdp::{Direction, Media, Sdp, own};
 use tandem_state::LegDirection;
@@ -122,17 +123,33 @@ impl Leg {
 
     /// Builds the local SDP with Tandem's own codecs: an answer to this leg's offer, or an offer if there was none.
     /// Returns `None` if there is no common codec.
-    pub(super) fn own_sdp(&mut self) -> Option<Arc<str>> {
+    pub(super) fn own_sdp(&mut self, preference: Preference) -> Option<Arc<str>> {
         let offer = match self.media.remote.as_deref() {
             Some(offer) => Some(Sdp::parse(offer).ok()?),
             None => None,
         };
         let LegMedia { session_id, version, local_address, .. } = self.media;
         let sdp = match offer {
-            Some(offer) => self.with_local_ports(&offer, |ours| own::answer(&offer, ours))?,
-            None => own::offer(session_id, version, &local_address.ip().to_string(), local_address.port()),
+            Some(offer) => self.with_local_ports(&offer, |ours| own::answer(&offer, ours, preference))?,
+            None => own::offer(
+                session_id,
+                version,
+                &local_address.ip().to_string(),
+                local_address.port(),
+                preference,
+            ),
         };
         Some(self.set_local_sdp(sdp))
+    }
+
+    /// The band of this leg's codec. Before the answer, it is the band of the first supported codec in the leg's offer.
+    pub(super) fn band(&self) -> Preference {
+        let offered = || {
+            let codecs = Sdp::parse(self.media.remote.as_deref()?).ok()?.audio()?.codecs();
+            Some(Preference::Theirs.choose(&codecs)?.label())
+        };
+        let codec = if self.stage == Stage::Confirmed { self.negotiated_codec() } else { offered() };
+        Preference::like(&codec.unwrap_or_default())
     }
 
     /// Like `own_sdp`, for a re-INVITE or UPDATE. The session is unchanged if this returns `None`.
@@ -140,13 +157,14 @@ impl Leg {
         &mut self,
         offer: Option<Arc<str>>,
         accepts_t38: bool,
+        preference: Preference,
     ) -> Option<Arc<str>> {
         if offer.is_none() && accepts_t38 && self.t38().is_some() {
             // A session refresh must not interrupt a long fax.
             return self.renewed_offer();
         }
         let before = std::mem::replace(&mut self.media.remote, offer);
-        let reply = accepts_t38.then(|| self.answer_t38()).flatten().or_else(|| self.own_sdp());
+        let reply = accepts_t38.then(|| self.answer_t38()).flatten().or_else(|| self.own_sdp(preference));
         if reply.is_none() {
             self.media.remote = before;
         }

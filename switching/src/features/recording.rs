@@ -3,8 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tandem_media::audio::RATE;
-use tandem_state::bounds::KEY_KEPT_MS;
+use tandem_media::audio::{self, RATE, SECONDS_MAX};
+use tandem_media::track::Track;
+use tandem_state::bounds::{FILE_MAX, KEY_KEPT_MS};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, Mail, StoredAudio, VoicemailMessage};
 use tandem_state::{CallEpoch, Command, Principal, State, TenantId};
@@ -17,23 +18,30 @@ pub type Chunks = BTreeMap<(CallEpoch, u32), Chunk>;
 pub struct Chunk {
     /// The metadata of the voicemail message or call recording, as far as it is known.
     pub metadata: StoredAudio,
-    /// G.711 mu-law at 8 kHz, with the channels interleaved.
-    pub audio: Vec<u8>,
+    /// The audio.
+    pub audio: Track,
 }
 
 /// Shorter recordings are discarded.
 const SECONDS_MIN: u32 = 1;
+/// The most audio in a stored file, in octets: an hour of one narrowband channel.
+const OCTETS_MAX: usize = SECONDS_MAX * 8_000;
+const _: () = assert!((OCTETS_MAX as u64) < FILE_MAX);
 /// The principal that stores recordings. It is the same on all nodes, so that an idempotency key applies across them.
 const PRINCIPAL: &str = "voicemail";
 
-/// Joins the chunks into the final metadata and audio. Returns `None` if the recording is too short.
+/// Joins the chunks into the final metadata and a WAV file. Returns `None` if the recording is too short. A wideband
+/// message of more than half an hour would not fit, and is stored in narrowband.
 pub fn assemble(chunks: Chunks) -> Option<(StoredAudio, Vec<u8>)> {
     let owners: BTreeSet<CallEpoch> = chunks.keys().map(|(epoch, _)| *epoch).collect();
     let metadata = chunks.values().next()?.metadata.clone();
-    let audio: Vec<u8> = chunks.into_values().flat_map(|chunk| chunk.audio).collect();
-    let seconds = u32::try_from(audio.len()).unwrap_or(u32::MAX) / (RATE * u32::from(metadata.channels()));
+    let track = Track::join(&chunks.into_values().map(|chunk| chunk.audio).collect::<Vec<Track>>());
+    let channels = metadata.channels();
+    let seconds = u32::try_from(track.narrow.len()).unwrap_or(u32::MAX) / (RATE * u32::from(channels));
+    let (band, octets) = track.best(OCTETS_MAX);
+    let file = || audio::encode_wav(octets.get(..OCTETS_MAX).unwrap_or(octets), band, channels);
     let gaps = u32::try_from(owners.len() - 1).unwrap_or(u32::MAX);
-    (seconds >= SECONDS_MIN).then(|| (metadata.with_duration(seconds, gaps), audio))
+    (seconds >= SECONDS_MIN).then(|| (metadata.with_duration(seconds, gaps), file()))
 }
 
 /// Whether the chunks of each call epoch have no gaps.
@@ -86,12 +94,14 @@ fn email_notification(state: &State, tenant: TenantId, message: &VoicemailMessag
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tandem_media::audio::Sound;
+    use tandem_media::band::Band;
     use tandem_state::config::Recording;
 
     fn chunk(octet: u8, length: usize) -> Chunk {
         let message =
             VoicemailMessage { id: "1".into(), extension: "101".into(), ..VoicemailMessage::default() };
-        Chunk { metadata: StoredAudio::Message(message), audio: vec![octet; length] }
+        Chunk { metadata: StoredAudio::Message(message), audio: Track::narrowband(vec![octet; length]) }
     }
 
     #[test]
@@ -101,10 +111,23 @@ mod tests {
         let chunks: Chunks = chunks.into();
         assert!(is_complete(&chunks));
         assert!(!is_complete(&chunks.iter().skip(1).map(|(at, chunk)| (*at, chunk.clone())).collect()));
-        let (metadata, audio) = assemble(chunks).unwrap();
+        let (metadata, file) = assemble(chunks).unwrap();
+        let audio = &file[file.len() - 24_000..];
         let StoredAudio::Message(message) = metadata else { panic!("{metadata:?}") };
         assert_eq!((message.seconds, message.gaps), (3, 1));
         assert_eq!([audio[0], audio[8_000], audio[16_000]], [1, 2, 3]);
+    }
+
+    #[test]
+    fn a_wideband_message_that_a_node_continues_in_narrowband_keeps_its_length() {
+        let mut first = chunk(1, 8_000);
+        first.audio.wide = vec![1; 16_000];
+        let (metadata, file) =
+            assemble([((CallEpoch(1), 0), first), ((CallEpoch(2), 0), chunk(2, 8_000))].into()).unwrap();
+        let StoredAudio::Message(message) = metadata else { panic!("{metadata:?}") };
+        let Sound { band, samples } = Sound::from_wav(&file).unwrap();
+        assert_eq!((message.seconds, band, samples.len()), (2, Band::Wide, 32_000));
+        assert_eq!(audio::decode_wav(&file).unwrap().len(), 16_000, "as a node without wideband plays it");
     }
 
     #[test]
@@ -116,7 +139,8 @@ mod tests {
     #[test]
     fn a_call_recording_has_two_channels() {
         let metadata = StoredAudio::Call(Recording::default());
-        let chunks: Chunks = [((CallEpoch(1), 0), Chunk { metadata, audio: vec![1; 32_000] })].into();
+        let chunks: Chunks =
+            [((CallEpoch(1), 0), Chunk { metadata, audio: Track::narrowband(vec![1; 32_000]) })].into();
         let Some((StoredAudio::Call(recording), _)) = assemble(chunks) else {
             panic!("expected a call recording")
         };

@@ -185,6 +185,9 @@ impl Call {
             _ if is_optional => {
                 self.leg_mut(id).map(|leg| leg.settle_switchover(None));
                 self.set_refresh(id, TargetRefresh::Done);
+                if self.is_faxing() {
+                    self.offer_switchover(now);
+                }
                 self.set_media();
             }
             _ => {

@@ -2,11 +2,13 @@
 //!
 //! The receiving side offers T.38, and Tandem accepts it both as sender and as receiver. If the offer is rejected, the
 //! fax continues over audio. An SRTP leg stays on audio, because UDPTL would send the pages unencrypted.
+//! A leg that stays on audio is asked to leave a wideband codec, which distorts modem signals.
 
 use std::sync::Arc;
 
 use tandem_callflow::Fax;
 use tandem_media::external::T38;
+use tandem_sip::sdp::own::Preference;
 use tandem_sip::sdp::t38::T38Params;
 use tandem_sip::sdp::{Media, Sdp, own, relay};
 
@@ -46,12 +48,12 @@ impl Call {
             (false, false) => T38Policy::Accepts,
         };
         let Some(running) = &mut self.flow_state else { return };
-        (running.t38_policy, running.clip) = (Some(t38_policy), None);
+        (running.t38_policy, running.has_offered_g711, running.clip) = (Some(t38_policy), false, None);
         self.answer_locally(now);
         self.emit(Effect::Fax(fax));
     }
 
-    /// Offers T.38 for an incoming fax, or audio for the prompts that follow a fax.
+    /// Offers T.38 for an incoming fax, G.711 for a fax without T.38, or audio for the prompts that follow a fax.
     pub(in crate::call) fn offer_switchover(&mut self, now: Now) {
         let leg = &mut self.caller;
         let Some(running) = self.flow_state.as_mut().filter(|running| running.has_media) else { return };
@@ -65,6 +67,10 @@ impl Call {
         }
         let (line, wait_ms) = match t38_policy {
             Some(T38Policy::Offers) if !is_t38 => (T38Params::OWN.line(port), OFFER_AFTER_MS),
+            Some(_) if !running.has_offered_g711 && leg.band() == Preference::Wideband => {
+                running.has_offered_g711 = true;
+                (own::g711_line(port), 0)
+            }
             None if is_t38 => (own::line(port), 0),
             Some(_) | None => return,
         };
@@ -79,6 +85,10 @@ impl Call {
             self.flow_state.iter_mut().for_each(|running| running.t38_policy = Some(T38Policy::Refuses));
             self.caller.withdraw_switchover();
         }
+    }
+
+    pub(in crate::call) fn is_faxing(&self) -> bool {
+        self.flow_state.as_ref().is_some_and(|running| running.t38_policy.is_some())
     }
 
     pub(in crate::call) fn accepts_t38(&self) -> bool {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tandem_sip::message::Message;
+use tandem_sip::sdp::own::Preference;
 use tandem_state::{CallEvent, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
 
 use crate::call::features::confirmation::AnswerConfirmation;
@@ -63,7 +64,9 @@ impl Call {
         let is_proposed = is_proposed && self.keeps_early_codec(id);
         match self.caller.stage {
             Stage::Invited { .. } if has_own_codecs => {
-                if !self.caller.answer_with(&sdp) && self.caller.own_sdp().is_none() {
+                let is_wideband = self.leg_mut(id).is_some_and(|leg| leg.band() == Preference::Wideband);
+                let preference = if is_wideband { Preference::Theirs } else { Preference::Narrowband };
+                if !self.caller.answer_with(&sdp) && self.caller.own_sdp(preference).is_none() {
                     return self.finish(now, Cause::MediaNotAcceptable);
                 }
                 self.caller.store_negotiated_codec();

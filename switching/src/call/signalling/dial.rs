@@ -3,7 +3,7 @@
 
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::sdp::own;
+use tandem_sip::sdp::own::{self, Preference};
 use tandem_state::{Attempt, CallEvent, Cause, Command, LegId, Refusal, Reply};
 
 use super::carrier_rejection::CarrierRejection;
@@ -76,7 +76,8 @@ impl Call {
         }
         let body = if leg.offers_own_codecs {
             leg.media.remote = None;
-            leg.own_sdp()
+            // Wideband costs CPU time, and the PSTN would not carry it.
+            leg.own_sdp(if leg.trunk_line.is_none() { self.caller.band() } else { Preference::Narrowband })
         } else {
             offer.as_deref().and_then(|offer| leg.relay_sdp(offer))
         };
@@ -207,7 +208,8 @@ impl Call {
     fn supports_caller_codec(&self) -> bool {
         match self.caller.stage {
             Stage::Invited { .. } => {
-                self.caller.media.remote.is_some() && self.caller.clone().own_sdp().is_some()
+                self.caller.media.remote.is_some()
+                    && self.caller.clone().own_sdp(Preference::Theirs).is_some()
             }
             _ => true,
         }

@@ -181,7 +181,7 @@ impl Phone {
     }
 
     /// Builds SDP of a kind: `sendrecv`, `sendonly`, `recvonly`, `inactive`, `nowhere` (RFC 2543 hold), `pcmu`, `g722`,
-    /// `g729`, `video` or `fax`.
+    /// `wideband` (G.722 before G.711), `opus`, `g729`, `video` or `fax`.
     fn sdp(&self, kind: &str) -> String {
         if kind == "fax" {
             return format!(
@@ -194,6 +194,8 @@ impl Phone {
         let (formats, maps) = match kind {
             "pcmu" => ("0", "a=rtpmap:0 PCMU/8000\r\n"),
             "g722" => ("9", "a=rtpmap:9 G722/8000\r\n"),
+            "wideband" => ("9 8 0", "a=rtpmap:9 G722/8000\r\n"),
+            "opus" => ("96", "a=rtpmap:96 opus/48000/2\r\n"),
             "g729" => ("18", "a=rtpmap:18 G729/8000\r\n"),
             _ => ("8 0", "a=rtpmap:8 PCMA/8000\r\na=rtpmap:0 PCMU/8000\r\n"),
         };
