@@ -80,14 +80,13 @@ fn an_opus_phone_reaches_a_g722_phone_and_its_music_on_hold_in_wideband() {
 #[test]
 fn a_conference_is_wideband_although_one_participant_has_g711() {
     let demo = Demo::start();
-    apply(
-        &demo,
-        json!({"rooms": [{"name": "hall"}], "numbers": [{"number": "810", "to": {"room": "hall"}}]}),
-    );
-    let phones =
-        [(G722, HIGH), (OPUS, LOW), ("PCMU/8000/1", 0.0)].map(|(codecs, hertz)| phone(&demo, codecs, hertz));
-    phones.iter().for_each(|phone| dial(phone, "810"));
-    phones.iter().zip([LOW, HIGH, LOW]).for_each(|(phone, hertz)| await_tone(phone, hertz));
+    let voices = [(G722, HIGH), ("PCMU/8000/1", 0.0), (OPUS, LOW)];
+    let phones = voices.map(|(codecs, hertz)| phone(&demo, codecs, hertz));
+    // The conference calls the third phone.
+    let room = json!({"name": "hall", "calls": [phones[2].1.number]});
+    apply(&demo, json!({"rooms": [room], "numbers": [{"number": "810", "to": {"room": "hall"}}]}));
+    phones[..2].iter().for_each(|phone| dial(phone, "810"));
+    phones.iter().zip([LOW, LOW, HIGH]).for_each(|(phone, hertz)| await_tone(phone, hertz));
     phones.iter().for_each(|phone| hang_up(&demo, phone));
 }
 

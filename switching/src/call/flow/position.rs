@@ -136,6 +136,12 @@ impl FlowPosition {
         self.flow.name == PIN_PROTECTED
     }
 
+    /// Whether this flow only joins a conference or plays the wake-up prompt, so that its caller needs no codec in
+    /// common with a later party.
+    pub(in crate::call) fn ends_at_tandem(&self) -> bool {
+        [CONFERENCE, WAKE_UP].contains(&self.flow.name.as_str())
+    }
+
     /// A flow that originates the scheduled call `id` to this number.
     pub(crate) fn scheduled_call(id: &str, number: &str) -> Option<FlowPosition> {
         let dial =

@@ -77,7 +77,11 @@ impl Call {
         let body = if leg.offers_own_codecs {
             leg.media.remote = None;
             // Wideband costs CPU time, and the PSTN would not carry it.
-            leg.own_sdp(if leg.trunk_line.is_none() { self.caller.band() } else { Preference::Narrowband })
+            leg.own_sdp(match &self.originate_to {
+                _ if leg.trunk_line.is_some() => Preference::Narrowband,
+                Some(position) if position.ends_at_tandem() => Preference::Wideband,
+                _ => self.caller.band(),
+            })
         } else {
             offer.as_deref().and_then(|offer| leg.relay_sdp(offer))
         };
