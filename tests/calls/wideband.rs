@@ -87,7 +87,8 @@ fn a_conference_is_wideband_although_one_participant_has_g711() {
     apply(&demo, json!({"rooms": [room], "numbers": [{"number": "810", "to": {"room": "hall"}}]}));
     phones[..2].iter().for_each(|phone| dial(phone, "810"));
     phones.iter().zip([LOW, LOW, HIGH]).for_each(|(phone, hertz)| await_tone(phone, hertz));
-    phones.iter().for_each(|phone| hang_up(&demo, phone));
+    phones.iter().for_each(|(phone, _)| phone.hang_up());
+    demo.await_no_calls(&phones[0].1);
 }
 
 #[test]
