@@ -1,6 +1,7 @@
 //! Regroups the 20 ms frames that Tandem generates into the packet time that a party asked for (`a=ptime`).
 //!
-//! This applies to G.711 and G.722, which have one octet for each tick of the RTP clock. Every Opus receiver accepts 20 ms.
+//! This applies to G.711 and G.722, which have one octet for each tick of the RTP clock. Every Opus receiver accepts 20
+//! ms.
 
 use crate::codec::ENCODED_MAX;
 use crate::plan::EndId;
@@ -36,6 +37,10 @@ impl Packetizer {
         let new =
             || Packetizer { octets, buffer: Vec::with_capacity(octets + FRAME), next: None, sequence: 0 };
         Some(before.filter(|before| before.octets == octets).unwrap_or_else(|| Box::new(new())))
+    }
+
+    pub(super) fn octets(&self) -> usize {
+        self.octets
     }
 
     /// Adds a frame, and returns the packet that it completes. A gap or another source discards a partial packet.

@@ -43,8 +43,8 @@ impl Relay {
         self.events.pop_front()
     }
 
-    /// Writes the next generated packet that is due (DTMF, processor audio, T.38 or keep-alive) into `out`, and returns its
-    /// destination and length. Call every 20 ms until it returns `None`.
+    /// Writes the next generated packet that is due (DTMF, processor audio, T.38 or keep-alive) into `out`, and returns
+    /// its destination and length. Call every 20 ms until it returns `None`.
     pub fn poll_packet(&mut self, now_us: u64, out: &mut [u8]) -> Option<(Forward, usize)> {
         if let Some(packet) = self.send_dtmf(now_us, out) {
             return Some(packet);
@@ -200,7 +200,7 @@ impl End {
         out: &mut [u8],
         encode_payload: impl FnOnce(&mut End, (u8, Coding), &mut [u8]) -> Option<usize>,
     ) -> Option<(SocketAddr, usize)> {
-        let (payload_type, coding) = self.payloads.send_codec().filter(|_| !self.is_sending_dtmf())?;
+        let (payload_type, coding) = self.payloads.send_codec().filter(|_| !self.withholds_audio(now_us))?;
         if self.packetizer.is_some() && coding != Coding::Opus {
             let mut frame = [0; FRAME];
             encode_payload(self, (payload_type, coding), &mut frame).filter(|length| *length == FRAME)?;

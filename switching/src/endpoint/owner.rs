@@ -58,12 +58,11 @@ impl Endpoint {
     pub(super) fn follow_lease(&mut self, ctx: &NodeContext<'_>) {
         let Some(epoch) = ctx.lease.epoch else { return };
         if self.epoch.replace(epoch).is_some_and(|former| former != epoch) {
-            let is_lost = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| !dialog.is_unreplicated());
+            let is_lost = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| !dialog.is_emergency());
             self.table.abandon(|branch| is_lost(DialogId::of_branch(branch)));
             self.table.abandon_invites(|tag| is_lost(DialogId::of_tag(tag)));
-            let (kept, lost) = std::mem::take(&mut self.invites)
-                .into_iter()
-                .partition(|(_, dialog)| dialog.is_unreplicated());
+            let (kept, lost) =
+                std::mem::take(&mut self.invites).into_iter().partition(|(_, dialog)| dialog.is_emergency());
             self.invites = kept;
             let lost: BTreeMap<ServerKey, DialogId> = lost;
             lost.keys().for_each(|key| self.table.forget(key));
@@ -119,18 +118,19 @@ impl Endpoint {
             return MessageOwner::Here;
         }
         let has_leg = |leg: &LegId| ctx.local.has_dialog((*leg).into());
+        let is_cancel = *message.method() == Method::Cancel;
         match call::call_of_invite(ctx.view, message) {
             None => match feature_codes::pickup_call_of(ctx.view, message)
                 .or_else(|| Some(linked_calls::replaced_leg(ctx.view, message)?.0))
+                // The CANCEL of a link that has joined a ringing call.
+                .or_else(|| ctx.view.calls_by_sip_call_id(message.call_id()).next().filter(|_| is_cancel))
             {
                 Some(call) if call.owner != ctx.node() => MessageOwner::At(call.owner),
                 _ => MessageOwner::Here,
             },
             Some(call) if call.owner != ctx.node() => MessageOwner::At(call.owner),
             // The CANCEL is too late, and gets a response that says so.
-            Some(call) if *message.method() == Method::Cancel && call.legs.iter().any(has_leg) => {
-                MessageOwner::Here
-            }
+            Some(call) if is_cancel && call.legs.iter().any(has_leg) => MessageOwner::Here,
             Some(_) => MessageOwner::Drop,
         }
     }

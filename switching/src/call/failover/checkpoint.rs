@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use tandem_state::bounds::INVITE_MAX;
 use tandem_state::{
     AttemptEnd, BridgeRole, CallChange, CallEvent, CallPhase, Cause, ClusterTime, Command, DialogRecord,
-    Invite, LegId, LegRecord, MediaRecord, NewCall, Program, ProgramStep, Refusal, Reply, StepKind,
+    Invite, LegDirection, LegId, LegRecord, MediaRecord, NewCall, Program, ProgramStep, Refusal, Reply,
+    StepKind,
 };
 
 use crate::call::leg::{Hold, Leg, Stage};
@@ -42,12 +43,15 @@ impl Call {
         kind: Proposal,
         outcome: Option<Result<Reply, Refusal>>,
     ) {
-        if matches!(outcome, Some(Err(Refusal::StaleCallEpoch { .. }))) {
+        if matches!(outcome, Some(Err(Refusal::StaleCallEpoch { .. }))) && !self.outlives_its_lease() {
             // Another node owns the call, and this node has not applied that entry yet.
             return self.on_ownership_lost_by_outcome();
         }
         if outcome.is_none() && matches!(kind, Proposal::Answer | Proposal::Checkpoint) {
             self.schedule_emergency_retry(now);
+        }
+        if matches!((kind, &outcome), (Proposal::Answer | Proposal::Checkpoint, Some(Ok(_)))) {
+            self.is_answer_uncommitted = false;
         }
         match kind {
             Proposal::Create => self.on_create_outcome(now, outcome),
@@ -163,8 +167,14 @@ impl Call {
     /// The legs to remove from the replicated state, mostly those that lost to the winner. Removal is idempotent.
     fn losers(&self) -> Vec<LegId> {
         let winner = self.winner().map(|leg| leg.id);
-        if !self.replicates_invite || (winner.is_none() && self.flow_state.is_none()) {
+        if !self.replicates_invite {
             return Vec::new();
+        }
+        if winner.is_none() && self.flow_state.is_none() {
+            // A transferor that a semi-attended transfer has replaced.
+            let replaced =
+                self.callees.iter().filter(|leg| leg.direction == LegDirection::In && leg.is_over());
+            return replaced.map(|leg| leg.id).collect();
         }
         let has_lost = |leg: &&Leg| {
             // The transferor's leg stays, because a successor has to signal to it too.

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use tandem_sip::message::Message;
-use tandem_sip::sdp::own::Preference;
 use tandem_state::{CallEvent, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
 
 use crate::call::features::confirmation::AnswerConfirmation;
@@ -36,7 +35,7 @@ impl Call {
         leg.update_session_from_2xx(now, message);
         leg.answered = Some(now.cluster);
         // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
-        let sdp = super::messages::sdp_body(message).or_else(|| leg.media.remote.clone());
+        let sdp = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
         leg.media.remote = sdp;
         leg.ack_due = Some(leg.first_cseq());
         if leg.is_answered_without_srtp() || leg.is_answered_without_offered_codec() {
@@ -50,6 +49,7 @@ impl Call {
 
     /// Makes this leg the winner, releases the other callees and proposes the answer.
     pub(in crate::call) fn select_winner(&mut self, now: Now, id: LegId) {
+        self.remember_queue(now, id);
         if self.flow_state.is_some() {
             self.promote_winning_attempt(now, id);
         }
@@ -64,13 +64,9 @@ impl Call {
         let is_proposed = is_proposed && self.keeps_early_codec(id);
         match self.caller.stage {
             Stage::Invited { .. } if has_own_codecs => {
-                let is_wideband = self.leg_mut(id).is_some_and(|leg| leg.band() == Preference::Wideband);
-                let preference = if is_wideband { Preference::Theirs } else { Preference::Narrowband };
-                if !self.caller.answer_with(&sdp) && self.caller.own_sdp(preference).is_none() {
+                if self.answer_caller_with_its_codecs(id, &sdp).is_none() {
                     return self.finish(now, Cause::MediaNotAcceptable);
                 }
-                self.caller.store_negotiated_codec();
-                self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
             }
             Stage::Invited { .. } if is_proposed => {}
             Stage::Invited { .. } => {
@@ -87,6 +83,22 @@ impl Call {
             self.propose_answer();
         }
         self.on_emergency_answered(now);
+    }
+
+    /// Builds the caller's SDP answer where leg `id` was offered Tandem's own codecs and has answered with `sdp`. If
+    /// the caller did not offer that codec, Tandem transcodes.
+    pub(in crate::call) fn answer_caller_with_its_codecs(
+        &mut self,
+        id: LegId,
+        sdp: &str,
+    ) -> Option<Arc<str>> {
+        if !self.caller.shares_codec_with(sdp) || !self.caller.answer_with(sdp) {
+            let preference = self.leg_mut(id)?.preference_for_peer();
+            self.caller.own_sdp(preference)?;
+        }
+        self.caller.store_negotiated_codec();
+        self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
+        self.caller.media.local.clone()
     }
 
     /// Proposes the answer's checkpoint. The caller's 200 is sent after the commit.

@@ -22,6 +22,8 @@ pub(in crate::call) const RESPONSE_TIMEOUT_MS: u64 = 5_000;
 /// The timeout for a carrier that has sent only 100 Trying, if another route exists. Post-dial delay to distant mobile
 /// networks is about 12 s.
 const TRYING_TIMEOUT_MS: u64 = 20_000;
+/// A phone that supports `Replaces` answers at once. One that still rings after this time ignores the header.
+const REPLACES_TIMEOUT_MS: u64 = 1_500;
 /// How long a target rings before that is replicated.
 const RINGING_CHECKPOINT_DELAY_MS: u64 = 250;
 
@@ -95,6 +97,7 @@ impl Call {
         leg.invited_at_ms = now.steady_ms;
         leg.is_ringing = false;
         leg.last_rseqs.clear();
+        leg.superseded_answer = None;
         leg.initial_invite = Some(invite.clone());
         leg.stage = Stage::Inviting { invite: invite.clone(), provisional: false, cancel: None };
         let (id, flow) = (leg.id, leg.flow.clone());
@@ -366,9 +369,10 @@ impl Call {
             return;
         }
         let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) else { return };
+        let timeout_ms = if leg.is_replacing_at_phone() { REPLACES_TIMEOUT_MS } else { TRYING_TIMEOUT_MS };
         let Stage::Inviting { provisional, cancel, .. } = &mut leg.stage else { return };
         if !std::mem::replace(provisional, true) {
-            leg.response_deadline_ms = now.steady_ms.saturating_add(TRYING_TIMEOUT_MS);
+            leg.response_deadline_ms = now.steady_ms.saturating_add(timeout_ms);
         }
         leg.is_ringing |= message.status() > Some(100);
         if let Some(cause) = *cancel {
@@ -379,6 +383,7 @@ impl Call {
         if status <= 100 {
             return;
         }
+        self.transfer.iter_mut().for_each(|transfer| transfer.note_ringing());
         if *ringing == Ringing::No && matches!(self.caller.stage, Stage::Invited { .. }) {
             *ringing =
                 Ringing::Since { propose_at_ms: now.steady_ms.saturating_add(RINGING_CHECKPOINT_DELAY_MS) };
@@ -391,9 +396,9 @@ impl Call {
     /// caller.
     fn relay_early_media(&mut self, now: Now, id: LegId, message: &Message) -> Option<std::sync::Arc<str>> {
         let offered = self.caller.media.remote.is_some() && self.caller.stage != Stage::Confirmed;
-        let sdp = super::messages::sdp_body(message)?;
         let has_responded = self.early_media_leg == Some(id);
         let leg = self.leg_mut(id)?;
+        let (sdp, has_own_codecs) = (leg.sdp_of_response(message)?, leg.offers_own_codecs);
         let is_known = has_responded && leg.media.remote.as_ref() == Some(&sdp);
         leg.media.remote = Some(sdp.clone());
         if !offered || *self.early_media_leg.get_or_insert(id) != id {
@@ -403,6 +408,7 @@ impl Call {
             return self.caller.media.local.clone();
         }
         let local = match self.keeps_early_codec(id) {
+            _ if has_own_codecs => self.answer_caller_with_its_codecs(id, &sdp),
             true => self.caller.media.local.clone(),
             false => self.caller.relay_answer(&sdp),
         };

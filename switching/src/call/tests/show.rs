@@ -3,6 +3,7 @@
 use tandem_media::plan::{EndPlan, MediaKind, MediaPlan, ProcessorPlan};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
+use tandem_sip::method::Method;
 use tandem_state::config::StoredAudio;
 use tandem_state::{Attempt, CallChange, Command, LegRecord};
 
@@ -49,6 +50,10 @@ pub(super) fn message(message: &Message, whole: bool) -> Vec<String> {
             lines.push(format!("  {}: {value}", header.as_str()));
         }
     }
+    // The identity in a 200 is left out unless it is asked for, because nearly every transcript has one.
+    let connected =
+        message.header(Header::PAssertedIdentity).filter(|_| *message.method() == Method::Update || whole);
+    lines.extend(connected.map(|identity| format!("  P-Asserted-Identity: {identity}")));
     let body = message.body_text().unwrap_or_default();
     let sdp = message.has_body_of("application/sdp");
     let significant =
@@ -67,6 +72,24 @@ pub(super) fn plan(plan: &MediaPlan) -> String {
     let nodes: String = plan.processors.iter().map(node).collect();
     let pairs: Vec<String> = ends.chunks(2).map(|pair| pair.join(" <> ")).collect();
     format!("media {}{nodes}{watched}", pairs.join(" and "))
+}
+
+/// Renders a plan with one more line for each end: its source, its payload types, and its DTMF.
+pub(super) fn plan_in_detail(of: &MediaPlan) -> Vec<String> {
+    let details = |end: &EndPlan| {
+        let source = of.source_of(end.end).map_or_else(|| "nobody".to_owned(), |source| source.0.to_string());
+        let mut line = format!("  {} hears {source}", end.end.0);
+        for payload in &end.payloads {
+            let direction = if payload.is_receive_only { " inbound only" } else { "" };
+            line.push_str(&format!(", {} is {}{direction}", payload.number, payload.codec.name));
+        }
+        line.extend(end.dtmf_payload_type.map(|number| format!(", reports digits of {number}")));
+        line.extend(end.outgoing_dtmf.as_ref().map(|dtmf| {
+            format!(", gets digits {} as {} {}", dtmf.latest, dtmf.payload.codec.name, dtmf.payload.number)
+        }));
+        line
+    };
+    [plan(of)].into_iter().chain(of.ends.iter().map(details)).collect()
 }
 
 fn node(node: &ProcessorPlan) -> String {
@@ -178,6 +201,7 @@ pub(super) fn effect(effect: &Effect) -> String {
         Effect::Fax(fax) => format!("fax {}", fax.sends),
         Effect::CloseMedia => "close media".into(),
         Effect::CloseMediaAfterHandover => "leave media".into(),
+        Effect::HangUpConsultation(_) => "hang up the consultation call".into(),
         Effect::ForwardHangUp(cause) => format!("pass on the hang-up: {cause:?}"),
         Effect::AvoidAddress(address) => format!("avoid: {address}"),
         Effect::UnregisterLeg(leg) => format!("forget {leg}"),
