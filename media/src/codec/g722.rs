@@ -33,7 +33,8 @@ impl G722 {
     /// Adds a pair, and returns the filtered first and second members of the pairs.
     fn filter(&mut self, pair: [i32; 2]) -> [i32; 2] {
         self.history.copy_within(1.., 0);
-        self.history[QMF.len() - 1] = pair;
+        let [.., newest] = &mut self.history;
+        *newest = pair;
         let weighted = self.history.iter().zip(QMF.iter().zip(QMF.iter().rev()));
         weighted.fold([0, 0], |[one, other], ([first, second], (even, odd))| {
             [one + first * even, other + second * odd]
