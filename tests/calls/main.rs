@@ -52,3 +52,4 @@ mod unauthenticated;
 mod video;
 mod voicemail;
 mod webhooks;
+mod wideband;

@@ -165,10 +165,12 @@ impl Call {
         let has_offered = !is_answered || self.caller.direction == LegDirection::Out;
         let caller_sdp = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
         let Some(caller_sdp) = caller_sdp.clone() else { return false };
+        let preference = self.caller.preference_for_peer();
         let Some(leg) = self.leg_mut(id) else { return false };
         if !leg.shares_codec_with(&caller_sdp) {
-            let is_supported = leg.own_sdp().is_some();
-            return is_supported && (is_answered || self.caller.own_sdp().is_some());
+            let is_supported = leg.own_sdp(preference).is_some();
+            let preference = leg.preference_for_peer();
+            return is_supported && (is_answered || self.caller.own_sdp(preference).is_some());
         }
         if !leg.answer_with(&caller_sdp) {
             return false;

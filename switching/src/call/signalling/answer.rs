@@ -93,7 +93,8 @@ impl Call {
         sdp: &str,
     ) -> Option<Arc<str>> {
         if !self.caller.shares_codec_with(sdp) || !self.caller.answer_with(sdp) {
-            self.caller.own_sdp()?;
+            let preference = self.leg_mut(id)?.preference_for_peer();
+            self.caller.own_sdp(preference)?;
         }
         self.caller.store_negotiated_codec();
         self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);

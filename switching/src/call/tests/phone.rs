@@ -193,6 +193,7 @@ impl Phone {
     /// Builds SDP of a kind: `sendrecv`, `sendonly`, `recvonly`, `inactive`, `nowhere` (RFC 2543 hold), `pcmu`, `g722`,
     /// `g729`, `video` or `fax`. `events` and `events96` add telephone-event as 101 or 96, and `moved` has another
     /// port. `two_lines` offers a G.729 line before the usual one, and `second_line` rejects that line.
+    /// `wideband` has G.722 before G.711, and `opus` has only Opus.
     fn sdp(&self, kind: &str) -> String {
         if kind == "fax" {
             return format!(
@@ -205,6 +206,8 @@ impl Phone {
         let (formats, maps) = match kind {
             "pcmu" => ("0", "a=rtpmap:0 PCMU/8000\r\n"),
             "g722" => ("9", "a=rtpmap:9 G722/8000\r\n"),
+            "wideband" => ("9 8 0", "a=rtpmap:9 G722/8000\r\n"),
+            "opus" => ("96", "a=rtpmap:96 opus/48000/2\r\n"),
             "g729" => ("18", "a=rtpmap:18 G729/8000\r\n"),
             "events" => ("8 101", "a=rtpmap:8 PCMA/8000\r\na=rtpmap:101 telephone-event/8000\r\n"),
             "events96" => ("8 96", "a=rtpmap:8 PCMA/8000\r\na=rtpmap:96 telephone-event/8000\r\n"),
