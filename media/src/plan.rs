@@ -139,7 +139,8 @@ pub enum ProcessorPlan {
         /// The end to listen to.
         of: EndId,
     },
-    /// Decodes one end's audio and encodes it in another end's codec. DTMF events are relayed by a link.
+    /// Decodes one end's audio and encodes it in another end's codec and packet time. DTMF events are relayed by a
+    /// link.
     Transcoder {
         /// The source.
         from: EndId,

@@ -145,7 +145,12 @@ impl Relay {
         let payloads: Vec<Payloads> = self.ends.iter().map(|end| end.payloads.clone()).collect();
         for (id, payload) in (0..).map(EndId).zip(&payloads) {
             let sinks = (0..).map(EndId).zip(&payloads).filter(|(sink, _)| plan.source_of(*sink) == Some(id));
-            let sinks = sinks.map(|(sink, theirs)| (sink, PayloadMap::new(payload, theirs))).collect();
+            let map = |to, theirs| match plan.processors.contains(&ProcessorPlan::Transcoder { from: id, to })
+            {
+                true => PayloadMap::of_events(payload, theirs),
+                false => PayloadMap::new(payload, theirs),
+            };
+            let sinks = sinks.map(|(sink, theirs)| (sink, map(sink, theirs))).collect();
             if let Some(end) = self.end_mut(id) {
                 end.sinks = sinks;
             }

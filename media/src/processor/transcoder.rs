@@ -1,4 +1,5 @@
-//! Transcodes between two parties that share no codec. Each frame is sent as soon as 20 ms have been decoded.
+//! Transcodes between two parties that share no codec or packet time. Each frame is sent as soon as 20 ms have been
+//! decoded.
 
 use std::collections::VecDeque;
 

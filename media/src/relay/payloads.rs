@@ -85,6 +85,16 @@ impl PayloadMap {
         Self { numbers }
     }
 
+    /// Maps only DTMF events, for a sink whose audio comes from a transcoder.
+    pub(super) fn of_events(from: &Payloads, to: &Payloads) -> Self {
+        let mut map = PayloadMap::new(from, to);
+        let audio = (0..)
+            .zip(map.numbers.iter_mut())
+            .filter(|(number, _)| from.kind(*number) != PayloadKind::TelephoneEvent);
+        audio.for_each(|(_, entry)| *entry = 255);
+        map
+    }
+
     /// The sink's payload type, or `None` if it did not negotiate that codec.
     pub(super) fn number(&self, number: u8) -> Option<u8> {
         self.numbers.get(usize::from(number)).copied().filter(|number| *number != 255)

@@ -525,7 +525,8 @@ impl Call {
             let (one, other) = (self.caller.media.end, callee.media.end);
             let both = [(one, other), (other, one)].map(|(from, to)| ProcessorPlan::Transcoder { from, to });
             plan.processors.extend(both);
-        } else if callee.direction == LegDirection::In
+        } else if self.add_repacketizers(&mut plan, callee)
+            || callee.direction == LegDirection::In
             || self.caller.is_link()
             || callee.offers_own_codecs
             || [&self.caller, callee].into_iter().any(Leg::has_renumbered_payload)
@@ -569,6 +570,26 @@ impl Call {
     }
 
     /// Whether the caller and `callee` have no codec in common.
+    /// Regroups the audio for a party that asked for another packet time than its peer uses. Returns whether one did.
+    fn add_repacketizers(&self, plan: &mut MediaPlan, callee: &Leg) -> bool {
+        const USUAL_MS: u16 = 20;
+        let has_any_length =
+            |leg: &&Leg| ["PCMA/", "PCMU/", "G722/"].iter().any(|codec| leg.media.codec.starts_with(codec));
+        let ([one, other], true) = (&plan.ends[..], [&self.caller, callee].iter().all(has_any_length)) else {
+            return false;
+        };
+        let differs = |(from, to): &(&EndPlan, &EndPlan)| {
+            to.ptime_ms
+                .is_some_and(|ms| (USUAL_MS..=60).contains(&ms) && ms != from.ptime_ms.unwrap_or(USUAL_MS))
+        };
+        let directions = [(one, other), (other, one)].into_iter().filter(differs);
+        let transcoders: Vec<_> =
+            directions.map(|(from, to)| ProcessorPlan::Transcoder { from: from.end, to: to.end }).collect();
+        let is_needed = !transcoders.is_empty();
+        plan.processors.extend(transcoders);
+        is_needed
+    }
+
     fn has_no_common_codec(&self, callee: &Leg) -> bool {
         let (ours, theirs) = (&self.caller.media.codec, &callee.media.codec);
         if ours == theirs || ours.is_empty() || theirs.is_empty() {

@@ -258,3 +258,20 @@ fn srtp_and_srtcp_with_an_mki_are_decrypted() {
         }
     }
 }
+
+#[test]
+fn a_transcoder_regroups_audio_of_a_shared_codec_and_the_link_does_not_repeat_it() {
+    let (mut relay, mut plan) = (session(2), plan());
+    plan.ends.iter_mut().for_each(|end| end.payloads = vec![pcma(), events(101)]);
+    plan.ends[1].ptime_ms = Some(40);
+    plan.processors = vec![ProcessorPlan::Transcoder { from: A, to: B }];
+    relay.apply(0, &plan);
+    let mut lengths = Vec::new();
+    for sequence in 1..=4_u16 {
+        let (ms, mut packet) = (u64::from(sequence) * 20, bytes(header(sequence), &[0xd5; 160]));
+        let mut fan_out = relay.handle_rtp(ms * 1000, A, alice(), &packet).expect("the packet is accepted");
+        assert_eq!(relay.forward(&mut fan_out, &mut packet), None);
+        lengths.extend(due(&mut relay, ms).iter().map(|(_, payload)| payload.len()));
+    }
+    assert_eq!(lengths, [320, 320]);
+}

@@ -208,6 +208,7 @@ impl Phone {
             "g722" => ("9", "a=rtpmap:9 G722/8000\r\n"),
             "wideband" => ("9 8 0", "a=rtpmap:9 G722/8000\r\n"),
             "opus" => ("96", "a=rtpmap:96 opus/48000/2\r\n"),
+            "ptime30" => ("8", "a=rtpmap:8 PCMA/8000\r\na=ptime:30\r\n"),
             "g729" => ("18", "a=rtpmap:18 G729/8000\r\n"),
             "events" => ("8 101", "a=rtpmap:8 PCMA/8000\r\na=rtpmap:101 telephone-event/8000\r\n"),
             "events96" => ("8 96", "a=rtpmap:8 PCMA/8000\r\na=rtpmap:96 telephone-event/8000\r\n"),
