@@ -206,7 +206,8 @@ fn other_formats_and_files_beyond_the_limits_are_refused() {
 fn a_workbook_is_read_as_other_programs_write_it() {
     let relationships = r#"<Relationships><Relationship Id="a" Type="x/worksheet" Target="/xl/worksheets/old.xml"/>
         <Relationship Id="b" Type="x/worksheet" Target="/xl/Worksheets/new.xml"/></Relationships>"#;
-    let sheets = r#"<x:workbook><x:sheets><x:sheet name="Old" state="hidden" r:id="a"/><x:sheet name="A&amp;B" r:id="b"/>
+    let sheets = r#"<x:workbook><x:sheets><x:sheet name="Old" state="hidden" r:id="a"/>
+        <x:sheet name="A&amp;B" r:id="b"/>
         </x:sheets></x:workbook>"#;
     let strings =
         "<sst><si><r><t>Co</t></r><r><t>de</t></r><rPh><t>hint</t></rPh></si><si><t>R&#97;te</t></si></sst>";

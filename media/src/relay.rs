@@ -27,7 +27,7 @@ use crate::band::Resampler;
 use crate::codec::Decoded;
 use crate::ice;
 use crate::packet::{self, Header};
-use crate::plan::{EndId, MediaKind, MediaPlan};
+use crate::plan::{EndId, MediaKind, MediaPlan, ProcessorPlan};
 use crate::processor::{self, Processor};
 use crate::stream::{Received, Sent, SequenceStatus, Source, StreamSeed};
 use end::End;

@@ -173,10 +173,10 @@ fn a_phone_that_ignores_replaces_is_joined_by_a_link() {
 
 #[test]
 fn an_attended_transfer_brings_the_caller_into_a_conference_without_its_pin() {
-    let mut office = Office::open(
-        |_| json!({"rooms": [{"name": "board", "pin": "4711"}],
-            "numbers": [{"number": "800", "to": {"room": "board"}}]}),
-    );
+    let mut office = Office::open(|_| {
+        json!({"rooms": [{"name": "board", "pin": "4711"}],
+            "numbers": [{"number": "800", "to": {"room": "board"}}]})
+    });
     let members = |demo: &Demo| {
         let (_, body) = demo.get(1, "/v1/tenants/acme/rooms/board").expect("the node answers");
         serde_json::from_str::<Value>(&body).expect("JSON")["present"].as_array().cloned().unwrap_or_default()
