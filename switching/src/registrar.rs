@@ -111,7 +111,7 @@ pub fn plan(
     }
 }
 
-/// What a binding keeps of a REGISTER's credentials.
+/// The facts about a REGISTER's credentials that a binding keeps.
 #[derive(Debug, Clone, Copy, Default)]
 struct Login<'a> {
     /// The MAC address of a provisioned device. Empty for other phones.

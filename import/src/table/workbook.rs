@@ -39,7 +39,7 @@ struct Workbook<'a> {
     values: Values,
 }
 
-/// What a cell's stored value refers to.
+/// The tables that a cell's stored value refers to.
 struct Values {
     /// The shared strings in one buffer, and where each ends.
     strings: (String, Vec<usize>),

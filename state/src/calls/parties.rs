@@ -1,5 +1,5 @@
-//! Who is in a call now, after any transfer, pickup or forwarding, and the interaction that joins a conversation's
-//! calls. BLF and the list of active calls both follow from this.
+//! The present parties of a call, after any transfer, pickup or forwarding, and the interaction that joins a
+//! conversation's calls. BLF and the list of active calls both follow from this.
 
 use super::{Call, LegDirection, LegRecord, Party};
 use crate::ids::{CallId, LegId};
@@ -66,7 +66,7 @@ impl State {
     }
 }
 
-/// What the only party of a call is connected to: the last call flow that answered it, such as a queue or a parking
+/// The destination of a call's only party: the last call flow that answered it, such as a queue or a parking
 /// slot.
 fn destination<'a>(call: &'a Call, party: &Party) -> &'a Party {
     let open =

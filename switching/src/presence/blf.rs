@@ -202,7 +202,7 @@ fn is_connected(state: &State, leg: &LegRecord) -> bool {
         || (has_called && state.calls.active.get(&leg.call).is_some_and(|call| call.answer.is_some()))
 }
 
-/// What BLF shows of a leg beyond its own record.
+/// The parts of a leg's BLF state that come from the rest of its call.
 fn shown<'a>(state: &'a State, leg: &LegRecord) -> (bool, Option<&'a Party>) {
     (is_connected(state, leg), state.peer_party(leg))
 }

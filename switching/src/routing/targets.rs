@@ -19,7 +19,7 @@ use crate::context::NodeContext;
 /// The maximum number of phones that a call flow rings at once, across all extensions.
 const RESOLVED_MAX: usize = 20;
 
-/// What a number leads to, before its targets have legs.
+/// The destination of a number, before its targets have legs.
 pub(super) struct Destination {
     pub(super) resolved: ResolvedTarget,
     pub(super) targets: Vec<Target>,

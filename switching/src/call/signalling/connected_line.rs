@@ -15,7 +15,7 @@ use crate::call::{Call, Phase};
 use crate::machine::Now;
 use crate::routing::caller_id::{self, Identity};
 
-/// What a leg's phone shows as the other party.
+/// The other party, as a leg's phone shows it.
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct ConnectedLine {
     /// `None` while the phone shows what its user dialled.
@@ -105,7 +105,7 @@ impl Call {
         }
     }
 
-    /// What each connected leg should show.
+    /// The identity that each connected leg should show.
     fn connected_identities(&self) -> Vec<(LegId, Identity)> {
         let caller = &self.caller;
         match (self.winner(), &self.phase) {
