@@ -113,7 +113,7 @@ fn run(parties: &mut [Party], processors: Vec<ProcessorPlan>) -> Track {
     Track::join(&std::iter::from_fn(|| relay.poll_event()).filter_map(recorded).collect::<Vec<_>>())
 }
 
-/// A party that has listened to a pcm.
+/// A party that has listened to this audio.
 fn played(pcm: &PcmAudio, codec: &str) -> Party {
     let segments = vec![AudioSegment { name: String::new(), samples: Some(pcm.clone()) }];
     let clip = Some(Clip { id: 1, segments, repeats: true });
