@@ -7,7 +7,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use crate::audio::PcmAudio;
+use crate::audio::Sound;
 use crate::external::{ExternalLink, T38};
 
 /// The index of an end in its session, assigned from 0 when its ports are opened.
@@ -230,7 +230,7 @@ pub struct AudioSegment {
     /// The name by which the samples are looked up.
     pub name: String,
     /// The audio. `None` is treated as empty.
-    pub samples: Option<PcmAudio>,
+    pub samples: Option<Sound>,
 }
 
 impl PartialEq for AudioSegment {

@@ -116,8 +116,8 @@ impl Recordings {
             return;
         }
         let recorded = lock(&self.names).get(&recording).map(|parts| Track::join(parts));
-        let pcm = recorded.unwrap_or_default().to_pcm();
-        names.for_each(|name| name.samples = Some(pcm.clone()));
+        let sound = recorded.unwrap_or_default().to_sound();
+        names.for_each(|name| name.samples = Some(sound.clone()));
     }
 
     /// Handles a piece from the media session.
