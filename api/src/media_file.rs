@@ -158,7 +158,7 @@ mod tests {
     fn converted_audio_keeps_6_khz() {
         let phase = |at: u32| f64::from(at) * 6_000.0 / 96_000.0 * std::f64::consts::TAU;
         let data: Vec<u8> = (0..48_000).flat_map(|at| pcm_16(phase(at).sin() / 4.0)).collect();
-        let heard = audio::Sound::from_wav(&prepare(wav(PCM, 16, (96_000, 1), &data)).unwrap()).unwrap();
+        let heard = audio::Audio::from_wav(&prepare(wav(PCM, 16, (96_000, 1), &data)).unwrap()).unwrap();
         let middle = &heard.samples[2_000..6_000];
         let periods = middle.windows(2).filter(|pair| pair[0] < 0 && pair[1] >= 0).count();
         assert!(periods.abs_diff(1_500) <= 2 && middle.iter().any(|sample| *sample > 7_000), "{periods}");

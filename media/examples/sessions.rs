@@ -6,7 +6,7 @@
 
 use std::net::SocketAddr;
 
-use tandem_media::audio::Sound;
+use tandem_media::audio::Audio;
 use tandem_media::band::Band;
 use tandem_media::conference::ConferenceMixers;
 use tandem_media::packet::{Header, write};
@@ -112,7 +112,7 @@ fn minute(codecs: &[&str], processors: Vec<ProcessorPlan>) -> f64 {
 fn conference(codec: &str, members: usize) -> f64 {
     let end = EndId(0);
     let samples = (0..8_000_i16).map(|at| (at.wrapping_mul(37) % 9_000) - 4_500).collect();
-    let samples = Some(Sound { band: Band::Narrow, samples });
+    let samples = Some(Audio { band: Band::Narrow, samples });
     let clip =
         Some(Clip { id: 1, segments: vec![AudioSegment { name: String::new(), samples }], repeats: true });
     let mut speaker = session(&[codec], vec![ProcessorPlan::Player { to: end, clip }]);
@@ -153,7 +153,7 @@ fn conference(codec: &str, members: usize) -> f64 {
 fn main() {
     let caller = EndId(0);
     // The built-in prompts are wideband.
-    let prompt = Sound { band: Band::Wide, samples: (0..16_000).map(|at| at % 1_000).collect() };
+    let prompt = Audio { band: Band::Wide, samples: (0..16_000).map(|at| at % 1_000).collect() };
     let segments = vec![AudioSegment { name: String::new(), samples: Some(prompt) }];
     let clip = Some(Clip { id: 1, segments, repeats: true });
     let menu = vec![ProcessorPlan::Player { to: caller, clip }, ProcessorPlan::DtmfDetector { of: caller }];

@@ -44,19 +44,19 @@ enum Coding {
 
 /// Mono audio that calls can play.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Sound {
+pub struct Audio {
     /// The sample rate.
     pub band: Band,
     /// The samples.
     pub samples: Arc<[i16]>,
 }
 
-impl Sound {
+impl Audio {
     /// Decodes a WAV file. A file above 8 kHz is wideband.
-    pub fn from_wav(file: &[u8]) -> Result<Sound, WavError> {
+    pub fn from_wav(file: &[u8]) -> Result<Audio, WavError> {
         let (format, data) = parse(file)?;
         let band = Band::for_rate(format.rate);
-        Ok(Sound { band, samples: samples(&format, data, band)?.into() })
+        Ok(Audio { band, samples: samples(&format, data, band)?.into() })
     }
 }
 
@@ -269,17 +269,17 @@ mod tests {
     }
 
     #[test]
-    fn a_sound_keeps_the_band_of_its_file() {
+    fn decoded_audio_keeps_the_band_of_its_file() {
         for rate in [16_000, 44_100] {
             let phase = |at: u32| f64::from(at) / f64::from(rate) * 6_000.0 * std::f64::consts::TAU;
             let tone: Vec<i16> = (0..rate).map(|at| (8_000.0 * phase(at).sin()) as i16).collect();
-            let Sound { band, samples } = Sound::from_wav(&pcm(rate, 1, &tone)).unwrap();
+            let Audio { band, samples } = Audio::from_wav(&pcm(rate, 1, &tone)).unwrap();
             assert_eq!((band, samples.len()), (Band::Wide, 16_000));
             assert!(crate::band::tests::level(&samples, band, 6_000.0) > 0.95, "{rate}");
         }
         for band in [Band::Narrow, Band::Wide] {
-            let sound = Sound::from_wav(&encode_wav(&[0x80; 10], band, 1));
-            assert_eq!(sound, Ok(Sound { band, samples: [32_124; 10].into() }));
+            let audio = Audio::from_wav(&encode_wav(&[0x80; 10], band, 1));
+            assert_eq!(audio, Ok(Audio { band, samples: [32_124; 10].into() }));
         }
     }
 

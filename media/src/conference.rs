@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use self::sums::BandCrossing;
 pub use self::sums::MixedFrame;
-use crate::audio::Sound;
+use crate::audio::Audio;
 use crate::band::{Band, Pcm};
 use crate::codec::{Coding, ENCODED_MAX, Encoder};
 use crate::plan::ConferenceId;
@@ -38,7 +38,7 @@ pub(crate) struct ConferenceMixer {
     remote_frames: Vec<(usize, VecDeque<MixedFrame>)>,
     chime: Option<Chime>,
     /// Recorded names of joining participants, each with its playback position.
-    names: VecDeque<(Sound, usize)>,
+    names: VecDeque<(Audio, usize)>,
     /// Whether this worker has narrowband and wideband participants in the current frame.
     has_narrow: bool,
     has_wide: bool,
@@ -128,7 +128,7 @@ impl ConferenceMixer {
         self.has_audio = true;
     }
 
-    /// Adds each band's sum to the other, if that has listeners. Nobody's own audio crosses back to them.
+    /// Adds each band's sum to the other, if that has listeners. A speaker's audio never returns to its own band.
     fn cross_bands(&mut self) {
         let widened = self.widening.convert(&self.audio, Band::Narrow, self.has_wide);
         let narrowed = self.narrowing.convert(&self.audio, Band::Wide, self.has_narrow);
@@ -139,7 +139,7 @@ impl ConferenceMixer {
     }
 
     /// Queues the recorded name of a joining participant. Names play one after another.
-    pub(crate) fn announce(&mut self, name: Sound) {
+    pub(crate) fn announce(&mut self, name: Audio) {
         self.names.push_back((name, 0));
     }
 
@@ -310,7 +310,7 @@ mod tests {
             let mixer = mixers.get_or_create(&conference_id());
             mixer.add_participant(Band::Narrow, true);
             names.iter().for_each(|sample| {
-                mixer.announce(Sound { band: Band::Narrow, samples: [*sample; 160].into() })
+                mixer.announce(Audio { band: Band::Narrow, samples: [*sample; 160].into() })
             });
             mixers.mix(|_, _| {});
             let output = mixers.get_mut(&conference_id()).unwrap().full_mix(Band::Narrow, false)[7];

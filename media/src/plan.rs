@@ -7,7 +7,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use crate::audio::Sound;
+use crate::audio::Audio;
 use crate::external::{ExternalLink, T38};
 
 /// The index of an end in its session, assigned from 0 when its ports are opened.
@@ -229,7 +229,7 @@ pub struct AudioSegment {
     /// The name by which the samples are looked up.
     pub name: String,
     /// The audio. `None` is treated as empty.
-    pub samples: Option<Sound>,
+    pub samples: Option<Audio>,
 }
 
 impl PartialEq for AudioSegment {

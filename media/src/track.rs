@@ -1,6 +1,6 @@
 //! Recorded audio, from the media session to the stored file.
 
-use crate::audio::Sound;
+use crate::audio::Audio;
 use crate::band::{Band, Resampler};
 use crate::g711::Law;
 
@@ -46,9 +46,9 @@ impl Track {
     }
 
     /// Decodes a track of one channel for playback.
-    pub fn to_sound(&self) -> Sound {
+    pub fn to_audio(&self) -> Audio {
         let (band, octets) = self.best(usize::MAX);
-        Sound { band, samples: octets.iter().map(|octet| Law::Mu.decode(*octet)).collect() }
+        Audio { band, samples: octets.iter().map(|octet| Law::Mu.decode(*octet)).collect() }
     }
 }
 
@@ -65,7 +65,7 @@ mod tests {
     fn a_recording_whose_codec_changes_keeps_both_parts_at_their_pitch() {
         let first = Track::narrowband(recorded(Band::Narrow, 500.0));
         let second = Track { narrow: vec![0xff; 8_000], wide: recorded(Band::Wide, 6_000.0) };
-        let Sound { band, samples } = Track::join(&[first.clone(), second]).to_sound();
+        let Audio { band, samples } = Track::join(&[first.clone(), second]).to_audio();
         assert_eq!((band, samples.len()), (Band::Wide, 32_000));
         assert!(level(&samples[..16_000], band, 500.0) > 0.95);
         assert!(level(&samples, band, 6_000.0) > 0.95);

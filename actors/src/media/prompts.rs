@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tandem_callflow::prompt;
 use tandem_cluster::Cluster;
-use tandem_media::audio::Sound;
+use tandem_media::audio::Audio;
 use tandem_media::plan::MediaPlan;
 use tandem_state::config::{Object, VoicemailMessage};
 use tandem_state::{FileHash, State, TenantId};
@@ -24,7 +24,7 @@ pub(crate) enum PromptSource {
 /// The decoded samples of recently played prompts.
 pub(crate) struct PromptCache {
     cluster: Cluster,
-    cached: Mutex<HashMap<PromptSource, Sound>>,
+    cached: Mutex<HashMap<PromptSource, Audio>>,
     /// Serialises decoding, so that concurrent calls decode a prompt only once.
     loading: tokio::sync::Mutex<()>,
 }
@@ -60,19 +60,19 @@ impl PromptCache {
         to_load
     }
 
-    fn cached(&self, file: &PromptSource) -> Option<Sound> {
+    fn cached(&self, file: &PromptSource) -> Option<Audio> {
         self.cached.lock().unwrap_or_else(PoisonError::into_inner).get(file).cloned()
     }
 
-    fn insert(&self, file: PromptSource, sound: Sound) {
+    fn insert(&self, file: PromptSource, audio: Audio) {
         let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut length = cached.values().chain([&sound]).map(|sound| sound.samples.len()).sum::<usize>();
+        let mut length = cached.values().chain([&audio]).map(|audio| audio.samples.len()).sum::<usize>();
         cached.retain(|_, other| {
             let fits = length <= SAMPLES_MAX;
             length -= if fits { 0 } else { other.samples.len() };
             fits
         });
-        cached.insert(file, sound);
+        cached.insert(file, audio);
     }
 }
 
@@ -92,18 +92,18 @@ pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
         let decoded = match &file {
             PromptSource::BuiltIn(name) => {
                 let bytes = prompt::shipped(name);
-                tokio::task::spawn_blocking(move || Sound::from_wav(bytes?).ok())
+                tokio::task::spawn_blocking(move || Audio::from_wav(bytes?).ok())
             }
             PromptSource::Tenant(hash) => {
                 let bytes = cache.cluster.file(*hash).await.unwrap_or_else(|error| {
                     tracing::error!(%hash, %error, "cannot read an audio file");
                     None
                 });
-                tokio::task::spawn_blocking(move || Sound::from_wav(&bytes?).ok())
+                tokio::task::spawn_blocking(move || Audio::from_wav(&bytes?).ok())
             }
         };
         match decoded.await.ok().flatten() {
-            Some(sound) => cache.insert(file, sound),
+            Some(audio) => cache.insert(file, audio),
             None => tracing::error!(?file, "the prompt is missing or is not a playable WAV file"),
         }
     }
@@ -116,7 +116,7 @@ mod tests {
     #[test]
     fn every_built_in_prompt_can_be_decoded() {
         for (name, file) in prompt::all_shipped() {
-            assert!(Sound::from_wav(file).is_ok_and(|sound| sound.samples.len() > 2_000), "{name}");
+            assert!(Audio::from_wav(file).is_ok_and(|audio| audio.samples.len() > 2_000), "{name}");
         }
     }
 }

@@ -116,8 +116,8 @@ impl Recordings {
             return;
         }
         let recorded = lock(&self.names).get(&recording).map(|parts| Track::join(parts));
-        let sound = recorded.unwrap_or_default().to_sound();
-        names.for_each(|name| name.samples = Some(sound.clone()));
+        let audio = recorded.unwrap_or_default().to_audio();
+        names.for_each(|name| name.samples = Some(audio.clone()));
     }
 
     /// Handles a piece from the media session.

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use super::jitter_buffer::JitterBuffer;
 use super::{DecodedPacket, Event, PayloadKind, Processor};
-use crate::audio::Sound;
+use crate::audio::Audio;
 use crate::band::{Band, Pcm};
 use crate::conference::ConferenceMixer;
 use crate::plan::{AudioSegment, ConferenceId, EndId, ListenMode, ProcessorPlan, SpeakMode};
@@ -33,7 +33,7 @@ pub(crate) struct Participant {
     frames: u32,
     is_due: bool,
     /// The recorded name, until it is queued for announcement.
-    name: Option<Sound>,
+    name: Option<Audio>,
 }
 
 impl Participant {

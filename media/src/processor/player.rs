@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::{Event, FRAME_US, Frame, Processor};
-use crate::audio::Sound;
+use crate::audio::Audio;
 use crate::band::{Band, Pcm};
 use crate::plan::{Clip, EndId, ProcessorPlan};
 
@@ -42,7 +42,7 @@ impl Player {
         let clip = self.clip.as_ref()?;
         // Visits each segment at most once, and the first one twice if the clip repeats.
         for _ in 0..=clip.segments.len() {
-            if let Some(Sound { band, samples }) = &clip.segments.get(self.position.0)?.samples
+            if let Some(Audio { band, samples }) = &clip.segments.get(self.position.0)?.samples
                 && let Some(rest @ [_, ..]) = samples.get(self.position.1..)
             {
                 return Some((*band, rest));
@@ -109,8 +109,8 @@ mod tests {
     use crate::plan::AudioSegment;
 
     fn clip(id: u32, segments: &[usize], repeats: bool) -> Option<Clip> {
-        let sound = |length: usize| Sound { band: Band::Narrow, samples: vec![7; length].into() };
-        let segment = |length: &usize| AudioSegment { name: String::new(), samples: Some(sound(*length)) };
+        let audio = |length: usize| Audio { band: Band::Narrow, samples: vec![7; length].into() };
+        let segment = |length: &usize| AudioSegment { name: String::new(), samples: Some(audio(*length)) };
         Some(Clip { id, segments: segments.iter().map(segment).collect(), repeats })
     }
 

@@ -326,7 +326,7 @@ proptest! {
 
 #[test]
 fn a_player_uses_the_codec_of_its_end_and_a_bridge_continues_its_stream() {
-    use crate::audio::Sound;
+    use crate::audio::Audio;
     use crate::band::Band;
     use crate::plan::{AudioSegment, Clip, ProcessorPlan};
     let mut relay = session(2);
@@ -336,7 +336,7 @@ fn a_player_uses_the_codec_of_its_end_and_a_bridge_continues_its_stream() {
         id: 1,
         segments: vec![AudioSegment {
             name: "x".into(),
-            samples: Some(Sound { band: Band::Narrow, samples: [0; 100].into() }),
+            samples: Some(Audio { band: Band::Narrow, samples: [0; 100].into() }),
         }],
         repeats: false,
     };

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use super::Relay;
-use crate::audio::{Sound, encode_wav};
+use crate::audio::{Audio, encode_wav};
 use crate::band::tests::{level, tone};
 use crate::band::{Band, Pcm};
 use crate::codec::{Coding, Decoded, Decoder, ENCODED_MAX, Encoder};
@@ -113,9 +113,9 @@ fn run(parties: &mut [Party], processors: Vec<ProcessorPlan>) -> Track {
     Track::join(&std::iter::from_fn(|| relay.poll_event()).filter_map(recorded).collect::<Vec<_>>())
 }
 
-/// A party that has listened to a sound.
-fn played(sound: &Sound, codec: &str) -> Party {
-    let segments = vec![AudioSegment { name: String::new(), samples: Some(sound.clone()) }];
+/// A party that has listened to a prompt.
+fn played(audio: &Audio, codec: &str) -> Party {
+    let segments = vec![AudioSegment { name: String::new(), samples: Some(audio.clone()) }];
     let clip = Some(Clip { id: 1, segments, repeats: true });
     let mut parties = [Party::new(codec, 0.0)];
     run(&mut parties, vec![ProcessorPlan::Player { to: A, clip }]);
@@ -137,13 +137,13 @@ fn participants(count: u32) -> Vec<ProcessorPlan> {
 
 #[test]
 fn prompts_of_both_bands_play_in_every_codec() {
-    let sound = |band, hertz| Sound { band, samples: tone(band, hertz).into() };
+    let audio = |band, hertz| Audio { band, samples: tone(band, hertz).into() };
     for codec in WIDEBAND {
-        played(&sound(Band::Wide, HIGH), codec).assert_hears(&[HIGH], &[ALIAS]);
-        played(&sound(Band::Narrow, ALIAS), codec).assert_hears(&[ALIAS], &[HIGH]);
+        played(&audio(Band::Wide, HIGH), codec).assert_hears(&[HIGH], &[ALIAS]);
+        played(&audio(Band::Narrow, ALIAS), codec).assert_hears(&[ALIAS], &[HIGH]);
     }
-    played(&sound(Band::Wide, 700.0), "PCMA").assert_hears(&[700.0], &[]);
-    played(&sound(Band::Wide, HIGH), "PCMA").assert_hears(&[], &[ALIAS]);
+    played(&audio(Band::Wide, 700.0), "PCMA").assert_hears(&[700.0], &[]);
+    played(&audio(Band::Wide, HIGH), "PCMA").assert_hears(&[], &[ALIAS]);
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn a_voicemail_message_is_stored_and_played_in_wideband() {
             run(&mut [Party::new(codec, HIGH)], vec![ProcessorPlan::Recorder { of: A, recording: 1 }]);
         assert_eq!((track.narrow.len(), track.wide.len()), (8_000, 16_000));
         let (band, octets) = track.best(usize::MAX);
-        let stored = Sound::from_wav(&encode_wav(octets, band, 1)).unwrap();
+        let stored = Audio::from_wav(&encode_wav(octets, band, 1)).unwrap();
         played(&stored, "G722").assert_hears(&[HIGH], &[ALIAS]);
     }
 }
@@ -203,7 +203,7 @@ fn a_g722_participant_who_starts_to_speak_hears_no_distortion() {
 fn a_wideband_conference_is_recorded_at_the_right_pitch() {
     let recorder = ProcessorPlan::CallRecorder { of: [A, EndId::CONFERENCE], recording: 1 };
     let mut parties = [Party::new("G722", 700.0), Party::new("G722", 1_100.0)];
-    let Sound { band, samples } = run(&mut parties, [participants(2), vec![recorder]].concat()).to_sound();
+    let Audio { band, samples } = run(&mut parties, [participants(2), vec![recorder]].concat()).to_audio();
     for (channel, hertz) in [(0, 700.0), (1, 1_100.0)] {
         let samples: Vec<i16> = samples.iter().skip(channel).step_by(2).copied().collect();
         assert!(level(&samples, band, hertz) > 0.9, "{hertz}");

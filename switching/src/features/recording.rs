@@ -94,7 +94,7 @@ fn email_notification(state: &State, tenant: TenantId, message: &VoicemailMessag
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tandem_media::audio::Sound;
+    use tandem_media::audio::Audio;
     use tandem_media::band::Band;
     use tandem_state::config::Recording;
 
@@ -125,7 +125,7 @@ mod tests {
         let (metadata, file) =
             assemble([((CallEpoch(1), 0), first), ((CallEpoch(2), 0), chunk(2, 8_000))].into()).unwrap();
         let StoredAudio::Message(message) = metadata else { panic!("{metadata:?}") };
-        let Sound { band, samples } = Sound::from_wav(&file).unwrap();
+        let Audio { band, samples } = Audio::from_wav(&file).unwrap();
         assert_eq!((message.seconds, band, samples.len()), (2, Band::Wide, 32_000));
         assert_eq!(audio::decode_wav(&file).unwrap().len(), 16_000, "as a node without wideband plays it");
     }
