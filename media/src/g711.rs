@@ -21,11 +21,8 @@ impl Law {
     /// The law of a codec, or `None` if the codec is not G.711.
     pub fn of(codec: &Codec) -> Option<Law> {
         let is_plain = codec.clock_rate == 8000 && codec.channels == 1;
-        match codec.name.to_ascii_uppercase().as_str() {
-            "PCMA" if is_plain => Some(Law::A),
-            "PCMU" if is_plain => Some(Law::Mu),
-            _ => None,
-        }
+        let is_named = |(name, _): &(&str, Law)| is_plain && codec.name.eq_ignore_ascii_case(name);
+        [("PCMA", Law::A), ("PCMU", Law::Mu)].into_iter().find(is_named).map(|(_, law)| law)
     }
 
     /// Decodes one octet.

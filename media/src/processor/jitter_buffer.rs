@@ -55,6 +55,8 @@ impl JitterBuffer {
     /// Removes and returns the next 20 ms.
     pub(super) fn pop_frame(&mut self) -> Option<Pcm> {
         let len = self.band.frame_len();
-        (self.samples.len() >= len).then(|| Pcm::new(self.band, self.samples.drain(..len)))
+        let frame = Pcm::new(self.band, self.samples.make_contiguous().get(..len)?.iter().copied());
+        self.samples.drain(..len);
+        Some(frame)
     }
 }
