@@ -19,7 +19,7 @@ fn receive(text: &str) {
     for one in [&sdp, &relayed] {
         assert_eq!(Sdp::parse(&one.to_string()).ok().as_ref(), Some(one));
     }
-    let _ = black_box((sdp.is_hold(), own::answer(&sdp, &ours)));
+    let _ = black_box((sdp.is_hold(), own::answer(&sdp, &ours, own::Preference::Theirs)));
     sdp.media.iter().for_each(read_attributes);
 }
 
