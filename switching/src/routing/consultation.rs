@@ -24,7 +24,9 @@ pub(super) fn destination(resolver: &Resolver<'_>) -> Option<Destination> {
     let Some((call, leg)) = ctx.view.call_of(leg).zip(ctx.view.calls.legs.get(&leg)) else {
         return request.is_supervisor.then(|| failed(Cause::NotRegistered));
     };
-    let is_own_leg = leg.trunk.is_empty() && leg.party.number == request.from.number;
+    // BLF discloses leg IDs. A phone that has consulted from another of its lines proves that with its tag.
+    let has_tag = tag(&leg.dialog.remote).is_some_and(|tag| tag == request.consultation_tag);
+    let is_own_leg = leg.trunk.is_empty() && (leg.party.number == request.from.number || has_tag);
     if call.tenant != *tenant || call.id == by || !(is_own_leg || request.is_supervisor) {
         return Some(failed(Cause::Forbidden));
     }
@@ -73,9 +75,12 @@ fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) ->
 /// The target that replaces this leg's dialog at its phone (RFC 3891).
 fn phone(ctx: &NodeContext<'_>, leg: &LegRecord) -> Option<Target> {
     let dialog = &leg.dialog;
-    let tag = |of: &str| Some(NameAddr::parse(of).ok()?.tag()?.to_owned());
     let replaces =
         format!("{};to-tag={};from-tag={}", dialog.call_id, tag(&dialog.remote)?, tag(&dialog.local)?);
     let target = Target::new(leg.flow.clone(), sent_by(ctx.view, &leg.flow), dialog.remote_target.clone());
     Some(Target { path: dialog.route_set.clone(), replaces: Some(replaces), ..target })
+}
+
+fn tag(address: &str) -> Option<String> {
+    Some(NameAddr::parse(address).ok()?.tag()?.to_owned())
 }

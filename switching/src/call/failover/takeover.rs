@@ -102,8 +102,14 @@ impl Call {
             };
             Leg { is_private: invite.as_ref().is_some_and(is_private), ..leg }
         };
-        let caller = restore(caller, EndId(0));
+        let mut caller = restore(caller, EndId(0));
         let callee = callee.map(|callee| restore(callee, EndId(1)));
+        // An INVITE that was too long to replicate has left its privacy only in the callee's `From`.
+        caller.is_private |= callee.as_ref().is_some_and(|callee| {
+            callee.direction == LegDirection::Out
+                && callee.trunk_line.is_none()
+                && callee.dialog.local.contains(&caller_id::anonymous().uri)
+        });
         let flow_state = position
             .filter(|_| callee.is_none())
             .map(|(position, domain)| Box::new(FlowState::new(position, caller.identity(&domain), domain)));

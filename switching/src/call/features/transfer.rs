@@ -32,6 +32,8 @@ pub(in crate::call) struct Transfer {
     refer_cseq: Option<u32>,
     /// Attended transfer: the transferor's leg in the consultation call, whose peer is the target.
     pub(in crate::call) replaces: Option<LegId>,
+    /// The phone's own tag in the consultation call, which only that phone knows.
+    pub(in crate::call) consultation_tag: String,
     /// The target did not answer, and the transferor is being recalled.
     is_recall: bool,
     /// Semi-attended transfer: the number to dial if the consultation call cannot be joined. Some phones cancel that
@@ -46,6 +48,7 @@ impl Transfer {
             transferor,
             refer_cseq: None,
             replaces: None,
+            consultation_tag: String::new(),
             is_recall: false,
             fallback: None,
         }
@@ -126,6 +129,7 @@ impl DtmfCollector {
 struct ReferTarget {
     number: String,
     replaces: Option<LegId>,
+    consultation_tag: String,
 }
 
 impl Call {
@@ -149,8 +153,10 @@ impl Call {
             return self.respond_without_body(id, key, request, 500, Some(1));
         };
         self.respond_without_body(id, key, request, 202, None);
-        let (refer_cseq, replaces) = (Some(request.cseq().number), refer_target.replaces);
-        self.transfer = Some(Transfer { refer_cseq, replaces, ..Transfer::by(id, transferor) });
+        let (refer_cseq, ReferTarget { replaces, consultation_tag, .. }) =
+            (Some(request.cseq().number), refer_target);
+        self.transfer =
+            Some(Transfer { refer_cseq, replaces, consultation_tag, ..Transfer::by(id, transferor) });
         self.notify_transfer_status("100 Trying", false);
         self.start_transfer(now, id, winner, position);
     }
@@ -321,15 +327,15 @@ fn refer_target(refer: &Message) -> Option<ReferTarget> {
         name.eq_ignore_ascii_case("Replaces").then(|| unescape(value).into_owned())
     };
     let replaces = uri.headers.split('&').find_map(value);
-    let leg_of = |value: String| {
-        let tag = value.split(';').find_map(|part| part.trim().strip_prefix("to-tag="))?;
-        tag.trim().parse().ok()
+    let tag = |name: &str| {
+        Some(replaces.as_ref()?.split(';').find_map(|part| part.trim().strip_prefix(name))?.trim())
     };
-    let replaces = match replaces {
-        Some(value) => Some(leg_of(value)?),
+    let leg = match replaces {
+        Some(_) => Some(tag("to-tag=")?.parse().ok()?),
         None => None,
     };
-    Some(ReferTarget { number: uri.number()?.into_owned(), replaces })
+    let consultation_tag = tag("from-tag=").unwrap_or_default().to_owned();
+    Some(ReferTarget { number: uri.number()?.into_owned(), replaces: leg, consultation_tag })
 }
 
 #[cfg(test)]

@@ -45,6 +45,8 @@ pub struct ResolveRequest {
     /// Attended transfer: this call's ID and a leg of another call. The target is that leg's peer, whose dialog the new
     /// one replaces.
     pub replaces_leg: Option<(CallId, LegId)>,
+    /// The remote tag that the transferor names for that leg.
+    pub consultation_tag: String,
     /// `from` is a supervisor, who may replace another extension's leg.
     pub is_supervisor: bool,
     /// Free media ends for the targets, each with its local RTP address.
@@ -125,6 +127,7 @@ impl Call {
             forwarding: position.map(FlowPosition::step_forwarding).unwrap_or_default(),
             is_pin_verified: position.is_some_and(FlowPosition::is_pin_protected),
             replaces_leg: transfer.and_then(|transfer| transfer.replaces).map(|leg| (self.id, leg)),
+            consultation_tag: transfer.map(|transfer| transfer.consultation_tag.clone()).unwrap_or_default(),
             is_supervisor: transfer.is_some_and(Transfer::is_by_supervisor),
             ..common
         };

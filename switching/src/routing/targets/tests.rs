@@ -106,3 +106,22 @@ fn blocked_and_anonymous_callers_are_declined_behind_a_forward_too() {
     assert_eq!(resolved(&state, &group), ["103 for 101", "102 for 104: Declined"]);
     assert_eq!(resolved(&state, &ResolveRequest { is_private: true, ..group })[0], "101: Declined");
 }
+
+#[test]
+fn only_the_phone_that_consulted_can_join_its_consultation_call() {
+    let mut state = office(&[]);
+    let (call, leg) = (tandem_state::CallId(2), tandem_state::LegId(7));
+    fixture::add_call(&mut state, call, leg, tandem_state::NodeId(1), tandem_state::CallEpoch(1));
+    state.calls.active.get_mut(&call).unwrap().phase = tandem_state::CallPhase::Ringing;
+    state.calls.legs.get_mut(&leg).unwrap().dialog.remote = "<sip:101@acme.example>;tag=secret".into();
+    let is_forbidden = |from: &str, tag: &str| {
+        let from = Party { number: from.into(), name: String::new() };
+        let (replaces_leg, consultation_tag) = (Some((tandem_state::CallId(1), leg)), tag.to_owned());
+        let request =
+            ResolveRequest { from, replaces_leg, consultation_tag, ..request(&["103"], Forwarding::Full) };
+        resolved(&state, &request) == [": Forbidden"]
+    };
+    assert!(!is_forbidden("101", ""));
+    assert!(!is_forbidden("102", "secret"), "another line of the same phone");
+    assert!(is_forbidden("102", "early"));
+}
