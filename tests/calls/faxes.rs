@@ -216,6 +216,9 @@ fn a_t38_fax_survives_20_percent_loss_and_a_session_refresh() {
         calling.send_reinvite(&mut taken, &t38_sdp(&calling));
         calling.expect(&mut taken, 200);
         await_letter(&demo, "acme");
+        // The receiver confirms the last page only after it has stored the fax.
+        let is_confirmed = |node| demo.metric(node, "tandem_faxes_total{result=\"ok\"}") >= Some(1.0);
+        eventually(FAX_TIMEOUT, "the confirmation", || (1..=3).any(is_confirmed).then_some(()));
         is_over.store(true, Ordering::Relaxed);
     });
     // Fax machines hang up as soon as the transmission is complete.
