@@ -284,3 +284,19 @@ fn a_blind_transfer_follows_the_targets_forward_to_voicemail() {
     office.await_release(1);
     office.await_listed(&carla.number);
 }
+
+#[test]
+fn a_transferred_caller_changes_its_own_settings_and_not_the_transferors() {
+    let mut office = Office::open(|_| {
+        let flow = json!({"name": "quiet", "start": "dnd", "steps": {"dnd": {"set": "do_not_disturb"}}});
+        json!({"flows": [flow], "numbers": [{"number": "600", "to": {"flow": "quiet"}}]})
+    });
+    office.ann.refer(&mut office.calls.0, &format!("<sip:600@{}>", office.ann.account.domain));
+    let has_dnd = |phone: &Phone| {
+        let path = format!("/v1/tenants/acme/extensions/{}", phone.account.number);
+        let (_, body) = office.demo.get(1, &path).expect("the node answers");
+        serde_json::from_str::<Value>(&body).expect("JSON")["do_not_disturb"] == true
+    };
+    eventually(SOON, "Ben's DND", || has_dnd(&office.ben).then_some(()));
+    assert!(!has_dnd(&office.ann));
+}

@@ -308,7 +308,9 @@ impl Call {
                 self.emit(Effect::RecordName);
             }
             Action::QueryQueue(name) => self.emit(Request::QueueStatus(name)),
-            Action::ChangeSetting(setting) => self.emit(Request::ChangeSetting(setting)),
+            Action::ChangeSetting(setting) => {
+                self.emit(Request::ChangeSetting { setting, extension: self.caller_extension() })
+            }
             Action::RequestAdmission { conference, pin } => {
                 self.emit(Request::JoinConference { conference, pin, extension: self.caller_extension() });
             }

@@ -18,7 +18,7 @@ pub enum Request {
     /// Looks up the caller's position in this queue; answered with [`Input::QueueStatus`].
     QueueStatus(String),
     /// Changes forwarding, DND or another setting by a feature code; answered with [`Event::SettingChanged`].
-    ChangeSetting(Setting),
+    ChangeSetting { setting: Setting, extension: Option<String> },
     /// Asks for admission with the digits typed so far; answered with [`Event::Admission`].
     JoinConference { conference: String, pin: String, extension: Option<String> },
     /// Mutes or locks the caller's conference.
@@ -60,7 +60,7 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
         Request::QueueStatus(name) => {
             answer(Input::QueueStatus(queue::queue_status(ctx, (tenant, id), &call.parties(), &name)))
         }
-        Request::ChangeSetting(setting) => change_setting(ctx, call, &setting),
+        Request::ChangeSetting { setting, extension } => change_setting(ctx, call, &setting, extension),
         Request::JoinConference { conference, pin, extension } => {
             let caller = (tenant, id, extension.as_deref());
             let input = Some(Input::FlowEvent(Event::Admission(conference::admission(
@@ -81,10 +81,15 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
     }
 }
 
-fn change_setting(ctx: &NodeContext<'_>, call: &Call, setting: &Setting) -> Response {
+fn change_setting(
+    ctx: &NodeContext<'_>,
+    call: &Call,
+    setting: &Setting,
+    extension: Option<String>,
+) -> Response {
     let result = |prompt| Input::FlowEvent(Event::SettingChanged(prompt));
-    let (caller, _) = call.parties();
-    let Some((prompt, command)) = settings::set(ctx, call.tenant(), &caller.number, setting) else {
+    let change = extension.and_then(|extension| settings::set(ctx, call.tenant(), &extension, setting));
+    let Some((prompt, command)) = change else {
         return answer(result(None));
     };
     let commit = Commit { command, on_success: Some(result(Some(prompt))), on_failure: Some(result(None)) };

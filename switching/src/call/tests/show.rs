@@ -216,7 +216,7 @@ fn feature(request: &Request) -> String {
         Request::UpdateVoicemail { id, is_deleted: true } => format!("message {id} is deleted"),
         Request::UpdateVoicemail { id, is_deleted: false } => format!("message {id} was heard"),
         Request::QueueStatus(name) => format!("look up the position in queue {name}"),
-        Request::ChangeSetting(setting) => format!("change the setting {setting:?}"),
+        Request::ChangeSetting { setting, .. } => format!("change the setting {setting:?}"),
         Request::JoinConference { conference, pin, .. } => {
             format!("ask for admission to {conference} with PIN {pin:?}")
         }
