@@ -74,6 +74,19 @@ impl Office {
         }
     }
 
+    /// Waits until a link for Ann has replaced Ben in the consultation call.
+    fn await_link(&self) {
+        eventually(SOON, "the link in the consultation call", || {
+            let calls = self.demo.items(1, "/v1/tenants/acme/calls");
+            let has_ann = |call: &Value| {
+                call["legs"]
+                    .as_array()
+                    .is_some_and(|legs| legs.iter().any(|leg| leg["party"] == self.ann.account.number))
+            };
+            (calls.len() == 2 && calls.iter().all(has_ann)).then_some(())
+        });
+    }
+
     /// Waits until every active call lists Ann and this number.
     fn await_listed(&self, to: &str) {
         eventually(SOON, "the present parties", || {
@@ -130,15 +143,7 @@ fn a_semi_attended_transfer_connects_the_caller_when_the_ringing_phone_answers()
 fn after_a_semi_attended_transfer_the_callers_hangup_stops_the_ringing() {
     let mut office = Office::open(|_| json!({}));
     let ring = transfer_while_ringing(&mut office);
-    eventually(SOON, "the link in the consultation call", || {
-        let calls = office.demo.items(1, "/v1/tenants/acme/calls");
-        let has_ann = |call: &Value| {
-            call["legs"]
-                .as_array()
-                .is_some_and(|legs| legs.iter().any(|leg| leg["party"] == office.ann.account.number))
-        };
-        (calls.len() == 2 && calls.iter().all(has_ann)).then_some(())
-    });
+    office.await_link();
     office.ann.hang_up(&mut office.calls.0);
     office.carla.await_cancel(&ring);
 }
@@ -299,4 +304,31 @@ fn a_transferred_caller_changes_its_own_settings_and_not_the_transferors() {
     };
     eventually(SOON, "Ben's DND", || has_dnd(&office.ben).then_some(()));
     assert!(!has_dnd(&office.ann));
+}
+
+#[test]
+fn a_held_caller_is_taken_off_hold_for_voicemail() {
+    let mut office = Office::open(|_| json!({}));
+    let hold = office.ben.sdp("sendonly");
+    office.ben.send_reinvite(&mut office.calls.1, &hold);
+    let answer = |ann: &mut Phone, direction: &str| {
+        let mut offer = ann.incoming();
+        ann.answer_with(&mut offer, &ann.sdp(direction));
+        ann.await_ack(&offer);
+        offer.invite.body
+    };
+    assert!(answer(&mut office.ann, "recvonly").contains("a=sendonly"));
+    office.ben.expect(&mut office.calls.1, 200);
+    let to = format!("<sip:*99{}@{}>", office.carla.account.number, office.carla.account.domain);
+    office.ben.refer(&mut office.calls.1, &to);
+    assert!(answer(&mut office.ann, "sendrecv").contains("a=sendrecv"));
+}
+
+#[test]
+fn the_target_of_a_semi_attended_transfer_stops_ringing_if_the_consultations_node_fails() {
+    let mut office = Office::open(|_| json!({}));
+    let ring = transfer_while_ringing(&mut office);
+    office.await_link();
+    office.demo.kill(2);
+    office.carla.await_cancel(&ring);
 }

@@ -259,8 +259,8 @@ fn resume_ringing(
     // forks of its INVITE and keeps the first that answers (RFC 3261 section 13.2.2.4).
     let leg = if is_emergency && !exit_confirmed { marked(ctx.generate_leg_id()) } else { caller.id };
     let is_caller_lost = signalling_path.is_none();
-    let signalling_path = signalling_path
-        .unwrap_or_else(|| SignallingPath { flow: caller.flow.clone(), sent_by: String::new() });
+    // A lost caller's leg needs an address too, or the call could not be built to cancel its ringing legs.
+    let signalling_path = signalling_path.unwrap_or_else(|| self::signalling_path(ctx, &caller.flow));
     let setup = Setup {
         id: record.id,
         interaction: record.interaction,

@@ -8,12 +8,13 @@ use tandem_callflow::Event;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
+use tandem_sip::sdp::{Direction, Media, Sdp, relay};
 use tandem_sip::status::reason_phrase;
 use tandem_sip::transaction::ServerKey;
 use tandem_sip::uri::{Uri, unescape};
 use tandem_state::{Cause, LegId, LegRecord, Party};
 
-use crate::call::failover::retarget::SignallingPath;
+use crate::call::failover::retarget::{SignallingPath, TargetRefresh};
 use crate::call::flow::FlowState;
 use crate::call::flow::position::FlowPosition;
 use crate::call::leg::{Leg, Stage};
@@ -246,9 +247,26 @@ impl Call {
             // The transferor's BLF is lit until its leg has left the replicated state.
             match &mut self.flow_state {
                 Some(running) => running.needs_checkpoint = true,
-                None => self.checkpoint(None),
+                None => return self.checkpoint(None),
             }
+            self.take_caller_off_hold(now);
         }
+    }
+
+    /// Lets a caller that the transferor had put on hold send audio and DTMF to a call flow.
+    fn take_caller_off_hold(&mut self, now: Now) {
+        let Some(mut sdp) = self.caller.media.local.as_deref().and_then(|text| Sdp::parse(text).ok()) else {
+            return;
+        };
+        let is_held = |line: &Media| matches!(sdp.direction(line), Direction::SendOnly | Direction::Inactive);
+        let Some(at) = relay::main_line(&sdp).filter(|at| sdp.media.get(*at).is_some_and(is_held)) else {
+            return;
+        };
+        sdp.media.get_mut(at).into_iter().for_each(|line| line.set_direction(Direction::SendRecv));
+        self.caller.set_local_sdp(sdp);
+        self.caller.reinvite_is_optional = true;
+        self.caller.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        self.send_due_refreshes(now);
     }
 
     /// The target did not answer: reconnects the transferor, or recalls it once if it has hung up.
