@@ -330,5 +330,8 @@ fn the_target_of_a_semi_attended_transfer_stops_ringing_if_the_consultations_nod
     let ring = transfer_while_ringing(&mut office);
     office.await_link();
     office.demo.kill(2);
-    office.carla.await_cancel(&ring);
+    let cancel = office.carla.await_request("CANCEL");
+    assert_eq!(cancel.get("Call-ID"), ring.invite.get("Call-ID"));
+    let cdr = office.demo.cdr(&office.ben.account, &office.carla.account.number);
+    assert_eq!(cdr["cause"], "node_lost");
 }

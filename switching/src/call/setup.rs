@@ -152,9 +152,12 @@ impl Call {
             call.discarded_legs.extend(record.legs.iter().copied());
         }
         call.cancel_previous_legs(ringing_legs);
-        match is_caller_lost {
-            true => call.finish(now, Cause::NodeLost),
-            false => call.start_first_step(now),
+        if is_caller_lost {
+            // Only a call that has begun can end.
+            call.wait_for_targets(now, 0);
+            call.finish(now, Cause::NodeLost);
+        } else {
+            call.start_first_step(now);
         }
         Ok(call)
     }
