@@ -10,6 +10,11 @@ export interface Report {
   notes: string[];
 }
 
+/** A refusal, with its mappings as the field "Column mapping" takes them rather than as command-line flags. */
+export function withoutFlags(text: string): string {
+  return text.replace(/(=(?:"[^"]*"|\S+)) --map /g, "$1,").replace(/--map /g, "the column mapping ");
+}
+
 export function ImportReport({ report }: { report: Report }) {
   return (
     <>

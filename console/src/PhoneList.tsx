@@ -1,12 +1,46 @@
 // A dealer's list of desk phones.
 
-import { Alert, Button, FileInput, Group, TextInput } from "@mantine/core";
+import { Alert, Button, FileInput, Group, Table, TextInput } from "@mantine/core";
 import { type FormEvent, useState } from "react";
 import { useApi } from "./api";
-import { ImportReport, type Report, TABLE_FILES } from "./ImportReport";
+import { ImportReport, type Report, TABLE_FILES, withoutFlags } from "./ImportReport";
 
 interface Preview extends Report {
   rows: number;
+  devices: { mac: string; vendor: string; model: string; extension: string | null }[];
+}
+
+function phoneCount(count: number): string {
+  return count === 1 ? "1 phone" : `${count} phones`;
+}
+
+function Phones({ preview }: { preview: Preview }) {
+  const more = preview.rows - preview.devices.length;
+  return (
+    <Table.ScrollContainer minWidth={400} mah={320}>
+      <Table striped>
+        {more > 0 && <Table.Caption>and {more} more</Table.Caption>}
+        <Table.Thead>
+          <Table.Tr>
+            <Table.Th>MAC address</Table.Th>
+            <Table.Th>vendor</Table.Th>
+            <Table.Th>model</Table.Th>
+            <Table.Th>extension</Table.Th>
+          </Table.Tr>
+        </Table.Thead>
+        <Table.Tbody>
+          {preview.devices.map(({ mac, vendor, model, extension }) => (
+            <Table.Tr key={mac}>
+              <Table.Td>{mac}</Table.Td>
+              <Table.Td>{vendor}</Table.Td>
+              <Table.Td>{model}</Table.Td>
+              <Table.Td>{extension ?? "(none)"}</Table.Td>
+            </Table.Tr>
+          ))}
+        </Table.Tbody>
+      </Table>
+    </Table.ScrollContainer>
+  );
 }
 
 export function PhoneList({ path, done }: { path: string; done: () => void }) {
@@ -23,10 +57,10 @@ export function PhoneList({ path, done }: { path: string; done: () => void }) {
     try {
       const preview = await api.ask<Preview>(`${path}?${query}`, "POST", list);
       setShown(isDry ? { file, map, preview } : undefined);
-      setSaid(isDry ? undefined : { isGood: true, text: `${preview.rows} phones are there now.` });
+      setSaid(isDry ? undefined : { isGood: true, text: `Imported ${phoneCount(preview.rows)}.` });
       if (!isDry) done();
     } catch (error) {
-      setSaid({ isGood: false, text: (error as Error).message });
+      setSaid({ isGood: false, text: withoutFlags((error as Error).message) });
     }
   };
   const look = (event: FormEvent) => {
@@ -54,9 +88,10 @@ export function PhoneList({ path, done }: { path: string; done: () => void }) {
       </form>
       {said && <Alert color={said.isGood ? "green" : "red"}>{said.text}</Alert>}
       {preview && <ImportReport report={preview} />}
+      {preview && <Phones preview={preview} />}
       {preview && (
         <Group>
-          <Button onClick={() => send(false)}>Import {preview.rows} phones</Button>
+          <Button onClick={() => send(false)}>Import {phoneCount(preview.rows)}</Button>
         </Group>
       )}
     </>

@@ -3,7 +3,7 @@
 import { Alert, Button, Checkbox, FileInput, Group, Stack, Table, Text, TextInput, Title } from "@mantine/core";
 import { type FormEvent, useRef, useState } from "react";
 import { useApi, useLive } from "./api";
-import { ImportReport, type Report, TABLE_FILES } from "./ImportReport";
+import { ImportReport, type Report, TABLE_FILES, withoutFlags } from "./ImportReport";
 import { Refused } from "./session";
 import { Value } from "./Value";
 
@@ -11,6 +11,7 @@ interface Rate {
   per_minute: string;
   connect: string;
   increments: string;
+  off_peak?: string | null;
 }
 interface Preview extends Report {
   since: string;
@@ -43,7 +44,8 @@ const counted = (rows: number) => `${rows} ${rows === 1 ? "prefix" : "prefixes"}
 function price(rate?: Rate): string {
   if (!rate) return "can't be called";
   const connect = Number(rate.connect) ? `, ${rate.connect} to connect` : "";
-  return `${rate.per_minute} (${rate.increments})${connect}`;
+  const offPeak = rate.off_peak ? `, ${rate.off_peak} off-peak` : "";
+  return `${rate.per_minute} (${rate.increments})${offPeak}${connect}`;
 }
 
 function Changes({ preview }: { preview: Preview }) {
@@ -188,7 +190,7 @@ export function Prices({ path }: { path: string }) {
       </form>
       {refused && (
         <Alert color="red" style={{ whiteSpace: "pre-wrap" }}>
-          {refused}
+          {withoutFlags(refused)}
         </Alert>
       )}
       {shown && <ImportReport report={shown.preview} />}

@@ -8,7 +8,7 @@ use crate::table::{Reader, Row, SAMPLE_ROWS, Table};
 /// The name in a mapping that skips a column.
 const IGNORE: &str = "ignore";
 /// The names in a mapping that the table reader interprets.
-const READER_OPTIONS: [&str; 3] = ["sheet", "file", "encoding"];
+const READER_OPTIONS: [&str; 4] = ["sheet", "file", "encoding", "struck"];
 
 /// The fields that an import looks for in a table.
 pub(crate) struct Schema<F: 'static> {
@@ -43,7 +43,7 @@ impl<F: Copy + PartialEq> Schema<F> {
     }
 
     /// The field that a header stands for, and how far down its list the header is.
-    fn recognize(&self, header: &str) -> Option<(F, usize)> {
+    pub(crate) fn recognize(&self, header: &str) -> Option<(F, usize)> {
         let plain = (self.normalize)(excerpt(header));
         self.fields.iter().find_map(|(field, name, headers)| {
             let is_listed = |tier: &str| tier.split_whitespace().any(|known| known == plain);
@@ -100,6 +100,8 @@ pub(crate) struct Layout<'a, F: 'static> {
     pub(crate) remarks: Vec<Row<'a>>,
     pub(crate) roles: Vec<Role<F>>,
     pub(crate) notes: Vec<String>,
+    /// The values of fields in rows that have none.
+    pub(crate) defaults: &'a [(F, String)],
 }
 
 impl<'a, F: Copy + PartialEq> Layout<'a, F> {
@@ -117,7 +119,7 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         }
         let width = header.iter().chain(&rows).map(|row| row.width()).max().unwrap_or(0);
         let (roles, notes) = (vec![Role::Unknown; width], table.notes.clone());
-        let mut layout = Layout { schema, mapping, header, rows, remarks, roles, notes };
+        let mut layout = Layout { schema, mapping, header, rows, remarks, roles, notes, defaults: &[] };
         layout.apply_mapping()?;
         schema.fields.iter().try_for_each(|(field, name, _)| layout.recognize(*field, name))?;
         Ok(layout)
@@ -211,9 +213,14 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         self.roles.iter().enumerate().filter(|(_, role)| **role == Role::Unknown).map(|(column, _)| column)
     }
 
-    /// A field's text in a row, which is empty if the table lacks the field.
+    /// A field's text in a row, or else its default, which is usually empty.
     pub(crate) fn cell(&self, row: Row<'a>, field: F) -> &'a str {
-        self.column(field).map_or("", |column| row.cell(column))
+        let own = self.column(field).map(|column| row.cell(column)).filter(|cell| !cell.is_empty());
+        own.or_else(|| self.default_of(field)).unwrap_or_default()
+    }
+
+    pub(crate) fn default_of(&self, field: F) -> Option<&'a str> {
+        self.defaults.iter().find(|(other, _)| *other == field).map(|(_, value)| value.as_str())
     }
 
     /// The non-empty cells of a column.

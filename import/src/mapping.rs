@@ -7,13 +7,17 @@ use crate::errors::excerpt;
 pub struct Mapping(Vec<(String, String)>);
 
 impl Mapping {
-    /// Parses comma-separated pairs. A comma that is not followed by `name=` is part of a header.
+    /// Parses comma-separated pairs. A comma that is not followed by `name=` is part of a header, and so is a
+    /// comma between quotes.
     pub fn parse(text: &str) -> Result<Mapping, String> {
         let is_name = |name: &str| name.trim().bytes().all(|b| b.is_ascii_lowercase() || b == b'_');
         let mut pairs: Vec<String> = Vec::new();
         for part in text.split(',').filter(|part| !part.is_empty()) {
             match pairs.last_mut() {
-                Some(last) if !part.split_once('=').is_some_and(|(name, _)| is_name(name)) => {
+                Some(last)
+                    if has_open_quote(last)
+                        || !part.split_once('=').is_some_and(|(name, _)| is_name(name)) =>
+                {
                     last.push(',');
                     last.push_str(part);
                 }
@@ -23,10 +27,10 @@ impl Mapping {
         Mapping::from_pairs(&pairs)
     }
 
-    /// Parses pairs of the form `name=value`.
+    /// Parses pairs of the form `name=value`. The value may be in quotes, as messages show it.
     pub fn from_pairs(pairs: &[String]) -> Result<Mapping, String> {
         let split = |pair: &String| match pair.split_once('=') {
-            Some((name, value)) => Ok((name.trim().to_owned(), value.trim().to_owned())),
+            Some((name, value)) => Ok((name.trim().to_owned(), unquote(value.trim()))),
             None => Err(format!("{:?} is not a column mapping of the form FIELD=HEADER", excerpt(pair))),
         };
         pairs.iter().map(split).collect::<Result<_, _>>().map(Mapping)
@@ -49,4 +53,17 @@ impl Mapping {
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.0.iter().rfind(|(given, _)| given == name).map(|(_, value)| value.as_str())
     }
+}
+
+const QUOTES: [(char, char); 3] = [('"', '"'), ('\'', '\''), ('“', '”')];
+
+fn has_open_quote(pair: &str) -> bool {
+    let value = pair.split_once('=').map_or("", |(_, value)| value.trim());
+    QUOTES.iter().any(|(open, close)| value.strip_prefix(*open).is_some_and(|rest| !rest.contains(*close)))
+}
+
+fn unquote(value: &str) -> String {
+    let inner = || QUOTES.iter().find_map(|(open, close)| value.strip_prefix(*open)?.strip_suffix(*close));
+    // Messages escape quotes and line breaks as JSON does.
+    serde_json::from_str(value).unwrap_or_else(|_| inner().unwrap_or(value).to_owned())
 }

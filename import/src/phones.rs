@@ -15,6 +15,10 @@ enum Field {
     Extension,
 }
 
+/// The names by which a column of vendors is recognised in a list without a header.
+const VENDORS: [&str; 10] =
+    ["yealink", "poly", "cisco", "grandstream", "snom", "fanvil", "mitel", "avaya", "gigaset", "htek"];
+
 const SCHEMA: Schema<Field> = Schema {
     fields: &[
         (
@@ -32,13 +36,17 @@ const SCHEMA: Schema<Field> = Schema {
         (
             Field::Extension,
             "extension",
-            "extension ext | extensionnumber extensionno extno extnumber extn nebenstelle durchwahl | number user",
+            "extension ext | extensionnumber extensionno extno extnumber extn nebenstelle durchwahl | number user | \
+             line1 line1extension line1ext line1number",
         ),
     ],
     keys: &[Field::Mac],
     options: &[],
     normalize: |header| {
-        header.chars().filter(char::is_ascii_alphabetic).collect::<String>().to_ascii_lowercase()
+        let plain =
+            header.chars().filter(char::is_ascii_alphanumeric).collect::<String>().to_ascii_lowercase();
+        // The digit matters only in `Line 1`.
+        if plain.starts_with("line") { plain } else { plain.replace(|c: char| c.is_ascii_digit(), "") }
     },
     is_data: |cell| hex_digits(cell).is_some_and(|digits| (10..=14).contains(&digits.len())),
 };
@@ -67,6 +75,9 @@ pub fn read(bytes: &[u8], mapping: &Mapping) -> Result<PhoneList, ImportError> {
     let table = SCHEMA.read(bytes, mapping)?;
     let mut layout = Layout::of(&table, &SCHEMA, mapping)?;
     find_mac_column(&mut layout)?;
+    if layout.header.is_none() {
+        infer_columns(&mut layout);
+    }
     check_unread_extension(&layout)?;
     if layout.rows.is_empty() {
         return Err("the file has no rows".to_owned().into());
@@ -92,11 +103,38 @@ fn find_mac_column(layout: &mut Layout<'_, Field>) -> Result<(), String> {
     Ok(())
 }
 
+/// Without a header, a column of vendors is followed by the model and then the extension.
+fn infer_columns(layout: &mut Layout<'_, Field>) {
+    let is_vendor = |cell: &str| VENDORS.contains(&vendor(cell, &VENDORS).as_str());
+    let Some(vendors) = layout.unknown().find(|column| layout.values(*column).any(is_vendor)) else { return };
+    let has_digit = |cell: &str| cell.contains(|c: char| c.is_ascii_digit());
+    // A cell such as `Yealink T54W` is not only a vendor, and a number after the vendor may be the extension.
+    let has_models = layout.values(vendors + 1).any(has_digit) && !holds_extensions(layout, vendors + 1);
+    if layout.values(vendors).any(has_digit) {
+        return;
+    }
+    let has_extensions = has_models && holds_extensions(layout, vendors + 2);
+    let found = [(Field::Vendor, true), (Field::Model, has_models), (Field::Extension, has_extensions)];
+    for (column, (field, is_found)) in (vendors..).zip(found) {
+        if is_found && !layout.has(field) && layout.unknown().any(|other| other == column) {
+            layout.assign(column, Role::Read(field));
+        }
+    }
+}
+
+fn holds_extensions(layout: &Layout<'_, Field>, column: usize) -> bool {
+    let is_short_number =
+        |cell: &str| (2..=6).contains(&cell.len()) && cell.bytes().all(|byte| byte.is_ascii_digit());
+    layout.values(column).next().is_some() && layout.values(column).all(is_short_number)
+}
+
 /// Refuses a list whose phones would lose their extensions to an unknown header.
 fn check_unread_extension(layout: &Layout<'_, Field>) -> Result<(), String> {
     let is_extension = |column: &usize| {
         let is_number = |cell: &str| cell.bytes().all(|byte| byte.is_ascii_digit());
-        layout.header_of(*column).to_lowercase().contains("ext") && layout.values(*column).any(is_number)
+        let is_named = layout.header_of(*column).to_lowercase().contains("ext");
+        (is_named && layout.values(*column).any(is_number))
+            || (layout.header.is_none() && holds_extensions(layout, *column))
     };
     match layout.unknown().find(is_extension).map(|column| layout.label(column)) {
         Some(label) if !layout.has(Field::Extension) => Err(format!(
@@ -137,7 +175,8 @@ fn mac(written: &str) -> Option<String> {
 
 /// A vendor's or model's name as devices store it.
 pub fn slug(written: &str) -> String {
-    written.to_lowercase().replace([' ', '_'], "-")
+    // Cisco appends `=` to the part number of a phone that is sold on its own.
+    written.trim_end_matches('=').to_lowercase().replace([' ', '_'], "-")
 }
 
 /// The one of `supported` that a company name such as `Yealink Network Technology` stands for, or else its [`slug`].

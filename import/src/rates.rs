@@ -5,15 +5,19 @@ mod amount;
 mod columns;
 mod currency;
 mod date;
+mod identifiers;
 mod prefix;
+mod remarks;
 mod row;
 mod status;
+mod terms;
 mod unread;
 mod versions;
 
 use tandem_state::ClusterTime;
 use tandem_state::billing::rates::Rates;
 
+pub(crate) use self::currency::{is_hundredth, is_money};
 use crate::errors::ImportError;
 use crate::layout::Layout;
 use crate::mapping::Mapping;
@@ -50,11 +54,19 @@ pub fn read(bytes: &[u8], mapping: &Mapping, target: Target<'_>) -> Result<RateS
     let table = columns::SCHEMA.read(bytes, mapping)?;
     let mut layout = Layout::of(&table, &columns::SCHEMA, mapping)?;
     columns::settle(&mut layout)?;
-    let questions: Vec<String> =
-        currency::check(&layout, target.currency).chain(unread::check(&layout)).collect();
+    let remarks = remarks::of(&layout, &table);
+    let terms = terms::read(&layout, &remarks, target.since);
+    let questions: Vec<String> = remarks::check_other_parts(&layout, &table)
+        .chain(currency::check(&layout, &remarks, target.currency))
+        .chain(identifiers::check(&layout))
+        .chain(identifiers::check_grouped(&layout, &table))
+        .chain(unread::check(&layout))
+        .chain(terms.refusals)
+        .collect();
     if !questions.is_empty() {
         return Err(ImportError(questions));
     }
+    layout.defaults = terms.defaults.as_slice();
     let mut notes = RowNotes::default();
     let (entries, mut errors) = row::read_all(&layout, target, &mut notes)?;
     let entries = versions::resolve(entries, &mut errors, &mut notes);
@@ -62,6 +74,6 @@ pub fn read(bytes: &[u8], mapping: &Mapping, target: Target<'_>) -> Result<RateS
     let mut versions = versions::build(&entries, target, &mut notes)?.into_iter();
     let first = versions.next().ok_or_else(|| "no row has a price that applies now or later".to_owned())?;
     let mut report = layout.report();
-    report.notes.extend(notes.texts());
+    report.notes.extend(terms.notes.into_iter().chain(notes.texts()));
     Ok(RateSheet { first, later: versions.collect(), report })
 }

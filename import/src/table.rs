@@ -5,6 +5,8 @@ mod delimited;
 mod text;
 mod workbook;
 
+use std::collections::BTreeMap;
+
 use crate::errors::excerpt;
 use crate::mapping::Mapping;
 
@@ -36,6 +38,24 @@ pub(crate) struct Table {
     finished: usize,
     /// Messages that name the sheets and files that were not read.
     pub(crate) notes: Vec<String>,
+    /// The names of the sheet and of the archive's file that were read, each after its noun.
+    pub(crate) names: Vec<(&'static str, String)>,
+    /// The sheets and files that were not read.
+    pub(crate) others: Vec<Part>,
+    /// For each column, the line and the display of the first number whose thousands format looks like a list.
+    pub(crate) grouped: BTreeMap<usize, (usize, String)>,
+}
+
+/// A sheet or a file beside the one that was read.
+#[derive(Debug)]
+pub(crate) struct Part {
+    /// `sheet` or `file`.
+    pub(crate) noun: &'static str,
+    pub(crate) name: String,
+    /// Its first rows.
+    pub(crate) sample: Table,
+    /// It has a header that the import knows.
+    pub(crate) fits: bool,
 }
 
 #[derive(Debug)]
@@ -196,6 +216,28 @@ impl Parts {
             _ => Err(format!(
                 "cannot tell which {noun} to read; choose one with --map {noun}=NAME; found: {all}"
             )),
+        }
+    }
+
+    /// Adds the name of the selected part and the first rows of the others to its table. Parts that cannot be read are
+    /// only named.
+    fn describe(
+        &self,
+        selected: &str,
+        table: &mut Table,
+        fit: &dyn Fn(&Table) -> usize,
+        mut sample: impl FnMut(&str) -> Result<Table, String>,
+    ) {
+        table.notes.extend(self.note(selected));
+        table.names.push((self.noun, selected.to_owned()));
+        let mut bytes = 0;
+        for name in self.names.iter().filter(|name| *name != selected) {
+            let Ok(sample) = sample(name) else { continue };
+            bytes += sample.text.len();
+            if bytes > BYTES_MAX {
+                break;
+            }
+            table.others.push(Part { noun: self.noun, name: name.clone(), fits: fit(&sample) > 1, sample });
         }
     }
 

@@ -43,12 +43,14 @@ fn sheet_xml<S: AsRef<str>>(rows: &[Vec<S>]) -> String {
     format!("<worksheet><sheetData>{}</sheetData></worksheet>", rows.collect::<String>())
 }
 
-/// A workbook whose styles 1, 2 and 3 are a date, dollars and euros.
+/// A workbook whose styles 1 to 6 are a date, dollars, euros, cents, thousands and struck-out text.
 fn workbook(sheets: &[(&str, String)]) -> Vec<u8> {
     const TYPES: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
     const STYLES: &str = r#"<styleSheet><numFmts><numFmt numFmtId="164" formatCode="&quot;$&quot;0.00"/>
-        <numFmt numFmtId="165" formatCode="0.00 [$€-407]"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/>
-        <xf numFmtId="164"/><xf numFmtId="165"/></cellXfs></styleSheet>"#;
+        <numFmt numFmtId="165" formatCode="0.00 [$€-407]"/><numFmt numFmtId="166" formatCode="0.0&quot;c&quot;"/>
+        </numFmts><fonts><font/><font><strike/></font></fonts><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/>
+        <xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="166"/><xf numFmtId="3"/><xf fontId="1"/>
+        </cellXfs></styleSheet>"#;
     let link = |id: &str, kind: &str, to: &str| {
         format!(r#"<Relationship Id="{id}" Type="{TYPES}/{kind}" Target="{to}"/>"#)
     };
@@ -173,6 +175,43 @@ fn the_format_of_a_workbook_cell_gives_its_date_or_currency() {
     let sheet = with(r#"<c s="3"><v>0.5</v></c>"#).unwrap();
     assert_eq!((sheet.first.since, price(&sheet).as_str()), (ClusterTime(1_798_761_600_000), "0.50"));
     assert!(with(r#"<c s="2"><v>0.5</v></c>"#).unwrap_err().contains("differs from the deck's currency"));
+}
+
+fn one_rate(prefix: &str, price: &str) -> String {
+    sheet_xml(&[vec!["Code", "Rate"], vec![prefix, price]])
+}
+
+/// Asserts that a file is refused, and that the mapping which the refusal names gives this price for +31.
+fn assert_lifted(bytes: &[u8], map: &str, expected: &str) {
+    let why = read(bytes, "").map(|sheet| sheet.report).unwrap_err();
+    assert!(why.contains(&format!("--map {map}")), "{why}");
+    assert_eq!(price(&read(bytes, map).unwrap()), expected);
+}
+
+#[test]
+fn what_a_workbook_shows_beyond_its_values_is_refused_or_named() {
+    let with = |prefix, price| workbook(&[("A", one_rate(prefix, price))]);
+    assert_lifted(&with("31", r#"<c s="4"><v>2</v></c>"#), "unit=cents", "0.02");
+    let rows = |second| sheet_xml(&[vec!["Code", "Rate"], vec!["31", "1"], vec![second, "2"]]);
+    assert_lifted(&workbook(&[("A", rows(r#"<c s="5"><v>316317</v></c>"#))]), "thousands=ignore", "1.00");
+    assert_lifted(&workbook(&[("A", rows(r#"<c s="6"><v>31</v></c>"#))]), "struck=skip", "1.00");
+    assert!(read(&with(r#"<c s="5"><v>3120</v></c>"#, "1"), "").is_ok());
+    let hidden = one_rate("31", "1")
+        .replace("</row><row>", r#"</row><row hidden="1">"#)
+        .replace("<sheetData>", r#"<cols><col min="2" max="9" hidden="1"/></cols><sheetData>"#);
+    let notes = read(&workbook(&[("A", hidden)]), "").unwrap().report.notes;
+    assert!(notes[0].ends_with(": column 2") && notes[1].ends_with(": line 2"), "{notes:?}");
+}
+
+#[test]
+fn names_covers_and_other_sheets_count() {
+    assert_lifted(&workbook(&[("Rates USD", one_rate("31", "1"))]), "ignore=\"sheet name\"", "1.00");
+    assert_lifted(&zip(&[("az_usd.csv", "code,rate\n31,1\n")]), "ignore=\"file name\"", "1.00");
+    let beside = |rows: &[Vec<&str>]| workbook(&[("Other", sheet_xml(rows)), ("Main", one_rate("31", "1"))]);
+    assert_lifted(&beside(&[vec!["Currency", "USD"]]), "ignore=\"Other line 1\"", "1.00");
+    assert_lifted(&beside(&[vec!["From", "Surcharge"], vec!["Asia", "0.2"]]), "sheet=\"Main\"", "1.00");
+    let cover = beside(&[vec!["Currency", "EUR"], vec!["Version", "1.2"], vec!["Increments", "60/1"]]);
+    assert_eq!(read(&cover, "").unwrap().first.rates.rate("+31").unwrap().increments.to_string(), "60/1");
 }
 
 #[test]

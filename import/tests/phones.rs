@@ -18,6 +18,8 @@ fn the_most_specific_header_wins_and_a_mapping_overrides_it() {
         ("Number,MAC,Extension\n1,00 15 65 aa bb cc,7\n", "extension=Number", "001565aabbcc//1"),
         ("Order 12\n\nMAC\n001565aabbcc\nThank you\n", "", "001565aabbcc//"),
         ("001565AABBCC\nAABBCCDDEEFF\n", "", "001565aabbcc// aabbccddeeff//"),
+        ("MAC,Line 1,Line 2\n001565aabbcc,7,8\n", "", "001565aabbcc//7"),
+        ("001565aabbcc,Yealink,T33G,101\n", "", "001565aabbcc/T33G/101"),
         ("T33G,001565aabbcc\n", "model=1", "001565aabbcc/T33G/"),
     ] {
         assert_eq!(read(text, map).as_deref(), Ok(expected), "{text}");
@@ -28,6 +30,7 @@ fn the_most_specific_header_wins_and_a_mapping_overrides_it() {
 fn an_unclear_or_invalid_list_is_refused() {
     for (text, expected) in [
         ("serial\n1\n", "cannot find the mac column"),
+        ("001565aabbcc,101\n", "--map extension=\"2\""),
         ("mac\n", "the file has no rows"),
         ("mac,number,user\n001565aabbcc,1,2\n", "\"number\" and \"user\" both match extension"),
         ("mac,Desk ext\n001565aabbcc,101\n", "\"Desk ext\" may hold extensions"),
@@ -39,6 +42,11 @@ fn an_unclear_or_invalid_list_is_refused() {
         let outcome = read(text, "");
         assert!(outcome.as_ref().is_err_and(|why| why.contains(expected)), "{text}: {outcome:?}");
     }
+}
+
+#[test]
+fn a_part_number_loses_its_spare_sign() {
+    assert_eq!(phones::slug("CP-7841-3PCC-K9="), "cp-7841-3pcc-k9");
 }
 
 #[test]

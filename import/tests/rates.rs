@@ -259,6 +259,66 @@ fn dates_are_read_only_if_they_are_unambiguous() {
 }
 
 #[test]
+fn a_term_outside_the_table_is_applied_or_refused() {
+    let under = |title: &str| format!("\"{title}\"\ncode,rate\n31,1\n");
+    for (title, map, expected) in [
+        ("Billing increment: 60/60", "", "+31 1.00 60/60"),
+        ("Connection fee: £0.05 per call", "", "+31 1.00 +0.05"),
+        ("Billed in 30 second steps", "default_increments=30/30", "+31 1.00 30/30"),
+        ("Mexico is billed 60/60", "ignore=\"line 1\"", "+31 1.00"),
+        ("Prices per minute, billed per second, no connection fee", "", "+31 1.00"),
+        ("Support 24/7 on +44 20 7946 0000, page 1/1", "", "+31 1.00"),
+        ("Effective 1 March 2020; prices exclude 20% VAT", "", "+31 1.00"),
+        ("Valid until 2030-01-01", "", "+31 1.00"),
+    ] {
+        assert_rates(&[(&under(title), map, expected)]);
+    }
+    for (title, expected) in [
+        ("Mexico is billed 60/60", "default_increments="),
+        ("Billed in 30 second steps", "default_increments="),
+        ("Connection fee 0.05 for mobiles", "default_connect="),
+        ("Minimum charge 0.02", "default_minimum="),
+        ("Increases are effective 2027-02-01", "default_since="),
+        ("Effective 01/02/2027", "dates=dmy"),
+        ("Prices per 30 seconds", "not per minute"),
+        ("Surcharge of 10% from outside the EEA", "surcharge"),
+        ("Valid until 2020-01-01", "expired"),
+    ] {
+        assert_refused(&[(&under(title), "", expected)]);
+    }
+    let sheet = read(&under("Effective date: 13 February 2027"), "").unwrap();
+    assert_eq!(sheet.first.since, time("2027-02-13T00:00:00Z"));
+    assert!(sheet.report.notes.concat().contains("sets since to 13 February 2027"));
+    assert_rates(&[(
+        "Billing 60/60\ncode,rate,pulse\n31,1,30/6\n32,1,\n",
+        "",
+        "+31 1.00 30/6, +32 1.00 60/60",
+    )]);
+    assert_refused(&[
+        ("code,rate\n31,1\nPremium (per call)\n319,2\n", "", "line 3 (\"Premium (per call)\") gives"),
+        ("code,rate\n31,1\nBilling increment 60/60\n32,2\n", "", "default_increments="),
+        ("Billing 60/60\nBilling 30/6\ncode,rate\n31,1\n", "", "line 2"),
+    ]);
+}
+
+#[test]
+fn row_numbers_and_ids_are_not_taken_as_prefixes() {
+    let ids = "Code,Breakout,Rate\n507,31,1\n203,32,2\n";
+    assert_refused(&[
+        ("1,Peru,0.1\n2,Chile,0.2\n", "", "like row numbers"),
+        (ids, "", "--map prefix=\"Breakout\""),
+        ("Code,Numbers,Rate\n507,51,1\n508,31,2\n", "", "may both hold the prefixes"),
+    ]);
+    assert_rates(&[(ids, "prefix=\"Breakout\"", "+31 1.00, +32 2.00")]);
+}
+
+#[test]
+fn a_mapping_may_quote_its_values() {
+    let mapping = Mapping::parse(r#"ignore="a,b=c",prefix='Dial code', per_minute="5\" net""#).unwrap();
+    assert_eq!(mapping.to_pairs(), ["ignore=a,b=c", "prefix=Dial code", "per_minute=5\" net"]);
+}
+
+#[test]
 fn errors_are_grouped_by_cause() {
     let many: String = (0..30).map(|row| format!("31{row},x{row}\n")).collect();
     let message = read(&format!("code,rate\n\n04,1\n49,-1\n33,\n{many}"), "").unwrap_err();

@@ -114,8 +114,9 @@ pub(crate) struct ImportArgs {
     pub(crate) deck: String,
     /// Map a field to a column's header or number; may be repeated. Fields: prefix, country_code, area_code, npa, nxx,
     /// origin, per_minute, new_rate, old_rate, connect, increments, first_s, next_s, minimum, off_peak, class,
-    /// currency, since, until, status, change, ignore. Options: unit, dates, callers, sheet, file, encoding. If
-    /// omitted, the deck's saved mapping applies
+    /// currency, since, until, status, change, ignore. Options: unit, dates, callers, sheet, file, encoding, struck,
+    /// thousands, default_increments, default_connect, default_minimum, default_since. If omitted, the deck's saved
+    /// mapping applies
     #[arg(long, value_name = "FIELD=HEADER")]
     pub(crate) map: Vec<String>,
     /// Save the mapping with the deck, for later imports

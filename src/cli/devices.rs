@@ -36,7 +36,7 @@ pub(crate) struct DeviceImportOptions {
     #[arg(long, default_value = "")]
     pub(crate) model: String,
     /// Map a field to a column's header or number; may be repeated. Fields: mac, vendor, model, extension, ignore.
-    /// Options: sheet, file, encoding
+    /// Options: sheet, file, encoding, struck
     #[arg(long, value_name = "FIELD=HEADER")]
     pub(crate) map: Vec<String>,
     /// Show how the file is understood, without importing

@@ -25,7 +25,7 @@ fn split(cell: &str) -> Option<(&str, [&str; 2])> {
 /// The number in a cell that has nothing else but a currency.
 fn bare_number(cell: &str) -> Option<&str> {
     let (number, units) = split(cell)?;
-    let is_plain = units.iter().all(|unit| unit.is_empty() || currency::meanings(unit).is_some());
+    let is_plain = units.iter().all(|unit| unit.is_empty() || currency::is_money(unit));
     (is_plain && millionths(number.trim_start_matches('-'), true, 0).is_ok()).then_some(number)
 }
 
@@ -55,7 +55,8 @@ pub(super) fn parse(cell: &str, format: Format<'_>) -> Result<(Money, bool), Str
     for unit in units.into_iter().filter(|unit| !unit.is_empty() && !currency::means(unit, format.currency)) {
         match currency::meanings(unit) {
             Some(_) => return Err(format!("differs from the deck's currency, {}", format.currency)),
-            None if !["¢", "c", "ct", "p"].contains(&unit) => return Err(NOT_AN_AMOUNT.to_owned()),
+            None if unit == "%" => return Err("is a percentage; write or format it as an amount".to_owned()),
+            None if !currency::is_hundredth(unit) => return Err(NOT_AN_AMOUNT.to_owned()),
             None if format.in_cents => {}
             None => return Err("is in cents or pence; if all prices are, use --map unit=cents".to_owned()),
         }

@@ -110,7 +110,16 @@ pub(super) const SCHEMA: Schema<Field> = Schema {
         (Field::Change, "change", "change changes changetype ratechange changeindicator indicator action"),
     ],
     keys: &[Field::Prefix, Field::Country, Field::Npa],
-    options: &["unit", "dates", "callers"],
+    options: &[
+        "unit",
+        "dates",
+        "callers",
+        "thousands",
+        "default_increments",
+        "default_connect",
+        "default_minimum",
+        "default_since",
+    ],
     normalize,
     is_data: |cell| amount::is_number(cell) || prefix::is_prefix(cell),
 };

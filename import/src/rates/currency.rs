@@ -1,6 +1,7 @@
 //! Currencies and units that a sheet names in its headers, titles and cells.
 
 use super::columns::{Field, MONEY_FIELDS, Sheet, words};
+use super::remarks::Remark;
 use crate::errors::{LISTED_MAX, excerpt};
 
 /// The ISO 4217 codes that are recognised in text. Codes that are also common words, such as ALL, are missing.
@@ -58,7 +59,16 @@ pub(super) fn is_seconds(word: &str) -> bool {
 }
 
 pub(super) fn is_unit(word: &str) -> bool {
-    meanings(word).is_some() || is_seconds(word) || HUNDREDTHS.iter().any(|(name, _)| *name == word)
+    is_money(word) || is_seconds(word)
+}
+
+/// Whether a sign or word stands for a currency or its hundredth.
+pub(crate) fn is_money(word: &str) -> bool {
+    meanings(word).is_some() || is_hundredth(word)
+}
+
+pub(crate) fn is_hundredth(word: &str) -> bool {
+    HUNDREDTHS.iter().any(|(name, _)| name.eq_ignore_ascii_case(word))
 }
 
 /// The words and the currency signs of a text.
@@ -78,7 +88,7 @@ fn hundredths_in(text: &str) -> Option<(&'static str, &'static str)> {
 }
 
 /// The refusals for headers and titles that name another currency or unit than the deck's.
-pub(super) fn check(sheet: &Sheet<'_>, currency: &str) -> impl Iterator<Item = String> {
+pub(super) fn check(sheet: &Sheet<'_>, remarks: &[Remark], currency: &str) -> impl Iterator<Item = String> {
     let has_unit = sheet.mapping.get("unit").is_some();
     let headers = MONEY_FIELDS.into_iter().filter_map(move |field| {
         let header = sheet.header_of(sheet.column(field)?);
@@ -86,13 +96,9 @@ pub(super) fn check(sheet: &Sheet<'_>, currency: &str) -> impl Iterator<Item = S
             .or_else(|| time_fault(header, field).filter(|_| !has_unit))?;
         Some(format!("the column {:?} {fault}", excerpt(header)))
     });
-    let remarks = sheet.remarks.iter().filter_map(move |row| {
-        let (text, name) = (row.text(), format!("line {}", row.line()));
-        let fault = remark_fault(&text, currency, has_unit)?;
-        let is_ignored = sheet.mapping.iter().any(|pair| pair == ("ignore", &name));
-        let hint = format!("if that line is not about the prices, use --map ignore={name:?}");
-        (!is_ignored).then(|| format!("{name} ({:?}) {fault}; {hint}", excerpt(&text)))
-    });
+    let remarks = remarks
+        .iter()
+        .filter_map(move |remark| Some(remark.refusal(&remark_fault(&remark.text, currency, has_unit)?)));
     headers.chain(remarks.take(LISTED_MAX))
 }
 
@@ -126,7 +132,11 @@ fn time_fault(header: &str, field: Field) -> Option<String> {
 fn remark_fault(text: &str, currency: &str, has_unit: bool) -> Option<String> {
     let is_about_prices =
         words(text).any(|word| ["currency", "price", "rate"].iter().any(|key| word.contains(key)));
-    let is_meant = |name: &&str| is_about_prices || !name.chars().any(char::is_lowercase);
+    let is_meant = |name: &&str| {
+        is_about_prices
+            || !name.chars().any(char::is_lowercase)
+            || ["usd", "eur", "gbp", "chf"].contains(name)
+    };
     let named: Vec<&str> = named_in(text).filter(is_meant).collect();
     let is_own = |name: &&str| means(name, currency) && (*name != "$" || named.len() == 1);
     if let Some(name) = named.iter().find(|name| !means(name, currency)).filter(|_| !named.iter().any(is_own))

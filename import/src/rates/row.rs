@@ -255,7 +255,10 @@ fn date_order(sheet: &Sheet<'_>) -> Result<Option<Order>, String> {
         Some("dmy") => Ok(Some(Order::DayFirst)),
         Some("mdy") => Ok(Some(Order::MonthFirst)),
         Some(other) => Err(format!("dates must be dmy or mdy, not {:?}", excerpt(other))),
-        None => Ok(columns.flat_map(|column| sheet.values(column)).find_map(date::revealed_order)),
+        None => Ok(columns
+            .flat_map(|column| sheet.values(column))
+            .chain(sheet.default_of(Field::Since))
+            .find_map(date::revealed_order)),
     }
 }
 

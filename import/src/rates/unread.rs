@@ -54,7 +54,12 @@ fn first_relevant_row<'a>(sheet: &Sheet<'a>, column: usize) -> Option<Row<'a>> {
         }
         cell if !cell.bytes().take(6).any(|byte| byte.is_ascii_digit()) => is_time_band(cell),
         cell if is_numbering && prefix::is_prefix(cell) => !is_part_of_prefix(sheet, **row, cell),
-        cell => (is_pricing && !is_name(cell)) || amount::is_fraction(cell) || is_timing(cell),
+        cell => {
+            (is_pricing && !is_name(cell))
+                || amount::is_fraction(cell)
+                || cell.ends_with('%')
+                || is_timing(cell)
+        }
     };
     let row = sheet.rows.iter().find(is_relevant).copied();
     row.or_else(|| sheet.rows.first().copied().filter(|_| !is_descriptive && holds_increments(sheet, column)))

@@ -60,7 +60,7 @@ impl Reader<'_> {
         };
         let name = files.select(mapping, |name| Ok(fit(&read(name, SAMPLE_ROWS)?) > 0))?;
         let mut table = read(name, usize::MAX)?;
-        table.notes.extend(files.note(name));
+        files.describe(name, &mut table, fit, |name| read(name, SAMPLE_ROWS));
         Ok(table)
     }
 

@@ -1,13 +1,15 @@
 //! Reads XLSX workbooks (ECMA-376) cell by cell, so that a sparse sheet needs no memory for its empty cells. Decision
 //! 0050 says why no spreadsheet library does this.
 
+mod marks;
 mod styles;
 mod xml;
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use self::styles::Format;
+use self::marks::Marks;
+use self::styles::{Format, Style};
 use self::xml::{CellText, Node, unreadable};
 use super::archive::{self, Archive};
 use super::{Parts, Reader, SAMPLE_ROWS, Table};
@@ -24,10 +26,11 @@ impl Reader<'_> {
         if sheets.names.len() > SHEETS_MAX {
             return Err(format!("the workbook exceeds the limit of {SHEETS_MAX} sheets"));
         }
-        let fits = |name: &str| Ok((self.fit)(&workbook.read_sheet(name, SAMPLE_ROWS)?) > 0);
+        let fits = |name: &str| Ok((self.fit)(&workbook.read_sheet(name, SAMPLE_ROWS)?.0) > 0);
         let name = sheets.select(self.mapping, fits)?;
-        let mut table = workbook.read_sheet(name, rows_max)?;
-        table.notes.extend(sheets.note(name));
+        let (mut table, marks) = workbook.read_sheet(name, rows_max)?;
+        marks.apply(&mut table, self.mapping.get("struck"))?;
+        sheets.describe(name, &mut table, self.fit, |name| Ok(workbook.read_sheet(name, SAMPLE_ROWS)?.0));
         Ok(table)
     }
 }
@@ -43,7 +46,7 @@ struct Workbook<'a> {
 struct Values {
     /// The shared strings in one buffer, and where each ends.
     strings: (String, Vec<usize>),
-    formats: Vec<Format>,
+    styles: Vec<Style>,
     is_1904: bool,
 }
 
@@ -66,7 +69,7 @@ impl<'a> Workbook<'a> {
                 sheets.extend(sheet.get("name").zip(sheet.get("id").and_then(|id| parts.get(&id).cloned())));
             }
             Node::Open("workbookPr", properties) => {
-                is_1904 |= properties.get("date1904").is_some_and(|value| value == "1" || value == "true");
+                is_1904 |= properties.is_set("date1904");
             }
             _ => {}
         })?;
@@ -74,46 +77,69 @@ impl<'a> Workbook<'a> {
             return Err(unreadable("it has no visible worksheet"));
         }
         let values =
-            Values { strings: shared_strings(&mut archive)?, formats: styles::read(&mut archive)?, is_1904 };
+            Values { strings: shared_strings(&mut archive)?, styles: styles::read(&mut archive)?, is_1904 };
         Ok(Workbook { archive, sheets, values })
     }
 
-    fn read_sheet(&mut self, name: &str, rows_max: usize) -> Result<Table, String> {
+    fn read_sheet(&mut self, name: &str, rows_max: usize) -> Result<(Table, Marks), String> {
         let part = self.sheets.iter().find(|(other, _)| other == name).map_or("", |(_, part)| part);
         let (mut table, mut text) = (Table::default(), CellText::default());
         // A row or a cell without a reference follows the previous one.
         let (mut line, mut next_column, mut cell) = (0, 0, Cell::default());
+        let (mut marks, mut is_hidden, mut is_struck) = (Marks::default(), false, false);
         let exists = xml::scan(&mut self.archive, part, |node| {
             text.follow(&node);
             match node {
                 Node::Open("row", _) if table.rows.len() >= rows_max => return Ok(ControlFlow::Break(())),
-                Node::Open("row", row) => (line, next_column) = (row.number("r").unwrap_or(line + 1), 0),
-                Node::Close("row") => table.finish_row(line, None)?,
+                Node::Open("row", row) => {
+                    (line, next_column) = (row.number("r").unwrap_or(line + 1), 0);
+                    (is_hidden, is_struck) = (row.is_set("hidden"), false);
+                }
+                Node::Open("col", columns) => marks.see_columns(&columns),
+                Node::Close("row") if table.ends.len() > table.finished => {
+                    marks.see_row(line, is_hidden, is_struck);
+                    table.finish_row(line, None)?;
+                }
                 Node::Open("c", attributes) => {
                     let column = attributes.get("r").and_then(|at| column_of(&at)).unwrap_or(next_column);
                     let (kind, style) = (attributes.get("t").unwrap_or_default(), attributes.number("s"));
                     (cell, next_column) =
                         (Cell { column, kind, style: style.unwrap_or(0) }, column.saturating_add(1));
                 }
-                Node::Close("c") => table.push_cell(cell.column, &self.values.show(&cell, text.take())?)?,
+                Node::Close("c") => is_struck |= self.values.push(&mut table, line, &cell, text.take())?,
                 _ => {}
             }
             Ok(ControlFlow::Continue(()))
         })?;
-        if exists { Ok(table) } else { Err(unreadable(format_args!("the sheet {name} is missing"))) }
+        if exists { Ok((table, marks)) } else { Err(unreadable(format_args!("the sheet {name} is missing"))) }
     }
 }
 
 impl Values {
+    /// Adds a cell to the table, and tells whether it has struck-out text.
+    fn push(&self, table: &mut Table, line: usize, cell: &Cell, stored: String) -> Result<bool, String> {
+        let (style, shown) = (self.styles.get(cell.style), self.show(cell, stored)?);
+        table.push_cell(cell.column, &shown)?;
+        if style.is_some_and(|style| style.format == Format::Grouped)
+            && ["", "n"].contains(&cell.kind.as_str())
+            && let Some(list) = styles::as_list(&shown)
+        {
+            table.grouped.entry(cell.column).or_insert((line, list));
+        }
+        Ok(style.is_some_and(|style| style.is_struck) && !shown.trim().is_empty())
+    }
+
     fn show(&self, cell: &Cell, stored: String) -> Result<String, String> {
         Ok(match cell.kind.as_str() {
             _ if stored.is_empty() => stored,
             "s" => self.string(&stored).ok_or_else(|| unreadable("a cell's text is missing"))?.to_owned(),
             "b" => (stored != "0").to_string(),
             "" | "n" => match stored.trim().parse() {
-                Ok(number) => {
-                    self.formats.get(cell.style).unwrap_or(&Format::Plain).show(number, self.is_1904)
-                }
+                Ok(number) => self
+                    .styles
+                    .get(cell.style)
+                    .map_or(&Format::Plain, |style| &style.format)
+                    .show(number, self.is_1904),
                 Err(_) => stored,
             },
             _ => stored,

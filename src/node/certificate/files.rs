@@ -41,8 +41,13 @@ pub(super) fn parse(certificate: &File, key: &File) -> Result<(Chain, PrivateKey
     let chain =
         chain(certificate).map_err(|why| format!("{}: {certificate_path} {why}", certificate.setting))?;
     let key = private_key(key).map_err(|why| format!("{}: {key_path} {why}", key.setting))?;
+    let is_obsolete = chain.iter().any(|one| is_version_1(one) && has_public_key_of(one, &key));
     match own_certificate_first(chain, &key) {
         Ok(chain) => Ok((chain, key)),
+        Err(_) if is_obsolete => Err(format!(
+            "{}: the certificate in {certificate_path} is X.509 version 1; reissue it as version 3",
+            certificate.setting
+        )),
         Err(Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) => {
             Err(format!("no certificate in {certificate_path} belongs to the key in {key_path}"))
         }
@@ -77,6 +82,29 @@ fn private_key(file: &File) -> Result<PrivateKeyDer<'static>, &'static str> {
     let key = PrivateKeyDer::from_pem_slice(text.as_bytes()).ok();
     key.or_else(|| PrivateKeyDer::try_from(file.bytes.clone()).ok())
         .ok_or("has no unencrypted private key in PEM or DER form")
+}
+
+/// Version 1 has no version field, so the signed part starts with the serial number, an integer.
+fn is_version_1(certificate: &[u8]) -> bool {
+    matches!(sequence_content(certificate).and_then(sequence_content), Some([0x02, ..]))
+}
+
+/// The bytes after the tag and the length of a DER sequence.
+fn sequence_content(der: &[u8]) -> Option<&[u8]> {
+    match der {
+        [0x30, 0..=0x7f, rest @ ..] => Some(rest),
+        [0x30, length, rest @ ..] => rest.get(usize::from(*length & 0x7f)..),
+        _ => None,
+    }
+}
+
+/// Searches the bytes, because rustls cannot parse a certificate of version 1.
+fn has_public_key_of(certificate: &[u8], key: &PrivateKeyDer<'static>) -> bool {
+    let Ok(key) = ring::default_provider().key_provider.load_private_key(key.clone_key()) else {
+        return false;
+    };
+    let public: Vec<u8> = key.public_key().map(|public| public.to_vec()).unwrap_or_default();
+    !public.is_empty() && certificate.windows(public.len()).any(|bytes| bytes == public.as_slice())
 }
 
 fn own_certificate_first(mut chain: Chain, key: &PrivateKeyDer<'static>) -> Result<Chain, Error> {
@@ -115,6 +143,19 @@ mod tests {
         assert_eq!(parse(&reversed, &pem_key).unwrap().0, [own.der().clone(), authority.der().clone()]);
         let der = parse(&file("cert.cer", own.der().to_vec()), &file("key.der", key.serialize_der()));
         assert_eq!(der.unwrap().0, [own.der().clone()]);
+    }
+
+    #[test]
+    fn a_certificate_of_version_1_is_named_only_if_it_belongs_to_the_key() {
+        let ((own, key), (_, other_key)) = (generate(), generate());
+        let mut der = own.der().to_vec();
+        let version = der.windows(5).position(|bytes| bytes == [0xa0, 3, 2, 1, 2]).unwrap();
+        der.drain(version..version + 5);
+        let certificate = file("old.cer", der);
+        let why =
+            |key: &rcgen::KeyPair| parse(&certificate, &file("key.pem", key.serialize_pem())).unwrap_err();
+        assert!(why(&key).ends_with("old.cer is X.509 version 1; reissue it as version 3"));
+        assert!(!why(&other_key).contains("version 1"));
     }
 
     #[test]
