@@ -67,6 +67,7 @@ pub fn read(bytes: &[u8], mapping: &Mapping, target: Target<'_>) -> Result<RateS
         return Err(ImportError(questions));
     }
     layout.defaults = terms.defaults.as_slice();
+    layout.remarks.retain(|row| !terms.applied.contains(&format!("line {}", row.line())));
     let mut notes = RowNotes::default();
     let (entries, mut errors) = row::read_all(&layout, target, &mut notes)?;
     let entries = versions::resolve(entries, &mut errors, &mut notes);

@@ -135,6 +135,7 @@ fn amounts_are_read_exactly_and_only_in_the_currency_of_the_deck() {
         ("code;rate\n31;0,5\n32;1,250\n33;1.000,50\n", "", "+31 0.50, +32 1.25, +33 1000.50"),
         ("code,rate\n31,£ .5\n32,2E-03 GBP\n33,0.0000015\n", "", "+31 0.50, +32 0.002, +33 0.000002"),
         ("code,Rate (pence)\n31,1.5\n", "unit=pence", "+31 0.015"),
+        ("code,rate,connect\n31,1.5p,£0.05\n", "unit=pence", "+31 0.015 +0.05"),
         ("code,Rate p/min\n31,1.5\n", "unit=whole", "+31 1.50"),
         ("We also sell in USD\ncode,rate\n31,1\n", "ignore=line 1", "+31 1.00"),
     ]);
@@ -269,6 +270,7 @@ fn a_term_outside_the_table_is_applied_or_refused() {
         ("Prices per minute, billed per second, no connection fee", "", "+31 1.00"),
         ("Support 24/7 on +44 20 7946 0000, page 1/1", "", "+31 1.00"),
         ("Effective 1 March 2020; prices exclude 20% VAT", "", "+31 1.00"),
+        ("Valid from 2020-01-01 to 2030-01-01", "", "+31 1.00"),
         ("Valid until 2030-01-01", "", "+31 1.00"),
     ] {
         assert_rates(&[(&under(title), map, expected)]);
@@ -279,6 +281,7 @@ fn a_term_outside_the_table_is_applied_or_refused() {
         ("Connection fee 0.05 for mobiles", "default_connect="),
         ("Minimum charge 0.02", "default_minimum="),
         ("Increases are effective 2027-02-01", "default_since="),
+        ("Issued 2026-12-01, effective 2027-02-01, expires 2028-01-01", "default_since="),
         ("Effective 01/02/2027", "dates=dmy"),
         ("Prices per 30 seconds", "not per minute"),
         ("Surcharge of 10% from outside the EEA", "surcharge"),
@@ -297,6 +300,7 @@ fn a_term_outside_the_table_is_applied_or_refused() {
     assert_refused(&[
         ("code,rate\n31,1\nPremium (per call)\n319,2\n", "", "line 3 (\"Premium (per call)\") gives"),
         ("code,rate\n31,1\nBilling increment 60/60\n32,2\n", "", "default_increments="),
+        ("Connection fee 0.05\ncode,rate\n31,1\n", "unit=pence", "default_connect="),
         ("Billing 60/60\nBilling 30/6\ncode,rate\n31,1\n", "", "line 2"),
     ]);
 }

@@ -13,6 +13,8 @@ pub(super) struct Format<'a> {
     /// Some amount shows that a comma is the decimal mark.
     pub(super) has_decimal_comma: bool,
     pub(super) in_cents: bool,
+    /// Some amount has a unit such as `p`, so one with a currency sign is not in that unit.
+    pub(super) has_marked_cents: bool,
 }
 
 /// Splits a cell into its number and the text before and after it.
@@ -44,6 +46,10 @@ pub(super) fn shows_decimal_comma(cell: &str) -> bool {
         && split(cell).is_some_and(|(number, _)| !number.contains('.') && !may_be_thousands(number))
 }
 
+pub(super) fn shows_cents(cell: &str) -> bool {
+    split(cell).is_some_and(|(_, units)| units.into_iter().any(currency::is_hundredth))
+}
+
 fn may_be_thousands(number: &str) -> bool {
     let is_lead = |lead: &str| (1..=3).contains(&lead.len()) && !lead.starts_with('0');
     number.split_once(',').is_some_and(|(lead, rest)| is_lead(lead) && rest.len() == 3)
@@ -64,7 +70,8 @@ pub(super) fn parse(cell: &str, format: Format<'_>) -> Result<(Money, bool), Str
     if number.starts_with('-') {
         return Err("is negative".to_owned());
     }
-    Ok(millionths(number, format.has_decimal_comma, if format.in_cents { -2 } else { 0 })?)
+    let is_whole = format.has_marked_cents && !shows_cents(cell) && units.iter().any(|unit| !unit.is_empty());
+    Ok(millionths(number, format.has_decimal_comma, if format.in_cents && !is_whole { -2 } else { 0 })?)
 }
 
 /// Converts a number times `10^shift`, rounding half up.

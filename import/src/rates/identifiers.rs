@@ -21,8 +21,8 @@ pub(super) fn check(sheet: &Sheet<'_>) -> Option<String> {
         first == "1" || first.strip_prefix("10").is_some_and(|rest| rest.trim_matches('0').len() < 2);
     (is_first_number && counts_up(sheet, column)).then(|| {
         format!(
-            "the column {label:?} counts up from {first}, like row numbers; name the column of the prefixes, as in \
-             --map prefix={label:?}"
+            "the column {label:?} counts up from {first}, like row numbers; add a column of prefixes, or if \
+             these are the prefixes, use --map prefix={label:?}"
         )
     })
 }

@@ -79,10 +79,12 @@ impl<'a, 'b> RowReader<'a, 'b> {
                 return Err(format!("unit must be cents, pence or whole, not {:?}", excerpt(other)));
             }
         };
-        let mut amounts =
-            MONEY_FIELDS.iter().filter_map(|field| sheet.column(*field)).flat_map(|at| sheet.values(at));
-        let has_decimal_comma = amounts.any(amount::shows_decimal_comma);
-        let format = amount::Format { currency: target.currency, has_decimal_comma, in_cents };
+        let amounts =
+            || MONEY_FIELDS.iter().filter_map(|field| sheet.column(*field)).flat_map(|at| sheet.values(at));
+        let has_decimal_comma = amounts().any(amount::shows_decimal_comma);
+        let has_marked_cents = in_cents && amounts().any(amount::shows_cents);
+        let format =
+            amount::Format { currency: target.currency, has_decimal_comma, in_cents, has_marked_cents };
         let callers = sheet.mapping.get("callers").map(prefix::single).transpose();
         let callers = callers.map_err(|_| "callers must be a prefix such as 44")?;
         Ok(RowReader { sheet, format, order: date_order(sheet)?, callers, now: target.since, notes })

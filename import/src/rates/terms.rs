@@ -25,7 +25,7 @@ const BILLING: &str = "billing billed charged increment increments interval inte
 const CONNECTING: &str = "connection connect setup set up flagfall";
 const FEES: &str = "fee fees charge charges cost";
 const STARTING: &str = "effective effect valid from start starts starting apply date gültig ab";
-const ENDING: &str = "until till through expires expiry expiration end ends bis";
+const ENDING: &str = "to – - until till through expires expiry expiration end ends bis";
 
 /// What the remarks and the mapping say about all rows.
 #[derive(Default)]
@@ -33,6 +33,8 @@ pub(super) struct Terms {
     /// The values for rows that have none.
     pub(super) defaults: Vec<(Field, String)>,
     pub(super) notes: Vec<String>,
+    /// The names of the remarks that were applied.
+    pub(super) applied: Vec<String>,
     pub(super) refusals: Vec<String>,
 }
 
@@ -51,6 +53,8 @@ pub(super) fn read(sheet: &Sheet<'_>, remarks: &[Remark], now: ClusterTime) -> T
     terms.defaults.extend(given);
     let (first, last) = (sheet.rows.first().map(|row| row.line()), sheet.rows.last().map(|row| row.line()));
     let has_sections = sheet.remarks.iter().any(|row| (first..last).contains(&Some(row.line())));
+    // Beside prices in cents, a fee may be in either unit.
+    let in_cents = sheet.mapping.get("unit").is_some_and(|unit| unit != "whole");
     let open: Vec<_> = DEFAULTS.iter().filter(|(field, option, _)| is_open(sheet, *field, option)).collect();
     for remark in remarks {
         let line = Line::of(&remark.text);
@@ -58,7 +62,8 @@ pub(super) fn read(sheet: &Sheet<'_>, remarks: &[Remark], now: ClusterTime) -> T
         for term in [line.increments(), line.connect(), line.minimum(), line.since(now)].into_iter().flatten()
         {
             if let Some(spec) = open.iter().find(|(field, ..)| *field == term.field) {
-                terms.add(remark, term.value.filter(|_| !has_sections), spec);
+                let is_clear = !(has_sections || (in_cents && term.field == Field::Connect));
+                terms.add(remark, term.value.filter(|_| is_clear), spec);
             }
         }
         terms.refusals.truncate(LISTED_MAX);
@@ -92,6 +97,7 @@ impl Terms {
                 let name = option.trim_start_matches("default_");
                 self.notes.push(format!("{} sets {name} to {value} for rows without their own", remark.describe()));
                 self.defaults.push((*field, value));
+self.applied.push(remark.name.clone());
             }
             _ => self.refusals.push(remark.refusal(&format!(
                 "could change a price but is not read; add a column for it, or give the value for all rows, as in \
@@ -204,25 +210,26 @@ impl<'a> Line<'a> {
         (is_named && self.amounts().next().is_some()).then_some(Term { field: Field::Minimum, value: None })
     }
 
-    /// The first date, in its longest spelling, and the latest time that it can mean.
-    fn date(&self, bound: Bound) -> Option<(String, ClusterTime)> {
-        let spans =
-            (0..self.tokens.len()).flat_map(|start| (1..=6).rev().map(move |length| start..start + length));
-        spans.filter_map(|span| Some(self.tokens.get(span)?.join(" "))).find_map(|text| {
+    /// The dates that start or end a period, each with the latest time that it can mean. Longer spellings come first.
+    fn dates(&self, bound: Bound) -> impl Iterator<Item = (String, ClusterTime)> {
+        let is_end = |start: &usize| {
+            let before = self.tokens.iter().take(*start).rev();
+            let mut label = before.take(2).take_while(|token| !token.contains(|c: char| c.is_ascii_digit()));
+            label.any(|token| is_in(ENDING, &token.to_lowercase()))
+        };
+        let starts = (0..self.tokens.len()).filter(move |start| is_end(start) == (bound == Bound::End));
+        let spans = starts.flat_map(|start| (1..=6).rev().map(move |length| start..start + length));
+        spans.filter_map(|span| Some(self.tokens.get(span)?.join(" "))).filter_map(move |text| {
             let times = [Order::DayFirst, Order::MonthFirst].map(|order| date::parse(&text, order, bound));
             Some((text, times.into_iter().max()??))
         })
     }
 
-    fn is_about_end(&self) -> bool {
-        (self.has(ENDING) || self.has_pair("valid effective", "to")) && !self.has("from ab further")
-    }
-
     fn since(&self, now: ClusterTime) -> Option<Term> {
-        if !self.has(STARTING) || self.is_about_end() {
+        if !self.has(STARTING) {
             return None;
         }
-        let (date, _) = self.date(Bound::Start).filter(|(_, at)| *at > now)?;
+        let (date, _) = self.dates(Bound::Start).find(|(_, at)| *at > now)?;
         let term = self.term(Field::Since, &date, &[STARTING]);
         // A bare `Date` may be the day of issue.
         Some(Term { value: term.value.filter(|_| self.has("effective effect valid from start ab")), ..term })
@@ -243,7 +250,9 @@ impl<'a> Line<'a> {
             && self.words.len() == 2
         {
             Some("may withdraw the rows below it; remove them, or mark them in a column status")
-        } else if self.is_about_end() && self.date(Bound::End).is_some_and(|(_, at)| at <= now) {
+        } else if self.has("valid validity effective expires expiry gültig")
+            && self.dates(Bound::End).any(|(_, at)| at <= now)
+        {
             Some("says that the prices have expired; ask the carrier for a current sheet")
         } else {
             None
@@ -253,7 +262,9 @@ impl<'a> Line<'a> {
     /// Whether the line has `per call` or `per 30 seconds` as the unit of prices, rather than as the billing increment.
     fn has_other_unit(&self, sheet: &Sheet<'_>) -> bool {
         let word = |at: usize| self.words.get(at).map_or("", String::as_str);
-        let is_fee = self.is_about_connecting() || self.has("minimum") || sheet.has(Field::Connect);
+        let is_fee = self.is_about_connecting()
+            || self.has("minimum")
+            || (sheet.has(Field::Connect) && self.has("minute"));
         (0..self.words.len()).filter(|at| is_in("per pro je", word(*at))).any(|at| {
             let unit = word(at + 1).trim_start_matches(|c: char| c.is_ascii_digit());
             let count = word(at + 1).strip_suffix(unit).unwrap_or_default();
