@@ -27,7 +27,7 @@ const FEES: &str = "fee fees charge charges cost";
 const STARTING: &str = "effective effect valid from start starts starting apply date gültig ab";
 const ENDING: &str = "to – - until till through expires expiry expiration end ends bis";
 
-/// What the remarks and the mapping say about all rows.
+/// The terms that the remarks and the mapping give to all rows.
 #[derive(Default)]
 pub(super) struct Terms {
     /// The values for rows that have none.
@@ -235,7 +235,7 @@ impl<'a> Line<'a> {
         Some(Term { value: term.value.filter(|_| self.has("effective effect valid from start ab")), ..term })
     }
 
-    /// What the line says that no value for all rows can express.
+    /// The refusal of a term that no value for all rows can express.
     fn fault(&self, sheet: &Sheet<'_>, now: ClusterTime) -> Option<&'static str> {
         let is_band = self.has("offpeak weekend weekends evening") || self.has_pair("off", "peak");
         if self.has_other_unit(sheet) {

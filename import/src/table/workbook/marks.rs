@@ -1,4 +1,4 @@
-//! What a worksheet shows apart from its values: hidden rows and columns, and struck-out cells.
+//! The marks in a worksheet: hidden rows and columns, and struck-out cells.
 
 use super::xml::Attributes;
 use crate::errors::{Examples, excerpt};
