@@ -13,6 +13,8 @@ pub(super) struct Format<'a> {
     /// Some amount shows that a comma is the decimal mark.
     pub(super) has_decimal_comma: bool,
     pub(super) in_cents: bool,
+    /// Some amount has a unit such as `p`, so one with a currency sign is not in that unit.
+    pub(super) has_marked_cents: bool,
 }
 
 /// Splits a cell into its number and the text before and after it.
@@ -25,7 +27,7 @@ fn split(cell: &str) -> Option<(&str, [&str; 2])> {
 /// The number in a cell that has nothing else but a currency.
 fn bare_number(cell: &str) -> Option<&str> {
     let (number, units) = split(cell)?;
-    let is_plain = units.iter().all(|unit| unit.is_empty() || currency::meanings(unit).is_some());
+    let is_plain = units.iter().all(|unit| unit.is_empty() || currency::is_money(unit));
     (is_plain && millionths(number.trim_start_matches('-'), true, 0).is_ok()).then_some(number)
 }
 
@@ -44,6 +46,10 @@ pub(super) fn shows_decimal_comma(cell: &str) -> bool {
         && split(cell).is_some_and(|(number, _)| !number.contains('.') && !may_be_thousands(number))
 }
 
+pub(super) fn shows_cents(cell: &str) -> bool {
+    split(cell).is_some_and(|(_, units)| units.into_iter().any(currency::is_hundredth))
+}
+
 fn may_be_thousands(number: &str) -> bool {
     let is_lead = |lead: &str| (1..=3).contains(&lead.len()) && !lead.starts_with('0');
     number.split_once(',').is_some_and(|(lead, rest)| is_lead(lead) && rest.len() == 3)
@@ -55,7 +61,8 @@ pub(super) fn parse(cell: &str, format: Format<'_>) -> Result<(Money, bool), Str
     for unit in units.into_iter().filter(|unit| !unit.is_empty() && !currency::means(unit, format.currency)) {
         match currency::meanings(unit) {
             Some(_) => return Err(format!("differs from the deck's currency, {}", format.currency)),
-            None if !["¢", "c", "ct", "p"].contains(&unit) => return Err(NOT_AN_AMOUNT.to_owned()),
+            None if unit == "%" => return Err("is a percentage; write or format it as an amount".to_owned()),
+            None if !currency::is_hundredth(unit) => return Err(NOT_AN_AMOUNT.to_owned()),
             None if format.in_cents => {}
             None => return Err("is in cents or pence; if all prices are, use --map unit=cents".to_owned()),
         }
@@ -63,7 +70,8 @@ pub(super) fn parse(cell: &str, format: Format<'_>) -> Result<(Money, bool), Str
     if number.starts_with('-') {
         return Err("is negative".to_owned());
     }
-    Ok(millionths(number, format.has_decimal_comma, if format.in_cents { -2 } else { 0 })?)
+    let is_whole = format.has_marked_cents && !shows_cents(cell) && units.iter().any(|unit| !unit.is_empty());
+    Ok(millionths(number, format.has_decimal_comma, if format.in_cents && !is_whole { -2 } else { 0 })?)
 }
 
 /// Converts a number times `10^shift`, rounding half up.
