@@ -90,7 +90,10 @@ fn the_only_node_of_a_site_keeps_its_address_and_takes_emergency_calls() {
         kill_other_nodes(&demo, 3);
         assert_emergency_call_connects(&demo, &mut carrier, service_address(3));
         await_addresses(&demo, 3, true);
-        assert_eq!(demo.member(3, 1).expect("n1")["addresses"], json!([]), "a lost node holds nothing");
+        // n1 may have renewed its lease later than n3 did, so its lease can outlast that of n3.
+        let lost =
+            eventually(SOON, "n1's lease expires", || demo.member(3, 1).filter(|n1| n1["state"] == "down"));
+        assert_eq!(lost["addresses"], json!([]), "a lost node holds nothing");
         assert!(!has_released_address(&demo, 3));
     });
 }
