@@ -445,6 +445,21 @@ pub(crate) struct CdrsArgs {
     /// Show calls that started before this time; same formats as --since
     #[arg(long, value_name = "TIME")]
     pub(crate) until: Option<String>,
+    /// Show calls from or to this extension or phone number
+    #[arg(long)]
+    pub(crate) number: Option<String>,
+    /// Show calls that this trunk carried
+    #[arg(long, value_name = "NAME")]
+    pub(crate) trunk: Option<String>,
+    /// Show calls with this status
+    #[arg(long, value_parser = ["answered", "not_answered"])]
+    pub(crate) status: Option<String>,
+    /// Show calls with this hangup cause, such as busy
+    #[arg(long)]
+    pub(crate) cause: Option<String>,
+    /// Write CSV with these comma-separated CDR fields, such as start,to,sip_code,pdd_ms,cost,carrier_cost
+    #[arg(long, value_name = "FIELDS", value_delimiter = ',')]
+    pub(crate) columns: Vec<String>,
     /// The maximum number of CDRs
     #[arg(long, value_name = "N")]
     pub(crate) limit: Option<usize>,

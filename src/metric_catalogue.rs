@@ -414,6 +414,10 @@ const STORAGE: &[Metric] = &[
         "tandem_archive_index_percent",
         "Progress in percent of rebuilding the archive's index; 100 when no rebuild is running.",
     ),
+    gauge(
+        "tandem_cdr_catalog_lag",
+        "CDRs that this node has yet to add to its search terms and traffic rollups.",
+    ),
     counter(
         "tandem_archive_index_lost_total",
         "Times that the archive's index failed, and was discarded to be rebuilt.",
@@ -538,7 +542,8 @@ const ACTORS: &[Metric] = &[
     counter(
         "tandem_job_tasks_total",
         "Finished tasks of a background job. `service` is `billing-periods`, `calendars`, \
-         `calendar-status`, `cdr-feeds`, `cdr-files`, `invoices` or `mail`; `result` is `ok` or `error`.",
+         `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `invoices` or `mail`; \
+         `result` is `ok` or `error`.",
     )
     .by(&["service", "result"]),
     counter("tandem_mails_sent_total", "E-mails that a mail relay accepted."),

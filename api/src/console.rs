@@ -47,7 +47,9 @@ const NOT_BUILT_PAGE: &str = "<!doctype html><html lang=\"en\"><meta charset=\"u
 /// The fallback for paths that are not API routes: serves a static file, or `index.html` for a client-side route.
 pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let path = uri.path().trim_start_matches('/');
-    let is_page = !path.starts_with("v1/") && !path.contains('.');
+    // A nested path may end in an e-mail address or a network, so a dot marks a file only at the top level.
+    let is_file = path.starts_with("assets/") || (path.contains('.') && !path.contains('/'));
+    let is_page = !is_file && !["v1/", "provision/", "."].iter().any(|prefix| path.starts_with(prefix));
     let name = if is_page { INDEX_PAGE } else { path };
     let is_read = matches!(method, Method::GET | Method::HEAD);
     match FILES.get(name).filter(|_| is_read) {
@@ -58,6 +60,15 @@ pub(crate) async fn serve(method: Method, uri: Uri, headers: HeaderMap) -> Respo
         }
         None => Problem::not_found(format!("no such path: {}", uri.path())).into_response(),
     }
+}
+
+/// Browse the API reference
+///
+/// Returns a page that shows this description of the API. No token is required.
+#[utoipa::path(get, path = "/v1/docs", tag = "health", security(()),
+    responses((status = 200, description = "The API reference", body = String, content_type = "text/html")))]
+pub(crate) async fn api_reference(headers: HeaderMap) -> Response {
+    serve(Method::GET, Uri::from_static("/"), headers).await
 }
 
 /// Responds with 304 if the ETag matches, and otherwise with the file, Brotli-compressed if the browser accepts that.

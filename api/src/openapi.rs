@@ -24,6 +24,7 @@ static DOCUMENT: LazyLock<OpenApi> =
 
 static PUBLISHED: LazyLock<Value> = LazyLock::new(|| {
     let mut document = serde_json::to_value(openapi()).unwrap_or_default();
+    crate::lists::routes::document(&mut document);
     fields::annotate(&mut document);
     operations::annotate(&mut document);
     document

@@ -16,6 +16,7 @@ use utoipa_axum::routes;
 use crate::api::Api;
 use crate::console;
 use crate::problem::Problem;
+use crate::routes::reports;
 use crate::routes::{
     account, agents, audit, backup, bans, call_handling, calls, cdrs, cluster, conferences, config,
     credentials, devices, events, explain, flow_simulation, health, invoices, members, objects, phone_models,
@@ -34,6 +35,7 @@ pub(crate) fn router(api: Api) -> Router {
     documented()
         .split_for_parts()
         .0
+        .layer(axum::middleware::from_fn(crate::lists::middleware))
         .fallback(console::serve)
         .method_not_allowed_fallback(|method: Method| async move {
             Problem::method_not_allowed(format!("{method} is not allowed on this path; see the Allow header"))
@@ -126,6 +128,8 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(account::lift_block))
         .routes(routes!(cdrs::list_all))
         .routes(routes!(cdrs::list))
+        .routes(routes!(reports::traffic))
+        .routes(routes!(reports::usage))
         .routes(routes!(events::stream_all))
         .routes(routes!(events::stream))
         .routes(routes!(tokens::list, tokens::create))
@@ -140,6 +144,7 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(websocket::connect))
         .routes(routes!(provision::settings))
         .routes(routes!(document))
+        .routes(routes!(console::api_reference))
         .routes(routes!(health::healthz))
         .routes(routes!(health::readyz))
         .routes(routes!(health::metrics))

@@ -26,6 +26,7 @@ pub(crate) mod queue_statistics;
 pub(crate) mod rates;
 pub(crate) mod recordings;
 pub(crate) mod registrations;
+pub(crate) mod reports;
 pub(crate) mod rerate;
 pub(crate) mod resources;
 pub(crate) mod salvage;

@@ -18,6 +18,7 @@ mod registration;
 mod session;
 mod token;
 mod trace;
+pub(crate) mod traffic;
 mod voicemail;
 
 pub use account::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
@@ -43,6 +44,7 @@ pub use session::{PhoneView, SecondFactorView, SessionView};
 pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};
 pub use token::{NewTokenView, TokenView};
 pub use trace::SipMessageView;
+pub use traffic::TrafficView;
 pub use voicemail::VoicemailView;
 
 pub(crate) use tandem_billing::cdr::variant_name;

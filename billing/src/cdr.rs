@@ -6,7 +6,7 @@ pub mod csv;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tandem_state::{Cdr, Charge, ClusterTime, Quality, State};
+use tandem_state::{CarrierResponse, Cdr, Charge, ClusterTime, Quality, State, StreamQuality};
 use utoipa::ToSchema;
 
 /// A call detail record (CDR): one attempt to connect a caller to one destination. A call that tries several
@@ -74,6 +74,39 @@ pub struct CdrView {
     /// CSV and classic layouts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tariff: Option<TariffView>,
+    /// SIP code. 200 if the attempt was answered. Otherwise the last carrier's final status (408 if it did not respond),
+    /// or the status that stands for the hangup cause. Example: `486`.
+    #[serde(default)]
+    pub sip_code: u16,
+    /// Post-dial delay. Milliseconds from the INVITE to the last carrier until the callee rang, answered or rejected the
+    /// call. `null` if no carrier accepted the call. Example: `1450`.
+    #[serde(default)]
+    pub pdd_ms: Option<u32>,
+    /// Media bytes. The RTP bytes that Tandem received and sent, including RTP headers. Example: `2097712`.
+    #[serde(default)]
+    pub media_bytes: u64,
+    /// Carrier cost. What the carrier charges by the trunk's rate deck. Only operators get it, and only for answered
+    /// calls. Example: `"0.0061"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub carrier_cost: Option<String>,
+    /// Carrier currency. The ISO 4217 code of the carrier cost's currency. Example: `"USD"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub carrier_currency: Option<String>,
+    /// Carriers. Each carrier that was tried, in order. Only operators get them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub carriers: Vec<CarrierView>,
+}
+
+/// One carrier's response to an attempt.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CarrierView {
+    /// Trunk. The name of the carrier's trunk. Example: `"carrier-a"`.
+    pub trunk: String,
+    /// SIP code. The carrier's final status, 408 if it did not respond, or `null` if the caller hung up first.
+    /// Example: `503`.
+    pub sip_code: Option<u16>,
+    /// Post-dial delay. Milliseconds until the callee rang, answered or rejected the call. Example: `1450`.
+    pub pdd_ms: Option<u32>,
 }
 
 /// The rate of a call, as it was when the call started. Amounts are decimal strings in the CDR's currency.
@@ -119,10 +152,42 @@ pub struct QualityView {
     pub caller_packets: u64,
     /// Callee packets. The number of RTP packets received from the callee. Example: `3048`.
     pub callee_packets: u64,
+    /// From the caller. The quality of the caller's audio as it reached Tandem. Omitted if none arrived.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from_caller: Option<StreamQualityView>,
+    /// From the callee. The quality of the callee's audio as it reached Tandem. Omitted if none arrived.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from_callee: Option<StreamQualityView>,
+}
+
+/// The RTP quality of one direction of a call.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct StreamQualityView {
+    /// MOS. The estimated mean opinion score, multiplied by 100. Example: `438`.
+    pub mos_x100: u16,
+    /// Packet loss. Lost packets per million. Example: `1200`.
+    pub loss_ppm: u32,
+    /// Jitter. The interarrival jitter (RFC 3550), in microseconds. Example: `2500`.
+    pub jitter_us: u32,
 }
 
 impl CdrView {
-    /// Resolves the tenant and node names from the current state.
+    /// The CDR as operators see it, with the carriers' responses and cost.
+    pub fn for_operator(state: &State, cdr: &Cdr) -> CdrView {
+        let carrier = |one: &CarrierResponse| CarrierView {
+            trunk: one.trunk.clone(),
+            sip_code: if cdr.answer.is_some() && one.trunk == cdr.trunk { Some(200) } else { one.failure() },
+            pdd_ms: one.pdd_ms,
+        };
+        CdrView {
+            carrier_cost: cdr.carrier_cost.as_ref().map(|cost| cost.amount.to_string()),
+            carrier_currency: cdr.carrier_cost.as_ref().map(|cost| cost.currency.clone()),
+            carriers: cdr.carriers.iter().map(carrier).collect(),
+            ..CdrView::of(state, cdr)
+        }
+    }
+
+    /// The CDR as its tenant sees it. The tenant and node names come from the current state.
     pub fn of(state: &State, cdr: &Cdr) -> CdrView {
         let status = if cdr.answer.is_some() { "answered" } else { "not_answered" };
         CdrView {
@@ -150,6 +215,12 @@ impl CdrView {
             epoch: cdr.epoch.0,
             quality: cdr.quality.map(QualityView::of),
             tariff: cdr.charge.as_ref().map(|charge| TariffView::of(cdr, charge)),
+            sip_code: cdr.sip_code(),
+            pdd_ms: cdr.last_carrier().and_then(|carrier| carrier.pdd_ms),
+            media_bytes: cdr.quality.map_or(0, |quality| quality.media_bytes),
+            carrier_cost: None,
+            carrier_currency: None,
+            carriers: Vec::new(),
         }
     }
 }
@@ -178,6 +249,11 @@ impl TariffView {
 
 impl QualityView {
     fn of(quality: Quality) -> QualityView {
+        let stream = |StreamQuality { mos_x100, loss_ppm, jitter_us }| StreamQualityView {
+            mos_x100,
+            loss_ppm,
+            jitter_us,
+        };
         QualityView {
             mos_x100: quality.mos_x100,
             loss_ppm: quality.loss_ppm,
@@ -185,6 +261,8 @@ impl QualityView {
             longest_gap_ms: quality.longest_gap_ms,
             caller_packets: quality.caller_packets,
             callee_packets: quality.callee_packets,
+            from_caller: quality.from_caller.map(stream),
+            from_callee: quality.from_callee.map(stream),
         }
     }
 }

@@ -4,5 +4,6 @@
 //! functions on the leader. This crate is pure: it does not depend on the cluster, disks, sockets or SIP.
 
 pub mod cdr;
+pub mod csv;
 pub mod invoice;
 pub mod periods;

@@ -96,7 +96,7 @@ async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Resu
             return Ok(());
         }
         let next = from + cdrs.len() as u64;
-        let views: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::of(&view, cdr)).collect();
+        let views: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::for_operator(&view, cdr)).collect();
         let (kind, body) = format_body(&view, feed.format, views)?;
         let (time, signature) = sign(feed, &body);
         let id = format!("{}_{from}_{next}", feed.name.replace('.', "_"));

@@ -85,7 +85,7 @@ fn write_all(archive: &Archive, view: &State, feed: &CdrFeed, folder: &Path, fir
         read_progress(folder)?.unwrap_or(FeedProgress { next: first, file: String::new(), bytes: 0 });
     loop {
         let cdrs = archive.cdrs_from(progress.next, BATCH_MAX).map_err(io::Error::other)?;
-        let cdrs: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::of(view, cdr)).collect();
+        let cdrs: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::for_operator(view, cdr)).collect();
         let Some(first) = cdrs.first() else { return Ok(()) };
         // A CDR that ended just before midnight can follow CDRs of the next day. It goes into the current file.
         let file = file_of(first, feed.format).max(progress.file.clone());

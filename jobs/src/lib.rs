@@ -1,4 +1,4 @@
-//! Background jobs: invoicing, billing periods, e-mail, calendars and CDR feeds.
+//! Background jobs: invoicing, billing periods, e-mail, calendars, CDR feeds and the CDR catalogue.
 //!
 //! A job lists its due tasks and runs one. The [`runner`] handles everything else: leadership, the interval,
 //! concurrency, back-off and metrics. The binary runs each [`Service`] under its supervisor, which restarts it after a
@@ -7,6 +7,7 @@
 //! This crate never knows SIP, calls or actors.
 
 mod calendars;
+mod cdr_catalog;
 mod cdr_feeds;
 mod cdr_files;
 mod invoices;
@@ -59,6 +60,7 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
 /// The jobs that a witness runs too. `data` is the node's data directory.
 pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
     vec![
+        Service::of(cluster, cdr_catalog::Catalog(cluster.clone())),
         Service::of(cluster, cdr_feeds::Feeds::new(cluster.clone())),
         Service::of(cluster, cdr_files::Files { cluster: cluster.clone(), data }),
     ]

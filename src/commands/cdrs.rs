@@ -18,12 +18,26 @@ use crate::output::{print, show, table};
 pub(super) async fn list(client: Client, args: &CdrsArgs) -> anyhow::Result<()> {
     let (since, until) =
         (parse_time(args.since.as_deref(), "--since")?, parse_time(args.until.as_deref(), "--until")?);
-    let given = [("since", since.as_deref()), ("until", until.as_deref())];
+    if !args.columns.is_empty() && matches!(args.layout, Some(Layout::Classic | Layout::Json)) {
+        return Err(usage("--columns works only with CSV", "omit --layout, or give --layout csv"));
+    }
+    // The server checks the names of the columns.
+    let columns = Some(args.columns.join(",")).filter(|names| !names.is_empty());
+    let given = [
+        ("since", since.as_deref()),
+        ("until", until.as_deref()),
+        ("number", args.number.as_deref()),
+        ("trunk", args.trunk.as_deref()),
+        ("status", args.status.as_deref()),
+        ("cause", args.cause.as_deref()),
+        ("columns", columns.as_deref()),
+    ];
     let query: Vec<(&str, &str)> =
         given.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     let path = super::scoped(args.tenant.as_deref(), "cdrs");
     let cdrs: List<CdrView> = client.list(&path, &query, args.limit.unwrap_or(usize::MAX)).await?;
     match args.layout {
+        _ if columns.is_some() => print(&csv::with_columns(&cdrs.items, &args.columns)?),
         Some(Layout::Classic) => print(&classic::layout(&cdrs.items, &zones(&client, &cdrs.items).await?)),
         Some(Layout::Csv) => print(&csv::layout(&cdrs.items)?),
         Some(Layout::Json) => show(Format::Json, &cdrs, |_| String::new()),

@@ -24,10 +24,11 @@ position in `X-Tandem-Applied`.
 target succeeds, and its response has an `X-Tandem-Warning` header for each such reference.
 - **Pages.** A list is returned as `{\"items\": [...], \"next_cursor\": ...}`. `next_cursor` is `null` on the last page.
 
-Most reads accept `at_least` and `consistent`, and lists accept `limit` and `cursor`:";
+Most reads accept `at_least` and `consistent`, and lists accept the other parameters below:";
 
 /// The query parameters that the page describes once.
-const COMMON: [&str; 4] = ["at_least", "consistent", "limit", "cursor"];
+const COMMON: [&str; 9] =
+    ["at_least", "consistent", "limit", "cursor", "q", "filter", "sort", "format", "columns"];
 
 /// The headings of tags whose name is not the usual term.
 const HEADINGS: [(&str, &str); 10] = [

@@ -1,9 +1,11 @@
 //! Billing: rate decks, plans, accounts, reservations, the ledger, invoices, fraud detection and CDR feeds.
 
 pub(crate) mod account;
+pub(crate) mod carrier_cost;
 pub(crate) mod cdr_feed;
 pub(crate) mod cdr_feed_position;
 pub(crate) mod charge;
+pub(crate) mod exchange_rate;
 pub(crate) mod fraud;
 pub(crate) mod invoice;
 pub(crate) mod issuer;
@@ -31,6 +33,7 @@ pub use account::{
     Account, CallerCounters, ClosedMonth, Correction, EntryKind, Exposure, FraudBlock, FraudReason,
     LedgerEntry, NewEntry, Period, PeriodBounds, PlanSubscription, Spend,
 };
+pub use carrier_cost::{CarrierCost, CarrierRate};
 pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 

@@ -50,6 +50,8 @@ pub const ISSUERS_MAX: usize = 100;
 pub const INVOICES_MAX: usize = 5_000_000;
 /// Currencies with a spend cap.
 pub const SPEND_CAPS_MAX: usize = 200;
+/// Exchange rates of the provider.
+pub const EXCHANGE_RATES_MAX: usize = 1_000;
 /// CDR feeds.
 pub const CDR_FEEDS_MAX: usize = 100;
 /// User accounts.

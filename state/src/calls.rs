@@ -2,6 +2,7 @@
 
 pub(crate) mod attempt;
 pub(crate) mod call;
+pub(crate) mod cause_response;
 pub(crate) mod cdr;
 pub(crate) mod failover;
 pub(crate) mod invite;
@@ -21,11 +22,12 @@ use crate::config::Pbx;
 use crate::ids::{CallId, LegId, TenantId};
 use crate::tables::State;
 
-pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall};
+pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall, StreamQuality};
 pub use call::{
     BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Initiator, NewCall, ORIGINATE_FLOW,
     PIN_STEP_PREFIX, Party, Program, ProgramStep, StepKind,
 };
+pub use cause_response::{CauseResponse, response_for, response_for_direction};
 pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use monitor::MonitorSession;

@@ -52,14 +52,15 @@ pub mod trunks;
 
 pub use billing::reservation::RESERVATION_S;
 pub use billing::{
-    Account, CallerCounters, Charge, ClosedMonth, Correction, EntryKind, Exposure, FraudBlock, FraudReason,
-    LedgerEntry, NewEntry, Period, PeriodBounds, PlanSubscription, PriceStep, ResellerCharge, Spend,
-    WHOLE_TENANT,
+    Account, CallerCounters, CarrierCost, CarrierRate, Charge, ClosedMonth, Correction, EntryKind, Exposure,
+    FraudBlock, FraudReason, LedgerEntry, NewEntry, Period, PeriodBounds, PlanSubscription, PriceStep,
+    ResellerCharge, Spend, WHOLE_TENANT,
 };
 pub use calls::{
-    Attempt, AttemptEnd, BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Cause, Cdr,
-    DialogRecord, Initiator, Invite, LegDirection, LegRecord, MediaRecord, MonitorSession, NewCall,
-    ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, Program, ProgramStep, Quality, RefusedCall, StepKind,
+    Attempt, AttemptEnd, BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Cause,
+    CauseResponse, Cdr, DialogRecord, Initiator, Invite, LegDirection, LegRecord, MediaRecord,
+    MonitorSession, NewCall, ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, Program, ProgramStep, Quality,
+    RefusedCall, StepKind, StreamQuality, response_for, response_for_direction,
 };
 pub use command::{Batch, Command, Origin, Principal, Proposal};
 pub use conferences::{ConferenceChange, ParticipantRecord};
@@ -70,7 +71,7 @@ pub use nodes::{
     DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, PhoneAccess, Role, ServiceAddress, is_node_name,
 };
 pub use numbers::calling_code::without_national_prefix;
-pub use numbers::class::NumberClass;
+pub use numbers::class::{NumberClass, country};
 pub use numbers::dialled::e164;
 pub use outcome::{Applied, Outcome, Refusal, Reply};
 pub use queues::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};

@@ -1,78 +1,9 @@
-//! Maps hangup causes to SIP responses, Q.850 codes and metric labels, and SIP responses and Raft refusals to causes.
+//! Maps hangup causes to Q.850 codes, and SIP responses and Raft refusals to causes.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
-use tandem_state::{CallDirection, Cause, NodeEpoch, Refusal};
-
-/// The SIP response and metric label for a cause.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct CauseResponse {
-    pub status: u16,
-    pub reason: &'static str,
-    /// `Retry-After` in seconds, where a retry makes sense.
-    pub retry_after_s: Option<u32>,
-    /// The value of `result` in `tandem_calls_total`.
-    pub metric: &'static str,
-}
-
-const fn answer(status: u16, reason: &'static str, metric: &'static str) -> CauseResponse {
-    CauseResponse { status, reason, retry_after_s: None, metric }
-}
-
-const fn later(status: u16, reason: &'static str, metric: &'static str, seconds: u32) -> CauseResponse {
-    CauseResponse { status, reason, retry_after_s: Some(seconds), metric }
-}
-
-/// The response to the caller when an unanswered call ends with `cause`.
-pub fn response_for(cause: Cause) -> CauseResponse {
-    match cause {
-        Cause::NormalClearing => answer(487, "Request Terminated", "normal_clearing"),
-        Cause::Cancelled => answer(487, "Request Terminated", "cancelled"),
-        Cause::AnsweredElsewhere => answer(487, "Request Terminated", "answered_elsewhere"),
-        Cause::Busy => answer(486, "Busy Here", "busy"),
-        Cause::Declined => answer(603, "Decline", "declined"),
-        Cause::NoAnswer => answer(480, "Temporarily Unavailable", "no_answer"),
-        Cause::NotRegistered => answer(480, "Temporarily Unavailable", "not_registered"),
-        Cause::UnknownNumber => answer(404, "Not Found", "unknown_number"),
-        Cause::Unreachable => answer(480, "Temporarily Unavailable", "unreachable"),
-        Cause::Failed => answer(500, "Server Internal Error", "failed"),
-        Cause::LimitReached => later(503, "Service Unavailable", "limit_reached", 10),
-        Cause::Forbidden => answer(403, "Forbidden", "forbidden"),
-        Cause::MediaNotAcceptable => answer(488, "Not Acceptable Here", "media_not_acceptable"),
-        Cause::NoMedia => answer(408, "Request Timeout", "no_media"),
-        Cause::MaxDuration => answer(408, "Request Timeout", "max_duration"),
-        Cause::SessionExpired => answer(408, "Request Timeout", "session_expired"),
-        Cause::AdminHangup => answer(480, "Temporarily Unavailable", "admin_hangup"),
-        Cause::NodeShutdown => later(503, "Service Unavailable", "node_shutdown", 1),
-        Cause::NodeLost => later(503, "Service Unavailable", "node_lost", 1),
-        Cause::Internal => later(503, "Service Unavailable", "internal", 5),
-        Cause::NoCredit => answer(402, "Payment Required", "no_credit"),
-        Cause::NoRate => answer(403, "Forbidden", "no_rate"),
-        Cause::SpendLimit => answer(402, "Payment Required", "spend_limit"),
-        Cause::ClassNotAllowed => answer(403, "Forbidden", "class_not_allowed"),
-        Cause::ExtensionBlocked => answer(403, "Forbidden", "extension_blocked"),
-        Cause::BelowCost => answer(503, "Service Unavailable", "below_cost"),
-    }
-}
-
-/// Like [`response_for`], adjusted for the call's direction. An outbound call that no carrier accepted gets 503,
-/// because that says nothing about the callee.
-pub fn response_for_direction(direction: CallDirection, cause: Cause) -> CauseResponse {
-    match (direction, cause) {
-        (CallDirection::Outbound, Cause::Unreachable) => answer(503, "Service Unavailable", "unreachable"),
-        // Hide the tenant's credit and permissions from an external caller whose call is forwarded.
-        (
-            CallDirection::Inbound,
-            Cause::NoCredit
-            | Cause::NoRate
-            | Cause::SpendLimit
-            | Cause::ClassNotAllowed
-            | Cause::ExtensionBlocked
-            | Cause::BelowCost,
-        ) => answer(480, "Temporarily Unavailable", response_for(cause).metric),
-        _ => response_for(cause),
-    }
-}
+use tandem_state::{Cause, NodeEpoch, Refusal};
+pub use tandem_state::{CauseResponse, response_for, response_for_direction};
 
 /// The cause for a callee's final response.
 pub fn cause_of_status(status: u16) -> Cause {

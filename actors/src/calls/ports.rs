@@ -4,10 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use tandem_callflow::{Event, WebhookRequest};
+use tandem_media::EndCounters;
 use tandem_media::plan::{EndId, MediaPlan};
-use tandem_media::quality::Impairment;
+use tandem_media::quality::{self, Impairment};
 use tandem_state::config::StoredAudio;
-use tandem_state::{CallId, Cause, Command, NodeEpoch, Quality, TenantId};
+use tandem_state::{CallId, Cause, Command, NodeEpoch, Quality, StreamQuality, TenantId};
 use tandem_switching::call::{self, Effect, ResolveRequest};
 use tandem_switching::failover::takeover;
 use tandem_switching::features::linked_calls;
@@ -300,7 +301,7 @@ const APPLIED_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
 /// The time that an ending call waits for its media statistics.
 const COUNTERS_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
 
-/// The call quality for the CDR: the worse of the two directions.
+/// The call quality for the CDR.
 fn quality_stats(counters: &SessionCounters) -> Quality {
     let mut packets = counters.ends.iter().map(|end| end.received.packets);
     let (caller_packets, callee_packets) = (packets.next().unwrap_or(0), packets.sum());
@@ -312,5 +313,16 @@ fn quality_stats(counters: &SessionCounters) -> Quality {
         longest_gap_ms: worst.longest_gap_ms,
         caller_packets,
         callee_packets,
+        media_bytes: counters.ends.iter().map(|end| end.received.octets + end.sent.octets).sum(),
+        from_caller: stream_quality(counters.ends.iter().take(1)),
+        from_callee: stream_quality(counters.ends.iter().skip(1)),
     }
+}
+
+/// The worst quality of the audio that arrived at these ends.
+fn stream_quality<'a>(ends: impl Iterator<Item = &'a EndCounters>) -> Option<StreamQuality> {
+    let each = ends.map(|end| quality::quality(&end.received, end.rtt_us, Impairment::G711));
+    let worst = each.fold(None, quality::worse)?;
+    let mos_x100 = u16::try_from(worst.mos_x100).unwrap_or(u16::MAX);
+    Some(StreamQuality { mos_x100, loss_ppm: worst.loss_ppm, jitter_us: worst.jitter_us })
 }

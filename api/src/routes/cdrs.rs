@@ -1,8 +1,9 @@
 //! Call detail records (CDRs).
 
 use serde::Deserialize;
-use tandem_cluster::archive::{Archive, ArchiveError, CdrQuery, Page};
-use tandem_state::{Cdr, ClusterTime, TenantId};
+use serde::de::DeserializeOwned;
+use tandem_cluster::archive::{CdrFilter, CdrQuery};
+use tandem_state::{ClusterTime, TenantId};
 use utoipa::IntoParams;
 
 use super::Shared;
@@ -18,94 +19,125 @@ use crate::views::CdrView;
 
 type Cdrs = Result<JsonResponse<List<CdrView>>, Problem>;
 
-/// Filters CDRs by start time.
+/// Conditions on CDRs. An empty value is no condition.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct CdrFilter {
+pub(crate) struct CdrConditions {
     /// Only calls that started at or after this time (RFC 3339).
     #[param(format = DateTime)]
     since: Option<String>,
     /// Only calls that started before this time (RFC 3339).
     #[param(format = DateTime)]
     until: Option<String>,
+    /// Only calls from or to this extension or phone number. The plus sign, spaces and punctuation do not count.
+    number: Option<String>,
+    /// Only calls from this number.
+    from: Option<String>,
+    /// Only calls to this number.
+    to: Option<String>,
+    /// Only calls that this trunk carried, or was the last to be tried for.
+    trunk: Option<String>,
+    /// `answered` or `not_answered`.
+    status: Option<String>,
+    /// Only calls with this hangup cause, such as `busy`.
+    cause: Option<String>,
+    /// `internal`, `inbound` or `outbound`.
+    direction: Option<String>,
+    /// Only the attempts of the call with this ID. They come on one page.
+    call: Option<String>,
+    /// Only calls that have this text in a number, a name or the trunk, in any case.
+    q: Option<String>,
+}
+
+impl CdrConditions {
+    fn filter(&self) -> Result<CdrFilter, Problem> {
+        let given = |value: &Option<String>| value.clone().filter(|text| !text.trim().is_empty());
+        let is_answered = |status: String| match status.as_str() {
+            "answered" | "not_answered" => Ok(status == "answered"),
+            _ => Err(Problem::bad_parameter("status", "status must be answered or not_answered")),
+        };
+        let call =
+            |id: String| id.parse().map_err(|_| Problem::bad_parameter("call", "call must be a call ID"));
+        Ok(CdrFilter {
+            tenants: None,
+            extension: None,
+            number: given(&self.number),
+            from: given(&self.from),
+            to: given(&self.to),
+            trunk: given(&self.trunk),
+            cause: given(&self.cause).map(|name| variant("cause", name)).transpose()?,
+            is_answered: given(&self.status).map(is_answered).transpose()?,
+            direction: given(&self.direction).map(|name| variant("direction", name)).transpose()?,
+            call: given(&self.call).map(call).transpose()?,
+            text: given(&self.q),
+        })
+    }
+}
+
+/// Parses the name of an enum's variant. The error lists the valid names.
+fn variant<T: DeserializeOwned>(parameter: &str, name: String) -> Result<T, Problem> {
+    serde_json::from_value(name.into()).map_err(|error| Problem::bad_parameter(parameter, error.to_string()))
 }
 
 /// List all CDRs
 ///
-/// Returns the call detail records of all tenants, newest first.
-#[utoipa::path(get, path = "/v1/cdrs", tag = "cdrs", params(CdrFilter, PageQuery, ReadConsistency),
+/// Returns the call detail records of all tenants, or of a reseller and its customers, newest first. A page of a search
+/// can be short or empty although more follow, so continue until `next_cursor` is `null`.
+#[utoipa::path(get, path = "/v1/cdrs", tag = "cdrs", params(CdrConditions, PageQuery, ReadConsistency),
     responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list_all(
     api: Shared,
     session: Session,
-    Query(filter): Query<CdrFilter>,
+    Query(conditions): Query<CdrConditions>,
     Query(page): Query<PageQuery>,
 ) -> Cdrs {
-    session.require_operator()?;
-    read(&api, &session, None, &filter, &page).await
+    read(&api, &session, None, &conditions, &page).await
 }
 
 /// List a tenant's CDRs
 ///
-/// Returns call detail records, newest first. Users see only those of their own extension. Their pages can be short or
-/// empty although more follow, so continue until `next_cursor` is `null`.
+/// Returns call detail records, newest first. Users see only those of their own extension. A page of a search can be
+/// short or empty although more follow, so continue until `next_cursor` is `null`.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/cdrs", tag = "cdrs",
-    params(("tenant" = String, Path), CdrFilter, PageQuery, ReadConsistency),
+    params(("tenant" = String, Path), CdrConditions, PageQuery, ReadConsistency),
         responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list(
     api: Shared,
     session: Session,
     Path(tenant): Path<String>,
-    Query(filter): Query<CdrFilter>,
+    Query(conditions): Query<CdrConditions>,
     Query(page): Query<PageQuery>,
 ) -> Cdrs {
     let (tenant, _) = session.tenant(&tenant)?;
-    read(&api, &session, Some(tenant), &filter, &page).await
+    read(&api, &session, Some(tenant), &conditions, &page).await
 }
 
 async fn read(
     api: &Api,
     session: &Session,
     tenant: Option<TenantId>,
-    filter: &CdrFilter,
+    conditions: &CdrConditions,
     page: &PageQuery,
 ) -> Cdrs {
     let query = CdrQuery {
         tenant,
-        since: parse_time("since", filter.since.as_deref())?,
-        until: parse_time("until", filter.until.as_deref())?,
+        since: parse_time("since", conditions.since.as_deref())?,
+        until: parse_time("until", conditions.until.as_deref())?,
         cursor: page.cursor().map(str::to_owned),
         limit: page.limit()?,
     };
-    let (archive, only) = (api.cluster.archive(), session.only_extension().map(str::to_owned));
-    let found = super::blocking(move || match only {
-        Some(extension) => read_for_extension(&archive, query, &extension),
-        None => archive.cdrs(&query),
-    });
-    let found = found.await??;
-    let items = found.items.iter().map(|cdr| CdrView::of(&session.view, cdr)).collect();
+    let mut filter = conditions.filter()?;
+    filter.extension = session.only_extension().map(str::to_owned);
+    if tenant.is_none() && !session.is_operator() {
+        let all = session.view.tenants.by_name.values().copied();
+        filter.tenants = Some(all.filter(|id| session.can_see_tenant(*id)).collect());
+    }
+    let archive = api.cluster.archive();
+    let found = super::blocking(move || archive.search_cdrs(&query, &filter)).await??;
+    let view = if session.is_operator() { CdrView::for_operator } else { CdrView::of };
+    let items = found.items.iter().map(|cdr| view(&session.view, cdr)).collect();
     Ok(session.respond(List { items, next_cursor: found.next_cursor }))
 }
-
-/// Reads the CDRs of one extension. A page can be short although more follow.
-fn read_for_extension(
-    archive: &Archive,
-    mut query: CdrQuery,
-    extension: &str,
-) -> Result<Page<Cdr>, ArchiveError> {
-    for _ in 0..PAGES_MAX {
-        let Page { mut items, next_cursor } = archive.cdrs(&query)?;
-        items.retain(|cdr| cdr.from.number == extension || cdr.to.number == extension);
-        if !items.is_empty() || next_cursor.is_none() {
-            return Ok(Page { items, next_cursor });
-        }
-        query.cursor = next_cursor;
-    }
-    Ok(Page { items: Vec::new(), next_cursor: query.cursor })
-}
-
-/// Maximum number of pages that one request scans for an extension's CDRs.
-const PAGES_MAX: usize = 50;
 
 /// Parses an optional RFC 3339 query parameter.
 pub(super) fn parse_time(name: &str, text: Option<&str>) -> Result<Option<ClusterTime>, Problem> {

@@ -3,14 +3,18 @@
 //! `apply` passes records to [`store::ArchiveStore`]. They collect in a [`queue`], and the [`writer`] thread writes
 //! them to one segment store per stream and then to the [`index`]. Reads use the index and verify each record's
 //! checksum. A lost, corrupt or bloated index is rebuilt from the segments while the node runs ([`rebuild`]).
-//! Meanwhile, reads that need it fail with [`ArchiveError::Rebuilding`].
+//! Meanwhile, reads that need it fail with [`ArchiveError::Rebuilding`]. Searches and reports use the
+//! [`catalog`].
 
+mod catalog;
 pub(crate) mod index;
 mod queue;
 mod rebuild;
 pub(crate) mod record;
+mod search;
 pub(crate) mod sled_index;
 pub(crate) mod store;
+mod traffic;
 mod verify;
 mod writer;
 
@@ -19,7 +23,10 @@ use std::sync::Arc;
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, AuditRecord, Stream};
 use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, TenantId};
 
+use self::index::Index as _;
 use crate::storage::segment::SegmentError;
+pub use search::CdrFilter;
+pub use traffic::{Dimension, Group, Totals, Traffic};
 pub(crate) use verify::STILL_VERIFYING;
 
 /// A read handle. Its methods block briefly on file reads. They see every record that was applied before the call.
@@ -113,6 +120,11 @@ impl Archive {
             items.push(self.cdr(seq)?);
         }
         Ok(Page { items, next_cursor })
+    }
+
+    /// The period in which all CDRs started. `None` if there are none.
+    pub fn cdr_span(&self) -> Result<Option<std::ops::Range<ClusterTime>>, ArchiveError> {
+        self.shared.current_index()?.cdr_span()
     }
 
     /// The CDRs of a call, in the order of their attempts.

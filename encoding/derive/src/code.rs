@@ -190,7 +190,7 @@ fn downgrade(fields: &[Numbered<Field>]) -> TokenStream {
     let each = fields.iter().map(|Numbered { since, item, .. }| {
         let variable = &item.variable;
         let downgrades = quote!(::tandem_encoding::Record::downgrade(#variable, version)?;);
-        if *since <= 1 {
+        if since.to_string() == "1" {
             return downgrades;
         }
         quote! {

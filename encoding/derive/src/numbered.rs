@@ -7,8 +7,8 @@ use syn::{Attribute, DataEnum, Error, Fields, FieldsUnnamed, Ident, LitInt, Toke
 /// A field or variant with its number.
 pub(crate) struct Numbered<T> {
     pub(crate) number: u32,
-    /// The state machine version that introduced it.
-    pub(crate) since: u16,
+    /// The state machine version that introduced it, as an expression of type `u16`.
+    pub(crate) since: TokenStream,
     pub(crate) item: T,
 }
 
@@ -52,7 +52,7 @@ fn numbered<T>(attributes: &[Attribute], at: impl ToTokens, item: T) -> syn::Res
     let (number, since) = attribute.parse_args_with(|input: syn::parse::ParseStream<'_>| {
         let number = input.parse::<LitInt>()?.base10_parse::<u32>()?;
         if input.is_empty() {
-            return Ok((number, 1));
+            return Ok((number, quote::quote!(1)));
         }
         input.parse::<Token![,]>()?;
         let word: Ident = input.parse()?;
@@ -60,7 +60,7 @@ fn numbered<T>(attributes: &[Attribute], at: impl ToTokens, item: T) -> syn::Res
             return Err(Error::new_spanned(word, "only `since` may follow the number"));
         }
         input.parse::<Token![=]>()?;
-        Ok((number, input.parse::<LitInt>()?.base10_parse::<u16>()?))
+        Ok((number, input.parse::<TokenStream>()?))
     })?;
     if number == 0 {
         return Err(Error::new_spanned(attribute, "numbers start at 1"));

@@ -4,8 +4,8 @@ use serde::Serialize;
 use tandem_encoding::Record;
 
 use super::{CallDirection, Party};
-use crate::billing::Charge;
 use crate::billing::money::Money;
+use crate::billing::{CarrierCost, Charge};
 use crate::ids::*;
 use crate::trunks::CarrierResponse;
 
@@ -51,7 +51,7 @@ pub struct AttemptEnd {
     pub cause: Cause,
 }
 
-/// Why a call or attempt ended. `switching::refusal` maps it to a SIP status and reason.
+/// Why a call or attempt ended. [`super::response_for`] maps it to a SIP status and reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cause {
@@ -162,6 +162,26 @@ pub struct Quality {
     /// Packets from the callee.
     #[n(6)]
     pub callee_packets: u64,
+    /// RTP octets received from and sent to all parties, including RTP headers.
+    #[n(7, since = 3)]
+    pub media_bytes: u64,
+    /// The audio that arrived from the caller, if any did.
+    #[n(8, since = 3)]
+    pub from_caller: Option<StreamQuality>,
+    /// The audio that arrived from the callee, if any did.
+    #[n(9, since = 3)]
+    pub from_callee: Option<StreamQuality>,
+}
+
+/// The quality of one direction of a call. The units are those of [`Quality`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
+pub struct StreamQuality {
+    #[n(1)]
+    pub mos_x100: u16,
+    #[n(2)]
+    pub loss_ppm: u32,
+    #[n(3)]
+    pub jitter_us: u32,
 }
 
 /// An authenticated call that was refused before any target was tried, or an emergency call that took place without a
@@ -248,4 +268,26 @@ pub struct Cdr {
     /// The rate deck and tariff that were applied.
     #[n(21, since = 2)]
     pub charge: Option<Charge>,
+    /// Each carrier that was tried, in order, without its rate.
+    #[n(22, since = 3)]
+    pub carriers: Vec<CarrierResponse>,
+    /// `None` if the attempt is unanswered, or its trunk has no rate deck.
+    #[n(23, since = 3)]
+    pub carrier_cost: Option<CarrierCost>,
+}
+
+impl Cdr {
+    /// The final SIP status: the last carrier's, or else the one that stands for the cause.
+    pub fn sip_code(&self) -> u16 {
+        let of_cause = || super::response_for_direction(self.direction, self.cause).status;
+        match self.answer {
+            Some(_) => 200,
+            None => self.last_carrier().and_then(CarrierResponse::failure).unwrap_or_else(of_cause),
+        }
+    }
+
+    /// The response of the carrier that had the attempt when it ended.
+    pub fn last_carrier(&self) -> Option<&CarrierResponse> {
+        self.carriers.last().filter(|last| last.trunk == self.trunk)
+    }
 }

@@ -55,7 +55,7 @@ pub struct Party {
 }
 
 /// The direction of a call, from the tenant's point of view.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum CallDirection {
     /// Between extensions of the tenant.

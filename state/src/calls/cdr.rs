@@ -11,6 +11,7 @@ use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::{FIRST_APPLY_VERSION, State};
+use crate::trunks::CarrierResponse;
 
 impl State {
     /// Removes a call from the tables and writes its CDRs. Open attempts end now, with `cause` if it is given. Returns
@@ -65,6 +66,9 @@ impl State {
         for attempt in call.attempts.values() {
             self.record_attempt_end(step, attempt);
             let mut cdr = cdr_of(&call, attempt, &currency, step.now);
+            if self.apply_version < 3 {
+                cdr.carriers.clear();
+            }
             last = cdr.cause;
             self.settle(step, &mut cdr, call.initiator(call.payer(attempt)));
             step.effects.push(Publication::Cdr(Box::new(cdr)));
@@ -181,6 +185,8 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
         epoch: call.epoch,
         quality: attempt.quality,
         charge: attempt.charge.clone(),
+        carriers: attempt.carriers.iter().map(|one| CarrierResponse { rate: None, ..one.clone() }).collect(),
+        carrier_cost: attempt.carrier_cost(billed_s),
     }
 }
 
@@ -211,6 +217,8 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
         epoch: CallEpoch(1),
         quality: None,
         charge: None,
+        carriers: Vec::new(),
+        carrier_cost: None,
     }
 }
 

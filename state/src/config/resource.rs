@@ -19,6 +19,7 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
 pub use crate::billing::cdr_feed::{CdrFeed, CdrFormat};
+pub use crate::billing::exchange_rate::ExchangeRate;
 pub use crate::billing::invoice::Invoice;
 pub use crate::billing::issuer::Issuer;
 pub use crate::billing::plan::Plan;
@@ -93,6 +94,7 @@ macro_rules! for_each_provider_resource {
             18 issuers Issuer,
             20 cdr_feeds CdrFeed,
             21 spend_caps SpendCap,
+            30 exchange_rates ExchangeRate,
         }
     };
 }
@@ -353,18 +355,23 @@ pub trait ResourceTable: Resource + Into<AnyResource> {
     fn rows_mut(of: &mut Resources) -> &mut Rows<Self>;
 }
 
+/// The state machine version from which a cluster accepts the resource type with this number.
+const fn introduced_in(number: u32) -> u16 {
+    if number <= 26 { 1 } else { 3 }
+}
+
 macro_rules! list {
     ($($number:tt $list:ident $type:ident,)*) => {
         /// A resource type.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
         pub enum Kind {
-            $(#[n($number)] $type,)*
+            $(#[n($number, since = introduced_in($number))] $type,)*
         }
 
         /// A resource of any kind.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
         pub enum AnyResource {
-            $(#[n($number)] $type(#[n(1)] $type),)*
+            $(#[n($number, since = introduced_in($number))] $type(#[n(1)] $type),)*
         }
 
         /// The tables of all resource types.

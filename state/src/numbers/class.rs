@@ -122,7 +122,7 @@ fn without_zero(number: &str) -> Option<String> {
 }
 
 /// The prefix that identifies a number's country.
-pub(crate) fn country(number: &str) -> &str {
+pub fn country(number: &str) -> &str {
     // Many countries share +1, and differ by area code.
     let island =
         listed(number).filter(|(prefix, _)| number.starts_with("+1") && prefix.len() == "+1242".len());

@@ -3,11 +3,12 @@
 use serde::Serialize;
 use tandem_encoding::Record;
 
+use crate::billing::CarrierRate;
 use crate::calls::{Attempt, Call, LegDirection, LegRecord};
 use crate::ids::ClusterTime;
 
 /// One carrier's response to an attempt.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct CarrierResponse {
     #[n(1)]
     pub trunk: String,
@@ -17,9 +18,20 @@ pub struct CarrierResponse {
     /// The SIP status with which the carrier refused the call; 408 if it did not respond.
     #[n(3)]
     pub refused: Option<u16>,
+    /// The carrier's rate, if the trunk has a rate deck and the carrier accepted the call.
+    #[n(4, since = 3)]
+    pub rate: Option<Box<CarrierRate>>,
+    /// The SIP status of a failure that concerns the callee, such as 486 or 404. It does not count against the trunk.
+    #[n(5, since = 3)]
+    pub rejected: Option<u16>,
 }
 
 impl CarrierResponse {
+    /// The SIP status with which the call failed at this carrier.
+    pub fn failure(&self) -> Option<u16> {
+        self.rejected.or(self.refused)
+    }
+
     /// Whether the carrier has accepted or refused the call yet.
     pub(crate) fn is_decided(&self) -> bool {
         self.pdd_ms.is_some() || self.refused.is_some()
@@ -33,7 +45,7 @@ impl Attempt {
             return None;
         }
         if self.carriers.last().is_none_or(|last| last.trunk != self.trunk) {
-            self.carriers.push(CarrierResponse { trunk: self.trunk.clone(), pdd_ms: None, refused: None });
+            self.carriers.push(CarrierResponse { trunk: self.trunk.clone(), ..CarrierResponse::default() });
         }
         self.carriers.last_mut()
     }

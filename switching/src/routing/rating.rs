@@ -8,10 +8,10 @@ use jiff::{Timestamp, ToSpan};
 use tandem_callflow::step::Schedule;
 use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::billing::rates::Rates;
-use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant};
+use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant, Trunk};
 use tandem_state::{
-    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, PriceStep, RESERVATION_S, ResellerCharge,
-    TenantId, WHOLE_TENANT,
+    CarrierRate, Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, PriceStep, RESERVATION_S,
+    ResellerCharge, TenantId, WHOLE_TENANT,
 };
 
 use crate::context::NodeContext;
@@ -185,6 +185,21 @@ pub(crate) fn current_price(
     number: &str,
 ) -> Result<Option<Price>, Cause> {
     price_at(ctx, tenant, deck, number, ctx.now.cluster)
+}
+
+/// The carrier's rate for a number; `None` if the trunk has no rate deck, or the deck has no such rate.
+pub(crate) fn carrier_rate(
+    ctx: &NodeContext<'_>,
+    tenant: TenantId,
+    trunk: &Trunk,
+    number: &str,
+) -> Option<CarrierRate> {
+    let deck = ctx.view.find::<RateDeck>(TenantId::PROVIDER, &trunk.rate_deck)?;
+    let price = current_price(ctx, ctx.view.tenant(tenant)?, &deck.name, number).ok()??;
+    Some(CarrierRate {
+        currency: deck.currency.clone(),
+        charge: price.charged(NumberClass::International, 0),
+    })
 }
 
 /// Re-rates an answered call with the current rate decks, giving each payer's cost, so that a CDR's charge can be

@@ -19,7 +19,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::config::{Login, Network, Number, NumberTarget, Proxy, Trunk};
-use tandem_state::{CallDirection, Cause, Charge, Flow, Party, State, TenantId, Transport};
+use tandem_state::{CallDirection, CarrierRate, Cause, Charge, Flow, Party, State, TenantId, Transport};
 
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
@@ -49,6 +49,8 @@ pub struct TrunkLine {
     pub(crate) called: String,
     /// The tenant's charge for this leg.
     pub(crate) charge: Option<Charge>,
+    /// What the carrier charges for this leg.
+    pub(crate) carrier_rate: Option<Box<CarrierRate>>,
     /// The allowed codecs; empty allows all.
     pub(crate) codecs: Vec<String>,
     /// Custom headers for the trunk's calls.
@@ -162,7 +164,8 @@ fn route_outbound(
     let hops = taken.iter().flat_map(|offer| {
         // An emergency call does not wait for a channel reservation.
         let has_channel_limit = offer.trunk.channels.is_some() && !is_emergency;
-        let hops = targets(ctx, offer.trunk, &to, caller, charge.as_ref()).into_iter();
+        let rate = rating::carrier_rate(ctx, tenant, offer.trunk, &to.number);
+        let hops = targets(ctx, offer.trunk, &to, caller, (charge.as_ref(), rate.as_ref())).into_iter();
         hops.map(move |hop| Target { has_channel_limit, ..hop })
     });
     let mut hops: Vec<Target> = hops.collect();
@@ -194,7 +197,7 @@ fn targets(
     trunk: &Trunk,
     to: &Party,
     caller: Caller<'_>,
-    charge: Option<&Charge>,
+    (charge, carrier_rate): (Option<&Charge>, Option<&CarrierRate>),
 ) -> Vec<Target> {
     let number = called_number(trunk, &to.number);
     let target = |(proxy, hop): (Proxy<'_>, Hop)| {
@@ -204,6 +207,7 @@ fn targets(
             caller_id: caller_id::outbound(&host, &number, trunk, caller),
             called: format!("sip:{number}@{host}"),
             charge: charge.cloned(),
+            carrier_rate: carrier_rate.cloned().map(Box::new),
             ..trunk_line(trunk)
         });
         let flow = flow(ctx, hop, proxy.host)?;
@@ -359,6 +363,7 @@ impl TrunkLine {
             caller_id: caller_id::outbound("", "", &Trunk::default(), placeholder),
             called: String::new(),
             charge: None,
+            carrier_rate: None,
             codecs: Vec::new(),
             headers: BTreeMap::new(),
             networks: Vec::new(),

@@ -56,6 +56,12 @@ pub(crate) struct CdrRange {
     pub(crate) before: Option<(ClusterTime, u64)>,
 }
 
+impl CdrRange {
+    pub(crate) fn contains(&self, start: ClusterTime) -> bool {
+        self.since.is_none_or(|since| start >= since) && self.until.is_none_or(|until| start < until)
+    }
+}
+
 /// An index over the archive's segments.
 pub(crate) trait Index: Send + Sync {
     /// Adds records in order.

@@ -2,8 +2,10 @@
 //!
 //! Keys: `L stream seq` -> location; `T tenant start seq`, `A start seq` (CDRs by time); `C call attempt seq`; `G
 //! tenant entry` -> seq (the ledger); `E position index` -> seq; `N stream` -> next number. Numbers are big endian, so
-//! that keys sort numerically.
+//! that keys sort numerically. The [`catalog`](super::catalog) adds rows of its own.
 
+use std::collections::BTreeSet;
+use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
@@ -22,6 +24,11 @@ use crate::version::read_stored;
 pub(crate) struct SledIndex {
     db: sled::Db,
 }
+
+/// A key and its value.
+type Row = (sled::IVec, sled::IVec);
+/// A CDR's start time and sequence number, and its tenant if the row names it.
+type CdrRow = ((ClusterTime, u64), Option<TenantId>);
 
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
 /// An index below this size never counts as bloated.
@@ -82,7 +89,77 @@ impl SledIndex {
         self.db.size_on_disk().is_ok_and(|bytes| bytes > limit)
     }
 
-    fn get_u64(&self, key: &[u8]) -> Result<Option<u64>, ArchiveError> {
+    pub(super) fn get(&self, key: &[u8]) -> Result<Option<sled::IVec>, ArchiveError> {
+        self.db.get(key).map_err(storage_error)
+    }
+
+    /// Writes all rows or none.
+    pub(super) fn insert_all(&self, rows: Vec<(Vec<u8>, Vec<u8>)>) -> Result<(), ArchiveError> {
+        let mut batch = sled::Batch::default();
+        rows.into_iter().for_each(|(key, value)| batch.insert(key, value));
+        catch_panic(|| self.db.apply_batch(batch))
+    }
+
+    pub(super) fn rows(
+        &self,
+        keys: Range<Vec<u8>>,
+    ) -> impl Iterator<Item = Result<Row, ArchiveError>> + use<> {
+        self.db.range(keys).map(|row| row.map_err(storage_error))
+    }
+
+    /// The CDRs in the range whose keys are `prefix start seq`, newest first.
+    pub(super) fn cdrs_under(
+        &self,
+        prefix: &[u8],
+        range: &CdrRange,
+        limit: usize,
+    ) -> Result<Vec<CdrRow>, ArchiveError> {
+        let since = range.since.unwrap_or_default();
+        let until = range.until.unwrap_or(ClusterTime(u64::MAX));
+        let end = (until, 0).min(range.before.unwrap_or((ClusterTime(u64::MAX), u64::MAX)));
+        let from = [prefix, &time(since), &seq(0)].concat();
+        let to = [prefix, &time(end.0), &seq(end.1)].concat();
+        if from >= to {
+            return Ok(Vec::new());
+        }
+        let mut found = Vec::new();
+        for row in self.db.range(from..to).rev().take(limit) {
+            let (key, value) = row.map_err(storage_error)?;
+            let start = number(&key, prefix.len()).zip(number(&key, prefix.len() + 8));
+            let tenant = value.first_chunk().map(|id| TenantId(u32::from_be_bytes(*id)));
+            found.extend(start.map(|(start, seq)| ((ClusterTime(start), seq), tenant)));
+        }
+        Ok(found)
+    }
+
+    /// The CDRs in the range of these tenants, or of all, newest first.
+    pub(super) fn cdrs_of_tenants(
+        &self,
+        tenants: Option<&BTreeSet<TenantId>>,
+        range: &CdrRange,
+        limit: usize,
+    ) -> Result<Vec<CdrRow>, ArchiveError> {
+        let Some(tenants) = tenants else { return self.cdrs_under(b"A", range, limit) };
+        let mut found = Vec::new();
+        for tenant in tenants {
+            found.extend(self.cdrs_under(&join(b'T', &[&tenant.0.to_be_bytes()]), range, limit)?);
+            found.sort_by_key(|(position, _)| std::cmp::Reverse(*position));
+            found.truncate(limit);
+        }
+        Ok(found)
+    }
+
+    pub(super) fn cdr_span(&self) -> Result<Option<Range<ClusterTime>>, ArchiveError> {
+        let start = |row: Option<sled::Result<Row>>| {
+            let row = row.transpose().map_err(storage_error)?;
+            Ok::<_, ArchiveError>(row.and_then(|(key, _)| number(&key, 1)).map(ClusterTime))
+        };
+        let (first, last) =
+            (start(self.db.scan_prefix(b"A").next())?, start(self.db.scan_prefix(b"A").next_back())?);
+        Ok(first.zip(last).map(|(first, last)| first..last.plus_ms(1)))
+    }
+
+    pub(super) fn get_u64(&self, key: &[u8]) -> Result<Option<u64>, ArchiveError> {
         Ok(self.db.get(key).map_err(storage_error)?.and_then(|value| number(&value, 0)))
     }
 }
@@ -141,21 +218,7 @@ impl Index for SledIndex {
             Some(tenant) => join(b'T', &[&tenant.0.to_be_bytes()]),
             None => vec![b'A'],
         };
-        let since = range.since.unwrap_or_default();
-        let until = range.until.unwrap_or(ClusterTime(u64::MAX));
-        let end = (until, 0).min(range.before.unwrap_or((ClusterTime(u64::MAX), u64::MAX)));
-        let from = [prefix.as_slice(), &time(since), &seq(0)].concat();
-        let to = [prefix.as_slice(), &time(end.0), &seq(end.1)].concat();
-        if from >= to {
-            return Ok(Vec::new());
-        }
-        let mut found = Vec::new();
-        for row in self.db.range(from..to).rev().take(limit) {
-            let (key, _) = row.map_err(storage_error)?;
-            let start = number(&key, prefix.len()).zip(number(&key, prefix.len() + 8));
-            found.extend(start.map(|(start, seq)| (ClusterTime(start), seq)));
-        }
-        Ok(found)
+        Ok(self.cdrs_under(&prefix, range, limit)?.into_iter().map(|(position, _)| position).collect())
     }
 
     fn cdrs_of_call(&self, call: CallId) -> Result<Vec<u64>, ArchiveError> {

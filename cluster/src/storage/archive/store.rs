@@ -29,6 +29,8 @@ pub(crate) struct ArchiveShared {
     pub(super) queue: Queue,
     progress: Mutex<Progress>,
     pub(super) progressed: Condvar,
+    /// Held while the CDR catalogue is being changed.
+    pub(super) catalog_writer: Mutex<()>,
 }
 
 /// Whether the index can be queried.
@@ -91,6 +93,7 @@ impl ArchiveStore {
             queue: Queue::default(),
             progress: Mutex::default(),
             progressed: Condvar::new(),
+            catalog_writer: Mutex::default(),
         });
         let health = Arc::clone(health);
         let writer = Writer { stores, shared: Arc::clone(&shared), health, index_path, rebuild };
@@ -225,16 +228,16 @@ impl ArchiveSync {
 }
 
 impl ArchiveShared {
-    pub(crate) fn index(&self) -> Result<Arc<dyn Index>, ArchiveError> {
+    pub(crate) fn index(&self) -> Result<Arc<SledIndex>, ArchiveError> {
         match &*self.index.read().unwrap_or_else(PoisonError::into_inner) {
-            IndexState::Ready(index) => Ok(Arc::clone(index) as Arc<dyn Index>),
+            IndexState::Ready(index) => Ok(Arc::clone(index)),
             IndexState::Rebuilding(percent) => Err(ArchiveError::Rebuilding { percent: *percent }),
             IndexState::Closed => Err(closed()),
         }
     }
 
     /// The index, after waiting for it to include the records queued before this call.
-    pub(crate) fn current_index(&self) -> Result<Arc<dyn Index>, ArchiveError> {
+    pub(crate) fn current_index(&self) -> Result<Arc<SledIndex>, ArchiveError> {
         let index = self.index()?;
         self.wait_indexed();
         Ok(index)

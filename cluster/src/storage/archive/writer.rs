@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::ArchiveError;
-use super::index::IndexEntry;
+use super::index::{Index as _, IndexEntry};
 use super::queue::WriteBatch;
 use super::rebuild::{Rebuild, RebuildStep, index_entries};
 use super::record::{STREAMS, ordinal};

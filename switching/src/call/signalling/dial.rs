@@ -176,12 +176,15 @@ impl Call {
         Some(self.other_attempts.iter_mut().find(is_match).unwrap_or(&mut self.attempt))
     }
 
-    /// Records the post-dial delay. A response about the callee shows that the carrier accepted the call.
+    /// Records the post-dial delay and the carrier's rate. A response about the callee shows that the carrier accepted
+    /// the call.
     fn record_post_dial_delay(&mut self, now: Now, id: LegId) {
         let invited_at_ms = self.leg_mut(id).map_or(0, |leg| leg.invited_at_ms);
         let waited = u32::try_from(now.steady_ms.saturating_sub(invited_at_ms)).unwrap_or(u32::MAX);
+        let rate = self.leg_mut(id).and_then(|leg| leg.trunk_line.as_ref()?.carrier_rate.clone());
         if let Some(carried) = self.trunk_attempt(id).and_then(Attempt::carrier) {
             carried.pdd_ms.get_or_insert(waited);
+            carried.rate = rate;
         }
     }
 
@@ -352,6 +355,9 @@ impl Call {
             300..=699 if self.has_replaces(id) && self.dial_next_flow(now, id) => {}
             300..=399 if self.follow_redirect(now, id, &message) => {}
             status => {
+                if let Some(carried) = self.trunk_attempt(id).and_then(Attempt::carrier) {
+                    carried.rejected = Some(status);
+                }
                 self.carrier_rejection = CarrierRejection::of(&message).filter(|_| self.is_trunk_leg(id));
                 let fails = if status < 600 { Call::on_target_failed } else { Call::on_global_failure };
                 fails(self, now, id, refusal::cause_of_status(status));

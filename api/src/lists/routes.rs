@@ -1,0 +1,128 @@
+//! Finds the list routes and their fields in the OpenAPI document, and documents the middleware's parameters there.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use serde_json::{Value, json};
+use tandem_billing::cdr::csv::COLUMNS as CDR_COLUMNS;
+
+use crate::problem::Problem;
+
+/// The middleware's parameters and their descriptions.
+const PARAMETERS: [(&str, &str); 5] = [
+    ("q", "Only items that have this text in any value, in any case."),
+    ("filter", "Only items whose fields have these values: `field:value`, separated by commas."),
+    ("sort", "The field to sort by. A leading `-` reverses the order."),
+    ("format", "`json`, or `csv` for a file with all matches."),
+    ("columns", "The fields of a CSV file, separated by commas. A dot selects a nested field."),
+];
+
+/// The lists that grow without limit. They are newest first.
+const ARCHIVE: [&str; 3] = ["cdrs", "ledger", "audit"];
+
+#[derive(Debug)]
+pub(crate) struct ListRoute {
+    /// The last segment of the path.
+    pub(super) name: String,
+    pub(super) is_paged: bool,
+    pub(super) is_archive: bool,
+    /// Whether the route implements `q` itself.
+    has_own_search: bool,
+    fields: Vec<String>,
+}
+
+static ROUTES: LazyLock<BTreeMap<String, ListRoute>> =
+    LazyLock::new(|| list_routes(&serde_json::to_value(crate::openapi::openapi()).unwrap_or_default()));
+
+pub(super) fn find(path: &str) -> Option<&'static ListRoute> {
+    ROUTES.get(path)
+}
+
+impl ListRoute {
+    /// Whether the middleware handles this parameter.
+    pub(super) fn adds(&self, parameter: &str) -> bool {
+        PARAMETERS.iter().any(|(name, _)| *name == parameter) && !(self.has_own_search && parameter == "q")
+    }
+
+    pub(super) fn is_asked_for(&self, query: &str) -> bool {
+        query.split('&').any(|pair| self.adds(pair.split('=').next().unwrap_or_default()))
+    }
+
+    /// Checks the name of a field, or the first part of a dotted path.
+    pub(super) fn field(&self, parameter: &str, path: &str) -> Result<String, Problem> {
+        let first = path.split('.').next().unwrap_or_default();
+        if self.fields.iter().any(|field| field == first)
+            || (self.name == "cdrs" && CDR_COLUMNS.contains(&path))
+        {
+            return Ok(path.to_owned());
+        }
+        let known = self.fields.join(", ");
+        Err(Problem::bad_parameter(parameter, format!("this list has no field {first:?}; it has {known}")))
+    }
+
+    pub(super) fn default_columns(&self) -> Vec<String> {
+        if self.name == "cdrs" { CDR_COLUMNS.map(str::to_owned).to_vec() } else { self.fields.clone() }
+    }
+}
+
+/// Routes that search an index and page it themselves. The middleware would have to read all of it.
+const EXCLUDED: [&str; 2] = ["/v1/search", "/v1/rate-decks/{key}/rates"];
+
+fn list_routes(document: &Value) -> BTreeMap<String, ListRoute> {
+    let route = |(path, item): (&String, &Value)| {
+        let list = resolve(document, item.pointer("/get/responses/200/content/application~1json/schema")?);
+        list.pointer("/properties/next_cursor").filter(|_| !EXCLUDED.contains(&path.as_str()))?;
+        let parameters = item.pointer("/get/parameters").and_then(Value::as_array).into_iter().flatten();
+        let names: Vec<&str> = parameters.filter_map(|one| one.get("name")?.as_str()).collect();
+        let name = path.rsplit('/').next()?.to_owned();
+        let route = ListRoute {
+            is_paged: names.contains(&"cursor"),
+            is_archive: ARCHIVE.contains(&name.as_str()),
+            has_own_search: names.contains(&"q"),
+            fields: readable_fields(document, list.pointer("/properties/items/items")?),
+            name,
+        };
+        Some((path.clone(), route))
+    };
+    document.get("paths").and_then(Value::as_object).into_iter().flatten().filter_map(route).collect()
+}
+
+fn resolve<'a>(document: &'a Value, schema: &'a Value) -> &'a Value {
+    let target = schema.get("$ref").and_then(Value::as_str).and_then(|name| name.strip_prefix('#'));
+    target.and_then(|pointer| document.pointer(pointer)).unwrap_or(schema)
+}
+
+fn readable_fields(document: &Value, schema: &Value) -> Vec<String> {
+    let schema = resolve(document, schema);
+    let parts = schema.get("allOf").and_then(Value::as_array).into_iter().flatten();
+    let own = schema.get("properties").and_then(Value::as_object).into_iter().flatten();
+    let own = own.filter(|(_, field)| field.get("writeOnly").is_none()).map(|(name, _)| name.clone());
+    parts.flat_map(|part| readable_fields(document, part)).chain(own).collect()
+}
+
+/// Adds the middleware's parameters, its CSV response and the field `total` to the published document.
+pub(crate) fn document(document: &mut Value) {
+    for (path, route) in ROUTES.iter() {
+        let operation = document.get_mut("paths").and_then(|paths| paths.get_mut(path)?.get_mut("get"));
+        let Some(operation) = operation.and_then(Value::as_object_mut) else { continue };
+        let parameter = |(name, description): &(&str, &str)| json!({"name": name, "in": "query", "description": description, "required": false, "schema": {"type": "string"}});
+        let added = PARAMETERS.iter().filter(|(name, _)| route.adds(name)).map(parameter);
+        if let Value::Array(parameters) = operation.entry("parameters").or_insert_with(|| json!([])) {
+            parameters.extend(added);
+        }
+        let content =
+            operation.get_mut("responses").and_then(|all| all.pointer_mut("/200/content")?.as_object_mut());
+        content.into_iter().for_each(|content| {
+            drop(content.insert("text/csv".into(), json!({"schema": {"type": "string"}})))
+        });
+    }
+    let schemas =
+        document.pointer_mut("/components/schemas").and_then(Value::as_object_mut).into_iter().flatten();
+    let lists = schemas.filter(|(name, _)| name.starts_with("List_"));
+    for fields in lists.filter_map(|(_, list)| list.get_mut("properties")?.as_object_mut()) {
+        fields.insert("total".to_owned(), json!({"type": "integer", "minimum": 0, "description": TOTAL}));
+    }
+}
+
+const TOTAL: &str = "Total. The number of all matches. Present if the request has `q`, `filter` or `sort`, except for \
+    CDRs, ledger entries and audit records in their own order. Example: `2000`.";

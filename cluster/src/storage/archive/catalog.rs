@@ -1,0 +1,122 @@
+//! The CDR catalogue: search terms and traffic rollups, derived from the archived CDRs.
+//!
+//! The catalogue's rows are in the index's database, so they are discarded and rebuilt with the index. The archive's
+//! writer does not maintain them: a background job and each query call [`Archive::update_catalog`]. One atomic batch
+//! adds the rows of some CDRs and moves the position, so each CDR counts once.
+//!
+//! Keys: `W term 0 start seq` -> tenant; `R ...` -> totals (see [`super::traffic`]); `P` -> the next CDR to add.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, PoisonError};
+
+use tandem_encoding::encode;
+use tandem_state::archive::{ArchivePayload, Stream};
+use tandem_state::{Cause, Cdr};
+
+use super::index::Index;
+use super::sled_index::SledIndex;
+use super::traffic::{self, Totals};
+use super::{Archive, ArchiveError};
+use crate::version::read_stored;
+
+const POSITION_KEY: &[u8] = b"P";
+/// The most CDRs in one batch. A batch briefly locks the index against the archive's writer.
+const BATCH_CDRS: usize = 500;
+const BATCH_BYTES: usize = 128 * 1024;
+/// A query waits for a catalogue that lags by at most this many CDRs.
+const QUERY_LAG_MAX: u64 = 20_000;
+
+/// What a CDR can be looked up by.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Term<'a> {
+    Number(&'a str),
+    Trunk(&'a str),
+    Cause(Cause),
+}
+
+impl Term<'_> {
+    /// The key prefix of the CDRs with this term.
+    pub(super) fn prefix(self) -> Vec<u8> {
+        let (kind, value) = match self {
+            Term::Number(number) => (b'n', plain_number(number).into_bytes()),
+            Term::Trunk(name) => (b't', name.as_bytes().to_vec()),
+            Term::Cause(cause) => (b'c', encode(&cause)),
+        };
+        [&[b'W', kind], value.as_slice(), &[0]].concat()
+    }
+
+    /// The term for a cause, unless that cause is too common to be worth a row.
+    pub(super) fn of_cause(cause: Cause) -> Option<Term<'static>> {
+        (cause != Cause::NormalClearing).then_some(Term::Cause(cause))
+    }
+}
+
+/// A number without its plus sign and the punctuation that people type.
+pub(super) fn plain_number(number: &str) -> String {
+    number.chars().filter(|c| !matches!(c, '+' | ' ' | '-' | '(' | ')' | '.' | '\0')).collect()
+}
+
+fn terms(cdr: &Cdr) -> impl Iterator<Item = Term<'_>> {
+    let trunk = (!cdr.trunk.is_empty()).then_some(Term::Trunk(&cdr.trunk));
+    let numbers = [Term::Number(&cdr.from.number), Term::Number(&cdr.to.number)];
+    numbers.into_iter().chain(trunk).chain(Term::of_cause(cdr.cause))
+}
+
+impl Archive {
+    /// Adds one batch of new CDRs to the catalogue. Returns how many are still missing.
+    pub fn update_catalog(&self) -> Result<u64, ArchiveError> {
+        let index = self.shared.index()?;
+        self.add_batch(&index, index.range(Stream::Cdrs)?.1)
+    }
+
+    /// The index, once its catalogue has every CDR that was applied before the call.
+    pub(super) fn current_catalog(&self) -> Result<Arc<SledIndex>, ArchiveError> {
+        let index = self.shared.current_index()?;
+        let (done, end) = (position(&index)?, index.range(Stream::Cdrs)?.1);
+        if end.saturating_sub(done) > QUERY_LAG_MAX {
+            return Err(ArchiveError::Rebuilding { percent: u8::try_from(done * 100 / end).unwrap_or(99) });
+        }
+        while position(&index)? < end {
+            self.add_batch(&index, end)?;
+        }
+        Ok(index)
+    }
+
+    fn add_batch(&self, index: &SledIndex, end: u64) -> Result<u64, ArchiveError> {
+        let _only_writer = self.shared.catalog_writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let first = position(index)?;
+        if first >= end {
+            return Ok(0);
+        }
+        let stored = self.shared.stored_from(Stream::Cdrs, first, BATCH_BYTES)?;
+        let (mut rows, mut rollups, mut next) = (Vec::new(), BTreeMap::<Vec<u8>, Totals>::new(), first);
+        for (seq, stored) in (first..end).zip(stored).take(BATCH_CDRS) {
+            if let ArchivePayload::Cdr(cdr) = stored.decode()?.payload {
+                let key = |term: Term<'_>| {
+                    [&term.prefix()[..], &cdr.start.0.to_be_bytes(), &seq.to_be_bytes()].concat()
+                };
+                rows.extend(terms(&cdr).map(|term| (key(term), cdr.tenant.0.to_be_bytes().to_vec())));
+                traffic::roll_up(&cdr, &mut rollups);
+            }
+            next = seq + 1;
+        }
+        if next == first {
+            return Err(ArchiveError::Storage(format!("CDR {first} cannot be read")));
+        }
+        for (key, mut totals) in rollups {
+            totals.add(&index.get(&key)?.map(|bytes| read_totals(&bytes)).transpose()?.unwrap_or_default());
+            rows.push((key, encode(&totals)));
+        }
+        rows.push((POSITION_KEY.to_vec(), next.to_be_bytes().to_vec()));
+        index.insert_all(rows)?;
+        Ok(end - next)
+    }
+}
+
+fn position(index: &SledIndex) -> Result<u64, ArchiveError> {
+    Ok(index.get_u64(POSITION_KEY)?.unwrap_or(0))
+}
+
+pub(super) fn read_totals(bytes: &[u8]) -> Result<Totals, ArchiveError> {
+    read_stored(bytes).map_err(|error| ArchiveError::Storage(error.to_string()))
+}
