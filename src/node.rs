@@ -10,6 +10,7 @@ mod fax_check;
 pub(crate) mod first_token;
 mod limits;
 mod logs;
+mod mailer;
 mod notify;
 pub(crate) mod pid;
 pub(crate) mod signals;
@@ -17,6 +18,7 @@ mod switch;
 mod watchdog;
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -79,7 +81,8 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let certificates = certificate::reloadable(config, &cluster, &services)?;
     let switch = switch::Switch::new(&cluster, services, service.clone(), shares, certificates.clone());
     let limits = Limits { connections_max: shares.api, ..Limits::default() };
-    let api = Api::new(cluster.clone(), switch.for_api(), prometheus, limits);
+    let mailer = Arc::new(mailer::RelayMailer(cluster.clone()));
+    let api = Api::new(cluster.clone(), switch.for_api(), mailer, prometheus, limits);
     let https = config.tls.is_some().then_some(certificates.server);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
     let serving = tokio::spawn(async {

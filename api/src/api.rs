@@ -13,6 +13,8 @@ use crate::connections::ClientPool;
 use crate::freshness::ConsistentReads;
 use crate::liveness::Liveness;
 use crate::login::LoginThrottle;
+use crate::mailer::Mailer;
+use crate::password_link::LinkLimits;
 use crate::problem::Problem;
 use crate::switch::Switch;
 
@@ -63,12 +65,14 @@ impl Default for Limits {
 pub struct Api {
     pub(crate) cluster: Cluster,
     pub(crate) switch: Arc<dyn Switch>,
+    pub(crate) mailer: Arc<dyn Mailer>,
     pub(crate) prometheus: PrometheusHandle,
     pub(crate) limits: Limits,
     pub(crate) streams: Arc<ClientPool<String>>,
     pub(crate) liveness: Arc<Liveness>,
     pub(crate) audit_queue: Arc<AuditQueue>,
     pub(crate) login_throttle: Arc<LoginThrottle>,
+    pub(crate) link_limits: Arc<LinkLimits>,
     pub(crate) backups: Arc<Semaphore>,
     consistent_reads: Arc<ConsistentReads>,
     stopping: Arc<watch::Sender<bool>>,
@@ -79,6 +83,7 @@ impl Api {
     pub fn new(
         cluster: Cluster,
         switch: Arc<dyn Switch>,
+        mailer: Arc<dyn Mailer>,
         prometheus: PrometheusHandle,
         limits: Limits,
     ) -> Api {
@@ -86,12 +91,14 @@ impl Api {
             liveness: Arc::default(),
             audit_queue: Arc::default(),
             login_throttle: Arc::default(),
+            link_limits: Arc::default(),
             consistent_reads: Arc::default(),
             streams: ClientPool::new(limits.streams_max),
             backups: Arc::new(Semaphore::new(limits.backups_max)),
             stopping: Arc::new(watch::Sender::new(false)),
             cluster,
             switch,
+            mailer,
             prometheus,
             limits,
         }

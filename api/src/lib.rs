@@ -7,7 +7,7 @@
 //! resource) and `views` (JSON types).
 //!
 //! This crate must not depend on SIP messages, RTP, actors or Raft internals. It reaches call control through
-//! [`Switch`].
+//! [`Switch`], and the mail relays through [`Mailer`].
 
 mod api;
 mod audit_queue;
@@ -19,13 +19,16 @@ mod console;
 mod freshness;
 mod liveness;
 mod login;
+mod mailer;
 pub mod media_file;
 mod metrics;
 mod openapi;
 mod page;
+mod password_link;
 mod problem;
 mod query;
 mod refusal_text;
+mod resale;
 mod response;
 mod rights;
 mod router;
@@ -42,6 +45,7 @@ mod warnings;
 
 pub use api::{Api, Limits};
 pub use console::has_console;
+pub use mailer::{LinkMail, MailFuture, Mailer};
 pub use openapi::{openapi, published as published_openapi};
 pub use page::List;
 pub use problem::Problem;

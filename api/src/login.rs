@@ -12,6 +12,7 @@ use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _};
 use subtle::ConstantTimeEq as _;
 use tandem_cluster::Cluster;
+use tandem_state::TenantId;
 use tandem_state::config::{User, is_password_hash};
 use tokio::sync::Semaphore;
 use totp_rs::{Builder, Secret};
@@ -126,7 +127,7 @@ pub(crate) fn verify_totp(secret: &str, code: &str, now_s: u64, used: u64) -> Op
     steps.find(|step| *step > used && factor.check(code, step * TOTP_STEP_S).is_some())
 }
 
-/// A key under which failed logins are counted.
+/// A key under which failed logins, or requests for password links, are counted.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ThrottleKey {
     /// One network and one account.
@@ -137,6 +138,10 @@ pub(crate) enum ThrottleKey {
     Account(String),
     /// A browser that has logged in to this account before.
     TrustedBrowser(String),
+    /// The invitations to one e-mail address.
+    Recipient(String),
+    /// The invitations from one tenant.
+    Sender(TenantId),
 }
 
 impl ThrottleKey {
@@ -170,8 +175,12 @@ const KEYS_MAX: usize = 100_000;
 impl ThrottleKey {
     fn free_failures(&self) -> u32 {
         match self {
-            ThrottleKey::NetworkAndAccount(..) | ThrottleKey::TrustedBrowser(_) => FREE_FAILURES,
-            ThrottleKey::Network(_) | ThrottleKey::Account(_) => FREE_FAILURES_SHARED,
+            ThrottleKey::NetworkAndAccount(..)
+            | ThrottleKey::TrustedBrowser(_)
+            | ThrottleKey::Recipient(_) => FREE_FAILURES,
+            ThrottleKey::Network(_) | ThrottleKey::Account(_) | ThrottleKey::Sender(_) => {
+                FREE_FAILURES_SHARED
+            }
         }
     }
 }
@@ -211,6 +220,15 @@ impl LoginThrottle {
             let before = if now.saturating_duration_since(one.last) > BACKOFF_MAX { 0 } else { one.count };
             *one = LoginFailures { count: before.saturating_add(1), last: now };
         }
+    }
+
+    /// Counts a request like a failed login. Returns `false`, and counts nothing, during the back-off.
+    pub(crate) fn admit(&self, keys: &[ThrottleKey], now: Instant) -> bool {
+        let is_admitted = self.backoff(keys, now).is_zero();
+        if is_admitted {
+            self.record_failure(keys, now);
+        }
+        is_admitted
     }
 
     /// Takes back the last attempt, which was counted in advance but did not fail.
@@ -279,6 +297,14 @@ mod tests {
         assert_eq!(flood.len() + many.len(), WAITING_MAX);
         drop((flood, many));
         assert!(enter(1).is_some());
+    }
+
+    #[test]
+    fn a_refused_request_does_not_extend_the_backoff() {
+        let (throttle, now) = (LoginThrottle::default(), Instant::now());
+        let keys = [ThrottleKey::Recipient("ann".into())];
+        assert_eq!((0..20).filter(|_| throttle.admit(&keys, now)).count(), 5);
+        assert!(throttle.admit(&keys, now + Duration::from_secs(1)));
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! The doc comment of a field has the form "Title. Description. Default: `x`. Example: `JSON`." The
 //! published document has these parts under their own keys, and a test fails if a field lacks one.
 
+mod corrections;
 mod fields;
 mod operations;
 
@@ -25,6 +26,7 @@ static DOCUMENT: LazyLock<OpenApi> =
 static PUBLISHED: LazyLock<Value> = LazyLock::new(|| {
     let mut document = serde_json::to_value(openapi()).unwrap_or_default();
     fields::annotate(&mut document);
+    corrections::apply(&mut document);
     operations::annotate(&mut document);
     document
 });

@@ -8,12 +8,17 @@ use crate::openapi::openapi;
 
 /// Route prefix, minimum role to read, and minimum role to write. The longest matching prefix applies. A route that
 /// matches none is for operators only.
-const RIGHTS: [(&str, UserRole, UserRole); 21] = [
+const RIGHTS: &[(&str, UserRole, UserRole)] = &[
+    ("/v1/accounts", Reseller, Operator),
+    ("/v1/blocks", Reseller, Operator),
+    ("/v1/invoices", Reseller, Operator),
+    ("/v1/offers", Reseller, Operator),
     ("/v1/tenants", Supervisor, Operator),
     ("/v1/tenants/{tenant}", Supervisor, TenantAdmin),
     ("/v1/tenants/{tenant}/account", TenantAdmin, Operator),
     ("/v1/tenants/{tenant}/agents", User, User),
     ("/v1/tenants/{tenant}/appointments", User, User),
+    ("/v1/tenants/{tenant}/brand", TenantAdmin, Reseller),
     ("/v1/tenants/{tenant}/busy", User, Operator),
     ("/v1/tenants/{tenant}/calls", User, User),
     ("/v1/tenants/{tenant}/calls/{id}/recording", Supervisor, Supervisor),
@@ -28,22 +33,19 @@ const RIGHTS: [(&str, UserRole, UserRole); 21] = [
     ("/v1/tenants/{tenant}/rerate", Operator, Operator),
     ("/v1/tenants/{tenant}/rooms/{room}/lock", Supervisor, Supervisor),
     ("/v1/tenants/{tenant}/rooms/{room}/present", Supervisor, Supervisor),
+    ("/v1/tenants/{tenant}/tokens", TenantAdmin, TenantAdmin),
     ("/v1/tenants/{tenant}/users", TenantAdmin, TenantAdmin),
     ("/v1/tenants/{tenant}/warnings", TenantAdmin, TenantAdmin),
 ];
 
-/// Operations within a tenant that only operators may use.
-const OPERATOR_ONLY: [(Method, &str); 4] = [
-    (Method::PUT, "/v1/tenants/{tenant}"),
-    (Method::DELETE, "/v1/tenants/{tenant}"),
-    (Method::POST, "/v1/tenants/{tenant}/devices"),
-    (Method::DELETE, "/v1/tenants/{tenant}/devices/{key}"),
-];
+/// Operations that need a higher role than their prefix.
+const EXCEPTIONS: [(Method, &str, UserRole); 2] =
+    [(Method::PUT, "/v1/tenants/{tenant}", Reseller), (Method::DELETE, "/v1/tenants/{tenant}", Operator)];
 
 /// The minimum role for a method and route.
 pub(crate) fn required_role(method: &Method, route: &str) -> UserRole {
-    if OPERATOR_ONLY.iter().any(|(verb, path)| verb == method && *path == route) {
-        return Operator;
+    if let Some((.., role)) = EXCEPTIONS.iter().find(|(verb, path, _)| verb == method && *path == route) {
+        return *role;
     }
     let matches_route =
         |begin: &str| route.strip_prefix(begin).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));

@@ -17,10 +17,11 @@ use crate::api::Api;
 use crate::console;
 use crate::problem::Problem;
 use crate::routes::{
-    account, agents, audit, backup, bans, call_handling, calls, cdrs, cluster, conferences, config,
-    credentials, devices, events, explain, flow_simulation, health, invoices, members, objects, phone_models,
-    provision, queue_statistics, rates, recordings, registrations, rerate, resources, salvage,
-    scheduled_calls, session, tenants, tokens, trace, voicemail, websocket,
+    account, agents, audit, backup, bans, brand, call_handling, calls, cdrs, cluster, conferences, config,
+    credentials, devices, events, explain, flow_simulation, health, invitations, invoices, members, objects,
+    offers, password_reset, phone_models, provision, queue_statistics, rates, recordings, registrations,
+    rerate, resources, salvage, scheduled_calls, session, tenant_tokens, tenants, tokens, trace, voicemail,
+    websocket,
 };
 
 /// Builds the router with its middleware.
@@ -130,6 +131,14 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(events::stream))
         .routes(routes!(tokens::list, tokens::create))
         .routes(routes!(tokens::remove))
+        .routes(routes!(tenant_tokens::list, tenant_tokens::create))
+        .routes(routes!(tenant_tokens::remove))
+        .routes(routes!(invitations::of_tenant))
+        .routes(routes!(invitations::of_provider))
+        .routes(routes!(password_reset::request))
+        .routes(routes!(password_reset::confirm))
+        .routes(routes!(brand::show, brand::put))
+        .routes(routes!(offers::list))
         .routes(routes!(session::show, session::log_in, session::log_out))
         .routes(routes!(credentials::password))
         .routes(routes!(credentials::generate_totp, credentials::set_totp))

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::extract::{FromRequestParts, MatchedPath};
 use axum::http::header;
 use axum::http::request::Parts;
-use tandem_state::config::{Queue, Tenant, Token, User, UserRole};
+use tandem_state::config::{Brand, Queue, Tenant, Token, User, UserRole};
 use tandem_state::{Principal, State, TenantId};
 
 use crate::api::{Api, Limits};
@@ -69,6 +69,11 @@ impl TokenIdentity {
         }
     }
 
+    /// The brand that the identity sees. An operator sees none.
+    pub(crate) fn brand<'a>(&self, view: &'a State) -> Option<&'a Brand> {
+        view.brand_for(self.owner).filter(|_| self.role != UserRole::Operator)
+    }
+
     /// Whether the identity may see this queue of its tenant.
     pub(crate) fn can_see_queue(&self, name: &str) -> bool {
         self.queues.is_empty() || self.queues.iter().any(|own| own == name)
@@ -92,7 +97,7 @@ impl Session {
 
     /// Fails with 403 unless the token belongs to an operator or to this tenant's reseller.
     pub(crate) fn require_reseller(&self, to: TenantId) -> Result<(), Problem> {
-        if self.is_operator() || self.is_reseller_of(to) {
+        if self.sells_to(to) {
             return Ok(());
         }
         Err(Problem::forbidden(
@@ -137,6 +142,11 @@ impl Session {
         let mut queues =
             self.view.all_of::<Queue>(tenant).filter(|queue| self.identity.can_see_queue(&queue.name));
         self.identity.queues.is_empty() || queues.any(|queue| queue.has_agent(extension))
+    }
+
+    /// Whether the token belongs to an operator or to this tenant's reseller.
+    pub(crate) fn sells_to(&self, tenant: TenantId) -> bool {
+        self.is_operator() || self.is_reseller_of(tenant)
     }
 
     fn is_reseller_of(&self, to: TenantId) -> bool {

@@ -9,7 +9,10 @@ use crate::change::{UPLOADS, Upload, idempotency_key, read_body};
 use crate::problem::Problem;
 use crate::session::Session;
 
-/// An operator's upload of a table. The role and the declared size are checked before the body is read.
+/// Maximum size of a tenant's table. It is small, because a compressed file can expand a thousandfold.
+const TENANT_BYTES_MAX: usize = 256 * 1024;
+
+/// The upload of a table. The role and the declared size are checked before the body is read.
 #[derive(Debug)]
 pub(crate) struct TableUpload(pub(crate) Upload);
 
@@ -19,12 +22,12 @@ impl FromRequest<Api> for TableUpload {
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
         let (mut parts, body) = request.into_parts();
         let session = Session::from_request_parts(&mut parts, api).await?;
-        session.require_operator()?;
+        let bytes_max = if session.is_operator() { BYTES_MAX } else { TENANT_BYTES_MAX };
         if usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX) > BYTES_MAX {
             return Err(Problem::too_large(too_large()));
         }
         let _permit = UPLOADS.acquire().await.map_err(|_| Problem::internal())?;
-        let bytes = read_body(body, BYTES_MAX).await?;
+        let bytes = read_body(body, bytes_max).await?;
         let key = idempotency_key(&parts, &bytes)?;
         Ok(TableUpload(Upload { session, key, bytes, _permit }))
     }

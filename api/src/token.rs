@@ -1,11 +1,20 @@
 //! API tokens: 256 random bits, shown once and stored as a SHA-256 hash.
 
 use sha2::{Digest, Sha256};
-use tandem_state::config::Token;
-use tandem_state::{ClusterTime, State, TenantId};
+use tandem_state::config::{ConfigChange, Token};
+use tandem_state::{ClusterTime, Command, Principal, State, TenantId};
+
+use crate::api::Api;
+use crate::problem::Problem;
+use crate::session::Session;
 
 /// The prefix of every token, so that secret scanners can find leaked ones.
 const PREFIX: &str = "tandem_";
+/// Maximum number of expired tokens that each new token deletes.
+const PURGED_MAX: usize = 100;
+/// The number of tokens and links at which only an operator can add one to a tenant. All tenants share the cluster's
+/// limit with the sessions, so one tenant must not be able to exhaust it.
+const TENANT_TOKENS_MAX: usize = 500;
 
 /// The system's random number generator failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,6 +44,41 @@ pub fn hash(secret: &str) -> [u8; 32] {
 /// Finds an unexpired token and its owner. The lookup is by hash, so its timing reveals nothing about valid secrets.
 pub(crate) fn find<'a>(state: &'a State, secret: &str) -> Option<(TenantId, &'a Token)> {
     state.token_by_hash(&hash(secret)).filter(|(_, token)| token.is_unexpired(state.time))
+}
+
+/// The name of a tenant in a [`ConfigChange`]. It is empty for the provider.
+pub(crate) fn owner_name(view: &State, owner: TenantId) -> &str {
+    view.tenant(owner).map_or("", |tenant| &tenant.name)
+}
+
+/// The changes that delete an owner's expired tokens.
+pub(crate) fn purge_expired(view: &State, owner: TenantId) -> impl Iterator<Item = ConfigChange> {
+    let expired = view.all_of::<Token>(owner).filter(|token| !token.is_unexpired(view.time)).take(PURGED_MAX);
+    expired.map(move |token| ConfigChange::remove::<Token>(owner_name(view, owner), &token.id))
+}
+
+/// Deletes an owner's expired tokens. This is a command of its own, because a concurrent request may delete the same
+/// tokens, and that refusal must not fail a request.
+pub(crate) async fn purge(api: &Api, owner: TenantId) {
+    let changes: Vec<ConfigChange> = purge_expired(&api.cluster.view(), owner).collect();
+    if !changes.is_empty() {
+        let node = Principal::Node(api.cluster.node_id());
+        let _ = api.cluster.propose(node, None, Command::Configure { changes }).await;
+    }
+}
+
+/// Fails with 409 if the session may not add another token or link to the tenant.
+pub(crate) fn check_quota(session: &Session, owner: TenantId) -> Result<(), Problem> {
+    let view = &session.view;
+    let live =
+        view.all_of::<Token>(owner).filter(|token| !token.is_session() && token.is_unexpired(view.time));
+    if session.is_operator() || live.count() < TENANT_TOKENS_MAX {
+        return Ok(());
+    }
+    Err(Problem::conflict(format!(
+        "the tenant has reached its limit of {TENANT_TOKENS_MAX} tokens and unused links; revoke some, or wait until \
+         links expire"
+    )))
 }
 
 /// Encodes bytes as lower-case hexadecimal.

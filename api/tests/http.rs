@@ -188,8 +188,8 @@ async fn only_the_export_shows_a_device_secret_and_a_device_keeps_its_extension_
     let other = "/v1/tenants/acme/devices/001565aabbcd";
     assert_eq!(
         node.request("PUT", other, &tenant, Some(&stock), &[]).await.status,
-        403,
-        "only operators add devices"
+        200,
+        "a tenant administrator adds devices"
     );
     let taken = "/v1/tenants/globex/devices/001565aabbcc";
     assert_eq!(

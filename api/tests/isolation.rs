@@ -10,6 +10,9 @@ use serde_json::{Value, json};
 const PUBLIC_ROUTES: [&str; 6] =
     ["/healthz", "/readyz", "/metrics", "/sip", "/v1/openapi.json", "/v1/tenants"];
 
+/// The provider's lists, which a reseller gets narrowed to its customers.
+const NARROWED_ROUTES: [&str; 4] = ["/v1/accounts", "/v1/blocks", "/v1/invoices", "/v1/offers"];
+
 /// The roles of tenant tokens, from least to most privileged.
 const ROLES: [&str; 4] = ["user", "supervisor", "tenant_admin", "reseller"];
 
@@ -69,7 +72,8 @@ async fn no_route_exposes_another_tenant() {
         for (path, method) in &walked {
             let (status, text) = status(&node, method, path, "globex", &token).await;
             let is_refused = status == 403 || status == 404 && path.contains("{tenant}");
-            assert!(is_refused, "{method} {path}: {status} {text}");
+            let is_narrowed = NARROWED_ROUTES.contains(&path.as_str()) && !text.contains("globex");
+            assert!(is_refused || is_narrowed, "{method} {path}: {status} {text}");
             assert!(!text.contains("globex.example"), "{method} {path}");
         }
         let listed = node.request("GET", "/v1/tenants", &token, None, &[]).await;
@@ -172,7 +176,7 @@ async fn a_reseller_manages_only_its_own_tenants() {
         let reply = put("/v1/tenants/acme/extensions/102", token, presenting(number)).await;
         assert_eq!(reply.status, status, "a reseller sets {number}: {}", reply.text);
     }
-    assert_eq!(put("/v1/tenants/acme", token, json!({"domain": "acme.example"})).await.status, 403);
+    assert_eq!(put("/v1/tenants/acme", token, json!({"domain": "acme.example"})).await.status, 422);
     let entry = body_for("/v1/tenants/{tenant}/ledger");
     let own = node.request("POST", "/v1/tenants/globex/ledger", token, Some(&entry), &[]).await;
     assert_eq!(own.status, 403, "a reseller cannot top up its own account: {}", own.text);

@@ -21,6 +21,7 @@ use std::sync::Arc;
 use tandem_cluster::Cluster;
 use tandem_state::{Command, Outcome, Principal};
 
+pub use crate::mail::direct::TextMail;
 use crate::runner::Job;
 
 type JobFuture = Pin<Box<dyn Future<Output = ()> + Send>>;

@@ -1,6 +1,7 @@
 //! Sends e-mail through SMTP relays: voicemail, faxes and invoices. The outbox is in the replicated state, so it
 //! survives the failure of any node.
 
+pub(crate) mod direct;
 mod rejections;
 mod voicemail;
 
@@ -23,6 +24,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 const TIMEOUT_MAX: Duration = Duration::from_secs(160);
 /// A relay that timed out is tried last for this long.
 const DEMOTION: Duration = Duration::from_secs(300);
+const NO_RELAY: &str = "no mail relay is configured: add one under `mail_relays`";
 
 /// A mail's tenant and id.
 type MailKey = (TenantId, String);
@@ -111,7 +113,7 @@ async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), S
         (Some(invoice), _) => invoice_email(&view, *tenant, invoice, relay, mail, &bytes),
         (None, message) => voicemail_email(&view, *tenant, message?, relay, mail, &bytes),
     };
-    let mut why = "no mail relay is configured: add one under `mail_relays`".to_owned();
+    let mut why = NO_RELAY.to_owned();
     let (mut relays, demoted) =
         (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), timed_out.names());
     relays.sort_by_key(|relay| demoted.contains(&relay.name));
@@ -170,7 +172,7 @@ fn voicemail_email(
         to: mail.to.clone(),
         subject: notification.subject,
         text: notification.text,
-        attachment: (notification.file, message.media_type(), audio.to_vec()),
+        attachment: Some((notification.file, message.media_type(), audio.to_vec())),
     })
 }
 
@@ -196,7 +198,7 @@ fn invoice_email(
         to: mail.to.clone(),
         subject: format!("Invoice {number}"),
         text,
-        attachment: (format!("invoice-{number}.pdf"), "application/pdf", pdf),
+        attachment: Some((format!("invoice-{number}.pdf"), "application/pdf", pdf)),
     })
 }
 

@@ -6,7 +6,7 @@ use std::fs::OpenOptions;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 use tandem_cluster::Cluster;
@@ -52,7 +52,10 @@ pub(crate) async fn commit(config: Config, cluster: Cluster) {
         return;
     };
     let StoredToken { id, sha256: hash } = stored;
-    let token = Token { id, hash, created: cluster.view().time, ..Token::default() };
+    // A new cluster has no time until its first log entry is applied.
+    let since_epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let created = ClusterTime(u64::try_from(since_epoch.as_millis()).unwrap_or_default());
+    let token = Token { id, hash, created, ..Token::default() };
     let command = Command::Configure { changes: vec![ConfigChange::put("", token)] };
     let principal = Principal::Node(cluster.node_id());
     while let Err(error) = cluster.propose(principal.clone(), None, command.clone()).await {

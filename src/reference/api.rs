@@ -124,7 +124,8 @@ fn parameter_row(parameter: &Value) -> [String; 3] {
 
 pub(super) fn types() -> Page {
     let schemas = Schemas::of_api();
-    let mut configuration = Vec::new();
+    // `TenantFile` has the fields of `Tenant`.
+    let mut configuration = vec!["Tenant"];
     schemas.used_by(schemas.get("ConfigFile"), &mut configuration);
     let mut page = Page::new("API types", ORIGIN);
     page.text("These are the JSON bodies of the [HTTP API](api.md), in alphabetical order.");

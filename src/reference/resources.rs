@@ -37,8 +37,7 @@ pub(super) fn apply_file() -> Page {
     page.text(APPLY_FILE);
     let mut names = vec!["Step", "ConfigFile"];
     schemas.used_by(schemas.get("ConfigFile"), &mut names);
-    // `TenantFile` lists the fields of `Tenant` itself.
-    for name in names.into_iter().filter(|name| !matches!(*name, "Step" | "Tenant")) {
+    for name in names.into_iter().filter(|name| *name != "Step") {
         let schema = schemas.get(name);
         page.heading(2, name);
         if schema.get("oneOf").is_some() {

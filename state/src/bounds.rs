@@ -56,6 +56,8 @@ pub const CDR_FEEDS_MAX: usize = 100;
 pub const USERS_MAX: usize = 500_000;
 /// API tokens and sessions.
 pub const TOKENS_MAX: usize = 10_000;
+/// Bytes of the image in a brand's logo.
+pub const LOGO_BYTES_MAX: usize = 48 * 1024;
 /// Files of all tenants together.
 pub const OBJECTS_MAX: usize = 100_000;
 /// Bytes of one file.

@@ -34,6 +34,7 @@ pub(crate) fn tenant(name: &str) -> Tenant {
         account: None,
         reseller: String::new(),
         recording: None,
+        brand: None,
     }
 }
 

@@ -246,6 +246,7 @@ fn put_tenant(name: &str) -> ConfigChange {
         account: None,
         reseller: String::new(),
         recording: None,
+        brand: None,
     })
 }
 

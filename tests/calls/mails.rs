@@ -1,4 +1,4 @@
-//! Voicemail to email, through a real SMTP server that sometimes rejects mail.
+//! Voicemail to email and password links, through a real SMTP server that sometimes rejects mail.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
@@ -104,4 +104,38 @@ fn an_unresponsive_relay_is_skipped_and_then_tried_last() {
     let warning =
         demo.doctor_finding(1, demo.leader(1).expect("a leader"), "e-mail").expect("the doctor's warning");
     assert!(warning.1.contains("relay first timed out"), "{warning:?}");
+}
+
+#[test]
+fn a_mailed_password_link_works_after_its_node_has_failed() {
+    let demo = Demo::start();
+    let server = MailServer::start("password-links");
+    demo.apply(&json!({
+        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port),
+            "from": "pbx@provider.example"}],
+        "tenants": [{"name": "acme", "brand": {"name": "Acme Voice"},
+            "users": [{"email": "invited@acme.example"}, {"email": "forgetful@acme.example"}]}],
+    }));
+    let post = |node, path: &str, body: serde_json::Value| {
+        demo.request(node, "POST", path, &body.to_string()).expect("the node answers")
+    };
+    let (status, text) = post(1, "/v1/tenants/acme/users/invited@acme.example/invitation", json!({}));
+    assert!(status == 201 && text.contains(r#""mailed":true"#), "{status} {text}");
+    assert_eq!(post(1, "/v1/session/password-reset", json!({"email": "forgetful@acme.example"})).0, 202);
+    let mails = eventually(SOON * 4, "both mails", || Some(server.mails()).filter(|mails| mails.len() == 2));
+    assert_eq!(header(&mails[0], "Subject"), "Your invitation to Acme Voice");
+    assert_eq!(header(&mails[1], "Subject"), "Reset your Acme Voice password");
+
+    demo.kill(1);
+    eventually(SOON * 4, "another node leads", || demo.leader(2).filter(|leader| *leader != 1));
+    for (mail, email) in mails.iter().zip(["invited@acme.example", "forgetful@acme.example"]) {
+        assert_eq!(header(mail, "To"), format!("<{email}>"));
+        let text = mail.replace("=\r\n", "").replace("=3D", "=");
+        let token =
+            text.split_once("/#reset=").and_then(|(_, rest)| rest.split_whitespace().next()).expect("a link");
+        let confirmation = json!({"token": token, "password": "a-long-one-please"});
+        assert_eq!(post(2, "/v1/session/password-reset/confirm", confirmation.clone()).0, 204);
+        assert_eq!(post(3, "/v1/session/password-reset/confirm", confirmation).0, 401);
+        assert_eq!(post(3, "/v1/session", json!({"email": email, "password": "a-long-one-please"})).0, 201);
+    }
 }

@@ -39,7 +39,7 @@ pub enum MailTls {
     Implicit,
 }
 
-/// An e-mail with one attachment.
+/// An e-mail with at most one attachment.
 #[derive(Debug, Clone)]
 pub struct Email {
     /// The `Message-ID`, with angle brackets. Recipients use it to detect duplicates.
@@ -55,7 +55,7 @@ pub struct Email {
     /// The plain-text body.
     pub text: String,
     /// The attachment's name, media type and contents.
-    pub attachment: (String, &'static str, Vec<u8>),
+    pub attachment: Option<(String, &'static str, Vec<u8>)>,
 }
 
 /// Why a mail was not accepted.
@@ -139,15 +139,18 @@ fn envelope(email: &Email) -> Result<Envelope, String> {
 }
 
 fn written(email: Email) -> std::io::Result<Vec<u8>> {
-    let (name, media_type, bytes) = email.attachment;
-    MessageBuilder::new()
+    let message = MessageBuilder::new()
         .message_id(printable(email.id.trim_matches(['<', '>'])))
         .from((printable(&email.from_name), email.from))
         .to(email.to)
         .subject(printable(&email.subject))
-        .text_body(email.text)
-        .attachment(media_type, printable(&name), bytes)
-        .write_to_vec()
+        .text_body(email.text);
+    match email.attachment {
+        Some((name, media_type, bytes)) => {
+            message.attachment(media_type, printable(&name), bytes).write_to_vec()
+        }
+        None => message.write_to_vec(),
+    }
 }
 
 /// Header values carry caller names, which must not contain line breaks.
@@ -176,7 +179,7 @@ mod tests {
             to: "ann@acme.example".into(),
             subject: "Message from Eve\r\nBcc: all@acme.example".into(),
             text: "Hello".into(),
-            attachment: ("message.wav".into(), "audio/wav", vec![0; 10]),
+            attachment: Some(("message.wav".into(), "audio/wav", vec![0; 10])),
         }
     }
 

@@ -36,16 +36,16 @@ pub(crate) async fn show(
 
 /// List all accounts
 ///
-/// Returns the balance of every tenant that has a prepaid account.
+/// Returns the balance of every tenant that has a prepaid account. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/accounts", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<BalanceView>)))]
 pub(crate) async fn list(
     session: Session,
     Query(page): Query<PageQuery>,
 ) -> Result<JsonResponse<List<BalanceView>>, Problem> {
-    session.require_operator()?;
     let first = page.after::<TenantId>()?.map_or(Bound::Unbounded, Bound::Excluded);
     let accounts = session.view.billing.accounts.range((first, Bound::Unbounded));
+    let accounts = accounts.filter(|(id, _)| session.sells_to(**id));
     let accounts = accounts.filter_map(|(id, _)| Some((*id, BalanceView::of(&session.view, *id)?)));
     let (found, next_cursor) = page.paginate(accounts, |(id, _)| *id)?;
     Ok(session.respond(List { items: found.into_iter().map(|(_, account)| account).collect(), next_cursor }))
@@ -171,11 +171,11 @@ type Blocks = Result<JsonResponse<List<FraudBlockView>>, Problem>;
 
 /// List all blocked extensions
 ///
-/// Returns the extensions of all tenants whose outbound calls fraud detection has blocked.
+/// Returns the extensions of all tenants whose outbound calls fraud detection has blocked. A reseller gets those of its
+/// customers.
 #[utoipa::path(get, path = "/v1/blocks", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<FraudBlockView>)))]
 pub(crate) async fn list_all_blocks(session: Session, Query(page): Query<PageQuery>) -> Blocks {
-    session.require_operator()?;
     blocks_in(&session, &page, None)
 }
 
@@ -199,6 +199,7 @@ fn blocks_in(session: &Session, page: &PageQuery, only: Option<TenantId>) -> Blo
     let first = only.or(after.as_ref().map(|(tenant, _)| *tenant)).map_or(Bound::Unbounded, Bound::Included);
     let accounts = session.view.billing.accounts.range((first, Bound::Unbounded));
     let accounts = accounts.take_while(|(tenant, _)| only.is_none_or(|only| only == **tenant));
+    let accounts = accounts.filter(|(tenant, _)| only.is_some() || session.sells_to(**tenant));
     let blocked = accounts.flat_map(|(tenant, account)| {
         let of = |(number, caller): (&String, &_)| {
             Some(((*tenant, number.clone()), FraudBlockView::of(&session.view, *tenant, number, caller)?))

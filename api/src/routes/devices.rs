@@ -50,7 +50,7 @@ pub(crate) struct DeviceImportOptions {
 ///
 /// Creates or updates one device for each row of a CSV, XLSX or ZIP file. The columns are `mac`, `vendor`, `model` and
 /// `extension`. Only `mac` is required if the query gives `vendor` and `model`. An existing device keeps the values
-/// that the file omits. One invalid row rejects the whole file.
+/// that the file omits. One invalid row rejects the whole file. Only an operator can upload more than 256 KiB.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/devices", tag = "devices",
     params(("tenant" = String, Path), DeviceImportOptions),
     request_body(content = String, content_type = "text/csv"), responses((status = 200, body = DeviceImportView)))]

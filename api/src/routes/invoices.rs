@@ -22,11 +22,10 @@ type Invoices = Result<JsonResponse<List<InvoiceView>>, Problem>;
 
 /// List all invoices
 ///
-/// Returns the invoices of all tenants, ordered by invoice number.
+/// Returns the invoices of all tenants, ordered by invoice number. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<InvoiceView>)))]
 pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> Invoices {
-    session.require_operator()?;
     read(&session, None, &page)
 }
 
@@ -45,7 +44,9 @@ pub(crate) async fn list(
 fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoices {
     let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
     let following = session.view.config.invoices.range((from, Bound::Unbounded));
-    let following = following.filter(|(_, one)| tenant.is_none_or(|tenant| one.tenant == tenant));
+    let following = following.filter(|(_, one)| {
+        tenant.map_or_else(|| session.sells_to(one.tenant), |tenant| one.tenant == tenant)
+    });
     let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
     let items = found.into_iter().map(|(_, invoice)| InvoiceView::of(&session.view, invoice)).collect();
     Ok(session.respond(List { items, next_cursor }))

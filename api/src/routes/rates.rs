@@ -71,6 +71,7 @@ pub(crate) async fn import(
     Query(options): Query<ImportOptions>,
     TableUpload(Upload { session, key, bytes, _permit }): TableUpload,
 ) -> Result<JsonResponse<RateImportView>, Problem> {
+    session.require_operator()?;
     let config = find_deck(&session.view, &deck)?;
     let since = effective_time(options.since.as_deref(), api.cluster.now())?;
     let mapping = Mapping::parse(&options.map).map_err(ImportError::from)?;

@@ -4,6 +4,7 @@
 use std::ops::Bound;
 
 use serde_json::{Map, Value};
+use tandem_state::command::IdempotencyKey;
 use tandem_state::config::*;
 use tandem_state::{State, TenantId};
 use utoipa_axum::router::OpenApiRouter;
@@ -19,6 +20,7 @@ use crate::media_file::references;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::resale;
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::warnings::{Warned, configure};
@@ -295,10 +297,13 @@ pub(super) async fn put<T: ResourceTable>(
     {
         session.require_other_user(&key)?;
     }
-    let mut one: T = parse_body(body, key)?;
+    let one: T = parse_body(body, key)?;
     let existing = known.and_then(|(id, _)| session.view.find::<T>(id, one.key()));
     let is_granted = T::is_operator_managed(one.key()) && existing.is_none();
-    if T::IS_TENANT || is_granted || one.needs_operator(existing) {
+    let is_resold_did = is_granted && T::KIND == Kind::Number && session.identity.role == UserRole::Reseller;
+    let resold_to = known.filter(|_| is_resold_did);
+    let released = resold_to.map(|(to, _)| resale::release_did(&session, to, one.key())).transpose()?;
+    if T::IS_TENANT || (is_granted && released.is_none()) || one.needs_operator(existing) {
         session.require_operator()?;
     }
     if !existing.is_none_or(|existing| is_visible(&session, existing)) {
@@ -311,9 +316,23 @@ pub(super) async fn put<T: ResourceTable>(
         let why = format!("the {feature} step is not included in any of the tenant's plans");
         return Err(Problem::invalid("steps", why));
     }
+    store(api, &session, idempotency_key, (tenant, one), released).await
+}
+
+/// Completes and commits a resource that the session may write. The change `before` is committed with it.
+pub(super) async fn store<T: ResourceTable>(
+    api: &Api,
+    session: &Session,
+    idempotency_key: Option<IdempotencyKey>,
+    (tenant, mut one): (String, T),
+    before: Option<ConfigChange>,
+) -> Result<Warned<JsonResponse<Value>>, Problem> {
+    let known = owner(session, &tenant).ok();
+    let existing = known.and_then(|(id, _)| session.view.find::<T>(id, one.key()));
     let domain = known.map_or("", |(_, domain)| domain);
     one.complete(existing, domain, &HostEnv)?;
-    let mut changes = vec![ConfigChange::put(tenant.clone(), one.clone())];
+    let mut changes = Vec::from_iter(before);
+    changes.push(ConfigChange::put(tenant.clone(), one.clone()));
     if T::IS_TENANT
         && let (Some((id, existing)), Some(domain)) = (known, one.claim())
         && existing != domain
@@ -322,10 +341,10 @@ pub(super) async fn put<T: ResourceTable>(
         changes.extend(devices.into_iter().map(|device| ConfigChange::put(tenant.clone(), device)));
     }
     if let Some((id, _)) = known {
-        caller_id::check_changes(&session, id, &changes)?;
+        caller_id::check_changes(session, id, &changes)?;
     }
     references::check_changes(api, &session.view, &changes).await?;
-    let done = configure(api, &session, idempotency_key, changes).await?;
+    let done = configure(api, session, idempotency_key, changes).await?;
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };
     let id = id.ok_or_else(|| Problem::conflict("the tenant was deleted concurrently"))?;
@@ -362,7 +381,7 @@ pub(super) async fn remove<T: ResourceTable>(
 
 /// Parses a resource from a body. The key comes from the path. Read-only fields are dropped, so that a client can send
 /// back what it has read.
-fn parse_body<T: ResourceTable>(mut body: Fields, key: String) -> Result<T, Problem> {
+pub(super) fn parse_body<T: ResourceTable>(mut body: Fields, key: String) -> Result<T, Problem> {
     T::STATS.iter().for_each(|stat| drop(body.remove(stat.name)));
     let own = serde_json::to_value(T::default()).unwrap_or_default();
     T::LIVE_FIELDS

@@ -26,14 +26,12 @@ use crate::rights;
 use crate::server::OverTls;
 use crate::session::{TokenIdentity, bearer};
 use crate::time::rfc3339;
-use crate::token;
+use crate::token::{self, owner_name};
 use crate::views::{PhoneView, SessionView};
 
 const SESSION_TTL_S: u32 = 12 * 3_600;
 /// How long a browser stays trusted after its last login.
 const TRUSTED_BROWSER_TTL_S: u32 = 180 * 86_400;
-/// Maximum number of expired sessions that each login deletes.
-const PURGED_MAX: usize = 100;
 /// Maximum number of sessions per user. A further login ends the oldest.
 const SESSIONS_MAX: usize = 20;
 const SESSION_COOKIE: &str = "tandem_session";
@@ -76,7 +74,7 @@ impl FromRequestParts<Api> for ConsoleSession {
             view = api.consistent_view().await?;
         }
         let (owner, token) = token::find(&view, &secret).ok_or_else(expired)?;
-        if token.once || token.until.is_none() {
+        if !token.is_session() {
             return Err(expired());
         }
         let token = token.clone();
@@ -101,7 +99,7 @@ impl ConsoleSession {
     }
 
     pub(super) async fn update_user(&self, api: &Api, user: User) -> Result<(), Problem> {
-        let changes = vec![ConfigChange::put(name_of(&self.view, self.owner), user)];
+        let changes = vec![ConfigChange::put(owner_name(&self.view, self.owner), user)];
         api.cluster.propose(self.principal(), None, Command::Configure { changes }).await?.outcome?;
         Ok(())
     }
@@ -109,10 +107,6 @@ impl ConsoleSession {
 
 fn expired() -> Problem {
     Problem::unauthorized("not logged in, or the session has expired")
-}
-
-fn name_of(view: &State, owner: TenantId) -> &str {
-    view.tenant(owner).map_or("", |tenant| &tenant.name)
 }
 
 fn cookie<'a>(headers: &'a HeaderMap, wanted: &str) -> Option<&'a str> {
@@ -160,7 +154,7 @@ pub(crate) async fn log_in(
         LoginBody { token: Some(token), email: None, password: None, code: None } => {
             let link = token::find(&view, &token).filter(|(_, token)| token.once && token.device.is_empty());
             let (owner, link) = link.ok_or_else(link_used)?;
-            let removal = ConfigChange::remove::<Token>(name_of(&view, owner), link.id.clone());
+            let removal = ConfigChange::remove::<Token>(owner_name(&view, owner), link.id.clone());
             // A concurrent request may consume the link first.
             open_session(&api, &view, owner, link, Some(removal), tls).await.map_err(|problem| match problem
                 .status
@@ -184,7 +178,7 @@ pub(crate) async fn log_in(
             let extension = user.extension.clone().unwrap_or_default();
             let like = Token { user: email, extension, ..Token::default() };
             let used = step.map(|totp_used| {
-                ConfigChange::put(name_of(&view, owner), User { totp_used, ..user.clone() })
+                ConfigChange::put(owner_name(&view, owner), User { totp_used, ..user.clone() })
             });
             open_session(&api, &view, owner, &like, used, tls).await
         }
@@ -259,15 +253,14 @@ async fn open_session(
         None => Digests::default(),
     };
     let token = Token { phone, ..token };
-    let name = name_of(view, owner);
-    let expired = view.all_of::<Token>(owner).filter(|token| !token.is_unexpired(view.time)).take(PURGED_MAX);
-    let is_own_session = |one: &&Token| {
-        one.is_unexpired(view.time) && one.until.is_some() && !one.once && is_same_identity(one, like)
-    };
+    let name = owner_name(view, owner);
+    let is_own_session =
+        |one: &&Token| one.is_unexpired(view.time) && one.is_session() && is_same_identity(one, like);
     let mut own_sessions: Vec<&Token> = view.all_of::<Token>(owner).filter(is_own_session).collect();
     own_sessions.sort_by_key(|one| std::cmp::Reverse(one.created));
-    let removed = expired.chain(own_sessions.into_iter().skip(SESSIONS_MAX - 1));
+    let removed = own_sessions.into_iter().skip(SESSIONS_MAX - 1);
     let removed = removed.map(|token| ConfigChange::remove::<Token>(name, token.id.clone()));
+    let removed = token::purge_expired(view, owner).chain(removed);
     let changes = removed.chain(with).chain([ConfigChange::put(name, token.clone())]).collect();
     let by = if like.user.is_empty() { &like.id } else { &like.user };
     let committed =
@@ -306,8 +299,10 @@ pub(crate) async fn show(
 /// Ends the session. The registrations of its browser phone remain until they expire.
 #[utoipa::path(delete, path = "/v1/session", tag = "session", responses((status = 204, description = "Logged out")))]
 pub(crate) async fn log_out(api: Shared, session: ConsoleSession) -> Result<impl IntoResponse, Problem> {
-    let changes =
-        vec![ConfigChange::remove::<Token>(name_of(&session.view, session.owner), session.token.id.clone())];
+    let changes = vec![ConfigChange::remove::<Token>(
+        owner_name(&session.view, session.owner),
+        session.token.id.clone(),
+    )];
     api.cluster.propose(session.principal(), None, Command::Configure { changes }).await?.outcome?;
     Ok((StatusCode::NO_CONTENT, AppendHeaders([set_cookie(SESSION_COOKIE, "", 0, None)])))
 }
@@ -325,6 +320,7 @@ fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Prob
     Ok(SessionView {
         token: secret.clone(),
         expires_at: token.until.map(rfc3339).unwrap_or_default(),
+        brand: identity.brand(view).cloned(),
         role: identity.role,
         may: rights::allowed_operations(identity.role),
         email: Some(identity.email).filter(|email| !email.is_empty()),

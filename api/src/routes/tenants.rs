@@ -11,6 +11,7 @@ use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::resale::Customer;
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::warnings::Warned;
@@ -50,6 +51,9 @@ pub(crate) async fn show(
 /// Create or update a tenant
 ///
 /// Sets the tenant's own fields. Its extensions, numbers and other resources have their own routes.
+///
+/// A reseller can create customers and change its own customers. Tandem sets `reseller`, and requires an `account` with
+/// a rate deck and plans from `GET /v1/offers`. A customer's limits cannot exceed the reseller's.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}", tag = "tenants", params(("tenant" = String, Path)),
     request_body = Tenant, responses((status = 200, body = Tenant)))]
 pub(crate) async fn put(
@@ -57,7 +61,16 @@ pub(crate) async fn put(
     Path(tenant): Path<String>,
     change: JsonRequest<Map<String, Value>>,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    resources::put::<Tenant>(&api, (tenant.clone(), tenant), change).await
+    if change.session.is_operator() {
+        return resources::put::<Tenant>(&api, (tenant.clone(), tenant), change).await;
+    }
+    let JsonRequest { mut session, key, mut body } = change;
+    // On a stale view, a tenant that another node has just created would look like an unused name.
+    session.view = api.consistent_view().await?;
+    let customer = Customer::of(&session, &tenant)?;
+    customer.fill_defaults(&mut body);
+    let wanted = customer.admit(resources::parse_body(body, tenant.clone())?)?;
+    resources::store(&api, &session, key, (tenant, wanted), None).await
 }
 
 /// Delete a tenant

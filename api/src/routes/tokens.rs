@@ -3,11 +3,13 @@
 use std::ops::Bound;
 
 use serde::Deserialize;
+use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, Device, Kind, Resource, Token, User, UserRole};
 use tandem_state::{Command, State, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
+use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
@@ -31,17 +33,17 @@ pub(crate) struct TokenBody {
     /// Tenant. The tenant that the token is restricted to. Example: `"acme"`.
     tenant: Option<String>,
     /// Role. The token's permissions. If omitted, `user` with `extension`, and otherwise `tenant_admin` with `tenant`.
-    role: Option<UserRole>,
+    pub(super) role: Option<UserRole>,
     /// Extension. Gives the token the role `user` for this extension of `tenant`. Example: `"101"`.
     extension: Option<String>,
     /// User. The e-mail address of a user. The token has that user's role and extension. Example: `"ann@example.com"`.
-    user: Option<String>,
+    pub(super) user: Option<String>,
     /// Device. The MAC address of a desk phone. The token lets the phone fetch its configuration from
     /// `/provision/TOKEN/` once, within a day. Example: `"00:15:65:aa:bb:cc"`.
     device: Option<String>,
     /// One-time login link. The token opens one console session, within a day. Requires `user` or `extension`.
     #[serde(default)]
-    once: bool,
+    pub(super) once: bool,
     /// Provisioning link. Each desk phone of `tenant` can fetch its first configuration from `/provision/TOKEN/`, for
     /// example by DHCP option 66. The token does not expire, and grants nothing else.
     #[serde(default)]
@@ -49,6 +51,35 @@ pub(crate) struct TokenBody {
 }
 
 impl TokenBody {
+    /// Restricts the request to one tenant. Another owner's user or device gets the same error as an unknown one.
+    pub(super) fn within(mut self, view: &State, owner: TenantId, name: &str) -> Result<TokenBody, Problem> {
+        if self.tenant.take().is_some_and(|given| given != name) {
+            return Err(Problem::invalid("tenant", "tenant in the body differs from the path"));
+        }
+        if self.extension.as_deref() == Some("") {
+            return Err(Problem::invalid("extension", "give an extension's number, or omit extension"));
+        }
+        match self.subject() {
+            None => self.tenant = Some(name.to_owned()),
+            Some((field, kind, key)) => {
+                if view.index.claims.get(&(kind, key.clone())).is_none_or(|(of, _)| *of != owner) {
+                    return Err(Problem::invalid(field, format!("no {field} {key}")));
+                }
+            }
+        }
+        self.owner(view).map(|_| self)
+    }
+
+    /// The validated ID, if the client has chosen one.
+    pub(super) fn chosen_id(&self) -> Result<Option<&str>, Problem> {
+        match self.id.as_deref() {
+            Some(id) if !is_id(id) => {
+                Err(Problem::invalid("id", "a token ID must have 1 to 64 characters from a-z, 0-9 and -"))
+            }
+            id => Ok(id),
+        }
+    }
+
     fn owner(&self, view: &State) -> Result<TenantId, Problem> {
         let is_narrowed =
             self.subject().is_some() || self.role.is_some() || self.extension.is_some() || self.once;
@@ -141,18 +172,19 @@ pub(crate) async fn create(
 ) -> Result<JsonResponse<NewTokenView>, Problem> {
     session.require_operator()?;
     let owner = body.owner(&session.view)?;
-    let id = match body.id.clone() {
-        Some(id) if is_id(&id) => id,
-        Some(_) => {
-            return Err(Problem::invalid(
-                "id",
-                "a token ID must have 1 to 64 characters from a-z, 0-9 and -",
-            ));
-        }
-        None => token::random_id().map_err(|_| Problem::internal())?,
-    };
+    issue(&api, &session, key, (owner, body.chosen_id()?.map(str::to_owned)), &body).await
+}
+
+/// Commits the token of a validated request. Without an ID, it generates one.
+pub(super) async fn issue(
+    api: &Api,
+    session: &Session,
+    key: Option<IdempotencyKey>,
+    (owner, id): (TenantId, Option<String>),
+    body: &TokenBody,
+) -> Result<JsonResponse<NewTokenView>, Problem> {
+    let id = id.map_or_else(token::random_id, Ok).map_err(|_| Problem::internal())?;
     let now = session.view.time;
-    let tenant = session.view.tenant(owner).map(|tenant| tenant.name.clone()).unwrap_or_default();
     let (secret, token) = token::generate(id, now).map_err(|_| Problem::internal())?;
     let token = Token {
         extension: body.resolve_extension(&session.view, owner),
@@ -165,8 +197,9 @@ pub(crate) async fn create(
         provisioning: body.provisioning,
         ..token
     };
-    let changes = vec![ConfigChange::put(tenant, token.clone())];
-    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    let put = ConfigChange::put(token::owner_name(&session.view, owner), token.clone());
+    token::purge(api, owner).await;
+    let done = execute(api, session, key, Command::Configure { changes: vec![put] }).await?;
     let view = api.cluster.view();
     if token::find(&view, &secret).is_none() {
         return Err(Problem::conflict(

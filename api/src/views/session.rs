@@ -1,7 +1,7 @@
 //! JSON types for console sessions and two-factor authentication.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::config::UserRole;
+use tandem_state::config::{Brand, UserRole};
 use utoipa::ToSchema;
 
 /// A console session. It is valid at every node.
@@ -33,6 +33,9 @@ pub struct SessionView {
     /// Node URLs. The base URLs of all full nodes, with the responding node first. Each accepts SIP over WebSocket at
     /// `/sip` (RFC 7118). Example: `["https://n1.example.com:8080"]`.
     pub nodes: Vec<String>,
+    /// Brand. The brand of the user's tenant, or else of its reseller. `null` if there is none.
+    #[serde(default)]
+    pub brand: Option<Brand>,
 }
 
 /// The SIP account that a browser phone registers with.

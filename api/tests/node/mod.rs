@@ -3,12 +3,12 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use metrics_exporter_prometheus::PrometheusBuilder;
 use serde_json::{Value, json};
-use tandem_api::{Api, Limits, NoSwitch, token};
+use tandem_api::{Api, Limits, LinkMail, MailFuture, Mailer, NoSwitch, token};
 use tandem_cluster::{Cluster, NodeConfig};
 use tandem_state::config::ConfigChange;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
@@ -20,9 +20,39 @@ use tokio::net::{TcpListener, TcpStream};
 pub struct Node {
     pub cluster: Cluster,
     pub operator: String,
+    pub mailbox: Arc<Mailbox>,
     address: SocketAddr,
     api: Api,
     _dir: TempDir,
+}
+
+/// A [`Mailer`] that keeps the mail.
+#[derive(Default)]
+pub struct Mailbox {
+    mails: Mutex<Vec<LinkMail>>,
+    /// The error that the relay gives, if it refuses mail.
+    pub error: Mutex<Option<String>>,
+}
+
+impl Mailer for Mailbox {
+    fn send(&self, mail: LinkMail) -> MailFuture<'_> {
+        let result = self.error.lock().unwrap().clone().map_or(Ok(()), Err);
+        self.mails.lock().unwrap().extend(result.is_ok().then_some(mail));
+        Box::pin(std::future::ready(result))
+    }
+}
+
+impl Mailbox {
+    /// Waits until there are at least `count` mails, and returns all.
+    pub async fn wait_for(&self, count: usize) -> Vec<LinkMail> {
+        let arrived = async {
+            while self.mails.lock().unwrap().len() < count {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(20), arrived).await.unwrap();
+        self.mails.lock().unwrap().clone()
+    }
 }
 
 /// An HTTP response.
@@ -76,9 +106,10 @@ impl Node {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let prometheus = PrometheusBuilder::new().build_recorder().handle();
-        let api = Api::new(cluster.clone(), Arc::new(NoSwitch), prometheus, limits);
+        let mailbox = Arc::new(Mailbox::default());
+        let api = Api::new(cluster.clone(), Arc::new(NoSwitch), mailbox.clone(), prometheus, limits);
         tokio::spawn(tandem_api::serve(api.clone(), listener, None));
-        let mut node = Node { cluster, operator: String::new(), address, api, _dir: dir };
+        let mut node = Node { cluster, operator: String::new(), mailbox, address, api, _dir: dir };
         node.operator = node.token("", "admin").await;
         node
     }
@@ -114,6 +145,22 @@ impl Node {
 
     pub async fn get(&self, path: &str) -> Reply {
         self.request("GET", path, &self.operator, None, &[]).await
+    }
+
+    /// Sends a request with a JSON body.
+    pub async fn send(&self, method: &str, path: &str, token: &str, body: Value) -> Reply {
+        self.request(method, path, token, Some(&body), &[]).await
+    }
+
+    /// Applies an apply file.
+    pub async fn apply(&self, file: Value) {
+        let reply = self.send("POST", "/v1/config", &self.operator, file).await;
+        assert_eq!(reply.status, 200, "{}", reply.text);
+    }
+
+    /// Logs a user in, and returns the session.
+    pub async fn log_in(&self, email: &str, password: &str) -> Reply {
+        self.send("POST", "/v1/session", "", json!({"email": email, "password": password})).await
     }
 
     pub async fn request(
@@ -179,6 +226,22 @@ impl Node {
 }
 
 impl Reply {
+    /// A string field of a successful response.
+    #[track_caller]
+    pub fn field(&self, name: &str) -> String {
+        let value = self.body.get(name).and_then(Value::as_str).filter(|_| self.status < 300);
+        assert!(value.is_some(), "no {name} in {} {}", self.status, self.text);
+        value.unwrap().to_owned()
+    }
+
+    /// A string field of each item of a list.
+    #[track_caller]
+    pub fn column(&self, name: &str) -> Vec<&str> {
+        assert_eq!(self.status, 200, "{}", self.text);
+        let items = self.body.get("items").and_then(Value::as_array).unwrap();
+        items.iter().map(|item| item.get(name).and_then(Value::as_str).unwrap()).collect()
+    }
+
     /// The cookies that the response sets, as the value of a `Cookie` header.
     pub fn cookies(&self) -> String {
         let set = self.head.lines().filter_map(|line| line.strip_prefix("set-cookie: "));

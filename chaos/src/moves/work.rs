@@ -107,6 +107,7 @@ impl Work for Calls {
             account: None,
             reseller: String::new(),
             recording: None,
+            brand: None,
         };
         let extensions = (1..=PHONES_MAX).map(|nth| {
             let extension = extension((100 + nth).to_string());

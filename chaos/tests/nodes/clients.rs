@@ -48,6 +48,7 @@ fn put_tenant(name: &str) -> ConfigChange {
         account: None,
         reseller: String::new(),
         recording: None,
+        brand: None,
     })
 }
 

@@ -27,6 +27,7 @@ pub(crate) fn tenant(name: &str, limits: Limits) -> ConfigChange {
         account: None,
         reseller: String::new(),
         recording: None,
+        brand: None,
     })
 }
 

@@ -325,6 +325,7 @@ pub(crate) fn tenant(name: &str) -> Command {
             account: None,
             reseller: String::new(),
             recording: None,
+            brand: None,
         })],
     }
 }

@@ -40,6 +40,7 @@ pub use crate::numbers::did::{Number, NumberTarget};
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
 pub use crate::recordings::recording::{Recording, RecordingMode, RecordingQuota, StoredAudio};
 pub use crate::registrations::subscription::{EventPackage, Subscription};
+pub use crate::tenants::brand::Brand;
 pub use crate::tenants::calendar::Calendar;
 pub use crate::tenants::device::{Device, Secret};
 pub use crate::tenants::extension::{ANONYMOUS, DigestRestriction, Digests, Extension, PlainPassword};

@@ -8,8 +8,8 @@ use crate::bounds::MAIL_RELAYS_MAX;
 use crate::config::credentials::{self, Login};
 use crate::config::{Resource, ResourceEnv, ValidationError, check_email, check_name};
 
-/// An SMTP relay (RFC 5321) that sends voicemail, faxes and invoices for all tenants. Tandem tries the relays in name
-/// order.
+/// An SMTP relay (RFC 5321) that sends voicemail, faxes, invoices, invitations and password resets for all tenants.
+/// Tandem tries the relays in name order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MailRelay {

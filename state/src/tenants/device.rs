@@ -94,10 +94,6 @@ impl Resource for Device {
         &self.mac
     }
 
-    fn is_operator_managed(_: &str) -> bool {
-        true
-    }
-
     fn check(&self) -> Result<(), ValidationError> {
         if self.mac.len() != 12 || !self.mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
             return Err(ValidationError::new(

@@ -8,11 +8,12 @@ use crate::billing::money::Money;
 use crate::billing::rate_deck::check_currency;
 use crate::bounds::{HOST_MAX, NAME_MAX, excerpt};
 use crate::config::{
-    AccountSettings, RecordingQuota, Reference, Resource, ResourceEnv, StatField, ValidationError,
+    AccountSettings, Brand, RecordingQuota, Reference, Resource, ResourceEnv, StatField, ValidationError,
 };
 use crate::tables::State;
 
-/// A tenant: one customer, with its own SIP domain and numbering plan. Only an operator can change these settings.
+/// A tenant: one customer, with its own SIP domain and numbering plan. Only an operator or the tenant's reseller can
+/// change these settings.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Tenant {
@@ -53,6 +54,11 @@ pub struct Tenant {
     #[n(9, since = 2)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recording: Option<RecordingQuota>,
+    /// Brand. The name, colour and logo that the users of this tenant and of its customers see. If omitted, an existing
+    /// tenant keeps its brand; an empty object removes it.
+    #[n(10, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub brand: Option<Box<Brand>>,
 }
 
 /// A tenant's usage limits. A call or registration over a limit gets 503 with `Retry-After`.
@@ -117,6 +123,7 @@ impl Default for Tenant {
             account: None,
             reseller: String::new(),
             recording: None,
+            brand: None,
         }
     }
 }
@@ -168,6 +175,10 @@ impl Resource for Tenant {
             return Err(ValidationError::new("timezone", "is no IANA name, such as Europe/London"));
         }
         check_currency(&self.currency)?;
+        let brand = self.brand.as_deref().map_or(Ok(()), Brand::check);
+        brand.map_err(|ValidationError { field, why }| {
+            ValidationError::new("brand", format!("{field} {why}"))
+        })?;
         self.account.as_deref().map_or(Ok(()), AccountSettings::check)?;
         self.dial_rules.as_ref().map_or(Ok(()), DialRules::check)
     }
@@ -179,6 +190,10 @@ impl Resource for Tenant {
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         self.domain.make_ascii_lowercase();
+        self.brand = match self.brand.take() {
+            Some(given) => given.normalized().map(Box::new),
+            None => former.and_then(|former| former.brand.clone()),
+        };
         let opened = former.and_then(|former| former.account.as_ref()).map(|terms| terms.balance);
         if let Some((terms, balance)) = self.account.as_mut().zip(opened) {
             terms.balance = balance;

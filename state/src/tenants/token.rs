@@ -67,6 +67,11 @@ impl Token {
         self.provisioning || (self.once && !self.device.is_empty())
     }
 
+    /// Whether the token is a console session.
+    pub fn is_session(&self) -> bool {
+        self.until.is_some() && !self.once
+    }
+
     /// Whether the token has not yet expired.
     pub fn is_unexpired(&self, now: ClusterTime) -> bool {
         self.until.is_none_or(|until| now < until)

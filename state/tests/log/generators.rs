@@ -135,6 +135,7 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
             account: pays.then(|| Box::new(terms)),
             reseller: String::new(),
             recording: Some(RecordingQuota { at_once: Some(1), ..RecordingQuota::default() }),
+            brand: None,
         })
     });
     let extension = (tenant_name(), number(), text(), 0u8..3).prop_map(|(tenant, number, name, digit)| {

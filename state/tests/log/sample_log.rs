@@ -67,6 +67,7 @@ fn tenant(name: &str) -> Tenant {
         account: None,
         reseller: String::new(),
         recording: None,
+        brand: None,
     }
 }
 

@@ -62,6 +62,7 @@ impl Workload for Machines {
             account: None,
             reseller: String::new(),
             recording: None,
+            brand: None,
         });
         let extension = |n: u64| Extension {
             number: (100 + n).to_string(),

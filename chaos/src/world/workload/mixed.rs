@@ -68,6 +68,7 @@ fn put_tenant(name: &str, calls: Option<u32>) -> ConfigChange {
         account: None,
         reseller: String::new(),
         recording: None,
+        brand: None,
     })
 }
 

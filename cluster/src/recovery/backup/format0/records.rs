@@ -72,7 +72,7 @@ structs! {
     NewBinding { tenant, number, key, contact, flow, path, call_id, cseq, q_milli, user_agent, expires; device,
         uses_sha256 }
     Flow { node, transport, local, remote, connection }
-    Tenant { name, domain, timezone, currency, limits, dial_rules; account, reseller, recording }
+    Tenant { name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand }
     Limits { calls, calls_per_second, registrations; storage_mb }
     DialRules { country, international, national, emergency }
     Digests { md5, sha256 }

@@ -1,0 +1,92 @@
+//! What a reseller may do with its customers. The API checks this, because the replicated state does not know who made
+//! a change.
+//!
+//! A reseller pays for each call of its customers by its own account. Their prices and credit are therefore its own
+//! risk, and [`terms`] restricts only the settings that could cost the provider something.
+
+mod terms;
+
+use serde_json::{Map, Value};
+use tandem_state::config::{ConfigChange, Kind, Number, Plan, RateDeck, Reference, Tenant, UserRole};
+use tandem_state::{State, TenantId};
+
+use crate::problem::Problem;
+use crate::session::Session;
+
+/// A trunk's deck is never offered, because a customer's CDRs would reveal the carrier's prices.
+pub(crate) fn is_deck_offered(view: &State, seller: &Tenant, deck: &RateDeck) -> bool {
+    let own = Reference { kind: Kind::RateDeck, key: deck.name.clone() };
+    deck.currency == seller.currency
+        && view.referring_to(TenantId::PROVIDER, &own).all(|by| by.kind != Kind::Trunk)
+}
+
+pub(crate) fn is_plan_offered(seller: &Tenant, plan: &Plan) -> bool {
+    plan.currency == seller.currency
+}
+
+/// A tenant that a reseller creates or changes.
+pub(crate) struct Customer<'a> {
+    view: &'a State,
+    seller: &'a Tenant,
+    /// `None` for a new customer.
+    former: Option<&'a Tenant>,
+}
+
+impl<'a> Customer<'a> {
+    /// Fails with 403 unless `name` is unused, or a customer of the session's reseller.
+    pub(crate) fn of(session: &'a Session, name: &str) -> Result<Customer<'a>, Problem> {
+        let view = &*session.view;
+        let seller =
+            view.tenant(session.identity.owner).filter(|_| session.identity.role == UserRole::Reseller);
+        let seller = seller.ok_or_else(|| Problem::forbidden("this operation requires the role reseller"))?;
+        let former = view.tenant_by_name(name).map(|(_, tenant)| tenant);
+        if name == seller.name {
+            return Err(Problem::forbidden("only the provider can change the settings of your own tenant"));
+        }
+        if former.is_some_and(|former| former.reseller != seller.name) {
+            return Err(Problem::forbidden(format!(
+                "the name {name} is already in use; choose another name"
+            )));
+        }
+        if seller.account.is_none() || !seller.reseller.is_empty() {
+            return Err(Problem::conflict(
+                "to have customers, your own tenant needs an account directly with the provider; ask your provider",
+            ));
+        }
+        Ok(Customer { view, seller, former })
+    }
+
+    /// Gives an omitted currency or time zone the customer's current value, or else the reseller's.
+    pub(crate) fn fill_defaults(&self, body: &mut Map<String, Value>) {
+        let like = self.former.unwrap_or(self.seller);
+        for (field, value) in [("currency", &like.currency), ("timezone", &like.timezone)] {
+            body.entry(field).or_insert_with(|| value.as_str().into());
+        }
+    }
+
+    /// Checks the submitted settings, and adds those that the reseller cannot choose.
+    pub(crate) fn admit(&self, mut wanted: Tenant) -> Result<Tenant, Problem> {
+        if !wanted.reseller.is_empty() && wanted.reseller != self.seller.name {
+            return Err(Problem::invalid(
+                "reseller",
+                "only the provider can move a customer to another reseller",
+            ));
+        }
+        wanted.reseller.clone_from(&self.seller.name);
+        wanted.brand = self.former.and_then(|former| former.brand.clone());
+        self.apply_terms(&mut wanted)?;
+        Ok(wanted)
+    }
+}
+
+/// The change that frees a DID which a reseller moves from its own tenant to the customer `to`, or back from a
+/// customer. Any other new DID needs an operator.
+pub(crate) fn release_did(session: &Session, to: TenantId, number: &str) -> Result<ConfigChange, Problem> {
+    let own = session.identity.owner;
+    let may_move =
+        |from: &TenantId| (*from == own && session.sells_to(to)) || (to == own && session.sells_to(*from));
+    let from = session.view.find_did(number).map(|(from, _)| from).filter(may_move).ok_or_else(|| {
+        Problem::forbidden(format!("{number} is not a DID of your own tenant; ask your provider to add it"))
+    })?;
+    Ok(ConfigChange::remove::<Number>(session.view.tenant_name(from), number))
+}

@@ -1,0 +1,120 @@
+//! A reseller's branding (white label): the name, colour and logo that its customers see.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde::{Deserialize, Serialize};
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use crate::bounds::{DISPLAY_NAME_MAX, LOGO_BYTES_MAX};
+use crate::config::ValidationError;
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// The name, colour and logo that the console shows to a tenant's users and to those of its customers.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Brand {
+    /// Name. The name of the service in the console and in e-mails about logins, up to 128 bytes. Required with a
+    /// colour or a logo. Example: `"Partner Telecom"`.
+    #[n(1)]
+    pub name: String,
+    /// Colour. The console's accent colour, as `#` and six hexadecimal digits. Example: `"#0b7285"`.
+    #[n(2)]
+    pub color: Option<String>,
+    /// Logo. A PNG, JPEG, WebP or SVG image of at most 48 KiB, as a Base64 data URL.
+    /// Example: `"data:image/svg+xml;base64,PHN2Zy8+"`.
+    #[n(3)]
+    pub logo: Option<String>,
+}
+
+impl Brand {
+    /// Drops empty values. Returns `None` if nothing is left.
+    pub fn normalized(self) -> Option<Brand> {
+        let given = |value: Option<String>| value.filter(|text| !text.is_empty());
+        let brand =
+            Brand { name: self.name.trim().to_owned(), color: given(self.color), logo: given(self.logo) };
+        (brand != Brand::default()).then_some(brand)
+    }
+
+    /// Validates the brand. The error names the brand's own field.
+    pub fn check(&self) -> Result<(), ValidationError> {
+        if !(1..=DISPLAY_NAME_MAX).contains(&self.name.len()) || self.name.chars().any(char::is_control) {
+            let why = format!("must have 1 to {DISPLAY_NAME_MAX} bytes and no control characters");
+            return Err(ValidationError::new("name", why));
+        }
+        if !self.color.as_deref().is_none_or(is_color) {
+            return Err(ValidationError::new(
+                "color",
+                "must be # and six hexadecimal digits, such as #0b7285",
+            ));
+        }
+        self.logo.as_deref().map_or(Ok(()), check_logo).map_err(|why| ValidationError::new("logo", why))
+    }
+}
+
+fn is_color(text: &str) -> bool {
+    text.strip_prefix('#')
+        .is_some_and(|digits| digits.len() == 6 && digits.bytes().all(|b| b.is_ascii_hexdigit()))
+}
+
+fn check_logo(url: &str) -> Result<(), String> {
+    let parts = url.strip_prefix("data:image/").and_then(|rest| rest.split_once(";base64,"));
+    let (format, encoded) = parts.ok_or("must be a data URL that starts like data:image/png;base64,")?;
+    if encoded.len() > LOGO_BYTES_MAX / 3 * 4 {
+        return Err(format!("must be an image of at most {} KiB", LOGO_BYTES_MAX / 1024));
+    }
+    let image = STANDARD.decode(encoded).map_err(|_| "must be valid Base64")?;
+    let has_signature = match format {
+        "png" => image.starts_with(b"\x89PNG\r\n\x1a\n"),
+        "jpeg" => image.starts_with(b"\xff\xd8\xff"),
+        "webp" => image.starts_with(b"RIFF") && image.get(8..).is_some_and(|rest| rest.starts_with(b"WEBP")),
+        "svg+xml" => std::str::from_utf8(&image).is_ok_and(|text| text.contains("<svg")),
+        _ => return Err("must be a PNG, JPEG, WebP or SVG image".to_owned()),
+    };
+    if has_signature { Ok(()) } else { Err(format!("must contain the image/{format} data that it declares")) }
+}
+
+impl State {
+    /// The brand that a tenant's users see: the tenant's own, or else its reseller's.
+    pub fn brand_for(&self, tenant: TenantId) -> Option<&Brand> {
+        let of = |id| self.tenant(id)?.brand.as_deref();
+        of(tenant).or_else(|| of(self.reseller(tenant)?))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn url(format: &str, image: &[u8]) -> String {
+        format!("data:image/{format};base64,{}", STANDARD.encode(image))
+    }
+
+    #[test]
+    fn a_logo_must_be_an_image_of_its_declared_format() {
+        let images: [(&str, &[u8]); 4] = [
+            ("png", b"\x89PNG\r\n\x1a\n"),
+            ("jpeg", b"\xff\xd8\xff\xe0"),
+            ("webp", b"RIFF\0\0\0\0WEBP"),
+            ("svg+xml", b"<?xml version=\"1.0\"?><svg/>"),
+        ];
+        for (format, _) in images {
+            for (actual, image) in images {
+                assert_eq!(check_logo(&url(format, image)).is_ok(), format == actual, "{actual} as {format}");
+            }
+        }
+        for bad in ["https://example.com/logo.png", "data:image/png;base64,?", &url("gif", b"GIF89a")] {
+            assert!(check_logo(bad).is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn the_size_limit_applies_to_the_decoded_image() {
+        let mut image = b"\xff\xd8\xff".to_vec();
+        image.resize(LOGO_BYTES_MAX, 0);
+        assert_eq!(check_logo(&url("jpeg", &image)), Ok(()));
+        image.push(0);
+        assert!(check_logo(&url("jpeg", &image)).is_err());
+    }
+}
