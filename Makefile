@@ -88,13 +88,14 @@ fuzz: ## fuzz the SIP, SDP, RTCP and UDPTL parsers (FUZZ_SECONDS=60 for each)
 	@deploy/install/fuzz.sh
 	@fuzz/run
 
-bench: ## benchmarks beside Kamailio, rtpengine and etcd, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
+bench: ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
 	@deploy/install/build.sh
 	@deploy/install/bench.sh
 	@deploy/install/browser.sh
 	@console/build.sh
 	$(CARGO) build --release -p tandem -p tandem-phones --bins
 	$(CARGO) build --release -p tandem-phones -p tandem-cluster -p tandem-media --features tandem-phones/bench --example etcd_commits --example commits --example failover --example storage --example sessions
+	$(CARGO) build --release -p tandem-api --example reports
 	@bench/run.sh
 
 fmt: ## format the code

@@ -2,7 +2,7 @@
 # Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
 # docs/internals/benchmarks.md.
 #
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls relay browser media commits failover binary avalanche storage"  a part
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls relay browser media commits failover binary avalanche storage reports"  a part
 #
 # Everything runs on 127.0.0.x: Kamailio and rtpengine .20, etcd .31 to .33, phones .41; Tandem's nodes on 127.0.40.1 to .3.
 # Only processes started here are ended.
@@ -12,7 +12,7 @@ export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=$target/release
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register calls relay browser media commits failover binary avalanche storage}
+only=${BENCH_ONLY:-register calls relay browser media commits failover binary avalanche storage reports}
 rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000
 if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000; fi
 
@@ -344,6 +344,24 @@ bench_storage() {
     take "$(one cdrs)" storage/index '.index_bytes_per_1000 / 1000'
 }
 
+bench_reports() {
+    local size own peer query
+    for size in $((commands / 10)) $commands; do
+        say "searches and reports over $size CDRs"
+        own=$("$bin/examples/reports" "$size" "$work/cdrs.csv") || { say "reports failed"; return; }
+        peer=$(bench/reports-sqlite.sh "$work/cdrs.csv") || say "SQLite failed"
+        rm -f "$work/cdrs.csv"
+        for query in number extension by_trunk by_tenant by_day by_destination one_tenant; do
+            take "$own" "reports/$size/$query" ".$query.median_ms"
+            take "$peer" "reports/$size/$query/sqlite" ".$query"
+        done
+        take "$own" "reports/$size/max" '[.[] | objects | .max_ms] | max'
+        take "$own" "reports/$size/idle" .commit_idle_p99_ms
+        take "$own" "reports/$size/busy" .commit_busy_p99_ms
+        take "$own" "reports/$size/catalog" .catalog_s
+    done
+}
+
 began=$(date +%s)
 for part in $only; do "bench_$part"; done
 
@@ -426,6 +444,19 @@ table() { # table PART
         row '1,000 CDRs with their events on disk, KB' storage/cdrs - ''
         row '... their index, KB' storage/index - ''
         ;;
+    reports)
+        for size in $((commands / 10)) $commands; do
+            beside() { row "$1" "reports/$size/$2" "reports/$size/$2/sqlite" 'SQLite with indexes'; }
+            beside "$size CDRs: search by phone number, ms" number
+            beside "... one extension of one tenant, ms" extension
+            for by in trunk tenant day destination; do beside "... a month by $by, ms" "by_$by"; done
+            beside "... one tenant's month by destination, ms" one_tenant
+            row '... the slowest of all these requests, ms' "reports/$size/max" - ''
+            row '... Raft commit p99 without queries, ms' "reports/$size/idle" - ''
+            row '... Raft commit p99 during continuous queries, ms' "reports/$size/busy" - ''
+            row '... building the catalogue from the CDRs, s' "reports/$size/catalog" - ''
+        done
+        ;;
     esac
 }
 
@@ -448,7 +479,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register calls relay browser media commits failover binary avalanche storage; do section $part; done >"$work/section"
+for part in register calls relay browser media commits failover binary avalanche storage reports; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }

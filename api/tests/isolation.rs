@@ -7,11 +7,12 @@ use node::Node;
 use serde_json::{Value, json};
 
 /// Routes that need no token (`/sip` uses SIP digest authentication), and the tenant list, which is filtered by token.
-const PUBLIC_ROUTES: [&str; 6] =
-    ["/healthz", "/readyz", "/metrics", "/sip", "/v1/openapi.json", "/v1/tenants"];
+const PUBLIC_ROUTES: [&str; 7] =
+    ["/v1/docs", "/healthz", "/readyz", "/metrics", "/sip", "/v1/openapi.json", "/v1/tenants"];
 
 /// The provider's lists, which a reseller gets narrowed to its customers.
-const NARROWED_ROUTES: [&str; 4] = ["/v1/accounts", "/v1/blocks", "/v1/invoices", "/v1/offers"];
+const NARROWED_ROUTES: &[&str] =
+    &["/v1/accounts", "/v1/blocks", "/v1/cdrs", "/v1/invoices", "/v1/offers", "/v1/reports/traffic"];
 
 /// The roles of tenant tokens, from least to most privileged.
 const ROLES: [&str; 4] = ["user", "supervisor", "tenant_admin", "reseller"];

@@ -99,5 +99,7 @@ fn cdr(tenant: TenantId, nth: u32) -> Cdr {
         epoch: CallEpoch(1),
         quality: None,
         charge: Some(charge),
+        carriers: Vec::new(),
+        carrier_cost: None,
     }
 }

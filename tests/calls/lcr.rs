@@ -75,6 +75,20 @@ fn lcr_picks_the_cheapest_carrier_from_the_imported_rate_decks() {
     second.await_bye(&inc);
     let cdr = eventually(SOON, "the CDR", || demo.items(1, "/v1/tenants/acme/cdrs").into_iter().next());
     assert_eq!((&cdr["cost"], &cdr["trunk"]), (&"0.000833".into(), &"second".into()), "{cdr}");
+    let tried: Vec<Value> =
+        (0..2).map(|at| json!([cdr["carriers"][at]["trunk"], cdr["carriers"][at]["sip_code"]])).collect();
+    assert_eq!(tried, [json!(["first", 503]), json!(["second", 200])], "{cdr}");
+    assert!(cdr["sip_code"] == 200 && cdr["pdd_ms"].is_u64() && cdr["carrier_cost"] == "0.000667", "{cdr}");
+    let columns =
+        ["cdrs", "--number", "+49 30 123456", "--trunk", "second", "--columns", "sip_code,carrier_cost"];
+    assert_eq!(demo.cli(1, &columns).1.replace('\r', ""), "sip_code,carrier_cost\n200,0.000667\n");
+    // Each node derives the report from its own archive.
+    for node in 1..=3 {
+        let report = demo.items(node, "/v1/reports/traffic?by=trunk&consistent=true");
+        let rows: Vec<Value> =
+            report.iter().map(|row| json!([row["key"], row["asr_percent"], row["margin"]])).collect();
+        assert_eq!(rows, [json!(["first", 0.0, "0.00"]), json!(["second", 100.0, "0.000166"])]);
+    }
 
     // After the 503, node 2 tries the first trunk last for a while. A dry run and an invalid file both change nothing.
     let rows = "Germany;49;0.01\nBerlin;4930;0.02\n";

@@ -241,6 +241,8 @@ fn salvaged() -> Cdr {
         epoch: CallEpoch(1),
         quality: None,
         charge: None,
+        carriers: Vec::new(),
+        carrier_cost: None,
     }
 }
 
@@ -328,14 +330,19 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
     let trunk = Trunk { name: "carrier-a".into(), proxy: "sip:192.0.2.1".into(), ..Trunk::default() };
     let trunk = Command::Configure { changes: vec![ConfigChange::put("", trunk)] };
     let carried = |id, pdd_ms, refused, count| {
-        let one = CarrierResponse { trunk: "carrier-a".into(), pdd_ms, refused };
+        let one =
+            CarrierResponse { trunk: "carrier-a".into(), pdd_ms, refused, ..CarrierResponse::default() };
         let with_carriers = Attempt { carriers: vec![one; count], ..attempt(None, None) };
         let Command::CreateCall { node_epoch, call, invite } = create(id, None) else { unreachable!() };
         let change = CallChange { attempts: vec![with_carriers], ..CallChange::default() };
         Command::CreateCall { node_epoch, call: NewCall { owner: NodeId(2), change, ..call }, invite }
     };
     let probe = |number| {
-        let carriers = vec![CarrierResponse { trunk: "carrier-a".into(), pdd_ms: Some(900), refused: None }];
+        let carriers = vec![CarrierResponse {
+            trunk: "carrier-a".into(),
+            pdd_ms: Some(900),
+            ..CarrierResponse::default()
+        }];
         Attempt { number, start: ClusterTime(160_000), carriers, ..attempt(None, None) }
     };
     let change = CallChange { attempts: (2..=4).map(probe).collect(), ..CallChange::default() };

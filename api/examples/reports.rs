@@ -1,0 +1,120 @@
+//! Measures CDR searches and traffic reports over HTTP, and the Raft commits that run beside them. Prints one JSON line.
+//!
+//! `cargo run --release -p tandem-api --example reports [CDRS] [CSV_FILE]`
+//!
+//! One node holds a month of CDRs from 100 tenants. `CSV_FILE` gets their export, for a peer to load.
+#![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark")]
+
+#[path = "../tests/node/mod.rs"]
+mod node;
+
+use std::time::{Duration, Instant};
+
+use node::Node;
+use node::cdrs::cdr;
+use serde_json::{Map, Value, json};
+use tandem_state::{Command, Principal};
+
+/// A local month that starts and ends in the middle of UTC days.
+const MONTH: &str = "since=2026-11-01T05:00:00Z&until=2026-11-30T05:00:00Z";
+const ROUNDS: usize = 9;
+
+#[tokio::main]
+async fn main() {
+    let mut args = std::env::args().skip(1);
+    let count: u64 = args.next().map_or(1_000_000, |text| text.parse().unwrap());
+    let node = Node::start().await;
+    let catalog_s = fill(&node, count).await;
+    let mut result =
+        Map::from_iter([("cdrs".to_owned(), json!(count)), ("catalog_s".to_owned(), json!(catalog_s))]);
+    for (name, path) in queries() {
+        let mut times = Vec::new();
+        for round in 0..ROUNDS {
+            times.push(timed(&node, &path.replace("ROUND", &round.to_string())).await);
+        }
+        times.sort();
+        result.insert(
+            name.to_owned(),
+            json!({"median_ms": percentile_ms(&times, 50), "max_ms": percentile_ms(&times, 100)}),
+        );
+    }
+    result.insert("commit_idle_p99_ms".to_owned(), commit_p99_ms(&node).await.into());
+    let busy = tokio::select! {
+        p99 = commit_p99_ms(&node) => p99,
+        () = query_for_ever(&node) => 0.0,
+    };
+    result.insert("commit_busy_p99_ms".to_owned(), busy.into());
+    if let Some(file) = args.next() {
+        std::fs::write(file, export(&node).await).unwrap();
+    }
+    println!("{}", Value::Object(result));
+    node.stop().await;
+}
+
+/// Archives the CDRs in the order of their start. Returns the seconds that building the catalogue then takes.
+async fn fill(node: &Node, count: u64) -> f64 {
+    let names: Vec<String> = (0..100).map(|nth| format!("t{nth}")).collect();
+    let tenant = |name| json!({"name": name, "domain": format!("{name}.example")});
+    node.apply(json!({"tenants": names.iter().map(tenant).collect::<Value>()})).await;
+    let tenants: Vec<_> = names.iter().map(|name| node.tenant_id(name)).collect();
+    let mut order: Vec<u64> = (0..count).collect();
+    order.sort_by_cached_key(|nth| cdr(*nth, &tenants).start);
+    node.archive(order.into_iter().map(|nth| cdr(nth, &tenants))).await;
+    let (archive, began) = (node.cluster.archive(), Instant::now());
+    tokio::task::spawn_blocking(move || while archive.update_catalog().unwrap() > 0 {}).await.unwrap();
+    began.elapsed().as_secs_f64()
+}
+
+/// Each round asks for another number or tenant, so that it does not find the last round's pages in the cache.
+fn queries() -> Vec<(&'static str, String)> {
+    let report = |by: &str| format!("/v1/reports/traffic?by={by}&{MONTH}");
+    vec![
+        ("number", "/v1/cdrs?number=4420000ROUND123".to_owned()),
+        ("extension", "/v1/tenants/t1ROUND/cdrs?number=11ROUND".to_owned()),
+        ("by_trunk", report("trunk")),
+        ("by_tenant", report("tenant")),
+        ("by_day", report("day&timezone=America/New_York")),
+        ("by_destination", report("destination")),
+        ("one_tenant", report("destination&tenant=t2ROUND")),
+    ]
+}
+
+async fn timed(node: &Node, path: &str) -> Duration {
+    let began = Instant::now();
+    let reply = node.get(path).await;
+    assert_eq!(reply.status, 200, "{path}: {}", reply.text);
+    began.elapsed()
+}
+
+async fn query_for_ever(node: &Node) {
+    for (_, path) in queries().iter().cycle() {
+        timed(node, &path.replace("ROUND", "3")).await;
+    }
+}
+
+/// A call's set-up waits for commits like these.
+async fn commit_p99_ms(node: &Node) -> f64 {
+    let mut times = Vec::new();
+    for _ in 0..1_000 {
+        let began = Instant::now();
+        node.cluster.propose(Principal::Node(node.cluster.node_id()), None, Command::Tick).await.unwrap();
+        times.push(began.elapsed());
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    times.sort();
+    percentile_ms(&times, 99)
+}
+
+fn percentile_ms(sorted: &[Duration], percent: usize) -> f64 {
+    sorted.get((sorted.len() - 1) * percent / 100).unwrap().as_secs_f64() * 1_000.0
+}
+
+async fn export(node: &Node) -> String {
+    let columns = "start,tenant,from,to,trunk,status,billed_s,cost,carrier_cost,carrier_currency";
+    // An HTTP/1.0 response has no chunks.
+    let token = &node.operator;
+    let request = format!(
+        "GET /v1/cdrs?format=csv&columns={columns} HTTP/1.0\r\nauthorization: Bearer {token}\r\n\r\n"
+    );
+    node.raw(request.as_bytes()).await.text
+}
