@@ -8,7 +8,9 @@ use crate::openapi::openapi;
 
 /// Route prefix, minimum role to read, and minimum role to write. The longest matching prefix applies. A route that
 /// matches none is for operators only.
-const RIGHTS: [(&str, UserRole, UserRole); 21] = [
+const RIGHTS: [(&str, UserRole, UserRole); 24] = [
+    ("/v1/alerts", TenantAdmin, Operator),
+    ("/v1/search", User, Operator),
     ("/v1/tenants", Supervisor, Operator),
     ("/v1/tenants/{tenant}", Supervisor, TenantAdmin),
     ("/v1/tenants/{tenant}/account", TenantAdmin, Operator),
@@ -23,6 +25,7 @@ const RIGHTS: [(&str, UserRole, UserRole); 21] = [
     ("/v1/tenants/{tenant}/invoices", TenantAdmin, Operator),
     ("/v1/tenants/{tenant}/ledger", TenantAdmin, Reseller),
     ("/v1/tenants/{tenant}/messages", User, User),
+    ("/v1/tenants/{tenant}/parking", User, Operator),
     ("/v1/tenants/{tenant}/reach", User, User),
     ("/v1/tenants/{tenant}/recordings", User, TenantAdmin),
     ("/v1/tenants/{tenant}/rerate", Operator, Operator),

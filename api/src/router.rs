@@ -17,10 +17,10 @@ use crate::api::Api;
 use crate::console;
 use crate::problem::Problem;
 use crate::routes::{
-    account, agents, audit, backup, bans, call_handling, calls, cdrs, cluster, conferences, config,
-    credentials, devices, events, explain, flow_simulation, health, invoices, members, objects, phone_models,
-    provision, queue_statistics, rates, recordings, registrations, rerate, resources, salvage,
-    scheduled_calls, session, tenants, tokens, trace, voicemail, websocket,
+    account, agents, alerts, audit, backup, bans, call_handling, calls, cdrs, cluster, conferences, config,
+    credentials, deck_rates, devices, events, explain, flow_simulation, health, invoices, members, objects,
+    parking, phone_models, provision, queue_statistics, rates, recordings, registrations, rerate, resources,
+    salvage, scheduled_calls, search, session, tenants, tokens, trace, voicemail, websocket,
 };
 
 /// Builds the router with its middleware.
@@ -99,6 +99,9 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(calls::show_any, calls::hangup_any))
         .routes(routes!(calls::list))
         .routes(routes!(calls::busy))
+        .routes(routes!(parking::list))
+        .routes(routes!(search::search))
+        .routes(routes!(alerts::list))
         .routes(routes!(calls::show, calls::hangup))
         .routes(routes!(registrations::list_all))
         .routes(routes!(registrations::list))
@@ -122,6 +125,7 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(invoices::pdf))
         .routes(routes!(rates::versions, rates::import))
         .routes(routes!(rates::remove))
+        .routes(routes!(deck_rates::list))
         .routes(routes!(account::blocks))
         .routes(routes!(account::lift_block))
         .routes(routes!(cdrs::list_all))

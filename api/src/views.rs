@@ -2,6 +2,7 @@
 //! API.
 
 mod account;
+mod alert;
 mod audit;
 mod ban;
 mod call;
@@ -11,16 +12,19 @@ mod explain;
 mod import_column;
 mod invoice;
 mod object;
+mod parking;
 mod phone_model;
 mod rates;
 mod recording;
 mod registration;
+mod search;
 mod session;
 mod token;
 mod trace;
 mod voicemail;
 
 pub use account::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
+pub use alert::{AlertKind, AlertSeverity, AlertView};
 pub use audit::AuditView;
 pub use ban::{AuthFailureView, BanView};
 pub use call::{BusyView, CallView, LegView};
@@ -33,12 +37,15 @@ pub use explain::{DecisionView, ExplanationView, SimulationView, StepView};
 pub use import_column::ImportColumnView;
 pub use invoice::{InvoiceDocumentView, InvoiceView};
 pub use object::ObjectView;
+pub use parking::ParkedCallView;
 pub use phone_model::{DeviceImportView, ImportedDeviceView, PhoneModelView};
 pub use rates::{
-    LaterVersionView, PriceChangeView, RateImportView, RateVersionView, RerateView, RerateViewItem,
+    LaterVersionView, PriceChangeView, RateImportView, RateListView, RateVersionView, RerateView,
+    RerateViewItem,
 };
 pub use recording::{RecordedLegView, RecordingView};
 pub use registration::RegistrationView;
+pub use search::{SearchKind, SearchResultView};
 pub use session::{PhoneView, SecondFactorView, SessionView};
 pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};
 pub use token::{NewTokenView, TokenView};

@@ -10,6 +10,9 @@ use serde_json::{Value, json};
 const PUBLIC_ROUTES: [&str; 6] =
     ["/healthz", "/readyz", "/metrics", "/sip", "/v1/openapi.json", "/v1/tenants"];
 
+/// Routes that answer a tenant's token with only what it may see. `search.rs` tests them.
+const NARROWED_ROUTES: [&str; 2] = ["/v1/alerts", "/v1/search"];
+
 /// The roles of tenant tokens, from least to most privileged.
 const ROLES: [&str; 4] = ["user", "supervisor", "tenant_admin", "reseller"];
 
@@ -69,7 +72,10 @@ async fn no_route_exposes_another_tenant() {
         for (path, method) in &walked {
             let (status, text) = status(&node, method, path, "globex", &token).await;
             let is_refused = status == 403 || status == 404 && path.contains("{tenant}");
-            assert!(is_refused, "{method} {path}: {status} {text}");
+            assert!(
+                is_refused || NARROWED_ROUTES.contains(&path.as_str()),
+                "{method} {path}: {status} {text}"
+            );
             assert!(!text.contains("globex.example"), "{method} {path}");
         }
         let listed = node.request("GET", "/v1/tenants", &token, None, &[]).await;

@@ -24,7 +24,7 @@ use crate::tables::State;
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall};
 pub use call::{
     BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Initiator, NewCall, ORIGINATE_FLOW,
-    PIN_STEP_PREFIX, Party, Program, ProgramStep, StepKind,
+    PARKED_FLOW, PIN_STEP_PREFIX, Party, Program, ProgramStep, StepKind,
 };
 pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};

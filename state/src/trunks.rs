@@ -3,6 +3,7 @@
 pub(crate) mod channels;
 pub(crate) mod demotion;
 pub(crate) mod health;
+mod status;
 pub(crate) mod trunk;
 
 use imbl::OrdMap;

@@ -61,6 +61,12 @@ fn a_parked_call_is_retrieved_from_another_phone() {
         })
     };
     eventually(SOON, "the call is parked", || parked(3).then_some(()));
+    let slots = || demo.items(3, "/v1/tenants/acme/parking");
+    let slot = eventually(SOON, "the slot is listed", || slots().into_iter().next());
+    let shown = ["slot", "number", "parked_by"].map(|field| slot.get(field).and_then(|value| value.as_str()));
+    assert_eq!(shown, [Some("*51"), Some(a.number.as_str()), Some(b.number.as_str())], "{slot}");
+    let found = demo.items(3, &format!("/v1/search?q={}", a.number));
+    assert!(found.iter().any(|result| result.get("key") == slot.get("call")), "{found:?}");
     let mut retrieval = carla.call("*51");
     carla.expect(&mut retrieval, 200);
     carla.hang_up(&mut retrieval);

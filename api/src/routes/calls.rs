@@ -185,7 +185,7 @@ pub(super) fn find_visible<'a>(
     }
 }
 
-fn involves(state: &State, call: &Call, extension: &str) -> bool {
+pub(super) fn involves(state: &State, call: &Call, extension: &str) -> bool {
     let mut legs = call.legs.iter().filter_map(|leg| state.calls.legs.get(leg));
     legs.any(|leg| leg.party.number == extension)
 }

@@ -212,19 +212,24 @@ fn preview(sheet: &RateSheet, previous: &Rates) -> RateImportView {
     }
 }
 
-fn find_deck<'a>(view: &'a State, deck: &str) -> Result<&'a RateDeck, Problem> {
+pub(super) fn find_deck<'a>(view: &'a State, deck: &str) -> Result<&'a RateDeck, Problem> {
     let found = view.find::<RateDeck>(TenantId::PROVIDER, deck);
     found.ok_or_else(|| Problem::not_found(format!("no rate deck {deck}; create it with `tandem apply`")))
 }
 
-/// The rates that would apply at `at` without this import.
-async fn rates_before(api: &Api, view: &State, deck: &str, at: ClusterTime) -> Result<Rates, Problem> {
+/// The deck's own rates at `at`: those of the latest version that has begun by then, or else the configured ones.
+pub(super) async fn rates_before(
+    api: &Api,
+    view: &State,
+    deck: &str,
+    at: ClusterTime,
+) -> Result<Rates, Problem> {
     let Some(table) = view.rate_tables(deck).find(|table| table.since <= at) else {
         return Ok(find_deck(view, deck)?.rates.iter().cloned().collect());
     };
     let bytes = api.cluster.file(table.file).await.map_err(|_| Problem::internal())?;
-    let bytes = bytes
-        .ok_or_else(|| Problem::unavailable("no reachable node has the previous version of the rate deck"))?;
+    let bytes =
+        bytes.ok_or_else(|| Problem::unavailable("no reachable node has this version of the rate deck"))?;
     let apply_version = tandem_encoding::ApplyVersion(tandem_state::tables::NEWEST_APPLY_VERSION);
     blocking(move || tandem_encoding::decode(&bytes, apply_version)).await?.map_err(|_| Problem::internal())
 }

@@ -95,7 +95,8 @@ macro_rules! paths {
         /// The read-only fields of each resource type, by schema name: counters and live state.
         pub(crate) fn read_only_fields() -> impl Iterator<Item = (String, &'static [StatField], &'static [LiveField])> {
             let tenant = (<Tenant as utoipa::ToSchema>::name().into_owned(), Tenant::STATS, Tenant::LIVE_FIELDS);
-            [tenant, $((<$type as utoipa::ToSchema>::name().into_owned(), $type::STATS,
+            let trunk = (<Trunk as utoipa::ToSchema>::name().into_owned(), Trunk::STATS, Trunk::LIVE_FIELDS);
+            [tenant, trunk, $((<$type as utoipa::ToSchema>::name().into_owned(), $type::STATS,
                 $type::LIVE_FIELDS)),*].into_iter()
         }
     };
@@ -401,6 +402,9 @@ pub(super) fn to_json<T: ResourceTable>(state: &State, tenant: TenantId, one: &T
     fields.retain(|name, _| !T::SECRETS.contains(&name.as_str()));
     for stat in T::STATS {
         fields.insert(stat.name.to_owned(), (stat.count)(state, tenant, one.key()).into());
+    }
+    for live in T::LIVE_FIELDS.iter().filter(|_| T::LISTS_LIVE_FIELDS) {
+        fields.insert(live.name.to_owned(), (live.value)(state, tenant, one.key()));
     }
     Value::Object(fields)
 }

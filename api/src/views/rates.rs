@@ -40,6 +40,17 @@ pub struct RateImportView {
     pub later: Vec<LaterVersionView>,
 }
 
+/// One page of a rate deck's rates.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RateListView {
+    /// Items. The rates on this page.
+    pub items: Vec<Rate>,
+    /// Next cursor. Pass it as `cursor` to get the next page. `null` on the last page. Example: `"63313031"`.
+    pub next_cursor: Option<String>,
+    /// Total. The number of matching rates on all pages. Example: `5200`.
+    pub total: usize,
+}
+
 /// A further version that an import creates for rows with a later date.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LaterVersionView {

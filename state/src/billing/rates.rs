@@ -1,6 +1,8 @@
 //! A compact longest-prefix table for rate decks of any size, so that each node can keep many carriers' rates in
 //! memory.
 
+mod browse;
+
 use std::collections::BTreeMap;
 
 use tandem_encoding::Record;

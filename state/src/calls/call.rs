@@ -266,7 +266,17 @@ pub const ORIGINATE_FLOW: &str = "(appointment)";
 /// The ID prefix of a step that collects an extension's PIN. The extension's number follows it.
 pub const PIN_STEP_PREFIX: &str = "pin/";
 
+/// The call flow name of a parked call. Its step IDs hold the parking slot and the extension that parked the call.
+pub const PARKED_FLOW: &str = "(parked)";
+
 impl Program {
+    /// The slot in which the call is parked, and the extension that parked it.
+    pub fn parking(&self) -> Option<(&str, &str)> {
+        let step = self.path.last().filter(|_| self.flow == PARKED_FLOW)?;
+        let part = |is_slot: bool| step.id.split('/').find(|part| part.starts_with('*') == is_slot);
+        Some((part(true)?, part(false).unwrap_or_default()))
+    }
+
     /// The extension whose PIN the current step collects.
     pub fn pin_extension(&self) -> Option<&str> {
         // Only built-in call flows have names that start with a parenthesis.

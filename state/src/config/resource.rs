@@ -133,6 +133,8 @@ pub trait Resource:
     const STATS: &'static [StatField] = &[];
     /// Read-only status fields that the API adds when a single resource is requested.
     const LIVE_FIELDS: &'static [LiveField] = &[];
+    /// Whether lists have the live fields too, and not only a single resource.
+    const LISTS_LIVE_FIELDS: bool = false;
     /// Whether calls can have the resource's key as their caller or callee.
     const HAS_CALLS: bool = false;
     /// Whether this is the tenant type, which owns other resources.

@@ -20,7 +20,7 @@ use utoipa::ToSchema;
 
 use crate::bounds::{NAME_MAX, TRUNKS_MAX, URI_MAX, excerpt};
 use crate::config::credentials::{self, Login};
-use crate::config::{Kind, Reference, Resource, ResourceEnv, StatField, ValidationError};
+use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, StatField, ValidationError};
 use crate::registrations::Transport;
 use crate::tenants::device::Secret;
 
@@ -319,6 +319,8 @@ impl Resource for Trunk {
             count: |state, _, name| state.registration_failure(name).unwrap_or(0).into(),
         },
     ];
+    const LIVE_FIELDS: &'static [LiveField] = super::status::FIELDS;
+    const LISTS_LIVE_FIELDS: bool = true;
     const PROVIDER_OWNED: bool = true;
     const MAX: usize = TRUNKS_MAX;
 

@@ -37,7 +37,7 @@ pub struct FlowPosition {
 /// the flow.
 const TRANSFER: &str = "(put through)";
 /// Call parking. The step IDs hold the parking slot and the extension that parked the call.
-const PARKED: &str = "(parked)";
+const PARKED: &str = tandem_state::calls::PARKED_FLOW;
 /// A consultation call to a free parking slot, which waits for the transfer. The step ID is the same string.
 const FREE_SLOT: &str = "(free slot)";
 /// Leaving a voicemail. The step ID is the extension.
@@ -328,8 +328,7 @@ impl FlowPosition {
 
     /// The slot in which a replicated call is parked.
     pub(crate) fn parking_slot(program: &state::Program) -> Option<&str> {
-        let step = program.path.last().filter(|_| program.flow == PARKED)?;
-        step.id.split('/').find(|part| part.starts_with('*'))
+        program.parking().map(|(slot, _)| slot)
     }
 
     /// A flow that plays music to a user who has dialled a free parking slot, until the user completes the transfer.

@@ -1,0 +1,132 @@
+//! Alerts: the present conditions of nodes, trunks and accounts that need attention. They are derived, not stored.
+
+use tandem_cluster::{MemberState, NodeStatus, Status};
+use tandem_state::billing::money::Money;
+use tandem_state::config::{AccountSettings, Tenant, Trunk};
+use tandem_state::{Account, DemotionReason, State, TenantId};
+
+use super::Shared;
+use crate::freshness::ReadConsistency;
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::Query;
+use crate::response::JsonResponse;
+use crate::session::Session;
+use crate::time::rfc3339;
+use crate::views::AlertSeverity::{Critical, Warning};
+use crate::views::{AlertKind, AlertSeverity, AlertView};
+
+/// List alerts
+///
+/// Returns the conditions that need attention now, the critical ones first. Operators get those of the cluster, the
+/// trunks and all tenants. Resellers and tenant administrators get those of their tenants. Works without a quorum.
+#[utoipa::path(get, path = "/v1/alerts", tag = "health", params(PageQuery, ReadConsistency),
+    responses((status = 200, body = List<AlertView>)))]
+pub(crate) async fn list(
+    api: Shared,
+    session: Session,
+    Query(page): Query<PageQuery>,
+) -> Result<JsonResponse<List<AlertView>>, Problem> {
+    let view: &State = &session.view;
+    let mut alerts: Vec<AlertView> = Vec::new();
+    if session.is_operator() {
+        alerts.extend(of_cluster(view, &api.cluster.status().await));
+        alerts.extend(view.all_of::<Trunk>(TenantId::PROVIDER).flat_map(|trunk| of_trunk(view, &trunk.name)));
+    }
+    for (id, account) in view.billing.accounts.iter().filter(|(id, _)| session.can_see_tenant(**id)) {
+        alerts.extend(view.tenant(*id).into_iter().flat_map(|tenant| of_account(tenant, account)));
+    }
+    alerts.sort_by_key(|alert| (alert.severity, alert.kind));
+    let after: u64 = page.after()?.unwrap_or_default();
+    let following = (1_u64..).zip(alerts).filter(|(rank, _)| *rank > after);
+    let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
+    Ok(session.respond(List { items: found.into_iter().map(|(_, alert)| alert).collect(), next_cursor }))
+}
+
+fn alert(kind: AlertKind, severity: AlertSeverity, subject: &str, message: String) -> AlertView {
+    AlertView { kind, severity, tenant: None, subject: subject.to_owned(), message, since: None }
+}
+
+fn of_cluster(view: &State, status: &Status) -> Vec<AlertView> {
+    let no_quorum = (!status.quorum).then(|| {
+        let message = "The cluster has no quorum. It refuses changes, and new calls except emergency calls.";
+        alert(AlertKind::NoQuorum, Critical, "cluster", message.to_owned())
+    });
+    no_quorum.into_iter().chain(status.nodes.iter().filter_map(|node| of_node(view, node))).collect()
+}
+
+fn of_node(view: &State, node: &NodeStatus) -> Option<AlertView> {
+    let name = &node.name;
+    if matches!(node.state, MemberState::Down) {
+        let since = view.nodes.leases.get(&node.id).map(|lease| rfc3339(lease.renewed));
+        return Some(AlertView {
+            since,
+            ..alert(AlertKind::NodeDown, Critical, name, format!("Node {name} is down."))
+        });
+    }
+    let error = node.storage_error.as_ref()?;
+    Some(alert(AlertKind::NodeDisk, Warning, name, format!("Node {name} has a disk problem: {error}")))
+}
+
+fn of_trunk(view: &State, name: &str) -> Vec<AlertView> {
+    let unregistered = view.registration_error(name).map(|error| {
+        let message = format!("Trunk {name} is not registered, so inbound calls can fail. {error}");
+        alert(AlertKind::TrunkUnregistered, Critical, name, message)
+    });
+    let demotion = view.trunk_health(name).demotion.filter(|demotion| !demotion.is_restored);
+    let demoted = demotion.map(|demotion| {
+        let is_down = demotion.why == DemotionReason::FewTaken;
+        let (kind, severity) =
+            if is_down { (AlertKind::TrunkDown, Critical) } else { (AlertKind::TrunkDemoted, Warning) };
+        let message = format!("Trunk {name} {}, so Tandem tries it last.", demotion.why.as_text());
+        AlertView { since: Some(rfc3339(demotion.since)), ..alert(kind, severity, name, message) }
+    });
+    unregistered.into_iter().chain(demoted).collect()
+}
+
+fn of_account(tenant: &Tenant, account: &Account) -> Vec<AlertView> {
+    let Some(settings) = tenant.account.as_deref() else { return Vec::new() };
+    let blocks = account.callers.iter().filter_map(|(number, caller)| {
+        let block = caller.blocked?;
+        let message = format!(
+            "Extension {number} of {} is blocked for suspected toll fraud: {}.",
+            tenant.name,
+            block.why.as_text()
+        );
+        let since = Some(rfc3339(block.since));
+        Some(AlertView { since, ..alert(AlertKind::FraudBlock, Critical, number, message) })
+    });
+    let all =
+        blocks.chain(low_balance(tenant, settings, account)).chain(spend_limit(tenant, settings, account));
+    all.map(|alert| AlertView { tenant: Some(tenant.name.clone()), ..alert }).collect()
+}
+
+fn low_balance(tenant: &Tenant, settings: &AccountSettings, account: &Account) -> Option<AlertView> {
+    let (name, currency, balance) = (&tenant.name, &tenant.currency, account.balance);
+    let shown = format!("The balance of {name} is {} {currency}", in_cents(balance));
+    if balance.0.saturating_add(settings.credit_limit.0) <= 0 {
+        let message = format!("{shown}. Its credit is used up, so charged calls are refused.");
+        return Some(alert(AlertKind::LowBalance, Critical, name, message));
+    }
+    let threshold = settings.warn_below.filter(|threshold| balance < *threshold)?;
+    let message = format!("{shown}, below the threshold of {threshold} {currency}.");
+    Some(alert(AlertKind::LowBalance, Warning, name, message))
+}
+
+fn spend_limit(tenant: &Tenant, settings: &AccountSettings, account: &Account) -> Option<AlertView> {
+    let limits = [
+        ("monthly", settings.spend_limits.monthly, account.month.spent),
+        ("daily", settings.spend_limits.daily, account.day.spent),
+    ];
+    limits.into_iter().find_map(|(period, limit, spent)| {
+        let (name, limit) = (&tenant.name, limit.filter(|limit| spent >= *limit)?);
+        let message =
+            format!("Tenant {name} has reached its {period} spend limit of {limit} {}.", tenant.currency);
+        Some(alert(AlertKind::SpendLimit, Critical, name, message))
+    })
+}
+
+/// Drops the decimal places after the second.
+fn in_cents(amount: Money) -> Money {
+    Money(amount.0 - amount.0 % 10_000)
+}

@@ -1,0 +1,32 @@
+//! The occupied parking slots of a tenant.
+
+use crate::freshness::ReadConsistency;
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::response::JsonResponse;
+use crate::session::Session;
+use crate::views::ParkedCallView;
+
+/// List parked calls
+///
+/// Returns the occupied parking slots in the order of their codes. Every user of the tenant may read this, because
+/// every extension may retrieve a parked call by dialling its slot.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/parking", tag = "calls",
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+    responses((status = 200, body = List<ParkedCallView>)))]
+pub(crate) async fn list(
+    session: Session,
+    Path(tenant): Path<String>,
+    Query(page): Query<PageQuery>,
+) -> Result<JsonResponse<List<ParkedCallView>>, Problem> {
+    let (tenant, _) = session.tenant(&tenant)?;
+    let calls = session.view.calls.active.values().filter(|call| call.tenant == tenant);
+    let mut parked: Vec<ParkedCallView> =
+        calls.filter_map(|call| ParkedCallView::of(&session.view, call)).collect();
+    parked.sort_by(|one, other| one.slot.cmp(&other.slot));
+    let after: String = page.after()?.unwrap_or_default();
+    let following = parked.into_iter().filter(|one| one.slot > after);
+    let (items, next_cursor) = page.paginate(following, |one| one.slot.clone())?;
+    Ok(session.respond(List { items, next_cursor }))
+}

@@ -1,0 +1,180 @@
+//! One search over tenants, numbers, extensions, desk phones, users, trunks and calls.
+
+mod calls;
+mod term;
+
+use axum::http::Method;
+use serde::Deserialize;
+use tandem_state::config::{Device, Extension, Number, NumberTarget, ResourceTable, Tenant, Trunk, User};
+use tandem_state::{Cdr, TenantId};
+use utoipa::IntoParams;
+
+use self::term::{Rank, Term};
+use super::{Shared, blocking};
+use crate::freshness::ReadConsistency;
+use crate::page::List;
+use crate::problem::Problem;
+use crate::query::Query;
+use crate::response::JsonResponse;
+use crate::rights::required_role;
+use crate::session::Session;
+use crate::views::{SearchKind, SearchResultView};
+
+/// Maximum number of results of each kind.
+const PER_KIND_MAX: usize = 10;
+/// Maximum length of a search term, in characters.
+const TERM_MAX: usize = 200;
+
+/// What to search for.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SearchQuery {
+    /// A part of a name, domain, e-mail address, phone number or MAC address, or a whole call ID. Case and the
+    /// separators in numbers and MAC addresses do not matter. An empty term finds nothing.
+    #[param(example = "020 7946")]
+    q: Option<String>,
+}
+
+/// Search
+///
+/// Finds the tenants, numbers, extensions, desk phones, users, trunks and calls that the token may read. A number finds
+/// active calls, and a call ID also finds a call that has ended. Returns at most ten results of each kind, best first.
+#[utoipa::path(get, path = "/v1/search", tag = "search", params(SearchQuery, ReadConsistency),
+    responses((status = 200, body = List<SearchResultView>)))]
+pub(crate) async fn search(
+    api: Shared,
+    session: Session,
+    Query(query): Query<SearchQuery>,
+) -> Result<JsonResponse<List<SearchResultView>>, Problem> {
+    let typed = query.q.unwrap_or_default();
+    if typed.chars().count() > TERM_MAX {
+        return Err(Problem::bad_parameter("q", format!("q must have at most {TERM_MAX} characters")));
+    }
+    let (search, archive) =
+        (Search { session: session.clone(), term: Term::new(&typed) }, api.cluster.archive());
+    let find = move || {
+        let ended = search.term.call_id().map_or(Ok(Vec::new()), |call| archive.cdrs_of_call(call));
+        ended.map(|cdrs| search.results(&cdrs))
+    };
+    let items = blocking(find).await??;
+    Ok(session.respond(List { items, next_cursor: None }))
+}
+
+struct Search {
+    session: Session,
+    term: Term,
+}
+
+type Ranked = Vec<(Rank, SearchResultView)>;
+
+impl Search {
+    /// All results. `cdrs` are those of the call that the term names.
+    fn results(&self, cdrs: &[Cdr]) -> Vec<SearchResultView> {
+        let mut all = [self.tenants(), self.numbers(), self.extensions(), self.devices()].concat();
+        all.extend([self.users(), self.trunks(), self.active_calls()].concat());
+        all.extend(self.ended_call(cdrs).map(|result| (Rank::Exact, result)));
+        all.sort_by_key(|(rank, _)| *rank);
+        all.into_iter().map(|(_, result)| result).collect()
+    }
+
+    fn tenants(&self) -> Ranked {
+        let rank = |one: &Tenant| self.term.in_texts(&[&one.name, &one.domain]);
+        self.find(SearchKind::Tenant, "/v1/tenants", rank, |one: &Tenant| {
+            (one.name.clone(), one.domain.clone())
+        })
+    }
+
+    fn numbers(&self) -> Ranked {
+        let rank = |one: &Number| self.term.in_number(&one.number);
+        let describe = |one: &Number| (one.number.clone(), destination(&one.to));
+        self.find(SearchKind::Number, "/v1/tenants/{tenant}/numbers", rank, describe)
+    }
+
+    fn extensions(&self) -> Ranked {
+        let rank =
+            |one: &Extension| better(self.term.in_number(&one.number), self.term.in_texts(&[&one.name]));
+        let describe = |one: &Extension| (joined(&one.number, &one.name), String::new());
+        self.find(SearchKind::Extension, "/v1/tenants/{tenant}/extensions", rank, describe)
+    }
+
+    fn devices(&self) -> Ranked {
+        let describe = |one: &Device| {
+            let owner =
+                one.extension.as_ref().map_or("in stock".to_owned(), |number| format!("extension {number}"));
+            (with_colons(&one.mac), format!("{}, {owner}", joined(&one.vendor, &one.model)))
+        };
+        let rank = |one: &Device| self.term.in_mac(&one.mac);
+        self.find(SearchKind::Device, "/v1/tenants/{tenant}/devices", rank, describe)
+    }
+
+    fn users(&self) -> Ranked {
+        let rank = |one: &User| self.term.in_texts(&[&one.email, &one.name]);
+        let describe = |one: &User| (one.email.clone(), one.name.clone());
+        self.find(SearchKind::User, "/v1/tenants/{tenant}/users", rank, describe)
+    }
+
+    fn trunks(&self) -> Ranked {
+        let rank = |one: &Trunk| self.term.in_texts(&[&one.name, one.proxy.trim_start_matches("sip:")]);
+        self.find(SearchKind::Trunk, "/v1/trunks", rank, |one: &Trunk| (one.name.clone(), one.proxy.clone()))
+    }
+
+    /// The best resources of one type, if the session may read `route`. `describe` gives the label and the detail.
+    fn find<T: ResourceTable>(
+        &self,
+        kind: SearchKind,
+        route: &str,
+        rank: impl Fn(&T) -> Option<Rank>,
+        describe: impl Fn(&T) -> (String, String),
+    ) -> Ranked {
+        let session = &self.session;
+        if session.identity.role < required_role(&Method::GET, route) {
+            return Vec::new();
+        }
+        let tenants = session.view.tenants.by_name.values().copied().filter(|id| session.can_see_tenant(*id));
+        let owners = session.is_operator().then_some(TenantId::PROVIDER).into_iter().chain(tenants);
+        let rows = owners.flat_map(|owner| session.view.all_of::<T>(owner).map(move |one| (owner, one)));
+        let visible =
+            rows.filter(|(_, one)| session.only_extension().is_none_or(|own| one.concerns_extension(own)));
+        let mut results = Vec::new();
+        for (found, (owner, one)) in best(visible.filter_map(|row| Some((rank(row.1)?, row)))) {
+            let (label, detail) = describe(one);
+            let tenant = (owner != TenantId::PROVIDER).then(|| session.view.tenant_name(owner));
+            results
+                .push((found, SearchResultView { kind, tenant, key: one.key().to_owned(), label, detail }));
+        }
+        results
+    }
+}
+
+/// The [`PER_KIND_MAX`] best candidates. Of equal ones, the first stay.
+fn best<T>(candidates: impl Iterator<Item = (Rank, T)>) -> Vec<(Rank, T)> {
+    let mut kept: Vec<(Rank, T)> = Vec::new();
+    for candidate in candidates {
+        let position = kept.partition_point(|(rank, _)| *rank <= candidate.0);
+        kept.insert(position, candidate);
+        kept.truncate(PER_KIND_MAX);
+    }
+    kept
+}
+
+fn better(one: Option<Rank>, other: Option<Rank>) -> Option<Rank> {
+    one.into_iter().chain(other).min()
+}
+
+fn joined(first: &str, second: &str) -> String {
+    format!("{first} {second}").trim().to_owned()
+}
+
+fn with_colons(mac: &str) -> String {
+    let pairs = mac.as_bytes().chunks(2).map(String::from_utf8_lossy);
+    pairs.collect::<Vec<_>>().join(":").to_uppercase()
+}
+
+fn destination(target: &NumberTarget) -> String {
+    match target {
+        NumberTarget::Extension(number) => format!("To extension {number}"),
+        NumberTarget::Flow(name) => format!("To call flow {name}"),
+        NumberTarget::Queue(name) => format!("To queue {name}"),
+        NumberTarget::Room(name) => format!("To conference {name}"),
+    }
+}
