@@ -16,8 +16,8 @@ help: ## this list
 	@echo 'Tandem: a SIP softswitch for Internet telephony providers, one binary on three nodes.'
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1|\2/p' $(MAKEFILE_LIST) | awk -F'|' '{ printf "%-18s %s\n", $$1, $$2 }'
 
-demo: demo-build ## three nodes on this machine, in the foreground (DIR=./demo-data, FILE=apply.yaml)
-	@exec $(DEBUG)/tandem demo $(if $(DIR),--dir '$(DIR)') $(if $(FILE),--file '$(FILE)')
+demo: demo-build ## three nodes with sample data, in the foreground (DIR=./demo-data, FILE=apply.yaml)
+	@exec $(DEBUG)/tandem demo $(if $(DIR),--dir '$(DIR)') $(if $(FILE),--file '$(FILE)',--sample-data)
 
 demo-kill: demo-build ## kill a node during ten calls, and report what happened to each
 	@$(FAST_CARGO) build --quiet --features tandem/dev -p tandem -p tandem-chaos-process --bins

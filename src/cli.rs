@@ -421,7 +421,15 @@ pub(crate) struct DemoArgs {
     /// Apply this file instead of creating the two example tenants
     #[arg(long, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
-    /// Do not start the simulated colleague, who calls the browser that opens the console link
+    /// Give a new cluster sample data: customers, two simulated carriers, CDRs since the start of last month, invoices,
+    /// voicemail and some live calls
+    #[arg(long, conflicts_with = "file")]
+    pub(crate) sample_data: bool,
+    /// Write the sample data into the first node's new data directory, and exit; only the demo passes this flag
+    #[arg(long, hide = true)]
+    pub(crate) write_sample_history: bool,
+    /// Do not start the simulated colleague, who calls the browser that opens the console link, or the live calls of
+    /// the sample data
     #[arg(long)]
     pub(crate) no_people: bool,
     /// The first three octets of the nodes' loopback addresses (A.B.C.1 to A.B.C.3). Change it to run a second demo

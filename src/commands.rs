@@ -42,6 +42,7 @@ use crate::{demo, node};
 /// Runs a command.
 pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
     match cli.command {
+        Command::Demo(args) if args.write_sample_history => demo::write_history(&args),
         Command::Demo(args) => wait(demo::run(args)),
         Command::Node(NodeCommand::Run { config, log_json, guarded_by }) => {
             node::run(&config, log_json, guarded_by)

@@ -5,6 +5,7 @@ mod controls;
 mod credentials;
 mod layout;
 mod processes;
+mod sample;
 mod scenarios;
 mod screen;
 mod voice_phone;
@@ -20,6 +21,7 @@ use tandem_api::views::{JoinTokenView, StatusView};
 use tandem_state::config::apply_file::ApplyFile;
 use tandem_state::config::{Number, NumberTarget};
 
+pub(crate) use self::sample::write_history;
 use crate::cli::DemoArgs;
 use crate::client::Client;
 use crate::commands::{config_file, prepare};
@@ -46,9 +48,10 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     processes::ensure_none_running(&layout)?;
     layout.ports_are_free()?;
     layout.write_configs()?;
+    let _carriers = sample::start_carriers(&args, &layout)?;
     let mut processes = Processes::default();
     let started = tokio::select! {
-        started = bring_up(&layout, wanted.as_ref(), &mut processes) => started,
+        started = bring_up(&args, &layout, wanted.as_ref(), &mut processes) => started,
         () = signals.next() => Err(refused("interrupted before the nodes were ready", "")),
     };
     let done = match started {
@@ -68,10 +71,7 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
             });
             let people = async {
                 if uses_examples && !args.no_people {
-                    // The demo continues without the simulated colleague.
-                    if let Err(error) = voice_phone::call_guests(&layout, &credentials).await {
-                        progress(&format!("cannot start the simulated colleague: {error:#}"));
-                    }
+                    simulate_people(&layout, &credentials).await;
                 }
                 std::future::pending().await
             };
@@ -92,6 +92,21 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     done
 }
 
+/// Runs the simulated colleague and the live calls of the sample data. The demo continues without them if they fail.
+async fn simulate_people(layout: &Layout, credentials: &Credentials) {
+    let colleague = async {
+        if let Err(error) = voice_phone::call_guests(layout, credentials).await {
+            progress(&format!("cannot start the simulated colleague: {error:#}"));
+        }
+    };
+    let customers = async {
+        if let Err(error) = sample::keep_calling(layout, credentials).await {
+            progress(&format!("cannot start the live sample calls: {error:#}"));
+        }
+    };
+    tokio::join!(colleague, customers);
+}
+
 fn lock(layout: &Layout) -> anyhow::Result<File> {
     let path = layout.dir.join("demo.lock");
     let file = File::create(&path).with_context(|| path.display().to_string())?;
@@ -103,19 +118,23 @@ fn lock(layout: &Layout) -> anyhow::Result<File> {
 }
 
 async fn bring_up(
+    args: &DemoArgs,
     layout: &Layout,
     wanted: Option<&ApplyFile>,
     processes: &mut Processes,
 ) -> anyhow::Result<Credentials> {
-    let deadline = Instant::now() + START_MAX;
     let (mut credentials, first_hash) = match Credentials::load(layout)? {
         Some(credentials) => (credentials, None),
         None => {
             let (token, hash) = first_token::generate()?;
-            (Credentials { admin_token: token, extensions: Vec::new() }, Some(hash))
+            (Credentials { admin_token: token, extensions: Vec::new(), sample_password: None }, Some(hash))
         }
     };
-    start_first(layout, &mut credentials, first_hash, processes)?;
+    if !layout.first()?.is_prepared() {
+        create_cluster(args, layout, &mut credentials, first_hash).await?;
+    }
+    let deadline = Instant::now() + START_MAX;
+    processes.start(layout.first()?)?;
     let client = Client::new(&layout.first()?.api_url(), credentials.admin_token.clone())?;
     for node in layout.others() {
         if node.is_prepared() {
@@ -136,20 +155,25 @@ async fn bring_up(
     Ok(credentials)
 }
 
-fn start_first(
+/// Prepares the first node's data directory.
+async fn create_cluster(
+    args: &DemoArgs,
     layout: &Layout,
     credentials: &mut Credentials,
     first_hash: Option<[u8; 32]>,
-    processes: &mut Processes,
 ) -> anyhow::Result<()> {
-    let node = layout.first()?;
-    if !node.is_prepared() {
-        progress("creating a new cluster ...");
-        credentials.save(layout)?;
-        let hash = first_hash.unwrap_or_else(|| tandem_api::token::hash(&credentials.admin_token));
-        prepare(&Config::load(&node.config())?, hash)?;
+    progress("creating a new cluster ...");
+    credentials.sample_password = args.sample_data.then(content::password).transpose()?;
+    if args.sample_data {
+        credentials.extensions = content::extensions()?;
     }
-    processes.start(node)
+    credentials.save(layout)?;
+    let hash = first_hash.unwrap_or_else(|| tandem_api::token::hash(&credentials.admin_token));
+    prepare(&Config::load(&layout.first()?.config())?, hash)?;
+    if args.sample_data {
+        sample::add(args, layout).await?;
+    }
+    Ok(())
 }
 
 async fn join(client: &Client, node: &Node, deadline: Instant) -> anyhow::Result<()> {
@@ -239,8 +263,9 @@ async fn first_menu(layout: &Layout, credentials: &Credentials) -> Option<String
     let client = Client::new(&layout.first().ok()?.api_url(), credentials.admin_token.clone()).ok()?;
     let path = format!("/v1/tenants/{}/numbers", credentials.extensions.first()?.tenant);
     let numbers: List<Number> = client.get(&path, &[]).await.ok()?;
-    let served = numbers.items.into_iter().find(|number| matches!(number.to, NumberTarget::Flow(_)));
-    served.map(|number| number.number)
+    let served = numbers.items.into_iter().filter(|number| matches!(number.to, NumberTarget::Flow(_)));
+    // An internal number is easier to dial than a DID.
+    served.min_by_key(|number| number.number.starts_with('+')).map(|number| number.number)
 }
 
 /// Polls until `poll` returns a value. Fails with `why` at the deadline.

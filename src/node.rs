@@ -160,7 +160,7 @@ fn service(config: &Config) -> ServiceAddresses {
     ServiceAddresses::new(own.unwrap_or_default())
 }
 
-fn node_config(config: &Config) -> NodeConfig {
+pub(crate) fn node_config(config: &Config) -> NodeConfig {
     NodeConfig {
         name: config.name.clone(),
         site: config.site.clone(),

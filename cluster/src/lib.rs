@@ -31,7 +31,6 @@ pub use cluster::{
 pub use config::{NodeConfig, Timing};
 pub use feed::{Feed, FeedClosed, FeedItem};
 pub use files::StoreFileError;
-#[cfg(feature = "faults")]
 pub use leadership::clock::set_wall_clock_offset;
 pub use leadership::death_notice::{ExitNotice, send_exit_notice};
 pub use leadership::lease::Lease;

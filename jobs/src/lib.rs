@@ -64,6 +64,23 @@ pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
     ]
 }
 
+/// Opens the billing days and months that are due, without waiting for the job's interval.
+pub async fn open_due_periods(cluster: &Cluster) -> Result<(), String> {
+    run_once(periods::Periods(cluster.clone())).await
+}
+
+/// Issues the invoices that are due, without waiting for the job's interval.
+pub async fn issue_due_invoices(cluster: &Cluster) -> Result<(), String> {
+    run_once(invoices::Invoicing(cluster.clone())).await
+}
+
+async fn run_once(job: impl Job) -> Result<(), String> {
+    for key in job.keys() {
+        job.run(&key, 0).await?;
+    }
+    Ok(())
+}
+
 /// Proposes a command with this node as the principal. After an error, the command may or may not have been applied.
 async fn propose(cluster: &Cluster, command: Command) -> Result<Outcome, String> {
     match cluster.propose(Principal::Node(cluster.node_id()), None, command).await {

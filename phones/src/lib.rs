@@ -5,6 +5,7 @@
 //! SIP server. Start reading at `calls.rs`.
 
 pub mod calls;
+pub mod carrier;
 pub mod digest;
 pub mod endpoint;
 pub mod histogram;

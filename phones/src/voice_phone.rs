@@ -39,9 +39,15 @@ pub struct VoicePhone {
 
 /// A running phone. Dropping the handle stops it.
 pub struct VoicePhoneHandle {
-    calls: Sender<String>,
+    calls: Sender<Order>,
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
+}
+
+/// What the handle asks of the phone.
+enum Order {
+    Call(String),
+    HangUp,
 }
 
 impl VoicePhone {
@@ -67,7 +73,12 @@ impl VoicePhoneHandle {
     /// Calls this extension, unless the phone is already in a call.
     pub fn call(&self, number: &str) {
         // The send fails only if the phone has stopped.
-        let _ = self.calls.send(number.to_owned());
+        let _ = self.calls.send(Order::Call(number.to_owned()));
+    }
+
+    /// Ends the phone's call, if it has one.
+    pub fn hang_up(&self) {
+        let _ = self.calls.send(Order::HangUp);
     }
 }
 
@@ -100,15 +111,17 @@ struct Phone {
 }
 
 impl Phone {
-    fn run(&mut self, call_requests: &Receiver<String>, stop: &AtomicBool) {
+    fn run(&mut self, call_requests: &Receiver<Order>, stop: &AtomicBool) {
         let mut rtp = RtpSender::default();
         self.register();
         while !stop.load(Ordering::Relaxed) {
             for event in self.endpoint.poll(Instant::now() + Duration::from_millis(PACKET_MS / 4)) {
                 self.on_event(event, &mut rtp);
             }
-            if let Ok(number) = call_requests.try_recv() {
-                self.call(&number);
+            match call_requests.try_recv() {
+                Ok(Order::Call(number)) => self.call(&number),
+                Ok(Order::HangUp) => self.hang_up(),
+                Err(_) => {}
             }
             rtp.send_due_packets(&self.rtp_socket, &self.config.voice);
         }

@@ -16,6 +16,9 @@ use super::layout::Layout;
 pub(super) struct Credentials {
     pub(super) admin_token: String,
     pub(super) extensions: Vec<Login>,
+    /// The password of the sample users and of the sample customers' extensions, if the demo has sample data.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) sample_password: Option<String>,
 }
 
 /// The SIP account of one extension.
@@ -100,7 +103,7 @@ mod tests {
         };
         let former = ["1", "2", "3", "4"].map(|number| login("acme", number, "old"));
         let extensions = [&[login("globex", "1", "other")][..], &former].concat();
-        let mut credentials = Credentials { admin_token: "t".into(), extensions };
+        let mut credentials = Credentials { admin_token: "t".into(), extensions, sample_password: None };
         credentials.take_from(&wanted);
         let expected = [login("globex", "1", "other"), login("acme", "1", "new"), login("acme", "2", "old")];
         assert!(credentials.extensions == expected);

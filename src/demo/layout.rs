@@ -235,6 +235,8 @@ mod tests {
         let args = DemoArgs {
             dir: dir.path().join("demo"),
             file: None,
+            sample_data: false,
+            write_sample_history: false,
             no_people: false,
             subnet: "127.9.9".into(),
             public: None,
@@ -258,6 +260,8 @@ mod tests {
         let args = |public: &str| DemoArgs {
             dir: dir.path().to_owned(),
             file: None,
+            sample_data: false,
+            write_sample_history: false,
             no_people: false,
             subnet: "127.9.7".into(),
             public: Some(public.parse().unwrap()),
@@ -283,6 +287,8 @@ mod tests {
         let args = DemoArgs {
             dir: dir.path().to_owned(),
             file: None,
+            sample_data: false,
+            write_sample_history: false,
             no_people: false,
             subnet: "127.9.8".into(),
             public: None,

@@ -9,6 +9,7 @@ pub(super) fn ready(layout: &Layout, credentials: &Credentials, menu: Option<&st
     let sip: Vec<String> = layout.nodes.iter().map(|node| node.sip()).collect();
     let head = format!("ready: {} nodes with a quorum, SIP on {}\n\n", layout.nodes.len(), sip.join(", "));
     head + console
+        + &super::sample::logins(credentials)
         + &nodes(layout)
         + &phones(layout, credentials, menu)
         + &failures(layout)
@@ -115,6 +116,8 @@ mod tests {
         let args = DemoArgs {
             dir: dir.path().to_owned(),
             file: None,
+            sample_data: false,
+            write_sample_history: false,
             no_people: false,
             subnet: "127.0.0".into(),
             public: None,
@@ -126,8 +129,11 @@ mod tests {
             number: number.into(),
             password: "secret".into(),
         };
-        let credentials =
-            Credentials { admin_token: "hidden".into(), extensions: vec![login("101"), login("102")] };
+        let credentials = Credentials {
+            admin_token: "hidden".into(),
+            extensions: vec![login("101"), login("102")],
+            sample_password: None,
+        };
         let screen =
             ready(&layout, &credentials, Some("600"), &console(true, Some("http://127.0.0.1:8080/#link=x")));
         assert!(screen.starts_with("ready: 3 nodes with a quorum, SIP on 127.0.0.1:5060, 127.0.0.2:5060"));

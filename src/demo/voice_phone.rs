@@ -1,5 +1,6 @@
 //! The demo's simulated colleague: a phone that calls each browser that opens the console link, and plays a recording.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -15,15 +16,15 @@ use super::layout::Layout;
 use crate::client::Client;
 
 /// The extensions of the browser phone and of the colleague.
-const GUEST: &str = "103";
-const COLLEAGUE: &str = "104";
+pub(super) const GUEST: &str = "103";
+pub(super) const COLLEAGUE: &str = "104";
 /// The user that the link logs in.
 const USER_EMAIL: &str = "you@demo.example";
 /// The last octet of the colleague's address.
 const HOST: u8 = 104;
 /// The interval for polling the browser's registration.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
-const VOICE: &[u8] = include_bytes!("../../prompts/en/colleague.wav");
+pub(super) const VOICE: &[u8] = include_bytes!("../../prompts/en/colleague.wav");
 
 /// Creates a single-use console login link, with the first node's URL.
 pub(super) async fn link(
@@ -78,14 +79,19 @@ pub(super) async fn call_guests(layout: &Layout, credentials: &Credentials) -> a
 }
 
 fn start(layout: &Layout, login: &Login) -> anyhow::Result<VoicePhoneHandle> {
-    let samples = audio::decode_wav(VOICE).context("invalid colleague.wav")?;
     let colleague = VoicePhone {
         number: login.number.clone(),
         domain: login.domain.clone(),
         password: login.password.clone(),
         host: layout.host(HOST)?,
         servers: layout.nodes.iter().filter_map(|node| node.sip().parse().ok()).collect(),
-        voice: samples.into_iter().map(|sample| Law::Mu.encode(sample)).collect(),
+        voice: voice()?,
     };
     colleague.start().context("cannot start the phone")
+}
+
+/// The colleague's recording in G.711 mu-law.
+pub(super) fn voice() -> anyhow::Result<Arc<[u8]>> {
+    let samples = audio::decode_wav(VOICE).context("invalid colleague.wav")?;
+    Ok(samples.into_iter().map(|sample| Law::Mu.encode(sample)).collect())
 }

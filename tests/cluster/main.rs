@@ -13,6 +13,7 @@ mod members;
 mod node_names;
 mod quorum;
 mod replace;
+mod sample_data;
 mod service;
 #[path = "../support/mod.rs"]
 mod support;

@@ -139,12 +139,24 @@ impl Demo {
         Demo::start_with_env(net, scratch(&format!("demo-{net}")), &EnvVars::new())
     }
 
+    /// Starts `tandem demo --sample-data` without its simulated people, so that no call is active.
+    pub fn start_with_sample_data() -> Demo {
+        let net = subnet();
+        let flags = ["--sample-data", "--no-people"];
+        Demo::start_with_flags(net, scratch(&format!("demo-{net}")), &EnvVars::new(), &flags)
+    }
+
     /// Like [`Demo::start_existing`], with these environment settings on all nodes.
     pub fn start_with_env(net: u8, dir: PathBuf, settings: &EnvVars) -> Demo {
+        Demo::start_with_flags(net, dir, settings, &[])
+    }
+
+    fn start_with_flags(net: u8, dir: PathBuf, settings: &EnvVars, flags: &[&str]) -> Demo {
         let (text, file) =
             (dir.to_string_lossy().into_owned(), dir.join("apply.yaml").to_string_lossy().into_owned());
         let octets = format!("127.0.{net}");
         let mut arguments = vec!["demo", "--dir", &text, "--subnet", &octets];
+        arguments.extend_from_slice(flags);
         if dir.join("apply.yaml").exists() {
             arguments.extend(["--file", &file]);
         }

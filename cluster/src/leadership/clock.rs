@@ -90,16 +90,13 @@ pub(crate) fn wall_ms() -> u64 {
     }
     let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     let ms = u64::try_from(since.as_millis()).unwrap_or(u64::MAX);
-    #[cfg(feature = "faults")]
-    let ms = ms.saturating_add_signed(WALL_OFFSET_MS.load(std::sync::atomic::Ordering::Relaxed));
-    ms
+    ms.saturating_add_signed(WALL_OFFSET_MS.load(std::sync::atomic::Ordering::Relaxed))
 }
 
-#[cfg(feature = "faults")]
 static WALL_OFFSET_MS: std::sync::atomic::AtomicI64 = std::sync::atomic::AtomicI64::new(0);
 
-/// Offsets this process's wall clock, to simulate a wrongly set system clock. Test builds only.
-#[cfg(feature = "faults")]
+/// Offsets this process's wall clock. Test builds simulate a wrongly set system clock with it, and the demo replays the
+/// past days of its sample data. `tandem node run` of a release never calls it.
 pub fn set_wall_clock_offset(by_ms: i64) {
     WALL_OFFSET_MS.store(by_ms, std::sync::atomic::Ordering::Relaxed);
 }

@@ -1,0 +1,233 @@
+# The sample provider and its customers. The demo applies this file after the example tenants, and first replaces
+# $SUBNET and $PASSWORD. All phone numbers are from the ranges that regulators reserve for fiction.
+rate_decks:
+  - name: northwire-sample
+    currency: GBP
+    rates:
+      - {prefix: "+1", per_minute: "0.011"}
+      - {prefix: "+33", per_minute: "0.012"}
+      - {prefix: "+353", per_minute: "0.010"}
+      - {prefix: "+44", per_minute: "0.005"}
+      - {prefix: "+447", per_minute: "0.031"}
+      - {prefix: "+61", per_minute: "0.026"}
+  - name: transocean-sample
+    currency: GBP
+    rates:
+      - {prefix: "+1", per_minute: "0.006", increments: "6/6"}
+      - {prefix: "+33", per_minute: "0.019"}
+      - {prefix: "+353", per_minute: "0.017"}
+      - {prefix: "+44", per_minute: "0.009"}
+      - {prefix: "+447", per_minute: "0.027"}
+      - {prefix: "+61", per_minute: "0.021"}
+  - name: wholesale-sample
+    currency: GBP
+    rates:
+      - {prefix: "+1", per_minute: "0.018"}
+      - {prefix: "+33", per_minute: "0.024"}
+      - {prefix: "+353", per_minute: "0.022"}
+      - {prefix: "+44", per_minute: "0.012"}
+      - {prefix: "+447", per_minute: "0.048", class: mobile}
+      - {prefix: "+61", per_minute: "0.036"}
+  - name: retail-sample
+    currency: GBP
+    rates:
+      - {prefix: "+1", per_minute: "0.03", increments: "60/1"}
+      - {prefix: "+33", per_minute: "0.04", increments: "60/1"}
+      - {prefix: "+353", per_minute: "0.035", increments: "60/1"}
+      - {prefix: "+44", per_minute: "0.018", increments: "60/1"}
+      - {prefix: "+447", per_minute: "0.075", increments: "60/1", class: mobile}
+      - {prefix: "+61", per_minute: "0.06", increments: "60/1"}
+
+# The prefixes leave out +49 and +870, which the demo's scenarios send to a carrier of their own.
+trunks:
+  - name: northwire-sample
+    proxy: "sip:$SUBNET.201:5060"
+    from: ["$SUBNET.201"]
+    auth: {username: tandem-demo, password: "$PASSWORD", register: true}
+    prefixes: ["+1", "+33", "+353", "+44", "+61"]
+    rate_deck: northwire-sample
+    channels: 60
+    options_ping: 30s
+    codecs: [PCMU, PCMA]
+  - name: transocean-sample
+    proxy: "sip:$SUBNET.202:5060"
+    from: ["$SUBNET.202"]
+    prefixes: ["+1", "+33", "+353", "+44", "+61"]
+    rate_deck: transocean-sample
+    channels: 30
+    options_ping: 30s
+    codecs: [PCMU, PCMA]
+
+plans:
+  - {name: starter-sample, currency: GBP, monthly: "15.00"}
+  - {name: business-sample, currency: GBP, monthly: "49.00"}
+  - {name: uk-1000-sample, currency: GBP, monthly: "29.00", free_minutes: 1000, free_classes: [domestic]}
+
+issuers:
+  - name: provider-sample
+    address: ["Example Telecom Ltd (sample)", "1 Exchange Street", "London"]
+    foot: "Sample data. This invoice is not a request for payment."
+
+users:
+  - {email: olivia@provider.example, name: "Olivia Hart (sample)", role: operator, password: "$PASSWORD"}
+  - email: rita@bright-telecom.example
+    name: "Rita Novak (sample)"
+    role: reseller
+    tenant: bright-telecom-sample
+    password: "$PASSWORD"
+
+tenants:
+  - name: acme
+    dial_rules: {country: "44", international: "00", national: "0"}
+    recording: {at_once: 10, minutes_monthly: 1000, keep: 90d}
+    account:
+      balance: "100.00"
+      rate_deck: retail-sample
+      warn_below: "20.00"
+      plans: [business-sample]
+      invoices:
+        issuer: provider-sample
+        address: ["Acme Ltd (sample)", "2 Main Street", "London"]
+        tax_percent: "20"
+    users:
+      - email: alice@acme.example
+        name: "Alice Archer (sample)"
+        role: tenant_admin
+        extension: "101"
+        password: "$PASSWORD"
+      - email: ben@acme.example
+        name: "Ben Okafor (sample)"
+        role: supervisor
+        extension: "102"
+        password: "$PASSWORD"
+      - {email: emma@acme.example, name: "Emma Fischer (sample)", role: user, extension: "105", password: "$PASSWORD"}
+    devices:
+      - {mac: "00:00:5e:00:53:01", vendor: yealink, model: t54w, extension: "101", keys: ["102", "103", "104", "*51"]}
+      - {mac: "00:00:5e:00:53:02", vendor: snom, model: d785, extension: "102", keys: ["105", "106", "107"]}
+      - {mac: "00:00:5e:00:53:03", vendor: yealink, model: t54w}
+    queues:
+      - {name: support, agents: ["105", "106", {extension: "107", tier: 1}], announce: 60s, record: true}
+    rooms:
+      - {name: board, moderators: ["101"]}
+    flows:
+      - name: main-menu
+        start: hours
+        steps:
+          hours:
+            schedule: {open: ["Mon-Fri 08:30-17:30"], holidays: ["12-25", "01-01"]}
+            then: {open: menu, closed: voicemail, holiday: voicemail}
+          menu:
+            menu: {prompt: welcome}
+            then: {"1": support, "2": voicemail, timeout: reception}
+          support: {queue: support, then: {timeout: voicemail, full: voicemail}}
+          reception: {dial: {to: ["101", "102"], ring: 20s}, then: {busy: voicemail, no_answer: voicemail}}
+          voicemail: {voicemail: {of: "103"}}
+      - name: sales
+        start: ring
+        steps:
+          ring: {dial: {to: ["108", "109", "110"], ring: 20s}, then: {no_answer: voicemail}}
+          voicemail: {voicemail: {of: "108"}}
+    numbers:
+      - {number: "+442079460600", to: {flow: main-menu}}
+      - {number: "+442079460601", to: {queue: support}}
+      - {number: "+442079460602", to: {flow: sales}}
+      - {number: "+442079460603", to: {extension: "103"}}
+      - {number: "610", to: {flow: sales}}
+      - {number: "620", to: {queue: support}}
+      - {number: "630", to: {room: board}}
+
+  - name: city-cabs-sample
+    domain: city-cabs.example
+    timezone: Europe/London
+    currency: GBP
+    dial_rules: {country: "44", international: "00", national: "0"}
+    account:
+      balance: "150.00"
+      credit_limit: "500.00"
+      rate_deck: retail-sample
+      plans: [business-sample]
+      invoices:
+        issuer: provider-sample
+        address: ["City Cabs (sample)", "8 Depot Road", "Manchester"]
+        tax_percent: "20"
+    extensions:
+      - {number: "201", name: "Dev Patel", password: "$PASSWORD"}
+      - {number: "202", name: "Hannah Cole", password: "$PASSWORD"}
+      - {number: "203", name: "Marek Zielinski", password: "$PASSWORD"}
+      - {number: "204", name: "Station rank", password: "$PASSWORD"}
+      - {number: "205", name: "Joy Adeyemi", password: "$PASSWORD"}
+    users:
+      - {email: joy@city-cabs.example, name: "Joy Adeyemi (sample)", role: tenant_admin, extension: "205"}
+    devices:
+      - {mac: "00:00:5e:00:53:11", vendor: grandstream, model: grp2614, extension: "205"}
+    queues:
+      - {name: dispatch, agents: ["201", "202", "203"], strategy: round_robin, wrap_up: 5s}
+    numbers:
+      - {number: "+441614960600", to: {queue: dispatch}}
+      - {number: "+441614960605", to: {extension: "205"}}
+      - {number: "620", to: {queue: dispatch}}
+
+  - name: harbour-dental-sample
+    domain: harbour-dental.example
+    timezone: Europe/London
+    currency: GBP
+    dial_rules: {country: "44", international: "00", national: "0"}
+    account:
+      balance: "40.00"
+      rate_deck: retail-sample
+      warn_below: "50.00"
+      plans: [starter-sample]
+      invoices:
+        issuer: provider-sample
+        address: ["Harbour Dental (sample)", "5 Quay Lane", "Leeds"]
+        tax_percent: "20"
+    extensions:
+      - {number: "301", name: "Reception", password: "$PASSWORD"}
+      - {number: "302", name: "Dr Amara Singh", password: "$PASSWORD"}
+      - {number: "303", name: "Dr Tom Reilly", password: "$PASSWORD"}
+    users:
+      - {email: amara@harbour-dental.example, name: "Amara Singh (sample)", role: tenant_admin, extension: "302"}
+    devices:
+      - {mac: "00:00:5e:00:53:21", vendor: yealink, model: t54w, extension: "301", keys: ["302", "303"]}
+    numbers:
+      - {number: "+441134960600", to: {extension: "301"}}
+
+  - name: bright-telecom-sample
+    domain: bright-telecom.example
+    timezone: Europe/London
+    currency: GBP
+    dial_rules: {country: "44", international: "00", national: "0"}
+    account:
+      balance: "200.00"
+      credit_limit: "500.00"
+      rate_deck: wholesale-sample
+      invoices:
+        issuer: provider-sample
+        address: ["Bright Telecom (sample)", "3 Mill Yard", "Bristol"]
+        tax_percent: "20"
+
+  - name: oak-legal-sample
+    domain: oak-legal.example
+    timezone: Europe/London
+    currency: GBP
+    reseller: bright-telecom-sample
+    dial_rules: {country: "44", international: "00", national: "0"}
+    account:
+      balance: "100.00"
+      credit_limit: "200.00"
+      rate_deck: retail-sample
+      plans: [starter-sample]
+      invoices:
+        issuer: provider-sample
+        address: ["Oak Legal (sample)", "12 Court Row", "Bristol"]
+        tax_percent: "20"
+    extensions:
+      - {number: "401", name: "Claire Dunmore", password: "$PASSWORD"}
+      - {number: "402", name: "Yusuf Demir", password: "$PASSWORD"}
+      - {number: "403", name: "Peter Lang", password: "$PASSWORD"}
+      - {number: "404", name: "Sofia Marino", password: "$PASSWORD"}
+    users:
+      - {email: claire@oak-legal.example, name: "Claire Dunmore (sample)", role: tenant_admin, extension: "401"}
+    numbers:
+      - {number: "+441174960600", to: {extension: "401"}}
+      - {number: "+441174960602", to: {extension: "402"}}
