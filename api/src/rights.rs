@@ -10,11 +10,13 @@ use crate::openapi::openapi;
 /// matches none is for operators only.
 const RIGHTS: &[(&str, UserRole, UserRole)] = &[
     ("/v1/accounts", Reseller, Operator),
+    ("/v1/alerts", TenantAdmin, Operator),
     ("/v1/blocks", Reseller, Operator),
+    ("/v1/cdrs", Reseller, Operator),
     ("/v1/invoices", Reseller, Operator),
     ("/v1/offers", Reseller, Operator),
-    ("/v1/cdrs", Reseller, Operator),
     ("/v1/reports", Reseller, Operator),
+    ("/v1/search", User, Operator),
     ("/v1/tenants", Supervisor, Operator),
     ("/v1/tenants/{tenant}", Supervisor, TenantAdmin),
     ("/v1/tenants/{tenant}/account", TenantAdmin, Operator),
@@ -30,6 +32,7 @@ const RIGHTS: &[(&str, UserRole, UserRole)] = &[
     ("/v1/tenants/{tenant}/invoices", TenantAdmin, Operator),
     ("/v1/tenants/{tenant}/ledger", TenantAdmin, Reseller),
     ("/v1/tenants/{tenant}/messages", User, User),
+    ("/v1/tenants/{tenant}/parking", User, Operator),
     ("/v1/tenants/{tenant}/reach", User, User),
     ("/v1/tenants/{tenant}/recordings", User, TenantAdmin),
     ("/v1/tenants/{tenant}/reports", TenantAdmin, Operator),

@@ -10,9 +10,17 @@ use serde_json::{Value, json};
 const PUBLIC_ROUTES: [&str; 7] =
     ["/v1/docs", "/healthz", "/readyz", "/metrics", "/sip", "/v1/openapi.json", "/v1/tenants"];
 
-/// The provider's lists, which a reseller gets narrowed to its customers.
-const NARROWED_ROUTES: &[&str] =
-    &["/v1/accounts", "/v1/blocks", "/v1/cdrs", "/v1/invoices", "/v1/offers", "/v1/reports/traffic"];
+/// The provider's lists, which other roles get narrowed to the tenants that they may see.
+const NARROWED_ROUTES: &[&str] = &[
+    "/v1/accounts",
+    "/v1/alerts",
+    "/v1/search",
+    "/v1/blocks",
+    "/v1/cdrs",
+    "/v1/invoices",
+    "/v1/offers",
+    "/v1/reports/traffic",
+];
 
 /// The roles of tenant tokens, from least to most privileged.
 const ROLES: [&str; 4] = ["user", "supervisor", "tenant_admin", "reseller"];

@@ -25,7 +25,7 @@ use crate::tables::State;
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall, StreamQuality};
 pub use call::{
     BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Initiator, NewCall, ORIGINATE_FLOW,
-    PIN_STEP_PREFIX, Party, Program, ProgramStep, StepKind,
+    PARKED_FLOW, PIN_STEP_PREFIX, Party, Program, ProgramStep, StepKind,
 };
 pub use cause_response::{CauseResponse, response_for, response_for_direction};
 pub use invite::Invite;
