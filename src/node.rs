@@ -10,7 +10,7 @@ mod fax_check;
 pub(crate) mod first_token;
 mod limits;
 mod logs;
-mod mailer;
+pub(crate) mod mailer;
 mod notify;
 pub(crate) mod pid;
 pub(crate) mod signals;

@@ -102,3 +102,15 @@ fn the_generated_reference_pages_are_current() {
     }
     assert!(stale.is_empty(), "{stale:?} in docs/reference are stale; run `TANDEM_REWRITE=1 tests/run unit`");
 }
+
+/// The console's API types are generated from this file, before the binary that embeds the console is built.
+#[test]
+fn the_consoles_openapi_document_is_current() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("console/openapi.json");
+    let text = format!("{:#}\n", tandem_api::published_openapi());
+    let is_current = || std::fs::read_to_string(&path).is_ok_and(|stored| stored == text);
+    if std::env::var_os("TANDEM_REWRITE").is_some() && !is_current() {
+        std::fs::write(&path, &text).expect("the file is writable");
+    }
+    assert!(is_current(), "console/openapi.json is stale; run `TANDEM_REWRITE=1 tests/run unit`");
+}

@@ -5,7 +5,7 @@ use tandem_cluster::Cluster;
 use tandem_jobs::TextMail;
 
 /// The [`Mailer`] that submits mail from this node to the provider's relays.
-pub(super) struct RelayMailer(pub(super) Cluster);
+pub(crate) struct RelayMailer(pub(crate) Cluster);
 
 impl Mailer for RelayMailer {
     fn send(&self, LinkMail { id, sender, to, subject, text }: LinkMail) -> MailFuture<'_> {

@@ -17,6 +17,7 @@ use crate::client::Client;
 use crate::config::Config;
 use crate::demo::layout::Layout;
 use crate::demo::poll_until;
+use crate::node::mailer::RelayMailer;
 use crate::node::{first_token, node_config};
 
 /// The time limit for the node's start, and for each move of its clock.
@@ -49,7 +50,8 @@ impl PastNode {
         let listener = TcpListener::bind((layout.host(1)?, 0)).await?;
         let client = Client::new(&format!("http://{}", listener.local_addr()?), token.to_owned())?;
         let metrics = PrometheusBuilder::new().build_recorder().handle();
-        let api = Api::new(self.cluster.clone(), Arc::new(NoSwitch), metrics, Limits::default());
+        let mailer = Arc::new(RelayMailer(self.cluster.clone()));
+        let api = Api::new(self.cluster.clone(), Arc::new(NoSwitch), mailer, metrics, Limits::default());
         tokio::spawn(tandem_api::serve(api.clone(), listener, None));
         for file in files {
             client.post::<Value>("/v1/config", &[], file).await.context("cannot apply the configuration")?;
