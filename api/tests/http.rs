@@ -435,6 +435,8 @@ fn lost_cdr(tenant: TenantId) -> String {
         epoch: CallEpoch(1),
         quality: None,
         charge: None,
+        carriers: Vec::new(),
+        carrier_cost: None,
     })
 }
 

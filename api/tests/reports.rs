@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 use tandem_state::billing::money::Money;
 use tandem_state::{Cause, Cdr, Charge, ClusterTime, NumberClass, ResellerCharge};
 
+type Condition<'a> = &'a dyn Fn(&Cdr) -> bool;
+
 const HOUR_MS: u64 = 3_600_000;
 
 /// 1,500 calls of acme and globex, archived in two parts with a report between them.
@@ -49,7 +51,7 @@ async fn a_search_finds_every_matching_cdr_once_and_newest_first() {
     cdrs.sort_by_key(|cdr| std::cmp::Reverse(cdr.start));
     let (acme, week) = (node.tenant_id("acme"), MONTH_START.plus_ms(7 * 24 * HOUR_MS));
     let called = cdrs[40].to.number.clone();
-    let cases: [(String, &dyn Fn(&Cdr) -> bool); 8] = [
+    let cases: [(String, Condition<'_>); 8] = [
         ("/v1/cdrs?number=107".into(), &|cdr| cdr.from.number == "107"),
         (format!("/v1/cdrs?number={called}"), &|cdr| cdr.to.number == called),
         (format!("/v1/tenants/acme/cdrs?from=107&until={}", week.rfc3339()), &|cdr| {
@@ -91,7 +93,7 @@ async fn a_report_equals_the_sum_of_its_cdrs_for_any_period() {
         [(at(0, 0), at(720, 0)), (at(29, 123_456), at(530, 2_000_001)), (at(50, 0), at(70, 0))]
     {
         let period = format!("since={}&until={}", since.rfc3339(), until.rfc3339());
-        let cases: [(&str, &str, &dyn Fn(&Cdr) -> bool); 5] = [
+        let cases: [(&str, &str, Condition<'_>); 5] = [
             ("/v1/reports/traffic?by=trunk", "north", &|cdr| cdr.trunk == "north"),
             ("/v1/reports/traffic?by=tenant", "acme", &|cdr| cdr.tenant == acme),
             ("/v1/reports/traffic?by=tenant&tenant=acme", "acme", &|cdr| cdr.tenant == acme),

@@ -58,7 +58,7 @@ pub(crate) mod tests {
 
     pub(crate) fn cdr() -> CdrView {
         CdrView {
-            tariff: None,
+            ..CdrView::default()
             id: "0-1".into(),
             interaction: "0".into(),
             call: "0".into(),
