@@ -58,7 +58,6 @@ pub(crate) mod tests {
 
     pub(crate) fn cdr() -> CdrView {
         CdrView {
-            ..CdrView::default()
             id: "0-1".into(),
             interaction: "0".into(),
             call: "0".into(),
@@ -82,6 +81,7 @@ pub(crate) mod tests {
             node: "n1".into(),
             epoch: 1,
             quality: None,
+            ..CdrView::default()
         }
     }
 
