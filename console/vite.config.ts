@@ -1,15 +1,32 @@
 import react from "@vitejs/plugin-react";
 import { defineConfig } from "vite";
+import manifest from "./package.json" with { type: "json" };
 
-// Names stay the same from build to build: the binary has the files by name, and browsers ask by their tags.
+/** The node to which `npm run dev` forwards API requests. */
+const node = { target: process.env.TANDEM_URL ?? "http://127.0.0.1:8080", ws: true };
+
 export default defineConfig({
   plugins: [react()],
+  server: {
+    proxy: { "^/v1/(?!docs)": node, "^/sip$": node, "^/provision/": node },
+  },
+  // Bundling all dependencies at the start avoids a reload when a lazy page first imports one.
+  optimizeDeps: { include: [...Object.keys(manifest.dependencies), "react-dom/client", "wouter/use-browser-location"] },
+  // A service worker controls only the paths below its own, and a browser updates it by its unchanging name.
+  worker: { rollupOptions: { output: { entryFileNames: "failover.js" } } },
   build: {
     target: "es2022",
+    // pack.mjs removes the previous build, except for dist/.gitignore.
     emptyOutDir: false,
+    manifest: true,
     modulePreload: { polyfill: false },
     rollupOptions: {
-      output: { entryFileNames: "app.js", chunkFileNames: "[name].js", assetFileNames: "[name][extname]" },
+      output: {
+        entryFileNames: "app.js",
+        // The hash keeps an open page from loading a chunk of another version after an upgrade.
+        chunkFileNames: "assets/[name]-[hash].js",
+        assetFileNames: "assets/[name]-[hash][extname]",
+      },
     },
   },
 });

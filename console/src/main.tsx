@@ -1,24 +1,19 @@
 import "@mantine/core/styles.css";
-import { MantineProvider, createTheme } from "@mantine/core";
+import "./shell/shell.css";
+import "./kit/kit.css";
+import { QueryClientProvider } from "@tanstack/react-query";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
-import { App } from "./App";
-
-/** Dark enough for white text on it, and texts that can be read on any colour (WCAG 2.2, 1.4.3). */
-const THEME = createTheme({ primaryShade: 8, autoContrast: true, luminanceThreshold: 0.18 });
-const colors = () => ({
-  variables: {},
-  light: { "--mantine-color-dimmed": "var(--mantine-color-gray-7)", "--mantine-color-placeholder": "var(--mantine-color-gray-7)" },
-  dark: {},
-});
+import { queryClient } from "./api/cache";
+import { App } from "./shell/App";
 
 const root = document.getElementById("root");
 if (root) {
   createRoot(root).render(
     <StrictMode>
-      <MantineProvider defaultColorScheme="auto" theme={THEME} cssVariablesResolver={colors}>
+      <QueryClientProvider client={queryClient}>
         <App />
-      </MantineProvider>
+      </QueryClientProvider>
     </StrictMode>,
   );
 }

@@ -1,0 +1,75 @@
+// The typed API client.
+
+import { createQuerySerializer, defaultPathSerializer } from "openapi-fetch";
+import { refresh } from "./cache";
+import { ApiError, isNotFound } from "./error";
+import { connection, send } from "./transport";
+import type { Input, ListPage, Method, PathOf, Query, Result } from "./types";
+
+const serializeQuery = createQuerySerializer();
+
+/** Fills in an OpenAPI path. Query parameters that are `undefined` or `null` are left out. */
+export function apiUrl(template: string, input: { path?: unknown; query?: unknown } = {}): string {
+  const query = serializeQuery(input.query ?? {});
+  const path = defaultPathSerializer(template, (input.path ?? {}) as Record<string, unknown>);
+  return query ? `${path}${path.includes("?") ? "&" : "?"}${query}` : path;
+}
+
+/** Sends a request to a URL that is only known at run time. */
+export async function request<T>(method: Uppercase<Method>, url: string, body?: unknown): Promise<T> {
+  const response = await send(url, { method, body });
+  const text = await response.text();
+  const warning = response.headers.get("x-tandem-warning")?.replace(/\\(["'])/g, "$1");
+  if (warning) connection.dispatchEvent(new CustomEvent("warning", { detail: warning }));
+  if (method !== "GET") void refresh();
+  return (text ? JSON.parse(text) : undefined) as T;
+}
+
+const operation =
+  <M extends Method>(method: M) =>
+  <P extends PathOf<M>>(template: P, input: Input<M, P> = {}) =>
+    request<Result<M, P>>(method.toUpperCase() as Uppercase<Method>, apiUrl(template, input), input.body);
+
+/** A PUT that refuses to replace an existing resource, with the error at the form field `keyField`. */
+async function create<P extends PathOf<"put">>(template: P, input: Input<"put", P>, keyField = "name") {
+  const url = apiUrl(template, { path: input.path });
+  const exists = await send(url).then(
+    () => true,
+    (error: unknown) => (isNotFound(error) ? false : Promise.reject(error)),
+  );
+  if (exists) throw new ApiError(409, "is already in use", keyField);
+  return operation("put")(template, input);
+}
+
+/** Each method returns the response's body, or throws an `ApiError`. */
+export const api = {
+  get: operation("get"),
+  put: operation("put"),
+  post: operation("post"),
+  delete: operation("delete"),
+  create,
+};
+
+/** Reads all pages of a list. */
+export async function fetchAll<Row>(url: string): Promise<Row[]> {
+  const rows: Row[] = [];
+  let cursor: ListPage<Row>["next_cursor"];
+  do {
+    const query: Query = { limit: 1000, cursor };
+    const page = await request<ListPage<Row>>("GET", apiUrl(url, { query }));
+    rows.push(...page.items);
+    cursor = page.next_cursor;
+  } while (cursor);
+  return rows;
+}
+
+export const fetchBlob = async (url: string) => (await send(url, { slow: true })).blob();
+
+/** Makes the browser save `content` as a file. */
+export function saveFile(content: Blob, fileName: string) {
+  const link = Object.assign(document.createElement("a"), { href: URL.createObjectURL(content), download: fileName });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
+export const download = async (url: string, fileName: string) => saveFile(await fetchBlob(url), fileName);

@@ -1,0 +1,75 @@
+// Follows the cluster's event stream, and reloads the page's data after events.
+
+import { useEffect, useEffectEvent } from "react";
+import { refreshLive } from "./cache";
+import { apiUrl } from "./client";
+import { activeNode, authorization, connection, leaveNode } from "./transport";
+import type { Schemas, Session } from "./types";
+
+/** Events within this time cause one reload. */
+const BATCH_MS = 700;
+const RECONNECT_MS = 1_000;
+
+type ServerEvent = Schemas["EventView"];
+const listeners = new Set<(event: ServerEvent) => void>();
+let batch: ReturnType<typeof setTimeout> | undefined;
+
+function publish(event: ServerEvent) {
+  for (const listener of listeners) listener(event);
+  batch ??= setTimeout(() => {
+    batch = undefined;
+    if (!document.hidden) void refreshLive();
+  }, BATCH_MS);
+}
+
+async function* readEvents(body: NonNullable<Response["body"]>): AsyncGenerator<ServerEvent> {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let partial = "";
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const lines = (partial + chunk.value).split("\n");
+    partial = lines.pop() ?? "";
+    for (const line of lines) if (line.startsWith("data:")) yield JSON.parse(line.slice("data:".length));
+  }
+}
+
+async function follow(url: string, stop: AbortSignal) {
+  let lastId = "";
+  while (!stop.aborted) {
+    const node = activeNode();
+    // A frozen node keeps the stream open, so the stream moves when another request fails over.
+    const attempt = new AbortController();
+    connection.addEventListener("failover", () => attempt.abort(), { signal: attempt.signal });
+    const signal = AbortSignal.any([stop, attempt.signal]);
+    try {
+      const headers = { ...authorization(), ...(lastId && { "last-event-id": lastId }) };
+      const response = await fetch(node + url, { headers, signal });
+      if (!response.ok || !response.body) lastId = "";
+      else for await (const event of readEvents(response.body)) {
+        lastId = event.id;
+        publish(event);
+      }
+    } catch {
+      if (!signal.aborted) leaveNode(node);
+    }
+    attempt.abort();
+    await new Promise((resolve) => setTimeout(resolve, RECONNECT_MS));
+  }
+}
+
+/** Follows the widest stream that the session may read. Returns the function that stops it. */
+export function followEvents({ may, tenant }: Session): () => void {
+  const stop = new AbortController();
+  const template = ["/v1/events", "/v1/tenants/{tenant}/events"].find((path) => may.includes(`GET ${path}`));
+  if (template) void follow(apiUrl(template, { path: { tenant } }), stop.signal);
+  return () => stop.abort();
+}
+
+/** Calls `listener` for each event. The role `user` receives none. */
+export function useServerEvents(listener: (event: ServerEvent) => void) {
+  const onEvent = useEffectEvent(listener);
+  useEffect(() => {
+    const forward = (event: ServerEvent) => onEvent(event);
+    listeners.add(forward);
+    return () => void listeners.delete(forward);
+  }, []);
+}

@@ -1,0 +1,40 @@
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { apiUrl, fetchAll, request } from "./client";
+import type { Input, ListPath, PathOf, Result, RowOf } from "./types";
+
+/** Some changes cause no event, and some roles receive no events, so live data is also polled. */
+const POLL_MS = 10_000;
+
+export interface ReadOptions {
+  enabled?: boolean;
+  /** The polling interval in milliseconds. */
+  every?: number;
+  /** If false, events and polling do not reload the data. Use it for expensive reads, such as reports. */
+  live?: boolean;
+  /** Keeps showing the previous data while the data of a new URL loads. */
+  keepPrevious?: boolean;
+}
+
+export const queryOptions = ({ enabled, every, live = true, keepPrevious }: ReadOptions) => ({
+  enabled,
+  meta: { live },
+  refetchInterval: every ?? (live && POLL_MS),
+  refetchOnWindowFocus: live,
+  placeholderData: keepPrevious ? keepPreviousData : undefined,
+});
+
+/** Reads a URL that is only known at run time. */
+export function useUrl<T>(url: string, options: ReadOptions = {}) {
+  return useQuery<T>({ queryKey: [url], queryFn: () => request<T>("GET", url), ...queryOptions(options) });
+}
+
+/** Reads from the API, and keeps the result current. */
+export function useGet<P extends PathOf<"get">>(template: P, input: Input<"get", P> & ReadOptions = {}) {
+  return useUrl<Result<"get", P>>(apiUrl(template, input), input);
+}
+
+/** Reads all items of a list, and keeps them current. */
+export function useAll<P extends ListPath>(template: P, input: Input<"get", P> & ReadOptions = {}) {
+  const url = apiUrl(template, input);
+  return useQuery<RowOf<P>[]>({ queryKey: [url, "all"], queryFn: () => fetchAll(url), ...queryOptions(input) });
+}

@@ -1,0 +1,77 @@
+// Logging in and out. A login link works once; later page loads use the session cookie.
+
+import { createContext, useContext } from "react";
+import { useLocation } from "wouter";
+import { hasFailoverWorker, startFailoverWorker } from "../failover/register";
+import { rememberSession, withSessionFailover } from "../failover/session";
+import { savedCalls } from "../phone/storage";
+import { request } from "./client";
+import { activeNode, connect, send } from "./transport";
+import type { Operation, Schemas, Session } from "./types";
+
+function adopt(session: Session): Session {
+  // The development server forwards requests, and the nodes refuse its origin.
+  const adopted = import.meta.env.DEV ? { ...session, nodes: [location.origin] } : session;
+  connect(adopted);
+  rememberSession(adopted);
+  void startFailoverWorker(adopted.nodes);
+  return adopted;
+}
+
+export const logIn = (body: Schemas["LoginBody"]) => request<Session>("POST", "/v1/session", body).then(adopt);
+
+/** Opens the session of a login link (`#link=`), of a page at another node (`#session=`), or of the cookie. */
+export async function openSession(): Promise<Session> {
+  const fragment = new URLSearchParams(location.hash.slice(1));
+  const [link, token, call] = [fragment.get("link"), fragment.get("session"), fragment.get("talk")];
+  if (link || token) history.replaceState(null, "", location.pathname + location.search);
+  if (link) return logIn({ token: link });
+  if (token) connect({ token, nodes: [] });
+  if (token && call) savedCalls.import(call);
+  return adopt(await withSessionFailover(request<Session>("GET", "/v1/session")));
+}
+
+/**
+ * Reloads the page. If its node is down and no service worker can load it from another one, the page moves to a live
+ * node with its session and its active call.
+ */
+export async function reloadAtLiveNode(session: Session, path = location.pathname + location.search) {
+  if (!hasFailoverWorker()) await send("/v1/session").catch(() => undefined);
+  const isSameNode = hasFailoverWorker() || activeNode() === session.nodes[0];
+  if (isSameNode) return path === location.pathname + location.search ? location.reload() : location.assign(path);
+  const talk = savedCalls.export();
+  location.assign(`${activeNode()}${path}#${new URLSearchParams({ session: session.token, talk })}`);
+}
+
+export async function logOut() {
+  await send("/v1/session", { method: "DELETE" }).catch(() => undefined);
+  sessionStorage.clear();
+  location.assign(`${activeNode()}/`);
+}
+
+export const SessionContext = createContext<Session | undefined>(undefined);
+
+export function useSession(): Session {
+  const session = useContext(SessionContext);
+  if (!session) throw new Error("useSession needs a logged-in user");
+  return session;
+}
+
+/** Returns a function that tells whether the user's role allows an operation. */
+export function useMay(): (operation: Operation) => boolean {
+  const { may } = useSession();
+  return (operation) => may.includes(operation);
+}
+
+/** Whether the user works across tenants. */
+export const isProvider = ({ role }: Session) => role === "operator" || role === "reseller";
+
+/** The tenant that a console path names. */
+export const tenantOfPath = (path: string): string | undefined => /^\/t\/([^/]+)/.exec(path)?.[1];
+
+/** The tenant in the URL, or else the user's own. It is empty for an operator without either. */
+export function useTenant(): string {
+  const [path] = useLocation();
+  const session = useSession();
+  return tenantOfPath(path) ?? session.tenant ?? "";
+}

@@ -1,0 +1,72 @@
+// Sends each request to a node that responds.
+
+import { ApiError, toApiError } from "./error";
+
+/** How long a node may take before the request goes to the next node. */
+const TIMEOUT_MS = 5_000;
+/** The timeout for files, and for the last node that is left to try. */
+const LONG_TIMEOUT_MS = 60_000;
+
+let nodes = [location.origin];
+let active = location.origin;
+let token: string | undefined;
+
+/** Dispatches `failover` when the active node changes, and `expired` when the server rejects the session. */
+export const connection = new EventTarget();
+
+export function connect(session: { token: string; nodes: string[] }) {
+  token = session.token;
+  nodes = session.nodes.length > 0 ? session.nodes : [location.origin];
+  active = nodes[0] ?? location.origin;
+}
+
+/** The base URL of the node that currently receives the requests. */
+export const activeNode = () => active;
+
+export const authorization = (): Record<string, string> => (token ? { authorization: `Bearer ${token}` } : {});
+
+/** Moves on to the next node if `node` is the active one. */
+export function leaveNode(node: string) {
+  if (node !== active || nodes.length < 2) return;
+  active = nodes[(nodes.indexOf(node) + 1) % nodes.length] ?? node;
+  connection.dispatchEvent(new Event("failover"));
+}
+
+/** Random hexadecimal digits. Unlike `crypto.randomUUID`, this also works on a page served over plain HTTP. */
+export const randomHex = (bytes: number) =>
+  Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+export interface SendOptions {
+  method?: string;
+  body?: unknown;
+  /** The response is a file, which may take longer. */
+  slow?: boolean;
+}
+
+function prepare({ method = "GET", body }: SendOptions): RequestInit {
+  const headers = new Headers(authorization());
+  const file = body instanceof Blob ? body : undefined;
+  if (file) headers.set("content-type", file.type || "application/octet-stream");
+  else if (body !== undefined) headers.set("content-type", "application/json");
+  // The key makes a write take effect once, even if it reaches several nodes.
+  if (method !== "GET") headers.set("idempotency-key", randomHex(16));
+  return { method, headers, body: file ?? JSON.stringify(body) };
+}
+
+/** Tries each node once. Throws an `ApiError` unless the response is a success. */
+export async function send(url: string, options: SendOptions = {}): Promise<Response> {
+  const init = prepare(options);
+  for (let left = nodes.length; left > 0; left -= 1) {
+    const node = active;
+    const isSlow = options.slow || options.body instanceof Blob || left === 1;
+    const signal = AbortSignal.timeout(isSlow ? LONG_TIMEOUT_MS : TIMEOUT_MS);
+    const response = await fetch(node + url, { ...init, signal }).catch(() => leaveNode(node));
+    if (!response) continue;
+    if (response.ok) return response;
+    const error = await toApiError(response);
+    const isLogin = url.startsWith("/v1/session/");
+    if (error.status === 401 && token && !isLogin) connection.dispatchEvent(new Event("expired"));
+    throw error;
+  }
+  throw new ApiError(0, "The server does not respond. Check your connection and try again");
+}

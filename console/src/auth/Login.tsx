@@ -1,0 +1,79 @@
+import { Alert, Anchor, Button } from "@mantine/core";
+import { useState } from "react";
+import { ApiError, type Schemas, type Session, request } from "../api";
+import { logIn } from "../api/session";
+import { Form, SecretField, TextField, useForm } from "../kit";
+import { AuthCard } from "./AuthCard";
+
+const TextButton = ({ onClick, children }: { onClick: () => void; children: string }) => (
+  <Anchor component="button" type="button" size="sm" onClick={onClick}>
+    {children}
+  </Anchor>
+);
+
+function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void }) {
+  const [sentTo, setSentTo] = useState<string>();
+  const form = useForm({
+    initial: { email: email ?? "" },
+    onSubmit: (body) => request("POST", "/v1/session/password-reset", body),
+    onSuccess: (_, body) => setSentTo(body.email),
+  });
+  const back = <TextButton onClick={onBack}>Back to login</TextButton>;
+  if (sentTo) {
+    const description = `If ${sentTo} has an account, a link to set a new password is on its way. If no e-mail arrives, ask your administrator for a link.`;
+    return <AuthCard title="Check your e-mail" description={description}>{back}</AuthCard>;
+  }
+  return (
+    <AuthCard title="Reset your password" description="Enter your e-mail address to get a link that sets a new password.">
+      <Form form={form} submitLabel={false}>
+        <TextField name="email" label="E-mail address" type="email" autoComplete="username" required withAsterisk={false} autoFocus />
+        <Button type="submit" loading={form.isSubmitting}>
+          Send reset link
+        </Button>
+      </Form>
+      {back}
+    </AuthCard>
+  );
+}
+
+export default function Login({ notice, onLogin }: { notice?: string; onLogin: (session: Session) => void }) {
+  const [needsCode, setNeedsCode] = useState(false);
+  const [isForgotten, setForgotten] = useState(false);
+  const [initial, setInitial] = useState<Schemas["LoginBody"]>({});
+  const submit = async (body: Schemas["LoginBody"]) => {
+    try {
+      onLogin(await logIn({ ...body, code: body.code?.replaceAll(" ", "") }));
+    } catch (error) {
+      if (needsCode || !(error instanceof ApiError) || error.field !== "code") throw error;
+      setInitial(body);
+      setNeedsCode(true);
+    }
+  };
+  const form = useForm({ initial, onSubmit: submit });
+  if (isForgotten) return <ForgotPassword email={form.values.email ?? undefined} onBack={() => setForgotten(false)} />;
+  const required = { required: true, withAsterisk: false };
+  return (
+    <AuthCard title="Log in">
+      {notice && <Alert color="yellow">{notice}</Alert>}
+      <Form form={form} submitLabel={false}>
+        <TextField name="email" label="E-mail address" type="email" autoComplete="username" autoFocus {...required} />
+        <SecretField name="password" label="Password" autoComplete="current-password" {...required} />
+        {needsCode && (
+          <TextField
+            name="code"
+            label="Authentication code"
+            description="Enter the six digits from your authenticator app."
+            inputMode="numeric"
+            autoComplete="one-time-code"
+            autoFocus
+            {...required}
+          />
+        )}
+        <Button type="submit" loading={form.isSubmitting}>
+          Log in
+        </Button>
+      </Form>
+      <TextButton onClick={() => setForgotten(true)}>Forgot your password?</TextButton>
+    </AuthCard>
+  );
+}

@@ -1,0 +1,33 @@
+import { Anchor, Button } from "@mantine/core";
+import { request } from "../api";
+import { Form, useForm } from "../kit";
+import { AuthCard } from "./AuthCard";
+import { NewPasswordFields, checkRepeated } from "./NewPassword";
+
+/** The page behind the link in an invitation or a password-reset e-mail. */
+export default function ResetPassword({ token, onDone }: { token: string; onDone: () => void }) {
+  const leave = () => {
+    history.replaceState(null, "", "/");
+    onDone();
+  };
+  const form = useForm({
+    initial: { password: "", repeated: "" },
+    validate: checkRepeated,
+    onSubmit: ({ password }) => request("POST", "/v1/session/password-reset/confirm", { token, password }),
+    success: "Your password is set. Log in with it now.",
+    onSuccess: leave,
+  });
+  return (
+    <AuthCard title="Choose a password">
+      <Form form={form} submitLabel={false}>
+        <NewPasswordFields />
+        <Button type="submit" loading={form.isSubmitting}>
+          Set password
+        </Button>
+      </Form>
+      <Anchor component="button" type="button" size="sm" onClick={leave}>
+        Back to login
+      </Anchor>
+    </AuthCard>
+  );
+}

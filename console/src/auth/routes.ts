@@ -1,0 +1,3 @@
+import type { PageRoute } from "../shell/route";
+
+export const routes: PageRoute[] = [{ path: "/account", load: () => import("./Account") }];

@@ -1,0 +1,115 @@
+import { Anchor, Breadcrumbs, Card, Group, Stack, Tabs, Text, Title } from "@mantine/core";
+import { useDocumentTitle } from "@mantine/hooks";
+import { ChevronRight } from "lucide-react";
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import { useUrlState } from "./hooks";
+
+interface PageProps {
+  title: string;
+  description?: ReactNode;
+  /** The pages above this one. */
+  breadcrumbs?: { label: string; href: string }[];
+  /** Shown beside the title. */
+  badge?: ReactNode;
+  actions?: ReactNode;
+  /** `narrow` suits a single form, and `full` a canvas. */
+  width?: "narrow" | "normal" | "full";
+  children?: ReactNode;
+}
+
+const MAX_WIDTH = { narrow: 820, normal: 1280, full: undefined };
+
+export function Page({ title, description, breadcrumbs, badge, actions, width = "normal", children }: PageProps) {
+  useDocumentTitle(title);
+  return (
+    <Stack gap="lg" maw={MAX_WIDTH[width]} mx="auto">
+      <div>
+        {breadcrumbs && (
+          <nav aria-label="Breadcrumbs">
+            <Breadcrumbs mb={6} separatorMargin={4} separator={<ChevronRight size={14} />}>
+              {breadcrumbs.map(({ label, href }) => (
+                <Anchor key={href} component={Link} href={href} size="sm" fw={500}>
+                  {label}
+                </Anchor>
+              ))}
+            </Breadcrumbs>
+          </nav>
+        )}
+        <Group justify="space-between" align="flex-start" gap="sm">
+          <Stack gap={4} flex="1 1 280px" miw={0}>
+            <Group gap="sm">
+              <Title order={1}>{title}</Title>
+              {badge}
+            </Group>
+            {description && <Description>{description}</Description>}
+          </Stack>
+          {actions && <Group gap="xs">{actions}</Group>}
+        </Group>
+      </div>
+      {children}
+    </Stack>
+  );
+}
+
+const Description = ({ children }: { children: ReactNode }) => (
+  <Text component="div" c="dimmed" size="sm" maw={720}>
+    {children}
+  </Text>
+);
+
+interface SectionProps {
+  title?: string;
+  description?: ReactNode;
+  actions?: ReactNode;
+  children?: ReactNode;
+}
+
+/** A card with a heading. It stacks its children. */
+export function Section({ title, description, actions, children }: SectionProps) {
+  return (
+    <Card component="section" aria-label={title} className="section">
+      <Stack gap="md">
+        {(title || actions) && (
+          <Group justify="space-between" align="flex-start" gap="sm">
+            <Stack gap={2} flex="1 1 200px" miw={0}>
+              {title && <Title order={2}>{title}</Title>}
+              {description && <Description>{description}</Description>}
+            </Stack>
+            {actions && <Group gap="xs">{actions}</Group>}
+          </Group>
+        )}
+        {children}
+      </Stack>
+    </Card>
+  );
+}
+
+interface Tab {
+  value: string;
+  label: string;
+  content: ReactNode;
+}
+
+/** Tabs whose choice is kept in the URL. A `false` entry is skipped. */
+export function PageTabs({ tabs }: { tabs: (Tab | false)[] }) {
+  const shown = tabs.filter((tab) => tab !== false);
+  const [chosen, choose] = useUrlState("tab", shown[0]?.value);
+  const active = shown.find((tab) => tab.value === chosen) ?? shown[0];
+  return (
+    <Tabs value={active?.value} onChange={choose} keepMounted={false}>
+      <Tabs.List mb="lg">
+        {shown.map(({ value, label }) => (
+          <Tabs.Tab key={value} value={value}>
+            {label}
+          </Tabs.Tab>
+        ))}
+      </Tabs.List>
+      {shown.map(({ value, content }) => (
+        <Tabs.Panel key={value} value={value}>
+          <Stack gap="lg">{content}</Stack>
+        </Tabs.Panel>
+      ))}
+    </Tabs>
+  );
+}

@@ -1,0 +1,61 @@
+import { NativeSelect, NumberInput } from "@mantine/core";
+import { type ReactNode, useState } from "react";
+
+/** The props that all inputs of the kit share. */
+export interface InputProps<Value> {
+  label: string;
+  description?: ReactNode;
+  placeholder?: string;
+  error?: string;
+  required?: boolean;
+  disabled?: boolean;
+  value: Value | null | undefined;
+  onChange: (value: Value | undefined) => void;
+}
+
+const UNITS = [
+  { value: "ms", label: "ms", ms: 1 },
+  { value: "s", label: "seconds", ms: 1_000 },
+  { value: "m", label: "minutes", ms: 60_000 },
+  { value: "h", label: "hours", ms: 3_600_000 },
+  { value: "d", label: "days", ms: 86_400_000 },
+];
+
+const unitMs = (unit?: string) => UNITS.find(({ value }) => value === unit)?.ms ?? 1;
+const parts = (text: string) => [...text.matchAll(/(\d+)(ms|[smhd])/g)];
+
+/** The milliseconds of an API duration, such as "1m30s". */
+export const durationMs = (text: string) =>
+  parts(text).reduce((sum, [, count, unit]) => sum + Number(count) * unitMs(unit), 0);
+
+/** Edits an API duration, such as "30s", as a number and a unit. */
+export function DurationInput({ value, onChange, ...props }: InputProps<string>) {
+  const [emptyUnit, setEmptyUnit] = useState("s");
+  const unit = parts(value ?? "").at(-1)?.[2] ?? emptyUnit;
+  const count = value ? durationMs(value) / unitMs(unit) : "";
+  const change = (nextCount: number | string, nextUnit: string) => {
+    setEmptyUnit(nextUnit);
+    onChange(nextCount === "" ? undefined : `${Number(nextCount)}${nextUnit}`);
+  };
+  return (
+    <NumberInput
+      {...props}
+      value={count}
+      allowDecimal={false}
+      allowNegative={false}
+      onChange={(next) => change(next, unit)}
+      rightSectionWidth={104}
+      rightSectionPointerEvents="all"
+      rightSection={
+        <NativeSelect
+          aria-label="Unit"
+          variant="unstyled"
+          disabled={props.disabled}
+          data={UNITS.filter((one) => one.value !== "ms" || unit === "ms").map(({ value, label }) => ({ value, label }))}
+          value={unit}
+          onChange={(event) => change(count, event.currentTarget.value)}
+        />
+      }
+    />
+  );
+}

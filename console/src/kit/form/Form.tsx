@@ -1,0 +1,96 @@
+import { Alert, Button, Group, Modal, SimpleGrid, Stack, Text } from "@mantine/core";
+import { type FormEvent, type ReactNode, createContext, useContext, useEffect } from "react";
+import { ErrorAlert } from "../states";
+import { getPath } from "./paths";
+import type { FieldInfo, FormState } from "./useForm";
+
+const FormContext = createContext<FormState | undefined>(undefined);
+
+export function useFormContext(): FormState {
+  const form = useContext(FormContext);
+  if (!form) throw new Error("A field needs a Form around it");
+  return form;
+}
+
+/** Binds an input to the value at a dotted path of the surrounding form. */
+export function useField<Value>(name: string, { label, required, secret }: FieldInfo = {}) {
+  const { values, errors, set, register } = useFormContext();
+  useEffect(() => register(name, { label, required, secret }), [register, name, label, required, secret]);
+  return {
+    value: getPath(values, name) as Value | undefined,
+    error: errors[name] || undefined,
+    onChange: (value: Value | undefined) => set(name, value),
+  };
+}
+
+interface FormProps {
+  form: FormState;
+  /** The submit button's label, or false if the page has its own buttons. */
+  submitLabel?: string | false;
+  onCancel?: () => void;
+  /** Disables all fields, for a role that may only read. */
+  readOnly?: boolean;
+  children: ReactNode;
+}
+
+export function Form({ form, submitLabel = "Save", onCancel, readOnly, children }: FormProps) {
+  const onSubmit = (event: FormEvent) => {
+    event.preventDefault();
+    // React bubbles the event from a dialog's form to the form that rendered the dialog.
+    event.stopPropagation();
+    void form.submit();
+  };
+  const cancel = () => {
+    form.reset();
+    // The leave guard must see the reset before `onCancel` navigates.
+    setTimeout(() => onCancel?.());
+  };
+  return (
+    <FormContext value={form}>
+      <form onSubmit={onSubmit} noValidate>
+        <Stack component="fieldset" className="form-fields" {...{ disabled: readOnly }}>
+          {form.isRestored && (
+            <Alert role="status" py="xs">
+              <Group justify="space-between" gap="xs">
+                Your unsaved changes were restored.
+                <Button size="compact-sm" variant="default" onClick={form.reset}>
+                  Discard changes
+                </Button>
+              </Group>
+            </Alert>
+          )}
+          {children}
+          <ErrorAlert error={form.error} />
+          {submitLabel !== false && !readOnly && (
+            <Group className="form-actions" justify="flex-end" gap="xs" data-dirty={form.isDirty || undefined}>
+              {form.isDirty && <Text className="unsaved-note">Unsaved changes</Text>}
+              {onCancel && (
+                <Button variant="default" onClick={cancel}>
+                  Cancel
+                </Button>
+              )}
+              <Button type="submit" loading={form.isSubmitting}>
+                {submitLabel}
+              </Button>
+            </Group>
+          )}
+        </Stack>
+      </form>
+    </FormContext>
+  );
+}
+
+/** A form in a dialog. Render it only while it is open. A click beside it does not close it. */
+export function FormDialog(props: FormProps & { title: string; onClose: () => void; size?: string }) {
+  const { title, onClose, size, ...form } = props;
+  return (
+    <Modal opened title={title} size={size} onClose={onClose} closeOnClickOutside={false} closeOnEscape={!form.form.isDirty}>
+      <Form onCancel={onClose} {...form} />
+    </Modal>
+  );
+}
+
+/** Puts fields side by side, and stacks them on a phone. */
+export function FieldRow({ columns = 2, children }: { columns?: number; children: ReactNode }) {
+  return <SimpleGrid cols={{ base: 1, sm: columns }}>{children}</SimpleGrid>;
+}

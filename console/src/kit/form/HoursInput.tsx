@@ -1,0 +1,104 @@
+import { ActionIcon, Button, Chip, Group, Input, Paper, Stack, Text, TextInput } from "@mantine/core";
+import { Plus, Trash2 } from "lucide-react";
+import { useState } from "react";
+import type { InputProps } from "./DurationInput";
+
+const DAYS = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
+
+interface Period {
+  days: string[];
+  from: string;
+  to: string;
+}
+
+/** The days of "Mon" or "Fri-Mon". A range may wrap around the end of the week. */
+function parseDays(text: string): string[] {
+  const indexOf = (name: string) => DAYS.findIndex((day) => day.toLowerCase() === name.toLowerCase());
+  const [first = 0, last = first] = text.split("-").map(indexOf);
+  return [...DAYS, ...DAYS].slice(first, first + ((last - first + 7) % 7) + 1);
+}
+
+/** Entries with the same times become one period. */
+function toPeriods(entries: string[]): Period[] {
+  const byTimes = new Map<string, string[]>();
+  for (const entry of entries) {
+    const [days = "", times = ""] = entry.trim().split(/\s+/);
+    byTimes.set(times, [...(byTimes.get(times) ?? []), ...parseDays(days)]);
+  }
+  return [...byTimes].map(([times, days]) => {
+    const [from = "", to = ""] = times.split("-").map((time) => time.padStart(5, "0"));
+    return { days, from, to: to === "24:00" ? "00:00" : to };
+  });
+}
+
+/** One entry for each run of consecutive days. */
+function toEntries({ days, from, to }: Period): string[] {
+  const runs = DAYS.map((day) => (days.includes(day) ? day : "|")).join(" ").split("|");
+  return runs
+    .map((run) => run.trim().replace(/ (.* )?/, "-"))
+    .filter(Boolean)
+    .map((run) => `${run} ${from}-${to === "00:00" ? "24:00" : to}`);
+}
+
+function PeriodRow({ period, onChange }: { period: Period; onChange: (period?: Period) => void }) {
+  const time = (key: "from" | "to", label: string) => (
+    <TextInput
+      type="time"
+      aria-label={label}
+      value={period[key]}
+      onChange={(event) => onChange({ ...period, [key]: event.currentTarget.value })}
+    />
+  );
+  return (
+    <Paper withBorder p="xs">
+      <Group gap="xs" justify="space-between">
+        <Chip.Group multiple value={period.days} onChange={(days) => onChange({ ...period, days })}>
+          <Group gap={4}>
+            {DAYS.map((day) => (
+              <Chip key={day} value={day} size="xs" radius="sm" icon={null} className="day-chip">
+                {day}
+              </Chip>
+            ))}
+          </Group>
+        </Chip.Group>
+        <Group gap={6} wrap="nowrap">
+          {time("from", "Opens at")}
+          <Text size="sm">to</Text>
+          {time("to", "Closes at")}
+          <ActionIcon variant="subtle" color="gray" aria-label="Remove these hours" onClick={() => onChange()}>
+            <Trash2 size={16} />
+          </ActionIcon>
+        </Group>
+      </Group>
+    </Paper>
+  );
+}
+
+/** Edits weekly hours, such as `["Mon-Fri 09:00-17:30"]`. */
+export function HoursInput({ value, onChange, label, description, error, required }: InputProps<string[]>) {
+  // The entries cannot express a period without days, or two periods with equal times, which occur while editing.
+  const [edited, setEdited] = useState<Period[]>([]);
+  const isCurrent = edited.flatMap(toEntries).join() === (value ?? []).join();
+  const periods = isCurrent ? edited : toPeriods(value ?? []);
+  const change = (next: Period[]) => {
+    setEdited(next);
+    onChange(next.flatMap(toEntries));
+  };
+  const add = () => change([...periods, { days: periods.length ? ["Sat"] : DAYS.slice(0, 5), from: "09:00", to: "17:00" }]);
+  return (
+    <Input.Wrapper {...{ label, description, error, required }} labelElement="div" role="group" aria-label={label}>
+      <Stack gap="xs" my={4}>
+        {periods.map((period, index) => (
+          <PeriodRow
+            key={index}
+            period={period}
+            onChange={(next) => change(next ? periods.with(index, next) : periods.toSpliced(index, 1))}
+          />
+        ))}
+        <Button variant="default" size="xs" w="fit-content" leftSection={<Plus size={14} />} onClick={add}>
+          Add hours
+        </Button>
+      </Stack>
+    </Input.Wrapper>
+  );
+}

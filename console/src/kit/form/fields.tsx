@@ -1,0 +1,129 @@
+// Inputs that are bound to the surrounding Form by `name`. An emptied input leaves its field out of the request.
+
+import { MultiSelect, NumberInput, PasswordInput, Select, Switch, TagsInput, TextInput, Textarea } from "@mantine/core";
+import type { NumberInputProps, PasswordInputProps, TextInputProps } from "@mantine/core";
+import { DurationInput, type InputProps } from "./DurationInput";
+import { useField } from "./Form";
+import { HoursInput } from "./HoursInput";
+import { MultiPicker, Picker, type PickerSource } from "./Picker";
+import type { Option } from "./pickerSources";
+
+export type FieldProps = { name: string } & Omit<InputProps<unknown>, "value" | "onChange" | "error">;
+
+export function TextField({ name, ...props }: FieldProps & Omit<TextInputProps, "label">) {
+  const { value, error, onChange } = useField<string>(name, props);
+  return (
+    <TextInput
+      autoComplete="off"
+      {...props}
+      error={error}
+      value={value ?? ""}
+      onChange={(event) => onChange(event.currentTarget.value || undefined)}
+    />
+  );
+}
+
+export function TextAreaField({ name, ...props }: FieldProps) {
+  const { value, error, onChange } = useField<string>(name, props);
+  return (
+    <Textarea
+      autosize
+      minRows={3}
+      {...props}
+      error={error}
+      value={value ?? ""}
+      onChange={(event) => onChange(event.currentTarget.value || undefined)}
+    />
+  );
+}
+
+/** A password or other secret. It is never stored in a draft. */
+export function SecretField({ name, ...props }: FieldProps & Omit<PasswordInputProps, "label">) {
+  const { value, error, onChange } = useField<string>(name, { ...props, secret: true });
+  return (
+    <PasswordInput
+      autoComplete="new-password"
+      {...props}
+      error={error}
+      aria-invalid={Boolean(error)}
+      value={value ?? ""}
+      onChange={(event) => onChange(event.currentTarget.value || undefined)}
+    />
+  );
+}
+
+/** A whole number that is not negative, unless `allowDecimal` or `allowNegative` is set. */
+export function NumberField({ name, ...props }: FieldProps & Omit<NumberInputProps, "label">) {
+  const { value, error, onChange } = useField<number>(name, props);
+  return (
+    <NumberInput
+      allowDecimal={false}
+      allowNegative={false}
+      {...props}
+      error={error}
+      value={value ?? ""}
+      onChange={(next) => onChange(next === "" || Number.isNaN(Number(next)) ? undefined : Number(next))}
+    />
+  );
+}
+
+/** An amount as a decimal string, which avoids rounding. */
+export function MoneyField({ currency, ...props }: FieldProps & { currency?: string | null }) {
+  const unit = currency && <span className="input-unit">{currency}</span>;
+  return <TextField inputMode="decimal" placeholder="0.00" rightSection={unit} rightSectionWidth={52} {...props} />;
+}
+
+export function SwitchField({ name, label, description, disabled }: FieldProps) {
+  const { value, error, onChange } = useField<boolean>(name, { label });
+  return (
+    <Switch
+      {...{ label, description, disabled, error }}
+      checked={value ?? false}
+      onChange={(event) => onChange(event.currentTarget.checked)}
+    />
+  );
+}
+
+export function SelectField({ name, options, ...props }: FieldProps & { options: Option[]; clearable?: boolean }) {
+  const { value, error, onChange } = useField<string>(name, props);
+  return (
+    <Select
+      searchable={options.length > 8}
+      {...props}
+      data={options}
+      error={error}
+      value={value ?? null}
+      onChange={(next) => onChange(next ?? undefined)}
+    />
+  );
+}
+
+export function MultiSelectField({ name, options, ...props }: FieldProps & { options: Option[] }) {
+  const { value, ...field } = useField<string[]>(name, props);
+  return <MultiSelect {...props} {...field} data={options} value={value ?? []} />;
+}
+
+/** A list of free strings. Enter, a comma or leaving the input adds one. */
+export function TagsField({ name, suggestions, ...props }: FieldProps & { suggestions?: string[] }) {
+  const { value, ...field } = useField<string[]>(name, props);
+  return <TagsInput {...props} {...field} data={suggestions} value={value ?? []} />;
+}
+
+export function DurationField({ name, ...props }: FieldProps) {
+  return <DurationInput {...props} {...useField<string>(name, props)} />;
+}
+
+export function HoursField({ name, ...props }: FieldProps) {
+  return <HoursInput {...props} {...useField<string[]>(name, props)} />;
+}
+
+/** With `numeric`, the form holds a number, as the API's country codes are. */
+export function PickerField({ name, numeric, ...props }: FieldProps & PickerSource & { numeric?: boolean }) {
+  const { value, error, onChange } = useField<string | number>(name, props);
+  const change = (next?: string) => onChange(numeric && next ? Number(next) : next);
+  return <Picker {...props} error={error} value={value ? String(value) : undefined} onChange={change} />;
+}
+
+export function MultiPickerField({ name, ...props }: FieldProps & PickerSource) {
+  return <MultiPicker {...props} {...useField<string[]>(name, props)} />;
+}

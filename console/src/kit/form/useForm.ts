@@ -1,0 +1,136 @@
+import { useEffect, useRef, useState } from "react";
+import { refreshed } from "../../api/cache";
+import { errorText } from "../../api/error";
+import { toast } from "../toast";
+import { type Edit, loadDraft, saveDraft } from "./drafts";
+import { useLeaveGuard } from "./leaveGuard";
+import { getPath, isWithin, setPath } from "./paths";
+import { fieldOfError } from "./serverErrors";
+
+/** Messages by field path. */
+export type FormErrors = Record<string, string | false | undefined>;
+
+export interface FormOptions<T, Result> {
+  /** The saved values. They may change while the form is open: the user's edits are applied on top. */
+  initial: T;
+  /** Identifies the form's draft, such as `extension/acme/101`. A form with a draft also guards against leaving. */
+  draft?: string;
+  validate?: (values: T) => FormErrors;
+  onSubmit: (values: T) => Promise<Result>;
+  /** The toast after a successful submission. */
+  success?: string;
+  onSuccess?: (result: Result, values: T) => void;
+}
+
+/** What a mounted field tells its form. */
+export interface FieldInfo {
+  label?: string;
+  required?: boolean;
+  secret?: boolean;
+}
+
+export interface FormState<T = unknown> {
+  values: T;
+  errors: FormErrors;
+  /** An error that belongs to no field. */
+  error: unknown;
+  isDirty: boolean;
+  isSubmitting: boolean;
+  /** Whether the edits come from a stored draft. */
+  isRestored: boolean;
+  set: (path: string, value: unknown) => void;
+  /** Discards the edits and the draft. */
+  reset: () => void;
+  /** Checks the mounted fields and shows their errors, as a wizard does before its next step. */
+  check: () => boolean;
+  submit: () => Promise<void>;
+  register: (path: string, info: FieldInfo) => () => void;
+}
+
+const isBlank = (value: unknown) => (Array.isArray(value) ? value.length === 0 : String(value ?? "").trim() === "");
+
+function focusFirstError() {
+  requestAnimationFrame(() => document.querySelector<HTMLElement>("form [aria-invalid=true]")?.focus());
+}
+
+function createRegistry() {
+  const fields = new Map<string, FieldInfo>();
+  // A secret stays out of the draft after its field is unmounted.
+  const secrets = new Set<string>();
+  const register = (path: string, info: FieldInfo) => {
+    fields.set(path, info);
+    if (info.secret) secrets.add(path);
+    return () => void fields.delete(path);
+  };
+  return { fields, secrets, register };
+}
+
+export function useForm<T extends object, Result = unknown>(options: FormOptions<T, Result>): FormState<T> {
+  const { initial, draft } = options;
+  const [{ fields, secrets, register }] = useState(createRegistry);
+  const [restored] = useState(() => loadDraft(draft));
+  const [edits, setEdits] = useState(restored);
+  const [errors, setErrors] = useState<FormErrors>({});
+  const [error, setError] = useState<unknown>();
+  const [isSubmitting, setSubmitting] = useState(false);
+  const submitted = useRef<Edit[]>(undefined);
+  const values = edits.reduce<unknown>((root, [path, value]) => setPath(root, path, value), initial) as T;
+  const isDirty = edits.length > 0 && JSON.stringify(values) !== JSON.stringify(initial);
+
+  useLeaveGuard(() => draft !== undefined && isDirty && submitted.current !== edits);
+  useEffect(() => {
+    if (draft) saveDraft(draft, edits, (path) => secrets.has(path));
+  }, [draft, edits, secrets]);
+
+  const set = (path: string, value: unknown) => {
+    setEdits((before) => [...before.filter(([other]) => !isWithin(other, path)), [path, value]]);
+    const isUnrelated = ([other]: [string, unknown]) => !isWithin(other, path) && !isWithin(path, other);
+    setErrors((before) => Object.fromEntries(Object.entries(before).filter(isUnrelated)));
+  };
+
+  const reset = () => {
+    if (draft) saveDraft(draft, [], () => false);
+    setEdits([]);
+    setErrors({});
+    setError(undefined);
+  };
+
+  const check = () => {
+    const found = Object.entries(options.validate?.(values) ?? {}).filter(([, message]) => message);
+    const missing = [...fields].filter(([path, { required }]) => required && isBlank(getPath(values, path)));
+    const all = [...found, ...missing.map(([path, { label }]) => [path, `${label ?? "A value"} is required.`])];
+    setErrors(Object.fromEntries(all));
+    setError(found.find(([path]) => !fields.has(path))?.[1]);
+    if (all.length > 0) focusFirstError();
+    return all.length === 0;
+  };
+
+  const showFailure = (failure: unknown) => {
+    const path = fieldOfError(failure, [...fields.keys()], values);
+    if (path === undefined) return setError(failure);
+    setErrors({ [path]: errorText(failure, fields.get(path)?.label) });
+    focusFirstError();
+  };
+
+  const submit = async () => {
+    if (isSubmitting || !check()) return;
+    setSubmitting(true);
+    submitted.current = edits;
+    try {
+      const result = await options.onSubmit(values);
+      if (draft) saveDraft(draft, [], () => false);
+      if (options.success) toast.success(options.success);
+      options.onSuccess?.(result, values);
+      // The edits stay until `initial` has caught up, so that the old values do not reappear.
+      await refreshed();
+      setEdits((now) => now.filter((edit) => !edits.includes(edit)));
+    } catch (failure) {
+      submitted.current = undefined;
+      showFailure(failure);
+    }
+    setSubmitting(false);
+  };
+
+  const isRestored = isDirty && edits.some((edit) => restored.includes(edit));
+  return { values, errors, error, isDirty, isSubmitting, isRestored, set, reset, check, submit, register };
+}

@@ -1,0 +1,91 @@
+// Formatters. Each returns a dash for a missing value.
+
+import type { Role } from "../api";
+
+export const NO_VALUE = "–";
+
+type Maybe<T> = T | null | undefined;
+const isMissing = (value: unknown): value is null | undefined | "" =>
+  value === null || value === undefined || value === "";
+
+/** "$12.50". Amounts below 1 keep up to four decimals, because calls cost fractions of a cent. */
+export function formatMoney(amount: Maybe<string | number>, currency: Maybe<string>, maxDecimals?: number): string {
+  if (isMissing(amount)) return NO_VALUE;
+  const maximumFractionDigits = maxDecimals ?? (Math.abs(Number(amount)) < 1 ? 4 : 2);
+  const digits = { minimumFractionDigits: Math.min(2, maximumFractionDigits), maximumFractionDigits };
+  const style = currency && /^[a-z]{3}$/i.test(currency) ? { style: "currency" as const, currency } : {};
+  return new Intl.NumberFormat(undefined, { ...style, ...digits }).format(Number(amount));
+}
+
+export const formatNumber = (value: Maybe<number | string>, maximumFractionDigits = 1) =>
+  isMissing(value) ? NO_VALUE : Number(value).toLocaleString(undefined, { maximumFractionDigits });
+
+/** Takes a number from 0 to 100. */
+export const formatPercent = (value: Maybe<number>) => (isMissing(value) ? NO_VALUE : `${formatNumber(value)}%`);
+
+export function formatBytes(bytes: Maybe<number>): string {
+  if (isMissing(bytes)) return NO_VALUE;
+  const power = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  return `${formatNumber(bytes / 1000 ** power)} ${["B", "kB", "MB", "GB", "TB"][power]}`;
+}
+
+type Moment = Maybe<string | number | Date>;
+
+function formatMoment(moment: Moment, options: Intl.DateTimeFormatOptions): string {
+  const date = new Date(moment ?? 0);
+  return date.getTime() > 0 ? date.toLocaleString(undefined, options) : NO_VALUE;
+}
+
+export const formatDate = (moment: Moment, timeZone?: string) => formatMoment(moment, { dateStyle: "medium", timeZone });
+export const formatTime = (moment: Moment, timeZone?: string) => formatMoment(moment, { timeStyle: "medium", timeZone });
+export const formatDateTime = (moment: Moment, timeZone?: string) =>
+  formatMoment(moment, { dateStyle: "medium", timeStyle: "short", timeZone });
+
+const RELATIVE_UNITS = [["day", 86_400], ["hour", 3_600], ["minute", 60]] as const;
+
+/** "5 minutes ago", "in 2 days". */
+export function formatRelative(moment: Moment, now = Date.now()): string {
+  if (!moment) return NO_VALUE;
+  const seconds = (new Date(moment).getTime() - now) / 1000;
+  const unit = RELATIVE_UNITS.find(([, size]) => Math.abs(seconds) >= size);
+  if (!unit) return seconds > 5 ? "in under a minute" : "just now";
+  return new Intl.RelativeTimeFormat("en", { numeric: "auto" }).format(Math.trunc(seconds / unit[1]), unit[0]);
+}
+
+/** "0:42", "12:05", "1:02:03". */
+export function formatDuration(seconds: Maybe<number>): string {
+  if (isMissing(seconds)) return NO_VALUE;
+  const whole = Math.max(0, Math.floor(seconds));
+  const [hours, minutes] = [Math.floor(whole / 3600), Math.floor(whole / 60) % 60];
+  const pad = (part: number) => String(part).padStart(2, "0");
+  return `${hours ? `${hours}:${pad(minutes)}` : minutes}:${pad(whole % 60)}`;
+}
+
+/** Groups North American numbers. Other numbers stay in E.164, because their grouping depends on the area. */
+export const formatPhone = (number: Maybe<string>) =>
+  number ? number.replace(/^\+1(\d{3})(\d{3})(\d{4})$/, "+1 $1 $2 $3") : NO_VALUE;
+
+/** "001565aabbcc" as "00:15:65:AA:BB:CC". */
+export const formatMac = (mac: Maybe<string>) =>
+  mac?.replace(/[^0-9a-f]/gi, "").toUpperCase().match(/../g)?.join(":") ?? NO_VALUE;
+
+const ACRONYMS = /\b(sip|srtp|rtp|tls|tcp|udp|wss?|dtmf|url|id|pin|cdr|csv|json|pbx|mac|ip|blf|did|ivr|http|pai|rpid)\b/g;
+
+/** An API name as a label: "longest_idle" becomes "Longest idle". */
+export function humanize(name: Maybe<string>): string {
+  if (!name) return NO_VALUE;
+  const words = name.replace(/[_-]+/g, " ").replace(ACRONYMS, (acronym) => acronym.toUpperCase());
+  return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
+/** "1 call", "2 calls". */
+export const plural = (count: number, one: string, many = `${one}s`) =>
+  `${formatNumber(count)} ${count === 1 ? one : many}`;
+
+export const ROLE_LABELS: Record<Role, string> = {
+  user: "User",
+  supervisor: "Supervisor",
+  tenant_admin: "Administrator",
+  reseller: "Reseller",
+  operator: "Operator",
+};

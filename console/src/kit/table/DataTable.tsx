@@ -1,0 +1,173 @@
+import { Box, Button, Card, Group, Select, Text, TextInput } from "@mantine/core";
+import { useDebouncedValue } from "@mantine/hooks";
+import { Download, Search, SearchX } from "lucide-react";
+import type { ReactNode } from "react";
+import { useSearch } from "wouter";
+import { type ListPath, type Query, type ReadOptions, type RowOf, apiUrl, download, useTenant } from "../../api";
+import { plural } from "../format";
+import { setUrlParams, useAction } from "../hooks";
+import { EmptyState, type EmptyStateProps, ErrorAlert, Loading } from "../states";
+import { Rows, type RowsProps } from "./Rows";
+import { usePages } from "./usePages";
+
+export interface TableFilter {
+  /** The API field that must equal the chosen value. */
+  field: string;
+  label: string;
+  options: { value: string; label: string }[];
+  /** Sends the value as a query parameter of its own, and not in `filter`. */
+  isParameter?: boolean;
+}
+
+export interface TableProps<Row> extends RowsProps<Row>, Pick<ReadOptions, "live" | "every"> {
+  empty: EmptyStateProps;
+  /** Further query parameters. */
+  query?: Query;
+  /** The search box's placeholder, or false for no search box. */
+  search?: string | false;
+  filters?: TableFilter[];
+  defaultSort?: string;
+  /** Further controls beside the search box. */
+  toolbar?: ReactNode;
+  /** The exported API fields, or false for no export. All fields are exported by default. */
+  csv?: string[] | false;
+  pageSize?: number;
+  /** Prefixes the table's parameters in the page's URL. Two tables on a page need different ones. */
+  id?: string;
+}
+
+const SEARCH_DELAY_MS = 250;
+
+function listQuery<Row>({ query, filters = [] }: TableProps<Row>, chosen: (name: string) => string): Query {
+  const active = filters.filter(({ field }) => chosen(field));
+  const own = active.filter((filter) => filter.isParameter).map(({ field }) => [field, chosen(field)]);
+  const equal = active.filter((filter) => !filter.isParameter).map(({ field }) => `${field}:${chosen(field)}`);
+  const filter = [query?.filter, ...equal].filter(Boolean).join(",") || undefined;
+  return { ...query, ...Object.fromEntries(own), filter };
+}
+
+/** A list at any API URL. The server searches, sorts, filters and pages it; the page's URL keeps those choices. */
+export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
+  const { url, label, empty, search, filters = [], toolbar, csv, id, pageSize = 50 } = props;
+  useSearch();
+  const key = (name: string) => (id ? `${id}.${name}` : name);
+  const chosen = (name: string) => new URLSearchParams(location.search).get(key(name)) ?? "";
+  const choose = (name: string, value: string | null) => setUrlParams({ [key(name)]: value });
+  const [q] = useDebouncedValue(chosen("q").trim(), SEARCH_DELAY_MS);
+  const sort = chosen("sort") || props.defaultSort;
+  const listUrl = apiUrl(url, { query: { q, ...listQuery(props, chosen), ...(sort && { sort }) } });
+  const { query, onPrevious, onNext } = usePages<Row>(listUrl, pageSize, key("page"), props);
+  const exportUrl = apiUrl(listUrl, { query: { format: "csv", columns: csv ? csv.join(",") : undefined } });
+  const exporting = useAction(() => download(exportUrl, `${label.toLowerCase().replaceAll(" ", "-")}.csv`));
+
+  const { items: rows, total } = query.data ?? {};
+  const narrowing = ["q", ...filters.map(({ field }) => field)];
+  const isNarrowed = q !== "" || narrowing.some(chosen) || Boolean(onPrevious ?? onNext);
+  const isUnused = rows?.length === 0 && !isNarrowed && !toolbar && !query.isPlaceholderData;
+  const clear = () => setUrlParams(Object.fromEntries([...narrowing, "page"].map((name) => [key(name), null])));
+  const clearButton = <Button variant="default" onClick={clear}>Clear search</Button>;
+  return (
+    <Card padding={0} className="table-card" aria-busy={query.isPlaceholderData}>
+      {!isUnused && (search !== false || filters.length > 0 || toolbar || csv !== false) && (
+        <Group className="table-toolbar" gap="xs" align="flex-end">
+          {search !== false && (
+            <TextInput
+              type="search"
+              flex="1 1 200px"
+              maw={340}
+              aria-label={`Search ${label.replace(/^[A-Z][a-z]/, (start) => start.toLowerCase())}`}
+              placeholder={search ?? "Search"}
+              leftSection={<Search size={15} />}
+              value={chosen("q")}
+              onChange={(event) => choose("q", event.currentTarget.value)}
+            />
+          )}
+          {filters.map(({ field, label, options }) => (
+            <Select
+              key={field}
+              w={160}
+              clearable
+              aria-label={label}
+              placeholder={label}
+              data={options}
+              value={chosen(field) || null}
+              onChange={(value) => choose(field, value)}
+            />
+          ))}
+          {toolbar}
+          {csv !== false && (
+            <Button
+              ml="auto"
+              variant="default"
+              leftSection={<Download size={15} />}
+              loading={exporting.isPending}
+              onClick={() => exporting.run()}
+            >
+              Export CSV
+            </Button>
+          )}
+        </Group>
+      )}
+      {(query.error || !rows) && (
+        <Box p="md">{query.error ? <ErrorAlert error={query.error} retry={query.refetch} /> : <Loading />}</Box>
+      )}
+      {rows?.length === 0 && !isNarrowed && <EmptyState {...empty} />}
+      {rows?.length === 0 && isNarrowed && (
+        <EmptyState icon={SearchX} title={onNext ? "No matches on this page" : "No matches"} action={clearButton} />
+      )}
+      {!!rows?.length && <Rows {...props} rows={rows} sort={sort} onSort={(next) => choose("sort", next)} />}
+      {rows && (rows.length > 0 || onPrevious || onNext) && <Pager shown={rows.length} {...{ total, onPrevious, onNext }} />}
+    </Card>
+  );
+}
+
+interface PagerProps {
+  shown: number;
+  total?: number | null;
+  onPrevious?: () => void;
+  onNext?: () => void;
+}
+
+function Pager({ shown, total, onPrevious, onNext }: PagerProps) {
+  const isPaged = Boolean(onPrevious ?? onNext);
+  const partial = total ? `${shown} of ${plural(total, "result")}` : `${plural(shown, "result")} on this page`;
+  return (
+    <Group className="table-footer" justify="space-between">
+      <Text size="xs" c="dimmed" role="status">
+        {isPaged ? partial : plural(shown, "result")}
+      </Text>
+      {isPaged && (
+        <Group gap="xs">
+          <Button size="xs" variant="default" disabled={!onPrevious} onClick={onPrevious}>
+            Previous
+          </Button>
+          <Button size="xs" variant="default" disabled={!onNext} onClick={onNext}>
+            Next
+          </Button>
+        </Group>
+      )}
+    </Group>
+  );
+}
+
+interface Source<P> {
+  list: P;
+  /** Path parameters. `tenant` defaults to the page's tenant. */
+  path?: Record<string, string>;
+}
+
+/** A `UrlTable` whose row type follows from its API path. */
+export function DataTable<P extends ListPath>({ list, path, ...props }: Source<P> & TableProps<RowOf<NoInfer<P>>>) {
+  const tenant = useTenant();
+  const url = apiUrl(list, { path: { tenant, ...path } });
+  return <UrlTable key={url} url={url} {...props} />;
+}
+
+/** A table of rows that the page already has. */
+export function SimpleTable<Row>({ rows, empty, ...props }: RowsProps<Row> & { rows: Row[]; empty?: EmptyStateProps }) {
+  return (
+    <Card padding={0} className="table-card">
+      {rows.length === 0 && empty ? <EmptyState {...empty} /> : <Rows {...props} rows={rows} />}
+    </Card>
+  );
+}

@@ -1,0 +1,110 @@
+import { Anchor, Table, UnstyledButton, VisuallyHidden } from "@mantine/core";
+import { ArrowDown, ArrowUp, ChevronsUpDown } from "lucide-react";
+import type { MouseEvent, ReactNode } from "react";
+import { Link } from "wouter";
+import { orDash } from "../display";
+import { useNavigate } from "../hooks";
+
+export interface Column<Row> {
+  /** Empty for a column of buttons. */
+  header: string;
+  cell: (row: Row) => ReactNode;
+  /** The API field by which the server sorts this column. */
+  sort?: string;
+  align?: "right";
+  /** Leaves the column out on a phone. */
+  secondary?: boolean;
+}
+
+export interface RowsProps<Row> {
+  /** The plural name of the rows, such as "Extensions". */
+  label: string;
+  columns: (Column<Row> | false)[];
+  rowKey: (row: Row) => string | number | undefined;
+  /** The row's detail page. The first cell becomes the link. */
+  rowHref?: (row: Row) => string | undefined;
+  /** Opens the row in a dialog. The first cell becomes the button. */
+  onRowClick?: (row: Row) => void;
+}
+
+interface Sorting {
+  sort?: string;
+  onSort?: (sort: string) => void;
+}
+
+function Header<Row>({ column, sort, onSort }: { column: Column<Row> } & Sorting) {
+  const { header, sort: field, align, secondary } = column;
+  const order = field && sort === field ? "ascending" : sort === `-${field}` ? "descending" : undefined;
+  const Icon = order ? { ascending: ArrowUp, descending: ArrowDown }[order] : ChevronsUpDown;
+  return (
+    <Table.Th aria-sort={order} data-align={align} data-secondary={secondary || undefined}>
+      {field && onSort ? (
+        <UnstyledButton className="sort-button" onClick={() => onSort(order === "ascending" ? `-${field}` : field)}>
+          {header}
+          <Icon size={13} opacity={order ? 1 : 0.5} />
+        </UnstyledButton>
+      ) : (
+        header || <VisuallyHidden>Actions</VisuallyHidden>
+      )}
+    </Table.Th>
+  );
+}
+
+function BodyRow<Row>({ row, columns, href, open }: { row: Row; columns: Column<Row>[]; href?: string; open?: () => void }) {
+  const navigate = useNavigate();
+  const onClick = ({ target, currentTarget }: MouseEvent) => {
+    // React also bubbles clicks from a cell's dialog, which is outside the row in the DOM.
+    const isOnRow = target instanceof Element && currentTarget.contains(target);
+    if (!isOnRow || target.closest("a, button, input, label, audio") || getSelection()?.toString()) return;
+    if (href) navigate(href);
+    else open?.();
+  };
+  const opener = (content: ReactNode) => {
+    if (href) return <Anchor component={Link} href={href} className="row-link">{content}</Anchor>;
+    return open ? <Anchor component="button" type="button" className="row-link" onClick={open}>{content}</Anchor> : content;
+  };
+  return (
+    <Table.Tr onClick={onClick} data-clickable={href || open ? true : undefined}>
+      {columns.map(({ header, cell, align, secondary }, index) => (
+        <Table.Td
+          key={index}
+          data-label={header}
+          data-align={header ? align : "right"}
+          data-secondary={secondary || undefined}
+        >
+          <div>{index === 0 ? opener(orDash(cell(row))) : header ? orDash(cell(row)) : cell(row)}</div>
+        </Table.Td>
+      ))}
+    </Table.Tr>
+  );
+}
+
+/** The table itself. On a phone each row becomes a block of labelled values. */
+export function Rows<Row>({ rows, sort, onSort, ...props }: RowsProps<Row> & Sorting & { rows: Row[] }) {
+  const { label, rowKey, rowHref, onRowClick } = props;
+  const columns = props.columns.filter((column) => column !== false);
+  return (
+    <div className="table-scroll" tabIndex={0} role="group" aria-label={`${label} table`}>
+      <Table className="data-table" aria-label={label}>
+        <Table.Thead>
+          <Table.Tr>
+            {columns.map((column, index) => (
+              <Header key={index} column={column} sort={sort} onSort={onSort} />
+            ))}
+          </Table.Tr>
+        </Table.Thead>
+        <Table.Tbody>
+          {rows.map((row, index) => (
+            <BodyRow
+              key={rowKey(row) ?? index}
+              row={row}
+              columns={columns}
+              href={rowHref?.(row)}
+              open={onRowClick && (() => onRowClick(row))}
+            />
+          ))}
+        </Table.Tbody>
+      </Table>
+    </div>
+  );
+}

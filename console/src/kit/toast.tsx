@@ -1,0 +1,67 @@
+import { Notification, Portal } from "@mantine/core";
+import { useSyncExternalStore } from "react";
+import { errorText } from "../api/error";
+
+const KINDS = {
+  success: { color: "teal", visibleMs: 4_000 },
+  info: { color: "brand", visibleMs: 6_000 },
+  warning: { color: "yellow", visibleMs: 12_000 },
+  error: { color: "red", visibleMs: 12_000 },
+};
+
+interface Toast {
+  id: number;
+  kind: keyof typeof KINDS;
+  message: string;
+}
+
+let toasts: Toast[] = [];
+let lastId = 0;
+const listeners = new Set<() => void>();
+
+function update(next: Toast[]) {
+  toasts = next;
+  for (const listener of listeners) listener();
+}
+
+function subscribe(listener: () => void) {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
+const dismiss = (id: number) => update(toasts.filter((other) => other.id !== id));
+
+function show(kind: Toast["kind"], message: string) {
+  const id = ++lastId;
+  update([...toasts.filter((other) => other.message !== message).slice(-2), { id, kind, message }]);
+  setTimeout(() => dismiss(id), KINDS[kind].visibleMs);
+}
+
+export const toast = {
+  success: (message: string) => show("success", message),
+  info: (message: string) => show("info", message),
+  warning: (message: string) => show("warning", message),
+  error: (error: unknown) => show("error", errorText(error)),
+};
+
+export function Toasts() {
+  const visible = useSyncExternalStore(subscribe, () => toasts);
+  return (
+    <Portal>
+      <section className="toasts" aria-label="Notifications" aria-live="polite">
+        {visible.map(({ id, kind, message }) => (
+          <Notification
+            key={id}
+            withBorder
+            role={kind === "error" ? "alert" : "status"}
+            color={KINDS[kind].color}
+            closeButtonProps={{ "aria-label": "Dismiss" }}
+            onClose={() => dismiss(id)}
+          >
+            {message}
+          </Notification>
+        ))}
+      </section>
+    </Portal>
+  );
+}

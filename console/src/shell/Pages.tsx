@@ -1,0 +1,59 @@
+import { Button } from "@mantine/core";
+import { Compass, Lock } from "lucide-react";
+import { Suspense } from "react";
+import { Link, Redirect, Route, Switch, useLocation } from "wouter";
+import { reloadAtLiveNode, useSession } from "../api";
+import { tenantOfPath } from "../api/session";
+import { Page } from "../kit/Page";
+import { EmptyState, Loading } from "../kit/states";
+import { ErrorBoundary } from "./ErrorBoundary";
+import { movedPath } from "./redirects";
+import { PAGES, isAllowed, landingPath } from "./registry";
+
+const NOT_FOUND = { icon: Compass, title: "There is no page at this address", description: "Check the link for typos." };
+const FORBIDDEN = { icon: Lock, title: "Your role cannot open this page", description: "Ask an administrator for access." };
+
+function Unavailable({ exists }: { exists: boolean }) {
+  const session = useSession();
+  const [path] = useLocation();
+  const target = path === "/" ? landingPath(session) : !exists && movedPath(path, session.tenant);
+  if (target) return <Redirect to={target} replace />;
+  const home = (
+    <Button component={Link} href="/">
+      Go to the start page
+    </Button>
+  );
+  return (
+    <Page title={exists ? "No access" : "Page not found"}>
+      <EmptyState {...(exists ? FORBIDDEN : NOT_FOUND)} action={home} />
+    </Page>
+  );
+}
+
+/** The page for the current path. It remounts when the path changes. */
+export function Pages() {
+  const session = useSession();
+  const [path] = useLocation();
+  const allowed = PAGES.filter((page) => isAllowed(page, session, tenantOfPath(path)));
+  return (
+    <ErrorBoundary key={path} reload={() => reloadAtLiveNode(session)}>
+      <Suspense fallback={<Loading rows={6} />}>
+        <Switch>
+          {allowed.map(({ path, Component }) => (
+            <Route key={path} path={path}>
+              <Component />
+            </Route>
+          ))}
+          {PAGES.map(({ path }) => (
+            <Route key={path} path={path}>
+              <Unavailable exists />
+            </Route>
+          ))}
+          <Route>
+            <Unavailable exists={false} />
+          </Route>
+        </Switch>
+      </Suspense>
+    </ErrorBoundary>
+  );
+}

@@ -1,0 +1,25 @@
+import { Box, Kbd, UnstyledButton } from "@mantine/core";
+import { useHotkeys } from "@mantine/hooks";
+import { Search } from "lucide-react";
+import { useState } from "react";
+import { SearchDialog } from "./SearchDialog";
+
+export function SearchButton({ tenant }: { tenant?: string }) {
+  const [isOpen, setOpen] = useState(false);
+  useHotkeys([["mod+K", () => setOpen(true)]], []);
+  useHotkeys([["/", () => setOpen(true), { usePhysicalKeys: false }]]);
+  return (
+    <>
+      <UnstyledButton className="search-button" aria-label="Search everything" onClick={() => setOpen(true)}>
+        <Search size={15} />
+        <Box component="span" visibleFrom="sm" flex={1}>
+          Search
+        </Box>
+        <Kbd size="xs" visibleFrom="sm" aria-hidden>
+          /
+        </Kbd>
+      </UnstyledButton>
+      <SearchDialog opened={isOpen} tenant={tenant} onClose={() => setOpen(false)} />
+    </>
+  );
+}

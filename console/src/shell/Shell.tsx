@@ -1,0 +1,86 @@
+// The frame around the pages: header, sidebar and softphone.
+
+import { AppShell, Box, Burger, Group } from "@mantine/core";
+import { useEffect, useEffectEvent, useState } from "react";
+import { useLocation } from "wouter";
+import { activeNode, connection, isProvider, queryClient, useSession } from "../api";
+import { followEvents } from "../api/events";
+import { tenantOfPath } from "../api/session";
+import { toast } from "../kit/toast";
+import { PhoneButton, PhoneProvider } from "../phone/index";
+import { Brand, brandOf } from "./Brand";
+import { GuardedRouter } from "./GuardedRouter";
+import { Pages } from "./Pages";
+import { SearchButton } from "./SearchButton";
+import { Sidebar } from "./Sidebar";
+import { TenantSwitcher } from "./TenantSwitcher";
+import { UserMenu } from "./UserMenu";
+
+const SIDEBAR_WIDTH = 232;
+
+function Layout() {
+  const session = useSession();
+  const [path] = useLocation();
+  const tenant = isProvider(session) ? tenantOfPath(path) : (session.tenant ?? undefined);
+  // On a phone the sidebar covers the page. It closes when the path changes.
+  const [openAt, setOpenAt] = useState<string>();
+  if (openAt !== undefined && openAt !== path) setOpenAt(undefined);
+  const isOpen = openAt === path;
+  return (
+    <AppShell
+      header={{ height: 56 }}
+      navbar={{ width: SIDEBAR_WIDTH, breakpoint: "sm", collapsed: { mobile: !isOpen } }}
+      padding={{ base: "md", md: "xl" }}
+    >
+      <AppShell.Header className="shell-bar">
+        <a className="skip-link" href="#content">
+          Skip to content
+        </a>
+        <Group h="100%" px="md" gap="xs" wrap="nowrap">
+          <Burger opened={isOpen} onClick={() => setOpenAt(isOpen ? undefined : path)} hiddenFrom="sm" size="sm" aria-label="Menu" />
+          <Box w={SIDEBAR_WIDTH - 10} pl={4} flex="none" visibleFrom="sm">
+            <Brand brand={brandOf(session)} />
+          </Box>
+          <TenantSwitcher tenant={tenant} />
+          <Box flex={1} />
+          <SearchButton tenant={tenant} />
+          <PhoneButton />
+          <UserMenu />
+        </Group>
+      </AppShell.Header>
+      <AppShell.Navbar className="shell-bar shell-nav" aria-label="Main" data-open={isOpen || undefined}>
+        <Box hiddenFrom="sm" px="lg" pt="md">
+          <Brand brand={brandOf(session)} />
+        </Box>
+        <Sidebar tenant={tenant} />
+      </AppShell.Navbar>
+      <AppShell.Main id="content" className="shell-main" tabIndex={-1}>
+        <Pages />
+      </AppShell.Main>
+    </AppShell>
+  );
+}
+
+export function Shell({ onExpired }: { onExpired: () => void }) {
+  const session = useSession();
+  const expire = useEffectEvent(() => {
+    queryClient.clear();
+    onExpired();
+  });
+  useEffect(() => followEvents(session), [session]);
+  useEffect(() => {
+    const stop = new AbortController();
+    const on = (name: string, listener: (event: Event) => void) => connection.addEventListener(name, listener, stop);
+    on("expired", () => expire());
+    on("warning", (event) => toast.warning(`Warning: ${(event as CustomEvent<string>).detail.replaceAll("`", "")}`));
+    on("failover", () => toast.info(`A node does not respond. The console now uses ${new URL(activeNode()).host}.`));
+    return () => stop.abort();
+  }, []);
+  return (
+    <GuardedRouter>
+      <PhoneProvider>
+        <Layout />
+      </PhoneProvider>
+    </GuardedRouter>
+  );
+}

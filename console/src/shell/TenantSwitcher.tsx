@@ -1,0 +1,84 @@
+import { Button, Combobox, Group, Text, useCombobox } from "@mantine/core";
+import { useDebouncedValue } from "@mantine/hooks";
+import { Building2, ChevronsUpDown } from "lucide-react";
+import { useState } from "react";
+import { useLocation } from "wouter";
+import { type ListPage, type Schemas, apiUrl, isProvider, useSession, useUrl } from "../api";
+import { activeEntry, navEntries } from "./registry";
+
+const ALL = "*";
+
+function Switcher({ tenant }: { tenant?: string }) {
+  const session = useSession();
+  const [path, navigate] = useLocation();
+  const [search, setSearch] = useState("");
+  const [q] = useDebouncedValue(search.trim(), 150);
+  const combobox = useCombobox({
+    onDropdownOpen: () => combobox.focusSearchInput(),
+    onDropdownClose: () => setSearch(""),
+  });
+  const url = apiUrl("/v1/tenants", { query: { q, limit: 50 } });
+  const { data } = useUrl<ListPage<Schemas["Tenant"]>>(url, { enabled: combobox.dropdownOpened, keepPrevious: true });
+  const names = (data?.items ?? []).map(({ name = "" }) => name);
+  const choose = (name: string) => {
+    combobox.closeDropdown();
+    combobox.focusTarget();
+    // The same list opens in the other tenant. A detail page has no counterpart there.
+    const list = tenant && activeEntry(navEntries(session, tenant), path)?.href.replace(`/t/${tenant}`, `/t/${name}`);
+    const exists = navEntries(session, name).some(({ href }) => href === list);
+    navigate(name === ALL ? "/" : list && exists ? list : `/t/${name}`);
+  };
+  return (
+    <Combobox store={combobox} width={260} position="bottom-start" shadow="md" keepMounted={false} onOptionSubmit={choose}>
+      <Combobox.Target withAriaAttributes={false}>
+        <Button
+          variant="default"
+          h={34}
+          px={10}
+          miw={0}
+          maw={240}
+          aria-label={`Switch customer: ${tenant ?? "All customers"}`}
+          aria-expanded={combobox.dropdownOpened}
+          leftSection={<Building2 size={15} />}
+          rightSection={<ChevronsUpDown size={14} />}
+          onClick={() => combobox.toggleDropdown()}
+        >
+          <Text span inherit truncate lh={1.5}>
+            {tenant ?? "All customers"}
+          </Text>
+        </Button>
+      </Combobox.Target>
+      <Combobox.Dropdown>
+        <Combobox.Search
+          aria-label="Find a customer"
+          placeholder="Find a customer"
+          value={search}
+          onChange={(event) => setSearch(event.currentTarget.value)}
+        />
+        <Combobox.Options aria-label="Customers" mah={320} style={{ overflowY: "auto" }}>
+          {!search && <Combobox.Option value={ALL}>All customers</Combobox.Option>}
+          {names.map((name) => (
+            <Combobox.Option key={name} value={name} fw={name === tenant ? 650 : undefined}>
+              {name}
+            </Combobox.Option>
+          ))}
+          {data?.items.length === 0 && <Combobox.Empty>No customers found</Combobox.Empty>}
+          {data?.next_cursor && <Combobox.Empty>Type to find more</Combobox.Empty>}
+        </Combobox.Options>
+      </Combobox.Dropdown>
+    </Combobox>
+  );
+}
+
+/** Names the tenant that the page belongs to. Operators and resellers can choose another. */
+export function TenantSwitcher({ tenant }: { tenant?: string }) {
+  if (isProvider(useSession())) return <Switcher tenant={tenant} />;
+  return (
+    <Group gap={8} wrap="nowrap" miw={0}>
+      <Building2 size={15} />
+      <Text size="sm" fw={600} truncate>
+        {tenant}
+      </Text>
+    </Group>
+  );
+}

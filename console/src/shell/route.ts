@@ -1,0 +1,29 @@
+// What an area's routes.ts exports.
+
+import type { LucideIcon } from "lucide-react";
+import type { ComponentType } from "react";
+import type { Operation, Session } from "../api";
+
+export type NavGroup = "overview" | "customers" | "carriers" | "pbx" | "calls" | "desk" | "system";
+
+export interface PageRoute {
+  /** A wouter pattern. A tenant's pages start with `/t/:tenant`. */
+  path: string;
+  /** Imports the module whose default export is the page. */
+  load: () => Promise<{ default: ComponentType }>;
+  /** The operation that the user's role must allow. */
+  needs?: Operation;
+  /** A further condition for the page. `tenant` is the tenant in the URL. */
+  when?: (session: Session, tenant?: string) => boolean;
+  nav?: {
+    group: NavGroup;
+    label: string;
+    icon: LucideIcon;
+    /** The position in the group, lowest first. The default is 50. */
+    order?: number;
+    /** Hides the entry from some users who may still open the page. */
+    when?: (session: Session, tenant?: string) => boolean;
+    /** Renders a count beside the label. */
+    badge?: ComponentType;
+  };
+}
