@@ -7,6 +7,7 @@ const node = { target: process.env.TANDEM_URL ?? "http://127.0.0.1:8080", ws: tr
 
 export default defineConfig({
   plugins: [react()],
+  logLevel: process.argv.includes("build") ? "warn" : "info",
   server: {
     proxy: { "^/v1/(?!docs)": node, "^/sip$": node, "^/provision/": node },
   },
@@ -16,8 +17,8 @@ export default defineConfig({
   worker: { rollupOptions: { output: { entryFileNames: "failover.js" } } },
   build: {
     target: "es2022",
-    // pack.mjs removes the previous build, except for dist/.gitignore.
-    emptyOutDir: false,
+    // pack.mjs moves the result into dist.
+    outDir: "node_modules/.cache/console",
     manifest: true,
     modulePreload: { polyfill: false },
     rollupOptions: {

@@ -7,7 +7,7 @@ import { activeNode, connection, isProvider, queryClient, useSession } from "../
 import { followEvents } from "../api/events";
 import { tenantOfPath } from "../api/session";
 import { toast } from "../kit/toast";
-import { PhoneButton, PhoneProvider } from "../phone/index";
+import { PhoneButton } from "../phone";
 import { Brand, brandOf } from "./Brand";
 import { GuardedRouter } from "./GuardedRouter";
 import { Pages } from "./Pages";
@@ -78,9 +78,7 @@ export function Shell({ onExpired }: { onExpired: () => void }) {
   }, []);
   return (
     <GuardedRouter>
-      <PhoneProvider>
-        <Layout />
-      </PhoneProvider>
+      <Layout />
     </GuardedRouter>
   );
 }

@@ -1,0 +1,116 @@
+import { Alert, Switch } from "@mantine/core";
+import type { ReactElement } from "react";
+import { useGet } from "../api";
+import { refreshed } from "../api/cache";
+import { DurationField, FieldRow, Form, SecretField, SwitchField, TagsField, TextField } from "../kit";
+import { Loaded, Section, useAction, useField, useForm } from "../kit";
+import { ForwardField } from "./handling/ForwardField";
+import { CALL_HANDLING, type CallHandling, type ExtensionRef } from "./handling/save";
+import { changesOf, fromValues, saveChanges, toValues } from "./handling/save";
+import { SpeedDials, speedDialErrors } from "./handling/SpeedDials";
+import { WakeUpCall } from "./handling/WakeUpCall";
+
+type Props = ExtensionRef & { saved: CallHandling };
+
+function DoNotDisturb({ saved, ...path }: Props): ReactElement {
+  const toggle = useAction((isOn: boolean) => saveChanges(path, { do_not_disturb: isOn }).then(refreshed));
+  return (
+    <Section>
+      <Switch
+        size="md"
+        label="Do not disturb"
+        description="No phone rings, and calls follow the forward for busy. This switch applies at once, like *41."
+        checked={saved.do_not_disturb ?? false}
+        aria-busy={toggle.isPending}
+        onChange={(event) => toggle.run(event.currentTarget.checked)}
+      />
+    </Section>
+  );
+}
+
+function Forwarding(path: ExtensionRef): ReactElement {
+  return (
+    <Section
+      title="Forwarding and follow-me"
+      description="Choose voicemail or a colleague, or type a number. To have calls follow you, forward unanswered
+        calls to your mobile."
+    >
+      <FieldRow>
+        <ForwardField {...path} name="forward.always" label="All calls" />
+        <ForwardField {...path} name="forward.busy" label="When busy" />
+        <ForwardField {...path} name="forward.no_answer" label="When unanswered" />
+        <DurationField name="forward.after" label="Ring time before forwarding" placeholder="20" />
+        <ForwardField {...path} name="forward.unreachable" label="When no phone is online" />
+      </FieldRow>
+      <SwitchField name="one_call" label="Disable call waiting" description="A second caller gets a busy signal." />
+    </Section>
+  );
+}
+
+function Calendar({ error }: { error?: string | null }): ReactElement {
+  const { value: calendar } = useField<CallHandling["calendar"]>("calendar");
+  return (
+    <Section title="Calendar" description="Do not disturb turns on while this calendar shows a busy event.">
+      {error && <Alert color="yellow" title="The calendar cannot be read">{error}</Alert>}
+      <TextField name="calendar.url" label="Calendar address" placeholder="https:// or webcal://" />
+      {calendar?.url && (
+        <>
+          <FieldRow>
+            <TextField name="calendar.auth.username" label="Calendar user name" placeholder="If the calendar needs one" />
+            <SecretField name="calendar.auth.password" label="Calendar password" placeholder="Unchanged" />
+          </FieldRow>
+          <TagsField name="calendar.except" label="Callers who always ring through" placeholder="Add a number" />
+        </>
+      )}
+    </Section>
+  );
+}
+
+function Settings({ saved, ...path }: Props): ReactElement {
+  const initial = toValues(saved);
+  const form = useForm({
+    initial,
+    draft: `call-handling/${path.tenant}/${path.extension}`,
+    validate: ({ pin, speed_dials }) => ({
+      pin: Boolean(pin) && !/^\d{4,12}$/.test(pin ?? "") && "Use 4 to 12 digits.",
+      ...speedDialErrors(speed_dials),
+    }),
+    onSubmit: (values) => saveChanges(path, changesOf(fromValues(initial), fromValues(values))),
+    success: "Call handling saved",
+  });
+  return (
+    <Form form={form}>
+      <Forwarding {...path} />
+      <Section title="Blocked callers">
+        <TagsField
+          name="refuses"
+          label="Reject calls from"
+          description="Add “anonymous” to reject callers who withhold their number."
+          placeholder="Add a number"
+          suggestions={["anonymous"]}
+        />
+      </Section>
+      <SpeedDials />
+      <Calendar error={saved.calendar_error} />
+      <Section title="Hot desking" description={`Dial *0${path.extension} at any phone and enter the PIN to take calls there.`}>
+        <SecretField name="pin" label="New PIN" placeholder="4 to 12 digits" inputMode="numeric" maw={260} />
+      </Section>
+    </Form>
+  );
+}
+
+/** What a user may set for an extension: DND, forwarding, blocked callers, speed dials, calendar, PIN, wake-up call. */
+export function CallHandlingForm(path: ExtensionRef): ReactElement {
+  const query = useGet(CALL_HANDLING, { path });
+  return (
+    <Loaded query={query}>
+      {(saved) => (
+        <>
+          <DoNotDisturb {...path} saved={saved} />
+          <Settings key={path.extension} {...path} saved={saved} />
+          <WakeUpCall {...path} />
+        </>
+      )}
+    </Loaded>
+  );
+}

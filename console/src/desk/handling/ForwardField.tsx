@@ -1,0 +1,30 @@
+import { Autocomplete } from "@mantine/core";
+import type { ReactElement } from "react";
+import { useField } from "../../kit";
+import { usePickerOptions } from "../../kit/form/pickerSources";
+import type { ExtensionRef } from "./save";
+
+const VOICEMAIL = "voicemail";
+
+/** A forwarding target: voicemail, a suggested extension, or any number. */
+export function ForwardField(props: ExtensionRef & { name: string; label: string }): ReactElement {
+  const { tenant, extension, name, label } = props;
+  const { value = "", error, onChange } = useField<string>(name, { label });
+  const { options } = usePickerOptions("extension", value, tenant);
+  const colleagues = options.filter((option) => option.value !== extension).map((option) => option.label);
+  const change = (text: string): void =>
+    onChange(text.toLowerCase() === VOICEMAIL ? VOICEMAIL : text.split(" – ")[0] || undefined);
+  return (
+    <Autocomplete
+      label={label}
+      placeholder="Not forwarded"
+      data={["Voicemail", ...new Set(colleagues)]}
+      limit={20}
+      clearable
+      clearButtonProps={{ "aria-label": "Stop forwarding" }}
+      value={value === VOICEMAIL ? "Voicemail" : value}
+      error={error}
+      onChange={change}
+    />
+  );
+}

@@ -1,0 +1,43 @@
+import { type Schemas, api } from "../../api";
+import { normalizeNumber } from "../../phone/state";
+
+export type CallHandling = Schemas["Reach"];
+export const CALL_HANDLING = "/v1/tenants/{tenant}/reach/{extension}";
+
+export interface ExtensionRef {
+  tenant: string;
+  extension: string;
+}
+
+/** The form's values. Speed dials are rows, because a key can be empty or repeated while the user types. */
+export type Values = Omit<CallHandling, "speed_dials"> & { speed_dials: { key?: string; number?: string }[] };
+
+export const toValues = (saved: CallHandling): Values => ({
+  ...saved,
+  speed_dials: Object.entries(saved.speed_dials ?? {}).map(([key, number]) => ({ key, number })),
+});
+
+export function fromValues({ speed_dials, forward = {}, refuses, calendar, ...rest }: Values): CallHandling {
+  const targets = Object.entries(forward).map(([when, target]) => [when, target && normalizeNumber(target)]);
+  const auth = calendar?.auth?.username ? calendar.auth : undefined;
+  return {
+    ...rest,
+    forward: { ...Object.fromEntries(targets), after: forward.after },
+    refuses: refuses?.map(normalizeNumber),
+    speed_dials: Object.fromEntries(speed_dials.map(({ key, number = "" }) => [key, normalizeNumber(number)])),
+    calendar: calendar?.url ? { ...calendar, auth, except: calendar.except?.map(normalizeNumber) } : undefined,
+  };
+}
+
+/** The settings that differ. */
+export function changesOf(before: CallHandling, after: CallHandling): CallHandling {
+  const fields = Object.keys({ ...before, ...after }) as (keyof CallHandling)[];
+  const changed = fields.filter((field) => JSON.stringify(before[field]) !== JSON.stringify(after[field]));
+  return Object.fromEntries(changed.map((field) => [field, after[field]]));
+}
+
+/** Saves only `changes`, because the other settings may have been changed at a phone since the page read them. */
+export async function saveChanges(path: ExtensionRef, changes: CallHandling): Promise<CallHandling> {
+  const current = await api.get(CALL_HANDLING, { path, query: { consistent: true } });
+  return api.put(CALL_HANDLING, { path, body: { ...current, ...changes } });
+}

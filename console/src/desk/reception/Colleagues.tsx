@@ -1,0 +1,111 @@
+import { Button, Group, Text, TextInput } from "@mantine/core";
+import { useDebouncedValue } from "@mantine/hooks";
+import { Search, SearchX, Users } from "lucide-react";
+import { type ReactElement, useState } from "react";
+import { type Schemas, useAll, useGet } from "../../api";
+import { EmptyState, Loaded, Section, type Tone, formatNumber, useUrlState } from "../../kit";
+import classes from "../desk.module.css";
+import { useTenantPhone } from "../useTenantPhone";
+import { Tile } from "./Tile";
+
+type Extension = Schemas["Extension"];
+
+/** Users receive no events, so BLF polls. */
+const BLF_POLL_MS = 1_000;
+const PAGE_SIZE = 60;
+const LIMIT_MAX = 1_000;
+const PICKUP_CODE = "**";
+const VOICEMAIL_CODE = "*99";
+
+/** `talks` is true on a call, false while ringing, and undefined when idle. */
+function statusOf(extension: Extension, talks?: boolean): { label: string; tone: Tone } {
+  if (talks !== undefined) return talks ? { label: "On a call", tone: "bad" } : { label: "Ringing", tone: "warning" };
+  if (extension.do_not_disturb || extension.busy_until) return { label: "Do not disturb", tone: "bad" };
+  if (extension.forward?.always) return { label: "Forwarded", tone: "info" };
+  return extension.registrations ? { label: "Available", tone: "good" } : { label: "Offline", tone: "neutral" };
+}
+
+function Colleague(props: { tenant: string; extension: Extension; talks?: boolean }): ReactElement {
+  const { tenant, extension, talks } = props;
+  const { number = "", name } = extension;
+  const phone = useTenantPhone(tenant);
+  const tile = { title: name || `Extension ${number}`, subtitle: number, status: statusOf(extension, talks) };
+  if (!phone) return <Tile {...tile} />;
+  if (phone.extension === number) return <Tile {...tile} subtitle={`${number} (you)`} />;
+  if (phone.phase === "connected") {
+    return (
+      <Tile {...tile} onDropCall={() => phone.transfer(number)}>
+        <Button size="xs" px={8} variant="light" onClick={() => phone.transfer(number)}>
+          Transfer
+        </Button>
+        <Button size="xs" px={8} variant="default" onClick={() => phone.transfer(VOICEMAIL_CODE + number)}>
+          To voicemail
+        </Button>
+      </Tile>
+    );
+  }
+  const isBusy = phone.phase !== "ready";
+  return (
+    <Tile {...tile}>
+      <Button size="xs" variant="default" disabled={isBusy} onClick={() => phone.dial(number)}>
+        Call
+      </Button>
+      {talks === false && !isBusy && (
+        <Button size="xs" variant="light" onClick={() => phone.dial(PICKUP_CODE + number)}>
+          Pick up
+        </Button>
+      )}
+    </Tile>
+  );
+}
+
+export function Colleagues({ tenant }: { tenant: string }): ReactElement {
+  const [search, setSearch] = useUrlState("q");
+  const [q] = useDebouncedValue(search.trim(), 200);
+  const [limit, setLimit] = useState(PAGE_SIZE);
+  const path = { tenant };
+  const extensions = useGet("/v1/tenants/{tenant}/extensions", { path, query: { q, limit }, keepPrevious: true });
+  const busy = useAll("/v1/tenants/{tenant}/busy", { path, every: BLF_POLL_MS });
+  const talks = new Map(busy.data?.map((one) => [one.number, one.talks]));
+  const searchBox = (
+    <TextInput
+      type="search"
+      aria-label="Search colleagues"
+      placeholder="Name or extension"
+      leftSection={<Search size={15} />}
+      value={search}
+      onChange={(event) => setSearch(event.currentTarget.value)}
+    />
+  );
+  const empty = q
+    ? { icon: SearchX, title: "No matches", description: "Try another name or extension." }
+    : { icon: Users, title: "No extensions yet", description: "Each extension appears here with its status." };
+  return (
+    <Section title="Colleagues" actions={searchBox}>
+      <Loaded query={extensions}>
+        {({ items, total, next_cursor }) => (
+          <>
+            {items.length === 0 && <EmptyState {...empty} />}
+            <div className={classes.grid}>
+              {items.map((one) => (
+                <Colleague key={one.number} tenant={tenant} extension={one} talks={talks.get(one.number ?? "")} />
+              ))}
+            </div>
+            {next_cursor && (
+              <Group justify="space-between">
+                <Text size="sm" c="dimmed">
+                  {formatNumber(items.length)} of {formatNumber(total)} extensions. The search covers all of them.
+                </Text>
+                {limit < LIMIT_MAX && (
+                  <Button size="xs" variant="default" onClick={() => setLimit(Math.min(limit * 2, LIMIT_MAX))}>
+                    Show more
+                  </Button>
+                )}
+              </Group>
+            )}
+          </>
+        )}
+      </Loaded>
+    </Section>
+  );
+}

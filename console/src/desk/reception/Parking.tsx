@@ -1,0 +1,65 @@
+import { Button } from "@mantine/core";
+import type { ReactElement } from "react";
+import { type RowOf, useAll } from "../../api";
+import { ErrorAlert, Section } from "../../kit";
+import { Timer } from "../../phone/Timer";
+import classes from "../desk.module.css";
+import { useTenantPhone } from "../useTenantPhone";
+import { Tile } from "./Tile";
+
+type ParkedCall = RowOf<"/v1/tenants/{tenant}/parking">;
+
+const POLL_MS = 1_000;
+/** These slots are always shown. Any other slot appears while a call is parked there. */
+const USUAL_SLOTS = ["*51", "*52", "*53"];
+
+function Slot({ tenant, slot, parked }: { tenant: string; slot: string; parked?: ParkedCall }): ReactElement {
+  const phone = useTenantPhone(tenant);
+  const title = `Slot ${slot}`;
+  if (parked) {
+    const subtitle = (
+      <>
+        <Timer since={parked.since} /> · {parked.name || parked.number}
+      </>
+    );
+    return (
+      <Tile title={title} subtitle={subtitle} status={{ label: "Parked", tone: "warning" }}>
+        {phone && (
+          <Button size="xs" variant="light" disabled={phone.phase !== "ready"} onClick={() => phone.dial(slot)}>
+            Retrieve
+          </Button>
+        )}
+      </Tile>
+    );
+  }
+  const park = phone?.phase === "connected" ? () => phone.transfer(slot) : undefined;
+  return (
+    <Tile title={title} subtitle="No call" status={{ label: "Free", tone: "neutral" }} onDropCall={park}>
+      {phone && (
+        <Button size="xs" variant={park ? "light" : "default"} disabled={!park} onClick={park}>
+          Park here
+        </Button>
+      )}
+    </Tile>
+  );
+}
+
+export function Parking({ tenant }: { tenant: string }): ReactElement {
+  const { data, error } = useAll("/v1/tenants/{tenant}/parking", { path: { tenant }, every: POLL_MS });
+  const parked = new Map(data?.map((call) => [call.slot, call]));
+  const slots = [...new Set([...USUAL_SLOTS, ...parked.keys()])];
+  // One free slot is always on offer.
+  for (let next = 1; next < 100 && slots.every((slot) => parked.has(slot)); next += 1) {
+    if (!slots.includes(`*5${next}`)) slots.push(`*5${next}`);
+  }
+  return (
+    <Section title="Parking" description="Any phone retrieves a parked call by dialling its slot.">
+      {!data && <ErrorAlert error={error} />}
+      <div className={classes.grid}>
+        {slots.map((slot) => (
+          <Slot key={slot} tenant={tenant} slot={slot} parked={parked.get(slot)} />
+        ))}
+      </div>
+    </Section>
+  );
+}

@@ -1,0 +1,30 @@
+import { GripVertical } from "lucide-react";
+import type { ReactElement } from "react";
+import { useTenant } from "../../api";
+import { Page } from "../../kit";
+import { partyLabel } from "../../phone";
+import { startCallDrag } from "../../phone/drag";
+import classes from "../desk.module.css";
+import { useTenantPhone } from "../useTenantPhone";
+import { Colleagues } from "./Colleagues";
+import { Parking } from "./Parking";
+
+export default function ReceptionPage(): ReactElement {
+  const tenant = useTenant();
+  const phone = useTenantPhone(tenant);
+  const currentCall = phone?.call?.phase === "connected" && (
+    <div role="group" aria-label="Current call" className={classes.call} draggable onDragStart={startCallDrag}>
+      <GripVertical size={16} />
+      {partyLabel(phone.call)}
+    </div>
+  );
+  const description = phone
+    ? "During a call, drag the caller onto a colleague or a parking slot, or use its button."
+    : "The status of each extension. To call and transfer here, your user needs an extension of this customer.";
+  return (
+    <Page title="Reception" description={description} actions={currentCall}>
+      <Parking tenant={tenant} />
+      <Colleagues tenant={tenant} />
+    </Page>
+  );
+}

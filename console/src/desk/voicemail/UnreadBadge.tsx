@@ -1,0 +1,18 @@
+import { Badge } from "@mantine/core";
+import type { ReactElement } from "react";
+import { useGet, useSession, useTenant } from "../../api";
+
+/** The number of new messages in the user's own mailbox. */
+export default function UnreadBadge(): ReactElement | null {
+  const session = useSession();
+  const tenant = useTenant();
+  const extension = session.tenant === tenant ? session.phone?.extension : undefined;
+  const query = { filter: `extension:${extension},heard:false`, limit: 1 };
+  const { data } = useGet("/v1/tenants/{tenant}/messages", { path: { tenant }, query, enabled: Boolean(extension) });
+  if (!extension || !data?.total) return null;
+  return (
+    <Badge size="sm" variant="filled" tt="none">
+      {data.total} new
+    </Badge>
+  );
+}

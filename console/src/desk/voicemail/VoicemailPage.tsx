@@ -1,0 +1,102 @@
+import { Button, Group, SegmentedControl, Text } from "@mantine/core";
+import { FileText, Voicemail } from "lucide-react";
+import type { ReactElement } from "react";
+import { useSession, useTenant } from "../../api";
+import { AudioPlayer, DataTable, Page, StatusBadge, TextLink, tenantPath, useAction, useUrlState } from "../../kit";
+import { formatDateTime, formatDuration, formatPhone, plural } from "../../kit";
+import { useTenantPhone } from "../useTenantPhone";
+import { type Message, contentUrl, describe, downloadMessage, isFax, markHeard, senderOf } from "./message";
+import { MessageActions } from "./MessageActions";
+
+const STATUS_OPTIONS = [
+  { value: "false", label: "New" },
+  { value: "true", label: "Heard" },
+];
+const MAILBOXES = [
+  { value: "own", label: "My mailbox" },
+  { value: "all", label: "All mailboxes" },
+];
+
+function Sender({ message }: { message: Message }): ReactElement {
+  return (
+    <>
+      <Group gap="0 8px">
+        <Text inherit fw={message.heard ? 400 : 700}>
+          {senderOf(message)}
+        </Text>
+        {!message.heard && <StatusBadge tone="info">New</StatusBadge>}
+        {isFax(message) && message.gaps > 0 && <StatusBadge tone="warning">Incomplete</StatusBadge>}
+      </Group>
+      {message.name && message.from && (
+        <Text size="xs" c="dimmed">
+          {formatPhone(message.from)}
+        </Text>
+      )}
+      <Text size="xs" c="dimmed" hiddenFrom="sm">
+        {formatDateTime(message.time)}
+      </Text>
+    </>
+  );
+}
+
+/** An administrator who plays another user's message leaves it new, so that its owner still notices it. */
+function Content({ message, isOwn }: { message: Message; isOwn: boolean }): ReactElement {
+  const tenant = useTenant();
+  const opened = useAction(async () => isOwn && markHeard(tenant, message));
+  const open = useAction(() => downloadMessage(tenant, message), { onSuccess: () => opened.run() });
+  if (!isFax(message)) {
+    return <AudioPlayer url={contentUrl(tenant, message)} label={describe(message)} onPlay={() => opened.run()} />;
+  }
+  return (
+    <Button variant="default" size="xs" leftSection={<FileText size={14} />} onClick={() => open.run()}>
+      Download fax
+    </Button>
+  );
+}
+
+const lengthOf = (message: Message): string =>
+  isFax(message) ? plural(message.pages, "page") : formatDuration(message.seconds);
+
+export default function VoicemailPage(): ReactElement {
+  const tenant = useTenant();
+  const { role } = useSession();
+  const extension = useTenantPhone(tenant)?.extension;
+  const [mailbox, setMailbox] = useUrlState("mailbox", "own");
+  const canChoose = extension !== undefined && role !== "user" && role !== "supervisor";
+  const showsOwn = extension !== undefined && (mailbox === "own" || !canChoose);
+  const description = showsOwn ? (
+    <>
+      Callers reach your voicemail when you forward calls to it under{" "}
+      <TextLink href={tenantPath(tenant, "call-handling")}>Call handling</TextLink>.
+    </>
+  ) : (
+    "Voicemail and faxes for all extensions appear here."
+  );
+  return (
+    <Page
+      title="Voicemail"
+      description={showsOwn ? `Voicemail and faxes for extension ${extension}.` : "Voicemail and faxes of all extensions."}
+      actions={canChoose && <SegmentedControl aria-label="Mailbox" data={MAILBOXES} value={mailbox} onChange={setMailbox} />}
+    >
+      <DataTable
+        list="/v1/tenants/{tenant}/messages"
+        label="Messages"
+        rowKey={({ id }) => id}
+        search="Name or number"
+        defaultSort="-time"
+        query={showsOwn ? { filter: `extension:${extension}` } : undefined}
+        filters={[{ field: "heard", label: "Status", options: STATUS_OPTIONS }]}
+        csv={["time", "extension", "from", "name", "seconds", "pages", "heard"]}
+        columns={[
+          { header: "From", sort: "from", cell: (message) => <Sender message={message} /> },
+          !showsOwn && { header: "Mailbox", sort: "extension", cell: (message) => message.extension },
+          { header: "Received", sort: "time", secondary: true, cell: ({ time }) => formatDateTime(time) },
+          { header: "Length", sort: "seconds", secondary: true, cell: lengthOf },
+          { header: "Message", cell: (message) => <Content message={message} isOwn={message.extension === extension} /> },
+          { header: "", cell: (message) => <MessageActions message={message} /> },
+        ]}
+        empty={{ icon: Voicemail, title: "No messages", description }}
+      />
+    </Page>
+  );
+}

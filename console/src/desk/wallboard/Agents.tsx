@@ -1,0 +1,105 @@
+import { Button, Group, Text } from "@mantine/core";
+import { Headphones } from "lucide-react";
+import type { ReactElement } from "react";
+import { type Schemas, api, useSession } from "../../api";
+import { SimpleTable, StatusBadge, type Tone, formatDuration, formatPercent, humanize, useAction } from "../../kit";
+import { Timer } from "../../phone/Timer";
+import { useTenantPhone } from "../useTenantPhone";
+import { MONITOR_CODE } from "./monitoring";
+
+type Agent = Schemas["AgentView"];
+
+const STATES: Record<string, { label: string; tone: Tone }> = {
+  idle: { label: "Available", tone: "good" },
+  offered: { label: "Ringing", tone: "warning" },
+  talking: { label: "On a call", tone: "bad" },
+  wrap_up: { label: "Wrap-up", tone: "info" },
+  paused: { label: "Paused", tone: "warning" },
+  away: { label: "Offline", tone: "neutral" },
+};
+
+function TwoLines({ children, detail }: { children: ReactElement | string; detail: ReactElement | string }): ReactElement {
+  return (
+    <>
+      {children}
+      <Text size="xs" c="dimmed">
+        {detail}
+      </Text>
+    </>
+  );
+}
+
+function State({ agent: { state, reason, since } }: { agent: Agent }): ReactElement {
+  const { label, tone } = STATES[state] ?? { label: humanize(state), tone: "neutral" };
+  const detail = (
+    <>
+      {since && <Timer since={since} />} {reason && humanize(reason)}
+    </>
+  );
+  return (
+    <TwoLines detail={detail}>
+      <StatusBadge tone={tone}>{label}</StatusBadge>
+    </TwoLines>
+  );
+}
+
+function Actions({ tenant, agent: { extension, state } }: { tenant: string; agent: Agent }): ReactElement {
+  const phone = useTenantPhone(tenant);
+  const { role } = useSession();
+  const set = useAction((state: Schemas["Wanted"]) =>
+    api.put("/v1/tenants/{tenant}/agents/{extension}", { path: { tenant, extension }, body: { state } }),
+  );
+  const button = (label: string, next: Schemas["Wanted"]): ReactElement => (
+    <Button size="xs" variant="default" onClick={() => set.run(next)}>
+      {label}
+    </Button>
+  );
+  const canMonitor = phone && role !== "user" && state === "talking" && extension !== phone.extension;
+  return (
+    <Group gap={6} justify="flex-end">
+      {canMonitor && (
+        <Button
+          size="xs"
+          variant="light"
+          leftSection={<Headphones size={14} />}
+          disabled={phone.phase !== "ready"}
+          onClick={() => phone.dial(MONITOR_CODE + extension)}
+        >
+          Monitor
+        </Button>
+      )}
+      {state === "away" && button("Log in", "idle")}
+      {state !== "away" && (state === "paused" ? button("Unpause", "idle") : button("Pause", "paused"))}
+      {state !== "away" && button("Log out", "away")}
+    </Group>
+  );
+}
+
+interface Props {
+  tenant: string;
+  agents: Agent[];
+  /** Today's statistics, by extension. */
+  today?: Record<string, Schemas["FiguresView"]>;
+}
+
+export function Agents({ tenant, agents, today = {} }: Props): ReactElement {
+  const figure = { align: "right", secondary: true } as const;
+  const name = ({ name, extension, queues }: Agent): ReactElement => (
+    <TwoLines detail={`${extension} · ${queues.join(", ")}`}>{name || extension}</TwoLines>
+  );
+  return (
+    <SimpleTable
+      label="Agents"
+      rows={agents}
+      rowKey={({ extension }) => extension}
+      columns={[
+        { header: "Agent", cell: name },
+        { header: "State", cell: (agent) => <State agent={agent} /> },
+        { header: "Answered", ...figure, cell: ({ extension }) => today[extension]?.answered },
+        { header: "Talk time", ...figure, cell: ({ extension }) => formatDuration(today[extension]?.talk_s) },
+        { header: "Occupancy", ...figure, cell: ({ extension }) => formatPercent(today[extension]?.occupancy_percent) },
+        { header: "", cell: (agent) => <Actions tenant={tenant} agent={agent} /> },
+      ]}
+    />
+  );
+}

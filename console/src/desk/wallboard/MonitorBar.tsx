@@ -1,0 +1,39 @@
+import { Button, Group, SegmentedControl } from "@mantine/core";
+import type { ReactElement } from "react";
+import type { Schemas } from "../../api";
+import { ConfirmButton, Section } from "../../kit";
+import { partyLabel } from "../../phone";
+import { useTenantPhone } from "../useTenantPhone";
+import { MODES, TAKE_OVER_KEY, monitoringOf } from "./monitoring";
+
+/** The controls of a call in which the supervisor monitors an agent. */
+export function MonitorBar({ tenant, agents }: { tenant: string; agents: Schemas["AgentView"][] }): ReactElement | null {
+  const phone = useTenantPhone(tenant);
+  const monitoring = monitoringOf(phone?.call);
+  if (!phone || !monitoring) return null;
+  const name = agents.find(({ extension }) => extension === monitoring.agent)?.name ?? "";
+  const agent = partyLabel({ name, number: monitoring.agent });
+  return (
+    <Section title={`Monitoring ${agent}`} description={<span role="status">{monitoring.mode.hint}</span>}>
+      <Group gap="xs">
+        <SegmentedControl
+          aria-label="Monitoring mode"
+          data={MODES.map(({ value, label }) => ({ value, label }))}
+          value={monitoring.mode.value}
+          onChange={phone.sendDtmf}
+        />
+        <ConfirmButton
+          danger={false}
+          title={`Take over the call of ${agent}?`}
+          message="The agent is disconnected, and you talk to the caller."
+          onConfirm={() => phone.sendDtmf(TAKE_OVER_KEY)}
+        >
+          Take over
+        </ConfirmButton>
+        <Button variant="default" onClick={phone.hangUp}>
+          Stop monitoring
+        </Button>
+      </Group>
+    </Section>
+  );
+}

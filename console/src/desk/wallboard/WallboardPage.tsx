@@ -1,0 +1,73 @@
+import { Button, SegmentedControl } from "@mantine/core";
+import { Headset } from "lucide-react";
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { useAll, useGet, useMay, useTenant } from "../../api";
+import { EmptyState, Loaded, Page, Section, tenantPath, useUrlState } from "../../kit";
+import { Agents } from "./Agents";
+import { MonitorBar } from "./MonitorBar";
+import { PERIODS } from "./QueueChart";
+import { QueueSection } from "./QueueSection";
+
+const POLL_MS = 2_000;
+
+function NoAgents({ tenant, seesQueues }: { tenant: string; seesQueues: boolean }): ReactElement {
+  const mayCreate = useMay()("PUT /v1/tenants/{tenant}/queues/{key}");
+  const action = (
+    <Button component={Link} href={tenantPath(tenant, "queues")}>
+      Go to queues
+    </Button>
+  );
+  return (
+    <Section>
+      <EmptyState
+        icon={Headset}
+        title={seesQueues ? "No queue has agents yet" : "You are not an agent of any queue"}
+        description={`${mayCreate ? "Add" : "An administrator adds"} agents to a queue. Their states then appear here.`}
+        action={mayCreate && action}
+      />
+    </Section>
+  );
+}
+
+export default function WallboardPage(): ReactElement {
+  const tenant = useTenant();
+  const seesQueues = useMay()("GET /v1/tenants/{tenant}/queues");
+  const [chosen, setPeriod] = useUrlState("days", "1");
+  const period = PERIODS.some(({ value }) => value === chosen) ? chosen : "1";
+  const path = { tenant };
+  const agents = useAll("/v1/tenants/{tenant}/agents", { path, every: POLL_MS });
+  const queues = useAll("/v1/tenants/{tenant}/queues", { path, every: POLL_MS, enabled: seesQueues }).data ?? [];
+  const today = useGet("/v1/tenants/{tenant}/agents/figures", { path }).data;
+  const periods = <SegmentedControl aria-label="Chart period" data={PERIODS} value={period} onChange={setPeriod} />;
+  return (
+    <Page
+      title="Wallboard"
+      description={seesQueues ? "Queues and agents, live." : "Your state as a queue agent, and your calls today."}
+      actions={queues.length > 0 && periods}
+    >
+      <Loaded query={agents}>
+        {(agents) => (
+          <>
+            {queues.map((queue) => (
+              <QueueSection
+                key={queue.name}
+                {...{ tenant, queue, agents }}
+                today={today?.queues[queue.name ?? ""]}
+                days={Number(period)}
+              />
+            ))}
+            <MonitorBar tenant={tenant} agents={agents} />
+            {agents.length === 0 ? (
+              <NoAgents tenant={tenant} seesQueues={seesQueues} />
+            ) : (
+              <Section title="Agents" description="The statistics count from midnight.">
+                <Agents tenant={tenant} agents={agents} today={today?.agents} />
+              </Section>
+            )}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

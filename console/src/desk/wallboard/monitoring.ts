@@ -1,0 +1,19 @@
+// A supervisor dials `*3` and an agent's extension, and then selects the mode by DTMF.
+
+import type { CallState } from "../../phone";
+
+export const MONITOR_CODE = "*3";
+export const TAKE_OVER_KEY = "4";
+export const MODES = [
+  { value: "1", label: "Monitor", hint: "Nobody hears you." },
+  { value: "2", label: "Whisper", hint: "Only the agent hears you." },
+  { value: "3", label: "Barge", hint: "The agent and the caller hear you." },
+] as const;
+
+/** The agent and the mode of a monitoring call. Undefined for other calls, and once the supervisor has taken over. */
+export function monitoringOf(call?: CallState): { agent: string; mode: (typeof MODES)[number] } | undefined {
+  if (call?.phase !== "connected" || call.isIncoming || !call.target.startsWith(MONITOR_CODE)) return undefined;
+  if (call.digits.includes(TAKE_OVER_KEY)) return undefined;
+  const key = call.digits.match(/[123]/g)?.at(-1);
+  return { agent: call.target.slice(MONITOR_CODE.length), mode: MODES.find(({ value }) => value === key) ?? MODES[0] };
+}

@@ -1,0 +1,125 @@
+import { Button, Group, Stack, Text } from "@mantine/core";
+import { type LucideIcon, Mic, MicOff, Pause, Phone, PhoneForwarded, PhoneOff, Play } from "lucide-react";
+import { type ReactElement, useState } from "react";
+import { startCallDrag } from "./drag";
+import { Keypad } from "./Keypad";
+import classes from "./phone.module.css";
+import { type CallState, type PhoneState, partyLabel } from "./state";
+import { CALL_COLOR, HANG_UP_COLOR } from "./status";
+import { send } from "./store";
+import { Timer } from "./Timer";
+import { TransferForm } from "./TransferForm";
+
+function Party({ call, isDraggable }: { call: CallState; isDraggable: boolean }): ReactElement {
+  const { name, number, answeredAt } = call;
+  const hasName = name !== "" && name !== number;
+  return (
+    <div className={classes.party} draggable={isDraggable} onDragStart={startCallDrag}>
+      <Text size="lg" fw={600} lh={1.3}>
+        {hasName ? name : number}
+      </Text>
+      <Group gap="xs" justify="center" c="dimmed" fz="sm">
+        {hasName && <span>{number}</span>}
+        {answeredAt && (
+          <span role="timer" aria-label="Call duration">
+            <Timer since={answeredAt} />
+          </span>
+        )}
+      </Group>
+    </div>
+  );
+}
+
+interface ControlProps {
+  icon: LucideIcon;
+  label: string;
+  isOn: boolean;
+  onClick: () => void;
+}
+
+function Control({ icon: Icon, label, isOn, onClick }: ControlProps): ReactElement {
+  return (
+    <Button variant={isOn ? "filled" : "default"} h={52} px={0} fz="xs" onClick={onClick}>
+      <Stack gap={4} align="center">
+        <Icon size={18} />
+        {label}
+      </Stack>
+    </Button>
+  );
+}
+
+function Controls({ call, canTransfer }: { call: CallState; canTransfer: boolean }): ReactElement {
+  const [isTransferring, setTransferring] = useState(false);
+  const { isMuted, isHeld, digits } = call;
+  const toggleMute = (): void => send({ type: "mute", on: !isMuted });
+  const toggleHold = (): void => send({ type: "hold", on: !isHeld });
+  const toggleTransfer = (): void => setTransferring(!isTransferring);
+  return (
+    <>
+      <Group grow gap={6}>
+        <Control icon={isMuted ? MicOff : Mic} label={isMuted ? "Unmute" : "Mute"} isOn={isMuted} onClick={toggleMute} />
+        <Control icon={isHeld ? Play : Pause} label={isHeld ? "Resume" : "Hold"} isOn={isHeld} onClick={toggleHold} />
+        {canTransfer && <Control icon={PhoneForwarded} label="Transfer" isOn={isTransferring} onClick={toggleTransfer} />}
+      </Group>
+      {isTransferring && canTransfer ? (
+        <TransferForm onDone={() => setTransferring(false)} />
+      ) : (
+        <Keypad onPress={(digit) => send({ type: "dtmf", digit })} />
+      )}
+      {digits && (
+        <Text size="xs" c="dimmed" ta="center">
+          Keys sent: {digits}
+        </Text>
+      )}
+    </>
+  );
+}
+
+/** A call that rings or is connected. During an attended transfer, the controls act on the consultation call. */
+export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call: CallState }): ReactElement {
+  const active = consultation ?? call;
+  const isRinging = active.phase === "ringing";
+  const isConnected = active.phase === "connected";
+  return (
+    <Stack gap="xs">
+      {consultation && (
+        <Text size="sm" c="dimmed" ta="center">
+          {partyLabel(call)} is on hold.
+        </Text>
+      )}
+      <Party call={active} isDraggable={isConnected && !consultation} />
+      {isConnected && <Controls call={active} canTransfer={!consultation} />}
+      {consultation ? (
+        <>
+          <Button leftSection={<PhoneForwarded size={16} />} onClick={() => send({ type: "completeTransfer" })}>
+            Complete transfer
+          </Button>
+          <Button variant="default" onClick={() => send({ type: "cancelTransfer" })}>
+            Cancel transfer
+          </Button>
+        </>
+      ) : (
+        <Group grow gap={6}>
+          <Button color={HANG_UP_COLOR} leftSection={<PhoneOff size={16} />} onClick={() => send({ type: "hangUp" })}>
+            Hang up
+          </Button>
+          {isRinging && (
+            <Button
+              color={CALL_COLOR}
+              leftSection={<Phone size={16} />}
+              loading={active.isAnswering}
+              onClick={() => send({ type: "answer" })}
+            >
+              Answer
+            </Button>
+          )}
+        </Group>
+      )}
+      {audioGap && (
+        <Text size="xs" c="dimmed" ta="center">
+          Last audio gap: {audioGap.ms} ms
+        </Text>
+      )}
+    </Stack>
+  );
+}

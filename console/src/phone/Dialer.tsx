@@ -1,0 +1,51 @@
+import { ActionIcon, Button, Group, Stack, TextInput } from "@mantine/core";
+import { Delete, Phone, RotateCcw } from "lucide-react";
+import { type FormEvent, type ReactElement, useState } from "react";
+import { Keypad } from "./Keypad";
+import { CALL_COLOR } from "./status";
+import { lastDialled } from "./storage";
+import { send } from "./store";
+
+/** The number field and the keypad of an idle phone. */
+export function Dialer({ uri }: { uri: string }): ReactElement {
+  const [number, setNumber] = useState("");
+  const last = lastDialled(uri).get();
+  const submit = (event: FormEvent): void => {
+    event.preventDefault();
+    if (number.trim()) send({ type: "dial", number });
+  };
+  const erase = number && (
+    <ActionIcon variant="subtle" color="gray" aria-label="Erase a digit" onClick={() => setNumber(number.slice(0, -1))}>
+      <Delete size={18} />
+    </ActionIcon>
+  );
+  return (
+    <Stack component="form" gap="xs" onSubmit={submit}>
+      <TextInput
+        aria-label="Number"
+        placeholder="Extension or number"
+        type="tel"
+        size="md"
+        autoComplete="off"
+        value={number}
+        onChange={(event) => setNumber(event.currentTarget.value)}
+        rightSection={erase}
+      />
+      <Keypad onPress={(key) => setNumber(number + key)} />
+      <Group grow gap={6}>
+        <Button
+          variant="default"
+          leftSection={<RotateCcw size={16} />}
+          title={last ? `Call ${last} again` : undefined}
+          disabled={!last}
+          onClick={() => send({ type: "dial", number: last })}
+        >
+          Redial
+        </Button>
+        <Button type="submit" color={CALL_COLOR} leftSection={<Phone size={16} />} disabled={!number.trim()}>
+          Call
+        </Button>
+      </Group>
+    </Stack>
+  );
+}

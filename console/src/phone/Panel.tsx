@@ -1,0 +1,83 @@
+import { ActionIcon, Alert, CloseButton, Group, Paper, SegmentedControl, Stack, Text } from "@mantine/core";
+import { Headphones } from "lucide-react";
+import { type KeyboardEvent, type ReactElement, useState } from "react";
+import { ActiveCall } from "./ActiveCall";
+import { CallPull } from "./CallPull";
+import { Devices } from "./Devices";
+import { Dialer } from "./Dialer";
+import type { SipAccount } from "./engine/phone";
+import { History } from "./History";
+import { isDtmfKey } from "./Keypad";
+import classes from "./phone.module.css";
+import { send, usePhoneState } from "./store";
+
+export const PANEL_ID = "softphone";
+
+function IdlePhone({ account }: { account: SipAccount }): ReactElement {
+  const [view, setView] = useState("Keypad");
+  return (
+    <>
+      <CallPull extension={account.extension} />
+      <SegmentedControl aria-label="View" size="xs" data={["Keypad", "History"]} value={view} onChange={setView} />
+      {view === "Keypad" ? <Dialer uri={account.uri} /> : <History uri={account.uri} />}
+    </>
+  );
+}
+
+/** The panel is not modal: the user keeps working on the page, and can drag the call onto it. */
+export function Panel({ account, onClose }: { account: SipAccount; onClose: () => void }): ReactElement {
+  const state = usePhoneState();
+  const { call, message } = state;
+  const [showsDevices, setShowsDevices] = useState(false);
+  const onKeyDown = ({ key, target }: KeyboardEvent): void => {
+    if (key === "Escape") onClose();
+    else if (call && isDtmfKey(key) && !(target instanceof HTMLInputElement)) send({ type: "dtmf", digit: key });
+  };
+  return (
+    <Paper
+      component="section"
+      id={PANEL_ID}
+      aria-label="Phone"
+      tabIndex={-1}
+      className={classes.panel}
+      withBorder
+      shadow="lg"
+      radius="md"
+      p="sm"
+      onKeyDown={onKeyDown}
+    >
+      <Stack gap="xs">
+        <Group gap={4}>
+          <Text fw={600} size="sm" flex={1}>
+            Extension {account.extension}
+          </Text>
+          <ActionIcon
+            variant={showsDevices ? "light" : "subtle"}
+            color="gray"
+            aria-label="Audio devices"
+            title="Audio devices"
+            aria-expanded={showsDevices}
+            onClick={() => setShowsDevices(!showsDevices)}
+          >
+            <Headphones size={16} />
+          </ActionIcon>
+          <CloseButton aria-label="Close phone" onClick={onClose} />
+        </Group>
+        {showsDevices && <Devices />}
+        {message && (
+          <Alert
+            role={message.isError ? "alert" : "status"}
+            color={message.isError ? "red" : "blue"}
+            p="xs"
+            withCloseButton
+            closeButtonLabel="Dismiss"
+            onClose={() => send({ type: "dismiss" })}
+          >
+            {message.text}
+          </Alert>
+        )}
+        {call ? <ActiveCall {...state} call={call} /> : <IdlePhone account={account} />}
+      </Stack>
+    </Paper>
+  );
+}

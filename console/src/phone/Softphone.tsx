@@ -1,0 +1,56 @@
+import { Button, Portal } from "@mantine/core";
+import { Phone } from "lucide-react";
+import { type ReactElement, useEffect, useRef } from "react";
+import type { SipAccount } from "./engine/phone";
+import { startPhone } from "./engine/tabs";
+import { PANEL_ID, Panel } from "./Panel";
+import classes from "./phone.module.css";
+import { statusOf } from "./status";
+import { setPanelOpen, usePhoneState } from "./store";
+
+/** Runs the phone, and renders its header button and its panel. */
+export default function Softphone({ account, nodes }: { account: SipAccount; nodes: string[] }): ReactElement {
+  const state = usePhoneState();
+  const button = useRef<HTMLButtonElement>(null);
+  const { extension, uri, username, password } = account;
+  // Stopping the phone ends its call, so an equal session in a new object must not restart it.
+  const nodeList = nodes.join(" ");
+  useEffect(
+    () => startPhone({ extension, uri, username, password }, nodeList.split(" ")),
+    [extension, uri, username, password, nodeList],
+  );
+  const open = (): void => {
+    setPanelOpen(true);
+    requestAnimationFrame(() => document.getElementById(PANEL_ID)?.focus());
+  };
+  const close = (): void => {
+    setPanelOpen(false);
+    button.current?.focus();
+  };
+  const { label, tone } = statusOf(state);
+  return (
+    <>
+      <Button
+        ref={button}
+        variant="default"
+        px="xs"
+        className={classes.button}
+        style={{ "--status": `var(--tone-${tone})` }}
+        aria-label={`Phone: ${label}`}
+        aria-expanded={state.isPanelOpen}
+        onClick={state.isPanelOpen ? close : open}
+      >
+        <Phone size={16} />
+        <span className={classes.dot} />
+        <span className={classes.status} aria-live="polite">
+          {label}
+        </span>
+      </Button>
+      {state.isPanelOpen && (
+        <Portal>
+          <Panel account={account} onClose={close} />
+        </Portal>
+      )}
+    </>
+  );
+}

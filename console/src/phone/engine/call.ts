@@ -1,0 +1,169 @@
+// One call: its SIP session, its media, and its recovery after a reload.
+
+import type { UA } from "jssip";
+import type { EndEvent, IncomingEvent, OutgoingEvent, RTCSession } from "jssip/lib/RTCSession";
+import type { CallState } from "../state";
+import type { SavedCall } from "../storage";
+import { awaitFirstCandidate, onDialog, onParty } from "./dialog";
+import { INVALID_NUMBER, NO_NETWORK, describeEnd, describeMicrophoneError, reasonOf, statusOf } from "./errors";
+import { CallMedia } from "./media";
+
+/** A call that is moving between nodes cannot be replaced yet, so the INVITE is repeated. */
+const RECOVERY_ATTEMPTS = 40;
+const RECOVERY_RETRY_MS = 300;
+const HOLD_RETRY_MS = 100;
+const DIGITS_KEPT = 24;
+/** The server is ICE-lite and has a reachable address, so the browser needs no STUN server. */
+const pcConfig: RTCConfiguration = { iceServers: [] };
+
+export interface CallEvents {
+  changed: () => void;
+  failed: (error: string) => void;
+  ended: (call: Call, error?: string) => void;
+}
+
+export function newCallState(phase: CallState["phase"], number: string, name = ""): CallState {
+  const flags = { isAnswering: false, isHeld: false, isMuted: false, isMediaLost: false };
+  const start = { isIncoming: phase === "ringing", startedAt: Date.now() };
+  return { phase, target: number, number, name, digits: "", ...start, ...flags };
+}
+
+export class Call {
+  session?: RTCSession;
+  /** The far end is ringing and sends no early media. */
+  needsRingback = false;
+  /** Another phone of the extension or group took the call, which therefore is no missed call. */
+  wasAnsweredElsewhere = false;
+  readonly media = new CallMedia();
+  private replaces?: string;
+  /** The number of INVITEs sent to recover the call. Zero unless a recovery is in progress. */
+  private recoveryAttempts = 0;
+  private isHangUpPending = false;
+  private isEnded = false;
+  private holdRetry?: ReturnType<typeof setTimeout>;
+
+  constructor(
+    private readonly agent: UA,
+    private readonly events: CallEvents,
+    public state: CallState,
+  ) {}
+
+  get saved(): SavedCall | undefined {
+    return this.replaces && !this.isHangUpPending ? { replaces: this.replaces, state: this.state } : undefined;
+  }
+
+  /** Sends the INVITE. */
+  async dial(extraHeaders: string[] = []): Promise<void> {
+    const mediaStream = await this.media.open().catch((error) => this.end(describeMicrophoneError(error)));
+    if (!mediaStream || this.isEnded) return;
+    try {
+      this.attach(this.agent.call(this.state.target, { mediaStream, pcConfig, extraHeaders }));
+    } catch {
+      this.end(INVALID_NUMBER);
+    }
+  }
+
+  /** Takes over the call of an earlier page: a new dialog replaces the old one (RFC 3891). */
+  recover(replaces: string): void {
+    this.replaces = replaces;
+    this.recoveryAttempts += 1;
+    this.media.setMuted(this.state.isMuted);
+    void this.dial([`Replaces: ${replaces}`]);
+  }
+
+  /** If the microphone fails, the call keeps ringing, so that the user can fix that or answer at another phone. */
+  async answer(): Promise<void> {
+    if (this.state.phase !== "ringing" || this.state.isAnswering) return;
+    this.update({ isAnswering: true });
+    const mediaStream = await this.media.open().catch((error) => this.events.failed(describeMicrophoneError(error)));
+    if (this.isEnded) return;
+    if (mediaStream) this.session?.answer({ mediaStream, pcConfig });
+    else this.update({ isAnswering: false });
+  }
+
+  hangUp(): void {
+    // A CANCEL would end only the replacing dialog, and leave the call up.
+    if (this.recoveryAttempts > 0) this.isHangUpPending = true;
+    else if (this.session && !this.session.isEnded()) this.session.terminate();
+    else this.end();
+  }
+
+  /** JsSIP ignores hold and resume while a re-INVITE is in progress, so the latest request waits for it to end. */
+  setHold(isHeld: boolean): void {
+    clearTimeout(this.holdRetry);
+    if (this.isEnded || this.state.phase !== "connected") return;
+    const { session } = this;
+    const isDone = session?.isOnHold().local === isHeld || (isHeld ? session?.hold() : session?.unhold());
+    if (isDone) this.update({ isHeld });
+    else this.holdRetry = setTimeout(() => this.setHold(isHeld), HOLD_RETRY_MS);
+  }
+
+  setMuted(isMuted: boolean): void {
+    this.media.setMuted(isMuted);
+    // JsSIP enables the track again after each re-INVITE unless it knows of the mute.
+    if (this.session?.connection) this.session[isMuted ? "mute" : "unmute"]({ audio: true });
+    this.update({ isMuted });
+  }
+
+  sendDtmf(digit: string): void {
+    if (!this.session?.isEstablished() || this.state.phase !== "connected") return;
+    this.session.sendDTMF(digit);
+    this.update({ digits: (this.state.digits + digit).slice(-DIGITS_KEPT) });
+  }
+
+  attach(session: RTCSession): void {
+    this.session = session;
+    if (session.connection) this.listenTo(session.connection);
+    session.on("peerconnection", ({ peerconnection }) => this.listenTo(peerconnection));
+    awaitFirstCandidate(session, () => {
+      this.end(NO_NETWORK);
+      session.terminate();
+    });
+    onDialog(session, (replaces) => (this.replaces = replaces));
+    onParty(session, (party) => this.update(party));
+    session.on("progress", (event: IncomingEvent | OutgoingEvent) => {
+      this.needsRingback = "response" in event && Boolean(event.response) && !event.response.body;
+      this.update({});
+    });
+    session.on("confirmed", () => this.onConfirmed(session));
+    session.on("ended", (event) => this.end(describeEnd(event)));
+    session.on("failed", (event) => this.onFailed(event));
+  }
+
+  private listenTo(connection: RTCPeerConnection): void {
+    connection.ontrack = ({ track }) => this.media.play(track);
+    connection.onconnectionstatechange = () =>
+      this.update({ isMediaLost: ["disconnected", "failed"].includes(connection.connectionState) });
+  }
+
+  private onConfirmed(session: RTCSession): void {
+    const isRecovered = this.recoveryAttempts > 0;
+    this.recoveryAttempts = 0;
+    if (this.isHangUpPending) return session.terminate();
+    this.update({ phase: "connected", isAnswering: false, answeredAt: this.state.answeredAt ?? Date.now() });
+    if (this.state.isMuted) this.setMuted(true);
+    if (isRecovered && this.state.isHeld) this.setHold(true);
+  }
+
+  private onFailed(event: EndEvent): void {
+    const { replaces } = this;
+    this.wasAnsweredElsewhere = /cause=(200|26)\b/.test(reasonOf(event));
+    if (this.recoveryAttempts === 0 || !replaces) return this.end(describeEnd(event));
+    // 481 means that the call ended while no page was open.
+    if (statusOf(event) === 481 || this.recoveryAttempts === RECOVERY_ATTEMPTS) return this.end();
+    this.session = undefined;
+    setTimeout(() => this.isEnded || this.recover(replaces), RECOVERY_RETRY_MS);
+  }
+
+  private update(change: Partial<CallState>): void {
+    this.state = { ...this.state, ...change };
+    if (!this.isEnded) this.events.changed();
+  }
+
+  private end(error?: string): void {
+    if (this.isEnded) return;
+    this.isEnded = true;
+    this.media.close();
+    this.events.ended(this, error);
+  }
+}

@@ -1,0 +1,195 @@
+// The softphone: its registration, one call, and a second call for an attended transfer.
+
+import { UA } from "jssip";
+import type { RTCSession } from "jssip/lib/RTCSession";
+import type { IncomingRTCSessionEvent, OutgoingRTCSessionEvent } from "jssip/lib/UA";
+import { type Schemas, leaveNode } from "../../api";
+import { type CallState, type Command, type PhoneState, normalizeNumber } from "../state";
+import { callLog, instanceId, lastDialled, savedCalls } from "../storage";
+import { Call, type CallEvents, newCallState } from "./call";
+import { INVALID_NUMBER, LOGIN_REFUSED, NOT_CONNECTED, describeMicrophoneError } from "./errors";
+import { GapMeter } from "./gaps";
+import { FailoverSocket } from "./socket";
+import { TonePlayer } from "./tones";
+import { transfer } from "./transfer";
+
+export type SipAccount = Schemas["PhoneView"];
+
+const REGISTER_RETRY_MS = 2_000;
+
+export class Phone {
+  private readonly agent: UA;
+  private readonly socket: FailoverSocket;
+  private readonly tones = new TonePlayer();
+  private readonly gaps = new GapMeter(
+    () => this.publish(),
+    () => void this.socket.checkNode(),
+  );
+  private call?: Call;
+  private consultation?: Call;
+  private message?: PhoneState["message"];
+  private isReachable = true;
+  /** Until the first registration, the saved calls belong to the previous page. */
+  private hasRecovered = false;
+  private registerRetry?: ReturnType<typeof setTimeout>;
+  private readonly callEvents: CallEvents = {
+    changed: () => this.publish(),
+    failed: (error) => this.report(error),
+    ended: (call, error) => this.onEnded(call, error),
+  };
+
+  constructor(
+    private readonly account: SipAccount,
+    nodes: string[],
+    private readonly onState: (state: PhoneState) => void,
+  ) {
+    this.socket = new FailoverSocket(nodes);
+    this.agent = new UA({
+      sockets: this.socket,
+      uri: account.uri,
+      authorization_user: account.username,
+      password: account.password,
+      instance_id: instanceId(),
+      user_agent: "Tandem console",
+      session_timers: false,
+    });
+    this.socket.onMoved = () => this.agent.register();
+    this.socket.onLeft = leaveNode;
+    this.socket.onReachable = (isReachable) => {
+      if (isReachable === this.isReachable) return;
+      this.isReachable = isReachable;
+      this.publish();
+    };
+    this.agent.on("registered", () => this.onRegistered());
+    this.agent.on("unregistered", () => this.publish());
+    this.agent.on("registrationFailed", ({ response }) => this.onRegistrationFailed(response?.status_code));
+    this.agent.on("newRTCSession", ({ session }: IncomingRTCSessionEvent | OutgoingRTCSessionEvent) => {
+      if (session.direction === "incoming") this.onIncoming(session);
+    });
+    this.agent.start();
+  }
+
+  get state(): PhoneState {
+    const isRegistered = this.isReachable && this.hasRecovered && this.agent.isRegistered();
+    const { call, consultation, message } = this;
+    return { isRegistered, call: call?.state, consultation: consultation?.state, audioGap: this.gaps.gap, message };
+  }
+
+  execute(command: Command): void {
+    const { call, consultation } = this;
+    const active = consultation ?? call;
+    this.message = undefined;
+    if (command.type === "dial") this.dial(command.number);
+    if (command.type === "consult") this.consult(command.number);
+    if (command.type === "transfer") this.transfer(command.number);
+    if (command.type === "completeTransfer" && consultation) this.transfer(consultation.state.target, consultation);
+    if (command.type === "cancelTransfer") consultation?.hangUp();
+    if (command.type === "answer") void call?.answer();
+    if (command.type === "hangUp") active?.hangUp();
+    if (command.type === "hold") active?.setHold(command.on);
+    if (command.type === "mute") active?.setMuted(command.on);
+    if (command.type === "dtmf") active?.sendDtmf(command.digit);
+    if (command.type === "applyDevices") this.applyDevices();
+    this.publish();
+  }
+
+  stop(): void {
+    clearTimeout(this.registerRetry);
+    this.agent.stop();
+    this.tones.set();
+    this.gaps.watch();
+  }
+
+  private onRegistered(): void {
+    if (!this.hasRecovered && !this.call) {
+      [this.call, this.consultation] = savedCalls.load().map(({ replaces, state }) => {
+        const call = this.newCall({ ...state, isMediaLost: false });
+        call.recover(replaces);
+        return call;
+      });
+    }
+    this.hasRecovered = true;
+    this.publish();
+  }
+
+  private onRegistrationFailed(status = 0): void {
+    // Repeating a refused login would get the user's address banned.
+    if ([401, 403, 407].includes(status)) return this.report(LOGIN_REFUSED);
+    clearTimeout(this.registerRetry);
+    this.registerRetry = setTimeout(() => this.agent.register(), REGISTER_RETRY_MS);
+  }
+
+  private onIncoming(session: RTCSession): void {
+    if (this.call) return session.terminate({ status_code: 486 });
+    const { display_name, uri } = session.remote_identity;
+    this.gaps.reset();
+    this.message = undefined;
+    this.call = this.newCall(newCallState("ringing", uri.user, display_name ?? ""));
+    this.call.attach(session);
+    this.publish();
+  }
+
+  private dial(text: string): void {
+    if (this.call) return this.report("Hang up before you place another call.");
+    if (!this.state.isRegistered) return this.report(NOT_CONNECTED);
+    this.gaps.reset();
+    this.call = this.place(text);
+    if (this.call) lastDialled(this.account.uri).set(this.call.state.target);
+  }
+
+  private consult(text: string): void {
+    if (this.call?.state.phase !== "connected" || this.consultation) return;
+    this.consultation = this.place(text);
+    if (this.consultation) this.call.setHold(true);
+  }
+
+  private place(text: string): Call | undefined {
+    const number = normalizeNumber(text);
+    if (!number) return void this.report(INVALID_NUMBER);
+    const call = this.newCall(newCallState("calling", number));
+    void call.dial();
+    return call;
+  }
+
+  private transfer(text: string, consultation?: Call): void {
+    const { call } = this;
+    if (call?.state.phase !== "connected") return;
+    transfer(call, normalizeNumber(text), consultation, (message, isError) => this.report(message, isError));
+  }
+
+  private applyDevices(): void {
+    for (const call of [this.call, this.consultation]) {
+      call?.media.applyDevices(call.session?.connection).catch((error) => this.report(describeMicrophoneError(error)));
+    }
+  }
+
+  private onEnded(ended: Call, error?: string): void {
+    if (!ended.wasAnsweredElsewhere) callLog.add(this.account.uri, ended.state);
+    // When the consultation ends, the first call stays on hold until the user resumes it.
+    if (ended === this.call) this.call = this.consultation;
+    this.consultation = undefined;
+    if (!this.call) this.gaps.reset();
+    if (error) this.report(error);
+    else this.publish();
+  }
+
+  private newCall(state: CallState): Call {
+    return new Call(this.agent, this.callEvents, state);
+  }
+
+  private report(text: string, isError = true): void {
+    this.message = { text, isError };
+    this.publish();
+  }
+
+  private publish(): void {
+    const active = this.consultation ?? this.call;
+    const { phase, isHeld, isAnswering } = active?.state ?? {};
+    this.socket.isInCall = this.call?.state.phase === "connected";
+    this.gaps.watch(phase === "connected" && !isHeld ? active?.session?.connection : undefined);
+    const ringback = phase === "calling" && active?.needsRingback ? "ringback" : undefined;
+    this.tones.set(phase === "ringing" && !isAnswering ? "ringtone" : ringback);
+    if (this.hasRecovered) savedCalls.save([this.call, this.consultation].flatMap((call) => call?.saved ?? []));
+    this.onState(this.state);
+  }
+}

@@ -1,0 +1,75 @@
+// What the softphone keeps in the browser, so that it survives a reload and passes from tab to tab.
+
+import type { CallState } from "./state";
+
+/** An answered call, with what a new page needs to take it over. */
+export interface SavedCall {
+  /** The value of the `Replaces` header (RFC 3891). */
+  replaces: string;
+  state: CallState;
+}
+
+function entry(name: string): { get: () => string; set: (value: string) => void } {
+  const key = `tandem.phone.${name}`;
+  return {
+    get: () => localStorage.getItem(key) ?? "",
+    set: (value) => (value ? localStorage.setItem(key, value) : localStorage.removeItem(key)),
+  };
+}
+
+function parseList<T>(text: string): T[] {
+  try {
+    const list: unknown = JSON.parse(text);
+    return Array.isArray(list) ? list : [];
+  } catch {
+    return [];
+  }
+}
+
+const calls = entry("calls");
+const instance = entry("instance");
+
+/** When the call's last RTP packet arrived, in epoch milliseconds. */
+export const lastPacketAt = entry("lastPacketAt");
+/** Device IDs. An empty ID selects the system's default. */
+export const microphoneId = entry("microphone");
+export const speakerId = entry("speaker");
+export const lastDialled = (uri: string): ReturnType<typeof entry> => entry(`lastDialled.${uri}`);
+
+const isSavedCall = (value: Partial<SavedCall> | null): boolean =>
+  typeof value?.replaces === "string" && !/[\r\n]/.test(value.replaces) && typeof value.state?.target === "string";
+
+/** The current call, and then the consultation call if there is one. */
+export const savedCalls = {
+  save: (list: SavedCall[]): void => calls.set(list.length > 0 ? JSON.stringify(list) : ""),
+  load: (): SavedCall[] => parseList<SavedCall>(calls.get()).filter(isSavedCall),
+  /** As text, for a page that moves to another node's origin. */
+  export: calls.get,
+  import: calls.set,
+};
+
+export interface LoggedCall extends Pick<CallState, "isIncoming" | "startedAt" | "name" | "number"> {
+  /** The talk time. Absent if the call was not answered. */
+  seconds?: number;
+}
+
+const LOG_LENGTH = 50;
+
+/** The calls of this browser for one SIP account, newest first. */
+export const callLog = {
+  load: (uri: string): LoggedCall[] => parseList(entry(`log.${uri}`).get()),
+  add(uri: string, { isIncoming, startedAt, answeredAt, name, number, target }: CallState): void {
+    const seconds = answeredAt && Math.round((Date.now() - answeredAt) / 1_000);
+    // An outgoing call is listed under the dialled number, whoever answered it.
+    const party = isIncoming || number === target ? { name, number } : { name: "", number: target };
+    const log = [{ isIncoming, startedAt, seconds, ...party }, ...callLog.load(uri)];
+    entry(`log.${uri}`).set(JSON.stringify(log.slice(0, LOG_LENGTH)));
+  },
+  clear: (uri: string): void => entry(`log.${uri}`).set(""),
+};
+
+/** Identifies this browser as the same phone after each reload (RFC 5626 section 4.1). */
+export function instanceId(): string {
+  if (!instance.get()) instance.set(crypto.randomUUID());
+  return instance.get();
+}
