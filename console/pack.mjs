@@ -1,8 +1,45 @@
-// Packs what the build made, so that nodes serve it without work of their own.
-import { readFileSync, readdirSync, writeFileSync } from "node:fs";
+// Moves Vite's output into dist, where the binary takes it from. Each file also gets a Brotli copy, so that nodes
+// compress nothing. The build fails if a first page needs more script than the budget allows.
+
+import { mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
 
-const folder = new URL("dist/", import.meta.url);
-for (const name of readdirSync(folder).filter((name) => /\.(html|js|css|svg)$/.test(name))) {
-  writeFileSync(new URL(`${name}.br`, folder), brotliCompressSync(readFileSync(new URL(name, folder))));
+const BUILD = "node_modules/.cache/console";
+const DIST = "dist";
+/** build.sh and api/build.rs take this file's Brotli copy as proof of a complete build, so it is written last. */
+const ENTRY = "app.js";
+const BUDGET_BYTES = 300_000;
+
+const isServed = (name) => !name.startsWith(".") && statSync(join(BUILD, name)).isFile();
+const names = readdirSync(BUILD, { recursive: true }).filter(isServed);
+const compressed = new Map(names.map((name) => [name, brotliCompressSync(readFileSync(join(BUILD, name)))]));
+const manifest = JSON.parse(readFileSync(join(BUILD, ".vite/manifest.json"), "utf8"));
+
+/** The compressed size of the chunks with these manifest keys, and of all that they import statically. */
+function scriptBytes(keys) {
+  const needed = new Set(keys);
+  for (const key of needed) for (const imported of manifest[key].imports ?? []) needed.add(imported);
+  return [...needed].reduce((sum, key) => sum + compressed.get(manifest[key].file).length, 0);
+}
+
+/** A link can lead to any page, so each page counts as a first page. */
+function checkBudget() {
+  const pages = Object.keys(manifest).filter((key) => manifest[key].isDynamicEntry && key.endsWith(".tsx"));
+  const sizes = pages.map((page) => ({ page, bytes: scriptBytes(["index.html", page]) }));
+  const { page, bytes } = sizes.reduce((largest, size) => (size.bytes > largest.bytes ? size : largest));
+  const summary = `the largest first page, ${page}, needs ${bytes} of ${BUDGET_BYTES} bytes of compressed script`;
+  if (bytes > BUDGET_BYTES) throw new Error(summary);
+  console.log(`console: ${summary}`);
+}
+
+checkBudget();
+rmSync(join(DIST, `${ENTRY}.br`), { force: true });
+for (const stale of readdirSync(DIST).filter((name) => !name.startsWith("."))) {
+  rmSync(join(DIST, stale), { recursive: true });
+}
+for (const name of [...names.filter((name) => name !== ENTRY), ENTRY]) {
+  mkdirSync(dirname(join(DIST, name)), { recursive: true });
+  writeFileSync(join(DIST, name), readFileSync(join(BUILD, name)));
+  writeFileSync(join(DIST, `${name}.br`), compressed.get(name));
 }

@@ -1,6 +1,7 @@
 import "@mantine/core/styles.css";
 import "./shell/shell.css";
 import "./kit/kit.css";
+import "./kit/table/table.css";
 import { QueryClientProvider } from "@tanstack/react-query";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";

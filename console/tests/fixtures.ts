@@ -43,7 +43,10 @@ export const test = base.extend<Fixtures>({
 /** Picks an option of the select or picker with this label. */
 export async function choose(scope: Page | Locator, label: string | RegExp, option: string | RegExp) {
   const page = "page" in scope ? scope.page() : scope;
-  const input = scope.getByRole("combobox", { name: label }).or(scope.getByRole("textbox", { name: label })).first();
+  const input = scope
+    .getByRole("combobox", { name: label })
+    .or(scope.getByRole("textbox", { name: label }))
+    .first();
   await input.focus();
   if (typeof option === "string" && (await input.isEditable())) await input.fill(option);
   if ((await input.getAttribute("aria-expanded")) !== "true") await input.click();

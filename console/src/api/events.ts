@@ -44,10 +44,11 @@ async function follow(url: string, stop: AbortSignal) {
       const headers = { ...authorization(), ...(lastId && { "last-event-id": lastId }) };
       const response = await fetch(node + url, { headers, signal });
       if (!response.ok || !response.body) lastId = "";
-      else for await (const event of readEvents(response.body)) {
-        lastId = event.id;
-        publish(event);
-      }
+      else
+        for await (const event of readEvents(response.body)) {
+          lastId = event.id;
+          publish(event);
+        }
     } catch {
       if (!signal.aborted) leaveNode(node);
     }

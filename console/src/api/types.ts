@@ -7,7 +7,9 @@ export type Role = Schemas["UserRole"];
 export type Session = Schemas["SessionView"];
 
 export type Method = "get" | "put" | "post" | "delete";
-export type PathOf<M extends Method> = { [P in keyof paths]: paths[P] extends Record<M, object> ? P : never }[keyof paths];
+export type PathOf<M extends Method> = {
+  [P in keyof paths]: paths[P] extends Record<M, object> ? P : never;
+}[keyof paths];
 
 /** An entry of `session.may`, such as `GET /v1/calls`. */
 export type Operation = { [M in Method]: `${Uppercase<M>} ${PathOf<M>}` }[Method];
@@ -38,7 +40,9 @@ export interface ListPage<Row> {
   total?: number | null;
 }
 
-export type ListPath = { [P in PathOf<"get">]: Result<"get", P> extends { items: unknown[] } ? P : never }[PathOf<"get">];
+export type ListPath = {
+  [P in PathOf<"get">]: Result<"get", P> extends { items: unknown[] } ? P : never;
+}[PathOf<"get">];
 export type RowOf<P extends ListPath> = Result<"get", P> extends { items: (infer Row)[] } ? Row : never;
 
 export type Query = Record<string, string | number | boolean | null | undefined>;

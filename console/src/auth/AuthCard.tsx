@@ -4,12 +4,20 @@ import type { ReactNode } from "react";
 import { Brand } from "../shell/Brand";
 
 /** The layout of the pages before login. */
-export function AuthCard({ title, description, children }: { title: string; description?: string; children: ReactNode }) {
+export function AuthCard({
+  title,
+  description,
+  children,
+}: {
+  title: string;
+  description?: string;
+  children: ReactNode;
+}) {
   useDocumentTitle(title);
   return (
     <Center component="main" mih="100dvh" p="md">
       <Stack w="100%" maw={400} gap="xl" align="center" pb={60}>
-        <Brand />
+        <Brand reloads />
         <Card w="100%" padding="xl" shadow="sm">
           <Stack>
             <Title order={1}>{title}</Title>

@@ -21,12 +21,27 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
   const back = <TextButton onClick={onBack}>Back to login</TextButton>;
   if (sentTo) {
     const description = `If ${sentTo} has an account, a link to set a new password is on its way. If no e-mail arrives, ask your administrator for a link.`;
-    return <AuthCard title="Check your e-mail" description={description}>{back}</AuthCard>;
+    return (
+      <AuthCard title="Check your e-mail" description={description}>
+        {back}
+      </AuthCard>
+    );
   }
   return (
-    <AuthCard title="Reset your password" description="Enter your e-mail address to get a link that sets a new password.">
+    <AuthCard
+      title="Reset your password"
+      description="Enter your e-mail address to get a link that sets a new password."
+    >
       <Form form={form} submitLabel={false}>
-        <TextField name="email" label="E-mail address" type="email" autoComplete="username" required withAsterisk={false} autoFocus />
+        <TextField
+          name="email"
+          label="E-mail address"
+          type="email"
+          autoComplete="username"
+          required
+          withAsterisk={false}
+          autoFocus
+        />
         <Button type="submit" loading={form.isSubmitting}>
           Send reset link
         </Button>

@@ -1,5 +1,7 @@
 import { type FormErrors, SecretField } from "../kit";
 
+export const NO_PASSWORD_HINT = "Leave this empty if you have no password yet.";
+
 export interface NewPassword {
   password: string;
   repeated: string;

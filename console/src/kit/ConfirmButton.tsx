@@ -57,7 +57,12 @@ export function ConfirmButton(props: ConfirmProps & ButtonProps & { "aria-label"
   const label = confirmLabel ?? (typeof button.children === "string" ? button.children : undefined);
   return (
     <>
-      <Button variant="default" c={danger ? "var(--tone-bad)" : undefined} {...button} onClick={() => setOpened(true)} />
+      <Button
+        variant="default"
+        c={danger ? "var(--tone-bad)" : undefined}
+        {...button}
+        onClick={() => setOpened(true)}
+      />
       <ConfirmDialog
         {...{ title, message, danger, success, onConfirm, opened }}
         confirmLabel={label}

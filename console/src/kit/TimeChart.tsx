@@ -30,12 +30,17 @@ const DAY_S = 86_400;
 const isDaily = ({ data: [times] }: uPlot) => (times[1] ?? Infinity) - (times[0] ?? 0) > DAY_S * 0.9;
 
 function timeLabels(_plot: uPlot, ticks: number[], _axis: number, _space: number, step: number) {
-  const options: Intl.DateTimeFormatOptions = step >= DAY_S ? { month: "short", day: "numeric" } : { timeStyle: "short" };
+  const options: Intl.DateTimeFormatOptions =
+    step >= DAY_S ? { month: "short", day: "numeric" } : { timeStyle: "short" };
   return ticks.map((tick) => new Date(tick * 1000).toLocaleString(undefined, options));
 }
 
 function chartOptions({ series, height = 240, format = formatNumber }: Props, colors: string[], isDark: boolean) {
-  const axis = { stroke: isDark ? "#a3acbd" : "#566074", ticks: { show: false }, font: "12px system-ui, sans-serif" };
+  const axis = {
+    stroke: isDark ? "#a3acbd" : "#566074",
+    ticks: { show: false },
+    font: `12px ${getComputedStyle(document.body).fontFamily}`,
+  };
   const showTime = (plot: uPlot, time: number | null) =>
     time === null ? NO_VALUE : (isDaily(plot) ? formatDate : formatDateTime)(time * 1000);
   const lines = series.map(({ label, kind = "area" }, index): uPlot.Series => ({

@@ -36,12 +36,18 @@ function formatMoment(moment: Moment, options: Intl.DateTimeFormatOptions): stri
   return date.getTime() > 0 ? date.toLocaleString(undefined, options) : NO_VALUE;
 }
 
-export const formatDate = (moment: Moment, timeZone?: string) => formatMoment(moment, { dateStyle: "medium", timeZone });
-export const formatTime = (moment: Moment, timeZone?: string) => formatMoment(moment, { timeStyle: "medium", timeZone });
+export const formatDate = (moment: Moment, timeZone?: string) =>
+  formatMoment(moment, { dateStyle: "medium", timeZone });
+export const formatTime = (moment: Moment, timeZone?: string) =>
+  formatMoment(moment, { timeStyle: "medium", timeZone });
 export const formatDateTime = (moment: Moment, timeZone?: string) =>
   formatMoment(moment, { dateStyle: "medium", timeStyle: "short", timeZone });
 
-const RELATIVE_UNITS = [["day", 86_400], ["hour", 3_600], ["minute", 60]] as const;
+const RELATIVE_UNITS = [
+  ["day", 86_400],
+  ["hour", 3_600],
+  ["minute", 60],
+] as const;
 
 /** "5 minutes ago", "in 2 days". */
 export function formatRelative(moment: Moment, now = Date.now()): string {
@@ -67,9 +73,14 @@ export const formatPhone = (number: Maybe<string>) =>
 
 /** "001565aabbcc" as "00:15:65:AA:BB:CC". */
 export const formatMac = (mac: Maybe<string>) =>
-  mac?.replace(/[^0-9a-f]/gi, "").toUpperCase().match(/../g)?.join(":") ?? NO_VALUE;
+  mac
+    ?.replace(/[^0-9a-f]/gi, "")
+    .toUpperCase()
+    .match(/../g)
+    ?.join(":") ?? NO_VALUE;
 
-const ACRONYMS = /\b(sip|srtp|rtp|tls|tcp|udp|wss?|dtmf|url|id|pin|cdr|csv|json|pbx|mac|ip|blf|did|ivr|http|pai|rpid)\b/g;
+const ACRONYMS =
+  /\b(sip|srtp|rtp|tls|tcp|udp|wss?|dtmf|url|id|pin|cdr|csv|json|pbx|mac|ip|blf|did|ivr|http|pai|rpid)\b/g;
 
 /** An API name as a label: "longest_idle" becomes "Longest idle". */
 export function humanize(name: Maybe<string>): string {

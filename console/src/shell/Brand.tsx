@@ -19,12 +19,13 @@ const Mark = () => (
   </svg>
 );
 
-/** The product's logo and name, or the reseller's. */
-export function Brand({ brand }: { brand?: Branding | null }) {
+/** The product's logo and name, or the reseller's. Pages outside the router set `reloads`. */
+export function Brand({ brand, reloads }: { brand?: Branding | null; reloads?: boolean }) {
+  const Home = reloads ? "a" : Link;
   return (
-    <Link href="/" className="brand">
+    <Home href="/" className="brand">
       {brand?.logo ? <img src={brand.logo} alt="" /> : <Mark />}
       <span>{brand?.name || "Tandem"}</span>
-    </Link>
+    </Home>
   );
 }

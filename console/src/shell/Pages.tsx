@@ -10,8 +10,16 @@ import { ErrorBoundary } from "./ErrorBoundary";
 import { movedPath } from "./redirects";
 import { PAGES, isAllowed, landingPath } from "./registry";
 
-const NOT_FOUND = { icon: Compass, title: "There is no page at this address", description: "Check the link for typos." };
-const FORBIDDEN = { icon: Lock, title: "Your role cannot open this page", description: "Ask an administrator for access." };
+const NOT_FOUND = {
+  icon: Compass,
+  title: "There is no page at this address",
+  description: "Check the link for typos.",
+};
+const FORBIDDEN = {
+  icon: Lock,
+  title: "Your role cannot open this page",
+  description: "Ask an administrator for access.",
+};
 
 function Unavailable({ exists }: { exists: boolean }) {
   const session = useSession();

@@ -50,7 +50,9 @@ function SearchBox({ tenant, onClose }: Props) {
     setSelected(next);
     document.getElementById(optionId(next))?.scrollIntoView({ block: "nearest" });
   };
-  const hint = text.trim() ? "Nothing matches." : "Find a customer, number, extension, MAC address, user, call or page.";
+  const hint = text.trim()
+    ? "Nothing matches."
+    : "Find a customer, number, extension, MAC address, user, call or page.";
   return (
     <Stack gap="xs">
       <TextInput
@@ -70,7 +72,14 @@ function SearchBox({ tenant, onClose }: Props) {
           setSelected(0);
         }}
       />
-      <Box id="search-results" role="listbox" aria-label="Results" hidden={!results.length} mah="55vh" style={{ overflowY: "auto" }}>
+      <Box
+        id="search-results"
+        role="listbox"
+        aria-label="Results"
+        hidden={!results.length}
+        mah="55vh"
+        style={{ overflowY: "auto" }}
+      >
         {results.map((result, index) => (
           <div
             key={index}

@@ -37,7 +37,13 @@ function Layout() {
           Skip to content
         </a>
         <Group h="100%" px="md" gap="xs" wrap="nowrap">
-          <Burger opened={isOpen} onClick={() => setOpenAt(isOpen ? undefined : path)} hiddenFrom="sm" size="sm" aria-label="Menu" />
+          <Burger
+            opened={isOpen}
+            onClick={() => setOpenAt(isOpen ? undefined : path)}
+            hiddenFrom="sm"
+            size="sm"
+            aria-label="Menu"
+          />
           <Box w={SIDEBAR_WIDTH - 10} pl={4} flex="none" visibleFrom="sm">
             <Brand brand={brandOf(session)} />
           </Box>

@@ -23,7 +23,10 @@ export function Sidebar({ tenant }: { tenant?: string }) {
   const [path] = useLocation();
   const [closed, setClosed] = useLocalStorage<string[]>({ key: "closed-nav-groups", defaultValue: [] });
   const groups = navGroups(session, tenant);
-  const active = activeEntry(groups.flatMap((group) => group.entries), path);
+  const active = activeEntry(
+    groups.flatMap((group) => group.entries),
+    path,
+  );
   const toggle = (label: string) =>
     setClosed(closed.includes(label) ? closed.filter((other) => other !== label) : [...closed, label]);
   return (
@@ -37,7 +40,11 @@ export function Sidebar({ tenant }: { tenant?: string }) {
       {groups.map(({ group, label, entries }) => (
         <div key={group} role="group" aria-label={label || undefined}>
           {label && (
-            <UnstyledButton className="nav-heading" aria-expanded={!closed.includes(label)} onClick={() => toggle(label)}>
+            <UnstyledButton
+              className="nav-heading"
+              aria-expanded={!closed.includes(label)}
+              onClick={() => toggle(label)}
+            >
               {label}
               <ChevronDown size={13} />
             </UnstyledButton>

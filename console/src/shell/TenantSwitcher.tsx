@@ -29,7 +29,14 @@ function Switcher({ tenant }: { tenant?: string }) {
     navigate(name === ALL ? "/" : list && exists ? list : `/t/${name}`);
   };
   return (
-    <Combobox store={combobox} width={260} position="bottom-start" shadow="md" keepMounted={false} onOptionSubmit={choose}>
+    <Combobox
+      store={combobox}
+      width={260}
+      position="bottom-start"
+      shadow="md"
+      keepMounted={false}
+      onOptionSubmit={choose}
+    >
       <Combobox.Target withAriaAttributes={false}>
         <Button
           variant="default"

@@ -19,7 +19,9 @@ export function UserMenu() {
     <Menu position="bottom-end" width={240} shadow="md">
       <Menu.Target>
         <UnstyledButton aria-label="Account menu" style={{ borderRadius: "50%" }}>
-          <Avatar name={name} color="brand" size={32} />
+          <Avatar color="brand" size={34}>
+            <UserRound size={17} />
+          </Avatar>
         </UnstyledButton>
       </Menu.Target>
       <Menu.Dropdown>

@@ -14,7 +14,7 @@ const TENANT_PAGES: Record<string, string> = {
   colleagues: "/reception",
   wallboard: "/wallboard",
   conferences: "/conferences",
-  why: "/cdrs",
+  why: "/route-tester",
   "tenant/messages": "/voicemail",
   "tenant/objects": "/greetings",
   "tenant/devices": "/phones",

@@ -3,7 +3,7 @@ import { type ReactNode, useMemo } from "react";
 import { palette } from "./palette";
 
 const DEFAULT_COLOR = "#4f46e5";
-const FONT = 'Inter, system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", Arial, sans-serif';
+const FONT = 'Inter, -apple-system, BlinkMacSystemFont, "Segoe UI", Roboto, Lato, "Noto Sans", sans-serif';
 
 const closeButtonProps = { "aria-label": "Close" };
 const clearButtonProps = { "aria-label": "Clear" };
@@ -19,8 +19,30 @@ const buildTheme = (color: string) =>
     black: "#161b26",
     colors: {
       brand: palette(color),
-      gray: ["#f7f8fa", "#f0f2f6", "#e6e9ef", "#dce0e8", "#c9cfdb", "#a3acbd", "#6b7588", "#566074", "#343c4d", "#1f2533"],
-      dark: ["#e3e7ee", "#c3c9d6", "#a3acbd", "#7b8599", "#394153", "#2b3242", "#1f2532", "#181d28", "#11151d", "#0b0e14"],
+      gray: [
+        "#f7f8fa",
+        "#f0f2f6",
+        "#e6e9ef",
+        "#dce0e8",
+        "#c9cfdb",
+        "#a3acbd",
+        "#6b7588",
+        "#566074",
+        "#343c4d",
+        "#1f2533",
+      ],
+      dark: [
+        "#e3e7ee",
+        "#c3c9d6",
+        "#a3acbd",
+        "#7b8599",
+        "#394153",
+        "#2b3242",
+        "#1f2532",
+        "#181d28",
+        "#11151d",
+        "#0b0e14",
+      ],
     },
     fontFamily: FONT,
     defaultRadius: "md",

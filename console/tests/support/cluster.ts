@@ -30,7 +30,10 @@ export const api = {
 export async function makeTenant(settings: Schemas["Tenant"] = {}): Promise<string> {
   const tenant = settings.name ?? unique("test");
   await api.put(`/v1/tenants/${tenant}`, { domain: `${tenant}.example.com`, ...settings });
-  for (const [number, name] of [["101", "Ann"], ["102", "Ben"]]) {
+  for (const [number, name] of [
+    ["101", "Ann"],
+    ["102", "Ben"],
+  ]) {
     await api.put(`/v1/tenants/${tenant}/extensions/${number}`, { name, password: SIP_PASSWORD });
   }
   return tenant;

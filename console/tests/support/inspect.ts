@@ -10,7 +10,8 @@ const AXE_SOURCE = readFileSync(createRequire(import.meta.url).resolve("axe-core
 /** Waits until the page has its heading or has failed, and nothing is loading. */
 export async function settled(page: Page) {
   const isSettled = () =>
-    document.querySelector("main h1, [data-error]") && !document.querySelector('[aria-busy="true"], [aria-label="Loading"]');
+    document.querySelector("main h1, [data-error]") &&
+    !document.querySelector('[aria-busy="true"], [aria-label="Loading"]');
   await page.waitForFunction(isSettled, undefined, { timeout: 30_000 });
 }
 

@@ -51,7 +51,10 @@ export function DurationInput({ value, onChange, ...props }: InputProps<string>)
           aria-label="Unit"
           variant="unstyled"
           disabled={props.disabled}
-          data={UNITS.filter((one) => one.value !== "ms" || unit === "ms").map(({ value, label }) => ({ value, label }))}
+          data={UNITS.filter((one) => one.value !== "ms" || unit === "ms").map(({ value, label }) => ({
+            value,
+            label,
+          }))}
           value={unit}
           onChange={(event) => change(count, event.currentTarget.value)}
         />

@@ -84,7 +84,14 @@ export function Form({ form, submitLabel = "Save", onCancel, readOnly, children 
 export function FormDialog(props: FormProps & { title: string; onClose: () => void; size?: string }) {
   const { title, onClose, size, ...form } = props;
   return (
-    <Modal opened title={title} size={size} onClose={onClose} closeOnClickOutside={false} closeOnEscape={!form.form.isDirty}>
+    <Modal
+      opened
+      title={title}
+      size={size}
+      onClose={onClose}
+      closeOnClickOutside={false}
+      closeOnEscape={!form.form.isDirty}
+    >
       <Form onCancel={onClose} {...form} />
     </Modal>
   );

@@ -33,7 +33,9 @@ function toPeriods(entries: string[]): Period[] {
 
 /** One entry for each run of consecutive days. */
 function toEntries({ days, from, to }: Period): string[] {
-  const runs = DAYS.map((day) => (days.includes(day) ? day : "|")).join(" ").split("|");
+  const runs = DAYS.map((day) => (days.includes(day) ? day : "|"))
+    .join(" ")
+    .split("|");
   return runs
     .map((run) => run.trim().replace(/ (.* )?/, "-"))
     .filter(Boolean)
@@ -84,7 +86,8 @@ export function HoursInput({ value, onChange, label, description, error, require
     setEdited(next);
     onChange(next.flatMap(toEntries));
   };
-  const add = () => change([...periods, { days: periods.length ? ["Sat"] : DAYS.slice(0, 5), from: "09:00", to: "17:00" }]);
+  const add = () =>
+    change([...periods, { days: periods.length ? ["Sat"] : DAYS.slice(0, 5), from: "09:00", to: "17:00" }]);
   return (
     <Input.Wrapper {...{ label, description, error, required }} labelElement="div" role="group" aria-label={label}>
       <Stack gap="xs" my={4}>

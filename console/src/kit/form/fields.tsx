@@ -117,11 +117,8 @@ export function HoursField({ name, ...props }: FieldProps) {
   return <HoursInput {...props} {...useField<string[]>(name, props)} />;
 }
 
-/** With `numeric`, the form holds a number, as the API's country codes are. */
-export function PickerField({ name, numeric, ...props }: FieldProps & PickerSource & { numeric?: boolean }) {
-  const { value, error, onChange } = useField<string | number>(name, props);
-  const change = (next?: string) => onChange(numeric && next ? Number(next) : next);
-  return <Picker {...props} error={error} value={value ? String(value) : undefined} onChange={change} />;
+export function PickerField({ name, ...props }: FieldProps & PickerSource) {
+  return <Picker {...props} {...useField<string>(name, props)} />;
 }
 
 export function MultiPickerField({ name, ...props }: FieldProps & PickerSource) {

@@ -5,7 +5,16 @@ import { Loaded } from "../states";
 import { type JsonSchema, type OpenApi, resolve, useOpenApi } from "./openapi";
 import { SchemaInput } from "./SchemaInput";
 
-function SchemaField({ name, label, ...props }: { name: string; label: string; document: OpenApi; schema: JsonSchema }) {
+function SchemaField({
+  name,
+  label,
+  ...props
+}: {
+  name: string;
+  label: string;
+  document: OpenApi;
+  schema: JsonSchema;
+}) {
   const field = useField(name, { label, secret: props.schema.writeOnly });
   return <SchemaInput {...props} {...field} label={label} />;
 }

@@ -60,7 +60,9 @@ export function SchemaInput(unresolved: SchemaInputProps) {
   if (schema.oneOf) return <VariantInput {...props} />;
   switch (typeOf(schema)) {
     case "boolean":
-      return <Switch {...common} checked={value === true} onChange={(event) => onChange(event.currentTarget.checked)} />;
+      return (
+        <Switch {...common} checked={value === true} onChange={(event) => onChange(event.currentTarget.checked)} />
+      );
     case "integer":
     case "number":
       return (

@@ -95,7 +95,10 @@ type Entry = [string, unknown];
 const toMap = (entries: Entry[]) => Object.fromEntries(entries.filter(([key]) => key !== ""));
 
 export function MapInput(props: SchemaInputProps) {
-  const { document, schema: { additionalProperties } } = props;
+  const {
+    document,
+    schema: { additionalProperties },
+  } = props;
   const schema = resolve(document, isObject(additionalProperties) ? additionalProperties : {});
   // An object reorders numeric keys and cannot hold an empty or repeated key, so the rows are kept while editing.
   const [edited, setEdited] = useState<Entry[]>([]);
@@ -140,7 +143,8 @@ function matches(variant: JsonSchema, value: unknown): boolean {
 const TYPE_LABELS: Record<string, string> = { string: "Text", integer: "Number", boolean: "On or off", array: "List" };
 
 const variantLabel = (variant: JsonSchema) =>
-  variant.title ?? humanize(String(variant.enum?.[0] ?? variant.required?.[0] ?? TYPE_LABELS[typeOf(variant) ?? ""] ?? "Custom"));
+  variant.title ??
+  humanize(String(variant.enum?.[0] ?? variant.required?.[0] ?? TYPE_LABELS[typeOf(variant) ?? ""] ?? "Custom"));
 
 export function VariantInput(props: SchemaInputProps) {
   const { document, value, onChange } = props;

@@ -65,7 +65,11 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
   const isNarrowed = q !== "" || narrowing.some(chosen) || Boolean(onPrevious ?? onNext);
   const isUnused = rows?.length === 0 && !isNarrowed && !toolbar && !query.isPlaceholderData;
   const clear = () => setUrlParams(Object.fromEntries([...narrowing, "page"].map((name) => [key(name), null])));
-  const clearButton = <Button variant="default" onClick={clear}>Clear search</Button>;
+  const clearButton = (
+    <Button variant="default" onClick={clear}>
+      Clear search
+    </Button>
+  );
   return (
     <Card padding={0} className="table-card" aria-busy={query.isPlaceholderData}>
       {!isUnused && (search !== false || filters.length > 0 || toolbar || csv !== false) && (
@@ -116,7 +120,9 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
         <EmptyState icon={SearchX} title={onNext ? "No matches on this page" : "No matches"} action={clearButton} />
       )}
       {!!rows?.length && <Rows {...props} rows={rows} sort={sort} onSort={(next) => choose("sort", next)} />}
-      {rows && (rows.length > 0 || onPrevious || onNext) && <Pager shown={rows.length} {...{ total, onPrevious, onNext }} />}
+      {rows && (rows.length > 0 || onPrevious || onNext) && (
+        <Pager shown={rows.length} {...{ total, onPrevious, onNext }} />
+      )}
     </Card>
   );
 }

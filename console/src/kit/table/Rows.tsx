@@ -50,7 +50,17 @@ function Header<Row>({ column, sort, onSort }: { column: Column<Row> } & Sorting
   );
 }
 
-function BodyRow<Row>({ row, columns, href, open }: { row: Row; columns: Column<Row>[]; href?: string; open?: () => void }) {
+function BodyRow<Row>({
+  row,
+  columns,
+  href,
+  open,
+}: {
+  row: Row;
+  columns: Column<Row>[];
+  href?: string;
+  open?: () => void;
+}) {
   const navigate = useNavigate();
   const onClick = ({ target, currentTarget }: MouseEvent) => {
     // React also bubbles clicks from a cell's dialog, which is outside the row in the DOM.
@@ -60,8 +70,19 @@ function BodyRow<Row>({ row, columns, href, open }: { row: Row; columns: Column<
     else open?.();
   };
   const opener = (content: ReactNode) => {
-    if (href) return <Anchor component={Link} href={href} className="row-link">{content}</Anchor>;
-    return open ? <Anchor component="button" type="button" className="row-link" onClick={open}>{content}</Anchor> : content;
+    if (href)
+      return (
+        <Anchor component={Link} href={href} className="row-link">
+          {content}
+        </Anchor>
+      );
+    return open ? (
+      <Anchor component="button" type="button" className="row-link" onClick={open}>
+        {content}
+      </Anchor>
+    ) : (
+      content
+    );
   };
   return (
     <Table.Tr onClick={onClick} data-clickable={href || open ? true : undefined}>

@@ -1,0 +1,85 @@
+import { Button, Center, Text } from "@mantine/core";
+import { useState } from "react";
+import { type Schemas, api } from "../api";
+import { CopyField, FormDialog, QrCode, SecretField, Section, TextField, useAction, useForm } from "../kit";
+import { NO_PASSWORD_HINT } from "./NewPassword";
+
+type Body = Schemas["FactorBody"];
+
+const CODE_INPUT = { inputMode: "numeric", autoComplete: "one-time-code" } as const;
+
+function save({ code, present, ...rest }: Body) {
+  const body = { ...rest, code: code?.replaceAll(" ", ""), present: present?.replaceAll(" ", "") };
+  return api.put("/v1/session/second-factor", { body });
+}
+
+const PasswordField = () => (
+  <SecretField name="password" label="Your password" description={NO_PASSWORD_HINT} autoComplete="current-password" />
+);
+
+function SetUpDialog({ factor, onClose }: { factor: Schemas["SecondFactorView"]; onClose: () => void }) {
+  const form = useForm<Body>({
+    initial: { secret: factor.secret },
+    onSubmit: save,
+    success: "Two-factor authentication is on. Your next login asks for a code.",
+    onSuccess: onClose,
+  });
+  return (
+    <FormDialog form={form} title="Set up two-factor authentication" submitLabel="Turn on" onClose={onClose}>
+      <Text size="sm">Scan this QR code with an authenticator app, or enter the setup key there.</Text>
+      <Center>
+        <QrCode text={factor.uri} label="QR code for your authenticator app" />
+      </Center>
+      <CopyField label="Setup key" value={factor.secret} />
+      <TextField name="code" label="Authentication code" required {...CODE_INPUT} />
+      <PasswordField />
+      <TextField
+        name="present"
+        label="Code from your previous app"
+        description="Only needed if you replace an earlier setup."
+        {...CODE_INPUT}
+      />
+    </FormDialog>
+  );
+}
+
+function TurnOffDialog({ onClose }: { onClose: () => void }) {
+  const form = useForm<Body>({
+    initial: {},
+    onSubmit: save,
+    success: "Two-factor authentication is off.",
+    onSuccess: onClose,
+  });
+  return (
+    <FormDialog form={form} title="Turn off two-factor authentication" submitLabel="Turn off" onClose={onClose}>
+      <TextField name="present" label="Authentication code" required {...CODE_INPUT} />
+      <PasswordField />
+    </FormDialog>
+  );
+}
+
+export function SecondFactorSection() {
+  const [factor, setFactor] = useState<Schemas["SecondFactorView"]>();
+  const [isTurningOff, setTurningOff] = useState(false);
+  const start = useAction(() => api.post("/v1/session/second-factor"), { onSuccess: setFactor });
+  const actions = (
+    <>
+      <Button variant="default" loading={start.isPending} onClick={() => start.run()}>
+        Set up
+      </Button>
+      <Button variant="subtle" onClick={() => setTurningOff(true)}>
+        Turn off
+      </Button>
+    </>
+  );
+  return (
+    <Section
+      title="Two-factor authentication"
+      description="With it, each login also asks for a code from an authenticator app."
+      actions={actions}
+    >
+      {factor && <SetUpDialog factor={factor} onClose={() => setFactor(undefined)} />}
+      {isTurningOff && <TurnOffDialog onClose={() => setTurningOff(false)} />}
+    </Section>
+  );
+}

@@ -1,0 +1,26 @@
+// A reseller's customer with one item in each list, so that the lists have detail pages.
+
+import { api, makeTenant, unique } from "./cluster.ts";
+
+export async function makeSampleTenant() {
+  const name = unique("walk");
+  const rates = [{ prefix: "+1", per_minute: "0.01" }];
+  await api.put(`/v1/rate-decks/${name}`, { currency: "USD", rates });
+  await api.put(`/v1/plans/${name}`, { currency: "USD", monthly: "10.00" });
+  await api.put(`/v1/trunks/${name}`, { proxy: "127.0.0.1:9", prefixes: ["+999"] });
+  const account = { rate_deck: name, balance: "25.00" };
+  const reseller = await makeTenant({ account });
+  const tenant = await makeTenant({ name, account, reseller, dial_rules: { country: "1" }, recording: {} });
+  const digits = String(Number.parseInt(name.slice(-6), 16))
+    .padStart(8, "0")
+    .slice(-7);
+  const resources = {
+    "queues/support": { agents: ["101"] },
+    "rooms/board": {},
+    "flows/front-desk": { start: "goodbye", steps: { goodbye: { hangup: {} } } },
+    [`numbers/+1555${digits}`]: { to: { extension: "101" } },
+    [`devices/001565${name.slice(-6)}`]: { vendor: "yealink", extension: "101" },
+  };
+  for (const [path, body] of Object.entries(resources)) await api.put(`/v1/tenants/${tenant}/${path}`, body);
+  return { tenant, reseller };
+}

@@ -1,0 +1,190 @@
+// What all pages share: login, the tenant in the URL, search, lists, drafts, branding and the API reference.
+
+import { createHmac } from "node:crypto";
+import type { Page } from "@playwright/test";
+import { type Schemas, expect, makeUser, test, unique } from "../fixtures.ts";
+import { pageFaults } from "../support/inspect.ts";
+
+const PASSWORD = "walnut-ladder-93";
+
+/** The TOTP code (RFC 6238) of a base-32 secret, `offset` periods from now. */
+function totp(secret: string, offset = 0): string {
+  const bits = [...secret].map((c) => "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(c).toString(2).padStart(5, "0"));
+  const key = Buffer.from((bits.join("").match(/.{8}/g) ?? []).map((byte) => Number.parseInt(byte, 2)));
+  const counter = Buffer.alloc(8);
+  counter.writeUInt32BE(Math.floor(Date.now() / 30_000) + offset, 4);
+  const hash = createHmac("sha1", key).update(counter).digest();
+  return String((hash.readUInt32BE(hash.readUInt8(19) & 15) & 0x7fffffff) % 1_000_000).padStart(6, "0");
+}
+
+const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
+const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
+const heading = (page: Page) => page.getByRole("heading", { level: 1 });
+
+async function submitLogin(page: Page, email: string, password: string) {
+  await field(page, "E-mail address").fill(email);
+  await field(page, "Password").fill(password);
+  await button(page, "Log in").click();
+}
+
+async function chooseFromMenu(page: Page, item: string) {
+  await button(page, "Account menu").click();
+  await page.getByRole("menuitem", { name: item }).click();
+}
+
+test("a user logs in, turns on two-factor authentication, and then needs a code", async ({ page, makeTenant }) => {
+  const { email } = await makeUser("user", { tenant: await makeTenant(), user: { password: PASSWORD } });
+  await page.goto("/account");
+  await expect(heading(page)).toHaveText("Log in");
+  expect(await pageFaults(page)).toEqual([]);
+  await submitLogin(page, email, "not-the-password");
+  await expect(page.getByRole("alert")).toContainText("Wrong e-mail address");
+  await submitLogin(page, email, PASSWORD);
+
+  await button(page, "Set up").click();
+  const secret = await field(page, "Setup key").inputValue();
+  await field(page, "Your password").fill(PASSWORD);
+  await field(page, "Authentication code").fill(totp(secret));
+  await button(page, "Turn on").click();
+  await expect(page.getByText("Two-factor authentication is on")).toBeVisible();
+
+  await chooseFromMenu(page, "Log out");
+  await submitLogin(page, email, PASSWORD);
+  await field(page, "Authentication code").fill(totp(secret, 1));
+  await button(page, "Log in").click();
+  await expect(button(page, "Account menu")).toBeVisible();
+});
+
+test("a user sets a first password and logs in with it", async ({ page, logIn, makeTenant }) => {
+  const email = await logIn("user", { tenant: await makeTenant(), path: "/account" });
+  await field(page, "New password").fill("short");
+  await field(page, "Repeat password").fill("short");
+  await button(page, "Change password").click();
+  await expect(field(page, "New password")).toHaveAccessibleDescription(/New password has fewer than 10 characters/);
+  await field(page, "New password").fill(PASSWORD);
+  await field(page, "Repeat password").fill(PASSWORD);
+  await button(page, "Change password").click();
+  await submitLogin(page, email, PASSWORD);
+  await expect(heading(page)).toHaveText("My account");
+});
+
+test("a user who forgot the password sets a new one by link", async ({ page, api, makeTenant }) => {
+  const { email, url } = await makeUser("user", { tenant: await makeTenant() });
+  await page.goto("/");
+  await button(page, "Forgot your password?").click();
+  await field(page, "E-mail address").fill(email);
+  await button(page, "Send reset link").click();
+  await expect(heading(page)).toHaveText("Check your e-mail");
+
+  // An invitation returns the same kind of link that the e-mail carries.
+  const { link } = await api.post<{ link: string }>(`${url}/invitation`);
+  await page.goto(`/${new URL(link).hash}`);
+  await field(page, "New password").fill(PASSWORD);
+  await field(page, "Repeat password").fill("something-else-1");
+  await button(page, "Set password").click();
+  await expect(page.getByText("The passwords do not match.")).toBeVisible();
+  await field(page, "Repeat password").fill(PASSWORD);
+  await button(page, "Set password").click();
+  await submitLogin(page, email, PASSWORD);
+  await expect(button(page, "Account menu")).toBeVisible();
+});
+
+test("the chosen customer is in the header and the URL, and survives a reload", async ({ page, logIn, makeTenant }) => {
+  const [first, second] = [await makeTenant(), await makeTenant()];
+  await logIn("operator", { path: `/t/${first}/extensions` });
+  await button(page, `Switch customer: ${first}`).click();
+  await page.getByLabel("Find a customer").fill(second);
+  await page.getByRole("option", { name: second }).click();
+  await expect(page).toHaveURL(`/t/${second}/extensions`);
+  await page.reload();
+  await expect(button(page, `Switch customer: ${second}`)).toBeVisible();
+});
+
+test("the search box finds an extension by keyboard", async ({ page, api, logIn, makeTenant }) => {
+  const [tenant, name] = [await makeTenant(), unique("Zoe")];
+  await api.put(`/v1/tenants/${tenant}/extensions/230`, { name, password: PASSWORD });
+  await logIn("operator", { path: "/account" });
+  await page.keyboard.press("Control+k");
+  await page.getByRole("combobox", { name: "Search everything" }).fill(name);
+  await expect(page.getByRole("option", { name })).toBeVisible();
+  await page.keyboard.press("Enter");
+  await expect(page).toHaveURL(`/t/${tenant}/extensions/230`);
+});
+
+test("a list pages, searches and exports beyond its first page", async ({ page, api, logIn, makeTenant }) => {
+  const tenant = await makeTenant();
+  const add = (n: number) =>
+    api.put(`/v1/tenants/${tenant}/extensions/${n}`, { name: `Seat ${n}`, password: PASSWORD });
+  await Promise.all(Array.from({ length: 60 }, (_, index) => add(200 + index)));
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions` });
+  await expect(page.getByText("50 of 62 results")).toBeVisible();
+  await button(page, "Next").click();
+  await expect(page.getByText("12 of 62 results")).toBeVisible();
+  await page.getByRole("searchbox").fill("Seat 259");
+  await page.reload();
+  await expect(page.getByText("1 result", { exact: true })).toBeVisible();
+  const download = page.waitForEvent("download");
+  await button(page, "Export CSV").click();
+  const csv = (await (await (await download).createReadStream()).toArray()).join("");
+  expect(csv.trim().split("\n").slice(1)).toEqual([expect.stringContaining("Seat 259")]);
+});
+
+test("a form asks before it is left, and restores its draft without secrets", async ({
+  page,
+  api,
+  logIn,
+  makeTenant,
+}) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions/101` });
+  await field(page, "Display name").fill("Ann Archer");
+  await page.getByRole("textbox", { name: /PIN/ }).first().fill("480913");
+  await page.getByRole("link", { name: "Call records" }).first().click();
+  await button(page, "Leave page").click();
+  await expect(heading(page)).toHaveText("Call records");
+  expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain("480913");
+  await page.goBack();
+  await expect(field(page, "Display name")).toHaveValue("Ann Archer");
+  await button(page, "Save").click();
+  const saved = () => api.get<Schemas["Extension"]>(`/v1/tenants/${tenant}/extensions/101`);
+  await expect.poll(saved).toMatchObject({ name: "Ann Archer" });
+});
+
+test("a reseller's customer sees the reseller's brand in readable colours", async ({
+  page,
+  api,
+  logIn,
+  makeTenant,
+}) => {
+  const rate_deck = unique("deck");
+  await api.put(`/v1/rate-decks/${rate_deck}`, { currency: "USD" });
+  const reseller = await makeTenant({ account: { rate_deck } });
+  const tenant = await makeTenant({ account: { rate_deck }, reseller });
+  await api.put(`/v1/tenants/${reseller}/brand`, { name: "Lemon Voice", color: "#ffee00" });
+  await logIn("tenant_admin", { tenant, path: "/account" });
+  await expect(page.getByRole("banner").getByRole("link", { name: "Lemon Voice" })).toBeVisible();
+  await expect(button(page, "Change password")).toHaveCSS("background-color", /^rgb\(\d+, \d+, 0\)$/);
+  expect(await pageFaults(page)).toEqual([]);
+});
+
+test("old, unknown and forbidden addresses lead somewhere", async ({ page, logIn, makeTenant }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant, path: "/tenant/devices" });
+  await expect(page).toHaveURL(`/t/${tenant}/phones`);
+  await page.goto("/no-such-page");
+  await expect(heading(page)).toHaveText("Page not found");
+  for (const forbidden of ["/trunks", "/t/another/extensions"]) {
+    await page.goto(forbidden);
+    await expect(heading(page)).toHaveText("No access");
+  }
+});
+
+test("the API reference needs no login, and has search and examples", async ({ page }) => {
+  await page.goto("/v1/docs");
+  await page.getByRole("searchbox", { name: "Search the API" }).fill("put extensions");
+  await page.getByRole("link", { name: "PUT /v1/tenants/{tenant}/extensions/{key}" }).click();
+  const operation = page.getByRole("region", { name: /Create or replace/ });
+  await expect(operation).toContainText(/curl -X PUT '.*\/v1\/tenants\/acme\/extensions\/101'/);
+  await expect(operation.getByText("speed_dials", { exact: true }).first()).toBeVisible();
+  expect(await pageFaults(page)).toEqual([]);
+});

@@ -1,0 +1,106 @@
+// Opens every page in each role's sidebar, its tabs, and the first detail page of each list.
+// By default the roles alternate between the colour schemes. CONSOLE_FULL=1 walks each role in both.
+
+import type { Page } from "@playwright/test";
+import type { Role } from "../../src/api/types.ts";
+import { expect, test } from "../fixtures.ts";
+import { overflowFaults, pageFaults, settled } from "../support/inspect.ts";
+import { makeSampleTenant } from "../support/sampleTenant.ts";
+
+const IS_FULL = process.env.CONSOLE_FULL === "1";
+const DESKTOP = { width: 1440, height: 900 };
+const PHONE = { width: 390, height: 844 };
+
+interface Walk {
+  role: Role;
+  scope: "provider" | "tenant";
+  /** The colour scheme of the quick run. Without one, only the full run has this walk. */
+  quick?: "light" | "dark";
+}
+
+const WALKS: Walk[] = [
+  { role: "operator", scope: "provider", quick: "light" },
+  { role: "operator", scope: "tenant" },
+  { role: "reseller", scope: "provider", quick: "dark" },
+  { role: "reseller", scope: "tenant" },
+  { role: "tenant_admin", scope: "tenant", quick: "light" },
+  { role: "supervisor", scope: "tenant", quick: "dark" },
+  { role: "user", scope: "tenant", quick: "light" },
+];
+
+async function inspect(page: Page): Promise<string[]> {
+  await settled(page);
+  const faults = await pageFaults(page);
+  await page.setViewportSize(PHONE);
+  faults.push(...(await overflowFaults(page)));
+  const { pathname, search } = new URL(page.url());
+  const name = `${pathname}${search}`;
+  if (IS_FULL) await page.screenshot({ path: test.info().outputPath(`${name.replace(/\W+/g, "-")}-390.png`) });
+  await page.setViewportSize(DESKTOP);
+  if (IS_FULL) await page.screenshot({ path: test.info().outputPath(`${name.replace(/\W+/g, "-")}.png`) });
+  return faults.map((fault) => `${name}: ${fault}`);
+}
+
+async function inspectTabs(page: Page): Promise<string[]> {
+  const faults = await inspect(page);
+  const tabs = page.getByRole("main").getByRole("tablist").first().getByRole("tab");
+  for (const tab of (await tabs.all()).slice(1)) {
+    await tab.click();
+    faults.push(...(await inspect(page)));
+  }
+  return faults;
+}
+
+/** Navigates as the console's links do, without loading the document again. */
+async function open(page: Page, path: string) {
+  await page.evaluate((to) => history.pushState(null, "", to), path);
+}
+
+const hrefs = (page: Page, selector: string) =>
+  page.locator(selector).evaluateAll((links) => links.map((link) => link.getAttribute("href") ?? ""));
+
+async function walk(page: Page): Promise<string[]> {
+  await settled(page);
+  const paths = new Set([...(await hrefs(page, "nav[aria-label=Main] [role=group] a")), "/account"]);
+  expect(paths.size, "pages in the sidebar").toBeGreaterThan(3);
+  const lists = new Set(paths);
+  const faults: string[] = [];
+  for (const path of paths) {
+    await open(page, path);
+    await settled(page);
+    const [detail] = await hrefs(page, "main a.row-link");
+    if (detail && lists.has(path)) paths.add(detail);
+    faults.push(...(await inspectTabs(page)));
+  }
+  return faults;
+}
+
+let sample: Awaited<ReturnType<typeof makeSampleTenant>>;
+test.beforeAll(async () => {
+  sample = await makeSampleTenant();
+});
+
+for (const { role, scope, quick } of WALKS) {
+  for (const colorScheme of (["light", "dark"] as const).filter((scheme) => IS_FULL || scheme === quick)) {
+    test(`${role} opens the ${scope} pages in ${colorScheme}`, async ({ page, logIn }) => {
+      test.slow();
+      const { tenant, reseller } = sample;
+      const user = { operator: {}, reseller: { tenant: reseller } }[role as string] ?? { tenant, extension: "101" };
+      const isVisitor = scope === "tenant" && !("extension" in user);
+      await page.emulateMedia({ colorScheme });
+      await logIn(role, { ...user, path: isVisitor ? `/t/${tenant}` : "/" });
+      expect(await walk(page)).toEqual([]);
+    });
+  }
+}
+
+test("the inspection finds each kind of fault", async ({ page }) => {
+  await page.setContent(`<main style="width: 2000px"><h1>Accounts</h1><div data-error>Refused</div>
+    <p>5f0c1d2e3a4b49c8a7d6e5f403122130</p><p>{"calls": 1}</p><p>rate_deck</p><p>NaN</p><button></button></main>`);
+  const faults = (await pageFaults(page)).join("\n");
+  for (const kind of ["error:", "raw id:", "JSON:", "API name:", "missing value:", "axe button-name", "wider than"]) {
+    expect(faults).toContain(kind);
+  }
+  await page.setContent("<main><h1>Accounts</h1></main>");
+  expect(await pageFaults(page)).toContain("the page is blank");
+});
