@@ -1,0 +1,88 @@
+// Shows how a call would be routed and rated, without placing it.
+
+import { Button, Text, Timeline } from "@mantine/core";
+import { Route } from "lucide-react";
+import { type Schemas, refresh, useGet, useTenant } from "../api";
+import { EmptyState, FieldRow, Form, Loaded, Page, PickerField, Section, StatusBadge, TextField } from "../kit";
+import { humanize, setUrlParams, useForm, useUrlState } from "../kit";
+import { causeOf } from "./causes";
+import { sipStatus } from "./sipCodes";
+
+const STEPS: Record<string, string> = {
+  block: "Fraud block",
+  cap: "Spend cap",
+  class: "Number class",
+  flow: "Call flow",
+  forward: "Call forwarding",
+  free: "Free minutes",
+  guest: "Hot desking",
+};
+
+const TARGETS: Record<string, string> = { flow: "call flow" };
+
+/** The API's text names settings as an apply file does. */
+const inWords = (text: string) =>
+  text
+    .replace("the `allow` setting of", "the list of allowed destinations of")
+    .replaceAll("`", "")
+    .replace(/\b[a-z]+(_[a-z]+)+\b/g, (name) => name.replaceAll("_", " "));
+
+function Result({ steps, decision: { outcome, target, cause, sip } }: Schemas["ExplainedView"]) {
+  const refusal = outcome === "refused" ? causeOf(cause ?? outcome) : undefined;
+  const title = refusal ? "The call would be refused" : `The call would go to ${TARGETS[outcome] ?? outcome} ${target ?? ""}`;
+  return (
+    <Section
+      title={title.trim()}
+      description={refusal && `${refusal.meaning}${sip ? ` The caller gets ${sipStatus(sip)}.` : ""}`}
+      actions={<StatusBadge tone={refusal ? "bad" : "good"}>{refusal?.label ?? "Routable"}</StatusBadge>}
+    >
+      <Timeline bulletSize={12} lineWidth={2} active={steps.length}>
+        {steps.map(({ step, found }, index) => (
+          <Timeline.Item key={index} title={STEPS[step] ?? humanize(step)} fz="sm">
+            <Text size="sm" c="dimmed">
+              {inWords(found)}
+            </Text>
+          </Timeline.Item>
+        ))}
+      </Timeline>
+    </Section>
+  );
+}
+
+export default function RouteTester() {
+  const tenant = useTenant();
+  const [[from], [to]] = [useUrlState("from"), useUrlState("to")];
+  const enabled = Boolean(from && to);
+  const result = useGet("/v1/tenants/{tenant}/explain", { path: { tenant }, query: { from, to }, enabled, live: false });
+  const form = useForm({
+    initial: { from, to },
+    onSubmit: async (values) => {
+      setUrlParams(values);
+      await refresh();
+    },
+  });
+  return (
+    <Page title="Route tester" width="narrow" description="See how a call would be routed and rated at this moment.">
+      <Section>
+        <Form form={form} submitLabel={false}>
+          <FieldRow>
+            <PickerField name="from" kind="extension" label="Calling extension" required />
+            <TextField name="to" label="Dialled number" placeholder="As the caller dials it" required />
+          </FieldRow>
+          <Button type="submit" loading={form.isSubmitting} ml="auto">
+            Test route
+          </Button>
+        </Form>
+      </Section>
+      {enabled ? (
+        <Loaded query={result}>{(explained) => <Result {...explained} />}</Loaded>
+      ) : (
+        <EmptyState
+          icon={Route}
+          title="Choose an extension and a number"
+          description="The test shows each check in order. It places no call and costs nothing."
+        />
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,92 @@
+// One call, active or ended: why it ended, its timeline, cost, quality, recording and SIP messages.
+
+import { Code, SimpleGrid } from "@mantine/core";
+import { SearchX } from "lucide-react";
+import { ApiError, useAll, useGet, useMay } from "../../api";
+import { DescriptionList, EmptyState, Loaded, Loading, Page, Section, useParam } from "../../kit";
+import { formatBytes, formatDateTime, formatDuration, humanize } from "../../kit";
+import { type Cdr, CustomerLink, Outcome, formatDelay, partyText } from "../display";
+import { CallState } from "../liveCall";
+import { scopedPath, useScope } from "../scope";
+import { sipStatus } from "../sipCodes";
+import { ActiveCall } from "./ActiveCall";
+import { CallRecordings } from "./CallRecordings";
+import { CallTimeline } from "./CallTimeline";
+import { Charges } from "./Charges";
+import { Quality } from "./Quality";
+import { SipTrace } from "./SipTrace";
+import { Summary } from "./Summary";
+import { decisiveAttempt } from "./diagnosis";
+
+function Details({ cdr, start }: { cdr: Cdr; start: string }) {
+  const isOperator = useMay()("GET /v1/cluster");
+  const tenant = useScope();
+  return (
+    <Section title="Details">
+      <DescriptionList
+        items={[
+          !tenant && { label: "Customer", value: <CustomerLink tenant={cdr.tenant} /> },
+          { label: "Started", value: formatDateTime(start) },
+          { label: "Direction", value: humanize(cdr.direction) },
+          { label: "Talk time", value: cdr.answer && formatDuration(cdr.billed_s) },
+          { label: "SIP code", value: cdr.sip_code ? sipStatus(cdr.sip_code) : undefined },
+          cdr.direction === "outbound" && { label: "Post-dial delay", value: formatDelay(cdr.pdd_ms) },
+          isOperator && { label: "Trunk", value: cdr.trunk },
+          isOperator && { label: "Node", value: cdr.epoch > 1 ? `${cdr.node}, after a takeover` : cdr.node },
+          !!cdr.media_bytes && { label: "Media", value: formatBytes(cdr.media_bytes) },
+          { label: "Call ID", value: <Code style={{ overflowWrap: "anywhere" }}>{cdr.call}</Code> },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function useCall(tenant: string | undefined, id: string) {
+  const may = useMay();
+  const path = { tenant: tenant ?? "", id };
+  const cdrs = useAll(tenant ? "/v1/tenants/{tenant}/cdrs" : "/v1/cdrs", { path, query: { call: id } });
+  // A list gives no error for a call that has ended.
+  const calls = useGet(tenant ? "/v1/tenants/{tenant}/calls" : "/v1/calls", {
+    path,
+    query: { filter: `id:${id}` },
+    enabled: Boolean(tenant) || may("GET /v1/calls"),
+  });
+  const attempts = cdrs.data?.toSorted((a, b) => a.attempt - b.attempt) ?? [];
+  return { cdrs, attempts, active: calls.data?.items.find((call) => call.id === id), isLoading: calls.isLoading };
+}
+
+const UNKNOWN = { icon: SearchX, title: "Call not found", description: "There is no record of a call with this ID." };
+
+export default function CallPage() {
+  const [tenant, id, may] = [useScope(), useParam("id"), useMay()];
+  const { cdrs, attempts, active, isLoading } = useCall(tenant, id);
+  const [first, decisive] = [attempts[0], active ? undefined : decisiveAttempt(attempts)];
+  const parties = active ?? first;
+  const isBadId = cdrs.error instanceof ApiError && cdrs.error.field === "call";
+  const withAudio = attempts.findLast((cdr) => cdr.answer && cdr.quality) ?? decisive;
+  const isOutbound = attempts.every((cdr) => cdr.direction === "outbound") && !active;
+  return (
+    <Page
+      title={parties ? `Call from ${partyText(parties.from)} to ${partyText(parties.to)}` : "Call"}
+      breadcrumbs={[{ label: "Call records", href: scopedPath(tenant, "cdrs") }]}
+      badge={active ? <CallState call={active} /> : decisive && <Outcome cdr={decisive} />}
+    >
+      {isBadId && <EmptyState {...UNKNOWN} />}
+      {!parties && !isBadId && (
+        <Loaded query={cdrs}>{() => (isLoading ? <Loading /> : <EmptyState {...UNKNOWN} />)}</Loaded>
+      )}
+      {active && <ActiveCall call={active} />}
+      {decisive && <Summary cdr={decisive} />}
+      {first && (
+        <SimpleGrid cols={{ base: 1, md: decisive ? 2 : 1 }} spacing="lg">
+          <CallTimeline attempts={attempts} />
+          {decisive && <Details cdr={decisive} start={first.start} />}
+        </SimpleGrid>
+      )}
+      {parties && may("GET /v1/sip/trace") && <SipTrace call={id} isOutbound={isOutbound} isLive={Boolean(active)} />}
+      {withAudio && <Quality cdr={withAudio} />}
+      {parties && <CallRecordings tenant={parties.tenant} call={id} />}
+      {attempts.map((cdr) => cdr.answer && (cdr.cost ?? cdr.carrier_cost) && <Charges key={cdr.id} cdr={cdr} />)}
+    </Page>
+  );
+}

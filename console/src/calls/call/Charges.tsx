@@ -1,0 +1,65 @@
+// What an attempt cost the customer and the provider, with a refund.
+
+import { Button } from "@mantine/core";
+import { useState } from "react";
+import { useAll, useGet } from "../../api";
+import { useManages } from "../../customers/account";
+import { EntryDialog } from "../../customers/page/EntryDialog";
+import { DescriptionList, Section, formatDuration, formatMoney, formatPhone } from "../../kit";
+import type { Cdr } from "../display";
+
+const EXACT = 6;
+
+/** The charge less the carrier's cost, or the reason why it is unknown. */
+function Margin({ cdr }: { cdr: Cdr }) {
+  const isForeign = cdr.carrier_currency !== cdr.currency;
+  const customer = useGet("/v1/tenants/{tenant}", { path: { tenant: cdr.tenant }, live: false }).data;
+  const rates = useAll("/v1/exchange-rates", { enabled: isForeign, live: false }).data;
+  if (!customer || (isForeign && !rates)) return formatMoney(null, null);
+  if (customer.reseller) return `See the ledger of the reseller ${customer.reseller}, which pays for this call`;
+  const rateOf = (name: string) => Number(rates?.find((one) => one.name === name)?.rate);
+  const [ours, theirs] = [cdr.currency, cdr.carrier_currency];
+  const rate = isForeign ? rateOf(`${theirs}-${ours}`) || 1 / rateOf(`${ours}-${theirs}`) : 1;
+  if (!rate) return `Needs an exchange rate from ${theirs} to ${ours}`;
+  return formatMoney(Number(cdr.cost ?? 0) - Number(cdr.carrier_cost) * rate, ours, EXACT);
+}
+
+export function Charges({ cdr }: { cdr: Cdr }) {
+  const [isRefunding, setRefunding] = useState(false);
+  const mayRefund = useManages(cdr.tenant) && Number(cdr.cost) > 0;
+  const { tariff, currency } = cdr;
+  const money = (amount?: string | null) => formatMoney(amount, currency, EXACT);
+  const refund = (
+    <Button variant="default" onClick={() => setRefunding(true)}>
+      Refund call
+    </Button>
+  );
+  return (
+    <Section title="Cost" description={`For the call to ${formatPhone(cdr.to)}.`} actions={mayRefund && refund}>
+      <DescriptionList
+        items={[
+          { label: "Charged", value: money(cdr.cost ?? "0") },
+          !!tariff && { label: "Rate", value: `${money(tariff.per_minute)} per minute for ${tariff.prefix}` },
+          !!tariff && { label: "Rate deck", value: tariff.rate_deck },
+          !!tariff && { label: "Billing increments", value: tariff.increments },
+          Number(tariff?.connect) > 0 && { label: "Connection fee", value: money(tariff?.connect) },
+          Number(tariff?.minimum) > 0 && { label: "Minimum charge", value: money(tariff?.minimum) },
+          !!tariff?.free_s && { label: "Covered by free minutes", value: formatDuration(tariff.free_s) },
+          !!cdr.carrier_cost && {
+            label: "Carrier cost",
+            value: formatMoney(cdr.carrier_cost, cdr.carrier_currency, EXACT),
+          },
+          !!cdr.carrier_cost && { label: "Margin", value: <Margin cdr={cdr} /> },
+        ]}
+      />
+      {isRefunding && (
+        <EntryDialog
+          tenant={cdr.tenant}
+          currency={currency}
+          entry={{ kind: "refund", cdr: cdr.id, amount: cdr.cost ?? "", reason: `Call to ${cdr.to}` }}
+          onClose={() => setRefunding(false)}
+        />
+      )}
+    </Section>
+  );
+}

@@ -1,0 +1,63 @@
+// The audio quality of a call in each direction.
+
+import { Text } from "@mantine/core";
+import type { Schemas } from "../../api";
+import { Section, SimpleTable, StatusBadge, formatNumber } from "../../kit";
+import { type Cdr, formatDelay, partyText } from "../display";
+
+interface Stream {
+  source: string;
+  /** Missing if no audio arrived, or if the CDR has only figures for both directions together. */
+  figures?: Schemas["StreamQualityView"] | null;
+  packets: number;
+}
+
+function streamsOf({ quality, ...cdr }: Cdr): Stream[] {
+  if (!quality) return [];
+  const { from_caller, from_callee, caller_packets, callee_packets } = quality;
+  const packets = caller_packets + callee_packets;
+  if (!from_caller && !from_callee && packets > 0) return [{ source: "Both parties", figures: quality, packets }];
+  return [
+    { source: `Caller: ${partyText(cdr.from, cdr.from_name)}`, figures: from_caller, packets: caller_packets },
+    { source: `Callee: ${partyText(cdr.to, cdr.to_name)}`, figures: from_callee, packets: callee_packets },
+  ];
+}
+
+/** The limits follow the user satisfaction bands of ITU-T G.107, Annex B. */
+function Rating({ figures, packets }: Stream) {
+  if (!figures) return packets === 0 && <StatusBadge tone="bad">No audio arrived</StatusBadge>;
+  if (figures.mos_x100 >= 403) return <StatusBadge tone="good">Good</StatusBadge>;
+  if (figures.mos_x100 >= 360) return <StatusBadge tone="warning">Fair</StatusBadge>;
+  return <StatusBadge tone="bad">Poor</StatusBadge>;
+}
+
+export function Quality({ cdr }: { cdr: Cdr }) {
+  if (!cdr.quality || !cdr.answer) {
+    const why = cdr.answer ? "This call has no RTP statistics." : "The call was not answered, so it has no audio.";
+    return <Section title="Audio quality" description={why} />;
+  }
+  return (
+    <Section title="Audio quality" description="Each party's audio, as it arrived at the server.">
+      <SimpleTable
+        label="Audio quality"
+        rows={streamsOf(cdr)}
+        rowKey={(stream) => stream.source}
+        columns={[
+          { header: "Audio from", cell: (stream) => stream.source },
+          { header: "Rating", cell: (stream) => <Rating {...stream} /> },
+          { header: "MOS", align: "right", cell: ({ figures }) => figures && (figures.mos_x100 / 100).toFixed(2) },
+          {
+            header: "Packet loss",
+            align: "right",
+            cell: ({ figures }) => figures && `${formatNumber(figures.loss_ppm / 10_000, 2)}%`,
+          },
+          { header: "Jitter", align: "right", cell: ({ figures }) => figures && formatDelay(figures.jitter_us / 1000) },
+          { header: "Packets", align: "right", cell: (stream) => formatNumber(stream.packets) },
+        ]}
+      />
+      <Text size="sm" c="dimmed">
+        The longest gap in the audio was {formatDelay(cdr.quality.longest_gap_ms)}.
+      </Text>
+    </Section>
+  );
+}

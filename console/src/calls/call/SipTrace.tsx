@@ -1,0 +1,46 @@
+// The SIP messages of a call, while the nodes still have them.
+
+import { Button, Text } from "@mantine/core";
+import { Download } from "lucide-react";
+import { saveFile, useGet } from "../../api";
+import { Loaded, Section } from "../../kit";
+import { Ladder } from "../ladder/Ladder";
+import type { SipMessage } from "../ladder/layout";
+
+const RETENTION = "Nodes keep SIP messages only in memory, and a busy node overwrites them within minutes.";
+
+const asText = (messages: SipMessage[]) =>
+  messages.map((m) => `${m.at} ${m.node} ${m.direction === "in" ? "from" : "to"} ${m.remote}\n${m.text}`).join("\n");
+
+export function SipTrace({ call, isOutbound, isLive }: { call: string; isOutbound: boolean; isLive: boolean }) {
+  // An ended call is not reloaded, so its messages stay on the page after the nodes drop them.
+  const trace = useGet("/v1/sip/trace", { query: { call }, live: isLive });
+  const messages = trace.data?.items ?? [];
+  const save = (
+    <Button
+      variant="default"
+      leftSection={<Download size={15} />}
+      onClick={() => saveFile(new Blob([asText(messages)], { type: "text/plain" }), `sip-${call}.txt`)}
+    >
+      Download
+    </Button>
+  );
+  if (trace.data && messages.length === 0) {
+    const advice = "To see them, repeat the call and open it at once.";
+    return <Section title="SIP ladder" description={`This call's messages have expired. ${RETENTION} ${advice}`} />;
+  }
+  return (
+    <Section title="SIP ladder" description="Select a message to read it." actions={trace.data && save}>
+      <Loaded query={trace}>
+        {({ items }) => (
+          <>
+            {!items.some(({ text }) => text.startsWith("INVITE ")) && (
+              <Text size="sm">The first messages have expired. {RETENTION}</Text>
+            )}
+            <Ladder messages={items} calleeTitle={isOutbound ? "Carrier" : "Callee"} />
+          </>
+        )}
+      </Loaded>
+    </Section>
+  );
+}

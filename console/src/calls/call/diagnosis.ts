@@ -1,0 +1,45 @@
+// Explains in words how a call ended.
+
+import { type Cause, causeOf } from "../causes";
+import type { Cdr } from "../display";
+import { carrierAdvice, sipStatus } from "../sipCodes";
+
+/** Attempts that end this close to the end of the call may have ended it. */
+const SAME_END_MS = 1_000;
+
+const isFailure = (cdr: Cdr) => causeOf(cdr.cause).tone === "failure";
+
+/** The attempt that decided the call. An earlier failure, such as of one phone of a ring group, does not. */
+export function decisiveAttempt(attempts: Cdr[]): Cdr | undefined {
+  const end = Math.max(...attempts.map((cdr) => Date.parse(cdr.end)));
+  const final = attempts.filter((cdr) => end - Date.parse(cdr.end) <= SAME_END_MS);
+  return final.findLast(isFailure) ?? final.findLast((cdr) => cdr.answer) ?? final.at(-1);
+}
+
+export interface Diagnosis extends Pick<Cause, "meaning" | "advice" | "remedy"> {
+  heading: string;
+}
+
+/** The causes that a carrier's final response leads to. */
+const CARRIER_CAUSES = ["unreachable", "failed", "forbidden", "unknown_number"];
+
+function carrierRefusal({ carriers = [], sip_code: code = 0 }: Cdr): Omit<Diagnosis, "heading"> {
+  const last = carriers.at(-1);
+  const subject = last ? `The carrier ${last.trunk}` : "The carrier";
+  // The CDR also has 408 for a carrier that sent no response.
+  const response = code === 408 ? "did not respond in time" : `refused the call with ${sipStatus(code)}`;
+  if (!last) {
+    const advice = "Check the number and call again. If the fault persists, give the call ID to your provider.";
+    return { meaning: `${subject} ${response}.`, advice };
+  }
+  const earlier = carriers.length > 1 ? `All ${carriers.length} carriers that were tried failed. ` : "";
+  return { meaning: `${earlier}${subject} ${response}.`, advice: carrierAdvice(code), remedy: "trunks" };
+}
+
+export function diagnose(cdr: Cdr): Diagnosis {
+  const cause = causeOf(cdr.cause);
+  if (cdr.answer) return { ...cause, heading: isFailure(cdr) ? "Why was this call cut off?" : "This call connected" };
+  if (!isFailure(cdr)) return { ...cause, heading: "Why was this call not answered?" };
+  const isFromCarrier = cdr.direction === "outbound" && cdr.trunk && CARRIER_CAUSES.includes(cdr.cause);
+  return { ...(isFromCarrier ? carrierRefusal(cdr) : cause), heading: "Why did this call fail?" };
+}

@@ -1,0 +1,38 @@
+// Cells that several call pages share.
+
+import { Text } from "@mantine/core";
+import type { Schemas } from "../api";
+import { NO_VALUE, StatusBadge, TextLink, formatNumber, formatPhone, tenantPath } from "../kit";
+import { causeOf } from "./causes";
+
+export type Cdr = Schemas["CdrView"];
+
+export function Party({ number, name }: { number: string; name?: string }) {
+  return (
+    <>
+      {number ? formatPhone(number) : "Anonymous"}
+      {name && name !== number && (
+        <Text span display="block" size="xs" c="dimmed">
+          {name}
+        </Text>
+      )}
+    </>
+  );
+}
+
+export const partyText = (number: string, name?: string) =>
+  name && name !== number ? `${name} (${formatPhone(number)})` : number ? formatPhone(number) : "Anonymous";
+
+export function toneOf({ cause, status }: Cdr) {
+  if (causeOf(cause).tone === "failure") return status === "answered" ? "warning" : "bad";
+  return status === "answered" ? "good" : "neutral";
+}
+
+export const Outcome = ({ cdr }: { cdr: Cdr }) => (
+  <StatusBadge tone={toneOf(cdr)}>{causeOf(cdr.cause).label}</StatusBadge>
+);
+
+export const CustomerLink = ({ tenant }: { tenant?: string | null }) =>
+  tenant ? <TextLink href={tenantPath(tenant)}>{tenant}</TextLink> : NO_VALUE;
+
+export const formatDelay = (ms?: number | null) => (ms === null || ms === undefined ? NO_VALUE : `${formatNumber(ms)} ms`);

@@ -1,0 +1,69 @@
+// Draws a SIP ladder. Each arrow is a button that shows the whole message below it.
+
+import { Code, Text } from "@mantine/core";
+import { type CSSProperties, useState } from "react";
+import classes from "./ladder.module.css";
+import { type Arrow, type Lane, layOut, type SipMessage } from "./layout";
+
+function Row({ arrow, lanes }: { arrow: Arrow; lanes: Lane[] }) {
+  const [isOpen, setOpen] = useState(false);
+  const { from, to, label, message } = arrow;
+  const percent = (count: number) => `${(100 * count) / lanes.length}%`;
+  return (
+    <>
+      <button
+        type="button"
+        className={classes.row}
+        aria-expanded={isOpen}
+        aria-label={`${label}, from ${lanes[from]?.title} to ${lanes[to]?.title}`}
+        onClick={() => setOpen(!isOpen)}
+      >
+        <span className={classes.time}>+{(arrow.offsetMs / 1000).toFixed(3)} s</span>
+        <span className={classes.track}>
+          <span
+            className={classes.arrow}
+            data-tone={arrow.tone}
+            data-heading={to > from ? "right" : "left"}
+            style={{ left: percent(Math.min(from, to) + 0.5), width: percent(Math.abs(to - from)) }}
+          >
+            <span className={classes.label}>{label}</span>
+          </span>
+        </span>
+      </button>
+      {isOpen && (
+        <div className={classes.message}>
+          <Text size="xs" c="dimmed" mb={4}>
+            {message.direction === "in" ? "Received from" : "Sent to"} {message.remote} over{" "}
+            {message.transport.toUpperCase()} at {message.at.slice(11, 23)} UTC
+          </Text>
+          <Code block>{message.text.trimEnd()}</Code>
+        </div>
+      )}
+    </>
+  );
+}
+
+export function Ladder({ messages, calleeTitle }: { messages: SipMessage[]; calleeTitle: string }) {
+  const { lanes, arrows } = layOut(messages, calleeTitle);
+  return (
+    <div className={classes.scroller}>
+      <div className={classes.ladder} style={{ "--lanes": lanes.length } as CSSProperties}>
+        <div className={classes.heads}>
+          {lanes.map((lane) => (
+            <div key={lane.key} className={classes.head}>
+              <Text size="sm" fw={600}>
+                {lane.title}
+              </Text>
+              <Text size="xs" c="dimmed">
+                {lane.address}
+              </Text>
+            </div>
+          ))}
+        </div>
+        {arrows.map((arrow, index) => (
+          <Row key={`${arrow.message.at} ${index}`} arrow={arrow} lanes={lanes} />
+        ))}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,34 @@
+// The state of an active call, and the button that ends it.
+
+import { type Schemas, api } from "../api";
+import { ConfirmButton, StatusBadge, formatDuration, humanize, useNow } from "../kit";
+import { partyText } from "./display";
+
+export type LiveCall = Schemas["CallView"];
+
+const STATES: Record<string, string> = { trying: "Connecting", answered: "Connected", held: "On hold" };
+
+export const CallState = ({ call: { state } }: { call: LiveCall }) => (
+  <StatusBadge tone={state === "answered" ? "good" : state === "held" ? "warning" : "info"}>
+    {STATES[state] ?? humanize(state)}
+  </StatusBadge>
+);
+
+export function Elapsed({ call }: { call: LiveCall }) {
+  return formatDuration((useNow() - Date.parse(call.answer ?? call.start)) / 1000);
+}
+
+export function HangUpButton({ call, size }: { call: LiveCall; size?: "xs" }) {
+  const path = { tenant: call.tenant, id: call.id };
+  return (
+    <ConfirmButton
+      size={size}
+      title="Hang up this call?"
+      message={`The call from ${partyText(call.from)} to ${partyText(call.to)} ends for both parties.`}
+      success="Call ended"
+      onConfirm={() => api.delete("/v1/tenants/{tenant}/calls/{id}", { path })}
+    >
+      Hang up
+    </ConfirmButton>
+  );
+}

@@ -1,0 +1,46 @@
+// The columns of a table of recordings, with the player in the row.
+
+import { Group } from "@mantine/core";
+import { type Schemas, api, apiUrl, download, useMay } from "../api";
+import { AudioPlayer, type Column, ConfirmButton, formatDateTime, formatDuration } from "../kit";
+import { DownloadButton } from "../customers/DownloadButton";
+import { partyText } from "./display";
+
+type Recording = Schemas["RecordingView"];
+
+const partiesOf = ({ legs }: Recording) => legs.map(({ number, name }) => partyText(number, name)).join(" and ");
+
+function Actions({ tenant, recording }: { tenant: string; recording: Recording }) {
+  const may = useMay();
+  const path = { tenant, id: recording.id };
+  const url = apiUrl("/v1/tenants/{tenant}/recordings/{id}/sound", { path });
+  const label = `recording of ${partiesOf(recording)}`;
+  const fileName = `recording-${recording.start.slice(0, 19).replaceAll(":", "-")}.wav`;
+  return (
+    <Group gap="xs" justify="flex-end">
+      <AudioPlayer url={url} label={label} />
+      <DownloadButton what={label} onDownload={() => download(url, fileName)}>
+        Download
+      </DownloadButton>
+      {may("DELETE /v1/tenants/{tenant}/recordings/{id}") && (
+        <ConfirmButton
+          size="xs"
+          title="Delete this recording?"
+          message={`The ${label} cannot be restored. The call record stays.`}
+          success="Recording deleted"
+          onConfirm={() => api.delete("/v1/tenants/{tenant}/recordings/{id}", { path })}
+        >
+          Delete
+        </ConfirmButton>
+      )}
+    </Group>
+  );
+}
+
+export const recordingColumns = (tenant: string): Column<Recording>[] => [
+  { header: "Time", sort: "start", cell: (one) => formatDateTime(one.start) },
+  { header: "Parties", cell: partiesOf },
+  { header: "Queue", sort: "queue", secondary: true, cell: (one) => one.queue },
+  { header: "Length", sort: "duration_s", align: "right", cell: (one) => formatDuration(one.duration_s) },
+  { header: "", cell: (one) => <Actions tenant={tenant} recording={one} /> },
+];

@@ -1,0 +1,76 @@
+// The CDRs of the provider, of a tenant, or of the user's own extension.
+
+import { Button } from "@mantine/core";
+import { History, SearchX } from "lucide-react";
+import { useSession } from "../../api";
+import { type Column, DataTable, Page, type TableFilter, setUrlParams } from "../../kit";
+import { formatDateTime, formatDuration, formatMoney, humanize } from "../../kit";
+import { CAUSE_OPTIONS } from "../causes";
+import { type Cdr, CustomerLink, Outcome, Party } from "../display";
+import { scopedPath, useScope } from "../scope";
+import { RecordFilters, useRecordQuery } from "./RecordFilters";
+
+const options = (...values: string[]) => values.map((value) => ({ value, label: humanize(value) }));
+
+const FILTERS: TableFilter[] = [
+  { field: "direction", label: "Direction", isParameter: true, options: options("inbound", "outbound", "internal") },
+  { field: "status", label: "Status", isParameter: true, options: options("answered", "not_answered") },
+  { field: "cause", label: "Result", isParameter: true, options: CAUSE_OPTIONS },
+];
+
+const NO_CALLS = {
+  icon: History,
+  title: "No calls found",
+  description: "A call appears here as soon as it has ended.",
+};
+
+const NO_MATCHES = {
+  icon: SearchX,
+  title: "No calls match these filters",
+  action: (
+    <Button variant="default" onClick={() => setUrlParams({ period: null, number: null, trunk: null })}>
+      Clear filters
+    </Button>
+  ),
+};
+
+function columnsOf(isProviderWide: boolean, isOperator: boolean): (Column<Cdr> | false)[] {
+  return [
+    { header: "Time", cell: (cdr) => formatDateTime(cdr.start) },
+    isProviderWide && { header: "Customer", cell: (cdr) => <CustomerLink tenant={cdr.tenant} /> },
+    { header: "From", cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
+    { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },
+    { header: "Direction", secondary: true, cell: (cdr) => humanize(cdr.direction) },
+    { header: "Result", cell: (cdr) => <Outcome cdr={cdr} /> },
+    isOperator && { header: "SIP code", secondary: true, cell: (cdr) => cdr.sip_code || undefined },
+    isOperator && { header: "Trunk", secondary: true, cell: (cdr) => cdr.trunk },
+    { header: "Talk time", sort: "billed_s", align: "right", cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s) },
+    { header: "Cost", sort: "cost", align: "right", secondary: true, cell: (cdr) => formatMoney(cdr.cost, cdr.currency) },
+  ];
+}
+
+export default function CallRecords() {
+  const tenant = useScope();
+  const { role } = useSession();
+  const query = useRecordQuery();
+  const description =
+    role === "user"
+      ? "The calls of your extension, newest first."
+      : "One record for each destination that a call tried, newest first. Open a call to see why it ended.";
+  return (
+    <Page title="Call records" description={description}>
+      <DataTable
+        list={tenant ? "/v1/tenants/{tenant}/cdrs" : "/v1/cdrs"}
+        label="Call records"
+        search="Part of a number or name"
+        query={query}
+        filters={FILTERS}
+        toolbar={<RecordFilters />}
+        columns={columnsOf(!tenant, role === "operator")}
+        rowKey={(cdr) => cdr.id}
+        rowHref={(cdr) => scopedPath(tenant, "calls", cdr.call)}
+        empty={Object.values(query).some(Boolean) ? NO_MATCHES : NO_CALLS}
+      />
+    </Page>
+  );
+}

@@ -1,0 +1,67 @@
+// The filters of the call records that the table does not have itself: period, number and trunk.
+
+import { Select, TextInput } from "@mantine/core";
+import { useDebouncedValue } from "@mantine/hooks";
+import { useMay, useSession } from "../../api";
+import { Picker, useNow, useUrlState } from "../../kit";
+import { useScope } from "../scope";
+import { PERIODS, boundsOf } from "./period";
+
+/** The API parameters that the filters in the URL stand for. */
+export function useRecordQuery() {
+  const [[period], [first], [last]] = [useUrlState("period"), useUrlState("first"), useUrlState("last")];
+  const [trunk] = useUrlState("trunk");
+  const [number] = useDebouncedValue(useUrlState("number")[0].trim(), 250);
+  const now = new Date(useNow(60_000));
+  return { ...boundsOf(period, now, first, last), number: number || undefined, trunk: trunk || undefined };
+}
+
+function DateInput({ name, label }: { name: string; label: string }) {
+  const [date, setDate] = useUrlState(name);
+  return <TextInput type="date" label={label} value={date} onChange={(event) => setDate(event.currentTarget.value)} />;
+}
+
+function NumberFilter() {
+  const [number, setNumber] = useUrlState("number");
+  const tenant = useScope();
+  if (useSession().role === "user") return null;
+  if (tenant) {
+    const input = { label: "", "aria-label": "Extension", placeholder: "Extension", w: 160 };
+    return <Picker kind="extension" {...input} value={number} onChange={(next) => setNumber(next ?? null)} />;
+  }
+  return (
+    <TextInput
+      w={160}
+      aria-label="Exact number"
+      placeholder="Exact number"
+      value={number}
+      onChange={(event) => setNumber(event.currentTarget.value)}
+    />
+  );
+}
+
+export function RecordFilters() {
+  const [period, setPeriod] = useUrlState("period");
+  const [trunk, setTrunk] = useUrlState("trunk");
+  const may = useMay();
+  const trunkInput = { label: "", "aria-label": "Trunk", placeholder: "Trunk", w: 160 };
+  return (
+    <>
+      <Select
+        w={160}
+        clearable
+        aria-label="Period"
+        placeholder="Period"
+        data={PERIODS}
+        value={period || null}
+        onChange={setPeriod}
+      />
+      {period === "custom" && <DateInput name="first" label="First day" />}
+      {period === "custom" && <DateInput name="last" label="Last day" />}
+      <NumberFilter />
+      {may("GET /v1/trunks") && (
+        <Picker kind="trunk" {...trunkInput} value={trunk} onChange={(next) => setTrunk(next ?? null)} />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,39 @@
+import { History, Mic, PhoneCall, Route, Wifi } from "lucide-react";
+import type { PageRoute } from "../shell/route";
+
+const records = {
+  load: () => import("./records/CallRecords"),
+  nav: { group: "calls", label: "Call records", icon: History, order: 10 },
+} as const;
+const live = {
+  load: () => import("./LiveCalls"),
+  nav: { group: "calls", label: "Live calls", icon: PhoneCall, order: 20, when: ({ role }) => role !== "user" },
+} satisfies Partial<PageRoute>;
+const registrations = {
+  load: () => import("./Registrations"),
+  nav: { group: "calls", label: "Registrations", icon: Wifi, order: 40 },
+} as const;
+const call = { load: () => import("./call/CallPage") };
+
+export const routes: PageRoute[] = [
+  { path: "/cdrs", needs: "GET /v1/cdrs", ...records },
+  { path: "/calls/:id", needs: "GET /v1/cdrs", ...call },
+  { path: "/live-calls", needs: "GET /v1/calls", ...live },
+  { path: "/registrations", needs: "GET /v1/registrations", ...registrations },
+  { path: "/t/:tenant/cdrs", needs: "GET /v1/tenants/{tenant}/cdrs", ...records },
+  { path: "/t/:tenant/calls/:id", needs: "GET /v1/tenants/{tenant}/cdrs", ...call },
+  { path: "/t/:tenant/live-calls", needs: "GET /v1/tenants/{tenant}/calls", ...live },
+  { path: "/t/:tenant/registrations", needs: "GET /v1/tenants/{tenant}/registrations", ...registrations },
+  {
+    path: "/t/:tenant/recordings",
+    needs: "GET /v1/tenants/{tenant}/recordings",
+    load: () => import("./Recordings"),
+    nav: { group: "calls", label: "Recordings", icon: Mic, order: 30 },
+  },
+  {
+    path: "/t/:tenant/route-tester",
+    needs: "GET /v1/tenants/{tenant}/explain",
+    load: () => import("./RouteTester"),
+    nav: { group: "calls", label: "Route tester", icon: Route, order: 50 },
+  },
+];

@@ -1,0 +1,130 @@
+// The provider's or the reseller's customers, their balances, and their fraud blocks.
+
+import { Button, Group } from "@mantine/core";
+import { Building2, Plus, ShieldCheck, Wallet } from "lucide-react";
+import { Link } from "wouter";
+import { type Schemas, useAll, useSession } from "../api";
+import { DataTable, Page, PageTabs, StatusBadge, formatMoney, formatNumber, tenantPath } from "../kit";
+import { type Customer, balanceTone } from "./account";
+import { BLOCK_COLUMNS } from "./blocks";
+
+const newCustomer = (
+  <Button component={Link} href="/customers/new" leftSection={<Plus size={16} />}>
+    New customer
+  </Button>
+);
+
+function Status(props: { customer: Customer; account?: Schemas["AccountView"]; isBlocked: boolean }) {
+  const { customer, account, isBlocked } = props;
+  const tone = account && balanceTone(account, customer);
+  return (
+    <Group gap={4}>
+      {isBlocked && <StatusBadge tone="bad">Fraud block</StatusBadge>}
+      {tone && <StatusBadge tone={tone}>{tone === "bad" ? "No credit" : "Low balance"}</StatusBadge>}
+      {!customer.account && <StatusBadge>Not charged</StatusBadge>}
+      {account && !tone && !isBlocked && <StatusBadge tone="good">Active</StatusBadge>}
+    </Group>
+  );
+}
+
+function Customers() {
+  const { role, tenant } = useSession();
+  const accounts = new Map(useAll("/v1/accounts").data?.map((account) => [account.tenant, account]));
+  const blocked = new Set(useAll("/v1/blocks").data?.map((block) => block.tenant));
+  const amount = (field: "balance" | "spent_this_month") => (customer: Customer) =>
+    formatMoney(accounts.get(customer.name ?? "")?.[field], customer.currency, 2);
+  const status = ({ name = "", ...customer }: Customer) => (
+    <Status customer={customer} account={accounts.get(name)} isBlocked={blocked.has(name)} />
+  );
+  return (
+    <DataTable
+      list="/v1/tenants"
+      label="Customers"
+      search="Name, domain or plan"
+      defaultSort="name"
+      query={{ filter: role === "reseller" ? `reseller:${tenant}` : undefined }}
+      csv={["name", "domain", "timezone", "currency", "reseller", "account.rate_deck", "account.plans"]}
+      rowKey={(customer) => customer.name}
+      rowHref={(customer) => tenantPath(customer.name ?? "")}
+      columns={[
+        { header: "Customer", sort: "name", cell: (customer) => customer.name },
+        { header: "Status", cell: status },
+        { header: "Plan", secondary: true, cell: (customer) => customer.account?.plans?.join(", ") },
+        role === "operator" && { header: "Reseller", sort: "reseller", secondary: true, cell: (one) => one.reseller },
+        { header: "Phones", sort: "registrations", align: "right", secondary: true, cell: (one) => formatNumber(one.registrations) },
+        { header: "Live calls", sort: "calls", align: "right", secondary: true, cell: (one) => formatNumber(one.calls) },
+        { header: "Spent this month", align: "right", cell: amount("spent_this_month") },
+        { header: "Balance", align: "right", cell: amount("balance") },
+      ]}
+      empty={{
+        icon: Building2,
+        title: "No customers yet",
+        description: "The wizard sets up a customer with its plan, credit, extensions and administrator.",
+        action: newCustomer,
+      }}
+    />
+  );
+}
+
+const AMOUNTS = [
+  ["Balance", "balance"],
+  ["Reserved", "reserved"],
+  ["Credit limit", "credit_limit"],
+  ["Spent today", "spent_today"],
+  ["Spent this month", "spent_this_month"],
+] as const;
+
+const Balances = () => (
+  <DataTable
+    id="balances"
+    list="/v1/accounts"
+    label="Balances"
+    search="Customer"
+    defaultSort="balance"
+    rowKey={(account) => account.tenant}
+    rowHref={(account) => tenantPath(account.tenant)}
+    columns={[
+      { header: "Customer", sort: "tenant", cell: (account) => account.tenant },
+      { header: "Rate deck", sort: "rate_deck", secondary: true, cell: (account) => account.rate_deck },
+      ...AMOUNTS.map(([header, field]) => ({
+        header,
+        sort: field,
+        align: "right" as const,
+        cell: (account: Schemas["BalanceView"]) => formatMoney(account[field], account.currency, 2),
+      })),
+    ]}
+    empty={{ icon: Wallet, title: "No accounts yet", description: "A customer that is charged for calls has a balance." }}
+  />
+);
+
+const Blocks = () => (
+  <DataTable
+    id="blocks"
+    list="/v1/blocks"
+    label="Fraud blocks"
+    search="Customer or extension"
+    defaultSort="-since"
+    rowKey={(block) => `${block.tenant} ${block.extension}`}
+    rowHref={(block) => tenantPath(block.tenant)}
+    columns={[{ header: "Customer", sort: "tenant", cell: (block) => block.tenant }, ...BLOCK_COLUMNS]}
+    empty={{
+      icon: ShieldCheck,
+      title: "No extension is blocked",
+      description: "Fraud detection blocks the outbound calls of an extension that reaches one of its thresholds.",
+    }}
+  />
+);
+
+export default function CustomerList() {
+  return (
+    <Page title="Customers" actions={newCustomer}>
+      <PageTabs
+        tabs={[
+          { value: "all", label: "All customers", content: <Customers /> },
+          { value: "balances", label: "Balances", content: <Balances /> },
+          { value: "blocks", label: "Fraud blocks", content: <Blocks /> },
+        ]}
+      />
+    </Page>
+  );
+}

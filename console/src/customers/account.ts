@@ -1,0 +1,46 @@
+// What the customer pages share: rights, amounts, number classes, and what may be assigned to an account.
+
+import { type Schemas, isProvider, useGet, useSession } from "../api";
+
+export type Customer = Schemas["Tenant"];
+export type Plan = Schemas["Plan"];
+
+/** Whether the user may change the customer and its balance. A reseller cannot do so for its own tenant. */
+export function useManages(tenant: string): boolean {
+  const { role, tenant: own } = useSession();
+  return role === "operator" || (role === "reseller" && tenant !== own);
+}
+
+/** The error of an optional amount. */
+export function amountError(amount: string | null | undefined, { signed = false } = {}): string | false {
+  if (!amount || (signed ? /^-?\d+(\.\d{1,6})?$/ : /^\d+(\.\d{1,6})?$/).test(amount)) return false;
+  return `Enter an amount such as ${signed ? "12.50 or -12.50" : "12.50"}, with a point before the decimals.`;
+}
+
+export const CLASS_OPTIONS = [
+  { value: "domestic", label: "Domestic" },
+  { value: "mobile", label: "Mobile" },
+  { value: "international", label: "International" },
+  { value: "premium", label: "Premium rate" },
+  { value: "satellite", label: "Satellite" },
+  { value: "high_risk", label: "High-risk countries" },
+];
+
+export const DEFAULT_CLASSES: Schemas["NumberClass"][] = ["domestic", "international", "mobile"];
+
+/** The rate decks and plans in a currency that the user may assign. */
+export function useOffers(currency: string | undefined) {
+  const { data } = useGet("/v1/offers", { enabled: isProvider(useSession()) });
+  const inCurrency = (offer: { currency?: string }) => offer.currency === currency;
+  return {
+    isLoaded: data !== undefined,
+    decks: data?.rate_decks.filter(inCurrency) ?? [],
+    plans: data?.plans.filter(inCurrency) ?? [],
+  };
+}
+
+export function balanceTone(account: Schemas["AccountView"], customer?: Customer): "bad" | "warning" | undefined {
+  const balance = Number(account.balance);
+  if (balance + Number(account.credit_limit) <= 0) return "bad";
+  return balance < Number(customer?.account?.warn_below ?? -Infinity) ? "warning" : undefined;
+}

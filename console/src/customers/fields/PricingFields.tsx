@@ -1,0 +1,51 @@
+// The rate deck and the plans of an account.
+
+import { useMay } from "../../api";
+import { MultiSelectField, SelectField, TextLink, formatMoney, formatNumber } from "../../kit";
+import { type Customer, type Plan, useOffers } from "../account";
+
+export function planSummary({ monthly, currency, free_minutes: minutes }: Plan): string {
+  const fee = `${formatMoney(monthly ?? 0, currency)} a month`;
+  return minutes ? `${fee}, ${formatNumber(minutes)} free minutes` : fee;
+}
+
+/** An operator may have assigned something that a reseller is not offered. It stays selectable. */
+export function withAssigned(offered: { value: string; label: string }[], assigned: (string | null | undefined)[]) {
+  const others = assigned.flatMap((name) => (name && !offered.some(({ value }) => value === name) ? [name] : []));
+  return [...offered, ...others.map((value) => ({ value, label: value }))];
+}
+
+export const nameOptions = (items: { name?: string }[]) => items.map(({ name = "" }) => ({ value: name, label: name }));
+
+export function PricingFields({ customer: { currency, account } }: { customer: Customer }) {
+  const { decks, plans, isLoaded } = useOffers(currency);
+  const may = useMay();
+  const planOptions = plans.map((plan) => ({ value: plan.name ?? "", label: `${plan.name} (${planSummary(plan)})` }));
+  const noDeck = (
+    <>
+      There is no rate deck in {currency}.{" "}
+      {may("GET /v1/rate-decks") ? <TextLink href="/rate-decks">Add a rate deck</TextLink> : "Ask your provider for one."}
+    </>
+  );
+  return (
+    <>
+      <SelectField
+        name="account.rate_deck"
+        label="Rate deck"
+        description={isLoaded && decks.length === 0 ? noDeck : "The prices of the customer's outbound calls."}
+        options={withAssigned(nameOptions(decks), [account?.rate_deck])}
+        required
+      />
+      <MultiSelectField
+        name="account.plans"
+        label="Plans"
+        description={
+          isLoaded && plans.length === 0
+            ? `There is no plan in ${currency}. Without a plan, the customer pays only for calls.`
+            : "A base plan and any add-ons. Without a plan, the customer pays only for calls."
+        }
+        options={withAssigned(planOptions, account?.plans ?? [])}
+      />
+    </>
+  );
+}

@@ -1,0 +1,118 @@
+// A customer at a glance. It is also the home page of the customer's administrator.
+
+import { Button, SimpleGrid } from "@mantine/core";
+import { useState } from "react";
+import { type Schemas, isProvider, useGet, useSession, useTenant } from "../../api";
+import { Loaded, Page, PageTabs, Stat, StatGrid, TextLink, formatMoney, plural, tenantPath } from "../../kit";
+import { InvoiceTable } from "../InvoiceTable";
+import { type Customer, balanceTone, useManages } from "../account";
+import { ENTRY_KINDS, EntryDialog, type EntryKind } from "./EntryDialog";
+import { Ledger } from "./Ledger";
+import { Notices } from "./Notices";
+import { NumbersCard } from "./NumbersCard";
+import { PlanCard } from "./PlanCard";
+import { Usage } from "./Usage";
+
+type Account = Schemas["AccountView"];
+
+function EntryButtons({ tenant, currency }: { tenant: string; currency: string }) {
+  const [open, setOpen] = useState<EntryKind>();
+  return (
+    <>
+      {(["adjustment", "refund", "top_up"] as const).map((kind) => (
+        <Button key={kind} variant={kind === "top_up" ? "filled" : "default"} onClick={() => setOpen(kind)}>
+          {ENTRY_KINDS[kind].verb}
+        </Button>
+      ))}
+      {open && <EntryDialog tenant={tenant} currency={currency} entry={{ kind: open }} onClose={() => setOpen(undefined)} />}
+    </>
+  );
+}
+
+function Figures({ customer, account }: { customer: Customer; account?: Account }) {
+  const { name = "", currency, calls, registrations } = customer;
+  const money = (amount?: string) => formatMoney(amount, currency, 2);
+  const terms = [
+    Number(account?.credit_limit) > 0 && `Credit limit ${money(account?.credit_limit)}`,
+    Number(account?.reserved) > 0 && `${money(account?.reserved)} reserved for live calls`,
+  ];
+  const tone = account && balanceTone(account, customer);
+  return (
+    <StatGrid>
+      {customer.account && (
+        <>
+          <Stat label="Balance" value={money(account?.balance)} tone={tone} hint={terms.filter(Boolean).join(" · ")} />
+          <Stat label="Spent today" value={money(account?.spent_today)} />
+          <Stat label="Spent this month" value={money(account?.spent_this_month)} />
+        </>
+      )}
+      <Stat
+        label="Live calls"
+        value={calls}
+        hint={<TextLink href={tenantPath(name, "registrations")}>{plural(registrations ?? 0, "registered phone")}</TextLink>}
+      />
+    </StatGrid>
+  );
+}
+
+function WhyNoInvoice({ customer: { name = "", account, timezone } }: { customer: Customer }) {
+  const manages = useManages(name);
+  if (account?.invoices) {
+    const zone = timezone?.replaceAll("_", " ");
+    return `The first invoice is issued when this month has ended (${zone} time), if the month has calls or plan fees.`;
+  }
+  if (!manages) return "Invoices are turned off for this account. Your provider can turn them on.";
+  return (
+    <>
+      This customer gets no invoices until you{" "}
+      <TextLink href={tenantPath(name, "settings")}>choose an invoice issuer</TextLink>.
+    </>
+  );
+}
+
+function Content({ customer, account }: { customer: Customer; account?: Account }) {
+  const { name: tenant = "", currency = "" } = customer;
+  const overview = (
+    <>
+      <Usage customer={customer} />
+      <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
+        <PlanCard customer={customer} />
+        <NumbersCard tenant={tenant} />
+      </SimpleGrid>
+    </>
+  );
+  const invoices = <InvoiceTable tenant={tenant} whyEmpty={<WhyNoInvoice customer={customer} />} />;
+  return (
+    <>
+      <Figures customer={customer} account={account} />
+      <Notices customer={customer} account={account} />
+      <PageTabs
+        tabs={[
+          { value: "overview", label: "Overview", content: overview },
+          !!customer.account && { value: "ledger", label: "Ledger", content: <Ledger {...{ tenant, currency }} /> },
+          { value: "invoices", label: "Invoices", content: invoices },
+        ]}
+      />
+    </>
+  );
+}
+
+export default function CustomerPage() {
+  const [tenant, session] = [useTenant(), useSession()];
+  const manages = useManages(tenant);
+  const customer = useGet("/v1/tenants/{tenant}", { path: { tenant } });
+  const { domain, timezone, reseller, account: terms } = customer.data ?? {};
+  const read = useGet("/v1/tenants/{tenant}/account", { path: { tenant }, enabled: Boolean(terms) });
+  const account = terms ? read.data : undefined;
+  const facts = [domain, timezone?.replaceAll("_", " "), session.role === "operator" && reseller && `Resold by ${reseller}`];
+  return (
+    <Page
+      title={tenant}
+      description={facts.filter(Boolean).join(" · ")}
+      breadcrumbs={isProvider(session) ? [{ label: "Customers", href: "/customers" }] : undefined}
+      actions={manages && account && <EntryButtons tenant={tenant} currency={account.currency} />}
+    >
+      <Loaded query={customer}>{(data) => <Content customer={data} account={account} />}</Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,58 @@
+// A top-up, refund or adjustment of an account.
+
+import { Text } from "@mantine/core";
+import { type Schemas, api, useGet } from "../../api";
+import { DescriptionList, FormDialog, MoneyField, TextField, formatMoney, toast, useForm } from "../../kit";
+import { amountError } from "../account";
+
+export const ENTRY_KINDS = {
+  top_up: { verb: "Top up", help: "Records a payment that the customer has made.", example: "Bank transfer 4711" },
+  refund: { verb: "Refund", help: "Credits a charge back to the customer's balance.", example: "Poor audio quality" },
+  adjustment: {
+    verb: "Adjust",
+    help: "Corrects the balance. A negative amount reduces it.",
+    example: "Payment recorded twice",
+  },
+};
+
+export type EntryKind = keyof typeof ENTRY_KINDS;
+
+interface Props {
+  tenant: string;
+  currency: string;
+  entry: Partial<Schemas["EntryBody"]> & { kind: EntryKind };
+  onClose: () => void;
+}
+
+export function EntryDialog({ tenant, currency, entry, onClose }: Props) {
+  const { verb, help, example } = ENTRY_KINDS[entry.kind];
+  const account = useGet("/v1/tenants/{tenant}/account", { path: { tenant } }).data;
+  const errorOf = (amount: string) =>
+    amountError(amount, { signed: entry.kind === "adjustment" }) || (Number(amount) === 0 && "The amount cannot be zero.");
+  const form = useForm({
+    initial: { amount: "", reason: "", ...entry },
+    validate: ({ amount }) => ({ amount: errorOf(amount) }),
+    onSubmit: (body) => api.post("/v1/tenants/{tenant}/ledger", { path: { tenant }, body }),
+    onSuccess: ({ balance }) => {
+      toast.success(`The balance of ${tenant} is ${formatMoney(balance, currency)}`);
+      onClose();
+    },
+  });
+  const { amount } = form.values;
+  const after = account && amount && !errorOf(amount) ? Number(account.balance) + Number(amount) : undefined;
+  return (
+    <FormDialog form={form} title={`${verb} ${tenant}`} submitLabel={verb} onClose={onClose}>
+      <Text size="sm" c="dimmed">
+        {help} A ledger entry cannot be changed afterwards.
+      </Text>
+      <MoneyField name="amount" label="Amount" currency={currency} required data-autofocus />
+      <TextField name="reason" label="Reason" description="The customer sees it in the ledger." placeholder={example} required />
+      <DescriptionList
+        items={[
+          { label: "Current balance", value: formatMoney(account?.balance, currency) },
+          { label: "New balance", value: formatMoney(after, currency) },
+        ]}
+      />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,60 @@
+// Every change of an account's balance.
+
+import { Text } from "@mantine/core";
+import { ReceiptText } from "lucide-react";
+import type { Schemas } from "../../api";
+import { DataTable, TextLink, formatDateTime, formatMoney, humanize, tenantPath } from "../../kit";
+
+type Entry = Schemas["LedgerEntryView"];
+
+const KINDS = [
+  { value: "top_up", label: "Top-up" },
+  { value: "call", label: "Call" },
+  { value: "refund", label: "Refund" },
+  { value: "adjustment", label: "Adjustment" },
+  { value: "invoice", label: "Monthly plan fees" },
+  { value: "opening", label: "Opening credit" },
+];
+
+function authorOf({ author }: Entry): string {
+  const [, kind, name = ""] = /^(\w+):(.*)$/.exec(author) ?? [];
+  if (kind === "user") return name;
+  return kind === "token" ? `API token ${name}` : "Automatic";
+}
+
+function Details({ tenant, entry: { reason, cdr } }: { tenant: string; entry: Entry }) {
+  return (
+    <>
+      {reason && `${reason} `}
+      {cdr && <TextLink href={tenantPath(tenant, "calls", cdr.split("-")[0])}>Show call</TextLink>}
+    </>
+  );
+}
+
+export function Ledger({ tenant, currency }: { tenant: string; currency: string }) {
+  const amount = ({ amount }: Entry) => (
+    <Text span inherit c={Number(amount) > 0 ? "var(--tone-good)" : undefined}>
+      {Number(amount) > 0 && "+"}
+      {formatMoney(amount, currency, 6)}
+    </Text>
+  );
+  return (
+    <DataTable
+      id="ledger"
+      list="/v1/tenants/{tenant}/ledger"
+      label="Ledger"
+      search="Reason or author"
+      filters={[{ field: "kind", label: "Type", options: KINDS }]}
+      rowKey={(entry) => entry.id}
+      columns={[
+        { header: "Time", cell: (entry) => formatDateTime(entry.time) },
+        { header: "Type", cell: ({ kind }) => KINDS.find(({ value }) => value === kind)?.label ?? humanize(kind) },
+        { header: "Details", cell: (entry) => (entry.reason || entry.cdr) && <Details tenant={tenant} entry={entry} /> },
+        { header: "By", secondary: true, cell: authorOf },
+        { header: "Amount", align: "right", cell: amount },
+        { header: "Balance", align: "right", cell: (entry) => formatMoney(entry.balance, currency, 6) },
+      ]}
+      empty={{ icon: ReceiptText, title: "No entries yet", description: "Each charge, top-up and refund appears here." }}
+    />
+  );
+}

@@ -1,0 +1,55 @@
+// What needs attention at a customer: credit, fraud blocks and faults in its configuration.
+
+import { Alert, List } from "@mantine/core";
+import { TriangleAlert } from "lucide-react";
+import { type Schemas, errorText, useAll, useGet } from "../../api";
+import { Section, SimpleTable, TextLink, tenantPath } from "../../kit";
+import { type Customer, balanceTone, useManages } from "../account";
+import { BLOCK_COLUMNS } from "../blocks";
+
+/** The API writes "extension acme/101: forward.no_answer names …". */
+const inWords = (warning: string, tenant: string) =>
+  errorText(warning.replaceAll(`${tenant}/`, "").replace(/(?<=[a-z])[._](?=[a-z])(?!\S*@)/g, " "));
+
+export function Notices({ customer, account }: { customer: Customer; account?: Schemas["AccountView"] }) {
+  const tenant = customer.name ?? "";
+  const manages = useManages(tenant);
+  const blocks = useAll("/v1/tenants/{tenant}/blocks", { path: { tenant } }).data ?? [];
+  const warnings = useGet("/v1/tenants/{tenant}/warnings", { path: { tenant }, live: false }).data?.warnings ?? [];
+  const tone = account && balanceTone(account, customer);
+  const icon = <TriangleAlert size={18} />;
+  return (
+    <>
+      {tone && (
+        <Alert color="yellow" role="status" icon={icon} title={tone === "bad" ? "No credit" : "Low balance"}>
+          {tone === "bad" ? "Paid calls are refused." : "Paid calls stop when the credit runs out."}{" "}
+          {manages ? "Top up the account." : "Ask your provider for a top-up."}
+        </Alert>
+      )}
+      {!customer.dial_rules?.emergency?.length && (
+        <Alert color="yellow" role="status" icon={icon} title="Emergency calls do not work">
+          The dial rules have no emergency numbers.{" "}
+          {manages ? (
+            <TextLink href={tenantPath(tenant, "settings")}>Add them in the settings</TextLink>
+          ) : (
+            "Ask your provider to add them."
+          )}
+        </Alert>
+      )}
+      {warnings.length > 0 && (
+        <Alert color="yellow" role="status" icon={icon} title="Some settings name numbers that do not exist">
+          <List size="sm" mah={160} style={{ overflowY: "auto" }} tabIndex={0}>
+            {warnings.map((warning) => (
+              <List.Item key={warning}>{inWords(warning, tenant)}</List.Item>
+            ))}
+          </List>
+        </Alert>
+      )}
+      {blocks.length > 0 && (
+        <Section title="Fraud blocks" description="These extensions can call only colleagues and emergency numbers.">
+          <SimpleTable label="Fraud blocks" rows={blocks} rowKey={(block) => block.extension} columns={BLOCK_COLUMNS} />
+        </Section>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,45 @@
+import { Button, Text } from "@mantine/core";
+import { Link } from "wouter";
+import { type Schemas, useGet } from "../../api";
+import { Loaded, Section, SimpleTable, formatPhone, plural, tenantPath } from "../../kit";
+
+const SHOWN = 5;
+const TARGETS: Record<string, string> = { extension: "Extension", flow: "Call flow", queue: "Queue", room: "Conference" };
+
+const targetOf = ({ to }: Schemas["Number"]) =>
+  Object.entries(to ?? {}).map(([kind, name]) => `${TARGETS[kind]} ${name}`)[0];
+
+/** The customer's first DIDs. Internal numbers have no plus sign. */
+export function NumbersCard({ tenant }: { tenant: string }) {
+  const dids = useGet("/v1/tenants/{tenant}/numbers", { path: { tenant }, query: { q: "+", limit: SHOWN } });
+  const manage = (
+    <Button component={Link} href={tenantPath(tenant, "numbers")} variant="default">
+      Manage numbers
+    </Button>
+  );
+  const total = dids.data?.total;
+  return (
+    <Section title="Phone numbers" description={total ? plural(total, "DID") : undefined} actions={manage}>
+      <Loaded query={dids}>
+        {({ items }) =>
+          items.length === 0 ? (
+            <Text size="sm" c="dimmed">
+              There is no DID yet. Without one, nobody can call in, and many carriers reject outbound calls.
+            </Text>
+          ) : (
+            <SimpleTable
+              label="Phone numbers"
+              rows={items}
+              rowKey={(one) => one.number}
+              rowHref={(one) => tenantPath(tenant, "numbers", one.number)}
+              columns={[
+                { header: "Number", cell: (one) => formatPhone(one.number) },
+                { header: "Goes to", cell: targetOf },
+              ]}
+            />
+          )
+        }
+      </Loaded>
+    </Section>
+  );
+}

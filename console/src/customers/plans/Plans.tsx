@@ -1,0 +1,73 @@
+import { Button } from "@mantine/core";
+import { Package, Plus } from "lucide-react";
+import { useState } from "react";
+import { api, useGet, useMay } from "../../api";
+import { type Column, ConfirmButton, DataTable, Loaded, Page, SimpleTable } from "../../kit";
+import { formatMoney, formatNumber, humanize } from "../../kit";
+import { CLASS_OPTIONS, type Plan } from "../account";
+import { FEATURES, NEW_PLAN, PlanDialog } from "./PlanDialog";
+
+const labels = (options: { value: string; label: string }[], values: string[] = []) =>
+  values.map((value) => options.find((one) => one.value === value)?.label ?? humanize(value)).join(", ");
+
+const COLUMNS: Column<Plan>[] = [
+  { header: "Plan", sort: "name", cell: (plan) => plan.name },
+  { header: "Monthly fee", sort: "monthly", align: "right", cell: (plan) => formatMoney(plan.monthly, plan.currency) },
+  { header: "Free minutes", sort: "free_minutes", align: "right", cell: (plan) => formatNumber(plan.free_minutes || null) },
+  { header: "Free to", secondary: true, cell: (plan) => (plan.free_minutes ? labels(CLASS_OPTIONS, plan.free_classes) : "") },
+  { header: "Paid features", secondary: true, cell: (plan) => labels(FEATURES, plan.features) },
+];
+
+const DESCRIPTION = "A plan has a monthly fee, and can include free minutes and paid features.";
+
+function DeletePlan({ name = "" }: Plan) {
+  return (
+    <ConfirmButton
+      size="xs"
+      title={`Delete the plan ${name}?`}
+      message="A plan can be deleted only while no customer has it."
+      success="Plan deleted"
+      onConfirm={() => api.delete("/v1/plans/{key}", { path: { key: name } })}
+    >
+      Delete
+    </ConfirmButton>
+  );
+}
+
+function ProviderPlans() {
+  const [open, setOpen] = useState<Plan>();
+  const add = (
+    <Button leftSection={<Plus size={16} />} onClick={() => setOpen(NEW_PLAN)}>
+      New plan
+    </Button>
+  );
+  return (
+    <Page title="Plans" description={DESCRIPTION} actions={add}>
+      <DataTable
+        list="/v1/plans"
+        label="Plans"
+        defaultSort="name"
+        rowKey={(plan) => plan.name}
+        onRowClick={setOpen}
+        columns={[...COLUMNS, { header: "", cell: (plan) => <DeletePlan name={plan.name} /> }]}
+        empty={{ icon: Package, title: "No plans yet", description: "Without a plan, a customer pays only for calls." }}
+      />
+      {open && <PlanDialog plan={open} onClose={() => setOpen(undefined)} />}
+    </Page>
+  );
+}
+
+function OfferedPlans() {
+  const empty = { icon: Package, title: "No plans yet", description: "Your provider has no plan in your currency." };
+  return (
+    <Page title="Plans" description={`${DESCRIPTION} Your provider defines the plans that you can assign.`}>
+      <Loaded query={useGet("/v1/offers")}>
+        {({ plans }) => <SimpleTable label="Plans" rows={plans} rowKey={(one) => one.name} columns={COLUMNS} empty={empty} />}
+      </Loaded>
+    </Page>
+  );
+}
+
+export default function Plans() {
+  return useMay()("GET /v1/plans") ? <ProviderPlans /> : <OfferedPlans />;
+}

@@ -1,0 +1,85 @@
+// A tenant's own settings. Its administrator can read them, and its provider or reseller can change them.
+
+import { Checkbox } from "@mantine/core";
+import { api, useGet, useMay, useSession, useTenant } from "../../api";
+import { FieldRow, Form, type FormErrors, Loaded, Page, PickerField, Section, TextField } from "../../kit";
+import { useField, useForm } from "../../kit";
+import { type Customer, amountError, useManages } from "../account";
+import { dialRuleErrors } from "../fields/DialRuleFields";
+import { DeleteCustomer } from "./DeleteCustomer";
+import { AccountSection, DialRulesSection, FraudSection, InvoicesSection } from "./sections";
+import { LimitsSection, RecordingSection } from "./sections";
+
+type Values = Customer & { isDomainConfirmed?: boolean };
+
+function errorsOf({ account, dial_rules: rules, domain, isDomainConfirmed }: Values, saved: Customer): FormErrors {
+  return {
+    isDomainConfirmed: domain !== saved.domain && !isDomainConfirmed && "Confirm this, or restore the domain.",
+    ...dialRuleErrors(rules),
+    "account.credit_limit": amountError(account?.credit_limit),
+    "account.warn_below": amountError(account?.warn_below, { signed: true }),
+    "account.spend_limits.daily": amountError(account?.spend_limits?.daily),
+    "account.spend_limits.monthly": amountError(account?.spend_limits?.monthly),
+    "account.spend_limits.extension_daily": amountError(account?.spend_limits?.extension_daily),
+    "account.guard.cost_per_hour": amountError(account?.guard?.cost_per_hour),
+  };
+}
+
+function DomainConfirmation() {
+  const { value = false, error, onChange } = useField<boolean>("isDomainConfirmed");
+  return (
+    <Checkbox
+      label="I understand that a new domain disconnects all phones, and that each extension needs a new SIP password."
+      error={error}
+      aria-invalid={Boolean(error)}
+      checked={value}
+      onChange={(event) => onChange(event.currentTarget.checked)}
+    />
+  );
+}
+
+function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
+  const readOnly = !useManages(tenant);
+  const isOperator = useSession().role === "operator";
+  const form = useForm<Values>({
+    initial: saved,
+    draft: `customer/${tenant}`,
+    validate: (values) => errorsOf(values, saved),
+    onSubmit: (values) => {
+      const body: Values = { ...values, isDomainConfirmed: undefined };
+      return api.put("/v1/tenants/{tenant}", { path: { tenant }, body });
+    },
+    success: "Settings saved",
+  });
+  const { domain, account, currency } = form.values;
+  return (
+    <Form form={form} readOnly={readOnly}>
+      <Section title="General">
+        <TextField name="domain" label="SIP domain" required />
+        {domain !== saved.domain && <DomainConfirmation />}
+        <FieldRow>
+          <PickerField name="timezone" kind="timeZone" label="Time zone" required />
+          <PickerField name="currency" kind="currency" label="Currency" disabled={!isOperator} required />
+        </FieldRow>
+      </Section>
+      <DialRulesSection {...{ form, saved, readOnly }} />
+      <AccountSection {...{ form, saved }} />
+      {account && <InvoicesSection />}
+      {account && <FraudSection currency={currency} />}
+      <LimitsSection />
+      <RecordingSection {...{ form, saved }} />
+    </Form>
+  );
+}
+
+export default function CustomerSettings() {
+  const [tenant, may] = [useTenant(), useMay()];
+  const customer = useGet("/v1/tenants/{tenant}", { path: { tenant } });
+  const description = useManages(tenant) ? undefined : "Only your provider can change these settings.";
+  return (
+    <Page title="Account settings" description={description} width="narrow">
+      <Loaded query={customer}>{(saved) => <SettingsForm tenant={tenant} saved={saved} />}</Loaded>
+      {customer.data && may("DELETE /v1/tenants/{tenant}") && <DeleteCustomer tenant={tenant} />}
+    </Page>
+  );
+}

@@ -1,0 +1,58 @@
+// Creates an API token, and shows its secret once.
+
+import { Button, Code, Modal, Stack, Text } from "@mantine/core";
+import { useState } from "react";
+import { ApiError, type Schemas, activeNode, api } from "../../api";
+import { CopyField, FormDialog, PickerField, SelectField, TextField, useForm } from "../../kit";
+
+const ACCESS = [
+  { value: "tenant_admin", label: "Administrator: change the whole phone system" },
+  { value: "supervisor", label: "Supervisor: see calls and queues" },
+  { value: "user", label: "User: one extension's calls and voicemail" },
+];
+
+function Secret({ tenant, token, onClose }: { tenant: string; token: string; onClose: () => void }) {
+  const example = `curl -H "Authorization: Bearer $TOKEN" \\\n  ${activeNode() || location.origin}/v1/tenants/${tenant}/cdrs`;
+  return (
+    <Modal opened size="lg" title="Copy your API token" onClose={onClose} closeOnClickOutside={false}>
+      <Stack>
+        <CopyField label="API token" description="It is shown only now. Store it like a password." value={token} />
+        <Text size="sm">A program sends the token with each request:</Text>
+        <Code block style={{ whiteSpace: "pre-wrap", overflowWrap: "anywhere" }}>
+          {example}
+        </Code>
+        <Button ml="auto" onClick={onClose}>
+          Done
+        </Button>
+      </Stack>
+    </Modal>
+  );
+}
+
+async function create(tenant: string, { id, role, extension }: Schemas["TokenBody"]) {
+  const body = role === "user" ? { id, extension } : { id, role };
+  try {
+    return await api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body });
+  } catch (error) {
+    const isTaken = error instanceof ApiError && error.status === 409 && error.message.includes("exists");
+    throw isTaken ? new ApiError(409, "is already in use", "id") : error;
+  }
+}
+
+export function NewTokenDialog({ tenant, onClose }: { tenant: string; onClose: () => void }) {
+  const [token, setToken] = useState<string>();
+  const form = useForm<Schemas["TokenBody"], Schemas["NewTokenView"]>({
+    initial: { role: "tenant_admin" },
+    validate: ({ id }) => ({ id: !/^[a-z0-9-]+$/.test(id ?? "") && "Use lower-case letters, digits and hyphens." }),
+    onSubmit: (values) => create(tenant, values),
+    onSuccess: (created) => setToken(created.token),
+  });
+  if (token) return <Secret tenant={tenant} token={token} onClose={onClose} />;
+  return (
+    <FormDialog form={form} title="New API token" submitLabel="Create token" onClose={onClose}>
+      <TextField name="id" label="Name" description="The audit log shows it." placeholder="crm-sync" required data-autofocus />
+      <SelectField name="role" label="Access" options={ACCESS} required />
+      {form.values.role === "user" && <PickerField name="extension" kind="extension" label="Extension" required />}
+    </FormDialog>
+  );
+}

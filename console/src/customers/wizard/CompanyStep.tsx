@@ -1,0 +1,73 @@
+import { Select, TextInput } from "@mantine/core";
+import { useSession } from "../../api";
+import { FieldRow, type FormState, PickerField, Section, TextField, useField } from "../../kit";
+import { COUNTRIES } from "../countries";
+import { rulesOf } from "../fields/DialRuleFields";
+import type { Answers } from "./values";
+
+const REGIONS = [
+  ...COUNTRIES.map(({ region, name }) => ({ value: region, label: name })).sort((a, b) => a.label.localeCompare(b.label)),
+  { value: "other", label: "Another country" },
+];
+
+/** A subdomain of the console's host, unless that is an IP address or has no domain. */
+function suggestedDomain(name = ""): string | undefined {
+  const parent = /\.[a-z]+$/i.test(location.hostname) ? location.hostname : "example";
+  return name ? `${name}.${parent}` : undefined;
+}
+
+function NameField({ form }: { form: FormState<Answers> }) {
+  const { value, error, onChange } = useField<string>("name", { label: "Customer name", required: true });
+  const rename = (typed: string) => {
+    const name = typed.toLowerCase().trimStart().replaceAll(" ", "-");
+    if (form.values.domain === suggestedDomain(value)) form.set("domain", suggestedDomain(name));
+    onChange(name);
+  };
+  return (
+    <TextInput
+      required
+      autoComplete="off"
+      label="Customer name"
+      description="Lower-case letters, digits and hyphens. It cannot be changed."
+      placeholder="corner-bakery"
+      disabled={form.values.created.length > 0}
+      error={error}
+      value={value ?? ""}
+      onChange={(event) => rename(event.currentTarget.value)}
+    />
+  );
+}
+
+export function CompanyStep({ form }: { form: FormState<Answers> }) {
+  const { value, error, onChange } = useField<string>("region", { label: "Country", required: true });
+  const isCurrencyFixed = useSession().role === "reseller" || form.values.created.length > 0;
+  const chooseCountry = (region: string | null) => {
+    const country = COUNTRIES.find((one) => one.region === region);
+    onChange(region ?? undefined);
+    form.set("dial_rules", country ? rulesOf(country) : { country: "" });
+    if (country) form.set("timezone", country.timezone);
+    if (country && !isCurrencyFixed) form.set("currency", country.currency);
+  };
+  return (
+    <Section title="Company">
+      <FieldRow>
+        <NameField form={form} />
+        <TextField name="domain" label="SIP domain" description="The customer's phones register with it." required />
+      </FieldRow>
+      <Select
+        required
+        searchable
+        label="Country"
+        description="The country suggests the time zone, the currency and the dial rules."
+        data={REGIONS}
+        error={error}
+        value={value ?? null}
+        onChange={chooseCountry}
+      />
+      <FieldRow>
+        <PickerField name="timezone" kind="timeZone" label="Time zone" required />
+        <PickerField name="currency" kind="currency" label="Currency" disabled={isCurrencyFixed} required />
+      </FieldRow>
+    </Section>
+  );
+}

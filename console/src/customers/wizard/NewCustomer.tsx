@@ -1,0 +1,38 @@
+import { Button } from "@mantine/core";
+import { useState } from "react";
+import { Link } from "wouter";
+import { useGet, useSession } from "../../api";
+import { Loaded, Page, tenantPath } from "../../kit";
+import { Created } from "./Created";
+import { Wizard } from "./Wizard";
+import type { Provisioned } from "./provision";
+
+const BREADCRUMBS = [{ label: "Customers", href: "/customers" }];
+
+export default function NewCustomer() {
+  const { role, tenant } = useSession();
+  const isReseller = role === "reseller";
+  const seller = useGet("/v1/tenants/{tenant}", { path: { tenant: tenant ?? "" }, enabled: isReseller, live: false });
+  const [result, setResult] = useState<Provisioned>();
+  if (result) {
+    const open = (
+      <Button component={Link} href={tenantPath(result.tenant)}>
+        Open customer
+      </Button>
+    );
+    return (
+      <Page title={`${result.tenant} is ready`} breadcrumbs={BREADCRUMBS} width="narrow" actions={open}>
+        <Created result={result} />
+      </Page>
+    );
+  }
+  return (
+    <Page title="New customer" breadcrumbs={BREADCRUMBS} width="narrow">
+      {isReseller ? (
+        <Loaded query={seller}>{(own) => <Wizard seller={own} onDone={setResult} />}</Loaded>
+      ) : (
+        <Wizard onDone={setResult} />
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,30 @@
+import { DescriptionList, Section, formatMoney } from "../../kit";
+import { EmergencyWarning } from "../fields/DialRuleFields";
+import { type Answers, toE164 } from "./values";
+
+export function Review({ answers }: { answers: Answers }) {
+  const { account, currency, dial_rules: rules, extensions, did, admin } = answers;
+  return (
+    <Section title="Review">
+      <DescriptionList
+        items={[
+          { label: "Customer name", value: answers.name },
+          { label: "SIP domain", value: answers.domain },
+          { label: "Time zone", value: answers.timezone?.replaceAll("_", " ") },
+          { label: "Rate deck", value: account?.rate_deck ?? "Calls are not charged" },
+          !!account && { label: "Plans", value: account.plans?.join(", ") },
+          !!account && { label: "Opening credit", value: formatMoney(account.balance ?? 0, currency) },
+          !!account && { label: "Credit limit", value: formatMoney(account.credit_limit ?? 0, currency) },
+          !!account && { label: "Invoices", value: account.invoices ? `From ${account.invoices.issuer}` : "None" },
+          !!answers.reseller && { label: "Reseller", value: answers.reseller },
+          { label: "Country code", value: `+${rules?.country}` },
+          { label: "Emergency numbers", value: rules?.emergency?.join(", ") },
+          { label: "Extensions", value: extensions.map(({ number, name = "" }) => `${number} ${name}`.trim()).join(", ") },
+          { label: "Phone number", value: did && `${toE164(did)}, rings ${answers.didTarget}` },
+          { label: "Administrator", value: admin.email },
+        ]}
+      />
+      {!rules?.emergency?.length && <EmergencyWarning />}
+    </Section>
+  );
+}

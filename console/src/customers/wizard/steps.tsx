@@ -1,0 +1,133 @@
+// The wizard's steps between the company and the review.
+
+import { ActionIcon, Button, Group, Switch } from "@mantine/core";
+import { Plus, Trash2 } from "lucide-react";
+import { useAll, useSession } from "../../api";
+import { FieldRow, type FormState, MoneyField, PickerField, Section, SelectField, TextField } from "../../kit";
+import { DialRuleFields } from "../fields/DialRuleFields";
+import { InvoiceFields } from "../fields/InvoiceFields";
+import { PricingFields } from "../fields/PricingFields";
+import { type Answers, extensionPart } from "./values";
+
+interface StepProps {
+  form: FormState<Answers>;
+}
+
+export function BillingStep({ form }: StepProps) {
+  const { account, currency, created } = form.values;
+  const isOperator = useSession().role === "operator";
+  const setCharged = (isCharged: boolean) => {
+    form.set("account", isCharged ? { rate_deck: "" } : undefined);
+    form.set("reseller", undefined);
+  };
+  return (
+    <Section title="Plan and credit" description="Outbound calls are prepaid. Internal and emergency calls are free.">
+      {isOperator && (
+        <Switch
+          label="Charge for calls"
+          description="A customer that is not charged has no balance, no spend limits and no fraud detection."
+          disabled={created.length > 0}
+          checked={Boolean(account)}
+          onChange={(event) => setCharged(event.currentTarget.checked)}
+        />
+      )}
+      {account && (
+        <>
+          <PricingFields customer={form.values} />
+          <FieldRow>
+            <MoneyField name="account.balance" label="Opening credit" currency={currency} disabled={created.length > 0} />
+            <MoneyField name="account.credit_limit" label="Credit limit (overdraft)" currency={currency} />
+          </FieldRow>
+          <InvoiceFields />
+          {isOperator && <PickerField name="reseller" kind="tenant" label="Reseller" placeholder="Direct customer" />}
+        </>
+      )}
+    </Section>
+  );
+}
+
+export const DialRulesStep = () => (
+  <Section title="Dial rules" description="The rules let users dial numbers as they do on any phone in their country.">
+    <DialRuleFields />
+  </Section>
+);
+
+export function ExtensionsStep({ form }: StepProps) {
+  const { extensions, created } = form.values;
+  const add = () => {
+    const highest = Math.max(0, ...extensions.map(({ number }) => Number(number) || 0));
+    form.set("extensions", [...extensions, { number: String((highest || 200) + 1) }]);
+  };
+  return (
+    <Section title="Extensions" description="Each extension gets a random SIP password, which the last page shows.">
+      {extensions.map(({ number }, index) => {
+        // A repeated number must stay editable.
+        const isFirst = extensions.findIndex((one) => one.number === number) === index;
+        const exists = isFirst && created.includes(extensionPart(number));
+        return (
+          <Group key={index} role="group" aria-label={`Extension ${index + 1}`} align="flex-start" wrap="nowrap" gap="xs">
+            <TextField name={`extensions.${index}.number`} label="Number" w={130} disabled={exists} required />
+            <TextField name={`extensions.${index}.name`} label="Name" flex={1} />
+            <ActionIcon
+              mt={25}
+              size="input-sm"
+              variant="default"
+              aria-label={`Remove extension ${number ?? ""}`}
+              disabled={exists}
+              onClick={() => form.set("extensions", extensions.toSpliced(index, 1))}
+            >
+              <Trash2 size={16} />
+            </ActionIcon>
+          </Group>
+        );
+      })}
+      <Button variant="default" mr="auto" leftSection={<Plus size={15} />} onClick={add}>
+        Add extension
+      </Button>
+    </Section>
+  );
+}
+
+/** A reseller moves one of its own DIDs to the customer. */
+function OwnDidField({ tenant, chosen, disabled }: { tenant: string; chosen?: string; disabled: boolean }) {
+  const numbers = useAll("/v1/tenants/{tenant}/numbers", { path: { tenant } }).data ?? [];
+  const dids = [...new Set([chosen ?? "", ...numbers.map(({ number = "" }) => number)])].filter((one) => one[0] === "+");
+  return (
+    <SelectField
+      clearable
+      name="did"
+      label="Phone number (DID)"
+      placeholder={dids.length > 0 ? "One of your own numbers" : "Ask your provider for numbers"}
+      disabled={disabled}
+      options={dids.map((value) => ({ value, label: value }))}
+    />
+  );
+}
+
+export function AccessStep({ form }: StepProps) {
+  const { extensions, created, did } = form.values;
+  const { role, tenant } = useSession();
+  const options = extensions.map(({ number = "", name }) => ({ value: number, label: name ? `${number} – ${name}` : number }));
+  const hasNumber = created.includes("number");
+  return (
+    <>
+      <Section title="Phone number" description="Optional. The number is also the caller ID of outbound calls.">
+        <FieldRow>
+          {role === "reseller" ? (
+            <OwnDidField tenant={tenant ?? ""} chosen={did} disabled={hasNumber} />
+          ) : (
+            <TextField name="did" label="Phone number (DID)" type="tel" placeholder="+442079460000" disabled={hasNumber} />
+          )}
+          <SelectField name="didTarget" label="Rings extension" options={options} />
+        </FieldRow>
+      </Section>
+      <Section title="Administrator" description="Optional. The administrator is invited by e-mail to choose a password.">
+        <FieldRow>
+          <TextField name="admin.name" label="Full name" />
+          <TextField name="admin.email" label="E-mail address" type="email" />
+        </FieldRow>
+        <SelectField name="admin.extension" label="Own extension" placeholder="No softphone" options={options} clearable />
+      </Section>
+    </>
+  );
+}
