@@ -1,0 +1,73 @@
+import { Button } from "@mantine/core";
+import { useDisclosure } from "@mantine/hooks";
+import { Plus, TableProperties } from "lucide-react";
+import { api, useAll } from "../../api";
+import { DataTable, FormDialog, Page, PickerField, TextField } from "../../kit";
+import { formatDate, plural, useForm, useNavigate } from "../../kit";
+import { badName } from "../checks";
+import { deckPath } from "../paths";
+import { type Deck, useVersions } from "./rates";
+
+const BLANK: Deck = {};
+
+function NewDeckDialog({ onClose }: { onClose: () => void }) {
+  const navigate = useNavigate();
+  const form = useForm({
+    initial: BLANK,
+    validate: ({ name }) => ({ name: badName(name) }),
+    onSubmit: (body) => api.create("/v1/rate-decks/{key}", { path: { key: body.name ?? "" }, body }),
+    success: "Rate deck created",
+    onSuccess: (deck) => navigate(deckPath(deck.name)),
+  });
+  return (
+    <FormDialog form={form} title="New rate deck" submitLabel="Create rate deck" onClose={onClose}>
+      <TextField name="name" label="Name" required placeholder="carrier-a" data-autofocus />
+      <PickerField name="currency" kind="currency" label="Currency" required />
+    </FormDialog>
+  );
+}
+
+function RateSource({ deck }: { deck: Deck }) {
+  const { query, current } = useVersions(deck.name);
+  if (current) return `${plural(current.rows, "prefix", "prefixes")}, effective ${formatDate(current.since)}`;
+  return query.data && (deck.rates?.length ? plural(deck.rates.length, "prefix", "prefixes") : "None");
+}
+
+export default function DeckList() {
+  const [isAdding, adding] = useDisclosure();
+  const { data: trunks = [] } = useAll("/v1/trunks", { live: false });
+  const trunksOf = (deck: Deck) => trunks.filter((trunk) => trunk.rate_deck === deck.name).map(({ name }) => name);
+  const add = (
+    <Button leftSection={<Plus size={16} />} onClick={adding.open}>
+      New rate deck
+    </Button>
+  );
+  return (
+    <Page title="Rate decks" description="What your carriers charge you, and what you charge customers." actions={add}>
+      <DataTable
+        list="/v1/rate-decks"
+        label="Rate decks"
+        search="Name or currency"
+        csv={["name", "currency", "markup.on", "markup.percent"]}
+        live={false}
+        pageSize={20}
+        rowKey={(deck) => deck.name}
+        rowHref={(deck) => deckPath(deck.name)}
+        columns={[
+          { header: "Name", sort: "name", cell: (deck) => deck.name },
+          { header: "Currency", sort: "currency", cell: (deck) => deck.currency },
+          { header: "Own rates", cell: (deck) => <RateSource deck={deck} /> },
+          { header: "Markup", cell: ({ markup }) => markup && `${Number(markup.percent)}% on ${markup.on}` },
+          { header: "Trunks", secondary: true, cell: (deck) => trunksOf(deck).join(", ") },
+        ]}
+        empty={{
+          icon: TableProperties,
+          title: "No rate decks yet",
+          description: "Create a rate deck, and then import a carrier's rate sheet or enter your own prices.",
+          action: add,
+        }}
+      />
+      {isAdding && <NewDeckDialog onClose={adding.close} />}
+    </Page>
+  );
+}

@@ -1,0 +1,52 @@
+import { Button } from "@mantine/core";
+import { Upload } from "lucide-react";
+import { Link } from "wouter";
+import { api, useGet } from "../../api";
+import { ConfirmButton, Loaded, Page, PageTabs, StatusBadge, useNavigate, useParam } from "../../kit";
+import { DECKS, deckPath } from "../paths";
+import { DeckSettings } from "./DeckSettings";
+import { RateTable } from "./RateTable";
+import { Versions } from "./Versions";
+
+export default function DeckPage() {
+  const name = useParam("name");
+  const navigate = useNavigate();
+  const query = useGet("/v1/rate-decks/{key}", { path: { key: name } });
+  const { currency, markup } = query.data ?? {};
+  const actions = query.data && (
+    <>
+      <ConfirmButton
+        title={`Delete rate deck ${name}?`}
+        message="Its rates are deleted with it. A deck that a trunk, a customer or another deck uses cannot be deleted."
+        success="Rate deck deleted"
+        onConfirm={() => api.delete("/v1/rate-decks/{key}", { path: { key: name } }).then(() => navigate(DECKS.href))}
+      >
+        Delete
+      </ConfirmButton>
+      <Button component={Link} href={`${deckPath(name)}/import`} leftSection={<Upload size={15} />}>
+        Import rate sheet
+      </Button>
+    </>
+  );
+  return (
+    <Page
+      title={name}
+      breadcrumbs={[DECKS]}
+      badge={currency && <StatusBadge>{currency}</StatusBadge>}
+      description={markup && `The rates of ${markup.on} plus ${Number(markup.percent)}%, and this deck's own rates.`}
+      actions={actions}
+    >
+      <Loaded query={query}>
+        {(deck) => (
+          <PageTabs
+            tabs={[
+              { value: "rates", label: "Rates", content: <RateTable name={name} deck={deck} /> },
+              { value: "versions", label: "Versions", content: <Versions name={name} /> },
+              { value: "settings", label: "Settings", content: <DeckSettings name={name} deck={deck} /> },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,50 @@
+import { Box } from "@mantine/core";
+import { api } from "../../api";
+import { FieldRow, Form, HoursField, PickerField, Section } from "../../kit";
+import { SwitchField, TagsField, TextField, useForm } from "../../kit";
+import type { Deck } from "./rates";
+
+function toBody(deck: Deck): Deck {
+  const hasPeak = deck.peak?.open?.length || deck.peak?.holidays?.length;
+  return { ...deck, markup: deck.markup?.on ? deck.markup : undefined, peak: hasPeak ? deck.peak : undefined };
+}
+
+export function DeckSettings({ name, deck }: { name: string; deck: Deck }) {
+  const form = useForm({
+    initial: deck,
+    draft: `rate-deck/${name}`,
+    validate: ({ markup }) => ({
+      "markup.percent": !!markup?.on && !/^\d+(\.\d+)?$/.test(markup.percent) && "Enter a percentage such as 20.",
+    }),
+    onSubmit: (edited) => api.put("/v1/rate-decks/{key}", { path: { key: name }, body: toBody(edited) }),
+    success: "Rate deck saved",
+  });
+  return (
+    <Box maw={820}>
+      <Form form={form}>
+        <Section title="Pricing">
+          <FieldRow>
+            <PickerField name="currency" kind="currency" label="Currency" required description="Prices are not converted." />
+          </FieldRow>
+          <SwitchField
+            name="below_cost"
+            label="Allow calls below cost"
+            description="Customers on this deck may call a number even if every carrier costs more than they pay."
+          />
+        </Section>
+        <Section title="Markup" description="Prices numbers from another deck, such as a carrier's, plus a percentage.">
+          <FieldRow>
+            <PickerField name="markup.on" kind="rateDeck" label="Base rate deck" placeholder="None" />
+            {form.values.markup?.on && (
+              <TextField name="markup.percent" label="Percentage" required inputMode="decimal" rightSection="%" />
+            )}
+          </FieldRow>
+        </Section>
+        <Section title="Peak hours" description="Outside these hours, a rate's off-peak price applies.">
+          <HoursField name="peak.open" label="Hours" description="In the calling customer's time zone." />
+          <TagsField name="peak.holidays" label="Holidays" description="A date such as 2030-04-19, or 12-25 every year." />
+        </Section>
+      </Form>
+    </Box>
+  );
+}

@@ -1,0 +1,57 @@
+import { Button } from "@mantine/core";
+import { Plus, TableProperties } from "lucide-react";
+import { useState } from "react";
+import { type Column, DataTable, formatDateTime } from "../../kit";
+import { destinationOf } from "../destination";
+import { PriceLookup } from "./PriceLookup";
+import { RateDialog } from "./RateDialog";
+import { CLASSES, type Deck, type Rate, formatFee, formatPrice, useVersions } from "./rates";
+
+const columns = (currency?: string): Column<Rate>[] => [
+  { header: "Prefix", cell: (rate) => rate.prefix },
+  { header: "Destination", cell: (rate) => destinationOf(rate.prefix) },
+  { header: "Class", secondary: true, cell: (rate) => rate.class && CLASSES[rate.class] },
+  { header: "Per minute", align: "right", cell: (rate) => formatPrice(rate.per_minute, currency) },
+  { header: "Off-peak", align: "right", secondary: true, cell: (rate) => formatPrice(rate.off_peak, currency) },
+  { header: "Connection fee", align: "right", secondary: true, cell: (rate) => formatFee(rate.connect, currency) },
+  { header: "Minimum", align: "right", secondary: true, cell: (rate) => formatFee(rate.minimum, currency) },
+  { header: "Increments", align: "right", cell: (rate) => rate.increments },
+];
+
+export function RateTable({ name, deck }: { name: string; deck: Deck }) {
+  const { query, current } = useVersions(name);
+  const [editing, setEditing] = useState<{ rate?: Rate }>();
+  // While an imported version is in effect, the deck's own rates price no call.
+  const isEditable = query.isSuccess && !current;
+  const versions = (query.data?.items ?? []).map(({ since }) => ({ value: since, label: formatDateTime(since) }));
+  const add = isEditable && (
+    <Button variant="default" leftSection={<Plus size={15} />} onClick={() => setEditing({})}>
+      Add rate
+    </Button>
+  );
+  return (
+    <>
+      <PriceLookup name={name} currency={deck.currency} />
+      <DataTable
+        key={current?.id}
+        list="/v1/rate-decks/{key}/rates"
+        path={{ key: name }}
+        label="Rates"
+        search="Prefix, such as +4420"
+        filters={versions.length > 0 ? [{ field: "at", label: "Version", options: versions, isParameter: true }] : []}
+        toolbar={add}
+        csv={false}
+        live={false}
+        columns={columns(deck.currency)}
+        rowKey={(rate) => rate.prefix}
+        onRowClick={isEditable ? (rate) => setEditing({ rate }) : undefined}
+        empty={{
+          icon: TableProperties,
+          title: "No rates yet",
+          description: "Import a rate sheet, or add rates one by one. A number without a rate cannot be called.",
+        }}
+      />
+      {editing && <RateDialog name={name} deck={deck} rate={editing.rate} onClose={() => setEditing(undefined)} />}
+    </>
+  );
+}

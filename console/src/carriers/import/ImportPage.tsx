@@ -1,0 +1,78 @@
+import { Button, Group, Stepper } from "@mantine/core";
+import { useRef, useState } from "react";
+import { useGet } from "../../api";
+import { Loaded, Page, plural, toast, useAction, useLeaveGuard, useNavigate, useParam } from "../../kit";
+import type { Deck } from "../decks/rates";
+import { DECKS, deckPath } from "../paths";
+import { ColumnsStep } from "./ColumnsStep";
+import { parsePairs } from "./mapping";
+import { PreviewStep } from "./PreviewStep";
+import { UploadStep } from "./UploadStep";
+import { type ImportJob, sendSheet, useReading } from "./useImport";
+
+const [UPLOAD, COLUMNS, PREVIEW] = [0, 1, 2];
+
+function Wizard({ name, deck }: { name: string; deck: Deck }) {
+  const navigate = useNavigate();
+  const [step, setStep] = useState(UPLOAD);
+  const pairs = parsePairs(deck.import_map ?? []);
+  const [job, setJob] = useState<ImportJob>({ deck: name, since: "", pairs, savesMapping: pairs.length > 0 });
+  const change = (changes: Partial<ImportJob>) => setJob((before) => ({ ...before, ...changes }));
+  const reading = useReading(job, step > UPLOAD);
+  const preview = reading.isFetching || reading.isError ? undefined : reading.data?.preview;
+  const isDone = useRef(false);
+  useLeaveGuard(() => step > UPLOAD && !isDone.current);
+  const apply = useAction(() => sendSheet(job, false), {
+    onSuccess: ({ rows }) => {
+      isDone.current = true;
+      toast.success(`${plural(rows, "rate")} imported`);
+      navigate(`${deckPath(name)}${job.since ? "?tab=versions" : ""}`);
+    },
+  });
+  return (
+    <>
+      <Stepper active={step} size="sm" allowNextStepsSelect={false} onStepClick={setStep}>
+        <Stepper.Step label="Upload" />
+        <Stepper.Step label="Map columns" />
+        <Stepper.Step label="Preview" />
+      </Stepper>
+      {step === UPLOAD && <UploadStep job={job} currency={deck.currency} onChange={change} />}
+      {step === COLUMNS && (
+        <Loaded query={reading.isError ? { ...reading, data: undefined } : reading}>
+          {(found) => <ColumnsStep job={job} reading={found} onChange={change} />}
+        </Loaded>
+      )}
+      {step === PREVIEW && preview && <PreviewStep preview={preview} job={job} currency={deck.currency} />}
+      <Group justify="flex-end" gap="xs">
+        <Button variant="default" onClick={() => (step > UPLOAD ? setStep(step - 1) : navigate(deckPath(name)))}>
+          {step > UPLOAD ? "Back" : "Cancel"}
+        </Button>
+        {step === UPLOAD && (
+          <Button disabled={!job.upload} onClick={() => setStep(COLUMNS)}>
+            Continue
+          </Button>
+        )}
+        {step === COLUMNS && (
+          <Button disabled={!preview} loading={reading.isFetching} onClick={() => setStep(PREVIEW)}>
+            Preview changes
+          </Button>
+        )}
+        {step === PREVIEW && (
+          <Button disabled={!preview} loading={apply.isPending} onClick={() => apply.run()}>
+            Apply rates
+          </Button>
+        )}
+      </Group>
+    </>
+  );
+}
+
+export default function ImportPage() {
+  const name = useParam("name");
+  const deck = useGet("/v1/rate-decks/{key}", { path: { key: name }, live: false });
+  return (
+    <Page title="Import rate sheet" breadcrumbs={[DECKS, { label: name, href: deckPath(name) }]} width="narrow">
+      <Loaded query={deck}>{(found) => <Wizard name={name} deck={found} />}</Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,53 @@
+import { Button, FileButton, Stack, Text, TextInput, ThemeIcon } from "@mantine/core";
+import { FileSpreadsheet } from "lucide-react";
+import type { DragEvent } from "react";
+import { randomHex } from "../../api";
+import { Section, formatBytes } from "../../kit";
+import classes from "../carriers.module.css";
+import type { ImportJob } from "./useImport";
+
+const FILE_TYPES = ".csv,.tsv,.txt,.xlsx,.xlsm,.zip,text/csv";
+
+interface Props {
+  job: ImportJob;
+  currency?: string;
+  onChange: (changes: Partial<ImportJob>) => void;
+}
+
+export function UploadStep({ job: { upload, since }, currency, onChange }: Props) {
+  const choose = (file?: File | null) => file && onChange({ upload: { id: randomHex(8), file } });
+  const drop = (event: DragEvent) => {
+    event.preventDefault();
+    choose(event.dataTransfer.files[0]);
+  };
+  // Browsers report no change when the same file is chosen again, as it is after the user has corrected it.
+  const inputProps = { onClick: ({ currentTarget }: { currentTarget: HTMLInputElement }) => (currentTarget.value = "") };
+  return (
+    <Section title="Rate sheet" description={`Prices must be in ${currency}. Nothing changes before the last step.`}>
+      <Stack className={classes.dropZone} align="center" gap={6} onDragOver={(e) => e.preventDefault()} onDrop={drop}>
+        <ThemeIcon variant="light" size={44} radius="xl">
+          <FileSpreadsheet size={22} />
+        </ThemeIcon>
+        <Text fw={600}>{upload?.file.name ?? "Drop the carrier's file here"}</Text>
+        <Text size="sm" c="dimmed">
+          {upload ? formatBytes(upload.file.size) : "CSV, XLSX or ZIP, up to 256 MiB"}
+        </Text>
+        <FileButton accept={FILE_TYPES} onChange={choose} inputProps={inputProps}>
+          {(props) => (
+            <Button variant="default" {...props}>
+              {upload ? "Choose another file" : "Choose file"}
+            </Button>
+          )}
+        </FileButton>
+      </Stack>
+      <TextInput
+        type="datetime-local"
+        label="Effective from"
+        description="In your time zone. If empty, the rates apply at once."
+        maw={360}
+        value={since}
+        onChange={(event) => onChange({ since: event.currentTarget.value })}
+      />
+    </Section>
+  );
+}

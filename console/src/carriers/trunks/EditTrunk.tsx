@@ -1,0 +1,41 @@
+import { api, useGet } from "../../api";
+import { Form, Loaded, Page, useForm, useNavigate, useParam } from "../../kit";
+import { TRUNKS, trunkPath } from "../paths";
+import { AdvancedSection, FormatSection, QualitySection } from "./advancedSections";
+import { type Trunk, toBody, validate } from "./model";
+import { AuthenticationSection, ConnectionSection, MediaSection, PresetSection, RoutingSection } from "./sections";
+
+function TrunkForm({ name, saved }: { name: string; saved: Trunk }) {
+  const navigate = useNavigate();
+  const close = () => navigate(trunkPath(name));
+  const form = useForm({
+    initial: saved,
+    draft: `trunk/${name}`,
+    validate: (trunk) => validate(trunk, saved),
+    onSubmit: (trunk) => api.put("/v1/trunks/{key}", { path: { key: name }, body: toBody(trunk) }),
+    success: "Trunk saved",
+    onSuccess: close,
+  });
+  return (
+    <Form form={form} onCancel={close}>
+      <ConnectionSection />
+      <AuthenticationSection hasPassword={Boolean(saved.auth)} />
+      <RoutingSection />
+      <MediaSection />
+      <PresetSection />
+      <FormatSection />
+      <QualitySection />
+      <AdvancedSection />
+    </Form>
+  );
+}
+
+export default function EditTrunk() {
+  const name = useParam("name");
+  const trunk = useGet("/v1/trunks/{key}", { path: { key: name } });
+  return (
+    <Page title="Edit trunk" breadcrumbs={[TRUNKS, { label: name, href: trunkPath(name) }]} width="narrow">
+      <Loaded query={trunk}>{(saved) => <TrunkForm name={name} saved={saved} />}</Loaded>
+    </Page>
+  );
+}

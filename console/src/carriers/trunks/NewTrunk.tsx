@@ -1,0 +1,30 @@
+import { api } from "../../api";
+import { Form, Page, useForm, useNavigate } from "../../kit";
+import { TRUNKS, trunkPath } from "../paths";
+import { type Trunk, toBody, validate } from "./model";
+import { AuthenticationSection, ConnectionSection, MediaSection, PresetSection, RoutingSection } from "./sections";
+
+const DEFAULTS: Trunk = { options_ping: "30s" };
+
+export default function NewTrunk() {
+  const navigate = useNavigate();
+  const form = useForm({
+    initial: DEFAULTS,
+    draft: "trunk/new",
+    validate,
+    onSubmit: (trunk) => api.create("/v1/trunks/{key}", { path: { key: trunk.name ?? "" }, body: toBody(trunk) }),
+    success: "Trunk added",
+    onSuccess: (trunk) => navigate(trunkPath(trunk.name)),
+  });
+  return (
+    <Page title="Add trunk" breadcrumbs={[TRUNKS]} width="narrow">
+      <Form form={form} submitLabel="Add trunk" onCancel={() => navigate(TRUNKS.href)}>
+        <PresetSection />
+        <ConnectionSection isNew />
+        <AuthenticationSection />
+        <RoutingSection />
+        <MediaSection />
+      </Form>
+    </Page>
+  );
+}

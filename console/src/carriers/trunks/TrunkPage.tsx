@@ -1,0 +1,106 @@
+import { Alert, Button, SimpleGrid } from "@mantine/core";
+import { Pencil, TriangleAlert } from "lucide-react";
+import { Link } from "wouter";
+import { api, useGet } from "../../api";
+import { formatPdd } from "../../dashboard/traffic";
+import { ConfirmButton, DescriptionList, Loaded, Page, Section, TextLink } from "../../kit";
+import { formatPercent, useNavigate, useParam } from "../../kit";
+import { TRUNKS, deckPath, trunkPath } from "../paths";
+import type { Trunk } from "./model";
+import { PRESETS } from "./presets";
+import { HealthBadge, RegistrationBadge, STATUS_POLL_MS } from "./status";
+import { authentication, channelUse, formatMos, outboundPrefixes } from "./status";
+import { RecentCalls, TrunkTraffic } from "./TrunkTraffic";
+
+function Problems({ trunk }: { trunk: Trunk }) {
+  const icon = <TriangleAlert size={18} />;
+  return (
+    <>
+      {trunk.registration_error && (
+        <Alert color="red" icon={icon} title="The trunk is not registered">
+          {trunk.registration_error} Inbound calls can fail. Tandem keeps trying, and tries at once when you change the
+          trunk.
+        </Alert>
+      )}
+      {Boolean(trunk.demoted) && (
+        <Alert color="yellow" icon={icon} title="Tandem tries this trunk last">
+          Its recent calls failed or missed a quality threshold. Three good calls restore the trunk.
+        </Alert>
+      )}
+    </>
+  );
+}
+
+function Health({ trunk }: { trunk: Trunk }) {
+  return (
+    <Section title="Health" description="From the last 20 outbound calls.">
+      <DescriptionList
+        items={[
+          { label: "Status", value: <HealthBadge trunk={trunk} /> },
+          { label: "Active calls", value: channelUse(trunk) },
+          { label: "Accepted by the carrier", value: formatPercent(trunk.accepted_percent) },
+          { label: "ASR", value: formatPercent(trunk.asr_percent) },
+          { label: "PDD", value: formatPdd(trunk.pdd_ms) },
+          { label: "MOS", value: formatMos(trunk.mos_x100) },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Settings({ trunk }: { trunk: Trunk }) {
+  const deck = trunk.rate_deck;
+  return (
+    <Section title="Settings">
+      <DescriptionList
+        items={[
+          { label: "Preset", value: PRESETS[trunk.preset ?? "e164"].label },
+          { label: "Authentication", value: authentication(trunk) },
+          { label: "Outbound prefixes", value: outboundPrefixes(trunk) },
+          { label: "Source addresses", value: trunk.from?.join(", ") || "None, so inbound calls are refused" },
+          { label: "Rate deck", value: deck && <TextLink href={deckPath(deck)}>{deck}</TextLink> },
+          { label: "Codecs", value: trunk.codecs?.join(", ") || "All" },
+        ]}
+      />
+    </Section>
+  );
+}
+
+export default function TrunkPage() {
+  const name = useParam("name");
+  const navigate = useNavigate();
+  const query = useGet("/v1/trunks/{key}", { path: { key: name }, every: STATUS_POLL_MS });
+  const actions = query.data && (
+    <>
+      <ConfirmButton
+        title={`Delete trunk ${name}?`}
+        message="New calls no longer use this trunk, and Tandem removes its registration. Its CDRs stay."
+        success="Trunk deleted"
+        onConfirm={() => api.delete("/v1/trunks/{key}", { path: { key: name } }).then(() => navigate(TRUNKS.href))}
+      >
+        Delete
+      </ConfirmButton>
+      <Button component={Link} href={`${trunkPath(name)}/edit`} leftSection={<Pencil size={15} />}>
+        Edit
+      </Button>
+    </>
+  );
+  const badge = query.data && <RegistrationBadge trunk={query.data} />;
+  return (
+    <Page title={name} description={query.data?.proxy} breadcrumbs={[TRUNKS]} badge={badge} actions={actions}>
+      <Loaded query={query}>
+        {(trunk) => (
+          <>
+            <Problems trunk={trunk} />
+            <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
+              <Health trunk={trunk} />
+              <Settings trunk={trunk} />
+            </SimpleGrid>
+            <TrunkTraffic name={name} />
+            <RecentCalls name={name} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,68 @@
+// A trunk's past calls.
+
+import { Button } from "@mantine/core";
+import { Phone } from "lucide-react";
+import { Link } from "wouter";
+import { causeOf } from "../../calls/causes";
+import { sipStatus } from "../../calls/sipCodes";
+import { Amounts } from "../../dashboard/Amounts";
+import { PeriodSwitch, usePeriod } from "../../dashboard/period";
+import { formatPdd, sum, useTraffic } from "../../dashboard/traffic";
+import { DataTable, Loaded, Section, Stat, StatGrid, formatDateTime, formatDuration } from "../../kit";
+import { formatNumber, formatPercent, formatPhone, humanize } from "../../kit";
+
+export function TrunkTraffic({ name }: { name: string }) {
+  const report = useTraffic("trunk", usePeriod());
+  return (
+    <Section title="Traffic" actions={<PeriodSwitch />}>
+      <Loaded query={report}>
+        {(rows) => {
+          const total = sum(rows.filter(({ key }) => key === name));
+          return (
+            <StatGrid>
+              <Stat label="Calls" value={formatNumber(total.attempts)} />
+              <Stat label="ASR" value={formatPercent(total.asr)} />
+              <Stat label="ACD" value={formatDuration(total.acd)} />
+              <Stat label="PDD" value={formatPdd(total.pdd)} />
+              <Stat label="Carrier cost" value={<Amounts amounts={total.cost} />} />
+            </StatGrid>
+          );
+        }}
+      </Loaded>
+    </Section>
+  );
+}
+
+export function RecentCalls({ name }: { name: string }) {
+  const all = (
+    <Button component={Link} href={`/cdrs?trunk=${encodeURIComponent(name)}`} variant="default" size="xs">
+      Search all calls
+    </Button>
+  );
+  return (
+    <Section title="Recent calls" actions={all}>
+      <DataTable
+        list="/v1/cdrs"
+        label="Recent calls"
+        query={{ trunk: name }}
+        search={false}
+        csv={false}
+        live={false}
+        pageSize={10}
+        rowKey={(cdr) => `${cdr.tenant}/${cdr.id}`}
+        rowHref={(cdr) => `/calls/${cdr.call}`}
+        columns={[
+          { header: "Time", cell: (cdr) => formatDateTime(cdr.start) },
+          { header: "Customer", secondary: true, cell: (cdr) => cdr.tenant },
+          { header: "Direction", secondary: true, cell: (cdr) => humanize(cdr.direction) },
+          { header: "From", cell: (cdr) => formatPhone(cdr.from) },
+          { header: "To", cell: (cdr) => formatPhone(cdr.to) },
+          { header: "Result", cell: (cdr) => causeOf(cdr.cause).label },
+          { header: "SIP response", secondary: true, cell: ({ sip_code }) => (sip_code ? sipStatus(sip_code) : null) },
+          { header: "Duration", align: "right", cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s) },
+        ]}
+        empty={{ icon: Phone, title: "No calls yet", description: "A call appears here after it has ended." }}
+      />
+    </Section>
+  );
+}

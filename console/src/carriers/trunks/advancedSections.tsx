@@ -1,0 +1,88 @@
+// The sections of the trunk form that fine-tune an existing trunk.
+
+import { NumberInput } from "@mantine/core";
+import { DurationField, FieldRow, HoursField, NumberField, SchemaFields, Section } from "../../kit";
+import { SelectField, TagsField, TextField, useField } from "../../kit";
+import { DID_LOCATIONS, FORWARDED_CALLER_IDS, FROM_USERS, IDENTITY_HEADERS, NUMBER_FORMATS } from "./presets";
+
+export function FormatSection() {
+  const override = { clearable: true, placeholder: "As the preset" };
+  return (
+    <Section title="Number formats and identity" description="Each setting overrides the preset.">
+      <FieldRow>
+        <SelectField name="called_format" label="Called number" options={NUMBER_FORMATS} {...override} />
+        <SelectField name="caller_format" label="Caller ID" options={NUMBER_FORMATS} {...override} />
+        <SelectField name="inbound_format" label="Inbound numbers" options={NUMBER_FORMATS} {...override} />
+        <SelectField name="identity_header" label="Identity header" options={IDENTITY_HEADERS} {...override} />
+        <SelectField name="from_user" label="User in From" options={FROM_USERS} {...override} />
+        <SelectField name="dialled_in" label="Location of the DID" options={DID_LOCATIONS} {...override} />
+        <SelectField name="shows" label="Caller ID of forwarded calls" options={FORWARDED_CALLER_IDS} />
+        <TextField name="number_prefix" label="Tech prefix" placeholder="None" />
+      </FieldRow>
+    </Section>
+  );
+}
+
+/** The API stores a MOS multiplied by 100. */
+function MosField() {
+  const { value, error, onChange } = useField<number | null>("expected.mos_x100", { label: "Minimum MOS" });
+  return (
+    <NumberInput
+      label="Minimum MOS"
+      description="From 1 to 4.5. A MOS of 3.5 is fair."
+      decimalScale={2}
+      allowNegative={false}
+      step={0.1}
+      error={error}
+      value={value ? value / 100 : ""}
+      onChange={(mos) => onChange(Math.round(Number(mos) * 100) || undefined)}
+    />
+  );
+}
+
+export function QualitySection() {
+  return (
+    <Section title="Quality thresholds" description="Tandem tries a trunk last while its recent calls miss one.">
+      <FieldRow>
+        <NumberField name="expected.answered_percent" label="Minimum ASR" description="In percent." max={100} />
+        <DurationField name="expected.rings_within" label="Maximum PDD" description="The time until the callee rings." />
+        <MosField />
+        <DurationField
+          name="expected.answers_after"
+          label="Minimum time to answer"
+          description="Detects false answer supervision (FAS)."
+        />
+      </FieldRow>
+    </Section>
+  );
+}
+
+export function AdvancedSection() {
+  return (
+    <Section title="Advanced">
+      <FieldRow>
+        <DurationField name="options_ping" label="OPTIONS ping interval" description="If empty, Tandem sends no pings." />
+        <DurationField
+          name="early_media"
+          label="Early media limit"
+          placeholder="30"
+          description="Two-way audio before the answer."
+        />
+        <TextField name="domain" label="SIP domain" description="If it differs from the proxy's host." />
+        <NumberField name="weight" label="Weight" min={1} description="The share among trunks of equal cost." />
+      </FieldRow>
+      <TagsField
+        name="brings"
+        label="Inbound DID prefixes"
+        description="If trunks share a source address, an inbound call belongs to the one that matches its DID."
+      />
+      <HoursField
+        name="hours.open"
+        label="Active hours"
+        description="In the calling customer's time zone. Without hours, the trunk takes calls at all times."
+      />
+      <TagsField name="hours.holidays" label="Holidays" description="A date such as 2030-04-19, or 12-25 every year." />
+      <SchemaFields schema="Trunk" only={["headers"]} />
+    </Section>
+  );
+}

@@ -1,0 +1,34 @@
+// What the trunk form checks and sends.
+
+import type { Schemas } from "../../api";
+import type { FormErrors } from "../../kit";
+import { badName } from "../checks";
+
+export type Trunk = Schemas["Trunk"];
+
+function badPrefix(prefixes: string[] = []) {
+  const bad = prefixes.find((prefix) => !/^\+\d{0,15}$/.test(prefix));
+  return bad !== undefined && `“${bad}” is not a prefix. A prefix is + and digits, such as +44.`;
+}
+
+/** `saved` is the stored trunk, whose password stays as long as the user name does. */
+export function validate(trunk: Trunk, saved?: Trunk): FormErrors {
+  const { auth, preset, called_format, caller_format, inbound_format } = trunk;
+  const needsUser = auth?.password || auth?.register || (trunk.from_user ?? preset ?? "").match(/^(username|account)/);
+  const needsPassword = auth?.username && auth.username !== saved?.auth?.username;
+  const isNational = [preset, called_format, caller_format, inbound_format].includes("national");
+  return {
+    name: badName(trunk.name) || (!saved && trunk.name === "new" && "Choose another name."),
+    "auth.username": !!needsUser && !auth?.username && "These settings need a user name.",
+    "auth.password": !!needsPassword && !auth?.password && "Enter the password for this user name.",
+    prefixes: badPrefix(trunk.prefixes),
+    brings: badPrefix(trunk.brings),
+    country: isNational && !trunk.country && "National numbers need the carrier's country.",
+  };
+}
+
+/** Leaves out the groups of settings that the user has emptied. */
+export function toBody(trunk: Trunk): Trunk {
+  const hasHours = trunk.hours?.open?.length || trunk.hours?.holidays?.length;
+  return { ...trunk, auth: trunk.auth?.username ? trunk.auth : undefined, hours: hasHours ? trunk.hours : undefined };
+}

@@ -1,0 +1,100 @@
+// The sections of the trunk form that every trunk needs.
+
+import { FieldRow, NumberField, PickerField, SecretField, Section } from "../../kit";
+import { SwitchField, TagsField, TextField } from "../../kit";
+import { PresetCards } from "./PresetCards";
+import { CODECS } from "./presets";
+
+export function PresetSection() {
+  return (
+    <Section title="Carrier type" description="Choose the preset that is closest to the carrier's specification.">
+      <PresetCards />
+      <FieldRow>
+        <PickerField
+          name="country"
+          kind="country"
+          label="Carrier's country"
+          description="Needed if the carrier uses national numbers or an international prefix."
+        />
+      </FieldRow>
+    </Section>
+  );
+}
+
+export function ConnectionSection({ isNew }: { isNew?: boolean }) {
+  return (
+    <Section title="Connection">
+      <FieldRow>
+        {isNew && <TextField name="name" label="Name" required placeholder="carrier-a" description="Shown in CDRs." />}
+        <TextField
+          name="proxy"
+          label="SIP proxy"
+          required
+          placeholder="sip:sip.carrier.example"
+          description="Add :PORT or ;transport=tcp if needed, or use sips: for TLS."
+        />
+        {!isNew && (
+          <TagsField name="backup_proxies" label="Backup proxies" description="Tried in order if the proxy fails." />
+        )}
+      </FieldRow>
+    </Section>
+  );
+}
+
+export function AuthenticationSection({ hasPassword }: { hasPassword?: boolean }) {
+  return (
+    <Section title="Authentication" description="Leave these fields empty if the carrier authenticates by IP address.">
+      <FieldRow>
+        <TextField name="auth.username" label="User name" />
+        <SecretField name="auth.password" label="Password" placeholder={hasPassword ? "Unchanged" : undefined} />
+      </FieldRow>
+      <SwitchField
+        name="auth.register"
+        label="Register with the carrier"
+        description="Tandem sends REGISTER, and the carrier delivers inbound calls to that contact."
+      />
+    </Section>
+  );
+}
+
+export function RoutingSection() {
+  return (
+    <Section title="Routing">
+      <TagsField
+        name="prefixes"
+        label="Outbound prefixes"
+        placeholder="+44"
+        description="The numbers that this trunk takes. Enter + for all numbers, or nothing for an inbound-only trunk."
+      />
+      <TagsField
+        name="from"
+        label="Source addresses"
+        placeholder="198.51.100.0/28"
+        description="The address alone authenticates an inbound call, so list only the carrier's own hosts."
+      />
+      <FieldRow>
+        <PickerField
+          name="rate_deck"
+          kind="rateDeck"
+          label="Rate deck"
+          description="The carrier's prices, for least-cost routing and margins."
+        />
+        <NumberField name="channels" label="Channels" placeholder="No limit" description="Concurrent calls." />
+      </FieldRow>
+    </Section>
+  );
+}
+
+export function MediaSection() {
+  return (
+    <Section title="Media">
+      <TagsField
+        name="codecs"
+        label="Codecs"
+        suggestions={CODECS}
+        description="In order of preference. Without any, all codecs are allowed."
+      />
+      <SwitchField name="srtp" label="Encrypt media with SRTP" description="Every proxy must use TLS." />
+    </Section>
+  );
+}

@@ -1,0 +1,9 @@
+import { NO_VALUE, formatMoney } from "../kit";
+import type { Money } from "./traffic";
+
+/** One line for each currency whose amount is known. */
+export function Amounts({ amounts }: { amounts: Money }) {
+  const known = Object.keys(amounts).filter((currency) => amounts[currency] !== null);
+  if (known.length === 0) return NO_VALUE;
+  return known.sort().map((currency) => <div key={currency}>{formatMoney(amounts[currency], currency)}</div>);
+}

@@ -1,0 +1,68 @@
+import { SimpleGrid, Text } from "@mantine/core";
+import { useGet, useMay } from "../api";
+import { Loaded, Page, Section, TextLink, plural } from "../kit";
+import { ClusterBadges, ClusterMap } from "../system/cluster/ClusterMap";
+import { CallsChart, MoneyChart } from "./charts";
+import { GettingStarted } from "./GettingStarted";
+import { PeriodSwitch, usePeriod } from "./period";
+import { Carriers, TopCustomers } from "./rankings";
+import { TopAlerts } from "./TopAlerts";
+import { useTraffic } from "./traffic";
+import { TrafficStats } from "./TrafficStats";
+
+function Now() {
+  const nodes = useGet("/v1/cluster").data?.nodes;
+  if (!nodes) return "\u00a0";
+  const total = (count: "calls" | "registrations") => nodes.reduce((sum, node) => sum + node[count], 0);
+  return (
+    <>
+      <TextLink href="/live-calls">{plural(total("calls"), "active call")}</TextLink> and{" "}
+      <TextLink href="/registrations">{plural(total("registrations"), "registered phone")}</TextLink>
+    </>
+  );
+}
+
+function Cluster() {
+  const query = useGet("/v1/cluster");
+  const actions = (
+    <>
+      {query.data && <ClusterBadges cluster={query.data} />}
+      <Text size="sm" ml="xs">
+        <TextLink href="/cluster">Manage nodes</TextLink>
+      </Text>
+    </>
+  );
+  return (
+    <Section title="Cluster" actions={actions}>
+      <Loaded query={query}>{(cluster) => <ClusterMap cluster={cluster} />}</Loaded>
+    </Section>
+  );
+}
+
+export default function Dashboard() {
+  const isOperator = useMay()("GET /v1/cluster");
+  const period = usePeriod();
+  const traffic = useTraffic(period.step, period);
+  return (
+    <Page title="Dashboard" description={isOperator ? <Now /> : "Your customers' calls."} actions={<PeriodSwitch />}>
+      {isOperator && <GettingStarted />}
+      <TopAlerts />
+      <Loaded query={traffic}>
+        {(rows) => (
+          <>
+            <TrafficStats rows={rows} />
+            <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="lg">
+              <CallsChart rows={rows} period={period} />
+              <MoneyChart rows={rows} period={period} />
+            </SimpleGrid>
+          </>
+        )}
+      </Loaded>
+      <SimpleGrid cols={{ base: 1, lg: isOperator ? 2 : 1 }} spacing="lg">
+        {isOperator && <Carriers period={period} />}
+        <TopCustomers period={period} />
+      </SimpleGrid>
+      {isOperator && <Cluster />}
+    </Page>
+  );
+}

@@ -1,0 +1,87 @@
+import { Button, Text } from "@mantine/core";
+import { useLocalStorage } from "@mantine/hooks";
+import { ChevronRight, Circle, CircleCheck } from "lucide-react";
+import { Link } from "wouter";
+import { type ListPage, type Operation, useMay, useUrl } from "../api";
+import { Section } from "../kit";
+import classes from "./dashboard.module.css";
+
+interface Step {
+  title: string;
+  description: string;
+  href: string;
+  /** Undefined while it is not known. */
+  isDone?: boolean;
+}
+
+/** Whether a list has any item. A list that the role cannot read counts as filled. */
+function useHas(operation: Operation): boolean | undefined {
+  const enabled = useMay()(operation);
+  const { data } = useUrl<ListPage<unknown>>(`${operation.slice("GET ".length)}?limit=1`, { enabled, live: false });
+  return enabled ? data && data.items.length > 0 : true;
+}
+
+function useSteps(): Step[] {
+  return [
+    {
+      title: "Add a trunk",
+      description: "Connect a carrier, so that calls reach the PSTN.",
+      href: "/trunks/new",
+      isDone: useHas("GET /v1/trunks"),
+    },
+    {
+      title: "Create a rate deck",
+      description: "Import the carrier's rates, and set your own prices.",
+      href: "/rate-decks",
+      isDone: useHas("GET /v1/rate-decks"),
+    },
+    {
+      title: "Add a customer",
+      description: "Set up a plan, credit, extensions and a DID in one wizard.",
+      href: "/customers/new",
+      isDone: useHas("GET /v1/tenants"),
+    },
+    {
+      title: "Add a mail relay",
+      description: "Tandem sends invitations, voicemail and invoices by e-mail.",
+      href: "/settings",
+      isDone: useHas("GET /v1/mail-relays"),
+    },
+  ];
+}
+
+/** The first steps on a new cluster. It is shown until the cluster has a trunk, a rate deck and a customer. */
+export function GettingStarted() {
+  const steps = useSteps();
+  const [isHidden, setHidden] = useLocalStorage({ key: "getting-started-hidden", getInitialValueInEffect: false });
+  const isKnown = steps.every(({ isDone }) => isDone !== undefined);
+  if (isHidden || !isKnown || steps.slice(0, -1).every(({ isDone }) => isDone)) return null;
+  const done = steps.filter(({ isDone }) => isDone).length;
+  const hide = (
+    <Button size="xs" variant="default" onClick={() => setHidden("yes")}>
+      Hide
+    </Button>
+  );
+  return (
+    <Section title="Get started" description={`${done} of ${steps.length} steps are done.`} actions={hide}>
+      <div>
+        {steps.map(({ title, description, href, isDone }) => (
+          <Link key={title} href={href} className={classes.row}>
+            {isDone ? (
+              <CircleCheck size={20} color="var(--tone-good)" role="img" aria-label="Done" />
+            ) : (
+              <Circle size={20} color="var(--mantine-color-dimmed)" />
+            )}
+            <Text span size="sm" flex={1}>
+              <b>{title}</b>
+              <Text span inherit display="block" c="dimmed">
+                {description}
+              </Text>
+            </Text>
+            <ChevronRight size={16} />
+          </Link>
+        ))}
+      </div>
+    </Section>
+  );
+}

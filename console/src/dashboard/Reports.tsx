@@ -1,0 +1,75 @@
+import { Group, Select, SimpleGrid } from "@mantine/core";
+import { ChartColumn } from "lucide-react";
+import { useMay } from "../api";
+import { Loaded, Page, Picker, UrlTable, setUrlParams, useParam, useUrlState } from "../kit";
+import { CallsChart, MoneyChart } from "./charts";
+import { PeriodPicker, usePeriod } from "./period";
+import { DIMENSIONS, reportColumns } from "./reportColumns";
+import { type Dimension, type TrafficRow, trafficUrl, useTraffic } from "./traffic";
+import { TrafficStats } from "./TrafficStats";
+
+/** The provider's traffic report, or in a tenant its usage report. */
+export default function Reports() {
+  const tenant = useParam("tenant");
+  const isUsage = tenant !== "";
+  const seesTrunks = useMay()("GET /v1/trunks") && !isUsage;
+  const isOffered = (by: string) => (by === "trunk" ? seesTrunks : by !== "tenant" || !isUsage);
+  const offered = (Object.keys(DIMENSIONS) as Dimension[]).filter(isOffered);
+  const [chosen] = useUrlState("by");
+  const [customer, setCustomer] = useUrlState("customer");
+  const by = offered.find((one) => one === chosen) ?? "day";
+  const period = usePeriod();
+  const scope = isUsage ? { tenant } : { customer };
+  const traffic = useTraffic(period.step, period, scope);
+  const description = isUsage
+    ? "Calls, minutes and charges. Days are in your browser's time zone."
+    : "Days are in your browser's time zone. The table has a separate row for each currency.";
+  return (
+    <Page title={isUsage ? "Usage" : "Reports"} description={description}>
+      <Group gap="sm" align="flex-start">
+        <PeriodPicker />
+        <Select
+          label="Group by"
+          w={160}
+          allowDeselect={false}
+          data={offered.map((value) => ({ value, label: DIMENSIONS[value].label }))}
+          value={by}
+          onChange={(next) => setUrlParams({ by: next, sort: null })}
+        />
+        {!isUsage && (
+          <Picker
+            kind="tenant"
+            label="Customer"
+            placeholder="All customers"
+            value={customer}
+            onChange={(next) => setCustomer(next ?? null)}
+          />
+        )}
+      </Group>
+      <Loaded query={traffic}>
+        {(rows) =>
+          rows.length > 0 && (
+            <>
+              <TrafficStats rows={rows} isUsage={isUsage} />
+              <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="lg">
+                <CallsChart rows={rows} period={period} />
+                <MoneyChart rows={rows} period={period} isUsage={isUsage} />
+              </SimpleGrid>
+            </>
+          )
+        }
+      </Loaded>
+      <UrlTable<TrafficRow>
+        key={by}
+        url={trafficUrl(by, period, scope)}
+        label={`${isUsage ? "Usage" : "Traffic"} by ${DIMENSIONS[by].label.toLowerCase()}`}
+        search={by === "tenant" || by === "trunk" ? "Name" : false}
+        defaultSort={by === "day" || by === "hour" ? "-key" : "-minutes"}
+        live={false}
+        columns={reportColumns(by, isUsage)}
+        rowKey={(row) => `${row.key}/${row.currency}`}
+        empty={{ icon: ChartColumn, title: "No calls in this period", description: "Choose a longer period." }}
+      />
+    </Page>
+  );
+}

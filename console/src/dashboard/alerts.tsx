@@ -1,0 +1,34 @@
+// How an alert is named, and which page resolves it.
+
+import { type Schemas, useGet } from "../api";
+import { trunkPath } from "../carriers/paths";
+import { StatusBadge, humanize, tenantPath } from "../kit";
+
+export type Alert = Schemas["AlertView"];
+
+const TITLES: Record<Alert["kind"], string> = {
+  no_quorum: "No quorum",
+  node_down: "Node down",
+  node_disk: "Disk problem",
+  trunk_down: "Trunk down",
+  trunk_unregistered: "Trunk not registered",
+  trunk_demoted: "Poor trunk quality",
+  fraud_block: "Suspected toll fraud",
+  spend_limit: "Spend limit reached",
+  low_balance: "Low balance",
+};
+
+export const titleOf = ({ kind }: Alert) => TITLES[kind] ?? humanize(kind);
+export const keyOf = ({ kind, tenant, subject }: Alert) => `${kind}/${tenant}/${subject}`;
+
+export function causePath({ kind, tenant, subject }: Alert): string {
+  if (tenant) return tenantPath(tenant);
+  return kind.startsWith("trunk") ? trunkPath(subject) : "/cluster";
+}
+
+export function Severity({ alert }: { alert: Alert }) {
+  return <StatusBadge tone={alert.severity === "critical" ? "bad" : "warning"}>{humanize(alert.severity)}</StatusBadge>;
+}
+
+/** The most urgent alerts, and the number of all. */
+export const useTopAlerts = () => useGet("/v1/alerts", { query: { q: "", limit: 5 } });

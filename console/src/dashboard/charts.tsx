@@ -1,0 +1,75 @@
+// Charts of a report by day or hour.
+
+import { SegmentedControl } from "@mantine/core";
+import { ChartColumn, Coins } from "lucide-react";
+import { useState } from "react";
+import { type ChartSeries, EmptyState, Section, TimeChart, formatMoney, formatNumber } from "../kit";
+import { type Period, startOf, stepsOf } from "./period";
+import { type Totals, type TrafficRow, sum, totalsByKey } from "./traffic";
+
+interface Props {
+  rows: TrafficRow[];
+  period: Period;
+}
+
+/** A day or hour without calls has no row in the report, and is zero in the chart. */
+function timeline({ rows, period }: Props) {
+  const totals = new Map(totalsByKey(rows).map((total) => [startOf(total.key).getTime(), total]));
+  const times = stepsOf(period);
+  const values = (value: (total: Totals) => number | null) => times.map((at) => value(totals.get(at) ?? sum([])));
+  return { times, values };
+}
+
+export function CallsChart(props: Props) {
+  const { times, values } = timeline(props);
+  const series: ChartSeries[] = [
+    { label: "All calls", kind: "bars", color: "gray", values: values((total) => total.attempts) },
+    { label: "Answered", kind: "bars", color: "brand", values: values((total) => total.answered) },
+  ];
+  const wholeNumber = (value: number) => (Number.isInteger(value) ? formatNumber(value) : "");
+  return (
+    <Section title="Calls over time">
+      {props.rows.length === 0 ? (
+        <EmptyState icon={ChartColumn} title="No calls in this period" description="A call counts once it has ended." />
+      ) : (
+        <TimeChart label={`Calls per ${props.period.step}`} times={times} series={series} format={wholeNumber} />
+      )}
+    </Section>
+  );
+}
+
+/** Shows one currency at a time, at first that with the most minutes. */
+export function MoneyChart({ isUsage, ...props }: Props & { isUsage?: boolean }) {
+  const [chosen, choose] = useState("");
+  const minutes = (currency: string) => sum(props.rows.filter((row) => row.currency === currency)).minutes;
+  const currencies = Object.keys(sum(props.rows).revenue).sort((a, b) => minutes(b) - minutes(a));
+  const currency = currencies.includes(chosen) ? chosen : currencies[0];
+  const title = isUsage ? "Charges" : "Revenue and margin";
+  if (!currency) {
+    return (
+      <Section title={title}>
+        <EmptyState icon={Coins} title="No charged calls in this period" description="Internal calls are free." />
+      </Section>
+    );
+  }
+  const { times, values } = timeline(props);
+  const margins = values(({ revenue, margin }) => (currency in revenue ? (margin[currency] ?? null) : 0));
+  const series: ChartSeries[] = [
+    { label: isUsage ? "Charges" : "Revenue", values: values(({ revenue }) => revenue[currency] ?? 0) },
+    ...(isUsage ? [] : [{ label: "Margin", color: "teal", values: margins }]),
+  ];
+  const picker = currencies.length > 1 && (
+    <SegmentedControl aria-label="Currency" size="xs" my={-4} data={currencies} value={currency} onChange={choose} />
+  );
+  return (
+    <Section title={title} actions={picker}>
+      <TimeChart
+        key={currency}
+        label={`${title} in ${currency} per ${props.period.step}`}
+        times={times}
+        series={series}
+        format={(amount) => formatMoney(amount, currency)}
+      />
+    </Section>
+  );
+}

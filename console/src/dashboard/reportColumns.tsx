@@ -1,0 +1,31 @@
+import { destinationOf } from "../carriers/destination";
+import { type Column, formatBytes, formatDate, formatDateTime, formatDuration } from "../kit";
+import { formatMoney, formatNumber, formatPercent } from "../kit";
+import { Amounts } from "./Amounts";
+import { startOf } from "./period";
+import { type Dimension, type TrafficRow, formatPdd, sum } from "./traffic";
+
+export const DIMENSIONS: Record<Dimension, { label: string; name: (key: string) => string }> = {
+  day: { label: "Day", name: (key) => formatDate(startOf(key)) },
+  hour: { label: "Hour", name: (key) => formatDateTime(startOf(key)) },
+  tenant: { label: "Customer", name: (key) => key },
+  trunk: { label: "Trunk", name: (key) => key || "No trunk" },
+  destination: { label: "Destination", name: (key) => (key ? `${destinationOf(key) ?? ""} ${key}` : "Internal") },
+};
+
+const figure = (header: string, sort: string, cell: Column<TrafficRow>["cell"], secondary = false) =>
+  ({ header, sort, cell, secondary, align: "right" }) satisfies Column<TrafficRow>;
+
+/** With `isUsage`, the columns are those of a tenant's own report, which has no cost or margin. */
+export const reportColumns = (by: Dimension, isUsage: boolean): (Column<TrafficRow> | false)[] => [
+  { header: DIMENSIONS[by].label, sort: "key", cell: ({ key }) => DIMENSIONS[by].name(key) },
+  figure("Calls", "attempts", (row) => formatNumber(row.attempts)),
+  figure("ASR", "asr_percent", (row) => formatPercent(row.asr_percent)),
+  figure("ACD", "acd_s", (row) => formatDuration(row.acd_s), true),
+  !isUsage && figure("PDD", "pdd_ms", (row) => formatPdd(row.pdd_ms), true),
+  figure("Minutes", "minutes", (row) => formatNumber(row.minutes, 0)),
+  !isUsage && figure("Media", "media_bytes", (row) => formatBytes(row.media_bytes), true),
+  figure(isUsage ? "Charges" : "Revenue", "revenue", (row) => formatMoney(row.revenue, row.currency)),
+  !isUsage && figure("Cost", "carrier_cost", (row) => <Amounts amounts={sum([row]).cost} />, true),
+  !isUsage && figure("Margin", "margin", (row) => formatMoney(row.margin, row.currency)),
+];

@@ -1,0 +1,34 @@
+import { Bell, ChartColumn, LayoutDashboard } from "lucide-react";
+import { lazy } from "react";
+import { isProvider } from "../api";
+import type { PageRoute } from "../shell/route";
+
+const reports = () => import("./Reports");
+
+export const routes: PageRoute[] = [
+  {
+    path: "/",
+    when: isProvider,
+    load: () => import("./Dashboard"),
+    nav: { group: "overview", label: "Dashboard", icon: LayoutDashboard, order: 10 },
+  },
+  {
+    path: "/reports",
+    needs: "GET /v1/reports/traffic",
+    load: reports,
+    nav: { group: "overview", label: "Reports", icon: ChartColumn, order: 20 },
+  },
+  {
+    path: "/alerts",
+    needs: "GET /v1/alerts",
+    when: isProvider,
+    load: () => import("./AlertList"),
+    nav: { group: "overview", label: "Alerts", icon: Bell, order: 30, badge: lazy(() => import("./AlertCount")) },
+  },
+  {
+    path: "/t/:tenant/usage",
+    needs: "GET /v1/tenants/{tenant}/reports/traffic",
+    load: reports,
+    nav: { group: "calls", label: "Usage", icon: ChartColumn, order: 45 },
+  },
+];

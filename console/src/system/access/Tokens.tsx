@@ -1,0 +1,91 @@
+import { Button, Code, Group, Modal, Stack } from "@mantine/core";
+import { useDisclosure } from "@mantine/hooks";
+import { KeyRound, Plus } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, api } from "../../api";
+import { ConfirmButton, CopyField, DataTable, FormDialog, Page, PickerField, ROLE_LABELS } from "../../kit";
+import { SelectField, TextField, formatDate, formatDateTime, useForm } from "../../kit";
+
+type Token = Schemas["TokenView"];
+
+const BLANK: Schemas["TokenBody"] = { role: "operator" };
+const ROLES = [
+  { value: "operator", label: "Operator: the cluster and all customers" },
+  { value: "reseller", label: "Reseller: one reseller's customers" },
+  { value: "tenant_admin", label: "Administrator: one customer's configuration" },
+  { value: "supervisor", label: "Supervisor: one customer's calls and queues" },
+];
+
+function NewTokenDialog({ onCreated, onClose }: { onCreated: (secret: string) => void; onClose: () => void }) {
+  const form = useForm({
+    initial: BLANK,
+    validate: ({ id }) => ({ id: !/^[a-z0-9-]{0,64}$/.test(id ?? "") && "Use lower-case letters, digits and hyphens." }),
+    onSubmit: (body) => api.post("/v1/tokens", { body: body.role === "operator" ? { ...body, tenant: null } : body }),
+    onSuccess: ({ token }) => {
+      onClose();
+      onCreated(token);
+    },
+  });
+  return (
+    <FormDialog form={form} title="New API token" submitLabel="Create token" onClose={onClose}>
+      <TextField name="id" label="Name" required placeholder="billing-export" data-autofocus />
+      <SelectField name="role" label="Role" required options={ROLES} />
+      {form.values.role !== "operator" && <PickerField name="tenant" kind="tenant" label="Tenant" required />}
+    </FormDialog>
+  );
+}
+
+const scope = ({ tenant, user, extension }: Token) =>
+  user ?? (extension ? `Extension ${extension} of ${tenant}` : (tenant ?? "Whole cluster"));
+
+const revoke = ({ id }: Token) => (
+  <ConfirmButton
+    size="xs"
+    title={`Revoke token ${id}?`}
+    message="The token stops working at once."
+    success="Token revoked"
+    onConfirm={() => api.delete("/v1/tokens/{id}", { path: { id } })}
+  >
+    Revoke
+  </ConfirmButton>
+);
+
+export default function Tokens() {
+  const [isAdding, adding] = useDisclosure();
+  const [secret, setSecret] = useState("");
+  const add = (
+    <Button leftSection={<Plus size={16} />} onClick={adding.open}>
+      New token
+    </Button>
+  );
+  return (
+    <Page title="API tokens" description="All tokens of the cluster, including those of customers." actions={add}>
+      <DataTable
+        list="/v1/tokens"
+        label="API tokens"
+        search="Name, tenant or user"
+        rowKey={(token) => token.id}
+        columns={[
+          { header: "Name", sort: "id", cell: (token) => <Code>{token.id}</Code> },
+          { header: "Role", sort: "role", cell: (token) => (token.provisioning ? "Provisioning" : ROLE_LABELS[token.role]) },
+          { header: "Scope", sort: "tenant", cell: scope },
+          { header: "Created", sort: "created", secondary: true, cell: (token) => formatDate(token.created) },
+          { header: "Expires", sort: "until", cell: ({ until }) => (until ? formatDateTime(until) : "Never") },
+          { header: "", cell: revoke },
+        ]}
+        empty={{ icon: KeyRound, title: "No tokens yet", description: "A program needs one to use the API." }}
+      />
+      {isAdding && <NewTokenDialog onCreated={setSecret} onClose={adding.close} />}
+      {secret && (
+        <Modal opened title="Token created" size="lg" closeOnClickOutside={false} onClose={() => setSecret("")}>
+          <Stack>
+            <CopyField label="Token" value={secret} description="Copy it now, because it is not shown again." />
+            <Group justify="flex-end">
+              <Button onClick={() => setSecret("")}>Done</Button>
+            </Group>
+          </Stack>
+        </Modal>
+      )}
+    </Page>
+  );
+}

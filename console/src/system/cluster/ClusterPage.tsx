@@ -1,0 +1,69 @@
+import { Alert } from "@mantine/core";
+import { useQuery } from "@tanstack/react-query";
+import { TriangleAlert } from "lucide-react";
+import { apiUrl, fetchAll, useGet } from "../../api";
+import { Loaded, Page, Section, Stat, StatGrid, formatNumber } from "../../kit";
+import { Checkup } from "./Checkup";
+import { type Cluster, ClusterBadges, ClusterMap } from "./ClusterMap";
+import { NodeDetails } from "./NodeDetails";
+
+/** The causes of calls that neither party wanted to end. */
+const FAULTS = ["node_lost", "node_shutdown", "no_media", "internal"];
+
+async function countFaultsToday(): Promise<number> {
+  const since = new Date(new Date().setHours(0, 0, 0, 0)).toISOString();
+  const lists = await Promise.all(FAULTS.map((cause) => fetchAll(apiUrl("/v1/cdrs", { query: { since, cause } }))));
+  return lists.flat().length;
+}
+
+function Replicas() {
+  const { data } = useGet("/v1/cluster/hash", { live: false });
+  const missing = data?.nodes.filter(({ hash }) => !hash).map(({ name }) => name) ?? [];
+  const hashes = new Set(data?.nodes.map(({ hash }) => hash).filter(Boolean));
+  if (hashes.size > 1) return <Stat label="Replicas" value="Differ" tone="bad" hint="The nodes' states are not equal" />;
+  if (missing.length > 0) return <Stat label="Replicas" value="Incomplete" tone="warning" hint={`Not from ${missing}`} />;
+  return <Stat label="Replicas" value={data && "Agree"} hint="The nodes compare their state" />;
+}
+
+function Summary({ cluster: { nodes, quorum, leader } }: { cluster: Cluster }) {
+  const { data: faults } = useQuery({ queryKey: ["faults today"], queryFn: countFaultsToday });
+  const up = nodes.filter(({ state }) => state === "up" || state === "draining").length;
+  return (
+    <StatGrid>
+      <Stat label="Nodes up" value={quorum ? `${up} of ${nodes.length}` : null} hint={leader && `${leader} is the leader`} />
+      <Stat label="Active calls" value={formatNumber(nodes.reduce((sum, node) => sum + node.calls, 0))} />
+      <Stat
+        label="Calls lost today"
+        value={formatNumber(faults)}
+        tone={faults ? "warning" : undefined}
+        hint="By a node failure or media timeout"
+      />
+      <Replicas />
+    </StatGrid>
+  );
+}
+
+export default function ClusterPage() {
+  const query = useGet("/v1/cluster", { every: 2_000 });
+  return (
+    <Page title="Cluster" badge={query.data && <ClusterBadges cluster={query.data} />}>
+      <Loaded query={query}>
+        {(cluster) => (
+          <>
+            {!cluster.quorum && (
+              <Alert color="red" icon={<TriangleAlert size={18} />} title="The cluster has no quorum">
+                It refuses changes, and new calls except emergency calls. Start the missing nodes, or restore the
+                network between them.
+              </Alert>
+            )}
+            <Summary cluster={cluster} />
+            <Section title="Sites and nodes">
+              <ClusterMap cluster={cluster}>{(node) => <NodeDetails node={node} cluster={cluster} />}</ClusterMap>
+            </Section>
+          </>
+        )}
+      </Loaded>
+      <Checkup />
+    </Page>
+  );
+}

@@ -1,0 +1,82 @@
+import { Button, Group, Text } from "@mantine/core";
+import { useDisclosure } from "@mantine/hooks";
+import { api } from "../../api";
+import { ConfirmButton, DescriptionList, FormDialog, TextField } from "../../kit";
+import { formatNumber, humanize, useAction, useForm } from "../../kit";
+import type { Cluster, Member } from "./ClusterMap";
+
+const NO_REASON: { reason?: string } = {};
+
+function DrainDialog({ node, onClose }: { node: string; onClose: () => void }) {
+  const form = useForm({
+    initial: NO_REASON,
+    onSubmit: (query) => api.post("/v1/cluster/nodes/{node}/drain", { path: { node }, query }),
+    success: `Node ${node} is draining`,
+    onSuccess: onClose,
+  });
+  return (
+    <FormDialog form={form} title={`Drain node ${node}?`} submitLabel="Drain" onClose={onClose}>
+      <Text size="sm">
+        The node accepts no new calls or registrations, and moves its calls to other nodes. Draining lasts until you
+        resume or restart the node.
+      </Text>
+      <TextField name="reason" label="Reason" placeholder="Kernel update" data-autofocus />
+    </FormDialog>
+  );
+}
+
+function Actions({ node: { name, state, role, raft } }: { node: Member }) {
+  const [isDraining, drain] = useDisclosure();
+  const path = { node: name };
+  const resume = useAction(() => api.post("/v1/cluster/nodes/{node}/undrain", { path }), {
+    success: `Node ${name} accepts calls again`,
+  });
+  const button = { size: "xs", variant: "default" };
+  return (
+    <Group gap="xs" mt="auto">
+      {state === "up" && role === "full" && (
+        <Button {...button} onClick={drain.open}>
+          Drain
+        </Button>
+      )}
+      {state === "draining" && (
+        <Button {...button} loading={resume.isPending} onClick={() => resume.run()}>
+          Resume
+        </Button>
+      )}
+      {state === "up" && role === "full" && raft === "follower" && (
+        <ConfirmButton
+          size="xs"
+          danger={false}
+          title={`Make ${name} the Raft leader?`}
+          message="Calls continue. The new leader registers the trunks again."
+          success={`Node ${name} is the leader`}
+          onConfirm={() => api.post("/v1/cluster/nodes/{node}/lead", { path })}
+        >
+          Make leader
+        </ConfirmButton>
+      )}
+      {isDraining && <DrainDialog node={name} onClose={drain.close} />}
+    </Group>
+  );
+}
+
+export function NodeDetails({ node, cluster }: { node: Member; cluster: Cluster }) {
+  const { rtt_ms, addresses = [], index_rebuild_percent: rebuilt } = node;
+  return (
+    <>
+      <DescriptionList
+        items={[
+          { label: "Version", value: node.version },
+          { label: "Disk", value: node.storage_error ?? (node.storage === "ok" ? "OK" : humanize(node.storage)) },
+          { label: "Round trip", value: typeof rtt_ms === "number" ? `${formatNumber(rtt_ms)} ms` : null },
+          addresses.length > 0 && { label: "Service addresses", value: addresses.join(", ") },
+          !!node.drain_reason && { label: "Drain reason", value: node.drain_reason },
+          !!node.refused && { label: "Refused", value: node.refused },
+          typeof rebuilt === "number" && { label: "Index rebuild", value: `${rebuilt}%` },
+        ]}
+      />
+      {cluster.quorum && <Actions node={node} />}
+    </>
+  );
+}

@@ -1,0 +1,94 @@
+import { fileURLToPath } from "node:url";
+import { type Schemas, choose, expect, test as base, unique } from "../fixtures";
+import { LOOPBACK, freePort, startSipp } from "./sipp";
+
+const test = base.extend<{ carrier: { trunk: string; proxy: string } }>({
+  // SIPp plays the carrier's registrar. The trunk is deleted afterwards, so that it raises no alert.
+  carrier: async ({ api }, provide) => {
+    const [trunk, port] = [unique("trunk"), await freePort()];
+    const sipp = await startSipp(port, ["-sf", fileURLToPath(new URL("registrar.xml", import.meta.url))]);
+    await provide({ trunk, proxy: `sip:${LOOPBACK}:${port}` });
+    await api.delete(`/v1/trunks/${trunk}`).finally(() => sipp.kill("SIGKILL"));
+  },
+});
+
+test("an operator adds a trunk from a preset and sees it register", async ({ page, api, logIn, carrier }) => {
+  const field = (name: string) => page.getByLabel(name, { exact: true });
+  await logIn("operator", { path: "/trunks" });
+  await page.getByRole("link", { name: "Add trunk" }).first().click();
+  await page.getByRole("radio", { name: "Account with PAI" }).click();
+  await page.getByRole("textbox", { name: /^Name/ }).fill(carrier.trunk);
+  await page.getByRole("textbox", { name: "SIP proxy" }).fill(carrier.proxy);
+  await field("Outbound prefixes").fill("+99901");
+  await page.getByRole("switch", { name: "Register with the carrier" }).check();
+  await page.getByRole("button", { name: "Add trunk" }).click();
+  await expect(page.getByText("These settings need a user name.")).toBeVisible();
+
+  await field("User name").fill("provider");
+  await field("Password").fill("a-wrong-password");
+  await page.getByRole("button", { name: "Add trunk" }).click();
+  await expect(page.getByText("The carrier refuses the user name or password (SIP 403).")).toBeVisible();
+
+  await page.getByRole("link", { name: "Edit" }).click();
+  await field("Password").fill("carrier-secret");
+  await page.getByRole("button", { name: "Save" }).click();
+  await expect(page.getByText("Registered", { exact: true })).toBeVisible();
+  expect(await api.get<Schemas["Trunk"]>(`/v1/trunks/${carrier.trunk}`)).toMatchObject({
+    preset: "account_pai",
+    prefixes: ["+99901"],
+    auth: { username: "provider", register: true },
+    registration: "registered",
+  });
+});
+
+/** Tandem does not recognise the header of the prices, and refuses to guess whether "Tax" changes them. */
+const SHEET = `Destination,Dial code,Wholesale A,Increment,Tax
+Germany,49,0.028,60/1,0.19
+Germany Berlin,4930,0.0125,60/1,0.19
+United Kingdom,44,0.01,1/1,0.20
+`;
+
+test("an operator imports a rate sheet, browses its rates and withdraws it", async ({ page, api, logIn }) => {
+  const deck = unique("deck");
+  const versions = async () => (await api.get<{ items: unknown[] }>(`/v1/rate-decks/${deck}/versions`)).items;
+  const rates = page.getByRole("table", { name: "Rates" });
+  await logIn("operator", { path: "/rate-decks" });
+  await page.getByRole("button", { name: "New rate deck" }).first().click();
+  await page.getByRole("textbox", { name: /^Name/ }).fill(deck);
+  await choose(page.getByRole("dialog"), "Currency", "EUR");
+  await page.getByRole("button", { name: "Create rate deck" }).click();
+  await page.getByRole("button", { name: "Add rate" }).click();
+  await page.getByRole("textbox", { name: "Prefix" }).fill("+49");
+  await page.getByRole("textbox", { name: "Price per minute" }).fill("0.02");
+  await page.getByRole("button", { name: "Save" }).click();
+  await expect(rates).toContainText("€0.02");
+
+  await page.getByRole("link", { name: "Import rate sheet" }).click();
+  const chooser = page.waitForEvent("filechooser");
+  await page.getByRole("button", { name: "Choose file" }).click();
+  await (await chooser).setFiles({ name: "january.csv", mimeType: "text/csv", buffer: Buffer.from(SHEET) });
+  await page.getByRole("button", { name: "Continue" }).click();
+  await expect(page.getByText("Cannot find the price per minute column")).toBeVisible();
+  await choose(page, "Read Wholesale A as", "Price per minute");
+  await page.getByRole("button", { name: "Skip “Tax”" }).click();
+  await page.getByRole("checkbox", { name: "Remember this mapping" }).check();
+  await page.getByRole("button", { name: "Preview changes" }).click();
+  await expect(page.getByRole("group", { name: "New", exact: true })).toContainText("2");
+  await expect(page.getByRole("group", { name: "Price increases" })).toContainText("1");
+  expect(await versions()).toEqual([]);
+
+  await page.getByRole("button", { name: "Apply rates" }).click();
+  await expect(rates.getByRole("row")).toHaveCount(4);
+  await page.getByRole("searchbox", { name: "Search rates" }).fill("+44");
+  await expect(rates.getByRole("row")).toHaveText([/Prefix/, /United Kingdom.*€0\.01/]);
+  await page.getByRole("textbox", { name: "Price lookup" }).fill("+49 30 123456");
+  await expect(page.getByText("Prefix +4930: €0.0125 per minute, billed 60/1")).toBeVisible();
+  const { import_map } = await api.get<Schemas["RateDeck"]>(`/v1/rate-decks/${deck}`);
+  expect(import_map).toEqual(["per_minute=Wholesale A", "ignore=Tax"]);
+
+  await page.getByRole("tab", { name: "Versions" }).click();
+  await page.getByRole("button", { name: "Withdraw" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Withdraw" }).click();
+  await expect(page.getByText("No imported versions")).toBeVisible();
+  expect(await versions()).toEqual([]);
+});
