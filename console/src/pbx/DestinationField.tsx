@@ -1,0 +1,63 @@
+import { Select } from "@mantine/core";
+import type { ReactNode } from "react";
+import { useAll } from "../api";
+import { type Destination, describe, join, split } from "./routing/destination";
+
+interface Props {
+  tenant: string;
+  label: string;
+  value: Destination | null | undefined;
+  onChange: (destination: Destination) => void;
+  error?: ReactNode;
+  description?: ReactNode;
+  required?: boolean;
+  disabled?: boolean;
+}
+
+const SHOWN_OPTIONS = 100;
+
+function useOptions(tenant: string) {
+  const read = { path: { tenant }, live: false };
+  const flows = useAll("/v1/tenants/{tenant}/flows", read).data ?? [];
+  const queues = useAll("/v1/tenants/{tenant}/queues", read).data ?? [];
+  const rooms = useAll("/v1/tenants/{tenant}/rooms", read).data ?? [];
+  const extensions = useAll("/v1/tenants/{tenant}/extensions", read).data ?? [];
+  const named = (kind: string, { name = "" }) => ({
+    value: `${kind}:${name}`,
+    label: `${describe(tenant, join(kind, name), flows).noun} ${name}`,
+  });
+  const routes = [
+    ...flows.map((flow) => named("flow", flow)),
+    ...queues.map((queue) => named("queue", queue)),
+    ...rooms.map((room) => named("room", room)),
+  ];
+  return [
+    ...routes.sort((a, b) => a.label.localeCompare(b.label)),
+    ...extensions.map(({ number, name }) => ({
+      value: `extension:${number}`,
+      label: name ? `Extension ${number} – ${name}` : `Extension ${number}`,
+    })),
+  ];
+}
+
+/** Picks where a number's calls go: an extension, ring group, business hours, call flow, queue or conference. */
+export function DestinationField({ tenant, value, onChange, ...input }: Props) {
+  const [kind, key] = split(value);
+  const choose = (next: string | null) => {
+    const [nextKind = "", nextKey] = next?.split(":") ?? [];
+    if (nextKey) onChange(join(nextKind, nextKey));
+  };
+  return (
+    <Select
+      {...input}
+      placeholder="Search extensions, groups, queues…"
+      searchable
+      allowDeselect={false}
+      limit={SHOWN_OPTIONS}
+      nothingFoundMessage="No matches"
+      data={useOptions(tenant)}
+      value={key ? `${kind}:${key}` : null}
+      onChange={choose}
+    />
+  );
+}

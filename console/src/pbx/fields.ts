@@ -1,0 +1,17 @@
+// Helpers for form fields.
+
+import { type Option, durationMs } from "../kit";
+
+export const toOptions = (labels: Record<string, string>): Option[] =>
+  Object.entries(labels).map(([value, label]) => ({ value, label }));
+
+const UNITS: Record<string, string> = { s: "second", m: "minute", h: "hour" };
+const inWords = (duration: string) => `${parseInt(duration)} ${UNITS[duration.slice(-1)]}${parseInt(duration) === 1 ? "" : "s"}`;
+
+/** Checks a duration in the browser, where the server's error would name no field. */
+export function rangeError(duration: string | null | undefined, least: string, most: string): string | false {
+  const isOutside = duration && (durationMs(duration) < durationMs(least) || durationMs(duration) > durationMs(most));
+  return Boolean(isOutside) && `Choose from ${inWords(least)} to ${inWords(most)}.`;
+}
+
+export const pinError = (pin?: string | null) => Boolean(pin) && !/^\d{4,12}$/.test(pin ?? "") && "Use 4 to 12 digits.";

@@ -1,0 +1,95 @@
+import { ActionIcon, Group, Select, Tooltip } from "@mantine/core";
+import { Play, Plus, Square } from "lucide-react";
+import { type ReactNode, useEffect, useState } from "react";
+import { apiUrl, fetchBlob, useAll, useMay } from "../../api";
+import { useAction } from "../../kit";
+import { BUILT_IN, builtInUrl } from "./builtIn";
+import { GreetingDialog, isDocument } from "./GreetingDialog";
+
+interface Props {
+  tenant: string;
+  label: string;
+  /** The name of a built-in prompt or of an uploaded greeting. */
+  value: string | null | undefined;
+  onChange: (name: string) => void;
+  error?: ReactNode;
+  description?: ReactNode;
+  placeholder?: string;
+  required?: boolean;
+  disabled?: boolean;
+}
+
+function PlayButton({ source }: { source?: () => Promise<string> }) {
+  const [url, setUrl] = useState<string>();
+  const load = useAction(async () => source?.(), { onSuccess: setUrl });
+  useEffect(() => (url ? () => URL.revokeObjectURL(url) : undefined), [url]);
+  const stop = () => setUrl(undefined);
+  return (
+    <>
+      <Tooltip label={url ? "Stop" : "Play"}>
+        <ActionIcon
+          variant="default"
+          size="input-sm"
+          aria-label={url ? "Stop" : "Play"}
+          disabled={!source}
+          loading={load.isPending}
+          onClick={url ? stop : () => load.run()}
+        >
+          {url ? <Square size={14} /> : <Play size={15} />}
+        </ActionIcon>
+      </Tooltip>
+      {url && <audio src={url} autoPlay onEnded={stop} onError={stop} />}
+    </>
+  );
+}
+
+function options(uploaded: string[], chosen?: string | null) {
+  const builtIn = BUILT_IN.filter(({ name }) => !uploaded.includes(name)).map(({ name, label }) => ({ value: name, label }));
+  const isListed = !chosen || uploaded.includes(chosen) || builtIn.some(({ value }) => value === chosen);
+  return [
+    { group: "Your greetings", items: uploaded },
+    { group: "Built in", items: isListed ? builtIn : [{ value: chosen, label: chosen }, ...builtIn] },
+  ];
+}
+
+/** Picks a built-in prompt or an uploaded greeting, plays it, and uploads or records a new one. */
+export function GreetingField({ tenant, value, onChange, ...input }: Props) {
+  const files = useAll("/v1/tenants/{tenant}/objects", { path: { tenant }, live: false });
+  const [isAdding, setAdding] = useState(false);
+  const mayAdd = useMay()("PUT /v1/tenants/{tenant}/objects/{name}") && !input.disabled;
+  const uploaded = (files.data ?? []).map(({ name }) => name).filter((name) => !isDocument(name));
+  const name = value ?? "";
+  const builtIn = builtInUrl(name);
+  const download = async () =>
+    URL.createObjectURL(await fetchBlob(apiUrl("/v1/tenants/{tenant}/objects/{name}", { path: { tenant, name } })));
+  const source = uploaded.includes(name) ? download : builtIn ? async () => builtIn : undefined;
+  const withButtons = (select: ReactNode) => (
+    <Group gap={6} wrap="nowrap" align="flex-end">
+      <div style={{ flex: 1, minWidth: 0 }}>{select}</div>
+      <PlayButton key={name} source={source} />
+      {mayAdd && (
+        <Tooltip label="Upload or record">
+          <ActionIcon variant="default" size="input-sm" aria-label="Upload or record" onClick={() => setAdding(true)}>
+            <Plus size={16} />
+          </ActionIcon>
+        </Tooltip>
+      )}
+    </Group>
+  );
+  return (
+    <>
+      <Select
+        placeholder="Choose a greeting"
+        {...input}
+        searchable
+        allowDeselect={false}
+        nothingFoundMessage="No matches"
+        data={options(uploaded, value)}
+        value={value || null}
+        onChange={(next) => next && onChange(next)}
+        inputContainer={withButtons}
+      />
+      {isAdding && <GreetingDialog tenant={tenant} onSaved={onChange} onClose={() => setAdding(false)} />}
+    </>
+  );
+}

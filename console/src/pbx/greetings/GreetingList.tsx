@@ -1,0 +1,73 @@
+import { Button, Group } from "@mantine/core";
+import { Music, Plus } from "lucide-react";
+import { useState } from "react";
+import { api, apiUrl, download, useMay, useTenant } from "../../api";
+import { AudioPlayer, ConfirmButton, DataTable, Page, formatBytes, formatDateTime, useAction } from "../../kit";
+import { GreetingDialog, isDocument } from "./GreetingDialog";
+
+const FILE = "/v1/tenants/{tenant}/objects/{name}";
+
+function Actions({ name, onReplace }: { name: string; onReplace?: () => void }) {
+  const path = { tenant: useTenant(), name };
+  const url = apiUrl(FILE, { path });
+  const saving = useAction(() => download(url, isDocument(name) ? name : `${name}.wav`));
+  return (
+    <Group gap="xs" justify="flex-end">
+      {!isDocument(name) && <AudioPlayer url={url} label={name} />}
+      <Button size="xs" variant="default" loading={saving.isPending} onClick={() => saving.run()}>
+        Download
+      </Button>
+      {onReplace && (
+        <>
+          <Button size="xs" variant="default" onClick={onReplace}>
+            Replace
+          </Button>
+          <ConfirmButton size="xs" title={`Delete ${name}?`} success="File deleted" onConfirm={() => api.delete(FILE, { path })}>
+            Delete
+          </ConfirmButton>
+        </>
+      )}
+    </Group>
+  );
+}
+
+export default function GreetingList() {
+  const tenant = useTenant();
+  const mayEdit = useMay()(`PUT ${FILE}`);
+  const [dialog, setDialog] = useState<{ replaces?: string }>();
+  const add = mayEdit && (
+    <Button leftSection={<Plus size={16} />} onClick={() => setDialog({})}>
+      Add greeting
+    </Button>
+  );
+  return (
+    <Page
+      title="Greetings and music"
+      description="Audio for IVR menus, voicemail and queues. A file named hold-music replaces the default music on hold."
+      actions={add}
+    >
+      <DataTable
+        list="/v1/tenants/{tenant}/objects"
+        label="Greetings"
+        rowKey={({ name, hash }) => `${name}/${hash}`}
+        search="Name"
+        csv={["name", "bytes", "created"]}
+        columns={[
+          { header: "Name", sort: "name", cell: ({ name }) => name },
+          { header: "Size", sort: "bytes", secondary: true, cell: ({ bytes }) => formatBytes(bytes) },
+          { header: "Uploaded", sort: "created", secondary: true, cell: ({ created }) => formatDateTime(created) },
+          {
+            header: "",
+            cell: ({ name }) => <Actions name={name} onReplace={mayEdit ? () => setDialog({ replaces: name }) : undefined} />,
+          },
+        ]}
+        empty={{
+          icon: Music,
+          title: "No greetings yet",
+          description: "Callers hear the built-in prompts until you upload a file or record your own greeting.",
+        }}
+      />
+      {dialog && <GreetingDialog tenant={tenant} {...dialog} allowPdf onClose={() => setDialog(undefined)} />}
+    </Page>
+  );
+}

@@ -1,0 +1,37 @@
+// The built-in prompts that suit a greeting or music on hold. prompts/en.txt lists all of them.
+
+export const BUILT_IN = [
+  { name: "welcome", label: "Welcome menu" },
+  { name: "leave-a-message", label: "Please leave a message" },
+  { name: "not-available", label: "Nobody can take your call" },
+  { name: "please-hold", label: "Please hold the line" },
+  { name: "one-moment", label: "One moment, please" },
+  { name: "call-recorded", label: "This call is recorded" },
+  { name: "enter-number", label: "Enter your number" },
+  { name: "enter-pin", label: "Enter your PIN" },
+  { name: "invalid-choice", label: "Invalid choice" },
+  { name: "invalid-entry", label: "Invalid entry" },
+  { name: "the-answer-is", label: "The answer is" },
+  { name: "goodbye", label: "Goodbye" },
+  { name: "hold-music", label: "Default music on hold" },
+  { name: "ringing", label: "Ringback tone" },
+  { name: "beep", label: "Beep" },
+];
+
+/** What the console calls a prompt: the label of a built-in one, and otherwise its name. */
+export function promptLabel(name: string): string {
+  return BUILT_IN.find((prompt) => prompt.name === name)?.label ?? name;
+}
+
+// The API serves only uploaded audio, so the console carries these files. A build without the folder has no preview.
+const FILES = import.meta.glob<string>(
+  [
+    "../../../../prompts/en/{welcome,leave-a-message,not-available,please-hold,one-moment,call-recorded,goodbye}.wav",
+    "../../../../prompts/en/{enter-number,enter-pin,invalid-choice,invalid-entry,the-answer-is,hold-music}.wav",
+  ],
+  { query: "?url&no-inline", import: "default", eager: true },
+);
+
+export function builtInUrl(name: string): string | undefined {
+  return FILES[`../../../../prompts/en/${name}.wav`];
+}

@@ -1,0 +1,41 @@
+import { useGet, useTenant } from "../../api";
+import { HoursField, Section } from "../../kit";
+import { branchError } from "../routing/branch";
+import { BranchFields } from "../routing/BranchFields";
+import { FlowPage, type FlowProps } from "../routing/flowViews";
+import { RoutedForm, useRoutedForm } from "../routing/RoutedPage";
+import { Holidays, type PendingHoliday, withPending } from "./Holidays";
+import { HOURS, type Hours, OUTCOMES, periodsError, readHours, writeHours } from "./hours";
+
+function HoursForm(saved: FlowProps) {
+  const zone = useGet("/v1/tenants/{tenant}", { path: { tenant: useTenant() }, live: false }).data?.timezone;
+  const flow = saved.flow.name;
+  const before = readHours(saved);
+  const form = useRoutedForm<Hours & { pending?: PendingHoliday }>(HOURS, {
+    initial: flow ? before : { ...before, open: { action: "extension" }, closed: { action: "play", greeting: "not-available" } },
+    validate: (hours) => ({
+      periods: periodsError(hours.periods),
+      ...Object.fromEntries(OUTCOMES.map((outcome) => [`${outcome}.target`, branchError(hours[outcome], before[outcome])])),
+    }),
+    toBody: (hours) => writeHours(saved, { ...hours, holidays: withPending(hours.holidays, hours.pending) }),
+  });
+  return (
+    <RoutedForm type={HOURS} form={form}>
+      <Section title="Open" description={zone && `Times are in the time zone ${zone.replaceAll("_", " ")}.`}>
+        <HoursField name="periods" label="Opening hours" />
+        <BranchFields name="open" label="During opening hours" saved={before.open} flow={flow} />
+      </Section>
+      <Section title="Closed">
+        <BranchFields name="closed" label="Outside opening hours" saved={before.closed} flow={flow} />
+      </Section>
+      <Section title="Holidays" description="The opening hours do not apply on these days.">
+        <Holidays />
+        <BranchFields name="holiday" label="On holidays" noneLabel="Same as when closed" saved={before.holiday} flow={flow} />
+      </Section>
+    </RoutedForm>
+  );
+}
+
+export default function HoursPage() {
+  return <FlowPage type={HOURS}>{(saved) => <HoursForm {...saved} />}</FlowPage>;
+}

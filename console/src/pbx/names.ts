@@ -1,0 +1,19 @@
+// The names of queues, conferences, call flows and greetings.
+
+export const NAME_HELP = "Letters, digits and hyphens. Spaces become hyphens.";
+
+/** The last part of the path of a page that creates a named resource. No name contains a tilde. */
+export const NEW = "~new";
+
+export const toName = (typed = "") => typed.trim().replace(/\s+/g, "-");
+
+export const nameError = (typed?: string) =>
+  !/^(?!\.+$)[\w.-]{1,63}$/.test(toName(typed)) && "Use up to 63 letters without accents, digits and hyphens.";
+
+/** A phone number without the separators that people type. */
+export const toNumber = (typed = "") => typed.replace(/[\s().-]/g, "");
+
+export const digitsError = (typed?: string) => !/^\d{1,15}$/.test(toNumber(typed)) && "Use 1 to 15 digits.";
+
+export const phoneNumberError = (typed?: string) =>
+  !/^\+?\d{1,20}$/.test(toNumber(typed)) && "Enter a phone number, such as +442079460000.";

@@ -1,0 +1,69 @@
+import { Button } from "@mantine/core";
+import { Gauge } from "lucide-react";
+import { Link } from "wouter";
+import { useGet, useTenant } from "../../api";
+import { DurationField, FieldRow, Loaded, NumberField, Section, SelectField, SwitchField, tenantPath } from "../../kit";
+import { toOptions } from "../fields";
+import { RecordSwitch } from "../RecordSwitch";
+import { BoundGreeting } from "../routing/BranchFields";
+import { RoutedForm, RoutedPage, useRoutedForm, useSavedName } from "../routing/RoutedPage";
+import { Agents } from "./Agents";
+import { QUEUE, type Queue, STRATEGIES, fromRow, skillsError, toRow } from "./queue";
+
+const BLANK: Queue = {
+  strategy: "longest_idle",
+  ring: "15s",
+  wrap_up: "10s",
+  longest_wait: "10m",
+  answer_within: "20s",
+  music: "hold-music",
+};
+
+function QueueForm({ queue }: { queue: Queue }) {
+  const form = useRoutedForm(QUEUE, {
+    initial: { ...BLANK, ...queue, agents: (queue.agents ?? []).map(toRow) },
+    validate: ({ agents }) => ({ agents: skillsError(agents) }),
+    toBody: (values) => ({ ...values, agents: values.agents.map(fromRow) }),
+  });
+  return (
+    <RoutedForm type={QUEUE} form={form}>
+      <Agents />
+      <Section title="Distribution">
+        <FieldRow>
+          <SelectField name="strategy" label="Strategy" options={toOptions(STRATEGIES)} required />
+          <DurationField name="ring" label="Ring time for each agent" required />
+          <DurationField name="wrap_up" label="Wrap-up time" description="An agent's break after each call." required />
+          <DurationField name="answer_within" label="Service level target" description="Calls answered within this time count." required />
+        </FieldRow>
+      </Section>
+      <Section title="Waiting callers" description="For overflow to voicemail or another team, use the queue in a call flow.">
+        <FieldRow>
+          <BoundGreeting name="music" label="Music on hold" />
+          <DurationField name="announce" label="Announce the position every" placeholder="Never" />
+          <DurationField name="longest_wait" label="Maximum wait" required />
+          <NumberField name="places" label="Maximum waiting callers" placeholder="No limit" />
+        </FieldRow>
+        <SwitchField name="calls_back" label="Offer callbacks" description="A caller presses 1, hangs up and keeps the position." />
+      </Section>
+      <Section title="Supervision">
+        <RecordSwitch label="Record calls" />
+        <SwitchField name="tells_agents" label="Monitoring tone" description="The agent hears a tone when a supervisor listens in." />
+      </Section>
+    </RoutedForm>
+  );
+}
+
+export default function QueuePage() {
+  const [tenant, name] = [useTenant(), useSavedName()];
+  const query = useGet("/v1/tenants/{tenant}/queues/{key}", { path: { tenant, key: name ?? "" }, enabled: Boolean(name) });
+  const wallboard = (
+    <Button component={Link} href={tenantPath(tenant, "wallboard")} variant="default" leftSection={<Gauge size={15} />}>
+      Open wallboard
+    </Button>
+  );
+  return (
+    <RoutedPage type={QUEUE} actions={wallboard}>
+      {name ? <Loaded query={query}>{(queue) => <QueueForm queue={queue} />}</Loaded> : <QueueForm queue={BLANK} />}
+    </RoutedPage>
+  );
+}

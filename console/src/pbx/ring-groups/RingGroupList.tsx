@@ -1,0 +1,26 @@
+import { UsersRound } from "lucide-react";
+import { Page } from "../../kit";
+import { branchLabel } from "../routing/branch";
+import { FlowTable } from "../routing/flowViews";
+import { AddButton } from "../routing/RoutedPage";
+import { RING_GROUP, STRATEGIES, readGroup } from "./ringGroup";
+
+export default function RingGroupList() {
+  return (
+    <Page title="Ring groups" description="One number rings several extensions." actions={<AddButton type={RING_GROUP} />}>
+      <FlowTable
+        type={RING_GROUP}
+        columns={[
+          { header: "Members", cell: (row) => readGroup(row).members.join(", ") },
+          { header: "Strategy", secondary: true, cell: (row) => STRATEGIES[readGroup(row).strategy] },
+          { header: "If nobody answers", secondary: true, cell: (row) => branchLabel(readGroup(row).unanswered, row.numbers) },
+        ]}
+        empty={{
+          icon: UsersRound,
+          title: "No ring groups yet",
+          description: "Add a group to ring a team's phones together or in turn, with voicemail if nobody answers.",
+        }}
+      />
+    </Page>
+  );
+}

@@ -1,0 +1,100 @@
+// The fields that say what happens to a call next.
+
+import { Select, Text } from "@mantine/core";
+import { useAll, useTenant } from "../../api";
+import { FieldRow, PickerField, TextField, TextLink, tenantPath, useField } from "../../kit";
+import { GreetingField } from "../greetings/GreetingField";
+import { type Action, type Branch, VOICEMAIL_GREETING, flowNumbers } from "./branch";
+
+const ACTIONS: { value: Action; label: string }[] = [
+  { value: "extension", label: "Ring an extension" },
+  { value: "flow", label: "Send to a ring group or call flow" },
+  { value: "queue", label: "Send to a queue" },
+  { value: "voicemail", label: "Send to voicemail" },
+  { value: "number", label: "Forward to a phone number" },
+  { value: "room", label: "Join a conference" },
+  { value: "play", label: "Play an announcement and hang up" },
+];
+const DEFAULT_GREETINGS: Partial<Record<Action, string>> = { voicemail: VOICEMAIL_GREETING, play: "not-available" };
+
+/** A greeting field that is bound to the surrounding form. */
+export function BoundGreeting({ name, label }: { name: string; label: string }) {
+  const { value, error, onChange } = useField<string>(name, { label });
+  return <GreetingField tenant={useTenant()} {...{ label, value, error, onChange }} />;
+}
+
+function FlowTarget({ name, except }: { name: string; except?: string }) {
+  const label = "Ring group or call flow";
+  const { value, error, onChange } = useField<string>(name, { label, required: true });
+  const numbers = useAll("/v1/tenants/{tenant}/numbers", { path: { tenant: useTenant() } }).data ?? [];
+  const choices = [...flowNumbers(numbers)].filter(([number, flow]) => flow !== except || number === value);
+  return (
+    <Select
+      {...{ label, error }}
+      required
+      searchable
+      placeholder="Those with an internal number"
+      nothingFoundMessage="Give the ring group or call flow an internal number first"
+      data={choices.map(([number, flow]) => ({ value: number, label: `${flow} (${number})` }))}
+      value={value ?? null}
+      onChange={(next) => onChange(next ?? undefined)}
+    />
+  );
+}
+
+function Target({ name, action, flow }: { name: string; action?: Action; flow?: string }) {
+  switch (action) {
+    case "extension":
+      return <PickerField name={name} kind="extension" label="Extension" required />;
+    case "voicemail":
+      return <PickerField name={name} kind="extension" label="Mailbox" required />;
+    case "queue":
+      return <PickerField name={name} kind="queue" label="Queue" required />;
+    case "room":
+      return <PickerField name={name} kind="conference" label="Conference" required />;
+    case "number":
+      return <TextField name={name} type="tel" label="Phone number" required />;
+    case "flow":
+      return <FlowTarget name={name} except={flow} />;
+    default:
+      return null;
+  }
+}
+
+interface Props {
+  name: string;
+  label: string;
+  saved: Branch;
+  /** The name of the saved flow. */
+  flow?: string;
+  /** What an outcome without a next step does, if it does not end the call. */
+  noneLabel?: string;
+}
+
+export function BranchFields({ name, label, saved, flow, noneLabel }: Props) {
+  const tenant = useTenant();
+  const { value, onChange } = useField<Branch>(name, { label });
+  const action = value?.action;
+  const options = [
+    ...(saved.action === "steps" ? [{ value: "steps", label: "Continue in the call flow" }] : []),
+    ...(noneLabel ? [{ value: "none", label: noneLabel }] : []),
+    ...ACTIONS,
+    { value: noneLabel || saved.action === "hangup" ? "hangup" : "none", label: "Hang up" },
+  ];
+  const choose = (next: Action) => onChange(next === saved.action ? saved : { action: next, greeting: DEFAULT_GREETINGS[next] });
+  return (
+    <>
+      <FieldRow>
+        <Select label={label} data={options} allowDeselect={false} value={action} onChange={(next) => choose(next as Action)} />
+        <Target key={action} name={`${name}.target`} action={action} flow={flow} />
+        {action && DEFAULT_GREETINGS[action] && <BoundGreeting name={`${name}.greeting`} label="Greeting" />}
+      </FieldRow>
+      {saved.action === "steps" && (
+        <Text size="sm" c="dimmed">
+          {action === "steps" ? "Edit these steps" : "Saving removes the steps that follow here. See them"} in the{" "}
+          <TextLink href={tenantPath(tenant, "flows", flow)}>call flow editor</TextLink>.
+        </Text>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,69 @@
+// The numbers that route to one destination.
+
+import { Autocomplete, Button, Group, Text } from "@mantine/core";
+import { useState } from "react";
+import { api, useMay, useTenant } from "../../api";
+import { FormDialog, Section, TextLink, formatPhone, tenantPath, useField, useForm } from "../../kit";
+import { digitsError, toNumber } from "../names";
+import { type Destination, describe, isDid, isSame } from "./destination";
+import { NUMBER, numbersOf, refuseUsedNumber, useNumbers } from "./numbers";
+
+function NumberChoice({ choices }: { choices: string[] }) {
+  const label = "Number";
+  const { value = "", ...field } = useField<string>("number", { label, required: true });
+  const description = "Choose one of your numbers, or type a new internal number.";
+  return <Autocomplete {...{ label, description, value }} {...field} required limit={50} data={choices} />;
+}
+
+function AssignDialog({ to, onClose }: { to: Destination; onClose: () => void }) {
+  const tenant = useTenant();
+  const numbers = useNumbers().data ?? [];
+  const find = (typed?: string) => numbers.find(({ number }) => number === toNumber(typed));
+  const form = useForm<{ number?: string }>({
+    initial: {},
+    validate: ({ number }) => ({
+      number: !find(number) && (isDid(number) ? "This DID is not one of your numbers." : digitsError(number)),
+    }),
+    onSubmit: async ({ number }) => {
+      const key = toNumber(number);
+      if (!find(key)) await refuseUsedNumber(tenant, key);
+      await api.put(NUMBER, { path: { tenant, key }, body: { to } });
+    },
+    success: "Number assigned",
+    onSuccess: onClose,
+  });
+  const taken = find(form.values.number);
+  const current = taken && describe(tenant, taken.to);
+  return (
+    <FormDialog form={form} title="Assign a number" submitLabel="Assign" onClose={onClose}>
+      <NumberChoice choices={numbers.filter((one) => !isSame(one.to, to)).map(({ number = "" }) => number)} />
+      {current && <Text size="sm">{`Its calls will come here, and not go to ${current.noun.toLowerCase()} ${current.key}.`}</Text>}
+    </FormDialog>
+  );
+}
+
+export function NumbersSection({ to, empty = "No number routes here yet." }: { to: Destination; empty?: string }) {
+  const tenant = useTenant();
+  const { data } = useNumbers();
+  const [isAssigning, setAssigning] = useState(false);
+  const numbers = numbersOf(data, to);
+  const assign = useMay()(`PUT ${NUMBER}`) && (
+    <Button variant="default" size="xs" onClick={() => setAssigning(true)}>
+      Assign a number
+    </Button>
+  );
+  const links = (
+    <Group gap="md" component="span">
+      {numbers.map((number) => (
+        <TextLink key={number} href={tenantPath(tenant, "numbers", number)}>
+          {formatPhone(number)}
+        </TextLink>
+      ))}
+    </Group>
+  );
+  return (
+    <Section title="Numbers" description={data && numbers.length === 0 ? empty : links} actions={assign}>
+      {isAssigning && <AssignDialog to={to} onClose={() => setAssigning(false)} />}
+    </Section>
+  );
+}

@@ -1,0 +1,125 @@
+// The page and the form that ring groups, business hours, queues and conferences share.
+
+import { Button } from "@mantine/core";
+import { Plus } from "lucide-react";
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import { api, useMay, useTenant } from "../../api";
+import { ConfirmButton, FieldRow, Form, type FormErrors, type FormState, Page, Section, TextField } from "../../kit";
+import { tenantPath, useForm, useNavigate, useParam } from "../../kit";
+import { NAME_HELP, NEW, toName } from "../names";
+import { join } from "./destination";
+import { createWithNumber, deleteWithNumbers, identityErrors } from "./numbers";
+import { NumbersSection } from "./NumbersSection";
+
+const PATHS = {
+  flow: "/v1/tenants/{tenant}/flows/{key}",
+  queue: "/v1/tenants/{tenant}/queues/{key}",
+  room: "/v1/tenants/{tenant}/rooms/{key}",
+} as const;
+
+/** A type of named resource that a number can route to. */
+export interface Routed {
+  kind: keyof typeof PATHS;
+  /** In lower case, such as "ring group". */
+  noun: string;
+  title: string;
+  /** The list's path below the tenant. */
+  page: string;
+}
+
+const capitalize = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** The name in the page's path, or undefined on the page that creates a resource. */
+export function useSavedName(): string | undefined {
+  return useParam("name") || undefined;
+}
+
+export function AddButton({ type }: { type: Routed }) {
+  const href = tenantPath(useTenant(), type.page, NEW);
+  if (!useMay()(`PUT ${PATHS[type.kind]}`)) return null;
+  return (
+    <Button component={Link} href={href} leftSection={<Plus size={16} />}>
+      Add {type.noun}
+    </Button>
+  );
+}
+
+export function RoutedPage({ type, actions, children }: { type: Routed; actions?: ReactNode; children: ReactNode }) {
+  const [tenant, name, navigate] = [useTenant(), useSavedName(), useNavigate()];
+  const list = tenantPath(tenant, type.page);
+  const remove = async (key: string) => {
+    await deleteWithNumbers(tenant, join(type.kind, key), () => api.delete(PATHS[type.kind], { path: { tenant, key } }));
+    navigate(list);
+  };
+  const deletion = useMay()(`DELETE ${PATHS[type.kind]}`) && name && (
+    <ConfirmButton
+      title={`Delete ${type.noun} ${name}?`}
+      message="Its internal numbers are deleted too. This cannot be undone."
+      success={`${capitalize(type.noun)} deleted`}
+      onConfirm={() => remove(name)}
+    >
+      Delete
+    </ConfirmButton>
+  );
+  return (
+    <Page
+      width="narrow"
+      title={name ?? `New ${type.noun}`}
+      breadcrumbs={[{ label: type.title, href: list }]}
+      actions={name && <>{actions}{deletion}</>}
+    >
+      {children}
+    </Page>
+  );
+}
+
+interface Options<Values> {
+  initial: Values;
+  validate?: (values: Values) => FormErrors;
+  /** The request's body. */
+  toBody: (values: Values) => object;
+}
+
+export function useRoutedForm<Values extends object>(type: Routed, { initial, validate, toBody }: Options<Values>) {
+  const [tenant, saved, navigate] = [useTenant(), useSavedName(), useNavigate()];
+  return useForm<Values & { name?: string; number?: string }, string>({
+    initial,
+    draft: `${type.page}/${tenant}/${saved ?? NEW}`,
+    validate: (values) => ({ ...(!saved && identityErrors(values)), ...validate?.(values) }),
+    onSubmit: async ({ number, ...values }) => {
+      const key = saved ?? toName(values.name);
+      const request = { path: { tenant, key }, body: { ...toBody(values as Values), name: key } };
+      const create = () => api.create(PATHS[type.kind], request);
+      await (saved ? api.put(PATHS[type.kind], request) : createWithNumber(tenant, join(type.kind, key), number, create));
+      return key;
+    },
+    success: `${capitalize(type.noun)} saved`,
+    onSuccess: (key) => saved ?? navigate(tenantPath(tenant, type.page, key), { replace: true }),
+  });
+}
+
+export function RoutedForm(props: { type: Routed; form: FormState; children: ReactNode }) {
+  const { type, form, children } = props;
+  const [tenant, name, navigate] = [useTenant(), useSavedName(), useNavigate()];
+  const readOnly = !useMay()(`PUT ${PATHS[type.kind]}`);
+  if (name) {
+    return (
+      <>
+        <NumbersSection to={join(type.kind, name)} />
+        <Form form={form} readOnly={readOnly}>{children}</Form>
+      </>
+    );
+  }
+  return (
+    <Form form={form} submitLabel={`Create ${type.noun}`} onCancel={() => navigate(tenantPath(tenant, type.page))}>
+      <Section>
+        <FieldRow>
+          <TextField name="name" label="Name" description={NAME_HELP} required />
+          <TextField name="number" label="Internal number" description="Optional. Colleagues dial it, or transfer calls to it." inputMode="numeric" />
+        </FieldRow>
+      </Section>
+      {children}
+    </Form>
+  );
+}

@@ -1,0 +1,107 @@
+// Reads and writes what follows an outcome of a flow's first step. All other parts of the flow stay as they are.
+
+import type { Schemas } from "../../api";
+import { phoneNumberError, toNumber } from "../names";
+import { type Flow, firstStep, isDid, split } from "./destination";
+
+type Step = Schemas["Step"];
+
+/** `none`: the outcome has no next step. `steps`: it continues with steps that only the flow editor can show. */
+export type Action = "none" | "steps" | "hangup" | "extension" | "flow" | "queue" | "room" | "voicemail" | "number" | "play";
+
+export interface Branch {
+  action: Action;
+  /** The extension, queue, conference or number. A flow is reached by a transfer to its internal number. */
+  target?: string;
+  greeting?: string;
+}
+
+export const VOICEMAIL_GREETING = "leave-a-message";
+
+/** The internal numbers that route to a call flow, with the flow's name. */
+export function flowNumbers(numbers: Schemas["Number"][]): Map<string, string> {
+  const toFlows = numbers.filter(({ number, to }) => !isDid(number) && split(to)[0] === "flow");
+  return new Map(toFlows.map(({ number = "", to }) => [number, split(to)[1]]));
+}
+
+function fromStep(step: Step, numbers: Schemas["Number"][]): Branch {
+  const { dial, transfer, queue, room, voicemail, play, hangup, then } = step;
+  if (Object.keys(then ?? {}).length > 0) return { action: "steps" };
+  if (dial?.to?.length === 1) return { action: "extension", target: dial.to[0] };
+  if (transfer) return { action: flowNumbers(numbers).has(transfer.to ?? "") ? "flow" : "number", target: transfer.to };
+  if (typeof queue === "string") return { action: "queue", target: queue };
+  if (room) return { action: "room", target: room };
+  if (voicemail) return { action: "voicemail", target: voicemail.of, greeting: voicemail.greeting };
+  if (play) return { action: "play", greeting: play.prompt };
+  return { action: hangup ? "hangup" : "steps" };
+}
+
+export function readBranch(flow: Flow, outcome: string, numbers: Schemas["Number"][]): Branch {
+  const step = flow.steps?.[firstStep(flow)?.then?.[outcome] ?? ""];
+  return step ? fromStep(step, numbers) : { action: "none" };
+}
+
+/** `before` supplies the settings that the form does not show, if the kind of step stays. */
+function toStep({ action, target = "", greeting }: Branch, before?: Step): Step | undefined {
+  const steps: Partial<Record<Action, Step>> = {
+    hangup: { hangup: {} },
+    extension: { dial: { ...(before?.dial?.to?.length === 1 && before.dial), to: [target] } },
+    flow: { transfer: { to: target } },
+    number: { transfer: { to: toNumber(target) } },
+    queue: { queue: target },
+    room: { room: target },
+    voicemail: { voicemail: { ...before?.voicemail, of: target, greeting: greeting ?? VOICEMAIL_GREETING } },
+    play: { play: { prompt: greeting ?? "" } },
+  };
+  return steps[action];
+}
+
+function reachable({ start = "", steps = {} }: Flow): Set<string> {
+  const found = new Set([start]);
+  for (const name of found) Object.values(steps[name]?.then ?? {}).forEach((next) => found.add(next));
+  return found;
+}
+
+export function withFirstStep(flow: Flow, changes: Step): Flow {
+  return { ...flow, steps: { ...flow.steps, [flow.start ?? ""]: { ...firstStep(flow), ...changes } } };
+}
+
+/** Points `outcomes` at one new step, and drops the steps that only the old branch used. */
+export function writeBranch(flow: Flow, outcomes: [string, ...string[]], branch: Branch): Flow {
+  if (branch.action === "steps") return flow;
+  const links = firstStep(flow)?.then ?? {};
+  const step = toStep(branch, flow.steps?.[links[outcomes[0]] ?? ""]);
+  const then = Object.fromEntries(Object.entries(links).filter(([outcome]) => !outcomes.includes(outcome)));
+  const unlinked = withFirstStep(flow, { then });
+  const [before, after] = [reachable(flow), reachable(unlinked)];
+  const kept = Object.entries(unlinked.steps ?? {}).filter(([name]) => after.has(name) || !before.has(name));
+  const steps = Object.fromEntries(kept);
+  if (!step) return { ...flow, steps };
+  const base = outcomes[0].replace("_", "-");
+  let name = base;
+  for (let suffix = 2; name in steps; suffix++) name = `${base}-${suffix}`;
+  for (const outcome of outcomes) then[outcome] = name;
+  return withFirstStep({ ...flow, steps: { ...steps, [name]: step } }, { then });
+}
+
+export const isChanged = (a: Branch, b: Branch) =>
+  a.action !== b.action || a.target !== b.target || a.greeting !== b.greeting;
+
+export const branchError = (branch: Branch, saved: Branch) =>
+  branch.action === "number" && isChanged(branch, saved) && phoneNumberError(branch.target);
+
+export function branchLabel({ action, target }: Branch, numbers: Schemas["Number"][]): string {
+  const labels: Record<Action, string> = {
+    none: "Hang up",
+    hangup: "Hang up",
+    steps: "Further call flow steps",
+    extension: `Extension ${target}`,
+    flow: `${flowNumbers(numbers).get(target ?? "")} (${target})`,
+    queue: `Queue ${target}`,
+    room: `Conference ${target}`,
+    voicemail: `Voicemail of ${target}`,
+    number: `Forward to ${target}`,
+    play: "Announcement",
+  };
+  return labels[action];
+}

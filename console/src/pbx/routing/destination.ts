@@ -1,0 +1,41 @@
+// The destination of a number. Ring groups and business hours are call flows of a certain shape.
+
+import type { Schemas } from "../../api";
+import { tenantPath } from "../../kit";
+
+export type Flow = Schemas["Callflow"];
+export type Destination = Schemas["NumberTarget"];
+export type DestinationKind = "extension" | "flow" | "queue" | "room";
+
+export const firstStep = (flow: Flow) => flow.steps?.[flow.start ?? ""];
+/** A ring group is a call flow that starts by ringing extensions. */
+export const isRingGroup = (flow: Flow) => Boolean(firstStep(flow)?.dial);
+/** Business hours are a call flow that starts with a schedule. */
+export const isHours = (flow: Flow) => Boolean(firstStep(flow)?.schedule);
+
+export function split(destination?: Destination | null): [DestinationKind, string] {
+  return (Object.entries(destination ?? {})[0] ?? ["extension", ""]) as [DestinationKind, string];
+}
+
+export const join = (kind: string, key: string) => ({ [kind]: key }) as Destination;
+
+export const isSame = (a?: Destination, b?: Destination) => split(a).join() === split(b).join();
+
+export const isDid = (number = "") => number.startsWith("+");
+
+const PAGES = {
+  extension: { noun: "Extension", page: "extensions" },
+  flow: { noun: "Call flow", page: "flows" },
+  queue: { noun: "Queue", page: "queues" },
+  room: { noun: "Conference", page: "conferences" },
+  group: { noun: "Ring group", page: "ring-groups" },
+  hours: { noun: "Business hours", page: "hours" },
+};
+
+/** What the console calls a destination, and its page. */
+export function describe(tenant: string, destination: Destination | undefined, flows: Flow[] = []) {
+  const [kind, key] = split(destination);
+  const flow = kind === "flow" ? flows.find(({ name }) => name === key) : undefined;
+  const { noun, page } = PAGES[flow && isRingGroup(flow) ? "group" : flow && isHours(flow) ? "hours" : kind];
+  return { noun, key, href: tenantPath(tenant, page, key) };
+}

@@ -1,0 +1,88 @@
+// What the pages of ring groups and business hours share, as views of call flows.
+
+import { Button, TextInput } from "@mantine/core";
+import { Search, SearchX, Workflow } from "lucide-react";
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import { type Schemas, useAll, useGet, useTenant } from "../../api";
+import { type Column, EmptyState, type EmptyStateProps, Loaded, SimpleTable, tenantPath, useUrlState } from "../../kit";
+import type { Flow } from "./destination";
+import { numbersOf, useNumbers } from "./numbers";
+import { type Routed, RoutedPage, useSavedName } from "./RoutedPage";
+
+export interface FlowType extends Routed {
+  /** Whether a flow has this type's shape. */
+  matches: (flow: Flow) => boolean;
+  blank: Flow;
+}
+
+export interface FlowProps {
+  flow: Flow;
+  numbers: Schemas["Number"][];
+}
+
+export function FlowPage({ type, children }: { type: FlowType; children: (props: FlowProps) => ReactNode }) {
+  const [tenant, name] = [useTenant(), useSavedName()];
+  const saved = useGet("/v1/tenants/{tenant}/flows/{key}", { path: { tenant, key: name ?? "" }, enabled: Boolean(name) });
+  const numbers = useNumbers();
+  const show = (flow: Flow) =>
+    type.matches(flow) ? (
+      <Loaded query={numbers}>{(all) => children({ flow, numbers: all })}</Loaded>
+    ) : (
+      <EmptyState icon={Workflow} title="This call flow starts with another step" description="Open it as a call flow." />
+    );
+  const editor = (
+    <Button component={Link} href={tenantPath(tenant, "flows", name)} variant="default" leftSection={<Workflow size={15} />}>
+      Open as call flow
+    </Button>
+  );
+  return (
+    <RoutedPage type={type} actions={editor}>
+      {name ? <Loaded query={saved}>{show}</Loaded> : show(type.blank)}
+    </RoutedPage>
+  );
+}
+
+interface TableProps {
+  type: FlowType;
+  columns: Column<FlowProps>[];
+  empty: EmptyStateProps;
+}
+
+/** The server cannot filter flows by shape, so the table reads all of them and searches in the browser. */
+export function FlowTable({ type, columns, empty }: TableProps) {
+  const tenant = useTenant();
+  const flows = useAll("/v1/tenants/{tenant}/flows", { path: { tenant } });
+  const numbers = useNumbers().data ?? [];
+  const [search, setSearch] = useUrlState("q");
+  const numbersText = (flow: Flow) => numbersOf(numbers, { flow: flow.name ?? "" }).join(", ");
+  const isFound = (flow: Flow) => `${flow.name} ${numbersText(flow)}`.toLowerCase().includes(search.trim().toLowerCase());
+  const table = (all: Flow[]) => (
+    <>
+      {all.length > 0 && (
+        <TextInput
+          type="search"
+          maw={340}
+          aria-label={`Search ${type.title.toLowerCase()}`}
+          placeholder="Name or number"
+          leftSection={<Search size={15} />}
+          value={search}
+          onChange={(event) => setSearch(event.currentTarget.value)}
+        />
+      )}
+      <SimpleTable<FlowProps>
+        label={type.title}
+        rows={all.filter(isFound).map((flow) => ({ flow, numbers }))}
+        rowKey={({ flow }) => flow.name}
+        rowHref={({ flow }) => tenantPath(tenant, type.page, flow.name)}
+        columns={[
+          { header: "Name", cell: ({ flow }) => flow.name },
+          { header: "Numbers", cell: ({ flow }) => numbersText(flow) },
+          ...columns,
+        ]}
+        empty={all.length > 0 ? { icon: SearchX, title: "No matches" } : empty}
+      />
+    </>
+  );
+  return <Loaded query={flows}>{(all) => table(all.filter(type.matches))}</Loaded>;
+}
