@@ -1,0 +1,89 @@
+// The tenant's call flows, with the numbers that lead to each.
+
+import { Alert, Button, Group } from "@mantine/core";
+import { Plus, Workflow } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, useMay, useTenant } from "../api";
+import { DataTable, NO_VALUE, Page, plural, tenantPath, TextLink } from "../kit";
+import { KindIcon } from "./editor/KindIcon";
+import { listDrafts } from "./editor/storage";
+import { NewFlowDialog } from "./list/NewFlowDialog";
+import { kindOf } from "./model/catalogue";
+import { fromStored, orderedSteps } from "./model/flow";
+import { SAVE, useNumbersByFlow } from "./queries";
+
+const ICONS_MAX = 6;
+
+function Steps({ flow }: { flow: Schemas["Callflow"] }) {
+  const steps = orderedSteps(fromStored(flow));
+  const kinds = [...new Set(steps.map(([, step]) => kindOf(step)))];
+  return (
+    <Group gap={4} wrap="nowrap">
+      <span style={{ minWidth: 68 }}>{plural(steps.length, "step")}</span>
+      {kinds.slice(0, ICONS_MAX).map((kind) => (
+        <Group key={kind.label} title={kind.label}>
+          <KindIcon kind={kind} size={24} />
+        </Group>
+      ))}
+    </Group>
+  );
+}
+
+function Drafts({ tenant }: { tenant: string }) {
+  const [drafts] = useState(() => listDrafts(tenant));
+  if (drafts.length === 0) return null;
+  return (
+    <Alert role="status" title="Unsaved drafts in this browser">
+      <Group gap="md">
+        {drafts.map(({ flow: { name } }) => (
+          <TextLink key={name} href={tenantPath(tenant, "flows", name)}>
+            {name}
+          </TextLink>
+        ))}
+      </Group>
+    </Alert>
+  );
+}
+
+export default function FlowList() {
+  const tenant = useTenant();
+  const mayEdit = useMay()(SAVE);
+  const numbers = useNumbersByFlow(tenant);
+  const [isAdding, setAdding] = useState(false);
+  const add = (label: string) =>
+    mayEdit && (
+      <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
+        {label}
+      </Button>
+    );
+  return (
+    <Page
+      title="Call flows"
+      description="A call flow routes the calls to a number through business hours, IVR menus, ring groups and voicemail."
+      actions={add("New call flow")}
+    >
+      {mayEdit && <Drafts tenant={tenant} />}
+      <DataTable
+        list="/v1/tenants/{tenant}/flows"
+        label="Call flows"
+        search="Search call flows"
+        defaultSort="name"
+        csv={["name", "start"]}
+        rowKey={({ name = "" }) => name}
+        rowHref={({ name }) => tenantPath(tenant, "flows", name)}
+        columns={[
+          { header: "Name", sort: "name", cell: ({ name }) => name },
+          { header: "Numbers", cell: ({ name = "" }) => numbers.get(name)?.join(", ") ?? NO_VALUE },
+          { header: "Steps", secondary: true, cell: (flow) => <Steps flow={flow} /> },
+        ]}
+        empty={{
+          icon: Workflow,
+          title: "No call flows yet",
+          description: mayEdit ? "Build an IVR in the visual editor." : "An administrator can add one.",
+          action: add("Start from a template"),
+        }}
+      />
+      {isAdding && <NewFlowDialog onClose={() => setAdding(false)} />}
+    </Page>
+  );
+}

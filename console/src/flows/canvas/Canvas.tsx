@@ -1,0 +1,129 @@
+// The graph of the flow, on which steps are dropped, moved and connected.
+
+import "@xyflow/react/style.css";
+import { Menu, Text, useComputedColorScheme } from "@mantine/core";
+import { Background, ControlButton, Controls, Panel, ReactFlow, useReactFlow } from "@xyflow/react";
+import type { OnConnectEnd, OnNodesChange } from "@xyflow/react";
+import { WandSparkles } from "lucide-react";
+import { type DragEvent, type KeyboardEvent, useRef, useState } from "react";
+import type { Origin } from "../editor/actions";
+import { DRAGGED_KIND, PaletteDropdown } from "../editor/Palette";
+import { useEditor } from "../editor/useEditor";
+import { KINDS } from "../model/catalogue";
+import { own } from "../model/flow";
+import type { Visit } from "../model/transcript";
+import classes from "./canvas.module.css";
+import { EntryCard, StepCard } from "./Cards";
+import type { Point, Positions } from "./geometry";
+import { LinkEdge, type RoutedEdge } from "./LinkEdge";
+import { type CardNode, useGraph } from "./useGraph";
+import { FIT, useViewport } from "./useViewport";
+
+const NODE_TYPES = { step: StepCard, entry: EntryCard };
+const EDGE_TYPES = { link: LinkEdge };
+
+export function Canvas({ numbers, visits }: { numbers: string[]; visits?: Visit[] }) {
+  const { flow, selected, actions, isReadOnly } = useEditor();
+  const { screenToFlowPosition } = useReactFlow();
+  const frame = useRef<HTMLDivElement>(null);
+  const [dragged, setDragged] = useState<Positions>({});
+  const [selectedLink, setSelectedLink] = useState<string>();
+  /** A connection that was dropped on the empty canvas, and waits for the kind of its new step. */
+  const [loose, setLoose] = useState<{ from: Origin; pointer: Point }>();
+  const { boxes, nodes, edges } = useGraph({ numbers, visits, dragged, selectedLink });
+  useViewport(frame, boxes);
+
+  /** The corner of a new card whose head is under the pointer. */
+  const cornerAt = (pointer: Point) => {
+    const { x, y } = screenToFlowPosition(pointer);
+    return { x: Math.round(x - 112), y: Math.round(y - 28) };
+  };
+  const select = (step?: string, link?: string) => {
+    actions.select(step);
+    setSelectedLink(link);
+  };
+  const onNodesChange: OnNodesChange<CardNode> = (changes) => {
+    const picked = changes.getByType("select").find((change) => change.selected);
+    if (picked) select(picked.id);
+    for (const { id, position, dragging } of changes.getByType("position")) {
+      if (!position) continue;
+      setDragged(dragging ? { [id]: position } : {});
+      if (!dragging) actions.move({ [id]: position });
+    }
+  };
+  // A connection may be dropped anywhere on a card, not only on its handle.
+  const onConnectEnd: OnConnectEnd = (event, { fromHandle, toNode, isValid }) => {
+    const pointer = "changedTouches" in event ? event.changedTouches[0] : event;
+    if (!fromHandle?.id || !pointer) return;
+    const from = { step: fromHandle.nodeId, outcome: fromHandle.id };
+    const under = document.elementFromPoint(pointer.clientX, pointer.clientY);
+    const card = under?.closest<HTMLElement>("[data-step]")?.dataset.step;
+    const next = isValid ? toNode?.id : card === from.step ? undefined : card;
+    if (next) actions.connect(from, next);
+    else if (under?.matches(".react-flow__pane")) setLoose({ from, pointer: { x: pointer.clientX, y: pointer.clientY } });
+  };
+  const onDrop = (event: DragEvent) => {
+    event.preventDefault();
+    const kind = own(KINDS, event.dataTransfer.getData(DRAGGED_KIND));
+    if (kind) actions.add(kind, cornerAt({ x: event.clientX, y: event.clientY }));
+  };
+  const onKeyDown = ({ key }: KeyboardEvent) => {
+    if (key === "Escape") select();
+    if (isReadOnly || (key !== "Delete" && key !== "Backspace")) return;
+    const link = edges.find(({ id }) => id === selectedLink)?.data?.link;
+    if (selected) actions.remove(selected);
+    else if (link) actions.connect({ step: link.source, outcome: link.outcome }, "");
+  };
+
+  return (
+    <div ref={frame} className={classes.canvas}>
+      <ReactFlow<CardNode, RoutedEdge>
+        aria-label="Call flow canvas"
+        tabIndex={-1}
+        nodes={nodes}
+        edges={edges}
+        nodeTypes={NODE_TYPES}
+        edgeTypes={EDGE_TYPES}
+        forceColorMode={useComputedColorScheme()}
+        onNodesChange={onNodesChange}
+        onEdgeClick={(_, { id }) => select(undefined, id)}
+        onPaneClick={() => select()}
+        onConnectEnd={onConnectEnd}
+        onDragOver={(event) => event.dataTransfer.types.includes(DRAGGED_KIND) && event.preventDefault()}
+        onDrop={onDrop}
+        onKeyDown={onKeyDown}
+        nodesConnectable={!isReadOnly}
+        connectOnClick={false}
+        connectionDragThreshold={6}
+        edgesFocusable={false}
+        deleteKeyCode={null}
+        selectionKeyCode={null}
+        multiSelectionKeyCode={null}
+        panActivationKeyCode={null}
+        minZoom={0.1}
+        fitView
+        fitViewOptions={FIT}
+      >
+        <Background gap={20} />
+        <Controls showInteractive={false} fitViewOptions={FIT}>
+          <ControlButton title="Tidy up" aria-label="Tidy up" onClick={actions.tidy}>
+            <WandSparkles style={{ fill: "none" }} />
+          </ControlButton>
+        </Controls>
+        {Object.keys(flow.steps).length === 0 && (
+          <Panel position="top-center">
+            <Text size="sm">Drag a step here from the palette, or click it.</Text>
+          </Panel>
+        )}
+      </ReactFlow>
+      {loose && (
+        <Menu opened onClose={() => setLoose(undefined)} position="bottom-start">
+          <Menu.Target>
+            <button aria-label="New step" className={classes.anchor} style={{ left: loose.pointer.x, top: loose.pointer.y }} />
+          </Menu.Target>
+          <PaletteDropdown onPick={(kind) => actions.add(kind, cornerAt(loose.pointer), loose.from)} />
+        </Menu>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,46 @@
+// What concerns the whole flow: its first step, its problems, and the numbers that lead to it.
+
+import { Divider, Group, Select, Text } from "@mantine/core";
+import { useMay } from "../../api";
+import { StatusBadge, tenantPath, TextLink } from "../../kit";
+import { orderedSteps } from "../model/flow";
+import { Panel } from "./Panel";
+import { ProblemList } from "./ProblemList";
+import { useEditor } from "./useEditor";
+
+export function Overview({ numbers }: { numbers: string[] }) {
+  const { tenant, flow, base, problems, actions, isReadOnly } = useEditor();
+  const mayRoute = useMay()("PUT /v1/tenants/{tenant}/numbers/{key}");
+  return (
+    <Panel title="Overview">
+      <Text size="sm" c="dimmed">
+        {isReadOnly
+          ? "Select a step to see its settings. Only an administrator can change the call flow."
+          : "Select a step to edit it, and connect each outcome to its next step. " +
+            "An outcome without a next step ends the call."}
+      </Text>
+      <Select
+        label="First step"
+        data={orderedSteps(flow).map(([name]) => name)}
+        value={flow.start || null}
+        allowDeselect={false}
+        readOnly={isReadOnly}
+        error={problems.find(({ step, field }) => !step && field === "start")?.message}
+        onChange={(start) => start && actions.setStart(start)}
+      />
+      <Divider label="Numbers" labelPosition="left" />
+      <Group gap="xs" fz="sm">
+        {numbers.map((number) => (
+          <StatusBadge key={number} tone="neutral">
+            {number}
+          </StatusBadge>
+        ))}
+        {numbers.length === 0 && (base ? "No number leads here yet." : "Save the call flow, then route a number to it.")}
+        {base && mayRoute && <TextLink href={tenantPath(tenant, "numbers")}>Route a number</TextLink>}
+      </Group>
+      <Divider label="Problems" labelPosition="left" />
+      {problems.length === 0 && <Text size="sm">No problems found.</Text>}
+      {problems.length > 0 && <ProblemList problems={problems} onOpen={actions.select} />}
+    </Panel>
+  );
+}

@@ -1,0 +1,27 @@
+import { Stack, Text, UnstyledButton } from "@mantine/core";
+import { CircleAlert, TriangleAlert } from "lucide-react";
+import type { FlowProblem } from "../model/problems";
+import classes from "./editor.module.css";
+
+export function ProblemIcon({ isWarning }: { isWarning?: boolean }) {
+  const Icon = isWarning ? TriangleAlert : CircleAlert;
+  const color = isWarning ? "var(--tone-warning)" : "var(--tone-bad)";
+  return <Icon size={16} color={color} role="img" aria-label={isWarning ? "Warning" : "Error"} style={{ flex: "none" }} />;
+}
+
+/** Each problem opens the step that has it. */
+export function ProblemList({ problems, onOpen }: { problems: FlowProblem[]; onOpen: (step?: string) => void }) {
+  return (
+    <Stack gap={0} role="group" aria-label="Problems">
+      {problems.map(({ step, message, isWarning }, index) => (
+        <UnstyledButton key={index} className={classes.item} onClick={() => onOpen(step)}>
+          <ProblemIcon isWarning={isWarning} />
+          <Text span size="sm">
+            {step && <b>{step}: </b>}
+            {message}
+          </Text>
+        </UnstyledButton>
+      ))}
+    </Stack>
+  );
+}

@@ -1,0 +1,118 @@
+// Shows what saving would change, and saves.
+
+import { Alert, Button, Group, Modal, Paper, Stack, Table, Text } from "@mantine/core";
+import { useState } from "react";
+import { api } from "../../api";
+import { ErrorAlert, Loaded, NO_VALUE, StatusBadge, toast } from "../../kit";
+import { kindOf } from "../model/catalogue";
+import { type Difference, type StepChange, stepChanges } from "../model/changes";
+import { type Flow, fromStored, isSame } from "../model/flow";
+import { errorsOf } from "../model/problems";
+import { fetchFlow, FLOW, useSavedFlow } from "../queries";
+import { KindIcon } from "./KindIcon";
+import { ProblemList } from "./ProblemList";
+import { useEditor } from "./useEditor";
+
+const TONES = { Added: "good", Changed: "info", Removed: "bad" } as const;
+
+function Differences({ rows, isNew }: { rows: Difference[]; isNew: boolean }) {
+  return (
+    <Table fz="sm" layout="fixed" withRowBorders={false} verticalSpacing={2} style={{ overflowWrap: "anywhere" }}>
+      <Table.Tbody>
+        {rows.map(({ label, before, after }) => (
+          <Table.Tr key={label}>
+            <Table.Td c="dimmed">{label}</Table.Td>
+            <Table.Td>
+              {!isNew && `${before ?? NO_VALUE} → `}
+              <b>{after ?? NO_VALUE}</b>
+            </Table.Td>
+          </Table.Tr>
+        ))}
+      </Table.Tbody>
+    </Table>
+  );
+}
+
+function ChangedStep({ name, step, status, differences }: StepChange) {
+  return (
+    <Paper withBorder p="sm" role="group" aria-label={`${status}: ${name}`}>
+      <Group gap="xs" mb={differences.length > 0 ? 6 : 0}>
+        <KindIcon kind={kindOf(step)} size={24} />
+        <Text size="sm" flex={1}>
+          <b>{name}</b> · {kindOf(step).label}
+        </Text>
+        <StatusBadge tone={TONES[status]}>{status}</StatusBadge>
+      </Group>
+      {differences.length > 0 && <Differences rows={differences} isNew={status === "Added"} />}
+    </Paper>
+  );
+}
+
+function Changes({ saved }: { saved?: Flow }) {
+  const { flow, base } = useEditor();
+  const changes = stepChanges(saved, flow);
+  const isStartChanged = saved?.start !== flow.start;
+  return (
+    <Stack gap="xs">
+      {!isSame(saved, base) && (
+        <Alert color="yellow" title="This call flow changed while you edited it">
+          {saved
+            ? "Saving replaces the other version. The list below compares your draft with that version."
+            : "Somebody deleted it. Saving creates it again."}
+        </Alert>
+      )}
+      {changes.length === 0 && !isStartChanged && <Text size="sm">Nothing differs from the saved call flow.</Text>}
+      {isStartChanged && flow.start && (
+        <Differences rows={[{ label: "First step", before: saved?.start, after: flow.start }]} isNew={!saved} />
+      )}
+      {changes.map((change) => (
+        <ChangedStep key={change.name} {...change} />
+      ))}
+    </Stack>
+  );
+}
+
+export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) => void; onClose: () => void }) {
+  const { tenant, flow, problems, markSaved, showRefusal } = useEditor();
+  const saved = useSavedFlow(tenant, flow.name, "review");
+  const [error, setError] = useState<unknown>();
+  const [isSaving, setSaving] = useState(false);
+  const isBlocked = errorsOf(problems).length > 0;
+  const save = async () => {
+    setSaving(true);
+    setError(undefined);
+    try {
+      if (!isSame(await fetchFlow(tenant, flow.name), saved.data)) {
+        await saved.refetch();
+        throw new Error("Nothing was saved. Review the changes again.");
+      }
+      markSaved(fromStored(await api.put(FLOW, { path: { tenant, key: flow.name }, body: flow })));
+      toast.success("Call flow saved");
+      onClose();
+    } catch (failure) {
+      if (!showRefusal(failure)) setError(failure);
+    }
+    setSaving(false);
+  };
+  return (
+    <Modal opened onClose={onClose} title="Review changes" size="lg">
+      <Stack>
+        <Loaded query={saved}>{(stored) => <Changes saved={stored ?? undefined} />}</Loaded>
+        {problems.length > 0 && (
+          <Alert color={isBlocked ? "red" : "yellow"} title={isBlocked ? "Fix these problems to save" : "Warnings"}>
+            <ProblemList problems={problems} onOpen={onOpenStep} />
+          </Alert>
+        )}
+        <ErrorAlert error={error} />
+        <Group justify="flex-end" gap="xs">
+          <Button variant="default" onClick={onClose}>
+            Keep editing
+          </Button>
+          <Button loading={isSaving} disabled={isBlocked || saved.data === undefined} onClick={save}>
+            Save call flow
+          </Button>
+        </Group>
+      </Stack>
+    </Modal>
+  );
+}

@@ -1,0 +1,131 @@
+// Runs a simulated call through the flow as it is edited.
+
+import { Alert, Button, Group, Select, Stack, Text, TextInput, Timeline } from "@mantine/core";
+import { Play } from "lucide-react";
+import { type FormEvent, useState } from "react";
+import { api, type Schemas } from "../../api";
+import { ErrorAlert, StatusBadge } from "../../kit";
+import { kindOf } from "../model/catalogue";
+import { type Flow, own } from "../model/flow";
+import { outcomesOf } from "../model/outcomes";
+import { errorsOf } from "../model/problems";
+import { type Visit, visitsOf } from "../model/transcript";
+import { KindIcon } from "./KindIcon";
+import { Panel } from "./Panel";
+import { ProblemList } from "./ProblemList";
+import { useEditor } from "./useEditor";
+
+export type Script = Omit<Schemas["RehearsalBody"], "flow">;
+
+const ANSWERED = "answered";
+const PHONES: { value: Schemas["Unanswered"] | typeof ANSWERED; label: string }[] = [
+  { value: ANSWERED, label: "Somebody answers" },
+  { value: "no_answer", label: "Nobody answers" },
+  { value: "busy", label: "All are busy" },
+  { value: "unreachable", label: "All are offline" },
+];
+
+function Transcript({ visits }: { visits: Visit[] }) {
+  const { flow } = useEditor();
+  return (
+    <Timeline bulletSize={26} lineWidth={2} role="log" aria-label="Simulated call">
+      {visits.map(({ step: name, lines, outcome }, index) => {
+        const step = own(flow.steps, name);
+        const title = (
+          <Group gap="xs" fz="sm" fw={600}>
+            {name}
+            {outcome && <StatusBadge tone="good">{outcome}</StatusBadge>}
+          </Group>
+        );
+        return (
+          <Timeline.Item key={index} title={title} bullet={step && <KindIcon kind={kindOf(step)} size={22} />}>
+            <Text size="sm">{lines.join(" ")}</Text>
+          </Timeline.Item>
+        );
+      })}
+    </Timeline>
+  );
+}
+
+function webhookOutcomes(flow: Flow) {
+  const outcomes = Object.values(flow.steps).flatMap((step) => (step.http ? outcomesOf(step) : []));
+  return [...new Map(outcomes.map(({ key, label }) => [key, { value: key, label }])).values()];
+}
+
+interface SimulationProps {
+  script: Script;
+  visits?: Visit[];
+  onScript: (script: Script) => void;
+  onResult: (visits?: Visit[]) => void;
+  onClose: () => void;
+}
+
+export function Simulation({ script, visits, onScript, onResult, onClose }: SimulationProps) {
+  const { tenant, flow, problems, actions, showRefusal } = useEditor();
+  const [error, setError] = useState<unknown>();
+  const [isRunning, setRunning] = useState(false);
+  const [errors, replies] = [errorsOf(problems), webhookOutcomes(flow)];
+  const keysError = /[^0-9*#A-D]/.test(script.keys ?? "") ? "Use digits, * and #." : undefined;
+  const change = (changed: Script) => onScript({ ...script, ...changed });
+  const run = async (event: FormEvent) => {
+    event.preventDefault();
+    if (keysError || errors.length > 0) return;
+    setRunning(true);
+    setError(undefined);
+    onResult();
+    try {
+      const input = { path: { tenant, key: flow.name }, body: { ...script, flow } };
+      onResult(visitsOf(flow, (await api.post("/v1/tenants/{tenant}/flows/{key}/rehearsal", input)).steps));
+    } catch (failure) {
+      if (!showRefusal(failure)) setError(failure);
+    }
+    setRunning(false);
+  };
+  return (
+    <Panel title="Simulate a call" onClose={onClose}>
+      <Stack component="form" gap="sm" onSubmit={run}>
+        <TextInput
+          type="datetime-local"
+          label="Time of the call"
+          description="In the tenant's time zone. If empty, now."
+          value={script.at ?? ""}
+          onChange={(event) => change({ at: event.currentTarget.value || undefined })}
+        />
+        <TextInput
+          label="Keys that the caller presses"
+          placeholder="Such as 1 or 1234#"
+          error={keysError}
+          value={script.keys ?? ""}
+          onChange={(event) => change({ keys: event.currentTarget.value.replace(/[\s,]/g, "") })}
+        />
+        <Select
+          label="When phones ring"
+          data={PHONES}
+          allowDeselect={false}
+          value={script.unanswered ?? ANSWERED}
+          onChange={(value) => change({ unanswered: value === ANSWERED ? undefined : value })}
+        />
+        {replies.length > 0 && (
+          <Select
+            label="Webhooks reply"
+            description="The simulation sends no request."
+            placeholder="First connected outcome"
+            data={replies}
+            value={script.server ?? null}
+            onChange={(server) => change({ server })}
+          />
+        )}
+        <Button type="submit" leftSection={<Play size={15} />} loading={isRunning} disabled={errors.length > 0}>
+          Run simulation
+        </Button>
+      </Stack>
+      {errors.length > 0 && (
+        <Alert color="red" p="xs" title="Fix these problems first">
+          <ProblemList problems={errors} onOpen={(step) => (step ? actions.select(step) : onClose())} />
+        </Alert>
+      )}
+      <ErrorAlert error={error} />
+      {visits && <Transcript visits={visits} />}
+    </Panel>
+  );
+}

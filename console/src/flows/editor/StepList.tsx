@@ -1,0 +1,56 @@
+// The flow as a list of steps, for screens that are too narrow for the canvas.
+
+import { Badge, Button, Group, Menu, Paper, Stack, Text } from "@mantine/core";
+import { Plus } from "lucide-react";
+import { kindOf, summaryOf } from "../model/catalogue";
+import { orderedSteps } from "../model/flow";
+import { outcomesOf } from "../model/outcomes";
+import { errorsOf } from "../model/problems";
+import { KindIcon } from "./KindIcon";
+import { PaletteDropdown } from "./Palette";
+import { ProblemIcon } from "./ProblemList";
+import { useEditor } from "./useEditor";
+
+export function StepList() {
+  const { flow, problems, actions, isReadOnly } = useEditor();
+  return (
+    <Stack gap="xs" component="section" aria-label="Steps">
+      {orderedSteps(flow).map(([name, step]) => {
+        const here = problems.filter((problem) => problem.step === name);
+        const connected = outcomesOf(step).filter(({ next }) => next);
+        return (
+          <Paper key={name} component="button" withBorder p="sm" ta="left" onClick={() => actions.select(name)}>
+            <Group gap="sm" wrap="nowrap">
+              <KindIcon kind={kindOf(step)} />
+              <Stack gap={0} flex={1} miw={0}>
+                <Text size="sm" fw={600} truncate>
+                  {name}
+                </Text>
+                <Text size="xs" c="dimmed" truncate>
+                  {[kindOf(step).label, summaryOf(step)].filter(Boolean).join(" · ")}
+                </Text>
+              </Stack>
+              {name === flow.start && <Badge variant="default">First step</Badge>}
+              {here.length > 0 && <ProblemIcon isWarning={errorsOf(here).length === 0} />}
+            </Group>
+            {connected.map(({ key, label, next }) => (
+              <Text key={key} size="xs" pl={44} pt={4}>
+                {label} → <b>{next}</b>
+              </Text>
+            ))}
+          </Paper>
+        );
+      })}
+      {!isReadOnly && (
+        <Menu>
+          <Menu.Target>
+            <Button variant="default" leftSection={<Plus size={16} />}>
+              Add a step
+            </Button>
+          </Menu.Target>
+          <PaletteDropdown onPick={(kind) => actions.add(kind)} />
+        </Menu>
+      )}
+    </Stack>
+  );
+}

@@ -1,0 +1,108 @@
+// The editor's commands.
+
+import { ActionIcon, Button, Menu } from "@mantine/core";
+import { useHotkeys } from "@mantine/hooks";
+import { CircleAlert, Copy, Ellipsis, Play, Redo2, RotateCcw, Trash2, Undo2 } from "lucide-react";
+import { useState } from "react";
+import { api } from "../../api";
+import { ConfirmDialog, plural, tenantPath, useNavigate } from "../../kit";
+import { NewFlowDialog } from "../list/NewFlowDialog";
+import { fetchFlow, FLOW } from "../queries";
+import { forgetFlow } from "./storage";
+import { useEditor } from "./useEditor";
+
+function MoreMenu({ numbers }: { numbers: string[] }) {
+  const { tenant, flow, base, isDirty, revertTo } = useEditor();
+  const navigate = useNavigate();
+  const [dialog, setDialog] = useState<"discard" | "delete" | "copy">();
+  const onClose = () => setDialog(undefined);
+  const leave = () => {
+    forgetFlow(tenant, flow.name);
+    navigate(tenantPath(tenant, "flows"));
+  };
+  const discard = async () => {
+    const saved = await fetchFlow(tenant, flow.name);
+    return saved ? revertTo(saved) : leave();
+  };
+  const remove = () => api.delete(FLOW, { path: { tenant, key: flow.name } }).then(leave);
+  return (
+    <>
+      <Menu position="bottom-end">
+        <Menu.Target>
+          <ActionIcon variant="default" size="input-sm" aria-label="More actions">
+            <Ellipsis size={16} />
+          </ActionIcon>
+        </Menu.Target>
+        <Menu.Dropdown>
+          <Menu.Item leftSection={<Copy size={15} />} onClick={() => setDialog("copy")}>
+            Duplicate call flow
+          </Menu.Item>
+          <Menu.Item leftSection={<RotateCcw size={15} />} disabled={!isDirty} onClick={() => setDialog("discard")}>
+            Discard draft
+          </Menu.Item>
+          {base && (
+            <Menu.Item c="var(--tone-bad)" leftSection={<Trash2 size={15} />} onClick={() => setDialog("delete")}>
+              Delete call flow
+            </Menu.Item>
+          )}
+        </Menu.Dropdown>
+      </Menu>
+      {dialog === "copy" && <NewFlowDialog original={flow} onClose={onClose} />}
+      <ConfirmDialog
+        opened={dialog === "discard"}
+        title="Discard the draft?"
+        message={base ? "The editor returns to the saved call flow." : "This call flow has never been saved."}
+        confirmLabel="Discard draft"
+        onConfirm={discard}
+        onClose={onClose}
+      />
+      <ConfirmDialog
+        opened={dialog === "delete"}
+        title={`Delete call flow ${flow.name}?`}
+        message={numbers.length > 0 ? `First route these numbers elsewhere: ${numbers.join(", ")}.` : undefined}
+        success="Call flow deleted"
+        onConfirm={remove}
+        onClose={onClose}
+      />
+    </>
+  );
+}
+
+interface ToolbarProps {
+  numbers: string[];
+  onProblems: () => void;
+  onSimulate: () => void;
+  onReview: () => void;
+}
+
+export function Toolbar({ numbers, onProblems, onSimulate, onReview }: ToolbarProps) {
+  const { actions, canUndo, canRedo, problems } = useEditor();
+  useHotkeys([
+    ["mod+Z", actions.undo],
+    ["mod+shift+Z", actions.redo],
+    ["mod+Y", actions.redo],
+  ]);
+  const icon = { variant: "default", size: "input-sm" };
+  return (
+    <>
+      {problems.length > 0 && (
+        <Button variant="subtle" c="var(--tone-bad)" leftSection={<CircleAlert size={15} />} onClick={onProblems}>
+          {plural(problems.length, "problem")}
+        </Button>
+      )}
+      <ActionIcon.Group>
+        <ActionIcon {...icon} aria-label="Undo" title="Undo" disabled={!canUndo} onClick={actions.undo}>
+          <Undo2 size={16} />
+        </ActionIcon>
+        <ActionIcon {...icon} aria-label="Redo" title="Redo" disabled={!canRedo} onClick={actions.redo}>
+          <Redo2 size={16} />
+        </ActionIcon>
+      </ActionIcon.Group>
+      <MoreMenu numbers={numbers} />
+      <Button variant="default" leftSection={<Play size={15} />} onClick={onSimulate}>
+        Simulate
+      </Button>
+      <Button onClick={onReview}>Review and save</Button>
+    </>
+  );
+}

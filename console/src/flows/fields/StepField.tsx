@@ -1,0 +1,80 @@
+// The input for one setting of a step.
+
+import { MultiSelect, NumberInput, Select, Switch, TagsInput, TextInput } from "@mantine/core";
+import { DurationInput, HoursInput, MultiPicker, Picker } from "../../kit";
+import { GreetingField } from "../../pbx/greetings/GreetingField";
+import { useEditor } from "../editor/useEditor";
+import { variablesOf } from "../model/catalogue";
+import { describeValue } from "../model/changes";
+import { type Field, list, text, type Value } from "../model/kind";
+import { HolidaysField } from "./HolidaysField";
+import { SpeechField } from "./SpeechField";
+
+interface StepFieldProps {
+  field: Field;
+  value: Value;
+  error?: string;
+  onChange: (value: Value) => void;
+}
+
+export function StepField({ field, value, error, onChange }: StepFieldProps) {
+  const { tenant, flow } = useEditor();
+  const shared = { label: field.label, description: field.help, error };
+  // An optional setting that is emptied is omitted, so that the server's default applies.
+  const setText = (next?: string | null) => onChange(next || (field.required ? "" : undefined));
+  const single = { ...shared, value: text(value), onChange: setText };
+  const multiple = { ...shared, value: list(value), onChange };
+  const placeholder = describeValue(field, undefined);
+  switch (field.type) {
+    case "greeting":
+      return <GreetingField {...single} tenant={tenant} value={text(value ?? field.fallback)} />;
+    case "extension":
+    case "queue":
+    case "conference":
+      return <Picker {...single} kind={field.type} placeholder="Choose…" />;
+    case "extensions":
+      return <MultiPicker {...multiple} kind="extension" placeholder="Add an extension" />;
+    case "duration":
+      return <DurationInput {...single} placeholder={placeholder} />;
+    case "hours":
+      return <HoursInput {...multiple} />;
+    case "holidays":
+      return <HolidaysField {...multiple} />;
+    case "speech":
+      return <SpeechField {...single} tenant={tenant} variables={variablesOf(flow)} />;
+    case "variables": {
+      const data = [...new Set([...variablesOf(flow), ...list(value)])];
+      return <MultiSelect {...multiple} data={data} nothingFoundMessage="No step sets a variable yet" />;
+    }
+    case "tags":
+      return <TagsInput {...multiple} placeholder={field.placeholder} />;
+    case "text":
+    case "time":
+      return (
+        <TextInput
+          {...single}
+          type={field.type}
+          placeholder={"placeholder" in field ? field.placeholder : undefined}
+          onChange={(event) => setText(event.currentTarget.value)}
+        />
+      );
+    case "integer":
+      return (
+        <NumberInput
+          {...shared}
+          placeholder={placeholder}
+          allowDecimal={false}
+          allowNegative={false}
+          hideControls
+          value={typeof value === "number" ? value : ""}
+          onChange={(next) => onChange(next === "" ? undefined : Number(next))}
+        />
+      );
+    case "choice": {
+      const data = Object.entries(field.options).map(([option, label]) => ({ value: option, label }));
+      return <Select {...single} data={data} allowDeselect={false} />;
+    }
+    case "switch":
+      return <Switch {...shared} checked={value === true} onChange={() => onChange(value ? undefined : true)} />;
+  }
+}

@@ -1,0 +1,68 @@
+// All kinds of step, and access to a step's settings through its kind.
+
+import { CircleHelp } from "lucide-react";
+import type { Flow, Step } from "./flow";
+import { type Field, type Kind, type KindKey, list, text, type Value, type Values } from "./kind";
+import { dial, follow, queue, room, transfer } from "./kinds/connect";
+import { mailbox, set, supervise } from "./kinds/features";
+import { collect, hold, menu, play, say } from "./kinds/input";
+import { fax, hangup, http, schedule, voicemail } from "./kinds/routing";
+
+/** The type check fails here when the API gains a kind of step. */
+export const KINDS: Record<KindKey, Kind> = {
+  ...{ menu, play, collect, say, hold, schedule, http, hangup, dial },
+  ...{ queue, transfer, follow, room, voicemail, fax, mailbox, set, supervise },
+};
+
+export const GROUPS = [
+  { label: "Routing", color: "orange", kinds: [schedule, menu, http, hangup] },
+  { label: "Connect", color: "teal", kinds: [dial, queue, transfer, follow, room] },
+  { label: "Audio and input", color: "blue", kinds: [play, hold, collect, say] },
+  { label: "Messages", color: "grape", kinds: [voicemail, fax] },
+  { label: "Feature codes", color: "gray", kinds: [mailbox, set, supervise] },
+];
+
+/** Stands for a kind that a newer node knows. The editor keeps such a step's settings as they are. */
+const UNKNOWN: Kind = {
+  ...hangup,
+  label: "Other step",
+  help: "This version of the console cannot edit this step's settings. Saving keeps them.",
+  icon: CircleHelp,
+  summary: () => "Settings are kept",
+};
+
+export function kindOf(step: Step): Kind {
+  return Object.values(KINDS).find(({ key }) => (step[key] ?? null) !== null) ?? UNKNOWN;
+}
+
+export function colorOf(kind: Kind): string {
+  return GROUPS.find(({ kinds }) => kinds.includes(kind))?.color ?? "gray";
+}
+
+export function valuesOf(step: Step): Values {
+  const kind = kindOf(step);
+  return kind.read?.(step) ?? (step[kind.key] as Values | undefined) ?? {};
+}
+
+/** Changes one setting, and keeps all others, including those that the form does not show. */
+export function withValue(step: Step, key: string, value: Value): Step {
+  const kind = kindOf(step);
+  const values = { ...valuesOf(step), [key]: value };
+  return { ...step, ...(kind.write?.(values) ?? { [kind.key]: values }) };
+}
+
+/** The fields that apply to the step's present settings. */
+export function fieldsOf(step: Step): Field[] {
+  const values = valuesOf(step);
+  return kindOf(step).fields.filter((field) => field.when?.(values) ?? true);
+}
+
+export function summaryOf(step: Step): string {
+  return kindOf(step).summary(valuesOf(step));
+}
+
+/** The variables that the flow's steps set. */
+export function variablesOf(flow: Flow): string[] {
+  const names = Object.values(flow.steps).flatMap((step) => [text(step.collect?.as), ...list(step.http?.returns)]);
+  return [...new Set(names)].filter(Boolean).sort();
+}

@@ -1,0 +1,57 @@
+// A step's outcomes, and the edits that connect them to next steps.
+
+import { kindOf } from "./catalogue";
+import { type Flow, mapSteps, own, putStep, type Step, without, withThen } from "./flow";
+
+export interface Outcome {
+  key: string;
+  label: string;
+  /** The next step, or "" if there is none. */
+  next: string;
+  /** The user named the outcome, and it exists only as an entry of `then`. */
+  isCustom: boolean;
+  /** The outcome whose next step applies while this one has none. */
+  fallback?: string;
+}
+
+export function outcomeLabel(step: Step, key: string): string {
+  const kind = kindOf(step);
+  return own(kind.outcomes, key) ?? (kind.custom?.isDtmf ? `Press ${key}` : key);
+}
+
+export function outcomesOf(step: Step): Outcome[] {
+  const kind = kindOf(step);
+  const fixed = Object.keys(kind.outcomes);
+  const custom = Object.keys(step.then ?? {}).filter((key) => !fixed.includes(key));
+  return [...custom.sort(), ...fixed].map((key) => ({
+    key,
+    label: outcomeLabel(step, key),
+    next: own(step.then, key) ?? "",
+    isCustom: !fixed.includes(key),
+    fallback: own(kind.fallbacks, key),
+  }));
+}
+
+/** With "" as `next`, the outcome is disconnected. A custom outcome then stays, so that it can be connected again. */
+function withNext(step: Step, outcome: string, next: string): Step {
+  const isKept = next !== "" || !Object.hasOwn(kindOf(step).outcomes, outcome);
+  return withThen(step, isKept ? { ...step.then, [outcome]: next } : without(step.then ?? {}, outcome));
+}
+
+export function connect(flow: Flow, name: string, outcome: string, next: string): Flow {
+  const step = own(flow.steps, name);
+  return step ? putStep(flow, name, withNext(step, outcome, next)) : flow;
+}
+
+export function withoutOutcome(step: Step, outcome: string): Step {
+  return withThen(step, without(step.then ?? {}, outcome));
+}
+
+/** Removes a step and disconnects the outcomes that lead to it. */
+export function removeStep(flow: Flow, gone: string): Flow {
+  const rest = { ...flow, start: flow.start === gone ? "" : flow.start, steps: without(flow.steps, gone) };
+  return mapSteps(rest, (step, name) => {
+    const cut = outcomesOf(step).filter(({ next }) => next === gone);
+    return [name, cut.reduce((changed, { key }) => withNext(changed, key, ""), step)];
+  });
+}

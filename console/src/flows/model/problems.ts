@@ -1,0 +1,92 @@
+// Finds what is wrong with a flow while it is edited. The server has the last word: see refusal.ts.
+
+import { durationMs } from "../../kit";
+import { fieldsOf, kindOf, valuesOf, variablesOf } from "./catalogue";
+import { describeDuration } from "./duration";
+import { type Flow, orderedSteps, own, reachable, type Step, STEPS_MAX } from "./flow";
+import { hoursError } from "./hours";
+import { type Field, isEmpty, list, text, type Value } from "./kind";
+import { outcomesOf } from "./outcomes";
+import { parseSpeech } from "./speech";
+
+export interface FlowProblem {
+  message: string;
+  step?: string;
+  field?: string;
+  outcome?: string;
+  /** A warning does not prevent saving. */
+  isWarning?: boolean;
+}
+
+function unsetVariable(used: string[], variables: string[]): string | undefined {
+  const missing = used.find((name) => !variables.includes(name));
+  return missing && `No step sets the variable “${missing}”.`;
+}
+
+function fieldError(field: Field, value: Value, variables: string[]): string | undefined {
+  if (isEmpty(value)) return field.required;
+  if (field.most && list(value).length > field.most) return `${field.label} can have at most ${field.most} entries.`;
+  switch (field.type) {
+    case "text":
+    case "tags":
+      return [value].flat().every((entry) => field.pattern?.test(text(entry)) ?? true) ? undefined : field.hint;
+    case "integer":
+      if (Number(value) < field.min) return `${field.label} must be at least ${field.min}.`;
+      return Number(value) > field.max ? `${field.label} must be at most ${field.max}.` : undefined;
+    case "duration": {
+      const length = durationMs(text(value));
+      if (length >= durationMs(field.min) && length <= durationMs(field.max)) return undefined;
+      return `${field.label} must be ${describeDuration(field.min)} to ${describeDuration(field.max)}.`;
+    }
+    case "hours":
+      return list(value).map(hoursError).find(Boolean);
+    case "variables":
+      return unsetVariable(list(value), variables);
+    case "speech": {
+      const used = parseSpeech(text(value)).flatMap((part) => ("variable" in part ? [part.variable] : []));
+      return unsetVariable(used, variables);
+    }
+  }
+}
+
+/** The rules that involve more than one field. */
+function combinedProblems(step: Step): FlowProblem[] {
+  if (step.collect && (step.collect.least ?? 1) > (step.collect.most ?? 20)) {
+    return [{ field: "least", message: "The minimum must not exceed the maximum." }];
+  }
+  if (!step.menu) return [];
+  const lengths = outcomesOf(step).flatMap(({ isCustom, key }) => (isCustom ? [key.length] : []));
+  if (lengths.length === 0) return [{ message: "Add at least one choice to the menu." }];
+  const longest = Math.max(...lengths);
+  const isTooShort = (step.menu.digits ?? longest) < longest;
+  return isTooShort ? [{ field: "digits", message: `The longest choice has ${longest} digits.` }] : [];
+}
+
+function stepProblems(step: Step, variables: string[]): FlowProblem[] {
+  const values = valuesOf(step);
+  const fields = fieldsOf(step).flatMap((field) => {
+    const message = fieldError(field, values[field.key], variables);
+    return message ? [{ field: field.key, message }] : [];
+  });
+  const loose = outcomesOf(step)
+    .filter(({ isCustom, next }) => isCustom && !next && kindOf(step).custom)
+    .map(({ key, label }) => ({ outcome: key, message: `Connect “${label}” to a step, or remove it.` }));
+  return [...fields, ...loose, ...combinedProblems(step)];
+}
+
+export function findProblems(flow: Flow): FlowProblem[] {
+  const steps = orderedSteps(flow);
+  if (steps.length === 0) return [{ message: "Add a step to the call flow." }];
+  const [variables, reached] = [variablesOf(flow), new Set(reachable(flow))];
+  const problems = steps.flatMap(([name, step]) => {
+    const found = stepProblems(step, variables);
+    if (reached.size > 0 && !reached.has(name)) found.push({ message: "No call reaches this step.", isWarning: true });
+    return found.map((problem) => ({ ...problem, step: name }));
+  });
+  const general: FlowProblem[] = [];
+  if (!own(flow.steps, flow.start)) general.push({ field: "start", message: "Choose the first step." });
+  if (steps.length > STEPS_MAX) general.push({ message: `A call flow can have at most ${STEPS_MAX} steps.` });
+  return [...general, ...problems];
+}
+
+export const errorsOf = (problems: FlowProblem[]) => problems.filter(({ isWarning }) => !isWarning);

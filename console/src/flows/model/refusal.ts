@@ -1,0 +1,53 @@
+// Attaches the server's refusal of a flow to the steps and fields that caused it.
+
+import { fieldsOf, valuesOf } from "./catalogue";
+import { type Flow, own } from "./flow";
+import { type Field, text } from "./kind";
+import type { FlowProblem } from "./problems";
+
+/** For the server's name of a resource: the console's name, and the fields that refer to one. */
+const RESOURCES: Record<string, { noun: string; types: Field["type"][] }> = {
+  prompt: { noun: "greeting", types: ["greeting", "speech"] },
+  extension: { noun: "extension", types: ["extension", "extensions"] },
+  queue: { noun: "queue", types: ["queue"] },
+  room: { noun: "conference", types: ["conference"] },
+};
+
+export function sentence(words: string): string {
+  return words.charAt(0).toUpperCase() + words.slice(1) + (/[.!?]$/.test(words) ? "" : ".");
+}
+
+/** "no extension acme/101, which flow acme/desk names" */
+function missingResource(flow: Flow, detail: string): FlowProblem[] {
+  const [, kind = "", key = ""] = /^no (\w+) [^/\s]+\/(\S+), which/.exec(detail) ?? [];
+  const resource = own(RESOURCES, kind);
+  if (!resource) return [];
+  const message = `The ${resource.noun} “${key}” does not exist.`;
+  return Object.entries(flow.steps).flatMap(([name, step]) => {
+    const names = (field: Field) => [valuesOf(step)[field.key]].flat().flatMap((value) => text(value).split(" "));
+    const fields = fieldsOf(step).filter((field) => resource.types.includes(field.type) && names(field).includes(key));
+    return fields.map((field) => ({ step: name, field: field.key, message }));
+  });
+}
+
+/** "form a loop that takes no time: a -> b -> a" */
+function busyLoop(detail: string): FlowProblem[] {
+  const names = /takes no time: (.+)$/.exec(detail)?.[1]?.split(" -> ") ?? [];
+  const message = `The loop ${names.join(" → ")} can repeat without a pause. Add a greeting or music to it.`;
+  return [...new Set(names)].map((step) => ({ step, message }));
+}
+
+/** "greet: `tries` must be 1 to 10" */
+function invalidStep(flow: Flow, detail: string): FlowProblem[] {
+  const [, name = "", reason = ""] = /^([\w-]+): (.+)$/.exec(detail) ?? [];
+  const step = own(flow.steps, name);
+  if (!step) return [];
+  const field = (key?: string) => fieldsOf(step).find((field) => field.key === key);
+  const message = sentence(reason.replace(/`(\w+)`/g, (_, key: string) => `“${field(key)?.label ?? key}”`));
+  return [{ step: name, field: field(/`(\w+)`/.exec(reason)?.[1])?.key, message }];
+}
+
+/** Returns no problem for a failure that is not about a step, such as a lost connection. */
+export function locateRefusal(flow: Flow, detail: string): FlowProblem[] {
+  return [...missingResource(flow, detail), ...busyLoop(detail), ...invalidStep(flow, detail)];
+}

@@ -1,0 +1,12 @@
+import { Workflow } from "lucide-react";
+import type { PageRoute } from "../shell/route";
+
+export const routes: PageRoute[] = [
+  {
+    path: "/t/:tenant/flows",
+    needs: "GET /v1/tenants/{tenant}/flows",
+    load: () => import("./FlowList"),
+    nav: { group: "pbx", label: "Call flows", icon: Workflow, order: 25 },
+  },
+  { path: "/t/:tenant/flows/:name", needs: "GET /v1/tenants/{tenant}/flows/{key}", load: () => import("./FlowPage") },
+];
