@@ -36,6 +36,7 @@ export default function ExchangeRates() {
           return name ? api.put("/v1/exchange-rates/{key}", input) : api.create("/v1/exchange-rates/{key}", input, "to");
         }}
         remove={(key) => api.delete("/v1/exchange-rates/{key}", { path: { key } })}
+        absence="You need none while you buy and sell in one currency."
         removal="Reports no longer show a margin between these currencies."
         fields={(values, isNew) => {
           const [from, to] = isNew ? [values.from, values.to] : currencies(values);

@@ -7,6 +7,9 @@ import { type ChartSeries, EmptyState, Section, TimeChart, formatMoney, formatNu
 import { type Period, startOf, stepsOf } from "./period";
 import { type Totals, type TrafficRow, sum, totalsByKey } from "./traffic";
 
+/** A grey that recedes on both light and dark cards. */
+const MUTED = "#98a2b366";
+
 interface Props {
   rows: TrafficRow[];
   period: Period;
@@ -23,7 +26,7 @@ function timeline({ rows, period }: Props) {
 export function CallsChart(props: Props) {
   const { times, values } = timeline(props);
   const series: ChartSeries[] = [
-    { label: "All calls", kind: "bars", color: "gray", values: values((total) => total.attempts) },
+    { label: "All calls", kind: "bars", color: MUTED, values: values((total) => total.attempts) },
     { label: "Answered", kind: "bars", color: "brand", values: values((total) => total.answered) },
   ];
   const wholeNumber = (value: number) => (Number.isInteger(value) ? formatNumber(value) : "");

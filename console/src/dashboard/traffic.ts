@@ -36,7 +36,7 @@ export function useTraffic(by: Dimension, period: Period, scope?: Scope) {
   });
 }
 
-export const formatPdd = (ms?: number | null) => (typeof ms === "number" ? `${(ms / 1000).toFixed(1)} s` : NO_VALUE);
+export const formatPdd = (ms?: number | null) => (typeof ms === "number" ? `${(ms / 1000).toFixed(2)} s` : NO_VALUE);
 
 function byCurrency(amounts: [currency: string, amount: string | null | undefined][]): Money {
   const totals: Money = {};

@@ -22,6 +22,8 @@ interface Props<Row, Values> {
   remove: (key: string) => Promise<unknown>;
   /** The consequence of a deletion. */
   removal: string;
+  /** What happens while the list is empty. */
+  absence: string;
   /** For a resource that consists of its key. */
   isImmutable?: boolean;
 }
@@ -76,7 +78,7 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
         columns={[...columns, { header: "", cell: remove }]}
         rowKey={keyOf}
         onRowClick={props.isImmutable ? undefined : (row) => setEditing({ row })}
-        empty={{ icon, title: `No ${noun}s yet` }}
+        empty={{ icon, title: `No ${noun}s yet`, description: props.absence }}
       />
       {editing && <Editor {...props} row={editing.row} onClose={() => setEditing(undefined)} />}
     </Section>

@@ -13,12 +13,12 @@ export const PRESETS: Record<Schemas["TrunkPreset"], { label: string; descriptio
   national: { label: "National numbers", description: "Numbers are sent as dialled locally.", example: "02079460123" },
   account_pai: {
     label: "Account with PAI",
-    description: "From has the user name, and P-Asserted-Identity has the caller ID.",
+    description: "Sends the user name in From, and the caller ID in P-Asserted-Identity.",
     example: "+442079460123",
   },
   account_ppi: {
     label: "Account with PPI",
-    description: "From has the user name, and P-Preferred-Identity has the caller ID.",
+    description: "Sends the user name in From, and the caller ID in P-Preferred-Identity.",
     example: "+442079460123",
   },
 };

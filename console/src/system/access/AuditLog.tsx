@@ -1,6 +1,7 @@
 import { Code } from "@mantine/core";
 import { ScrollText } from "lucide-react";
-import { DataTable, Page, formatDate, formatTime } from "../../kit";
+import { Fragment } from "react";
+import { DataTable, Page, TextLink, formatDate, formatTime } from "../../kit";
 
 const KINDS: Record<string, string> = { token: "API token", node: "Node" };
 
@@ -14,15 +15,22 @@ function Author({ principal }: { principal: string }) {
   );
 }
 
-/** The log records changes as "put KIND NAME" and "remove KIND NAME". Other actions are free text. */
+/** A word as code if it is a name or an ID, and as a link if it is a call ID. */
+function Word({ word, previous }: { word: string; previous?: string }) {
+  if (/^[a-z]+[,:;]?$/i.test(word)) return word;
+  const code = <Code style={{ overflowWrap: "anywhere" }}>{word}</Code>;
+  return previous === "call" ? <TextLink href={`/calls/${encodeURIComponent(word)}`}>{code}</TextLink> : code;
+}
+
+/** The log records a change as "put KIND NAME" or "remove KIND NAME". Other actions are free text. */
 function Action({ action }: { action: string }) {
-  const [, verb, kind, name] = /^(put|remove) ([a-zA-Z ]+) (\S+)$/.exec(action) ?? [];
-  if (!verb) return <Code style={{ overflowWrap: "anywhere" }}>{action}</Code>;
-  return (
-    <>
-      {verb === "put" ? "Saved" : "Deleted"} {kind} <Code>{name}</Code>
-    </>
-  );
+  const text = action.replace(/^put /, "save ").replace(/^remove /, "delete ");
+  const words = text.replace(/^./, (first) => first.toUpperCase()).split(" ");
+  return words.map((word, index) => (
+    <Fragment key={index}>
+      <Word word={word} previous={words[index - 1]} />{" "}
+    </Fragment>
+  ));
 }
 
 export default function AuditLog() {
@@ -33,6 +41,7 @@ export default function AuditLog() {
         label="Audit log"
         search="User, token or resource"
         live={false}
+        pageSize={25}
         rowKey={() => undefined}
         columns={[
           { header: "Time", cell: ({ at }) => `${formatDate(at)}, ${formatTime(at)}` },

@@ -21,8 +21,10 @@ function Replicas() {
   const missing = data?.nodes.filter(({ hash }) => !hash).map(({ name }) => name) ?? [];
   const hashes = new Set(data?.nodes.map(({ hash }) => hash).filter(Boolean));
   if (hashes.size > 1) return <Stat label="Replicas" value="Differ" tone="bad" hint="The nodes' states are not equal" />;
-  if (missing.length > 0) return <Stat label="Replicas" value="Incomplete" tone="warning" hint={`Not from ${missing}`} />;
-  return <Stat label="Replicas" value={data && "Agree"} hint="The nodes compare their state" />;
+  if (missing.length > 0) {
+    return <Stat label="Replicas" value="Unknown" tone="warning" hint={`No reply from ${missing.join(", ")}`} />;
+  }
+  return <Stat label="Replicas" value={data && "Agree"} hint={data && "All nodes have the same state"} />;
 }
 
 function Summary({ cluster: { nodes, quorum, leader } }: { cluster: Cluster }) {

@@ -23,6 +23,7 @@ export function CdrFeeds() {
       blank={{ format: "json" }}
       save={(body, isNew) => (isNew ? api.create : api.put)(PATH, { path: { key: body.name ?? "" }, body })}
       remove={(key) => api.delete(PATH, { path: { key } })}
+      absence="Add a feed to send CDRs to your billing system as calls end."
       removal="The feed delivers no further CDRs, including those that are still waiting."
       fields={({ url }, isNew) => (
         <>

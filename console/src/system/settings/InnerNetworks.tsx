@@ -20,6 +20,7 @@ export function InnerNetworks() {
       blank={{}}
       save={(body) => api.put(PATH, { path: { key: body.network ?? "" }, body })}
       remove={(key) => api.delete(PATH, { path: { key } })}
+      absence="Webhooks and calendars can reach only public addresses."
       removal="Webhooks and calendars in this network stop working."
       fields={() => (
         <TextField

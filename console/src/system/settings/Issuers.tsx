@@ -42,6 +42,7 @@ export function Issuers() {
         return (isNew ? api.create : api.put)(PATH, { path: { key: issuer.name ?? "" }, body });
       }}
       remove={(key) => api.delete(PATH, { path: { key } })}
+      absence="Add your company's address before you invoice a customer."
       removal="An issuer that a customer's account names cannot be deleted."
       fields={(_, isNew) => (
         <>

@@ -38,6 +38,7 @@ export function MailRelays() {
         return (isNew ? api.create : api.put)(PATH, { path: { key: relay.name ?? "" }, body });
       }}
       remove={(key) => api.delete(PATH, { path: { key } })}
+      absence="Without a relay, Tandem sends no e-mail."
       removal="Without another relay, Tandem sends no e-mail."
       fields={(_, isNew) => (
         <>

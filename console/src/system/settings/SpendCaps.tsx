@@ -27,6 +27,7 @@ export function SpendCaps() {
         return isNew ? api.create(PATH, input, "currency") : api.put(PATH, input);
       }}
       remove={(key) => api.delete(PATH, { path: { key } })}
+      absence="Only each customer's own balance and limits apply."
       removal="Only each customer's own balance and limits apply."
       fields={({ currency }, isNew) => (
         <>
