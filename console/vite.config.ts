@@ -21,7 +21,10 @@ export default defineConfig({
     outDir: "node_modules/.cache/console",
     manifest: true,
     modulePreload: { polyfill: false },
+    // pack.mjs checks the compressed size in place of this limit.
+    chunkSizeWarningLimit: Infinity,
     rollupOptions: {
+      onwarn: (warning, warn) => warning.code !== "MODULE_LEVEL_DIRECTIVE" && warn(warning),
       output: {
         entryFileNames: "app.js",
         // The hash keeps an open page from loading a chunk of another version after an upgrade.

@@ -80,7 +80,7 @@ export const formatMac = (mac: Maybe<string>) =>
     ?.join(":") ?? NO_VALUE;
 
 const ACRONYMS =
-  /\b(sip|srtp|rtp|tls|tcp|udp|wss?|dtmf|url|id|pin|cdr|csv|json|pbx|mac|ip|blf|did|ivr|http|pai|rpid)\b/g;
+  /\b(sip|srtp|rtp|tls|tcp|udp|wss|ws|dtmf|url|id|pin|cdr|csv|json|pbx|mac|ip|blf|did|ivr|http|pai|rpid)(?=s?\b)/g;
 
 /** An API name as a label: "longest_idle" becomes "Longest idle". */
 export function humanize(name: Maybe<string>): string {

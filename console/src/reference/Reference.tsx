@@ -1,6 +1,6 @@
 // The API reference at /v1/docs. It needs no login.
 
-import { AppShell, Box, Burger, Button, Card, Group, ScrollArea, Text, TextInput } from "@mantine/core";
+import { AppShell, Box, Burger, Button, Card, Group, Text, TextInput } from "@mantine/core";
 import { Search, SearchX } from "lucide-react";
 import { useEffect, useState } from "react";
 import { Link } from "wouter";
@@ -90,6 +90,7 @@ export default function Reference() {
   return (
     <AppShell
       header={{ height: 56 }}
+      transitionDuration={0}
       navbar={{ width: 232, breakpoint: "sm", collapsed: { mobile: !isOpen } }}
       padding={{ base: "md", md: "xl" }}
     >
@@ -114,13 +115,13 @@ export default function Reference() {
         </Group>
       </AppShell.Header>
       <AppShell.Navbar className="shell-bar shell-nav" aria-label="Topics" data-open={isOpen || undefined}>
-        <ScrollArea type="hover" scrollbarSize={6} styles={{ content: { padding: 12 } }} onClick={() => setOpen(false)}>
+        <div className="nav-scroll" onClick={() => setOpen(false)}>
           {["", ...tags].map((name) => (
             <Link key={name} href={tagHref(name)} className="nav-link" aria-current={name === tag ? "page" : undefined}>
               {name ? humanize(name) : "Introduction"}
             </Link>
           ))}
-        </ScrollArea>
+        </div>
       </AppShell.Navbar>
       <AppShell.Main>
         <Loaded query={query}>{(document) => <Content document={document} tag={tag} search={search.trim()} />}</Loaded>

@@ -29,6 +29,7 @@ function Layout() {
   return (
     <AppShell
       header={{ height: 56 }}
+      transitionDuration={0}
       navbar={{ width: SIDEBAR_WIDTH, breakpoint: "sm", collapsed: { mobile: !isOpen } }}
       padding={{ base: "md", md: "xl" }}
     >

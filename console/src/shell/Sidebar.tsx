@@ -1,4 +1,4 @@
-import { ScrollArea, UnstyledButton } from "@mantine/core";
+import { UnstyledButton } from "@mantine/core";
 import { useLocalStorage } from "@mantine/hooks";
 import { ArrowLeft, ChevronDown } from "lucide-react";
 import { Suspense } from "react";
@@ -30,7 +30,7 @@ export function Sidebar({ tenant }: { tenant?: string }) {
   const toggle = (label: string) =>
     setClosed(closed.includes(label) ? closed.filter((other) => other !== label) : [...closed, label]);
   return (
-    <ScrollArea type="hover" scrollbarSize={6} styles={{ content: { padding: 12 } }}>
+    <div className="nav-scroll">
       {tenant && isProvider(session) && (
         <Link href="/customers" className="nav-link">
           <ArrowLeft size={16} />
@@ -56,6 +56,6 @@ export function Sidebar({ tenant }: { tenant?: string }) {
             ))}
         </div>
       ))}
-    </ScrollArea>
+    </div>
   );
 }

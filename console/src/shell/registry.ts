@@ -31,15 +31,15 @@ const GROUP_LABELS: Record<NavGroup, string> = {
   system: "System",
 };
 
-export type NavEntry = NonNullable<PageRoute["nav"]> & { href: string; load: PageRoute["load"] };
+export type NavEntry = NonNullable<PageRoute["nav"]> & { href: string };
 
 /** The sidebar's entries: those of `tenant`, or the provider's. */
 export function navEntries(session: Session, tenant?: string): NavEntry[] {
   const entries = PAGES.flatMap((page) => {
-    const { nav, path, load } = page;
+    const { nav, path } = page;
     const isInScope = path.startsWith(TENANT_PREFIX) === (tenant !== undefined);
     const isShown = nav && isInScope && isAllowed(page, session, tenant) && (nav.when?.(session, tenant) ?? true);
-    return isShown ? [{ ...nav, load, href: path.replace(":tenant", tenant ?? "") }] : [];
+    return isShown ? [{ ...nav, href: path.replace(":tenant", tenant ?? "") }] : [];
   });
   return entries.sort((a, b) => (a.order ?? 50) - (b.order ?? 50));
 }

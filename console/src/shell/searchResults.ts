@@ -31,7 +31,7 @@ function hrefOf({ kind, tenant, key }: Hit, session: Session): string {
   const isColleague = kind === "extension" && session.role === "user";
   if (tenant && isColleague) return `${tenantPath(tenant, "reception")}?q=${encodeURIComponent(key)}`;
   if (tenant) return tenantPath(tenant, KINDS[kind].list, key);
-  return kind === "user" ? `/users?q=${encodeURIComponent(key)}` : `/${KINDS[kind].list}/${encodeURIComponent(key)}`;
+  return kind === "user" ? `/staff?q=${encodeURIComponent(key)}` : `/${KINDS[kind].list}/${encodeURIComponent(key)}`;
 }
 
 function matchingPages(session: Session, text: string, tenant?: string): SearchResult[] {

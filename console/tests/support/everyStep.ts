@@ -4,12 +4,24 @@ import type { Schemas } from "../fixtures";
 
 export const EVERY_STEP: Record<string, Schemas["Step"]> = {
   hours: {
-    schedule: { open: ["Mon-Fri 09:00-17:30", "Sat-Sun 20:00-02:00", "Wed 00:00-24:00"], holidays: ["02-29", "2027-03-26"] },
+    schedule: {
+      open: ["Mon-Fri 09:00-17:30", "Sat-Sun 20:00-02:00", "Wed 00:00-24:00"],
+      holidays: ["02-29", "2027-03-26"],
+    },
     then: { open: "menu", closed: "box", holiday: "notice" },
   },
   menu: {
     menu: { prompt: "welcome", digits: 3, timeout: "1500ms" },
-    then: { "1": "team", "2": "pin", "3": "skilled", "4": "board", "89": "dnd", "*": "menu", "#": "fax", invalid: "bye" },
+    then: {
+      "1": "team",
+      "2": "pin",
+      "3": "skilled",
+      "4": "board",
+      "89": "dnd",
+      "*": "menu",
+      "#": "fax",
+      invalid: "bye",
+    },
   },
   notice: { play: { prompt: "not-available" }, then: { done: "box" } },
   team: { dial: { to: ["102", "101"], in_turn: true, ignore_forwarding: true }, then: { no_answer: "staggered" } },

@@ -7,7 +7,8 @@ export async function makeSampleTenant() {
   const rates = [{ prefix: "+1", per_minute: "0.01" }];
   await api.put(`/v1/rate-decks/${name}`, { currency: "USD", rates });
   await api.put(`/v1/plans/${name}`, { currency: "USD", monthly: "10.00" });
-  await api.put(`/v1/trunks/${name}`, { proxy: "127.0.0.1:9", prefixes: ["+999"] });
+  // Without prefixes, registration or pings, the trunk sends nothing.
+  await api.put(`/v1/trunks/${name}`, { proxy: "sip:127.0.0.1" });
   const account = { rate_deck: name, balance: "25.00" };
   const reseller = await makeTenant({ account });
   const tenant = await makeTenant({ name, account, reseller, dial_rules: { country: "1" }, recording: {} });
@@ -19,7 +20,7 @@ export async function makeSampleTenant() {
     "rooms/board": {},
     "flows/front-desk": { start: "goodbye", steps: { goodbye: { hangup: {} } } },
     [`numbers/+1555${digits}`]: { to: { extension: "101" } },
-    [`devices/001565${name.slice(-6)}`]: { vendor: "yealink", extension: "101" },
+    [`devices/001565${name.slice(-6)}`]: { vendor: "yealink", model: "t54w", extension: "101" },
   };
   for (const [path, body] of Object.entries(resources)) await api.put(`/v1/tenants/${tenant}/${path}`, body);
   return { tenant, reseller };

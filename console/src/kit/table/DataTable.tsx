@@ -73,32 +73,34 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
   return (
     <Card padding={0} className="table-card" aria-busy={query.isPlaceholderData}>
       {!isUnused && (search !== false || filters.length > 0 || toolbar || csv !== false) && (
-        <Group className="table-toolbar" gap="xs" align="flex-end">
-          {search !== false && (
-            <TextInput
-              type="search"
-              flex="1 1 200px"
-              maw={340}
-              aria-label={`Search ${label.replace(/^[A-Z][a-z]/, (start) => start.toLowerCase())}`}
-              placeholder={search ?? "Search"}
-              leftSection={<Search size={15} />}
-              value={chosen("q")}
-              onChange={(event) => choose("q", event.currentTarget.value)}
-            />
-          )}
-          {filters.map(({ field, label, options }) => (
-            <Select
-              key={field}
-              w={160}
-              clearable
-              aria-label={label}
-              placeholder={label}
-              data={options}
-              value={chosen(field) || null}
-              onChange={(value) => choose(field, value)}
-            />
-          ))}
-          {toolbar}
+        <Group className="table-toolbar" gap="xs" align="flex-start">
+          <Group gap="xs" align="flex-end" flex="1 1 320px" miw={0}>
+            {search !== false && (
+              <TextInput
+                type="search"
+                flex="1 1 200px"
+                maw={340}
+                aria-label={`Search ${label.replace(/^[A-Z][a-z]/, (start) => start.toLowerCase())}`}
+                placeholder={search ?? "Search"}
+                leftSection={<Search size={15} />}
+                value={chosen("q")}
+                onChange={(event) => choose("q", event.currentTarget.value)}
+              />
+            )}
+            {filters.map(({ field, label, options }) => (
+              <Select
+                key={field}
+                w={160}
+                clearable
+                aria-label={label}
+                placeholder={label}
+                data={options}
+                value={chosen(field) || null}
+                onChange={(value) => choose(field, value)}
+              />
+            ))}
+            {toolbar}
+          </Group>
           {csv !== false && (
             <Button
               ml="auto"
