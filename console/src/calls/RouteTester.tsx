@@ -29,7 +29,9 @@ const inWords = (text: string) =>
 
 function Result({ steps, decision: { outcome, target, cause, sip } }: Schemas["ExplainedView"]) {
   const refusal = outcome === "refused" ? causeOf(cause ?? outcome) : undefined;
-  const title = refusal ? "The call would be refused" : `The call would go to ${TARGETS[outcome] ?? outcome} ${target ?? ""}`;
+  const title = refusal
+    ? "The call would be refused"
+    : `The call would go to ${TARGETS[outcome] ?? outcome} ${target ?? ""}`;
   return (
     <Section
       title={title.trim()}
@@ -53,7 +55,12 @@ export default function RouteTester() {
   const tenant = useTenant();
   const [[from], [to]] = [useUrlState("from"), useUrlState("to")];
   const enabled = Boolean(from && to);
-  const result = useGet("/v1/tenants/{tenant}/explain", { path: { tenant }, query: { from, to }, enabled, live: false });
+  const result = useGet("/v1/tenants/{tenant}/explain", {
+    path: { tenant },
+    query: { from, to },
+    enabled,
+    live: false,
+  });
   const form = useForm({
     initial: { from, to },
     onSubmit: async (values) => {

@@ -35,4 +35,5 @@ export const Outcome = ({ cdr }: { cdr: Cdr }) => (
 export const CustomerLink = ({ tenant }: { tenant?: string | null }) =>
   tenant ? <TextLink href={tenantPath(tenant)}>{tenant}</TextLink> : NO_VALUE;
 
-export const formatDelay = (ms?: number | null) => (ms === null || ms === undefined ? NO_VALUE : `${formatNumber(ms)} ms`);
+export const formatDelay = (ms?: number | null) =>
+  ms === null || ms === undefined ? NO_VALUE : `${formatNumber(ms)} ms`;

@@ -48,7 +48,7 @@ export function carrierAdvice(code: number): string | undefined {
   }
   if (code === 408) return "The carrier did not respond in time. Its address may be wrong, or a firewall may block it.";
   if (code >= 500 && code < 600) {
-    return "The fault is on the carrier's side, and is often temporary. A second trunk would take such calls.";
+    return "The fault is on the carrier's side. If it persists, send the carrier this call's SIP messages.";
   }
   return undefined;
 }

@@ -51,8 +51,20 @@ function Customers() {
         { header: "Status", cell: status },
         { header: "Plan", secondary: true, cell: (customer) => customer.account?.plans?.join(", ") },
         role === "operator" && { header: "Reseller", sort: "reseller", secondary: true, cell: (one) => one.reseller },
-        { header: "Phones", sort: "registrations", align: "right", secondary: true, cell: (one) => formatNumber(one.registrations) },
-        { header: "Live calls", sort: "calls", align: "right", secondary: true, cell: (one) => formatNumber(one.calls) },
+        {
+          header: "Phones",
+          sort: "registrations",
+          align: "right",
+          secondary: true,
+          cell: (one) => formatNumber(one.registrations),
+        },
+        {
+          header: "Live calls",
+          sort: "calls",
+          align: "right",
+          secondary: true,
+          cell: (one) => formatNumber(one.calls),
+        },
         { header: "Spent this month", align: "right", cell: amount("spent_this_month") },
         { header: "Balance", align: "right", cell: amount("balance") },
       ]}
@@ -93,7 +105,11 @@ const Balances = () => (
         cell: (account: Schemas["BalanceView"]) => formatMoney(account[field], account.currency, 2),
       })),
     ]}
-    empty={{ icon: Wallet, title: "No accounts yet", description: "A customer that is charged for calls has a balance." }}
+    empty={{
+      icon: Wallet,
+      title: "No accounts yet",
+      description: "A customer that is charged for calls has a balance.",
+    }}
   />
 );
 

@@ -10,7 +10,10 @@ type Invoice = Schemas["InvoiceView"];
 
 /** The middle of the period is in the invoiced month in every time zone. */
 const monthOf = ({ from, until }: Invoice) =>
-  new Date((Date.parse(from) + Date.parse(until)) / 2).toLocaleDateString(undefined, { month: "long", year: "numeric" });
+  new Date((Date.parse(from) + Date.parse(until)) / 2).toLocaleDateString(undefined, {
+    month: "long",
+    year: "numeric",
+  });
 
 function Pdf({ invoice: { tenant, number } }: { invoice: Invoice }) {
   const url = apiUrl("/v1/tenants/{tenant}/invoices/{number}/pdf", { path: { tenant, number } });

@@ -4,9 +4,7 @@ import { InvoiceTable } from "./InvoiceTable";
 export default function Invoices() {
   return (
     <Page title="Invoices" description="An invoice lists a month's calls, plans, refunds and adjustments.">
-      <InvoiceTable
-        whyEmpty="Invoices are issued when a month has ended, to each customer that has charges and an invoice issuer."
-      />
+      <InvoiceTable whyEmpty="After each month, every customer with charges and an invoice issuer gets one." />
     </Page>
   );
 }

@@ -64,7 +64,8 @@ export default function CallPage() {
   const parties = active ?? first;
   const isBadId = cdrs.error instanceof ApiError && cdrs.error.field === "call";
   const withAudio = attempts.findLast((cdr) => cdr.answer && cdr.quality) ?? decisive;
-  const isOutbound = attempts.every((cdr) => cdr.direction === "outbound") && !active;
+  const isOutbound = !active && attempts.every((cdr) => cdr.direction === "outbound" && cdr.trunk);
+  const carriers = isOutbound ? attempts.flatMap((cdr) => cdr.carriers ?? []).map(({ trunk }) => trunk) : undefined;
   return (
     <Page
       title={parties ? `Call from ${partyText(parties.from)} to ${partyText(parties.to)}` : "Call"}
@@ -83,7 +84,7 @@ export default function CallPage() {
           {decisive && <Details cdr={decisive} start={first.start} />}
         </SimpleGrid>
       )}
-      {parties && may("GET /v1/sip/trace") && <SipTrace call={id} isOutbound={isOutbound} isLive={Boolean(active)} />}
+      {parties && may("GET /v1/sip/trace") && <SipTrace call={id} carriers={carriers} isLive={Boolean(active)} />}
       {withAudio && <Quality cdr={withAudio} />}
       {parties && <CallRecordings tenant={parties.tenant} call={id} />}
       {attempts.map((cdr) => cdr.answer && (cdr.cost ?? cdr.carrier_cost) && <Charges key={cdr.id} cdr={cdr} />)}

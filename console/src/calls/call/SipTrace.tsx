@@ -12,7 +12,7 @@ const RETENTION = "Nodes keep SIP messages only in memory, and a busy node overw
 const asText = (messages: SipMessage[]) =>
   messages.map((m) => `${m.at} ${m.node} ${m.direction === "in" ? "from" : "to"} ${m.remote}\n${m.text}`).join("\n");
 
-export function SipTrace({ call, isOutbound, isLive }: { call: string; isOutbound: boolean; isLive: boolean }) {
+export function SipTrace({ call, carriers, isLive }: { call: string; carriers?: string[]; isLive: boolean }) {
   // An ended call is not reloaded, so its messages stay on the page after the nodes drop them.
   const trace = useGet("/v1/sip/trace", { query: { call }, live: isLive });
   const messages = trace.data?.items ?? [];
@@ -27,7 +27,9 @@ export function SipTrace({ call, isOutbound, isLive }: { call: string; isOutboun
   );
   if (trace.data && messages.length === 0) {
     const advice = "To see them, repeat the call and open it at once.";
-    return <Section title="SIP ladder" description={`This call's messages have expired. ${RETENTION} ${advice}`} />;
+    return (
+      <Section title="SIP ladder" description={`No node has this call's messages any more. ${RETENTION} ${advice}`} />
+    );
   }
   return (
     <Section title="SIP ladder" description="Select a message to read it." actions={trace.data && save}>
@@ -37,7 +39,7 @@ export function SipTrace({ call, isOutbound, isLive }: { call: string; isOutboun
             {!items.some(({ text }) => text.startsWith("INVITE ")) && (
               <Text size="sm">The first messages have expired. {RETENTION}</Text>
             )}
-            <Ladder messages={items} calleeTitle={isOutbound ? "Carrier" : "Callee"} />
+            <Ladder messages={items} carriers={carriers} />
           </>
         )}
       </Loaded>

@@ -16,7 +16,11 @@ function linkTo(remedy: Remedy, { tenant, from, to, trunk }: Cdr): [label: strin
   const links: Record<Remedy, [string, string, Operation]> = {
     account: ["Open the account", tenantPath(tenant), "GET /v1/tenants/{tenant}/account"],
     settings: ["Open the settings", tenantPath(tenant, "settings"), "GET /v1/tenants/{tenant}/account"],
-    registrations: ["Show registrations", tenantPath(tenant, "registrations"), "GET /v1/tenants/{tenant}/registrations"],
+    registrations: [
+      "Show registrations",
+      tenantPath(tenant, "registrations"),
+      "GET /v1/tenants/{tenant}/registrations",
+    ],
     route: ["Test this route", tester, "GET /v1/tenants/{tenant}/explain"],
     trunks: [`Open trunk ${trunk}`, `/trunks/${trunk}`, "GET /v1/trunks"],
     cluster: ["Open the cluster", "/cluster", "GET /v1/cluster"],

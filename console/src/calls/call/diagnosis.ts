@@ -32,7 +32,7 @@ function carrierRefusal({ carriers = [], sip_code: code = 0 }: Cdr): Omit<Diagno
     const advice = "Check the number and call again. If the fault persists, give the call ID to your provider.";
     return { meaning: `${subject} ${response}.`, advice };
   }
-  const earlier = carriers.length > 1 ? `All ${carriers.length} carriers that were tried failed. ` : "";
+  const earlier = carriers.length > 1 ? `${carriers.length} carriers were tried. ` : "";
   return { meaning: `${earlier}${subject} ${response}.`, advice: carrierAdvice(code), remedy: "trunks" };
 }
 

@@ -1,6 +1,6 @@
 // Draws a SIP ladder. Each arrow is a button that shows the whole message below it.
 
-import { Code, Text } from "@mantine/core";
+import { Code, Text, VisuallyHidden } from "@mantine/core";
 import { type CSSProperties, useState } from "react";
 import classes from "./ladder.module.css";
 import { type Arrow, type Lane, layOut, type SipMessage } from "./layout";
@@ -11,13 +11,7 @@ function Row({ arrow, lanes }: { arrow: Arrow; lanes: Lane[] }) {
   const percent = (count: number) => `${(100 * count) / lanes.length}%`;
   return (
     <>
-      <button
-        type="button"
-        className={classes.row}
-        aria-expanded={isOpen}
-        aria-label={`${label}, from ${lanes[from]?.title} to ${lanes[to]?.title}`}
-        onClick={() => setOpen(!isOpen)}
-      >
+      <button type="button" className={classes.row} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         <span className={classes.time}>+{(arrow.offsetMs / 1000).toFixed(3)} s</span>
         <span className={classes.track}>
           <span
@@ -26,9 +20,14 @@ function Row({ arrow, lanes }: { arrow: Arrow; lanes: Lane[] }) {
             data-heading={to > from ? "right" : "left"}
             style={{ left: percent(Math.min(from, to) + 0.5), width: percent(Math.abs(to - from)) }}
           >
-            <span className={classes.label}>{label}</span>
+            <span className={classes.label} style={{ width: `${100 / Math.abs(to - from)}%` }}>
+              {label}
+            </span>
           </span>
         </span>
+        <VisuallyHidden>
+          from {lanes[from]?.title} to {lanes[to]?.title}
+        </VisuallyHidden>
       </button>
       {isOpen && (
         <div className={classes.message}>
@@ -43,8 +42,8 @@ function Row({ arrow, lanes }: { arrow: Arrow; lanes: Lane[] }) {
   );
 }
 
-export function Ladder({ messages, calleeTitle }: { messages: SipMessage[]; calleeTitle: string }) {
-  const { lanes, arrows } = layOut(messages, calleeTitle);
+export function Ladder({ messages, carriers }: { messages: SipMessage[]; carriers?: string[] }) {
+  const { lanes, arrows } = layOut(messages, carriers);
   return (
     <div className={classes.scroller}>
       <div className={classes.ladder} style={{ "--lanes": lanes.length } as CSSProperties}>

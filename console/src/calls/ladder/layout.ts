@@ -46,7 +46,7 @@ function inCausalOrder(messages: SipMessage[]): SipMessage[] {
 }
 
 /** The caller is on the left, then the nodes, then the parties that they called. */
-function lanesOf(messages: SipMessage[], calleeTitle: string): Lane[] {
+function lanesOf(messages: SipMessage[], carriers?: string[]): Lane[] {
   const nodes = new Map<string, Lane>();
   const callers = new Map<string, Lane>();
   const others = new Map<string, Lane>();
@@ -57,9 +57,14 @@ function lanesOf(messages: SipMessage[], calleeTitle: string): Lane[] {
     const isInvite = startLine(message).startsWith("INVITE ");
     const lane = (title: string) => ({ key: remote, title, address: remote });
     if (isInvite && direction === "in") callers.set(remote, lane("Caller"));
-    else others.set(remote, lane(isInvite ? calleeTitle : "Party"));
+    else others.set(remote, lane(isInvite ? (carriers ? "Carrier" : "Callee") : "Party"));
   }
-  return [...callers.values(), ...nodes.values(), ...others.values()];
+  // The lanes match the trunks only if each trunk was tried at one address of its own.
+  const isNamed = carriers?.length === others.size;
+  const callees = [...others.values()].map((lane, index) =>
+    isNamed ? { ...lane, title: `Carrier ${carriers[index]}` } : lane,
+  );
+  return [...callers.values(), ...nodes.values(), ...callees];
 }
 
 function toneOf(status: number): Arrow["tone"] {
@@ -75,9 +80,10 @@ function labelOf(message: SipMessage): string {
   return header(message, "Content-Type|c").includes("application/sdp") ? `${label} (SDP)` : label;
 }
 
-export function layOut(trace: SipMessage[], calleeTitle: string): { lanes: Lane[]; arrows: Arrow[] } {
+/** `carriers` are the trunks that were tried, in order, if the call went only to carriers. */
+export function layOut(trace: SipMessage[], carriers?: string[]): { lanes: Lane[]; arrows: Arrow[] } {
   const messages = inCausalOrder(trace);
-  const lanes = lanesOf(messages, calleeTitle);
+  const lanes = lanesOf(messages, carriers);
   const indexOf = (key: string) => lanes.findIndex((lane) => lane.key === key);
   const start = Date.parse(messages[0]?.at ?? "");
   const arrows = messages.map((message) => {

@@ -44,8 +44,19 @@ function columnsOf(isProviderWide: boolean, isOperator: boolean): (Column<Cdr> |
     { header: "Result", cell: (cdr) => <Outcome cdr={cdr} /> },
     isOperator && { header: "SIP code", secondary: true, cell: (cdr) => cdr.sip_code || undefined },
     isOperator && { header: "Trunk", secondary: true, cell: (cdr) => cdr.trunk },
-    { header: "Talk time", sort: "billed_s", align: "right", cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s) },
-    { header: "Cost", sort: "cost", align: "right", secondary: true, cell: (cdr) => formatMoney(cdr.cost, cdr.currency) },
+    {
+      header: "Talk time",
+      sort: "billed_s",
+      align: "right",
+      cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s),
+    },
+    {
+      header: "Cost",
+      sort: "cost",
+      align: "right",
+      secondary: true,
+      cell: (cdr) => formatMoney(cdr.cost, cdr.currency),
+    },
   ];
 }
 

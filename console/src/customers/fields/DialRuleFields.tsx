@@ -46,7 +46,7 @@ export function DialRuleFields() {
       <TagsField
         name="dial_rules.emergency"
         label="Emergency numbers"
-        description="Calls to them are free, and bypass credit, limits and fraud blocks. Check them against local rules."
+        description="Calls to them are free, and bypass all limits and blocks. Check them against local rules."
       />
       {!rules?.emergency?.length && <EmergencyWarning />}
     </>

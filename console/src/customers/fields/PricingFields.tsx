@@ -24,7 +24,11 @@ export function PricingFields({ customer: { currency, account } }: { customer: C
   const noDeck = (
     <>
       There is no rate deck in {currency}.{" "}
-      {may("GET /v1/rate-decks") ? <TextLink href="/rate-decks">Add a rate deck</TextLink> : "Ask your provider for one."}
+      {may("GET /v1/rate-decks") ? (
+        <TextLink href="/rate-decks">Add a rate deck</TextLink>
+      ) : (
+        "Ask your provider for one."
+      )}
     </>
   );
   return (

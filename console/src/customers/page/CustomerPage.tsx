@@ -24,7 +24,9 @@ function EntryButtons({ tenant, currency }: { tenant: string; currency: string }
           {ENTRY_KINDS[kind].verb}
         </Button>
       ))}
-      {open && <EntryDialog tenant={tenant} currency={currency} entry={{ kind: open }} onClose={() => setOpen(undefined)} />}
+      {open && (
+        <EntryDialog tenant={tenant} currency={currency} entry={{ kind: open }} onClose={() => setOpen(undefined)} />
+      )}
     </>
   );
 }
@@ -49,7 +51,9 @@ function Figures({ customer, account }: { customer: Customer; account?: Account 
       <Stat
         label="Live calls"
         value={calls}
-        hint={<TextLink href={tenantPath(name, "registrations")}>{plural(registrations ?? 0, "registered phone")}</TextLink>}
+        hint={
+          <TextLink href={tenantPath(name, "registrations")}>{plural(registrations ?? 0, "registered phone")}</TextLink>
+        }
       />
     </StatGrid>
   );
@@ -104,7 +108,11 @@ export default function CustomerPage() {
   const { domain, timezone, reseller, account: terms } = customer.data ?? {};
   const read = useGet("/v1/tenants/{tenant}/account", { path: { tenant }, enabled: Boolean(terms) });
   const account = terms ? read.data : undefined;
-  const facts = [domain, timezone?.replaceAll("_", " "), session.role === "operator" && reseller && `Resold by ${reseller}`];
+  const facts = [
+    domain,
+    timezone?.replaceAll("_", " "),
+    session.role === "operator" && reseller && `Resold by ${reseller}`,
+  ];
   return (
     <Page
       title={tenant}

@@ -28,7 +28,8 @@ export function EntryDialog({ tenant, currency, entry, onClose }: Props) {
   const { verb, help, example } = ENTRY_KINDS[entry.kind];
   const account = useGet("/v1/tenants/{tenant}/account", { path: { tenant } }).data;
   const errorOf = (amount: string) =>
-    amountError(amount, { signed: entry.kind === "adjustment" }) || (Number(amount) === 0 && "The amount cannot be zero.");
+    amountError(amount, { signed: entry.kind === "adjustment" }) ||
+    (Number(amount) === 0 && "The amount cannot be zero.");
   const form = useForm({
     initial: { amount: "", reason: "", ...entry },
     validate: ({ amount }) => ({ amount: errorOf(amount) }),
@@ -46,7 +47,13 @@ export function EntryDialog({ tenant, currency, entry, onClose }: Props) {
         {help} A ledger entry cannot be changed afterwards.
       </Text>
       <MoneyField name="amount" label="Amount" currency={currency} required data-autofocus />
-      <TextField name="reason" label="Reason" description="The customer sees it in the ledger." placeholder={example} required />
+      <TextField
+        name="reason"
+        label="Reason"
+        description="The customer sees it in the ledger."
+        placeholder={example}
+        required
+      />
       <DescriptionList
         items={[
           { label: "Current balance", value: formatMoney(account?.balance, currency) },

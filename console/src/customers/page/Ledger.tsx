@@ -1,9 +1,11 @@
 // Every change of an account's balance.
 
-import { Text } from "@mantine/core";
+import { Button, Text } from "@mantine/core";
 import { ReceiptText } from "lucide-react";
-import type { Schemas } from "../../api";
+import { useState } from "react";
+import { type Schemas, useSession } from "../../api";
 import { DataTable, TextLink, formatDateTime, formatMoney, humanize, tenantPath } from "../../kit";
+import { RerateDialog } from "./RerateDialog";
 
 type Entry = Schemas["LedgerEntryView"];
 
@@ -31,7 +33,20 @@ function Details({ tenant, entry: { reason, cdr } }: { tenant: string; entry: En
   );
 }
 
+function RerateButton(props: { tenant: string; currency: string }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <Button variant="default" onClick={() => setOpen(true)}>
+        Re-rate calls
+      </Button>
+      {isOpen && <RerateDialog {...props} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
+
 export function Ledger({ tenant, currency }: { tenant: string; currency: string }) {
+  const isOperator = useSession().role === "operator";
   const amount = ({ amount }: Entry) => (
     <Text span inherit c={Number(amount) > 0 ? "var(--tone-good)" : undefined}>
       {Number(amount) > 0 && "+"}
@@ -45,16 +60,24 @@ export function Ledger({ tenant, currency }: { tenant: string; currency: string 
       label="Ledger"
       search="Reason or author"
       filters={[{ field: "kind", label: "Type", options: KINDS }]}
+      toolbar={isOperator && <RerateButton tenant={tenant} currency={currency} />}
       rowKey={(entry) => entry.id}
       columns={[
         { header: "Time", cell: (entry) => formatDateTime(entry.time) },
         { header: "Type", cell: ({ kind }) => KINDS.find(({ value }) => value === kind)?.label ?? humanize(kind) },
-        { header: "Details", cell: (entry) => (entry.reason || entry.cdr) && <Details tenant={tenant} entry={entry} /> },
+        {
+          header: "Details",
+          cell: (entry) => (entry.reason || entry.cdr) && <Details tenant={tenant} entry={entry} />,
+        },
         { header: "By", secondary: true, cell: authorOf },
         { header: "Amount", align: "right", cell: amount },
         { header: "Balance", align: "right", cell: (entry) => formatMoney(entry.balance, currency, 6) },
       ]}
-      empty={{ icon: ReceiptText, title: "No entries yet", description: "Each charge, top-up and refund appears here." }}
+      empty={{
+        icon: ReceiptText,
+        title: "No entries yet",
+        description: "Each charge, top-up and refund appears here.",
+      }}
     />
   );
 }

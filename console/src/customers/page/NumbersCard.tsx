@@ -4,7 +4,12 @@ import { type Schemas, useGet } from "../../api";
 import { Loaded, Section, SimpleTable, formatPhone, plural, tenantPath } from "../../kit";
 
 const SHOWN = 5;
-const TARGETS: Record<string, string> = { extension: "Extension", flow: "Call flow", queue: "Queue", room: "Conference" };
+const TARGETS: Record<string, string> = {
+  extension: "Extension",
+  flow: "Call flow",
+  queue: "Queue",
+  room: "Conference",
+};
 
 const targetOf = ({ to }: Schemas["Number"]) =>
   Object.entries(to ?? {}).map(([kind, name]) => `${TARGETS[kind]} ${name}`)[0];

@@ -15,14 +15,16 @@ const DAY_MS = 86_400_000;
 /** The dates of the last days in a time zone, as YYYY-MM-DD. */
 function lastDays(now: number, timeZone = "UTC"): string[] {
   const today = Date.parse(new Date(now).toLocaleDateString("sv", { timeZone }));
-  return Array.from({ length: DAYS }, (_, day) => new Date(today - (DAYS - 1 - day) * DAY_MS).toISOString().slice(0, 10));
+  return Array.from({ length: DAYS }, (_, day) =>
+    new Date(today - (DAYS - 1 - day) * DAY_MS).toISOString().slice(0, 10),
+  );
 }
 
 export function Usage({ customer: { name = "", timezone, currency, account } }: { customer: Customer }) {
   const days = lastDays(useNow(60_000), timezone);
   // The report starts a day early, so that it covers the first day in every time zone.
   const since = new Date(Date.parse(days[0] ?? "") - DAY_MS).toISOString();
-  const query = { by: "day", since, timezone };
+  const query = { by: "day", since, timezone } as const;
   const report = useAll("/v1/tenants/{tenant}/reports/traffic", { path: { tenant: name }, query, live: false });
   const [shown, show] = useState("Minutes");
   const measures: Record<string, (row: Row) => number> = {
@@ -34,7 +36,7 @@ export function Usage({ customer: { name = "", timezone, currency, account } }: 
   const sumOf = (day: string) =>
     (report.data ?? []).reduce((sum, row) => sum + (row.key === day ? (measures[shown]?.(row) ?? 0) : 0), 0);
   const values = days.map(sumOf);
-  const hasCalls = Boolean(report.data?.length);
+  const hasCalls = report.data?.some((row) => row.answered > 0);
   return (
     <Section
       title="Usage"
@@ -52,7 +54,7 @@ export function Usage({ customer: { name = "", timezone, currency, account } }: 
               height={200}
             />
           ) : (
-            <EmptyState icon={ChartColumn} title={`No calls in the last ${DAYS} days`} />
+            <EmptyState icon={ChartColumn} title={`No answered calls in the last ${DAYS} days`} />
           )
         }
       </Loaded>

@@ -13,8 +13,17 @@ const labels = (options: { value: string; label: string }[], values: string[] = 
 const COLUMNS: Column<Plan>[] = [
   { header: "Plan", sort: "name", cell: (plan) => plan.name },
   { header: "Monthly fee", sort: "monthly", align: "right", cell: (plan) => formatMoney(plan.monthly, plan.currency) },
-  { header: "Free minutes", sort: "free_minutes", align: "right", cell: (plan) => formatNumber(plan.free_minutes || null) },
-  { header: "Free to", secondary: true, cell: (plan) => (plan.free_minutes ? labels(CLASS_OPTIONS, plan.free_classes) : "") },
+  {
+    header: "Free minutes",
+    sort: "free_minutes",
+    align: "right",
+    cell: (plan) => formatNumber(plan.free_minutes || null),
+  },
+  {
+    header: "Free to",
+    secondary: true,
+    cell: (plan) => (plan.free_minutes ? labels(CLASS_OPTIONS, plan.free_classes) : ""),
+  },
   { header: "Paid features", secondary: true, cell: (plan) => labels(FEATURES, plan.features) },
 ];
 
@@ -62,7 +71,9 @@ function OfferedPlans() {
   return (
     <Page title="Plans" description={`${DESCRIPTION} Your provider defines the plans that you can assign.`}>
       <Loaded query={useGet("/v1/offers")}>
-        {({ plans }) => <SimpleTable label="Plans" rows={plans} rowKey={(one) => one.name} columns={COLUMNS} empty={empty} />}
+        {({ plans }) => (
+          <SimpleTable label="Plans" rows={plans} rowKey={(one) => one.name} columns={COLUMNS} empty={empty} />
+        )}
       </Loaded>
     </Page>
   );

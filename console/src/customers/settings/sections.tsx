@@ -18,7 +18,9 @@ export interface SectionProps {
 const NO_LIMIT = { placeholder: "No limit" };
 
 /** Turns an optional group of settings on or off. Turning it on again restores the saved values. */
-function GroupSwitch(props: SectionProps & { name: "account" | "dial_rules" | "recording"; label: string; blank: object }) {
+function GroupSwitch(
+  props: SectionProps & { name: "account" | "dial_rules" | "recording"; label: string; blank: object },
+) {
   const { form, saved, name, label, blank } = props;
   return (
     <Switch
@@ -38,9 +40,21 @@ export function DialRulesSection(props: SectionProps & { readOnly: boolean }) {
   };
   const data = COUNTRIES.map(({ region, name }) => ({ value: region, label: name }));
   return (
-    <Section title="Dial rules" description="Without dial rules, users must dial external numbers with + and the country code.">
+    <Section
+      title="Dial rules"
+      description="Without dial rules, users must dial external numbers with + and the country code."
+    >
       <GroupSwitch {...props} name="dial_rules" label="Use dial rules" blank={{ country: "" }} />
-      {!readOnly && <Select searchable label="Fill in the rules of a country" data={data} value={null} onChange={fill} />}
+      {!readOnly && (
+        <Select
+          searchable
+          label="Fill in the rules of a country"
+          placeholder="Choose a country"
+          data={data}
+          value={null}
+          onChange={fill}
+        />
+      )}
       {form.values.dial_rules ? <DialRuleFields /> : <EmergencyWarning />}
     </Section>
   );
@@ -54,7 +68,12 @@ export function AccountSection(props: SectionProps) {
   return (
     <Section title="Account" description="The balance changes only through calls, plan fees and entries in the ledger.">
       {(isOperator || !account) && (
-        <GroupSwitch {...props} name="account" label="Charge for calls" blank={{ rate_deck: "", allow: DEFAULT_CLASSES }} />
+        <GroupSwitch
+          {...props}
+          name="account"
+          label="Charge for calls"
+          blank={{ rate_deck: "", allow: DEFAULT_CLASSES }}
+        />
       )}
       {account && (
         <>
@@ -95,7 +114,10 @@ export function FraudSection({ currency }: { currency?: string }) {
           <MoneyField name="account.spend_limits.extension_daily" label="Per extension and day" {...limit} />
         </FieldRow>
       </Section>
-      <Section title="Fraud detection" description="An extension that reaches a threshold is blocked from outbound calls.">
+      <Section
+        title="Fraud detection"
+        description="An extension that reaches a threshold is blocked from outbound calls."
+      >
         <FieldRow>
           <NumberField name="account.guard.calls_per_minute" label="Outbound calls per minute" placeholder="30" />
           <NumberField name="account.guard.new_countries" label="New countries per day" placeholder="10" />

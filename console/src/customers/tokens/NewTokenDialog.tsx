@@ -12,7 +12,8 @@ const ACCESS = [
 ];
 
 function Secret({ tenant, token, onClose }: { tenant: string; token: string; onClose: () => void }) {
-  const example = `curl -H "Authorization: Bearer $TOKEN" \\\n  ${activeNode() || location.origin}/v1/tenants/${tenant}/cdrs`;
+  const url = `${activeNode() || location.origin}/v1/tenants/${tenant}/cdrs`;
+  const example = `curl -H "Authorization: Bearer $TOKEN" \\\n  ${url}`;
   return (
     <Modal opened size="lg" title="Copy your API token" onClose={onClose} closeOnClickOutside={false}>
       <Stack>
@@ -50,7 +51,14 @@ export function NewTokenDialog({ tenant, onClose }: { tenant: string; onClose: (
   if (token) return <Secret tenant={tenant} token={token} onClose={onClose} />;
   return (
     <FormDialog form={form} title="New API token" submitLabel="Create token" onClose={onClose}>
-      <TextField name="id" label="Name" description="The audit log shows it." placeholder="crm-sync" required data-autofocus />
+      <TextField
+        name="id"
+        label="Name"
+        description="The audit log shows it."
+        placeholder="crm-sync"
+        required
+        data-autofocus
+      />
       <SelectField name="role" label="Access" options={ACCESS} required />
       {form.values.role === "user" && <PickerField name="extension" kind="extension" label="Extension" required />}
     </FormDialog>

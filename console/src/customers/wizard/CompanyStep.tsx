@@ -6,7 +6,9 @@ import { rulesOf } from "../fields/DialRuleFields";
 import type { Answers } from "./values";
 
 const REGIONS = [
-  ...COUNTRIES.map(({ region, name }) => ({ value: region, label: name })).sort((a, b) => a.label.localeCompare(b.label)),
+  ...COUNTRIES.map(({ region, name }) => ({ value: region, label: name })).sort((a, b) =>
+    a.label.localeCompare(b.label),
+  ),
   { value: "other", label: "Another country" },
 ];
 

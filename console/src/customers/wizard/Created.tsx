@@ -31,7 +31,9 @@ function Invitation({ tenant, admin = "", invitation: first }: Provisioned) {
 }
 
 function SoftphoneLink({ tenant, extension }: { tenant: string; extension: string }) {
-  const link = useAction(() => api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body: { extension, once: true } }));
+  const link = useAction(() =>
+    api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body: { extension, once: true } }),
+  );
   if (link.data?.url) return <CopyField label={`Softphone link for ${extension}`} value={link.data.url} />;
   return (
     <Button size="xs" variant="default" loading={link.isPending} onClick={() => link.run()}>

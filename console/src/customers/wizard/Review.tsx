@@ -19,7 +19,10 @@ export function Review({ answers }: { answers: Answers }) {
           !!answers.reseller && { label: "Reseller", value: answers.reseller },
           { label: "Country code", value: `+${rules?.country}` },
           { label: "Emergency numbers", value: rules?.emergency?.join(", ") },
-          { label: "Extensions", value: extensions.map(({ number, name = "" }) => `${number} ${name}`.trim()).join(", ") },
+          {
+            label: "Extensions",
+            value: extensions.map(({ number, name = "" }) => `${number} ${name}`.trim()).join(", "),
+          },
           { label: "Phone number", value: did && `${toE164(did)}, rings ${answers.didTarget}` },
           { label: "Administrator", value: admin.email },
         ]}

@@ -24,7 +24,14 @@ const initialAnswers = (seller?: Customer): Answers => ({
 function Steps({ step, onChange }: { step: number; onChange: (step: number) => void }) {
   return (
     <>
-      <Stepper visibleFrom="sm" size="xs" iconSize={26} active={step} allowNextStepsSelect={false} onStepClick={onChange}>
+      <Stepper
+        visibleFrom="sm"
+        size="xs"
+        iconSize={26}
+        active={step}
+        allowNextStepsSelect={false}
+        onStepClick={onChange}
+      >
         {LABELS.map((label) => (
           <Stepper.Step key={label} label={label} />
         ))}

@@ -35,7 +35,12 @@ export function BillingStep({ form }: StepProps) {
         <>
           <PricingFields customer={form.values} />
           <FieldRow>
-            <MoneyField name="account.balance" label="Opening credit" currency={currency} disabled={created.length > 0} />
+            <MoneyField
+              name="account.balance"
+              label="Opening credit"
+              currency={currency}
+              disabled={created.length > 0}
+            />
             <MoneyField name="account.credit_limit" label="Credit limit (overdraft)" currency={currency} />
           </FieldRow>
           <InvoiceFields />
@@ -65,7 +70,14 @@ export function ExtensionsStep({ form }: StepProps) {
         const isFirst = extensions.findIndex((one) => one.number === number) === index;
         const exists = isFirst && created.includes(extensionPart(number));
         return (
-          <Group key={index} role="group" aria-label={`Extension ${index + 1}`} align="flex-start" wrap="nowrap" gap="xs">
+          <Group
+            key={index}
+            role="group"
+            aria-label={`Extension ${index + 1}`}
+            align="flex-start"
+            wrap="nowrap"
+            gap="xs"
+          >
             <TextField name={`extensions.${index}.number`} label="Number" w={130} disabled={exists} required />
             <TextField name={`extensions.${index}.name`} label="Name" flex={1} />
             <ActionIcon
@@ -91,7 +103,9 @@ export function ExtensionsStep({ form }: StepProps) {
 /** A reseller moves one of its own DIDs to the customer. */
 function OwnDidField({ tenant, chosen, disabled }: { tenant: string; chosen?: string; disabled: boolean }) {
   const numbers = useAll("/v1/tenants/{tenant}/numbers", { path: { tenant } }).data ?? [];
-  const dids = [...new Set([chosen ?? "", ...numbers.map(({ number = "" }) => number)])].filter((one) => one[0] === "+");
+  const dids = [...new Set([chosen ?? "", ...numbers.map(({ number = "" }) => number)])].filter(
+    (one) => one[0] === "+",
+  );
   return (
     <SelectField
       clearable
@@ -107,7 +121,10 @@ function OwnDidField({ tenant, chosen, disabled }: { tenant: string; chosen?: st
 export function AccessStep({ form }: StepProps) {
   const { extensions, created, did } = form.values;
   const { role, tenant } = useSession();
-  const options = extensions.map(({ number = "", name }) => ({ value: number, label: name ? `${number} – ${name}` : number }));
+  const options = extensions.map(({ number = "", name }) => ({
+    value: number,
+    label: name ? `${number} – ${name}` : number,
+  }));
   const hasNumber = created.includes("number");
   return (
     <>
@@ -116,17 +133,32 @@ export function AccessStep({ form }: StepProps) {
           {role === "reseller" ? (
             <OwnDidField tenant={tenant ?? ""} chosen={did} disabled={hasNumber} />
           ) : (
-            <TextField name="did" label="Phone number (DID)" type="tel" placeholder="+442079460000" disabled={hasNumber} />
+            <TextField
+              name="did"
+              label="Phone number (DID)"
+              type="tel"
+              placeholder="+442079460000"
+              disabled={hasNumber}
+            />
           )}
           <SelectField name="didTarget" label="Rings extension" options={options} />
         </FieldRow>
       </Section>
-      <Section title="Administrator" description="Optional. The administrator is invited by e-mail to choose a password.">
+      <Section
+        title="Administrator"
+        description="Optional. The administrator is invited by e-mail to choose a password."
+      >
         <FieldRow>
           <TextField name="admin.name" label="Full name" />
           <TextField name="admin.email" label="E-mail address" type="email" />
         </FieldRow>
-        <SelectField name="admin.extension" label="Own extension" placeholder="No softphone" options={options} clearable />
+        <SelectField
+          name="admin.extension"
+          label="Own extension"
+          placeholder="No softphone"
+          options={options}
+          clearable
+        />
       </Section>
     </>
   );

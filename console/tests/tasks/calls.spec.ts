@@ -1,0 +1,93 @@
+import { readFile } from "node:fs/promises";
+import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, test, unique } from "../fixtures";
+import { placeCall, startCarrier } from "../support/sipPeers.ts";
+
+const dial = (tenant: string, number: string, dialled: string) => {
+  const node = new URL(TANDEM_URL).hostname;
+  return placeCall({ node, domain: `${tenant}.example.com`, number, password: SIP_PASSWORD }, dialled);
+};
+
+test("an operator finds out why a call failed", async ({ page, api, makeTenant, logIn }) => {
+  const [tenant, trunk, number] = [await makeTenant(), unique("carrier"), `+3545${String(Math.random()).slice(2, 8)}`];
+  const carrier = await startCarrier("503 No circuit");
+  await api.put(`/v1/trunks/${trunk}`, { proxy: carrier.proxy, prefixes: [number] });
+  await logIn("operator", { path: "/cdrs" });
+  expect(await dial(tenant, "101", number)).toBe(503);
+  carrier.stop();
+
+  await page.getByRole("textbox", { name: "Exact number" }).fill(number);
+  const row = page.getByRole("row", { name: tenant });
+  await expect(row).toContainText("Unreachable");
+  await row.getByRole("link").first().click();
+  const summary = page.getByRole("region", { name: "Why did this call fail?" });
+  await expect(summary).toContainText(`The carrier ${trunk} refused the call with 503 Service Unavailable.`);
+  await expect(page.getByRole("region", { name: "Timeline" })).toContainText(`Carrier ${trunk}: 503`);
+
+  const ladder = page.getByRole("region", { name: "SIP ladder" });
+  const withCarrier = ladder.getByRole("button", { name: /Carrier/ });
+  await expect(withCarrier.first()).toContainText("INVITE");
+  await withCarrier.filter({ hasText: "503 No circuit" }).first().click();
+  await expect(ladder).toContainText("SIP/2.0 503 No circuit");
+
+  await page.goto(`/t/${tenant}/route-tester`);
+  await choose(page, "Calling extension", "101");
+  await page.getByRole("textbox", { name: "Dialled number" }).fill("102");
+  await page.getByRole("button", { name: "Test route" }).click();
+  await expect(page.getByText("The called extension had no registered phone.")).toBeVisible();
+  await api.delete(`/v1/trunks/${trunk}`);
+});
+
+test("an administrator exports last week's calls of one extension", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await api.put(`/v1/tenants/${tenant}/extensions/103`, { name: "Cy", password: SIP_PASSWORD });
+  await dial(tenant, "101", "102");
+  await dial(tenant, "102", "103");
+  await dial(tenant, "103", "101");
+  await logIn("tenant_admin", { tenant });
+  await page.getByRole("link", { name: "Call records" }).click();
+  const rows = page.getByRole("row", { name: "Phone not registered" });
+  await expect(rows).toHaveCount(3);
+
+  await choose(page, "Period", "Custom dates");
+  await page.getByLabel("Last day").fill("2020-01-31");
+  await expect(page.getByText("No calls match these filters")).toBeVisible();
+  await choose(page, "Period", "Last 7 days");
+  await choose(page, "Extension", "101");
+  await expect(rows).toHaveCount(2);
+
+  const download = page.waitForEvent("download");
+  await page.getByRole("button", { name: "Export CSV" }).click();
+  const csv = await readFile(await (await download).path(), "utf8");
+  const [header = [], ...records] = csv
+    .trim()
+    .split(/\r?\n/)
+    .map((line) => line.split(","));
+  const parties = records.map((record) => [record[header.indexOf("from")], record[header.indexOf("to")]]);
+  expect(parties).toEqual([
+    ["103", "101"],
+    ["101", "102"],
+  ]);
+});
+
+test("an administrator follows a refused call to its fraud block, and lifts it", async ({
+  page,
+  api,
+  makeTenant,
+  logIn,
+}) => {
+  const deck = unique("retail");
+  await api.put(`/v1/rate-decks/${deck}`, { currency: "USD", rates: [{ prefix: "+44", per_minute: "0.01" }] });
+  const tenant = await makeTenant({ account: { balance: "10", rate_deck: deck } });
+  const blocks = async () => (await api.get<Schemas["List_BlockView"]>(`/v1/tenants/${tenant}/blocks`)).items;
+  // Ten attempts in a minute to a barred number block the extension.
+  await expect.poll(() => dial(tenant, "101", "+449098790000").then(blocks), { intervals: [0] }).toHaveLength(1);
+  await dial(tenant, "101", "+442079460000");
+
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/cdrs` });
+  await page.getByRole("row", { name: "Blocked for fraud" }).getByRole("link").first().click();
+  await page.getByRole("link", { name: "Open the account" }).click();
+  await page.getByRole("row", { name: "barred numbers" }).getByRole("button", { name: "Unblock" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Unblock" }).click();
+  await expect(page.getByRole("heading", { name: "Fraud blocks" })).toHaveCount(0);
+  expect(await blocks()).toEqual([]);
+});

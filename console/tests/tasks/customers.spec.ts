@@ -1,0 +1,171 @@
+import type { Locator, Page } from "@playwright/test";
+import { type Schemas, TANDEM_URL, choose, expect, test, unique } from "../fixtures";
+import { api } from "../support/cluster.ts";
+
+const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
+const press = (scope: Page | Locator, name: string) => scope.getByRole("button", { name, exact: true }).click();
+const uniqueDid = () => `+4420${String(Math.random()).slice(2, 10)}`;
+const accountOf = (tenant: string) => api.get<Schemas["AccountView"]>(`/v1/tenants/${tenant}/account`);
+
+async function makeDeck(): Promise<string> {
+  const deck = unique("retail");
+  await api.put(`/v1/rate-decks/${deck}`, { currency: "GBP", rates: [{ prefix: "+44", per_minute: "0.012" }] });
+  return deck;
+}
+
+async function enterCompany(page: Page, name: string) {
+  await page.getByRole("link", { name: "New customer" }).first().click();
+  await field(page, "Customer name").fill(name);
+  await choose(page, "Country", "United Kingdom");
+  await press(page, "Continue");
+}
+
+test("an operator creates a customer, and resumes after its DID is refused", async ({ page, makeTenant, logIn }) => {
+  const [deck, plan, tenant, taken, did] = [
+    await makeDeck(),
+    unique("plan"),
+    unique("bakery"),
+    uniqueDid(),
+    uniqueDid(),
+  ];
+  await api.put(`/v1/plans/${plan}`, { currency: "GBP", monthly: "10.00" });
+  await api.put(`/v1/tenants/${await makeTenant()}/numbers/${taken}`, { to: { extension: "101" } });
+  await logIn("operator", { path: "/customers" });
+
+  await enterCompany(page, tenant);
+  await choose(page, "Rate deck", deck);
+  await field(page, "Opening credit").fill("25.00");
+  await choose(page, "Plans", new RegExp(plan));
+  await page.keyboard.press("Escape");
+  await press(page, "Continue");
+  await expect(field(page, "Country code")).toHaveValue("44");
+  await press(page, "Continue");
+  await field(page, "Name").first().fill("Ann Baker");
+  await press(page, "Add extension");
+  await press(page, "Continue");
+  await field(page, "Phone number (DID)").fill(taken);
+  await field(page, "E-mail address").fill(`ann@${tenant}.example`);
+  await press(page, "Continue");
+  await press(page, "Create customer");
+
+  await expect(field(page, "Phone number (DID)")).toHaveAttribute("aria-invalid", "true");
+  page.once("dialog", (dialog) => dialog.accept());
+  await page.reload();
+  await expect(page.getByText("The setup is not finished")).toBeVisible();
+  for (const next of ["Plan and credit", "Dial rules", "Extensions", "Phone number"]) {
+    await press(page, "Continue");
+    await expect(page.getByRole("heading", { name: next })).toBeVisible();
+  }
+  await field(page, "Phone number (DID)").fill(did);
+  await press(page, "Continue");
+  await press(page, "Finish setup");
+
+  await expect(field(page, "Invitation link")).toHaveValue(/#reset=/);
+  await press(page.getByRole("row", { name: "Ann Baker" }), "Get softphone link");
+  await expect(field(page, "Softphone link for 201")).toHaveValue(/#link=/);
+  expect(await api.get(`/v1/tenants/${tenant}`)).toMatchObject({
+    timezone: "Europe/London",
+    dial_rules: { country: "44", national: "0", emergency: ["999", "112"] },
+    account: { rate_deck: deck, plans: [plan] },
+  });
+  expect(await accountOf(tenant)).toMatchObject({ balance: "25.00", currency: "GBP" });
+  expect(await api.get(`/v1/tenants/${tenant}/extensions`)).toMatchObject({
+    items: [{ number: "201", name: "Ann Baker" }, { number: "202" }, { number: "203" }],
+  });
+  expect(await api.get(`/v1/tenants/${tenant}/numbers`)).toMatchObject({
+    items: [{ number: did, to: { extension: "201" } }],
+  });
+  expect(await api.get(`/v1/tenants/${tenant}/users`)).toMatchObject({ items: [{ role: "tenant_admin" }] });
+});
+
+test("a reseller creates a customer, which sees the reseller's brand", async ({ page, makeTenant, logIn }) => {
+  const [deck, tenant, did] = [await makeDeck(), unique("florist"), uniqueDid()];
+  const reseller = await makeTenant({ currency: "GBP", account: { balance: "100", rate_deck: deck } });
+  await api.put(`/v1/tenants/${reseller}/numbers/${did}`, { to: { extension: "101" } });
+  await logIn("reseller", { tenant: reseller, path: "/brand" });
+
+  await field(page, "Brand name").fill("Harbour Telecom");
+  const chooser = page.waitForEvent("filechooser");
+  await press(page, "Upload logo");
+  const logo = Buffer.from(
+    '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 2 2"><circle cx="1" cy="1" r="1"/></svg>',
+  );
+  await (await chooser).setFiles({ name: "logo.svg", mimeType: "image/svg+xml", buffer: logo });
+  await expect(page.getByRole("button", { name: "Remove logo" })).toBeVisible();
+  await field(page, "Colour").fill("#0b7285");
+  await field(page, "Colour").blur();
+  await press(page, "Save");
+  await expect(page.getByRole("link", { name: "Harbour Telecom" })).toBeVisible();
+
+  await page.getByRole("link", { name: "Customers", exact: true }).click();
+  await enterCompany(page, tenant);
+  await choose(page, "Rate deck", deck);
+  for (let step = 0; step < 3; step += 1) await press(page, "Continue");
+  await choose(page, "Phone number (DID)", did);
+  await press(page, "Continue");
+  await press(page, "Create customer");
+  await page.getByRole("link", { name: "Open customer" }).click();
+  await expect(page.getByRole("link", { name: did })).toBeVisible();
+  await book(page, "Top up", "5", "First payment");
+  await expect(page.getByRole("group", { name: "Balance" })).toContainText("£5.00");
+  expect(await api.get(`/v1/tenants/${tenant}`)).toMatchObject({ reseller });
+  expect(await api.get(`/v1/tenants/${reseller}/brand`)).toMatchObject({
+    color: "#0b7285",
+    logo: `data:image/svg+xml;base64,${logo.toString("base64")}`,
+  });
+
+  await logIn("tenant_admin", { tenant });
+  await expect(page.getByRole("link", { name: "Harbour Telecom" })).toBeVisible();
+  await expect(page.getByRole("group", { name: "Balance" })).toContainText("£5.00");
+  await expect(page.getByRole("button", { name: "Top up" })).toHaveCount(0);
+});
+
+async function book(page: Page, action: string, amount: string, reason: string) {
+  await press(page, action);
+  await field(page, "Amount").fill(amount);
+  await field(page, "Reason").fill(reason);
+  await page.getByRole("dialog").getByRole("button", { name: action }).click();
+  await expect(page.getByRole("dialog")).toHaveCount(0);
+}
+
+test("an operator tops up, refunds, adjusts and limits an account", async ({ page, makeTenant, logIn }) => {
+  const tenant = await makeTenant({ currency: "GBP", account: { balance: "25", rate_deck: await makeDeck() } });
+  await logIn("operator", { path: "/customers" });
+  await page.getByRole("searchbox", { name: "Search customers" }).fill(tenant);
+  await expect(page.getByRole("row", { name: tenant })).toContainText("£25.00");
+  await page.getByRole("link", { name: tenant }).click();
+
+  await book(page, "Top up", "100", "Transfer 4711");
+  await book(page, "Refund", "2.50", "Outage");
+  await book(page, "Adjust", "-7.50", "Bank fee");
+  await expect(page.getByRole("group", { name: "Balance" })).toContainText("£120.00");
+  await page.getByRole("tab", { name: "Ledger" }).click();
+  await expect(page.getByRole("row", { name: "Transfer 4711" })).toContainText("+£100.00");
+  await expect(page.getByRole("row", { name: "Outage" })).toContainText("Refund");
+  await expect(page.getByRole("row", { name: "Bank fee" })).toContainText("-£7.50");
+
+  await page.getByRole("link", { name: "Account settings" }).click();
+  await field(page, "Per day").fill("50.00");
+  await press(page, "Save");
+  await expect(page.getByText("Settings saved")).toBeVisible();
+  expect(await api.get(`/v1/tenants/${tenant}`)).toMatchObject({ account: { spend_limits: { daily: "50.00" } } });
+  expect(await accountOf(tenant)).toMatchObject({ balance: "120.00" });
+});
+
+test("an administrator creates, uses and revokes an API token", async ({ page, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant });
+  await page.getByRole("link", { name: "API tokens" }).click();
+  await press(page, "New token");
+  await field(page, "Name").fill("crm-sync");
+  await press(page, "Create token");
+  const headers = { authorization: `Bearer ${await field(page, "API token").inputValue()}` };
+  const read = async () => (await fetch(`${TANDEM_URL}/v1/tenants/${tenant}/extensions`, { headers })).status;
+  expect(await read()).toBe(200);
+
+  await press(page, "Done");
+  await page.getByRole("row", { name: "crm-sync" }).getByRole("button", { name: "Revoke" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Revoke" }).click();
+  await expect(page.getByText("No API tokens yet")).toBeVisible();
+  expect(await read()).toBe(401);
+});
