@@ -6,7 +6,8 @@ export const toOptions = (labels: Record<string, string>): Option[] =>
   Object.entries(labels).map(([value, label]) => ({ value, label }));
 
 const UNITS: Record<string, string> = { s: "second", m: "minute", h: "hour" };
-const inWords = (duration: string) => `${parseInt(duration)} ${UNITS[duration.slice(-1)]}${parseInt(duration) === 1 ? "" : "s"}`;
+const inWords = (duration: string) =>
+  `${parseInt(duration)} ${UNITS[duration.slice(-1)]}${parseInt(duration) === 1 ? "" : "s"}`;
 
 /** Checks a duration in the browser, where the server's error would name no field. */
 export function rangeError(duration: string | null | undefined, least: string, most: string): string | false {

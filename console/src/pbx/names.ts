@@ -17,3 +17,6 @@ export const digitsError = (typed?: string) => !/^\d{1,15}$/.test(toNumber(typed
 
 export const phoneNumberError = (typed?: string) =>
   !/^\+?\d{1,20}$/.test(toNumber(typed)) && "Enter a phone number, such as +442079460000.";
+
+/** The API does not say which files are fax documents, so the console keeps `.pdf` in their names. */
+export const isDocument = (name: string) => name.toLowerCase().endsWith(".pdf");

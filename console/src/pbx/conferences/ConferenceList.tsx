@@ -9,7 +9,11 @@ export default function ConferenceList() {
   const tenant = useTenant();
   const numbers = useNumbers().data;
   return (
-    <Page title="Conferences" description="Conference rooms and paging groups." actions={<AddButton type={CONFERENCE} />}>
+    <Page
+      title="Conferences"
+      description="Conference rooms and paging groups."
+      actions={<AddButton type={CONFERENCE} />}
+    >
       <DataTable
         list="/v1/tenants/{tenant}/rooms"
         label="Conferences"

@@ -1,7 +1,16 @@
 import { Alert } from "@mantine/core";
 import { type Schemas, useGet, useTenant } from "../../api";
 import { ConferencePanel } from "../../desk/ConferencePanel";
-import { FieldRow, Loaded, MultiPickerField, NumberField, SecretField, Section, SwitchField, TagsField } from "../../kit";
+import {
+  FieldRow,
+  Loaded,
+  MultiPickerField,
+  NumberField,
+  SecretField,
+  Section,
+  SwitchField,
+  TagsField,
+} from "../../kit";
 import { pinError } from "../fields";
 import { toNumber } from "../names";
 import { RecordSwitch } from "../RecordSwitch";
@@ -27,13 +36,22 @@ function ConferenceForm({ room }: { room: Room }) {
         <FieldRow>
           <SecretField name="pin" label="Participant PIN" placeholder="No PIN" inputMode="numeric" />
           <SecretField name="moderator_pin" label="Moderator PIN" placeholder="No PIN" inputMode="numeric" />
-          <MultiPickerField name="moderators" kind="extension" label="Moderators" description="These extensions need no PIN." />
+          <MultiPickerField
+            name="moderators"
+            kind="extension"
+            label="Moderators"
+            description="These extensions need no PIN."
+          />
           <NumberField name="members" label="Maximum participants" description="From 2 to 500." required />
         </FieldRow>
       </Section>
       <Section title="Audio">
         <SwitchField name="chimes" label="Play a tone when someone joins or leaves" />
-        <SwitchField name="names" label="Announce names" description="Each participant records a name before joining." />
+        <SwitchField
+          name="names"
+          label="Announce names"
+          description="Each participant records a name before joining."
+        />
         <RecordSwitch label="Record the conference" />
       </Section>
       <Section title="Dial-out and paging">
@@ -55,7 +73,10 @@ function ConferenceForm({ room }: { room: Room }) {
 
 export default function ConferencePage() {
   const [tenant, name] = [useTenant(), useSavedName()];
-  const query = useGet("/v1/tenants/{tenant}/rooms/{key}", { path: { tenant, key: name ?? "" }, enabled: Boolean(name) });
+  const query = useGet("/v1/tenants/{tenant}/rooms/{key}", {
+    path: { tenant, key: name ?? "" },
+    enabled: Boolean(name),
+  });
   const saved = (room: Room) => (
     <>
       {Array.isArray(room.pins_refused) && room.pins_refused.length > 0 && (
@@ -67,5 +88,9 @@ export default function ConferencePage() {
       <ConferenceForm room={room} />
     </>
   );
-  return <RoutedPage type={CONFERENCE}>{name ? <Loaded query={query}>{saved}</Loaded> : <ConferenceForm room={BLANK} />}</RoutedPage>;
+  return (
+    <RoutedPage type={CONFERENCE}>
+      {name ? <Loaded query={query}>{saved}</Loaded> : <ConferenceForm room={BLANK} />}
+    </RoutedPage>
+  );
 }

@@ -5,7 +5,7 @@ import { Mic, Square, Upload } from "lucide-react";
 import { useCallback, useState } from "react";
 import { ApiError, api, fetchAll, apiUrl, type Schemas } from "../../api";
 import { FormDialog, TextField, formatDuration, useField, useForm } from "../../kit";
-import { NAME_HELP, nameError, toName } from "../names";
+import { NAME_HELP, isDocument, nameError, toName } from "../names";
 import { useRecorder } from "./useRecorder";
 
 const AUDIO_FILES = "audio/*,.wav,.mp3,.m4a,.ogg,.flac";
@@ -68,12 +68,13 @@ function Source({ allowPdf, onChange }: { allowPdf?: boolean; onChange: (audio?:
   );
 }
 
-/** The API does not say which files are fax documents, so the console keeps `.pdf` in their names. */
-export const isDocument = (name: string) => name.toLowerCase().endsWith(".pdf");
-
 function suggestName({ name }: File): string {
   const base = isDocument(name) ? name : name.replace(/\.\w+$/, "");
-  return base.normalize("NFD").replace(/\p{M}/gu, "").replace(/[^\w.-]+/g, "-").slice(-63);
+  return base
+    .normalize("NFD")
+    .replace(/\p{M}/gu, "")
+    .replace(/[^\w.-]+/g, "-")
+    .slice(-63);
 }
 
 async function refuseExisting(tenant: string, name: string) {
@@ -91,7 +92,7 @@ interface Props {
   onSaved?: (name: string) => void;
 }
 
-export function GreetingDialog({ tenant, replaces, allowPdf, onClose, onSaved }: Props) {
+export default function GreetingDialog({ tenant, replaces, allowPdf, onClose, onSaved }: Props) {
   const form = useForm<{ name?: string; body?: Blob }, Schemas["ObjectView"]>({
     initial: { name: replaces },
     validate: ({ name, body }) => ({ body: !body && "Choose a file or make a recording.", name: nameError(name) }),
@@ -112,7 +113,12 @@ export function GreetingDialog({ tenant, replaces, allowPdf, onClose, onSaved }:
     if (body instanceof File && !form.values.name) form.set("name", suggestName(body));
   };
   return (
-    <FormDialog form={form} title={replaces ? `Replace ${replaces}` : "Add greeting"} submitLabel="Save greeting" onClose={onClose}>
+    <FormDialog
+      form={form}
+      title={replaces ? `Replace ${replaces}` : "Add greeting"}
+      submitLabel="Save greeting"
+      onClose={onClose}
+    >
       <Source allowPdf={allowPdf} onChange={choose} />
       {!replaces && <TextField name="name" label="Name" description={NAME_HELP} required />}
     </FormDialog>

@@ -1,10 +1,12 @@
 import { ActionIcon, Group, Select, Tooltip } from "@mantine/core";
 import { Play, Plus, Square } from "lucide-react";
-import { type ReactNode, useEffect, useState } from "react";
+import { type ReactNode, Suspense, lazy, useEffect, useState } from "react";
 import { apiUrl, fetchBlob, useAll, useMay } from "../../api";
 import { useAction } from "../../kit";
+import { isDocument } from "../names";
 import { BUILT_IN, builtInUrl } from "./builtIn";
-import { GreetingDialog, isDocument } from "./GreetingDialog";
+
+const GreetingDialog = lazy(() => import("./GreetingDialog"));
 
 interface Props {
   tenant: string;
@@ -44,7 +46,10 @@ function PlayButton({ source }: { source?: () => Promise<string> }) {
 }
 
 function options(uploaded: string[], chosen?: string | null) {
-  const builtIn = BUILT_IN.filter(({ name }) => !uploaded.includes(name)).map(({ name, label }) => ({ value: name, label }));
+  const builtIn = BUILT_IN.filter(({ name }) => !uploaded.includes(name)).map(({ name, label }) => ({
+    value: name,
+    label,
+  }));
   const isListed = !chosen || uploaded.includes(chosen) || builtIn.some(({ value }) => value === chosen);
   return [
     { group: "Your greetings", items: uploaded },
@@ -89,7 +94,9 @@ export function GreetingField({ tenant, value, onChange, ...input }: Props) {
         onChange={(next) => next && onChange(next)}
         inputContainer={withButtons}
       />
-      {isAdding && <GreetingDialog tenant={tenant} onSaved={onChange} onClose={() => setAdding(false)} />}
+      <Suspense>
+        {isAdding && <GreetingDialog tenant={tenant} onSaved={onChange} onClose={() => setAdding(false)} />}
+      </Suspense>
     </>
   );
 }

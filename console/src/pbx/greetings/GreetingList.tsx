@@ -3,7 +3,8 @@ import { Music, Plus } from "lucide-react";
 import { useState } from "react";
 import { api, apiUrl, download, useMay, useTenant } from "../../api";
 import { AudioPlayer, ConfirmButton, DataTable, Page, formatBytes, formatDateTime, useAction } from "../../kit";
-import { GreetingDialog, isDocument } from "./GreetingDialog";
+import { isDocument } from "../names";
+import GreetingDialog from "./GreetingDialog";
 
 const FILE = "/v1/tenants/{tenant}/objects/{name}";
 
@@ -22,7 +23,12 @@ function Actions({ name, onReplace }: { name: string; onReplace?: () => void }) 
           <Button size="xs" variant="default" onClick={onReplace}>
             Replace
           </Button>
-          <ConfirmButton size="xs" title={`Delete ${name}?`} success="File deleted" onConfirm={() => api.delete(FILE, { path })}>
+          <ConfirmButton
+            size="xs"
+            title={`Delete ${name}?`}
+            success="File deleted"
+            onConfirm={() => api.delete(FILE, { path })}
+          >
             Delete
           </ConfirmButton>
         </>
@@ -43,7 +49,7 @@ export default function GreetingList() {
   return (
     <Page
       title="Greetings and music"
-      description="Audio for IVR menus, voicemail and queues. A file named hold-music replaces the default music on hold."
+      description="Audio for IVR menus, voicemail and queues. A file named hold-music replaces the default music."
       actions={add}
     >
       <DataTable
@@ -58,7 +64,9 @@ export default function GreetingList() {
           { header: "Uploaded", sort: "created", secondary: true, cell: ({ created }) => formatDateTime(created) },
           {
             header: "",
-            cell: ({ name }) => <Actions name={name} onReplace={mayEdit ? () => setDialog({ replaces: name }) : undefined} />,
+            cell: ({ name }) => (
+              <Actions name={name} onReplace={mayEdit ? () => setDialog({ replaces: name }) : undefined} />
+            ),
           },
         ]}
         empty={{

@@ -18,11 +18,6 @@ export const BUILT_IN = [
   { name: "beep", label: "Beep" },
 ];
 
-/** What the console calls a prompt: the label of a built-in one, and otherwise its name. */
-export function promptLabel(name: string): string {
-  return BUILT_IN.find((prompt) => prompt.name === name)?.label ?? name;
-}
-
 // The API serves only uploaded audio, so the console carries these files. A build without the folder has no preview.
 const FILES = import.meta.glob<string>(
   [

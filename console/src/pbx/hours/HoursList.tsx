@@ -18,7 +18,8 @@ export default function HoursList() {
         empty={{
           icon: Clock,
           title: "No business hours yet",
-          description: "Add a schedule to ring your team by day, and send callers to voicemail at night and on holidays.",
+          description:
+            "Add a schedule to ring your team by day, and send callers to voicemail at night and on holidays.",
         }}
       />
     </Page>

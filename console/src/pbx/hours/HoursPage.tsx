@@ -12,10 +12,14 @@ function HoursForm(saved: FlowProps) {
   const flow = saved.flow.name;
   const before = readHours(saved);
   const form = useRoutedForm<Hours & { pending?: PendingHoliday }>(HOURS, {
-    initial: flow ? before : { ...before, open: { action: "extension" }, closed: { action: "play", greeting: "not-available" } },
+    initial: flow
+      ? before
+      : { ...before, open: { action: "extension" }, closed: { action: "play", greeting: "not-available" } },
     validate: (hours) => ({
       periods: periodsError(hours.periods),
-      ...Object.fromEntries(OUTCOMES.map((outcome) => [`${outcome}.target`, branchError(hours[outcome], before[outcome])])),
+      ...Object.fromEntries(
+        OUTCOMES.map((outcome) => [`${outcome}.target`, branchError(hours[outcome], before[outcome])]),
+      ),
     }),
     toBody: (hours) => writeHours(saved, { ...hours, holidays: withPending(hours.holidays, hours.pending) }),
   });
@@ -30,7 +34,13 @@ function HoursForm(saved: FlowProps) {
       </Section>
       <Section title="Holidays" description="The opening hours do not apply on these days.">
         <Holidays />
-        <BranchFields name="holiday" label="On holidays" noneLabel="Same as when closed" saved={before.holiday} flow={flow} />
+        <BranchFields
+          name="holiday"
+          label="On holidays"
+          noneLabel="Same as when closed"
+          saved={before.holiday}
+          flow={flow}
+        />
       </Section>
     </RoutedForm>
   );

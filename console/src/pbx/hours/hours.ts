@@ -44,6 +44,10 @@ export function holidayLabel(holiday: string): string {
   const isYearly = holiday.length === "12-25".length;
   // 2024 is a leap year, so it has every day.
   const date = new Date(`${isYearly ? "2024-" : ""}${holiday}T12:00`);
-  const text = date.toLocaleDateString(undefined, { day: "numeric", month: "long", year: isYearly ? undefined : "numeric" });
+  const text = date.toLocaleDateString(undefined, {
+    day: "numeric",
+    month: "long",
+    year: isYearly ? undefined : "numeric",
+  });
   return isYearly ? `${text}, every year` : text;
 }

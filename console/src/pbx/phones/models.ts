@@ -12,7 +12,19 @@ interface Vendor {
 export const VENDORS: Record<string, Vendor> = {
   yealink: {
     label: "Yealink",
-    models: { t30p: 0, t31g: 1, t33g: 11, t42u: 14, t43u: 20, t44u: 23, t46u: 26, t48u: 28, t53w: 20, t54w: 26, t57w: 28 },
+    models: {
+      t30p: 0,
+      t31g: 1,
+      t33g: 11,
+      t42u: 14,
+      t43u: 20,
+      t44u: 23,
+      t46u: 26,
+      t48u: 28,
+      t53w: 20,
+      t54w: 26,
+      t57w: 28,
+    },
     setting: "Settings › Auto Provision › Server URL",
   },
   grandstream: {
@@ -51,3 +63,5 @@ export function modelKey(typed: string): string {
 export function macKey(typed: string): string {
   return typed.replace(/[\s:.-]/g, "").toLowerCase();
 }
+
+export const DEVICE = "/v1/tenants/{tenant}/devices/{key}";

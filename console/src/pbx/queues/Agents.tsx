@@ -18,7 +18,11 @@ export function Agents() {
   const states = useAll("/v1/tenants/{tenant}/agents", { path: { tenant: useTenant() } }).data;
   const labelOf = useExtensionLabel();
   const choose = (numbers: string[] = []) =>
-    onChange(numbers.map((extension) => agents.find((one) => one.extension === extension) ?? { extension, tier: 0, skills: [] }));
+    onChange(
+      numbers.map(
+        (extension) => agents.find((one) => one.extension === extension) ?? { extension, tier: 0, skills: [] },
+      ),
+    );
   const change = (agent: AgentRow, changes: Partial<AgentRow>) =>
     onChange(agents.map((one) => (one === agent ? { ...one, ...changes } : one)));
   const status = ({ extension }: AgentRow) => {
@@ -46,7 +50,10 @@ export function Agents() {
     />
   );
   return (
-    <Section title="Team" description="A higher tier rings only when no agent of a lower tier is available. A call flow can require a skill.">
+    <Section
+      title="Team"
+      description="A higher tier rings only if no agent of a lower one is free. A call flow can require a skill."
+    >
       <MultiPicker
         kind="extension"
         label="Agents"

@@ -9,7 +9,11 @@ export default function QueueList() {
   const tenant = useTenant();
   const numbers = useNumbers().data;
   return (
-    <Page title="Queues" description="Callers wait in line for the next available agent." actions={<AddButton type={QUEUE} />}>
+    <Page
+      title="Queues"
+      description="Callers wait in line for the next available agent."
+      actions={<AddButton type={QUEUE} />}
+    >
       <DataTable
         list="/v1/tenants/{tenant}/queues"
         label="Queues"
@@ -19,7 +23,12 @@ export default function QueueList() {
         columns={[
           { header: "Name", sort: "name", cell: ({ name }) => name },
           { header: "Numbers", cell: ({ name = "" }) => numbersOf(numbers, { queue: name }).join(", ") },
-          { header: "Strategy", sort: "strategy", secondary: true, cell: ({ strategy = "longest_idle" }) => STRATEGIES[strategy] },
+          {
+            header: "Strategy",
+            sort: "strategy",
+            secondary: true,
+            cell: ({ strategy = "longest_idle" }) => STRATEGIES[strategy],
+          },
           { header: "Agents", align: "right", cell: ({ agents = [] }) => agents.length },
           {
             header: "Maximum wait",

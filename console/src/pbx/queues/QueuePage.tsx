@@ -33,21 +33,37 @@ function QueueForm({ queue }: { queue: Queue }) {
           <SelectField name="strategy" label="Strategy" options={toOptions(STRATEGIES)} required />
           <DurationField name="ring" label="Ring time for each agent" required />
           <DurationField name="wrap_up" label="Wrap-up time" description="An agent's break after each call." required />
-          <DurationField name="answer_within" label="Service level target" description="Calls answered within this time count." required />
+          <DurationField
+            name="answer_within"
+            label="Service level target"
+            description="Calls answered within this time count."
+            required
+          />
         </FieldRow>
       </Section>
-      <Section title="Waiting callers" description="For overflow to voicemail or another team, use the queue in a call flow.">
+      <Section
+        title="Waiting callers"
+        description="For overflow to voicemail or another team, use the queue in a call flow."
+      >
         <FieldRow>
           <BoundGreeting name="music" label="Music on hold" />
           <DurationField name="announce" label="Announce the position every" placeholder="Never" />
           <DurationField name="longest_wait" label="Maximum wait" required />
           <NumberField name="places" label="Maximum waiting callers" placeholder="No limit" />
         </FieldRow>
-        <SwitchField name="calls_back" label="Offer callbacks" description="A caller presses 1, hangs up and keeps the position." />
+        <SwitchField
+          name="calls_back"
+          label="Offer callbacks"
+          description="A caller presses 1, hangs up and keeps the position."
+        />
       </Section>
       <Section title="Supervision">
         <RecordSwitch label="Record calls" />
-        <SwitchField name="tells_agents" label="Monitoring tone" description="The agent hears a tone when a supervisor listens in." />
+        <SwitchField
+          name="tells_agents"
+          label="Monitoring tone"
+          description="The agent hears a tone when a supervisor listens in."
+        />
       </Section>
     </RoutedForm>
   );
@@ -55,7 +71,10 @@ function QueueForm({ queue }: { queue: Queue }) {
 
 export default function QueuePage() {
   const [tenant, name] = [useTenant(), useSavedName()];
-  const query = useGet("/v1/tenants/{tenant}/queues/{key}", { path: { tenant, key: name ?? "" }, enabled: Boolean(name) });
+  const query = useGet("/v1/tenants/{tenant}/queues/{key}", {
+    path: { tenant, key: name ?? "" },
+    enabled: Boolean(name),
+  });
   const wallboard = (
     <Button component={Link} href={tenantPath(tenant, "wallboard")} variant="default" leftSection={<Gauge size={15} />}>
       Open wallboard

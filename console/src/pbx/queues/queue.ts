@@ -28,7 +28,9 @@ export function toRow(agent: unknown): AgentRow {
 const SKILL = /^([\w.-]+)(?:[\s:=]+(\d+))?$/;
 
 export function fromRow({ extension, tier, skills }: AgentRow) {
-  const levels = skills.map((tag) => SKILL.exec(tag.trim()) ?? []).map(([, skill, level = 1]) => [skill, Number(level)]);
+  const levels = skills
+    .map((tag) => SKILL.exec(tag.trim()) ?? [])
+    .map(([, skill, level = 1]) => [skill, Number(level)]);
   return { extension, tier, skills: Object.fromEntries(levels) };
 }
 

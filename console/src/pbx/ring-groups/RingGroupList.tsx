@@ -7,13 +7,21 @@ import { RING_GROUP, STRATEGIES, readGroup } from "./ringGroup";
 
 export default function RingGroupList() {
   return (
-    <Page title="Ring groups" description="One number rings several extensions." actions={<AddButton type={RING_GROUP} />}>
+    <Page
+      title="Ring groups"
+      description="One number rings several extensions."
+      actions={<AddButton type={RING_GROUP} />}
+    >
       <FlowTable
         type={RING_GROUP}
         columns={[
           { header: "Members", cell: (row) => readGroup(row).members.join(", ") },
           { header: "Strategy", secondary: true, cell: (row) => STRATEGIES[readGroup(row).strategy] },
-          { header: "If nobody answers", secondary: true, cell: (row) => branchLabel(readGroup(row).unanswered, row.numbers) },
+          {
+            header: "If nobody answers",
+            secondary: true,
+            cell: (row) => branchLabel(readGroup(row).unanswered, row.numbers),
+          },
         ]}
         empty={{
           icon: UsersRound,

@@ -26,8 +26,12 @@ function Order({ members, onChange }: { members: string[]; onChange: (members: s
       {members.map((member, index) => (
         <Paper key={member} role="listitem" withBorder px="sm" py={6}>
           <Group gap="xs" wrap="nowrap">
-            <Text size="sm" c="dimmed">{index + 1}.</Text>
-            <Text size="sm" flex={1}>{labelOf(member)}</Text>
+            <Text size="sm" c="dimmed">
+              {index + 1}.
+            </Text>
+            <Text size="sm" flex={1}>
+              {labelOf(member)}
+            </Text>
             {mover(index, index - 1, ArrowUp, "earlier")}
             {mover(index, index + 1, ArrowDown, "later")}
           </Group>
@@ -56,13 +60,23 @@ function RingGroupForm(saved: FlowProps) {
         <MultiPickerField name="members" kind="extension" label="Members" placeholder="Add an extension" required />
         <FieldRow>
           <SelectField name="strategy" label="Strategy" options={toOptions(STRATEGIES)} required />
-          <DurationField name="ring" label={strategy === "in_turn" ? "Ring time for each member" : "Ring time"} required />
-          {strategy === "staggered" && <DurationField name="delay" label="Delay before the next member joins" required />}
+          <DurationField
+            name="ring"
+            label={strategy === "in_turn" ? "Ring time for each member" : "Ring time"}
+            required
+          />
+          {strategy === "staggered" && (
+            <DurationField name="delay" label="Delay before the next member joins" required />
+          )}
         </FieldRow>
         {strategy !== "together" && members.length > 1 && (
           <Order members={members} onChange={(next) => form.set("members", next)} />
         )}
-        <SwitchField name="ignoreForwarding" label="Ignore call forwarding" description="The members' own phones always ring." />
+        <SwitchField
+          name="ignoreForwarding"
+          label="Ignore call forwarding"
+          description="The members' own phones always ring."
+        />
       </Section>
       <Section title="Fallback">
         <BranchFields name="unanswered" label="If nobody answers" saved={initial.unanswered} flow={saved.flow.name} />

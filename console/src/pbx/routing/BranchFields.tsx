@@ -81,11 +81,18 @@ export function BranchFields({ name, label, saved, flow, noneLabel }: Props) {
     ...ACTIONS,
     { value: noneLabel || saved.action === "hangup" ? "hangup" : "none", label: "Hang up" },
   ];
-  const choose = (next: Action) => onChange(next === saved.action ? saved : { action: next, greeting: DEFAULT_GREETINGS[next] });
+  const choose = (next: Action) =>
+    onChange(next === saved.action ? saved : { action: next, greeting: DEFAULT_GREETINGS[next] });
   return (
     <>
       <FieldRow>
-        <Select label={label} data={options} allowDeselect={false} value={action} onChange={(next) => choose(next as Action)} />
+        <Select
+          label={label}
+          data={options}
+          allowDeselect={false}
+          value={action}
+          onChange={(next) => choose(next as Action)}
+        />
         <Target key={action} name={`${name}.target`} action={action} flow={flow} />
         {action && DEFAULT_GREETINGS[action] && <BoundGreeting name={`${name}.greeting`} label="Greeting" />}
       </FieldRow>

@@ -37,7 +37,9 @@ function AssignDialog({ to, onClose }: { to: Destination; onClose: () => void })
   return (
     <FormDialog form={form} title="Assign a number" submitLabel="Assign" onClose={onClose}>
       <NumberChoice choices={numbers.filter((one) => !isSame(one.to, to)).map(({ number = "" }) => number)} />
-      {current && <Text size="sm">{`Its calls will come here, and not go to ${current.noun.toLowerCase()} ${current.key}.`}</Text>}
+      {current && (
+        <Text size="sm">{`Its calls will come here, and not go to ${current.noun.toLowerCase()} ${current.key}.`}</Text>
+      )}
     </FormDialog>
   );
 }

@@ -49,7 +49,9 @@ export function RoutedPage({ type, actions, children }: { type: Routed; actions?
   const [tenant, name, navigate] = [useTenant(), useSavedName(), useNavigate()];
   const list = tenantPath(tenant, type.page);
   const remove = async (key: string) => {
-    await deleteWithNumbers(tenant, join(type.kind, key), () => api.delete(PATHS[type.kind], { path: { tenant, key } }));
+    await deleteWithNumbers(tenant, join(type.kind, key), () =>
+      api.delete(PATHS[type.kind], { path: { tenant, key } }),
+    );
     navigate(list);
   };
   const deletion = useMay()(`DELETE ${PATHS[type.kind]}`) && name && (
@@ -67,7 +69,14 @@ export function RoutedPage({ type, actions, children }: { type: Routed; actions?
       width="narrow"
       title={name ?? `New ${type.noun}`}
       breadcrumbs={[{ label: type.title, href: list }]}
-      actions={name && <>{actions}{deletion}</>}
+      actions={
+        name && (
+          <>
+            {actions}
+            {deletion}
+          </>
+        )
+      }
     >
       {children}
     </Page>
@@ -91,7 +100,9 @@ export function useRoutedForm<Values extends object>(type: Routed, { initial, va
       const key = saved ?? toName(values.name);
       const request = { path: { tenant, key }, body: { ...toBody(values as Values), name: key } };
       const create = () => api.create(PATHS[type.kind], request);
-      await (saved ? api.put(PATHS[type.kind], request) : createWithNumber(tenant, join(type.kind, key), number, create));
+      await (saved
+        ? api.put(PATHS[type.kind], request)
+        : createWithNumber(tenant, join(type.kind, key), number, create));
       return key;
     },
     success: `${capitalize(type.noun)} saved`,
@@ -107,7 +118,9 @@ export function RoutedForm(props: { type: Routed; form: FormState; children: Rea
     return (
       <>
         <NumbersSection to={join(type.kind, name)} />
-        <Form form={form} readOnly={readOnly}>{children}</Form>
+        <Form form={form} readOnly={readOnly}>
+          {children}
+        </Form>
       </>
     );
   }
@@ -116,7 +129,12 @@ export function RoutedForm(props: { type: Routed; form: FormState; children: Rea
       <Section>
         <FieldRow>
           <TextField name="name" label="Name" description={NAME_HELP} required />
-          <TextField name="number" label="Internal number" description="Optional. Colleagues dial it, or transfer calls to it." inputMode="numeric" />
+          <TextField
+            name="number"
+            label="Internal number"
+            description="Optional. Colleagues dial it, or transfer calls to it."
+            inputMode="numeric"
+          />
         </FieldRow>
       </Section>
       {children}

@@ -7,7 +7,8 @@ import { type Flow, firstStep, isDid, split } from "./destination";
 type Step = Schemas["Step"];
 
 /** `none`: the outcome has no next step. `steps`: it continues with steps that only the flow editor can show. */
-export type Action = "none" | "steps" | "hangup" | "extension" | "flow" | "queue" | "room" | "voicemail" | "number" | "play";
+export type Action =
+  "none" | "steps" | "hangup" | "extension" | "flow" | "queue" | "room" | "voicemail" | "number" | "play";
 
 export interface Branch {
   action: Action;

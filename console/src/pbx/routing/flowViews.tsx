@@ -23,16 +23,28 @@ export interface FlowProps {
 
 export function FlowPage({ type, children }: { type: FlowType; children: (props: FlowProps) => ReactNode }) {
   const [tenant, name] = [useTenant(), useSavedName()];
-  const saved = useGet("/v1/tenants/{tenant}/flows/{key}", { path: { tenant, key: name ?? "" }, enabled: Boolean(name) });
+  const saved = useGet("/v1/tenants/{tenant}/flows/{key}", {
+    path: { tenant, key: name ?? "" },
+    enabled: Boolean(name),
+  });
   const numbers = useNumbers();
   const show = (flow: Flow) =>
     type.matches(flow) ? (
       <Loaded query={numbers}>{(all) => children({ flow, numbers: all })}</Loaded>
     ) : (
-      <EmptyState icon={Workflow} title="This call flow starts with another step" description="Open it as a call flow." />
+      <EmptyState
+        icon={Workflow}
+        title="This call flow starts with another step"
+        description="Open it as a call flow."
+      />
     );
   const editor = (
-    <Button component={Link} href={tenantPath(tenant, "flows", name)} variant="default" leftSection={<Workflow size={15} />}>
+    <Button
+      component={Link}
+      href={tenantPath(tenant, "flows", name)}
+      variant="default"
+      leftSection={<Workflow size={15} />}
+    >
       Open as call flow
     </Button>
   );
@@ -56,7 +68,8 @@ export function FlowTable({ type, columns, empty }: TableProps) {
   const numbers = useNumbers().data ?? [];
   const [search, setSearch] = useUrlState("q");
   const numbersText = (flow: Flow) => numbersOf(numbers, { flow: flow.name ?? "" }).join(", ");
-  const isFound = (flow: Flow) => `${flow.name} ${numbersText(flow)}`.toLowerCase().includes(search.trim().toLowerCase());
+  const isFound = (flow: Flow) =>
+    `${flow.name} ${numbersText(flow)}`.toLowerCase().includes(search.trim().toLowerCase());
   const table = (all: Flow[]) => (
     <>
       {all.length > 0 && (

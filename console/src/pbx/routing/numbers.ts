@@ -35,7 +35,12 @@ export const identityErrors = ({ name, number }: { name?: string; number?: strin
 });
 
 /** Creates a resource, and then its internal number if the form has one. */
-export async function createWithNumber(tenant: string, to: Destination, typed: string | undefined, create: () => Promise<unknown>) {
+export async function createWithNumber(
+  tenant: string,
+  to: Destination,
+  typed: string | undefined,
+  create: () => Promise<unknown>,
+) {
   const key = toNumber(typed);
   if (key) await refuseUsedNumber(tenant, key);
   await create();
@@ -50,7 +55,8 @@ export async function createWithNumber(tenant: string, to: Destination, typed: s
 export async function deleteWithNumbers(tenant: string, to: Destination, remove: () => Promise<unknown>) {
   const numbers = numbersOf(await fetchAll(apiUrl(NUMBERS, { path: { tenant } })), to);
   const dids = numbers.filter(isDid);
-  if (dids.length > 0) throw new Error(`Calls to ${dids.join(", ")} go here. Choose another destination under Numbers first.`);
+  if (dids.length > 0)
+    throw new Error(`Calls to ${dids.join(", ")} go here. Choose another destination under Numbers first.`);
   try {
     for (const key of numbers) await api.delete(NUMBER, { path: { tenant, key } });
     await remove();

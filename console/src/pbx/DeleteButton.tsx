@@ -1,0 +1,22 @@
+import { useTenant } from "../api";
+import { ConfirmButton, tenantPath, useNavigate } from "../kit";
+
+interface Props {
+  /** Such as "extension 101". */
+  what: string;
+  message: string;
+  /** The list to return to, below the tenant. */
+  page: string;
+  remove: () => Promise<unknown>;
+}
+
+/** Deletes the subject of a detail page. */
+export function DeleteButton({ what, message, page, remove }: Props) {
+  const [tenant, navigate] = [useTenant(), useNavigate()];
+  const onConfirm = () => remove().then(() => navigate(tenantPath(tenant, page)));
+  return (
+    <ConfirmButton title={`Delete ${what}?`} message={message} success={`Deleted ${what}`} onConfirm={onConfirm}>
+      Delete
+    </ConfirmButton>
+  );
+}

@@ -1,0 +1,34 @@
+import { Button } from "@mantine/core";
+import { Link2 } from "lucide-react";
+import type { ReactNode } from "react";
+import { type Schemas, api, useTenant } from "../api";
+import { CopyField, useAction } from "../kit";
+
+interface Props {
+  label: string;
+  /** The button's label. */
+  action: string;
+  token: Schemas["TokenBody"];
+  /** How to use the link. */
+  description: ReactNode;
+  disabled?: boolean;
+}
+
+/** A button that creates a secret link, and then shows it for copying. The server cannot show it again. */
+export function LinkCreator({ label, action, token, description, disabled }: Props) {
+  const tenant = useTenant();
+  const link = useAction(() => api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body: token }));
+  if (link.data?.url) return <CopyField label={label} value={link.data.url} description={description} />;
+  return (
+    <Button
+      variant="default"
+      w="fit-content"
+      leftSection={<Link2 size={15} />}
+      disabled={disabled}
+      loading={link.isPending}
+      onClick={() => link.run()}
+    >
+      {action}
+    </Button>
+  );
+}

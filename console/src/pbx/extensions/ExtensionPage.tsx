@@ -1,0 +1,56 @@
+import { Button } from "@mantine/core";
+import { Link } from "wouter";
+import { api, useGet, useMay, useTenant } from "../../api";
+import { CallHandlingForm } from "../../desk/CallHandlingForm";
+import { Loaded, Page, PageTabs, tenantPath, useParam } from "../../kit";
+import { DeleteButton } from "../DeleteButton";
+import { EXTENSION, RegistrationBadge } from "./extension";
+import { ExtensionSettings } from "./ExtensionSettings";
+import { PhoneSetup } from "./PhoneSetup";
+
+export default function ExtensionPage() {
+  const [tenant, number] = [useTenant(), useParam("number")];
+  const path = { tenant, key: number };
+  const query = useGet(EXTENSION, { path });
+  const mayEdit = useMay()(`PUT ${EXTENSION}`);
+  const actions = (
+    <>
+      <Button component={Link} href={`${tenantPath(tenant, "cdrs")}?number=${number}`} variant="default">
+        View calls
+      </Button>
+      {mayEdit && (
+        <DeleteButton
+          what={`extension ${number}`}
+          message="Its phones stop working. This cannot be undone."
+          page="extensions"
+          remove={() => api.delete(EXTENSION, { path })}
+        />
+      )}
+    </>
+  );
+  return (
+    <Page
+      width="narrow"
+      title={query.data?.name ? `${number} – ${query.data.name}` : `Extension ${number}`}
+      breadcrumbs={[{ label: "Extensions", href: tenantPath(tenant, "extensions") }]}
+      badge={query.data && <RegistrationBadge extension={query.data} />}
+      actions={query.data && actions}
+    >
+      <Loaded query={query}>
+        {(extension) => (
+          <PageTabs
+            tabs={[
+              { value: "settings", label: "Settings", content: <ExtensionSettings extension={extension} /> },
+              mayEdit && {
+                value: "handling",
+                label: "Call handling",
+                content: <CallHandlingForm tenant={tenant} extension={number} />,
+              },
+              { value: "phones", label: "Phone setup", content: <PhoneSetup extension={extension} /> },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Page>
+  );
+}

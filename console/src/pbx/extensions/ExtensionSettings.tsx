@@ -1,0 +1,114 @@
+import { Autocomplete, Switch } from "@mantine/core";
+import { api, useMay, useSession, useTenant } from "../../api";
+import {
+  FieldRow,
+  Form,
+  PickerField,
+  SchemaFields,
+  Section,
+  SwitchField,
+  TextField,
+  useField,
+  useForm,
+} from "../../kit";
+import { toNumber } from "../names";
+import { isDid } from "../routing/destination";
+import { useNumbers } from "../routing/numbers";
+import { NumbersSection } from "../routing/NumbersSection";
+import { EXTENSION, type Extension } from "./extension";
+import { Permissions } from "./Permissions";
+
+function CallerId() {
+  const label = "Outbound caller ID";
+  const { value = "", ...field } = useField<string>("caller_id", { label });
+  const dids = (useNumbers().data ?? []).map(({ number = "" }) => number).filter(isDid);
+  const description = "One of your DIDs. The default is the extension's own, or else your first.";
+  return <Autocomplete {...{ label, description, value }} {...field} placeholder="Default" limit={50} data={dids} />;
+}
+
+const MISSED = ["busy", "no_answer", "unreachable"] as const;
+
+/** Voicemail is a forwarding target. The switch leaves forwards to other targets alone. */
+function Voicemail() {
+  const { value: forward, onChange } = useField<Extension["forward"]>("forward");
+  const toggle = (isOn: boolean) => {
+    const [from, to] = isOn ? ["", "voicemail"] : ["voicemail", ""];
+    const changed = MISSED.filter((when) => (forward?.[when] ?? "") === from).map((when) => [when, to]);
+    onChange({ ...forward, ...Object.fromEntries(changed) });
+  };
+  return (
+    <Section title="Voicemail">
+      <Switch
+        label="Send missed calls to voicemail"
+        description="When the extension is busy, offline or does not answer, unless such calls are forwarded."
+        checked={MISSED.some((when) => forward?.[when] === "voicemail")}
+        onChange={(event) => toggle(event.currentTarget.checked)}
+      />
+      <TextField
+        name="email"
+        type="email"
+        label="E-mail address"
+        description="Receives the extension's voicemail and faxes."
+      />
+    </Section>
+  );
+}
+
+function Advanced() {
+  const auth = useField<Extension["auth"]>("auth");
+  return (
+    <Section title="Advanced">
+      <SwitchField
+        name="srtp"
+        label="Offer SRTP"
+        description="Encrypts the audio of calls to this extension. Use it with TLS."
+      />
+      <Switch
+        label="Use MD5 authentication only"
+        description="For phones and gateways that fail when SHA-256 is offered."
+        checked={auth.value === "md5"}
+        onChange={(event) => auth.onChange(event.currentTarget.checked ? "md5" : undefined)}
+      />
+      <PickerField
+        name="guest"
+        kind="extension"
+        label="Hot-desk guest"
+        description="The colleague who is logged in at this extension's phones."
+        placeholder="Nobody"
+      />
+      {useSession().role === "operator" && <SchemaFields schema="Extension" only={["pbx"]} />}
+    </Section>
+  );
+}
+
+export function ExtensionSettings({ extension }: { extension: Extension }) {
+  const path = { tenant: useTenant(), key: extension.number ?? "" };
+  const form = useForm({
+    initial: extension,
+    draft: `extensions/${path.tenant}/${path.key}`,
+    onSubmit: (values) => api.put(EXTENSION, { path, body: { ...values, caller_id: toNumber(values.caller_id) } }),
+    success: "Extension saved",
+  });
+  return (
+    <>
+      <NumbersSection to={{ extension: path.key }} empty="No DID routes directly to this extension." />
+      <Form form={form} readOnly={!useMay()(`PUT ${EXTENSION}`)}>
+        <Section title="General">
+          <TextField name="name" label="Display name" />
+          <FieldRow>
+            <CallerId />
+            <TextField
+              name="group"
+              label="Pickup group"
+              description="Members answer each other's calls with *8."
+              placeholder="None"
+            />
+          </FieldRow>
+        </Section>
+        <Voicemail />
+        <Permissions />
+        <Advanced />
+      </Form>
+    </>
+  );
+}

@@ -1,0 +1,85 @@
+import { Button, Group, Modal, Stack } from "@mantine/core";
+import { useState } from "react";
+import { Link } from "wouter";
+import { api, useTenant } from "../../api";
+import { FieldRow, FormDialog, SwitchField, TextField, tenantPath, useForm } from "../../kit";
+import { digitsError, toNumber } from "../names";
+import { refuseUsedNumber, useNumbers } from "../routing/numbers";
+import { useExtensionNames } from "../useExtensionLabel";
+import { EXTENSION } from "./extension";
+import { generatePassword } from "./password";
+import { SipSettings } from "./SipSettings";
+
+interface Credentials {
+  number: string;
+  password: string;
+}
+
+const TO_VOICEMAIL = { busy: "voicemail", no_answer: "voicemail", unreachable: "voicemail" };
+
+/** The first free number after the lowest extension. */
+function useFreeNumber(): string | undefined {
+  const [names, numbers] = [useExtensionNames(), useNumbers().data];
+  if (!names || !numbers) return undefined;
+  const used = new Set([...names.keys(), ...numbers.map(({ number }) => number)]);
+  let free = [...names.keys()].map(Number).sort((a, b) => a - b)[0] ?? 101;
+  while (used.has(String(free))) free++;
+  return String(free);
+}
+
+function Details({ onCreated, onClose }: { onCreated: (credentials: Credentials) => void; onClose: () => void }) {
+  const tenant = useTenant();
+  const form = useForm<{ number?: string; name?: string; email?: string; voicemail: boolean }, Credentials>({
+    initial: { number: useFreeNumber(), voicemail: true },
+    draft: `extensions/${tenant}/new`,
+    validate: ({ number }) => ({ number: digitsError(number) }),
+    onSubmit: async ({ voicemail, name, email, ...values }) => {
+      const [number, password] = [toNumber(values.number), generatePassword()];
+      await refuseUsedNumber(tenant, number);
+      const body = { name, email: email?.trim(), password, forward: voicemail ? TO_VOICEMAIL : undefined };
+      await api.put(EXTENSION, { path: { tenant, key: number }, body });
+      return { number, password };
+    },
+    onSuccess: onCreated,
+  });
+  return (
+    <FormDialog form={form} title="Add extension" submitLabel="Create extension" size="lg" onClose={onClose}>
+      <FieldRow>
+        <TextField name="number" label="Extension number" inputMode="numeric" required />
+        <TextField name="name" label="Display name" data-autofocus />
+      </FieldRow>
+      <TextField
+        name="email"
+        type="email"
+        label="E-mail address"
+        description="Receives the extension's voicemail and faxes."
+      />
+      <SwitchField name="voicemail" label="Send missed calls to voicemail" />
+    </FormDialog>
+  );
+}
+
+export function NewExtension({ onClose }: { onClose: () => void }) {
+  const tenant = useTenant();
+  const [created, setCreated] = useState<Credentials>();
+  if (!created) return <Details onCreated={setCreated} onClose={onClose} />;
+  return (
+    <Modal
+      opened
+      size="lg"
+      title={`Extension ${created.number} is ready`}
+      closeOnClickOutside={false}
+      onClose={onClose}
+    >
+      <Stack>
+        <SipSettings {...created} />
+        <Group justify="flex-end" gap="xs">
+          <Button component={Link} href={tenantPath(tenant, "extensions", created.number)} variant="default">
+            Open extension
+          </Button>
+          <Button onClick={onClose}>Done</Button>
+        </Group>
+      </Stack>
+    </Modal>
+  );
+}

@@ -1,0 +1,101 @@
+import { Button, Group, Text } from "@mantine/core";
+import { useState } from "react";
+import { api, useAll, useMay, useTenant } from "../../api";
+import { FormDialog, SecretField, Section, TextLink, formatMac, tenantPath, useForm } from "../../kit";
+import { LinkCreator } from "../LinkCreator";
+import { modelLabel } from "../phones/models";
+import { NewPhone } from "../phones/NewPhone";
+import { EXTENSION, type Extension } from "./extension";
+import { generatePassword } from "./password";
+import { Registrations } from "./Registrations";
+import { SipSettings } from "./SipSettings";
+
+function PasswordDialog(props: { extension: Extension; onSet: (password: string) => void; onClose: () => void }) {
+  const { extension, onSet, onClose } = props;
+  const path = { tenant: useTenant(), key: extension.number ?? "" };
+  const form = useForm<{ password?: string }, string>({
+    initial: {},
+    onSubmit: async ({ password = generatePassword() }) => {
+      await api.put(EXTENSION, { path, body: { ...extension, password } });
+      return password;
+    },
+    onSuccess: (password) => {
+      onSet(password);
+      onClose();
+    },
+  });
+  return (
+    <FormDialog form={form} title="Reset the SIP password?" submitLabel="Reset password" onClose={onClose}>
+      <Text size="sm">Phones that use the current password stop working until you enter the new one.</Text>
+      <SecretField name="password" label="New password" description="Leave it empty to generate a strong one." />
+    </FormDialog>
+  );
+}
+
+function DeskPhones({ number }: { number: string }) {
+  const tenant = useTenant();
+  const phones = useAll("/v1/tenants/{tenant}/devices", {
+    path: { tenant },
+    query: { filter: `extension:${number}` },
+  }).data;
+  const [isAdding, setAdding] = useState(false);
+  const add = (
+    <Button variant="default" size="xs" onClick={() => setAdding(true)}>
+      Add desk phone
+    </Button>
+  );
+  return (
+    <Section
+      title="Desk phones"
+      description="A provisioned phone fetches its settings, and needs no SIP password."
+      actions={add}
+    >
+      {phones?.map(({ mac, vendor, model }) => (
+        <Group key={mac} fz="sm">
+          <TextLink href={tenantPath(tenant, "phones", mac)}>{modelLabel(vendor, model)}</TextLink>
+          {formatMac(mac)}
+        </Group>
+      ))}
+      {isAdding && <NewPhone extension={number} onClose={() => setAdding(false)} />}
+    </Section>
+  );
+}
+
+export function PhoneSetup({ extension }: { extension: Extension }) {
+  const number = extension.number ?? "";
+  const mayEdit = useMay()(`PUT ${EXTENSION}`);
+  const [password, setPassword] = useState<string>();
+  const [isResetting, setResetting] = useState(false);
+  const reset = mayEdit && (
+    <Button variant="default" size="xs" onClick={() => setResetting(true)}>
+      Reset SIP password
+    </Button>
+  );
+  return (
+    <>
+      <Section
+        title="SIP settings"
+        description="Enter these in a softphone or a manually configured phone."
+        actions={reset}
+      >
+        <SipSettings number={number} password={password} />
+      </Section>
+      {mayEdit && (
+        <Section
+          title="Browser phone"
+          description="A link opens this extension's phone in a browser, without a user account."
+        >
+          <LinkCreator
+            label="Login link"
+            action="Create login link"
+            token={{ extension: number, once: true }}
+            description="It works once, within a day."
+          />
+        </Section>
+      )}
+      {mayEdit && <DeskPhones number={number} />}
+      <Registrations number={number} />
+      {isResetting && <PasswordDialog extension={extension} onSet={setPassword} onClose={() => setResetting(false)} />}
+    </>
+  );
+}

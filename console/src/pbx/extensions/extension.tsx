@@ -1,0 +1,13 @@
+import type { Schemas } from "../../api";
+import { StatusBadge } from "../../kit";
+
+export type Extension = Schemas["Extension"];
+export const EXTENSION = "/v1/tenants/{tenant}/extensions/{key}";
+
+export function RegistrationBadge({ extension: { registrations = 0, pbx } }: { extension: Extension }) {
+  if (pbx?.address) return <StatusBadge tone="info">PBX by IP address</StatusBadge>;
+  if (registrations === 0) return <StatusBadge>Not registered</StatusBadge>;
+  return (
+    <StatusBadge tone="good">{registrations === 1 ? "Registered" : `${registrations} phones registered`}</StatusBadge>
+  );
+}

@@ -1,0 +1,96 @@
+import { Alert, Button, List } from "@mantine/core";
+import { Hash, Plus } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, api, errorText, useGet, useMay, useSession, useTenant } from "../../api";
+import { DataTable, FormDialog, Page, StatusBadge, TextField, formatPhone, tenantPath, useForm } from "../../kit";
+import { digitsError, toNumber } from "../names";
+import { isDid } from "../routing/destination";
+import { NUMBER, refuseUsedNumber } from "../routing/numbers";
+import { BoundDestination, DestinationLink } from "./fields";
+
+const ASK_PROVIDER = "Ask your provider for a new DID.";
+
+function NewNumber({ onClose }: { onClose: () => void }) {
+  const tenant = useTenant();
+  const mayAddDids = useSession().role === "operator";
+  const form = useForm<Schemas["Number"]>({
+    initial: {},
+    draft: `numbers/${tenant}/new`,
+    validate: ({ number }) => ({ number: isDid(toNumber(number)) ? !mayAddDids && ASK_PROVIDER : digitsError(number) }),
+    onSubmit: async ({ number, to }) => {
+      const key = toNumber(number);
+      await refuseUsedNumber(tenant, key);
+      return api.put(NUMBER, { path: { tenant, key }, body: { to } });
+    },
+    success: "Number added",
+    onSuccess: onClose,
+  });
+  const help = mayAddDids
+    ? "A DID such as +442079460000, or an internal number such as 600."
+    : `An internal number such as 600. ${ASK_PROVIDER}`;
+  return (
+    <FormDialog form={form} title="Add number" submitLabel="Create number" onClose={onClose}>
+      <TextField name="number" type="tel" label="Number" description={help} required data-autofocus />
+      <BoundDestination />
+    </FormDialog>
+  );
+}
+
+const SHOWN_WARNINGS = 10;
+
+/** Forwards, transfers and keys whose number does not exist. */
+function Warnings() {
+  const warnings = useGet("/v1/tenants/{tenant}/warnings", { path: { tenant: useTenant() }, live: false }).data
+    ?.warnings;
+  if (!warnings?.length) return null;
+  return (
+    <Alert color="yellow" role="status" title="Some settings name a number that does not exist">
+      <List size="sm">
+        {warnings.slice(0, SHOWN_WARNINGS).map((warning) => (
+          <List.Item key={warning}>
+            {errorText(warning.replace(/ [\w-]+\//, " ").replace(/(?<=[a-z])[._](?=[a-z])/g, " "))}
+          </List.Item>
+        ))}
+        {warnings.length > SHOWN_WARNINGS && <List.Item>{warnings.length - SHOWN_WARNINGS} more</List.Item>}
+      </List>
+    </Alert>
+  );
+}
+
+export default function NumberList() {
+  const tenant = useTenant();
+  const [isAdding, setAdding] = useState(false);
+  const mayEdit = useMay()(`PUT ${NUMBER}`);
+  const add = mayEdit && (
+    <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
+      Add number
+    </Button>
+  );
+  return (
+    <Page title="Numbers" description="Your DIDs and internal numbers, and where their calls go." actions={add}>
+      {mayEdit && <Warnings />}
+      <DataTable
+        list="/v1/tenants/{tenant}/numbers"
+        label="Numbers"
+        rowKey={({ number }) => number}
+        rowHref={({ number }) => tenantPath(tenant, "numbers", number)}
+        search="Number or destination"
+        columns={[
+          { header: "Number", sort: "number", cell: ({ number }) => formatPhone(number) },
+          {
+            header: "Type",
+            cell: ({ number }) =>
+              isDid(number) ? <StatusBadge tone="info">DID</StatusBadge> : <StatusBadge>Internal</StatusBadge>,
+          },
+          { header: "Destination", cell: ({ to }) => <DestinationLink to={to} /> },
+        ]}
+        empty={{
+          icon: Hash,
+          title: "No numbers yet",
+          description: "A number routes calls to an extension, a ring group, a queue, a conference or a call flow.",
+        }}
+      />
+      {isAdding && <NewNumber onClose={() => setAdding(false)} />}
+    </Page>
+  );
+}

@@ -1,0 +1,17 @@
+import { useAll, useTenant } from "../../api";
+import { TextLink, useField } from "../../kit";
+import { DestinationField } from "../DestinationField";
+import { type Destination, describe } from "../routing/destination";
+
+/** The `to` of the surrounding form. */
+export function BoundDestination() {
+  const info = { label: "Destination", required: true };
+  return <DestinationField tenant={useTenant()} {...info} {...useField<Destination>("to", info)} />;
+}
+
+export function DestinationLink({ to }: { to?: Destination }) {
+  const tenant = useTenant();
+  const flows = useAll("/v1/tenants/{tenant}/flows", { path: { tenant }, live: false }).data;
+  const { noun, key, href } = describe(tenant, to, flows);
+  return <TextLink href={href}>{`${noun} ${key}`}</TextLink>;
+}

@@ -1,0 +1,111 @@
+import { FileInput, Text } from "@mantine/core";
+import { Upload } from "lucide-react";
+import { useState } from "react";
+import { useTenant } from "../../api";
+import { FieldRow, Form, Page, Section, SelectField, TextField } from "../../kit";
+import { plural, tenantPath, toast, useForm, useNavigate } from "../../kit";
+import { toOptions } from "../fields";
+import { ColumnMapping, ImportPreview } from "./ImportPreview";
+import { FIELDS, type ImportOptions, type Report, sendList } from "./importing";
+import { ModelFields } from "./ModelFields";
+
+const TABLE_FILES = ".csv,.tsv,.txt,.xlsx,.xlsm,.zip,text/csv";
+
+/** Help for a file that the server could not read, and whose columns are therefore unknown. */
+function ReadingHelp() {
+  return (
+    <>
+      <Section
+        title="Column names"
+        description="Enter a column's header or number if the import does not recognize it."
+      >
+        <FieldRow>
+          {Object.entries(FIELDS).map(([field, label]) => (
+            <TextField key={field} name={`typed.${field}`} label={`${label} column`} placeholder="Automatic" />
+          ))}
+        </FieldRow>
+      </Section>
+      <Section title="Reading options">
+        <FieldRow>
+          <TextField name="reader.sheet" label="Worksheet" placeholder="Automatic" />
+          <TextField name="reader.file" label="File in the ZIP archive" placeholder="Automatic" />
+          <TextField name="reader.encoding" label="Text encoding" placeholder="Automatic" />
+          <SelectField
+            name="reader.struck"
+            label="Struck-out rows"
+            options={toOptions({ skip: "Skip them", read: "Import them" })}
+            clearable
+          />
+        </FieldRow>
+      </Section>
+    </>
+  );
+}
+
+export default function ImportPage() {
+  const [tenant, navigate] = [useTenant(), useNavigate()];
+  const list = tenantPath(tenant, "phones");
+  const [options, setOptions] = useState<ImportOptions>({});
+  const [report, setReport] = useState<Report>();
+  const [hasFailed, setFailed] = useState(false);
+  // Only options that were previewed unchanged are imported.
+  const isPreviewed = (values: ImportOptions) =>
+    report !== undefined && values.file === options.file && JSON.stringify(values) === JSON.stringify(options);
+  const preview = async (values: ImportOptions) => {
+    setReport(await sendList(tenant, values, true));
+    setOptions(values);
+  };
+  const finish = async (values: ImportOptions) => {
+    toast.success(`Imported ${plural((await sendList(tenant, values, false)).rows, "phone")}`);
+    navigate(list);
+  };
+  const form = useForm<ImportOptions>({
+    initial: options,
+    validate: ({ file }) => ({ file: !file && "Choose a file." }),
+    onSubmit: (values) =>
+      (isPreviewed(values) ? finish(values) : preview(values)).catch((error: unknown) => {
+        setFailed(true);
+        throw error;
+      }),
+  });
+  const chooseFile = (file: File | null) => {
+    setReport(undefined);
+    form.set("columns", undefined);
+    form.set("file", file ?? undefined);
+  };
+  const current = isPreviewed(form.values) ? report : undefined;
+  return (
+    <Page width="narrow" title="Import desk phones" breadcrumbs={[{ label: "Desk phones", href: list }]}>
+      <Form
+        form={form}
+        submitLabel={current ? `Import ${plural(current.rows, "phone")}` : "Preview"}
+        onCancel={() => navigate(list)}
+      >
+        <Section>
+          <FileInput
+            label="Phone list"
+            description="CSV, XLSX or ZIP, with MAC addresses and optionally vendors, models and extensions."
+            placeholder="Choose a file"
+            leftSection={<Upload size={15} />}
+            accept={TABLE_FILES}
+            value={form.values.file ?? null}
+            onChange={chooseFile}
+          />
+          <Text size="sm" c="dimmed">
+            Rows without a vendor or model get these defaults:
+          </Text>
+          <ModelFields />
+        </Section>
+        {hasFailed && <ReadingHelp />}
+        {report?.columns && (
+          <ColumnMapping
+            columns={report.columns}
+            chosen={form.values.columns}
+            onChange={(next) => form.set("columns", next)}
+          />
+        )}
+        {current && <ImportPreview report={current} />}
+      </Form>
+    </Page>
+  );
+}

@@ -1,0 +1,44 @@
+import { Autocomplete, Select } from "@mantine/core";
+import { useAll, useMay } from "../../api";
+import { FieldRow, useField } from "../../kit";
+import { VENDORS, VENDOR_OPTIONS } from "./models";
+
+/** The `vendor` and `model` of the surrounding form. A model that is not suggested can be typed. */
+export function ModelFields({ required }: { required?: boolean }) {
+  const vendor = useField<string>("vendor", { label: "Vendor", required });
+  const model = useField<string>("model", { label: "Model", required });
+  const inUse = useAll("/v1/phone-models", { enabled: useMay()("GET /v1/phone-models"), live: false }).data ?? [];
+  const models = [
+    ...Object.keys(VENDORS[vendor.value ?? ""]?.models ?? {}),
+    ...inUse.filter((one) => one.vendor === vendor.value).map((one) => one.model),
+  ];
+  const unknown = vendor.value && !VENDORS[vendor.value] ? [vendor.value] : [];
+  const chooseVendor = (next: string | null) => {
+    vendor.onChange(next ?? undefined);
+    model.onChange(undefined);
+  };
+  return (
+    <FieldRow>
+      <Select
+        label="Vendor"
+        placeholder="Choose a vendor"
+        required={required}
+        clearable={!required}
+        allowDeselect={false}
+        data={[...VENDOR_OPTIONS, ...unknown]}
+        error={vendor.error}
+        value={vendor.value ?? null}
+        onChange={chooseVendor}
+      />
+      <Autocomplete
+        label="Model"
+        placeholder="Choose or type a model"
+        required={required}
+        data={[...new Set(models)].map((name) => name.toUpperCase())}
+        error={model.error}
+        value={model.value?.toUpperCase() ?? ""}
+        onChange={(next) => model.onChange(next.toLowerCase() || undefined)}
+      />
+    </FieldRow>
+  );
+}

@@ -1,0 +1,51 @@
+// Sends a list of phones to the API, with a column mapping.
+
+import { ApiError, type Schemas, api } from "../../api";
+import { modelKey } from "./models";
+
+export type Report = Schemas["DeviceImportView"];
+
+export const FIELDS = { mac: "MAC address", vendor: "Vendor", model: "Model", extension: "Extension" };
+export const IGNORE = "ignore";
+
+export interface ImportOptions {
+  file?: File;
+  vendor?: string;
+  model?: string;
+  /** The chosen field, or `IGNORE`, by column number or header. */
+  columns?: Record<string, string>;
+  /** The header or number of each field's column, typed when the file could not be read. */
+  typed?: Record<string, string | undefined>;
+  /** The table reader's options: `sheet`, `file`, `encoding` and `struck`. */
+  reader?: Record<string, string | undefined>;
+}
+
+function mapping({ columns = {}, typed, reader }: ImportOptions): string {
+  const chosen = Object.entries(columns).map(([column, field]) => [field, column]);
+  const written = Object.entries({ ...typed, ...reader }).filter(
+    ([name, value]) => value && !Object.values(columns).includes(name),
+  );
+  return [...chosen, ...written].map((pair) => pair.join("=")).join(",");
+}
+
+/** The API's advice names command-line flags, for which this page has fields. */
+export const withoutFlags = (text: string) =>
+  text
+    .replace(
+      /--map (\w+)=("[^"]*"|[^\s,;]+)/g,
+      (_, name: string) => `“${name in FIELDS ? "Column names" : "Reading options"}”`,
+    )
+    .replace(/(“[^”]+”)(,? (or |and )?\1)+/g, "$1")
+    .replace(/--(vendor|model)\b/g, "a default $1");
+
+export async function sendList(tenant: string, options: ImportOptions, isPreview: boolean): Promise<Report> {
+  const { file = "", vendor, model } = options;
+  const query = { dry_run: isPreview, vendor, model: model && modelKey(model), map: mapping(options) || undefined };
+  const body = new Blob([file], { type: "application/octet-stream" });
+  try {
+    return await api.post("/v1/tenants/{tenant}/devices", { path: { tenant }, query, body });
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    throw new ApiError(error.status, withoutFlags(error.message), undefined, error.errors.map(withoutFlags));
+  }
+}

@@ -1,0 +1,91 @@
+import {
+  CalendarClock,
+  Clock,
+  Hash,
+  Headset,
+  Music,
+  Phone,
+  Presentation,
+  Router,
+  Users,
+  UsersRound,
+} from "lucide-react";
+import type { LucideIcon } from "lucide-react";
+import type { Operation, Session } from "../api";
+import type { PageRoute } from "../shell/route";
+import { NEW } from "./names";
+
+type Load = PageRoute["load"];
+
+const isAdministrator = (session: Session) => session.may.includes("PUT /v1/tenants/{tenant}/extensions/{key}");
+const isStaff = (session: Session) => session.role !== "user";
+
+const page = (path: string, needs: Operation, load: Load): PageRoute => ({
+  path: `/t/:tenant/${path}`,
+  needs,
+  when: isStaff,
+  load,
+});
+
+/** A supervisor may follow a link to any of these pages, but by default only administrators have them in the menu. */
+const entry = (order: number, label: string, icon: LucideIcon, when = isAdministrator): Pick<PageRoute, "nav"> => ({
+  nav: { group: "pbx", order, label, icon, when },
+});
+
+/** The pages that create and show a named resource. */
+const named = (path: string, resource: "flows" | "queues" | "rooms", load: Load) => [
+  page(`${path}/${NEW}`, `PUT /v1/tenants/{tenant}/${resource}/{key}`, load),
+  page(`${path}/:name`, `GET /v1/tenants/{tenant}/${resource}/{key}`, load),
+];
+
+export const routes: PageRoute[] = [
+  {
+    ...page("extensions", "GET /v1/tenants/{tenant}/extensions", () => import("./extensions/ExtensionList")),
+    ...entry(10, "Extensions", Phone),
+  },
+  page("extensions/:number", "GET /v1/tenants/{tenant}/extensions/{key}", () => import("./extensions/ExtensionPage")),
+  {
+    ...page("numbers", "GET /v1/tenants/{tenant}/numbers", () => import("./numbers/NumberList")),
+    ...entry(15, "Numbers", Hash),
+  },
+  page("numbers/:number", "GET /v1/tenants/{tenant}/numbers/{key}", () => import("./numbers/NumberPage")),
+  {
+    ...page("ring-groups", "GET /v1/tenants/{tenant}/flows", () => import("./ring-groups/RingGroupList")),
+    ...entry(20, "Ring groups", UsersRound),
+  },
+  ...named("ring-groups", "flows", () => import("./ring-groups/RingGroupPage")),
+  {
+    ...page("queues", "GET /v1/tenants/{tenant}/queues", () => import("./queues/QueueList")),
+    ...entry(22, "Queues", Headset, isStaff),
+  },
+  ...named("queues", "queues", () => import("./queues/QueuePage")),
+  {
+    ...page("conferences", "GET /v1/tenants/{tenant}/rooms", () => import("./conferences/ConferenceList")),
+    ...entry(23, "Conferences", Presentation, isStaff),
+  },
+  ...named("conferences", "rooms", () => import("./conferences/ConferencePage")),
+  {
+    ...page("hours", "GET /v1/tenants/{tenant}/flows", () => import("./hours/HoursList")),
+    ...entry(24, "Business hours", Clock),
+  },
+  ...named("hours", "flows", () => import("./hours/HoursPage")),
+  {
+    ...page("greetings", "GET /v1/tenants/{tenant}/objects", () => import("./greetings/GreetingList")),
+    ...entry(70, "Greetings and music", Music),
+  },
+  {
+    ...page("phones", "GET /v1/tenants/{tenant}/devices", () => import("./phones/PhoneList")),
+    ...entry(75, "Desk phones", Router),
+  },
+  page("phones/import", "POST /v1/tenants/{tenant}/devices", () => import("./phones/ImportPage")),
+  page("phones/:mac", "GET /v1/tenants/{tenant}/devices/{key}", () => import("./phones/PhonePage")),
+  {
+    ...page("scheduled-calls", "GET /v1/tenants/{tenant}/appointments", () => import("./scheduled/ScheduledList")),
+    nav: { group: "calls", order: 80, label: "Scheduled calls", icon: CalendarClock },
+  },
+  {
+    ...page("users", "GET /v1/tenants/{tenant}/users", () => import("./users/UserList")),
+    nav: { group: "system", order: 10, label: "Users", icon: Users },
+  },
+  page("users/:email", "GET /v1/tenants/{tenant}/users/{key}", () => import("./users/UserPage")),
+];

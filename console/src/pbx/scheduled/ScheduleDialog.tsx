@@ -1,0 +1,76 @@
+import { api, randomHex, useTenant } from "../../api";
+import { FieldRow, FormDialog, PickerField, SelectField, TextField, useForm } from "../../kit";
+import { toOptions } from "../fields";
+import { phoneNumberError } from "../names";
+import { PURPOSES, SCHEDULED_CALL, type ScheduledCall, fromValues, toValues } from "./scheduledCall";
+
+const TARGETS = {
+  wake_up: null,
+  number: <TextField key="number" name="targets.number" type="tel" label="Number to connect" required />,
+  room: <PickerField key="room" name="targets.room" kind="conference" label="Conference" required />,
+  queue: <PickerField key="queue" name="targets.queue" kind="queue" label="Queue" required />,
+  flow: <PickerField key="flow" name="targets.flow" kind="flow" label="Call flow" required />,
+  fax: (
+    <PickerField
+      key="fax"
+      name="targets.fax"
+      kind="prompt"
+      label="Document"
+      placeholder="A PDF from Greetings and music"
+      required
+    />
+  ),
+};
+
+export function ScheduleDialog({ call, onClose }: { call: ScheduledCall; onClose: () => void }) {
+  const tenant = useTenant();
+  const initial = toValues(call);
+  const form = useForm({
+    initial,
+    draft: `scheduled-calls/${tenant}/${call.id ?? "new"}`,
+    validate: ({ calls, at, by }) => ({
+      calls: phoneNumberError(calls),
+      at: at !== initial.at && new Date(at ?? "").getTime() < Date.now() && "Choose a time in the future.",
+      by: !by && Boolean(calls?.trim().startsWith("+")) && "Choose the extension that pays for the call.",
+    }),
+    onSubmit: (values) =>
+      api.put(SCHEDULED_CALL, { path: { tenant, id: call.id ?? `call-${randomHex(8)}` }, body: fromValues(values) }),
+    success: "Call scheduled",
+    onSuccess: onClose,
+  });
+  return (
+    <FormDialog
+      form={form}
+      title="Schedule a call"
+      submitLabel={form.values.at ? "Schedule" : "Call now"}
+      size="lg"
+      onClose={onClose}
+    >
+      <FieldRow>
+        <TextField
+          name="calls"
+          type="tel"
+          label="Number to call"
+          description="An extension or a phone number."
+          required
+          data-autofocus
+        />
+        <TextField
+          name="at"
+          type="datetime-local"
+          label="Time"
+          description="Your local time. Leave it empty to call now."
+        />
+        <SelectField name="purpose" label="On answer" options={toOptions(PURPOSES)} required />
+        {TARGETS[form.values.purpose]}
+      </FieldRow>
+      <PickerField
+        name="by"
+        kind="extension"
+        label="Calling extension"
+        description="It places the call and pays for it."
+        placeholder="The called extension"
+      />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,68 @@
+import { Alert, Text } from "@mantine/core";
+import { api, useGet, useSession, useTenant } from "../../api";
+import { Form, Loaded, Page, Section, TextLink, tenantPath, useForm, useParam } from "../../kit";
+import { DeleteButton } from "../DeleteButton";
+import { Access } from "./Access";
+import { USER, type User, UserFields, toBody } from "./user";
+
+function UserForm({ user, isSelf }: { user: User; isSelf: boolean }) {
+  const path = { tenant: useTenant(), key: user.email ?? "" };
+  const form = useForm({
+    initial: user,
+    draft: `users/${path.tenant}/${path.key}`,
+    onSubmit: (values) => api.put(USER, { path, body: toBody(values) }),
+    success: "User saved",
+  });
+  const { role, extension } = form.values;
+  return (
+    <Form form={form}>
+      <Section title="Profile">
+        <UserFields />
+        {isSelf && role !== user.role && <Alert color="yellow">You will lose your administrator rights at once.</Alert>}
+        {(extension ?? "") !== (user.extension ?? "") && (
+          <Alert color="yellow">Changing the extension logs {isSelf ? "you" : "the user"} out.</Alert>
+        )}
+      </Section>
+    </Form>
+  );
+}
+
+export default function UserPage() {
+  const [tenant, email] = [useTenant(), useParam("email")];
+  const path = { tenant, key: email };
+  const query = useGet(USER, { path });
+  const isSelf = useSession().email === email;
+  const deletion = query.data && !isSelf && (
+    <DeleteButton
+      what={`user ${email}`}
+      message="The user can no longer log in. The extension stays."
+      page="users"
+      remove={() => api.delete(USER, { path })}
+    />
+  );
+  return (
+    <Page
+      width="narrow"
+      title={query.data?.name || email}
+      description={query.data?.name && email}
+      breadcrumbs={[{ label: "Users", href: tenantPath(tenant, "users") }]}
+      actions={deletion}
+    >
+      <Loaded query={query}>
+        {(user) => (
+          <>
+            <UserForm user={user} isSelf={isSelf} />
+            {isSelf ? (
+              <Text size="sm" c="dimmed">
+                Change your own password and two-factor authentication in{" "}
+                <TextLink href="/account">your account</TextLink>.
+              </Text>
+            ) : (
+              <Access user={user} />
+            )}
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
