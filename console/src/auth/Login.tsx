@@ -1,6 +1,6 @@
 import { Alert, Anchor, Button } from "@mantine/core";
 import { useState } from "react";
-import { ApiError, type Schemas, type Session, request } from "../api";
+import { ApiError, type Schemas, type Session, api } from "../api";
 import { logIn } from "../api/session";
 import { Form, SecretField, TextField, useForm } from "../kit";
 import { AuthCard } from "./AuthCard";
@@ -15,7 +15,7 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
   const [sentTo, setSentTo] = useState<string>();
   const form = useForm({
     initial: { email: email ?? "" },
-    onSubmit: (body) => request("POST", "/v1/session/password-reset", body),
+    onSubmit: (body) => api.post("/v1/session/password-reset", { body }),
     onSuccess: (_, body) => setSentTo(body.email),
   });
   const back = <TextButton onClick={onBack}>Back to login</TextButton>;

@@ -1,5 +1,5 @@
 import { Anchor, Button } from "@mantine/core";
-import { request } from "../api";
+import { api } from "../api";
 import { Form, useForm } from "../kit";
 import { AuthCard } from "./AuthCard";
 import { NewPasswordFields, checkRepeated } from "./NewPassword";
@@ -13,7 +13,7 @@ export default function ResetPassword({ token, onDone }: { token: string; onDone
   const form = useForm({
     initial: { password: "", repeated: "" },
     validate: checkRepeated,
-    onSubmit: ({ password }) => request("POST", "/v1/session/password-reset/confirm", { token, password }),
+    onSubmit: ({ password }) => api.post("/v1/session/password-reset/confirm", { body: { token, password } }),
     success: "Your password is set. Log in with it now.",
     onSuccess: leave,
   });

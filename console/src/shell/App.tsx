@@ -3,7 +3,6 @@ import { Suspense, lazy, useEffect, useState } from "react";
 import { ApiError, type Session, errorText } from "../api";
 import { SessionContext, openSession } from "../api/session";
 import { Toasts } from "../kit/toast";
-import { brandOf } from "./Brand";
 import { ErrorBoundary } from "./ErrorBoundary";
 import { Shell } from "./Shell";
 import { Theme } from "./theme";
@@ -54,7 +53,7 @@ export function App() {
   const [visit, setVisit] = useState<Visit>();
   useEffect(() => void firstVisit?.then(setVisit), []);
   return (
-    <Theme color={brandOf(visit?.session)?.color}>
+    <Theme color={visit?.session?.brand?.color}>
       <ErrorBoundary>
         <Suspense fallback={<Spinner />}>
           <Screen visit={visit} setVisit={setVisit} />

@@ -1,14 +1,6 @@
 import { Link } from "wouter";
 import type { Session } from "../api";
 
-export interface Branding {
-  name?: string | null;
-  color?: string | null;
-  logo?: string | null;
-}
-
-export const brandOf = (session?: Session) => (session as { brand?: Branding } | undefined)?.brand;
-
 const Mark = () => (
   <svg width={28} height={28} viewBox="0 0 28 28" aria-hidden style={{ flex: "none" }}>
     <rect width={28} height={28} rx={8} fill="var(--mantine-primary-color-filled)" />
@@ -20,7 +12,7 @@ const Mark = () => (
 );
 
 /** The product's logo and name, or the reseller's. Pages outside the router set `reloads`. */
-export function Brand({ brand, reloads }: { brand?: Branding | null; reloads?: boolean }) {
+export function Brand({ brand, reloads }: { brand?: Session["brand"]; reloads?: boolean }) {
   const Home = reloads ? "a" : Link;
   return (
     <Home href="/" className="brand">

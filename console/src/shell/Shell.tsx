@@ -8,7 +8,7 @@ import { followEvents } from "../api/events";
 import { tenantOfPath } from "../api/session";
 import { toast } from "../kit/toast";
 import { PhoneButton } from "../phone";
-import { Brand, brandOf } from "./Brand";
+import { Brand } from "./Brand";
 import { GuardedRouter } from "./GuardedRouter";
 import { Pages } from "./Pages";
 import { SearchButton } from "./SearchButton";
@@ -46,7 +46,7 @@ function Layout() {
             aria-label="Menu"
           />
           <Box w={SIDEBAR_WIDTH - 10} pl={4} flex="none" visibleFrom="sm">
-            <Brand brand={brandOf(session)} />
+            <Brand brand={session.brand} />
           </Box>
           <TenantSwitcher tenant={tenant} />
           <Box flex={1} />
@@ -57,7 +57,7 @@ function Layout() {
       </AppShell.Header>
       <AppShell.Navbar className="shell-bar shell-nav" aria-label="Main" data-open={isOpen || undefined}>
         <Box hiddenFrom="sm" px="lg" pt="md">
-          <Brand brand={brandOf(session)} />
+          <Brand brand={session.brand} />
         </Box>
         <Sidebar tenant={tenant} />
       </AppShell.Navbar>

@@ -3,7 +3,7 @@ import { useDebouncedValue } from "@mantine/hooks";
 import { Building2, ChevronsUpDown } from "lucide-react";
 import { useState } from "react";
 import { useLocation } from "wouter";
-import { type ListPage, type Schemas, apiUrl, isProvider, useSession, useUrl } from "../api";
+import { isProvider, useGet, useSession } from "../api";
 import { activeEntry, navEntries } from "./registry";
 
 const ALL = "*";
@@ -17,8 +17,11 @@ function Switcher({ tenant }: { tenant?: string }) {
     onDropdownOpen: () => combobox.focusSearchInput(),
     onDropdownClose: () => setSearch(""),
   });
-  const url = apiUrl("/v1/tenants", { query: { q, limit: 50 } });
-  const { data } = useUrl<ListPage<Schemas["Tenant"]>>(url, { enabled: combobox.dropdownOpened, keepPrevious: true });
+  const { data } = useGet("/v1/tenants", {
+    query: { q, limit: 50 },
+    enabled: combobox.dropdownOpened,
+    keepPrevious: true,
+  });
   const names = (data?.items ?? []).map(({ name = "" }) => name);
   const choose = (name: string) => {
     combobox.closeDropdown();

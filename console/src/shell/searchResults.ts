@@ -2,11 +2,11 @@
 
 import { useDebouncedValue } from "@mantine/hooks";
 import { Building2, Cable, Hash, type LucideIcon, Phone, PhoneCall, Smartphone, UserRound } from "lucide-react";
-import { type Session, apiUrl, isProvider, useSession, useUrl } from "../api";
+import { type Schemas, type Session, isProvider, useGet, useSession } from "../api";
 import { tenantPath } from "../kit/hooks";
 import { navEntries } from "./registry";
 
-type Hit = { kind: keyof typeof KINDS; tenant?: string | null; key: string; label: string; detail?: string | null };
+type Hit = Schemas["SearchResultView"];
 
 export interface SearchResult {
   href: string;
@@ -44,7 +44,7 @@ function matchingPages(session: Session, text: string, tenant?: string): SearchR
 export function useSearchResults(text: string, tenant?: string) {
   const session = useSession();
   const [q] = useDebouncedValue(text, 150);
-  const query = useUrl<{ items: Hit[] }>(apiUrl("/v1/search", { query: { q } }), { enabled: q !== "", live: false });
+  const query = useGet("/v1/search", { query: { q }, enabled: q !== "", live: false });
   const hits = (q === text ? (query.data?.items ?? []) : []).map((hit) => {
     const owner = isProvider(session) && hit.kind !== "tenant" && hit.tenant;
     const detail = [owner, hit.detail].filter(Boolean).join(" · ");

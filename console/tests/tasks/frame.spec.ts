@@ -77,7 +77,7 @@ test("a user who forgot the password sets a new one by link", async ({ page, api
   await expect(heading(page)).toHaveText("Check your e-mail");
 
   // An invitation returns the same kind of link that the e-mail carries.
-  const { link } = await api.post<{ link: string }>(`${url}/invitation`);
+  const { link } = await api.post<Schemas["UserInvitationView"]>(`${url}/invitation`);
   await page.goto(`/${new URL(link).hash}`);
   await field(page, "New password").fill(PASSWORD);
   await field(page, "Repeat password").fill("something-else-1");
@@ -129,25 +129,23 @@ test("a list pages, searches and exports beyond its first page", async ({ page, 
   expect(csv.trim().split("\n").slice(1)).toEqual([expect.stringContaining("Seat 259")]);
 });
 
-test("a form asks before it is left, and restores its draft without secrets", async ({
-  page,
-  api,
-  logIn,
-  makeTenant,
-}) => {
-  const tenant = await makeTenant();
-  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions/101` });
-  await field(page, "Display name").fill("Ann Archer");
-  await page.getByRole("textbox", { name: /PIN/ }).first().fill("480913");
-  await page.getByRole("link", { name: "Call records" }).first().click();
+test("a form keeps its draft without secrets, and shows the server's error at the field", async ({ page, logIn }) => {
+  await logIn("operator", { path: "/trunks/new" });
+  const name = unique("draft");
+  await field(page, "Name").fill(name);
+  await field(page, "SIP proxy").fill("not a proxy");
+  await field(page, "User name").fill("ann");
+  await field(page, "Password").fill(PASSWORD);
+  await page.getByRole("link", { name: "Rate decks" }).first().click();
   await button(page, "Leave page").click();
-  await expect(heading(page)).toHaveText("Call records");
-  expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain("480913");
+  await expect(heading(page)).toHaveText("Rate decks");
+  expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain(PASSWORD);
   await page.goBack();
-  await expect(field(page, "Display name")).toHaveValue("Ann Archer");
-  await button(page, "Save").click();
-  const saved = () => api.get<Schemas["Extension"]>(`/v1/tenants/${tenant}/extensions/101`);
-  await expect.poll(saved).toMatchObject({ name: "Ann Archer" });
+  await expect(field(page, "Name")).toHaveValue(name);
+  await field(page, "Password").fill(PASSWORD);
+  await button(page, "Add trunk").click();
+  await expect(field(page, "SIP proxy")).toHaveAttribute("aria-invalid", "true");
+  await expect(field(page, "SIP proxy")).toBeFocused();
 });
 
 test("a reseller's customer sees the reseller's brand in readable colours", async ({

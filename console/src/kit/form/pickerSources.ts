@@ -1,7 +1,7 @@
 // The options of each kind of picker.
 
 import { useDebouncedValue } from "@mantine/hooks";
-import { type ListPage, apiUrl, useSession, useTenant, useUrl } from "../../api";
+import { type ListPage, apiUrl, useGet, useSession, useTenant, useUrl } from "../../api";
 import { COUNTRY_CODES } from "./countryCodes";
 
 export interface Option {
@@ -76,7 +76,7 @@ export function usePickerOptions(kind: PickerKind, search: string, ownTenant?: s
   const first = useUrl<ListPage<Item>>(list, { enabled: list !== "", live: false });
   const canSearch = q !== "" && Boolean(first.data?.next_cursor);
   const found = useUrl<ListPage<Item>>(apiUrl(list, { query: { q } }), { enabled: canSearch, live: false });
-  const offers = useUrl<Record<string, Item[]>>("/v1/offers", { enabled: Boolean(offer), live: false });
+  const offers = useGet("/v1/offers", { enabled: Boolean(offer), live: false });
   if (!isRemote(kind)) return { options: fixed(kind), isLoading: false };
   const items = offer ? (offers.data?.[offer] ?? []) : [...(first.data?.items ?? []), ...(found.data?.items ?? [])];
   const isLoading = first.isLoading || found.isLoading || offers.isLoading;
