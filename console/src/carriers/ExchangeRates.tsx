@@ -33,7 +33,9 @@ export default function ExchangeRates() {
         })}
         save={({ from, to, name, rate }) => {
           const input = { path: { key: name ?? `${from}-${to}` }, body: { rate } };
-          return name ? api.put("/v1/exchange-rates/{key}", input) : api.create("/v1/exchange-rates/{key}", input, "to");
+          return name
+            ? api.put("/v1/exchange-rates/{key}", input)
+            : api.create("/v1/exchange-rates/{key}", input, "to");
         }}
         remove={(key) => api.delete("/v1/exchange-rates/{key}", { path: { key } })}
         absence="You need none while you buy and sell in one currency."

@@ -3,7 +3,16 @@
 import { Text } from "@mantine/core";
 import { Cable, Users } from "lucide-react";
 import { trunkPath } from "../carriers/paths";
-import { Loaded, Section, SimpleTable, TextLink, formatDuration, formatNumber, formatPercent, tenantPath } from "../kit";
+import {
+  Loaded,
+  Section,
+  SimpleTable,
+  TextLink,
+  formatDuration,
+  formatNumber,
+  formatPercent,
+  tenantPath,
+} from "../kit";
 import { Amounts } from "./Amounts";
 import type { Period } from "./period";
 import { formatPdd, totalsByKey, useTraffic } from "./traffic";

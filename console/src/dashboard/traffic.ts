@@ -61,8 +61,14 @@ export function sum(rows: TrafficRow[]) {
     minutes: add((row) => row.minutes),
     uncosted: add((row) => row.uncosted),
     asr: ratio(100 * answered, attempts),
-    acd: ratio(add((row) => (row.acd_s ?? 0) * row.answered), answered),
-    pdd: ratio(add((row) => (row.pdd_ms ?? 0) * row.attempts), add((row) => (row.pdd_ms ? row.attempts : 0))),
+    acd: ratio(
+      add((row) => (row.acd_s ?? 0) * row.answered),
+      answered,
+    ),
+    pdd: ratio(
+      add((row) => (row.pdd_ms ?? 0) * row.attempts),
+      add((row) => (row.pdd_ms ? row.attempts : 0)),
+    ),
     revenue: byCurrency(charged.map((row) => [row.currency, row.revenue])),
     cost: byCurrency(charged.flatMap((row) => Object.entries(row.carrier_costs))),
     margin,

@@ -19,7 +19,7 @@ test("an operator adds a trunk from a preset and sees it register", async ({ pag
   await page.getByRole("radio", { name: "Account with PAI" }).click();
   await page.getByRole("textbox", { name: /^Name/ }).fill(carrier.trunk);
   await page.getByRole("textbox", { name: "SIP proxy" }).fill(carrier.proxy);
-  await field("Outbound prefixes").fill("+99901");
+  await page.getByRole("combobox", { name: "Outbound prefixes" }).fill("+99901");
   await page.getByRole("switch", { name: "Register with the carrier" }).check();
   await page.getByRole("button", { name: "Add trunk" }).click();
   await expect(page.getByText("These settings need a user name.")).toBeVisible();
@@ -73,7 +73,8 @@ test("an operator imports a rate sheet, browses its rates and withdraws it", asy
   await page.getByRole("button", { name: "Skip “Tax”" }).click();
   await page.getByRole("checkbox", { name: "Remember this mapping" }).check();
   await page.getByRole("button", { name: "Preview changes" }).click();
-  await expect(page.getByRole("group", { name: "New", exact: true })).toContainText("2");
+  await expect(page.getByRole("group", { name: "New", exact: true })).toContainText("1");
+  await expect(page.getByRole("row", { name: "+4930" })).toContainText(/€0\.02 per minute.*€0\.0125 per minute/);
   await expect(page.getByRole("group", { name: "Price increases" })).toContainText("1");
   expect(await versions()).toEqual([]);
 

@@ -58,7 +58,9 @@ test("the dashboard shows a call's revenue and margin, and an alert leads to its
   expect(await readFile(await (await download).path(), "utf8")).toMatch(new RegExp(`${name},.*0\\.30`));
 
   await page.getByRole("link", { name: "Dashboard" }).click();
-  await region("Alerts").getByRole("link", { name: /^All .*alerts/ }).click();
+  await region("Alerts")
+    .getByRole("link", { name: /^All .*alerts/ })
+    .click();
   await page.getByRole("row", { name }).getByRole("link", { name: "Low balance" }).click();
   await expect(page).toHaveURL(new RegExp(`/t/${name}`));
 });

@@ -24,7 +24,13 @@ export function DeckSettings({ name, deck }: { name: string; deck: Deck }) {
       <Form form={form}>
         <Section title="Pricing">
           <FieldRow>
-            <PickerField name="currency" kind="currency" label="Currency" required description="Prices are not converted." />
+            <PickerField
+              name="currency"
+              kind="currency"
+              label="Currency"
+              required
+              description="Prices are not converted."
+            />
           </FieldRow>
           <SwitchField
             name="below_cost"
@@ -42,7 +48,11 @@ export function DeckSettings({ name, deck }: { name: string; deck: Deck }) {
         </Section>
         <Section title="Peak hours" description="Outside these hours, a rate's off-peak price applies.">
           <HoursField name="peak.open" label="Hours" description="In the calling customer's time zone." />
-          <TagsField name="peak.holidays" label="Holidays" description="A date such as 2030-04-19, or 12-25 every year." />
+          <TagsField
+            name="peak.holidays"
+            label="Holidays"
+            description="A date such as 2030-04-19, or 12-25 every year."
+          />
         </Section>
       </Form>
     </Box>

@@ -21,7 +21,9 @@ export function UploadStep({ job: { upload, since }, currency, onChange }: Props
     choose(event.dataTransfer.files[0]);
   };
   // Browsers report no change when the same file is chosen again, as it is after the user has corrected it.
-  const inputProps = { onClick: ({ currentTarget }: { currentTarget: HTMLInputElement }) => (currentTarget.value = "") };
+  const inputProps = {
+    onClick: ({ currentTarget }: { currentTarget: HTMLInputElement }) => (currentTarget.value = ""),
+  };
   return (
     <Section title="Rate sheet" description={`Prices must be in ${currency}. Nothing changes before the last step.`}>
       <Stack className={classes.dropZone} align="center" gap={6} onDragOver={(e) => e.preventDefault()} onDrop={drop}>

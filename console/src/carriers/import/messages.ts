@@ -14,7 +14,9 @@ const FLAGS = new RegExp(`${FLAG.source}(?: ${FLAG.source})*`, "g");
 const ADVICE = / \([^()]*--map[^()]*\)|; [^;]*--map.*?(?=; found: |; the file has | \(also lines? |$)/g;
 
 function unquote(value: string): string {
-  return value.startsWith('"') ? value.slice(1, -1).replace(/\\(.)/g, (_, next) => (next === "n" ? "\n" : next)) : value;
+  return value.startsWith('"')
+    ? value.slice(1, -1).replace(/\\(.)/g, (_, next) => (next === "n" ? "\n" : next))
+    : value;
 }
 
 function describe([name, value]: Pair): string | undefined {
@@ -41,7 +43,7 @@ export function inWords(message: string): string {
     .replace(ADVICE, "")
     .replace(/version \d+ of/, "a version from")
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString())
-    .replace(/"[^"]*"|\b[a-z]+_[a-z]+\b/g, (part) => (part.startsWith('"') ? `“${part.slice(1, -1)}”` : label(part)));
+    .replace(/"([^"]*)"|\b[a-z]+_[a-z]+\b/g, (name, cell) => (cell === undefined ? label(name) : `“${cell}”`));
   const advice = option ? ` See “${option.label}” under “Reading options”.` : "";
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.${advice}`;
 }

@@ -5,7 +5,15 @@ import { formatPdd } from "../../dashboard/traffic";
 import { type Column, DataTable, Page, TextLink, formatPercent } from "../../kit";
 import { deckPath, trunkPath } from "../paths";
 import type { Trunk } from "./model";
-import { HealthBadge, RegistrationBadge, STATUS_POLL_MS, channelUse, formatMos, outboundPrefixes } from "./status";
+import {
+  HealthBadge,
+  RegistrationBadge,
+  STATUS_POLL_MS,
+  channelUse,
+  figure,
+  formatMos,
+  outboundPrefixes,
+} from "./status";
 
 const COLUMNS: Column<Trunk>[] = [
   { header: "Name", sort: "name", cell: (trunk) => trunk.name },
@@ -33,8 +41,8 @@ const COLUMNS: Column<Trunk>[] = [
     cell: ({ rate_deck }) => rate_deck && <TextLink href={deckPath(rate_deck)}>{rate_deck}</TextLink>,
   },
   { header: "Active calls", sort: "calls", align: "right", cell: channelUse },
-  { header: "ASR", sort: "asr_percent", align: "right", cell: (trunk) => formatPercent(trunk.asr_percent) },
-  { header: "PDD", sort: "pdd_ms", align: "right", secondary: true, cell: (trunk) => formatPdd(trunk.pdd_ms) },
+  { header: "ASR", sort: "asr_percent", align: "right", cell: (trunk) => formatPercent(figure(trunk.asr_percent)) },
+  { header: "PDD", sort: "pdd_ms", align: "right", secondary: true, cell: (trunk) => formatPdd(figure(trunk.pdd_ms)) },
   { header: "MOS", sort: "mos_x100", align: "right", secondary: true, cell: (trunk) => formatMos(trunk.mos_x100) },
 ];
 

@@ -9,14 +9,14 @@ import { TRUNKS, deckPath, trunkPath } from "../paths";
 import type { Trunk } from "./model";
 import { PRESETS } from "./presets";
 import { HealthBadge, RegistrationBadge, STATUS_POLL_MS } from "./status";
-import { authentication, channelUse, formatMos, outboundPrefixes } from "./status";
+import { authentication, channelUse, figure, formatMos, outboundPrefixes } from "./status";
 import { RecentCalls, TrunkTraffic } from "./TrunkTraffic";
 
 function Problems({ trunk }: { trunk: Trunk }) {
   const icon = <TriangleAlert size={18} />;
   return (
     <>
-      {trunk.registration_error && (
+      {typeof trunk.registration_error === "string" && (
         <Alert color="red" icon={icon} title="The trunk is not registered">
           {trunk.registration_error} Inbound calls can fail. Tandem keeps trying, and tries at once when you change the
           trunk.
@@ -38,9 +38,9 @@ function Health({ trunk }: { trunk: Trunk }) {
         items={[
           { label: "Status", value: <HealthBadge trunk={trunk} /> },
           { label: "Active calls", value: channelUse(trunk) },
-          { label: "Accepted by the carrier", value: formatPercent(trunk.accepted_percent) },
-          { label: "ASR", value: formatPercent(trunk.asr_percent) },
-          { label: "PDD", value: formatPdd(trunk.pdd_ms) },
+          { label: "Accepted by the carrier", value: formatPercent(figure(trunk.accepted_percent)) },
+          { label: "ASR", value: formatPercent(figure(trunk.asr_percent)) },
+          { label: "PDD", value: formatPdd(figure(trunk.pdd_ms)) },
           { label: "MOS", value: formatMos(trunk.mos_x100) },
         ]}
       />

@@ -45,7 +45,11 @@ export function QualitySection() {
     <Section title="Quality thresholds" description="Tandem tries a trunk last while its recent calls miss one.">
       <FieldRow>
         <NumberField name="expected.answered_percent" label="Minimum ASR" description="In percent." max={100} />
-        <DurationField name="expected.rings_within" label="Maximum PDD" description="The time until the callee rings." />
+        <DurationField
+          name="expected.rings_within"
+          label="Maximum PDD"
+          description="The time until the callee rings."
+        />
         <MosField />
         <DurationField
           name="expected.answers_after"
@@ -61,7 +65,11 @@ export function AdvancedSection() {
   return (
     <Section title="Advanced">
       <FieldRow>
-        <DurationField name="options_ping" label="OPTIONS ping interval" description="If empty, Tandem sends no pings." />
+        <DurationField
+          name="options_ping"
+          label="OPTIONS ping interval"
+          description="If empty, Tandem sends no pings."
+        />
         <DurationField
           name="early_media"
           label="Early media limit"

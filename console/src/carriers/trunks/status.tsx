@@ -19,6 +19,9 @@ export function HealthBadge({ trunk }: { trunk: Trunk }) {
   return <StatusBadge tone="good">Healthy</StatusBadge>;
 }
 
+/** OpenAPI gives a trunk's live fields no type. */
+export const figure = (value: unknown) => (typeof value === "number" ? value : null);
+
 export const channelUse = ({ calls = 0, channels }: Trunk) =>
   channels ? `${formatNumber(calls)} of ${formatNumber(channels)}` : formatNumber(calls);
 

@@ -55,7 +55,13 @@ export function StaffDialog({ user, onCreated, onClose }: Props) {
           description={isReseller ? "The reseller's own tenant." : "Only for an operator with a browser phone."}
         />
         {tenant && (
-          <PickerField name="extension" kind="extension" tenant={tenant} label="Extension" description="For the browser phone." />
+          <PickerField
+            name="extension"
+            kind="extension"
+            tenant={tenant}
+            label="Extension"
+            description="For the browser phone."
+          />
         )}
       </FieldRow>
       {user && (

@@ -1,4 +1,4 @@
-import { Button, Code, Group, Modal, Stack } from "@mantine/core";
+import { Button, Code, Group, Modal, Stack, Switch } from "@mantine/core";
 import { useDisclosure } from "@mantine/hooks";
 import { KeyRound, Plus } from "lucide-react";
 import { useState } from "react";
@@ -19,7 +19,9 @@ const ROLES = [
 function NewTokenDialog({ onCreated, onClose }: { onCreated: (secret: string) => void; onClose: () => void }) {
   const form = useForm({
     initial: BLANK,
-    validate: ({ id }) => ({ id: !/^[a-z0-9-]{0,64}$/.test(id ?? "") && "Use lower-case letters, digits and hyphens." }),
+    validate: ({ id }) => ({
+      id: !/^[a-z0-9-]{0,64}$/.test(id ?? "") && "Use lower-case letters, digits and hyphens.",
+    }),
     onSubmit: (body) => api.post("/v1/tokens", { body: body.role === "operator" ? { ...body, tenant: null } : body }),
     onSuccess: ({ token }) => {
       onClose();
@@ -53,6 +55,15 @@ const revoke = ({ id }: Token) => (
 export default function Tokens() {
   const [isAdding, adding] = useDisclosure();
   const [secret, setSecret] = useState("");
+  const [showsAll, setShowsAll] = useState(false);
+  const toggle = (
+    <Switch
+      pb={8}
+      label="Include sessions and links"
+      checked={showsAll}
+      onChange={(event) => setShowsAll(event.target.checked)}
+    />
+  );
   const add = (
     <Button leftSection={<Plus size={16} />} onClick={adding.open}>
       New token
@@ -64,13 +75,24 @@ export default function Tokens() {
         list="/v1/tokens"
         label="API tokens"
         search="Name, tenant or user"
+        // Only console sessions and one-time links expire.
+        query={{ filter: showsAll ? undefined : "until:" }}
+        toolbar={toggle}
         rowKey={(token) => token.id}
         columns={[
           { header: "Name", sort: "id", cell: (token) => <Code>{token.id}</Code> },
-          { header: "Role", sort: "role", cell: (token) => (token.provisioning ? "Provisioning" : ROLE_LABELS[token.role]) },
+          {
+            header: "Role",
+            sort: "role",
+            cell: (token) => (token.provisioning ? "Provisioning" : ROLE_LABELS[token.role]),
+          },
           { header: "Scope", sort: "tenant", cell: scope },
           { header: "Created", sort: "created", secondary: true, cell: (token) => formatDate(token.created) },
-          { header: "Expires", sort: "until", cell: ({ until }) => (until ? formatDateTime(until) : "Never") },
+          showsAll && {
+            header: "Expires",
+            sort: "until",
+            cell: ({ until }) => (until ? formatDateTime(until) : "Never"),
+          },
           { header: "", cell: revoke },
         ]}
         empty={{ icon: KeyRound, title: "No tokens yet", description: "A program needs one to use the API." }}

@@ -48,7 +48,11 @@ function NodeCard({ node, cluster, children }: Props & { node: Member }) {
       <Text size="xs" c="dimmed">
         {node.role === "witness" ? "Witness: votes, and takes no calls" : load}
       </Text>
-      <Progress size="sm" value={calls ? (100 * node.calls) / calls : 0} aria-label={`Share of calls at ${node.name}`} />
+      <Progress
+        size="sm"
+        value={calls ? (100 * node.calls) / calls : 0}
+        aria-label={`Share of calls at ${node.name}`}
+      />
       {children?.(node)}
     </Stack>
   );

@@ -20,7 +20,8 @@ function Replicas() {
   const { data } = useGet("/v1/cluster/hash", { live: false });
   const missing = data?.nodes.filter(({ hash }) => !hash).map(({ name }) => name) ?? [];
   const hashes = new Set(data?.nodes.map(({ hash }) => hash).filter(Boolean));
-  if (hashes.size > 1) return <Stat label="Replicas" value="Differ" tone="bad" hint="The nodes' states are not equal" />;
+  if (hashes.size > 1)
+    return <Stat label="Replicas" value="Differ" tone="bad" hint="The nodes' states are not equal" />;
   if (missing.length > 0) {
     return <Stat label="Replicas" value="Unknown" tone="warning" hint={`No reply from ${missing.join(", ")}`} />;
   }
@@ -32,7 +33,11 @@ function Summary({ cluster: { nodes, quorum, leader } }: { cluster: Cluster }) {
   const up = nodes.filter(({ state }) => state === "up" || state === "draining").length;
   return (
     <StatGrid>
-      <Stat label="Nodes up" value={quorum ? `${up} of ${nodes.length}` : null} hint={leader && `${leader} is the leader`} />
+      <Stat
+        label="Nodes up"
+        value={quorum ? `${up} of ${nodes.length}` : null}
+        hint={leader && `${leader} is the leader`}
+      />
       <Stat label="Active calls" value={formatNumber(nodes.reduce((sum, node) => sum + node.calls, 0))} />
       <Stat
         label="Calls lost today"

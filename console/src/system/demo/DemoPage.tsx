@@ -57,7 +57,7 @@ export default function DemoPage() {
   return (
     <Page
       title="Failover demo"
-      description="Kill or freeze a node during a call. Another node takes the call over, and the phone shows the audio gap."
+      description="Kill or freeze a node during a call. Another node takes over, and the phone shows the audio gap."
     >
       <Section title="Current call">
         <Text role="status">{describe(call)}</Text>
