@@ -16,20 +16,42 @@ async function bind(): Promise<Socket> {
   return socket.unref();
 }
 
-/** A carrier that refuses every INVITE with `status`, such as "503 No circuit". */
+function sdp(media: Socket): string {
+  const session = ["v=0", `o=- 1 1 IN IP4 ${LOOPBACK}`, "s=-", `c=IN IP4 ${LOOPBACK}`, "t=0 0"];
+  return [...session, `m=audio ${media.address().port} RTP/AVP 8`, ""].join("\r\n");
+}
+
+/** Sends PCMA to the address in a message's SDP, until the returned function is called. */
+function sendAudio(media: Socket, message: string) {
+  const [host, port] = [/^c=IN IP4 (\S+)/m.exec(message)?.[1], Number(/^m=audio (\d+)/m.exec(message)?.[1])];
+  let sequence = 0;
+  const timer = setInterval(() => {
+    const packet = Buffer.alloc(172, 0x55).fill(Buffer.from([0x80, 8]), 0, 2);
+    packet.writeUInt16BE(++sequence % 65_536, 2);
+    packet.writeUInt32BE(sequence * 160, 4);
+    media.send(packet, port, host);
+  }, 20).unref();
+  return () => clearInterval(timer);
+}
+
+/** A carrier that responds to every INVITE with `status`, such as "503 No circuit" or "200 OK". */
 export async function startCarrier(status: string): Promise<{ proxy: string; stop: () => void }> {
-  const socket = await bind();
+  const [socket, media] = [await bind(), await bind()];
+  const proxy = `sip:${LOOPBACK}:${socket.address().port}`;
   socket.on("message", (bytes, peer) => {
     const request = bytes.toString();
     if (request.startsWith("ACK ")) return;
+    const isInvite = request.startsWith("INVITE ");
+    const body = isInvite && status.startsWith("200") ? sdp(media) : "";
     const lines = [
-      `SIP/2.0 ${request.startsWith("INVITE ") ? status : "200 OK"}`,
+      `SIP/2.0 ${isInvite ? status : "200 OK"}`,
       ...headerLines(request, "Via|From|Call-ID|CSeq"),
-      `${headerLines(request, "To")[0]};tag=carrier`,
+      `${headerLines(request, "To")[0]?.replace(/;tag=.*/, "")};tag=carrier`,
+      ...(body ? [`Contact: <${proxy}>`, "Content-Type: application/sdp"] : []),
     ];
-    socket.send([...lines, "Content-Length: 0", "", ""].join("\r\n"), peer.port, peer.address);
+    socket.send([...lines, `Content-Length: ${body.length}`, "", body].join("\r\n"), peer.port, peer.address);
   });
-  return { proxy: `sip:${LOOPBACK}:${socket.address().port}`, stop: () => socket.close() };
+  return { proxy, stop: () => [socket, media].forEach((one) => one.close()) };
 }
 
 export interface Phone {
@@ -50,11 +72,9 @@ function authorization({ number, domain, password }: Phone, uri: string, challen
   );
 }
 
-const OFFER = ["v=0", `o=- 1 1 IN IP4 ${LOOPBACK}`, "s=-", `c=IN IP4 ${LOOPBACK}`, "t=0 0", "m=audio 9 RTP/AVP 8", ""];
-
-/** Places a call that nobody answers, and returns its final SIP status. */
+/** Places a call and returns its final SIP status. An answered call sends audio until the switch ends it. */
 export async function placeCall(phone: Phone, dialled: string): Promise<number> {
-  const socket = await bind();
+  const [socket, media] = [await bind(), await bind()];
   const responses = on(socket, "message");
   const [id, uri, local] = [randomUUID(), `sip:${dialled}@${phone.domain}`, `${LOOPBACK}:${socket.address().port}`];
   const send = (method: string, sequence: number, headers: string[], body = "") => {
@@ -71,18 +91,26 @@ export async function placeCall(phone: Phone, dialled: string): Promise<number> 
     return new Promise((sent) => socket.send(message, SIP_PORT, phone.node, sent));
   };
   const invite = async (sequence: number, headers: string[]): Promise<string> => {
-    await send("INVITE", sequence, [`To: <${uri}>`, "Content-Type: application/sdp", ...headers], OFFER.join("\r\n"));
+    await send("INVITE", sequence, [`To: <${uri}>`, "Content-Type: application/sdp", ...headers], sdp(media));
     for (;;) {
-      const response = String((await responses.next()).value[0]);
+      const response = String((await responses.next()).value?.[0]);
       if (response.startsWith("SIP/2.0 1") || !response.includes(`CSeq: ${sequence} INVITE`)) continue;
       await send("ACK", sequence, headerLines(response, "To"));
       return response;
     }
   };
-  try {
-    const challenge = await invite(1, []);
-    return Number((await invite(2, [authorization(phone, uri, challenge)])).split(" ")[1]);
-  } finally {
-    socket.close();
+  const close = () => [socket, media].forEach((one) => one.close());
+  const response = await invite(2, [authorization(phone, uri, await invite(1, []))]);
+  const status = Number(response.split(" ")[1]);
+  if (status === 200) {
+    const stopAudio = sendAudio(media, response);
+    void (async () => {
+      for await (const [request] of responses) if (String(request).startsWith("BYE ")) break;
+      stopAudio();
+      close();
+    })();
+  } else {
+    close();
   }
+  return status;
 }

@@ -2,13 +2,15 @@ import { readFile } from "node:fs/promises";
 import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, test, unique } from "../fixtures";
 import { placeCall, startCarrier } from "../support/sipPeers.ts";
 
+const uniqueNumber = () => `+3545${String(Math.random()).slice(2, 8)}`;
+
 const dial = (tenant: string, number: string, dialled: string) => {
   const node = new URL(TANDEM_URL).hostname;
   return placeCall({ node, domain: `${tenant}.example.com`, number, password: SIP_PASSWORD }, dialled);
 };
 
 test("an operator finds out why a call failed", async ({ page, api, makeTenant, logIn }) => {
-  const [tenant, trunk, number] = [await makeTenant(), unique("carrier"), `+3545${String(Math.random()).slice(2, 8)}`];
+  const [tenant, trunk, number] = [await makeTenant(), unique("carrier"), uniqueNumber()];
   const carrier = await startCarrier("503 No circuit");
   await api.put(`/v1/trunks/${trunk}`, { proxy: carrier.proxy, prefixes: [number] });
   await logIn("operator", { path: "/cdrs" });
@@ -90,4 +92,42 @@ test("an administrator follows a refused call to its fraud block, and lifts it",
   await page.getByRole("dialog").getByRole("button", { name: "Unblock" }).click();
   await expect(page.getByRole("heading", { name: "Fraud blocks" })).toHaveCount(0);
   expect(await blocks()).toEqual([]);
+});
+
+test("an operator hangs up a recorded call, refunds it and plays it", async ({ page, api, makeTenant, logIn }) => {
+  const [deck, trunk, number] = [unique("retail"), unique("carrier"), uniqueNumber()];
+  const rates = [{ prefix: "+354", per_minute: "0", connect: "0.50" }];
+  await api.put(`/v1/rate-decks/${deck}`, { currency: "ISK", rates });
+  const tenant = await makeTenant({ currency: "ISK", account: { balance: "10", rate_deck: deck }, recording: {} });
+  await api.put(`/v1/tenants/${tenant}/extensions/103`, { password: SIP_PASSWORD, record: "always" });
+  const carrier = await startCarrier("200 OK");
+  await api.put(`/v1/trunks/${trunk}`, { proxy: carrier.proxy, prefixes: [number] });
+  await logIn("operator", { path: "/live-calls" });
+  expect(await dial(tenant, "103", number)).toBe(200);
+
+  const row = page.getByRole("row", { name: tenant });
+  // The call needs some length to have a recording.
+  await expect(row.getByRole("cell", { name: /^0:(0[2-9]|[1-5]\d)$/ })).toBeVisible();
+  await row.getByRole("link").first().click();
+  await page.getByRole("region", { name: "This call is active" }).getByRole("button", { name: "Hang up" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Hang up" }).click();
+  await expect(page.getByText("An administrator or a supervisor ended the call.")).toBeVisible();
+  const quality = page.getByRole("region", { name: "Audio quality" });
+  await expect(quality.getByRole("row", { name: "Caller" })).toContainText("%");
+  await expect(quality.getByRole("row", { name: "Callee" })).toContainText("No audio arrived");
+  await expect(page.getByRole("button", { name: /BYE.*to Carrier/ }).first()).toBeVisible();
+
+  await page.getByRole("button", { name: "Refund call" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Refund" }).click();
+  await expect(page.getByRole("dialog")).toHaveCount(0);
+  expect(await api.get(`/v1/tenants/${tenant}/ledger`)).toMatchObject({
+    items: [{ kind: "refund", amount: "0.50", balance: "10.00" }, { kind: "call" }, { kind: "opening" }],
+  });
+
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/recordings` });
+  await page.getByRole("row", { name: number }).getByRole("button", { name: "Play" }).click();
+  const player = page.getByRole("row", { name: number }).getByLabel(/^recording of/);
+  await expect.poll(() => player.evaluate((audio: HTMLAudioElement) => audio.currentTime)).toBeGreaterThan(0);
+  carrier.stop();
+  await api.delete(`/v1/trunks/${trunk}`);
 });

@@ -2,6 +2,7 @@
 
 import { Button, Text } from "@mantine/core";
 import { Download } from "lucide-react";
+import { useEffect } from "react";
 import { saveFile, useGet } from "../../api";
 import { Loaded, Section } from "../../kit";
 import { Ladder } from "../ladder/Ladder";
@@ -13,8 +14,11 @@ const asText = (messages: SipMessage[]) =>
   messages.map((m) => `${m.at} ${m.node} ${m.direction === "in" ? "from" : "to"} ${m.remote}\n${m.text}`).join("\n");
 
 export function SipTrace({ call, carriers, isLive }: { call: string; carriers?: string[]; isLive: boolean }) {
-  // An ended call is not reloaded, so its messages stay on the page after the nodes drop them.
+  // An ended call is not polled, so its messages stay on the page after the nodes drop them.
   const trace = useGet("/v1/sip/trace", { query: { call }, live: isLive });
+  const { refetch } = trace;
+  // The end of the call adds messages.
+  useEffect(() => void refetch({ cancelRefetch: false }), [isLive, refetch]);
   const messages = trace.data?.items ?? [];
   const save = (
     <Button

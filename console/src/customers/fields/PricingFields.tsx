@@ -43,6 +43,7 @@ export function PricingFields({ customer: { currency, account } }: { customer: C
       <MultiSelectField
         name="account.plans"
         label="Plans"
+        placeholder={account?.plans?.length ? undefined : "Pay as you go"}
         description={
           isLoaded && plans.length === 0
             ? `There is no plan in ${currency}. Without a plan, the customer pays only for calls.`
