@@ -22,7 +22,7 @@ const median = (all) => all.toSorted((a, b) => a - b)[Math.floor(all.length / 2)
 
 await order("open", { url: link });
 await order("click", { name: "Answer" });
-await order("sees", { text: "Talks" });
+await order("sees", { text: "Connected" });
 const [paints, silences] = [[], []];
 for (let time = 0; time < Number(times); time += 1) {
   await rest(1_500);

@@ -19,47 +19,47 @@ const page = await browser.newPage();
 await page.evaluateOnNewDocument(() => {
   const Connection = RTCPeerConnection;
   window.RTCPeerConnection = class extends Connection {
-    constructor(...how) {
-      super(...how);
+    constructor(...options) {
+      super(...options);
       window.connection = this;
     }
   };
 });
 
-const rest = (ms) => new Promise((over) => setTimeout(over, ms));
-const click = async (kind, name) => (await page.waitForSelector(`::-p-xpath(//${kind}[normalize-space()="${name}"])`)).click();
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+const click = (tag, name) => page.locator(`::-p-xpath(//${tag}[normalize-space()="${name}"])`).click();
 
-/** Packets that came within a second, and how they were encrypted. */
-async function heard() {
-  const look = () =>
+/** The number of packets received within a second, and their SRTP cipher. */
+async function measureAudio() {
+  const readStats = () =>
     page.evaluate(async () => {
       const all = [...(await window.connection.getStats()).values()];
       const of = (type) => all.find((one) => one.type === type);
       return { cipher: of("transport")?.srtpCipher, packets: of("inbound-rtp")?.packetsReceived ?? 0 };
     });
-  const before = await look();
-  await rest(1_000);
-  const { cipher, packets } = await look();
+  const before = await readStats();
+  await sleep(1_000);
+  const { cipher, packets } = await readStats();
   return { cipher, packets: packets - before.packets };
 }
 
-/** Until it hears as much as somebody says. */
-async function hears(what) {
+/** Waits until audio arrives at nearly the full packet rate. */
+async function awaitAudio(what) {
   for (let tries = 0; tries < 10; tries += 1) {
-    const { cipher, packets } = await heard();
+    const { cipher, packets } = await measureAudio();
     if (packets > 40) return console.log(`${what}: ${packets} packets in a second, ${cipher}`);
   }
-  assert.fail(`${what}: nothing is heard`);
+  assert.fail(`${what}: no audio arrives`);
 }
 
 try {
   await page.goto(link);
   await click("button", "Answer");
-  await hears("answered");
-  await click("a", "Break it");
-  await click("button", "Pull the plug of the call's node");
-  await rest(1_000);
-  await hears("its node was killed");
+  await awaitAudio("answered");
+  await click("a", "Failover demo");
+  await click("button", "Kill the call's node");
+  await sleep(1_000);
+  await awaitAudio("its node was killed");
   await click("button", "Hang up");
 } finally {
   await browser.close();

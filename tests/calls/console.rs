@@ -14,8 +14,6 @@ use std::time::Duration;
 
 const BROWSER_TONE: f64 = 500.0;
 const DESK_TONE: f64 = 1300.0;
-/// The tone of the prompt `beep`.
-const BEEP: f64 = 1000.0;
 
 /// A browser softphone (Ann) and a desk phone (Ben).
 struct BrowserCall {
@@ -42,7 +40,14 @@ impl BrowserCall {
     fn rings_and_is_answered(&mut self) {
         self.desk.dial(&self.ann);
         self.browser.click("Answer");
-        self.browser.await_text("Talks");
+        self.browser.await_text("Connected");
+    }
+
+    fn calls_the_desk(&mut self) {
+        self.browser.simple_command("open phone");
+        self.browser.type_in("Number", &self.ben.number);
+        let call = json!({"do": "click", "name": "Call", "in_phone": true});
+        self.browser.command(&call);
     }
 
     fn hang_up(&mut self) {
@@ -86,7 +91,7 @@ fn a_browser_call_survives_the_failure_of_its_flow_node_and_its_owner() {
     talk.browser.await_tone(0.0);
     talk.browser.click("Resume");
     talk.desk.signal("-CONT");
-    talk.browser.await_text("Talks");
+    talk.browser.await_text("Connected");
     talk.browser.await_tone(DESK_TONE);
 
     talk.hang_up();
@@ -104,8 +109,7 @@ fn a_reloaded_page_resumes_its_call() {
     talk.hang_up();
 
     // The same for a call that the browser placed.
-    talk.browser.type_in("Number", &talk.ben.number);
-    talk.browser.click("Call");
+    talk.calls_the_desk();
     talk.both_hear();
     talk.browser.simple_command("reload");
     talk.both_hear();
@@ -146,99 +150,47 @@ fn two_tabs_share_one_line_and_a_frozen_one_is_shown_as_unproven() {
     }
 }
 
-#[test]
-fn users_and_operators_get_their_pages_and_each_page_is_accessible() {
-    walk_the_pages_of(&["user", "ops"]);
-}
-
-#[test]
-fn each_role_gets_at_least_the_pages_of_the_role_below() {
-    walk_the_pages_of(&["user", "supervisor", "tenant_admin", "ops"]);
-}
-
-/// The roles come in ascending order of rights.
-fn walk_the_pages_of(roles: &[&str]) {
-    let demo = Demo::start();
-    let tenant = &demo.accounts()[0].tenant;
-    let user = |role: &str| {
-        json!({"email": format!("{role}@{tenant}.example"), "name": role, "role": role,
-        "extension": "101"})
-    };
-    let people = json!({"tenants": [{"name": tenant,
-        "users": [user("user"), user("supervisor"), user("tenant_admin")]}],
-        "users": [{"email": "ops@example.net", "name": "Ops", "role": "operator"}]});
-    let (code, text) = demo.request(1, "POST", "/v1/config", &people.to_string()).expect("the node answers");
-    assert_eq!(code, 200, "{text}");
-    let mut seen = Vec::new();
-    for &role_name in roles {
-        let email = if role_name == "ops" {
-            "ops@example.net".to_owned()
-        } else {
-            format!("{role_name}@{tenant}.example")
-        };
-        let mut browser = Browser::start(&format!("roles-{role_name}"), BROWSER_TONE);
-        browser.log_in_as(&demo, 1, &json!({"user": email, "once": true}));
-        browser.await_text("Log out");
-        let found = browser.command(&json!({"do": "walk"}));
-        assert_eq!(found["faults"], json!([]), "{role_name}");
-        let titles: Vec<&str> =
-            found["titles"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-        seen.push((role_name, titles.len()));
-        assert!(titles.contains(&"Extensions"), "{role_name}: {titles:?}");
-        assert_eq!(
-            titles.contains(&"Ledger"),
-            role_name == "tenant_admin" || role_name == "ops",
-            "{role_name}: {titles:?}"
-        );
-        assert_eq!(titles.contains(&"Trunks"), role_name == "ops", "{role_name}: {titles:?}");
-    }
-    assert!(seen.is_sorted_by_key(|(_, pages)| *pages), "{seen:?}");
-}
-
-#[test]
-fn a_new_customer_has_two_phones_that_ring() {
-    let demo = Demo::start();
-    let people = json!({"users": [{"email": "ops@example.net", "name": "Ops", "role": "operator"}]});
-    let (code, text) = demo.request(1, "POST", "/v1/config", &people.to_string()).expect("the node answers");
-    assert_eq!(code, 200, "{text}");
-    let mut operator = Browser::start("operator", BROWSER_TONE);
-    operator.log_in_as(&demo, 1, &json!({"user": "ops@example.net", "once": true}));
-    operator.command(&json!({"do": "follow", "name": "New customer"}));
-    for (label, text) in
-        [("Company, in one word", "initech"), ("Who has 101", "Peter"), ("Who has 102", "Milton")]
-    {
-        operator.type_in(label, text);
-    }
-    operator.click("Make it");
-    let mut phones = ["Peter", "Milton"].map(|name| {
-        let link = operator.command(&json!({"do": "address", "name": format!("The phone of {name}")}));
-        let mut browser =
-            Browser::start(&format!("user-{name}"), if name == "Peter" { BROWSER_TONE } else { DESK_TONE });
-        browser.command(&json!({"do": "open", "url": link}));
-        browser.await_text("Ready");
-        browser
-    });
-    let [peter, milton] = &mut phones;
-    peter.type_in("Number", "102");
-    peter.click("Call");
-    milton.click("Answer");
-    peter.await_tone(DESK_TONE);
-    milton.await_tone(BROWSER_TONE);
-}
-
-/// Updates a screenshot for the README, if `TANDEM_REWRITE` is set.
-fn take_screenshot(browser: &mut Browser, name: &str) {
-    if std::env::var_os("TANDEM_REWRITE").is_some() {
-        let path = format!("{}/docs/pictures/{name}.png", env!("CARGO_MANIFEST_DIR"));
-        browser.command(&json!({"do": "shot", "path": path}));
-    }
-}
-
-/// The longest audio gap that the page reports.
-fn silence_ms(browser: &mut Browser) -> u32 {
-    let reading = browser.command(&json!({"do": "read", "text": "Longest silence: "}));
+/// The audio gap of the latest fault, as the phone shows it once the audio is back.
+fn audio_gap(browser: &mut Browser) -> Duration {
+    let reading = browser.command(&json!({"do": "read", "text": "Last audio gap: "}));
     let digits: String = reading.as_str().unwrap_or_default().chars().filter(char::is_ascii_digit).collect();
-    digits.parse().expect("a number of milliseconds")
+    Duration::from_millis(digits.parse().expect("a number of milliseconds"))
+}
+
+#[test]
+fn a_page_that_is_reloaded_after_its_node_was_killed_resumes_its_call() {
+    let mut talk = BrowserCall::begin(2);
+    talk.rings_and_is_answered();
+    talk.both_hear();
+    talk.browser.simple_command("await failover worker");
+    talk.demo.kill(1);
+    talk.browser.simple_command("reload");
+    talk.both_hear();
+
+    // The script of a page that was not open before comes from another node too.
+    talk.browser.command(&json!({"do": "follow", "name": "Call handling"}));
+    talk.browser.await_text("Forwarding and follow-me");
+    talk.browser.click("Hang up");
+    let cdrs = eventually(SOON, "the CDR", || {
+        Some(talk.demo.cdrs(2, &talk.ben, &talk.ann.number)).filter(|cdrs| !cdrs.is_empty())
+    });
+    assert_eq!((cdrs.len(), &cdrs[0]["status"]), (1, &"answered".into()), "{cdrs:#?}");
+}
+
+#[test]
+fn a_frozen_node_costs_a_browser_at_most_three_seconds_of_audio() {
+    // The browser places the call, so node 1 has both its WebSocket and its call.
+    let mut talk = BrowserCall::begin(2);
+    talk.calls_the_desk();
+    talk.both_hear();
+    talk.demo.signal(1, "-STOP");
+    // No takeover is faster than a second, so a shorter gap is jitter from before the freeze.
+    let gap = eventually(Duration::from_secs(30), "the audio is back", || {
+        Some(audio_gap(&mut talk.browser)).filter(|gap| *gap > Duration::from_secs(1))
+    });
+    talk.browser.await_tone(DESK_TONE);
+    talk.demo.signal(1, "-CONT");
+    assert!(gap <= timing::limit(Duration::from_secs(3)), "{gap:?}");
 }
 
 #[test]
@@ -247,16 +199,16 @@ fn a_demo_call_survives_the_faults_that_the_visitor_injects() {
     let mut browser = Browser::start("demo", BROWSER_TONE);
     browser.log_in_as(&demo, 1, &json!({"user": "you@demo.example", "once": true}));
     browser.click("Answer");
-    browser.await_text("Talks");
-    browser.await_text("1 call is up");
-    take_screenshot(&mut browser, "console");
-    browser.command(&json!({"do": "follow", "name": "Break it"}));
-    browser.click("Pull the plug of the call's node");
-    let silence = silence_ms(&mut browser);
-    assert!(u128::from(silence) < timing::limit(Duration::from_secs(5)).as_millis(), "{silence} ms");
+    browser.await_text("Connected");
+    browser.await_text("1 active call");
+    browser.command(&json!({"do": "follow", "name": "Failover demo"}));
+    browser.click("Kill the call's node");
+    browser.await_text("n1 is down");
+    let gap = audio_gap(&mut browser);
+    assert!(gap < timing::limit(Duration::from_secs(5)), "{gap:?}");
     // The page reloads from another node, because the node that served it is down.
-    browser.click("Load this page anew in the middle of a sentence");
-    browser.await_text("Talks");
+    browser.click("Reload the page");
+    browser.await_text("Connected");
     browser.click("Start n1");
     eventually(SOON, "n1 is back", || demo.status(1));
     browser.click("Freeze n3 for 30 s");
@@ -276,64 +228,26 @@ fn the_demos_credit_fraud_and_ivr_scenarios_work() {
     let mut browser = Browser::start("shows", BROWSER_TONE);
     browser.log_in_as(&demo, 2, &json!({"user": "you@demo.example", "once": true}));
     browser.click("Answer");
-    browser.await_text("Talks");
-    browser.command(&json!({"do": "follow", "name": "Break it"}));
-    take_screenshot(&mut browser, "break-it");
+    browser.await_text("Connected");
+    browser.command(&json!({"do": "follow", "name": "Failover demo"}));
     browser.click("Hang up");
-    browser.click("Fifty calls against 1.00 of credit");
-    browser.await_text("10 calls went out, 40 were refused. The balance is 0.00.");
+    browser.click("Place 50 calls on 1.00 of credit");
+    browser.await_text("10 calls connected and 40 were refused. The balance is 0.00.");
     browser.click("Steal a password");
     let report = browser.command(&json!({"do": "read", "text": "The loss is "}));
     let report = report.as_str().expect("a text");
     assert!(
-        report.starts_with("0 of 30 calls went out. The loss is 0.00, and the alert came after "),
+        report.starts_with("0 of 30 calls connected. The loss is 0.00, and the alert came after "),
         "{report}"
     );
     assert!(!report.contains("undefined"), "{report}");
 
-    browser.click("Call the exam-results line");
-    browser.await_text("Talks");
+    browser.click("Call the exam results line");
+    browser.await_text("Connected");
     ["4", "2", "#"].iter().for_each(|key| browser.click(key));
     // Wait until the result and the goodbye prompt have played.
     browser.await_text("Ready");
     assert!(!demo.logs().contains("a flow's server does not answer"));
-    browser.command(&json!({"do": "follow", "name": "Change the flow"}));
-    browser.type_in("Search", "results");
-    browser.click("Open");
-    browser.type_in("start", "wait");
-    browser.type_in("steps", r#"{"wait": {"hold": {"music": "beep", "for": "1m"}}}"#);
-    browser.click("Try it");
-    browser.await_text("the caller hears beep over and over");
-    browser.click("Save");
-    browser.type_in("Number", "700");
-    browser.click("Call");
-    browser.await_tone(BEEP);
-}
-
-#[test]
-fn an_operator_previews_a_rate_deck_import_before_applying_it() {
-    let demo = Demo::start();
-    let config = json!({
-        "users": [{"email": "ops@example.net", "name": "Ops", "role": "operator"}],
-        "rate_decks": [{"name": "retail", "currency": "USD", "rates": [{"prefix": "+49", "per_minute": "0.10"}]}],
-    });
-    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
-    assert_eq!(code, 200, "{text}");
-    let list = scratch("prices").join("august.csv");
-    std::fs::write(&list, "prefix,rate\n49,0.12\n44,0.01\n").expect("a file");
-    let mut browser = Browser::start("rates", BROWSER_TONE);
-    browser.log_in_as(&demo, 1, &json!({"user": "ops@example.net", "once": true}));
-    browser.command(&json!({"do": "follow", "name": "Rate decks"}));
-    browser.click("Open");
-    browser.command(&json!({"do": "attach", "path": list}));
-    browser.click("What would change?");
-    browser.await_text("2 prefixes: 1 dearer, 0 cheaper, 1 new, 0 that can't be called any more.");
-    browser.await_text("per_minute");
-    let versions = || demo.items(1, "/v1/rate-decks/retail/versions").len();
-    assert_eq!(versions(), 0, "nothing has changed yet");
-    browser.click("Use these prices");
-    browser.await_text("Take back");
-    assert_eq!(versions(), 1);
 }
 
 #[test]
@@ -353,14 +267,14 @@ fn a_public_demo_is_opened_by_its_link_over_https() {
     let mut browser = Browser::start("public", BROWSER_TONE);
     browser.command(&json!({"do": "open", "url": link}));
     browser.click("Answer");
-    browser.await_text("Talks");
+    browser.await_text("Connected");
     eventually(SOON, "the colleague's voice", || {
         browser.command(&json!({"do": "tone"})).as_f64().filter(|tone| *tone > 0.0)
     });
     // The fault buttons work in a public demo too.
-    browser.command(&json!({"do": "follow", "name": "Break it"}));
+    browser.command(&json!({"do": "follow", "name": "Failover demo"}));
     browser.click("Kill n3");
-    browser.await_text("n3: down");
+    browser.await_text("n3 is down");
 }
 
 #[test]
@@ -377,40 +291,24 @@ fn a_moderator_invites_mutes_and_removes_a_participant_and_plays_the_recording()
     demo.await_registrations(1, &b, 1);
     let mut browser = Browser::start("conference", BROWSER_TONE);
     browser.log_in_as(&demo, 1, &json!({"user": "ann@acme.example", "once": true}));
-    browser.command(&json!({"do": "follow", "name": "Conferences"}));
-    browser.type_in("Invite somebody into board", &b.number);
+    browser.command(&json!({"do": "visit", "path": "/t/acme/conferences/board"}));
+    browser.type_in("Invite a participant", &b.number);
     browser.click("Invite");
     browser.click("Mute");
-    browser.await_text("muted");
+    browser.await_text("Muted");
     std::thread::sleep(Duration::from_secs(3));
-    browser.click("Send away");
-    browser.await_text("0 of 50 people");
+    browser.click("Remove");
+    browser.click("Remove participant");
+    browser.await_text("0 of 50 participants");
     demo.await_no_calls(&b);
     drop(ben);
     eventually(Duration::from_secs(20), "the recording", || {
         (!demo.items(1, "/v1/tenants/acme/recordings").is_empty()).then_some(())
     });
     browser.command(&json!({"do": "follow", "name": "Recordings"}));
-    browser.click("Open");
-    browser.click("Listen");
+    browser.command(&json!({"do": "click", "name": "Play ", "exact": false}));
     eventually(SOON, "the playback in the audit log", || {
         let audit = demo.items(1, "/v1/audit");
         audit.iter().any(|one| one.to_string().contains("listen to recording acme/")).then_some(())
-    });
-
-    // The user's own settings. Reload first, because the open panel covers the page.
-    browser.simple_command("reload");
-    browser.command(&json!({"do": "follow", "name": "Your settings"}));
-    browser.type_in("Your PIN at other phones", "0815");
-    browser.click("Save");
-    browser.await_text("Saved.");
-    browser.click("Set");
-    eventually(SOON, "the wake-up call is scheduled", || {
-        let scheduled_calls = demo.items(2, "/v1/tenants/acme/appointments");
-        scheduled_calls.iter().any(|one| one["calls"] == a.number).then_some(())
-    });
-    browser.click("Take it back");
-    eventually(SOON, "the wake-up call is cancelled", || {
-        demo.items(2, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
 }

@@ -51,12 +51,20 @@ function Calendar({ error }: { error?: string | null }): ReactElement {
   const { value: calendar } = useField<CallHandling["calendar"]>("calendar");
   return (
     <Section title="Calendar" description="Do not disturb turns on while this calendar shows a busy event.">
-      {error && <Alert color="yellow" title="The calendar cannot be read">{error}</Alert>}
+      {error && (
+        <Alert color="yellow" title="The calendar cannot be read">
+          {error}
+        </Alert>
+      )}
       <TextField name="calendar.url" label="Calendar address" placeholder="https:// or webcal://" />
       {calendar?.url && (
         <>
           <FieldRow>
-            <TextField name="calendar.auth.username" label="Calendar user name" placeholder="If the calendar needs one" />
+            <TextField
+              name="calendar.auth.username"
+              label="Calendar user name"
+              placeholder="If the calendar needs one"
+            />
             <SecretField name="calendar.auth.password" label="Calendar password" placeholder="Unchanged" />
           </FieldRow>
           <TagsField name="calendar.except" label="Callers who always ring through" placeholder="Add a number" />
@@ -92,7 +100,10 @@ function Settings({ saved, ...path }: Props): ReactElement {
       </Section>
       <SpeedDials />
       <Calendar error={saved.calendar_error} />
-      <Section title="Hot desking" description={`Dial *0${path.extension} at any phone and enter the PIN to take calls there.`}>
+      <Section
+        title="Hot desking"
+        description={`Dial *0${path.extension} at any phone and enter the PIN to take calls there.`}
+      >
         <SecretField name="pin" label="New PIN" placeholder="4 to 12 digits" inputMode="numeric" maw={260} />
       </Section>
     </Form>

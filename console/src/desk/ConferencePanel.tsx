@@ -32,8 +32,15 @@ function Invite({ tenant, room }: Props): ReactElement {
   return (
     <Form form={form} submitLabel={false}>
       <Group gap="xs" align="flex-start" wrap="nowrap">
-        <TextField name="calls" label="Invite a participant" placeholder="Extension or number" type="tel" required
-          withAsterisk={false} w={260} />
+        <TextField
+          name="calls"
+          label="Invite a participant"
+          placeholder="Extension or number"
+          type="tel"
+          required
+          withAsterisk={false}
+          w={260}
+        />
         <Button type="submit" variant="default" mt={25} flex="none" loading={form.isSubmitting}>
           Invite
         </Button>
@@ -45,7 +52,10 @@ function Invite({ tenant, room }: Props): ReactElement {
 function Moderation({ tenant, room, participant }: Props & { participant: Participant }): ReactElement {
   const { call, muted } = participant;
   const mute = useAction(() =>
-    api.put("/v1/tenants/{tenant}/rooms/{room}/present/{call}", { path: { tenant, room, call }, body: { muted: !muted } }),
+    api.put("/v1/tenants/{tenant}/rooms/{room}/present/{call}", {
+      path: { tenant, room, call },
+      body: { muted: !muted },
+    }),
   );
   return (
     <Group gap="xs" justify="flex-end">
@@ -102,7 +112,12 @@ export function ConferencePanel({ tenant, room }: Props): ReactElement {
     <>
       {isLocked && <StatusBadge tone="warning">Locked</StatusBadge>}
       {participants.length > 0 && (
-        <Button variant="default" leftSection={<LockIcon size={15} />} loading={lock.isPending} onClick={() => lock.run()}>
+        <Button
+          variant="default"
+          leftSection={<LockIcon size={15} />}
+          loading={lock.isPending}
+          onClick={() => lock.run()}
+        >
           {isLocked ? "Unlock" : "Lock"}
         </Button>
       )}
@@ -124,7 +139,11 @@ export function ConferencePanel({ tenant, room }: Props): ReactElement {
               { header: "Duration", secondary: true, cell: ({ since }) => <Timer since={since} /> },
               { header: "", cell: (participant) => <Moderation {...{ tenant, room, participant }} /> },
             ]}
-            empty={{ icon: Users, title: "Nobody is in this conference", description: "Callers appear here as they join." }}
+            empty={{
+              icon: Users,
+              title: "Nobody is in this conference",
+              description: "Callers appear here as they join.",
+            }}
           />
         )}
       </Loaded>

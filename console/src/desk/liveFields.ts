@@ -10,5 +10,5 @@ export interface Caller {
 export type Participant = Caller & { call: string; moderates: boolean; muted: boolean };
 
 export const participantsOf = (room?: Schemas["Room"]): Participant[] => (room?.present ?? []) as Participant[];
-export const waitingOf = (queue: Schemas["Queue"]): Caller[] => (queue.waiting ?? []) as Caller[];
-export const callbacksOf = (queue: Schemas["Queue"]): Caller[] => (queue.callbacks ?? []) as Caller[];
+export const waitingOf = (queue?: Schemas["Queue"]): Caller[] => (queue?.waiting ?? []) as Caller[];
+export const callbacksOf = (queue?: Schemas["Queue"]): Caller[] => (queue?.callbacks ?? []) as Caller[];

@@ -3,7 +3,8 @@ import { lazy } from "react";
 import type { Session } from "../api";
 import type { PageRoute } from "../shell/route";
 
-const hasExtension = (session: Session, tenant?: string): boolean => Boolean(session.phone) && session.tenant === tenant;
+const hasExtension = (session: Session, tenant?: string): boolean =>
+  Boolean(session.phone) && session.tenant === tenant;
 const hasOrManagesExtension = (session: Session, tenant?: string): boolean =>
   hasExtension(session, tenant) || session.may.includes("PUT /v1/tenants/{tenant}/extensions/{key}");
 const UnreadBadge = lazy(() => import("./voicemail/UnreadBadge"));

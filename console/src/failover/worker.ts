@@ -33,12 +33,14 @@ async function saveSettings(nodes: string[]): Promise<void> {
 async function fromOtherNodes(path: string): Promise<Response> {
   const settings = await caches.match(SETTINGS);
   const nodes: string[] = (await settings?.json()) ?? [];
-  const attempts = nodes.filter((node) => node !== location.origin).map(async (node) => {
-    // A cached copy from a visit to that node has no CORS headers.
-    const response = await fetch(`${node}${path}`, { cache: "no-store" });
-    if (!response.ok) throw new Error(`${node} responded with ${response.status}`);
-    return response;
-  });
+  const attempts = nodes
+    .filter((node) => node !== location.origin)
+    .map(async (node) => {
+      // A cached copy from a visit to that node has no CORS headers.
+      const response = await fetch(`${node}${path}`, { cache: "no-store" });
+      if (!response.ok) throw new Error(`${node} responded with ${response.status}`);
+      return response;
+    });
   const response = await Promise.any(attempts);
   // A new response counts as coming from the page's origin, so that its relative URLs keep passing through here.
   const headers = new Headers(settings?.headers);

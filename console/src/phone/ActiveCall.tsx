@@ -57,9 +57,16 @@ function Controls({ call, canTransfer }: { call: CallState; canTransfer: boolean
   return (
     <>
       <Group grow gap={6}>
-        <Control icon={isMuted ? MicOff : Mic} label={isMuted ? "Unmute" : "Mute"} isOn={isMuted} onClick={toggleMute} />
+        <Control
+          icon={isMuted ? MicOff : Mic}
+          label={isMuted ? "Unmute" : "Mute"}
+          isOn={isMuted}
+          onClick={toggleMute}
+        />
         <Control icon={isHeld ? Play : Pause} label={isHeld ? "Resume" : "Hold"} isOn={isHeld} onClick={toggleHold} />
-        {canTransfer && <Control icon={PhoneForwarded} label="Transfer" isOn={isTransferring} onClick={toggleTransfer} />}
+        {canTransfer && (
+          <Control icon={PhoneForwarded} label="Transfer" isOn={isTransferring} onClick={toggleTransfer} />
+        )}
       </Group>
       {isTransferring && canTransfer ? (
         <TransferForm onDone={() => setTransferring(false)} />

@@ -11,8 +11,13 @@ export function Keypad({ onPress }: { onPress: (key: string) => void }): ReactEl
   return (
     <SimpleGrid cols={3} spacing={6} role="group" aria-label="Keypad">
       {KEYS.map((key, index) => (
-        <UnstyledButton key={key} className={classes.key} data-letters={LETTERS[index]} aria-label={key}
-          onClick={() => onPress(key)}>
+        <UnstyledButton
+          key={key}
+          className={classes.key}
+          data-letters={LETTERS[index]}
+          aria-label={key}
+          onClick={() => onPress(key)}
+        >
           {key}
         </UnstyledButton>
       ))}

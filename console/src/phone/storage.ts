@@ -4,6 +4,8 @@ import type { CallState } from "./state";
 
 /** An answered call, with what a new page needs to take it over. */
 export interface SavedCall {
+  /** The address of record, because another user may log in at this browser next. */
+  uri: string;
   /** The value of the `Replaces` header (RFC 3891). */
   replaces: string;
   state: CallState;
@@ -42,7 +44,8 @@ const isSavedCall = (value: Partial<SavedCall> | null): boolean =>
 /** The current call, and then the consultation call if there is one. */
 export const savedCalls = {
   save: (list: SavedCall[]): void => calls.set(list.length > 0 ? JSON.stringify(list) : ""),
-  load: (): SavedCall[] => parseList<SavedCall>(calls.get()).filter(isSavedCall),
+  load: (uri: string): SavedCall[] =>
+    parseList<SavedCall>(calls.get()).filter((call) => isSavedCall(call) && call.uri === uri),
   /** As text, for a page that moves to another node's origin. */
   export: calls.get,
   import: calls.set,
@@ -58,12 +61,12 @@ const LOG_LENGTH = 50;
 /** The calls of this browser for one SIP account, newest first. */
 export const callLog = {
   load: (uri: string): LoggedCall[] => parseList(entry(`log.${uri}`).get()),
-  add(uri: string, { isIncoming, startedAt, answeredAt, name, number, target }: CallState): void {
-    const seconds = answeredAt && Math.round((Date.now() - answeredAt) / 1_000);
+  add(uri: string, { isIncoming, startedAt, answeredAt, name, number, target }: CallState, endedAt: number): void {
+    const seconds = answeredAt && Math.max(0, Math.round((endedAt - answeredAt) / 1_000));
     // An outgoing call is listed under the dialled number, whoever answered it.
     const party = isIncoming || number === target ? { name, number } : { name: "", number: target };
     const log = [{ isIncoming, startedAt, seconds, ...party }, ...callLog.load(uri)];
-    entry(`log.${uri}`).set(JSON.stringify(log.slice(0, LOG_LENGTH)));
+    entry(`log.${uri}`).set(JSON.stringify(log.sort((a, b) => b.startedAt - a.startedAt).slice(0, LOG_LENGTH)));
   },
   clear: (uri: string): void => entry(`log.${uri}`).set(""),
 };

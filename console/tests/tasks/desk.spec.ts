@@ -7,7 +7,7 @@ test("a user sets DND, forwarding, a speed dial and a wake-up call", async ({ pa
   const scheduled = async () => (await api.get<{ items: unknown[] }>(`/v1/tenants/${tenant}/appointments`)).items;
   await logIn("user", { tenant, extension: "101" });
   await page.getByRole("link", { name: "Call handling" }).click();
-  await page.getByText("Do not disturb", { exact: true }).click();
+  await page.getByRole("switch", { name: /^Do not disturb/ }).click();
   await expect(page.getByRole("switch", { name: /^Do not disturb/ })).toBeChecked();
 
   await page.getByRole("combobox", { name: "When unanswered" }).click();
@@ -51,7 +51,9 @@ test("a user plays, returns, downloads and deletes a voicemail", async ({ office
   const row = page.getByRole("row", { name: "Ben" });
   await expect(page.getByRole("link", { name: /Voicemail.*1 new/ })).toBeVisible();
   await row.getByRole("button", { name: "Play" }).click();
-  await expect.poll(() => row.locator("audio").evaluate((audio: HTMLAudioElement) => audio.currentTime)).toBeGreaterThan(0);
+  await expect
+    .poll(() => row.locator("audio").evaluate((audio: HTMLAudioElement) => audio.currentTime))
+    .toBeGreaterThan(0);
   await expect.poll(messages).toMatchObject([{ heard: true }]);
   await expect(page.getByText("1 new")).toBeHidden();
 

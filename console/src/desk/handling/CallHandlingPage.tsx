@@ -23,7 +23,11 @@ export default function CallHandlingPage(): ReactElement {
         <CallHandlingForm key={extension} tenant={tenant} extension={extension} />
       ) : (
         <Section>
-          <EmptyState icon={PhoneForwarded} title="Choose an extension" description="Its forwarding and DND appear here." />
+          <EmptyState
+            icon={PhoneForwarded}
+            title="Choose an extension"
+            description="Its forwarding and DND appear here."
+          />
         </Section>
       )}
     </Page>

@@ -23,7 +23,11 @@ function firstFreeKey(rows: Rows): string {
 export function SpeedDials(): ReactElement {
   const { value: rows = [], onChange } = useField<Rows>("speed_dials");
   const add = (
-    <Button variant="default" leftSection={<Plus size={15} />} onClick={() => onChange([...rows, { key: firstFreeKey(rows) }])}>
+    <Button
+      variant="default"
+      leftSection={<Plus size={15} />}
+      onClick={() => onChange([...rows, { key: firstFreeKey(rows) }])}
+    >
       Add speed dial
     </Button>
   );

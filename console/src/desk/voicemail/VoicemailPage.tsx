@@ -75,8 +75,12 @@ export default function VoicemailPage(): ReactElement {
   return (
     <Page
       title="Voicemail"
-      description={showsOwn ? `Voicemail and faxes for extension ${extension}.` : "Voicemail and faxes of all extensions."}
-      actions={canChoose && <SegmentedControl aria-label="Mailbox" data={MAILBOXES} value={mailbox} onChange={setMailbox} />}
+      description={
+        showsOwn ? `Voicemail and faxes for extension ${extension}.` : "Voicemail and faxes of all extensions."
+      }
+      actions={
+        canChoose && <SegmentedControl aria-label="Mailbox" data={MAILBOXES} value={mailbox} onChange={setMailbox} />
+      }
     >
       <DataTable
         list="/v1/tenants/{tenant}/messages"
@@ -92,7 +96,10 @@ export default function VoicemailPage(): ReactElement {
           !showsOwn && { header: "Mailbox", sort: "extension", cell: (message) => message.extension },
           { header: "Received", sort: "time", secondary: true, cell: ({ time }) => formatDateTime(time) },
           { header: "Length", sort: "seconds", secondary: true, cell: lengthOf },
-          { header: "Message", cell: (message) => <Content message={message} isOwn={message.extension === extension} /> },
+          {
+            header: "Message",
+            cell: (message) => <Content message={message} isOwn={message.extension === extension} />,
+          },
           { header: "", cell: (message) => <MessageActions message={message} /> },
         ]}
         empty={{ icon: Voicemail, title: "No messages", description }}

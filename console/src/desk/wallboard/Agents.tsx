@@ -18,7 +18,13 @@ const STATES: Record<string, { label: string; tone: Tone }> = {
   away: { label: "Offline", tone: "neutral" },
 };
 
-function TwoLines({ children, detail }: { children: ReactElement | string; detail: ReactElement | string }): ReactElement {
+function TwoLines({
+  children,
+  detail,
+}: {
+  children: ReactElement | string;
+  detail: ReactElement | string;
+}): ReactElement {
   return (
     <>
       {children}

@@ -7,7 +7,13 @@ import { useTenantPhone } from "../useTenantPhone";
 import { MODES, TAKE_OVER_KEY, monitoringOf } from "./monitoring";
 
 /** The controls of a call in which the supervisor monitors an agent. */
-export function MonitorBar({ tenant, agents }: { tenant: string; agents: Schemas["AgentView"][] }): ReactElement | null {
+export function MonitorBar({
+  tenant,
+  agents,
+}: {
+  tenant: string;
+  agents: Schemas["AgentView"][];
+}): ReactElement | null {
   const phone = useTenantPhone(tenant);
   const monitoring = monitoringOf(phone?.call);
   if (!phone || !monitoring) return null;

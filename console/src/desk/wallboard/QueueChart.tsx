@@ -26,7 +26,10 @@ function bucketsOf(days: number, now: number): number[] {
 function totals(hours: Schemas["FiguresOfHour"][], buckets: number[], field: "offered" | "answered" | "abandoned") {
   const sums = buckets.map(() => 0);
   for (const hour of hours) {
-    const index = Math.max(0, buckets.findLastIndex((start) => start <= Date.parse(hour.start)));
+    const index = Math.max(
+      0,
+      buckets.findLastIndex((start) => start <= Date.parse(hour.start)),
+    );
     sums[index] = (sums[index] ?? 0) + hour[field];
   }
   return sums;

@@ -1,6 +1,6 @@
 import { Group, Text } from "@mantine/core";
 import type { ReactElement } from "react";
-import type { Schemas } from "../../api";
+import { type Schemas, useGet } from "../../api";
 import { Section, Stat, StatGrid, StatusBadge, formatDuration, formatPercent, plural } from "../../kit";
 import { partyLabel } from "../../phone";
 import { Timer } from "../../phone/Timer";
@@ -8,6 +8,7 @@ import { type Caller, callbacksOf, waitingOf } from "../liveFields";
 import { QueueChart } from "./QueueChart";
 
 const CALLERS_SHOWN = 5;
+const POLL_MS = 2_000;
 
 function Callers({ title, callers }: { title: string; callers: Caller[] }): ReactElement | null {
   if (callers.length === 0) return null;
@@ -28,15 +29,16 @@ function Callers({ title, callers }: { title: string; callers: Caller[] }): Reac
 
 interface Props {
   tenant: string;
-  queue: Schemas["Queue"];
+  name: string;
   agents: Schemas["AgentView"][];
   today?: Schemas["FiguresView"];
   /** The chart's period. */
   days: number;
 }
 
-export function QueueSection({ tenant, queue, agents, today, days }: Props): ReactElement {
-  const name = queue.name ?? "";
+export function QueueSection({ tenant, name, agents, today, days }: Props): ReactElement {
+  // The list of queues leaves out the waiting callers.
+  const queue = useGet("/v1/tenants/{tenant}/queues/{key}", { path: { tenant, key: name }, every: POLL_MS }).data;
   const waiting = waitingOf(queue);
   const members = agents.filter(({ queues }) => queues.includes(name));
   const available = members.filter(({ state }) => state === "idle").length;
@@ -44,7 +46,7 @@ export function QueueSection({ tenant, queue, agents, today, days }: Props): Rea
   return (
     <Section title={name} description={`${available} of ${plural(members.length, "agent")} available`}>
       <StatGrid>
-        <Stat label="Waiting" value={waiting.length} tone={waiting.length > 0 ? "warning" : undefined} />
+        <Stat label="Waiting" value={queue && waiting.length} tone={waiting.length > 0 ? "warning" : undefined} />
         <Stat label="Longest wait" value={waiting[0] && <Timer since={waiting[0].since} />} />
         <Stat label="Answered today" value={today?.answered ?? 0} hint={averageWait} />
         <Stat label="Abandoned today" value={today?.abandoned ?? 0} />

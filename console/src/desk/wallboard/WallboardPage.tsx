@@ -37,7 +37,7 @@ export default function WallboardPage(): ReactElement {
   const period = PERIODS.some(({ value }) => value === chosen) ? chosen : "1";
   const path = { tenant };
   const agents = useAll("/v1/tenants/{tenant}/agents", { path, every: POLL_MS });
-  const queues = useAll("/v1/tenants/{tenant}/queues", { path, every: POLL_MS, enabled: seesQueues }).data ?? [];
+  const queues = useAll("/v1/tenants/{tenant}/queues", { path, enabled: seesQueues }).data ?? [];
   const today = useGet("/v1/tenants/{tenant}/agents/figures", { path }).data;
   const periods = <SegmentedControl aria-label="Chart period" data={PERIODS} value={period} onChange={setPeriod} />;
   return (
@@ -49,11 +49,11 @@ export default function WallboardPage(): ReactElement {
       <Loaded query={agents}>
         {(agents) => (
           <>
-            {queues.map((queue) => (
+            {queues.map(({ name = "" }) => (
               <QueueSection
-                key={queue.name}
-                {...{ tenant, queue, agents }}
-                today={today?.queues[queue.name ?? ""]}
+                key={name}
+                {...{ tenant, name, agents }}
+                today={today?.queues[name]}
                 days={Number(period)}
               />
             ))}

@@ -15,6 +15,8 @@ const HOLD_RETRY_MS = 100;
 const DIGITS_KEPT = 24;
 /** The server is ICE-lite and has a reachable address, so the browser needs no STUN server. */
 const pcConfig: RTCConfiguration = { iceServers: [] };
+/** JsSIP leaves `Allow` out of its 200. The server sends the party's name after a transfer only if it has seen it. */
+const ALLOW = "Allow: INVITE,ACK,CANCEL,BYE,UPDATE,OPTIONS,INFO,NOTIFY";
 
 export interface CallEvents {
   changed: () => void;
@@ -48,7 +50,11 @@ export class Call {
     public state: CallState,
   ) {}
 
-  get saved(): SavedCall | undefined {
+  get isRecovering(): boolean {
+    return this.recoveryAttempts > 0;
+  }
+
+  get saved(): Omit<SavedCall, "uri"> | undefined {
     return this.replaces && !this.isHangUpPending ? { replaces: this.replaces, state: this.state } : undefined;
   }
 
@@ -77,13 +83,13 @@ export class Call {
     this.update({ isAnswering: true });
     const mediaStream = await this.media.open().catch((error) => this.events.failed(describeMicrophoneError(error)));
     if (this.isEnded) return;
-    if (mediaStream) this.session?.answer({ mediaStream, pcConfig });
+    if (mediaStream) this.session?.answer({ mediaStream, pcConfig, extraHeaders: [ALLOW] });
     else this.update({ isAnswering: false });
   }
 
   hangUp(): void {
     // A CANCEL would end only the replacing dialog, and leave the call up.
-    if (this.recoveryAttempts > 0) this.isHangUpPending = true;
+    if (this.isRecovering) this.isHangUpPending = true;
     else if (this.session && !this.session.isEnded()) this.session.terminate();
     else this.end();
   }
@@ -137,7 +143,7 @@ export class Call {
   }
 
   private onConfirmed(session: RTCSession): void {
-    const isRecovered = this.recoveryAttempts > 0;
+    const isRecovered = this.isRecovering;
     this.recoveryAttempts = 0;
     if (this.isHangUpPending) return session.terminate();
     this.update({ phase: "connected", isAnswering: false, answeredAt: this.state.answeredAt ?? Date.now() });
@@ -148,7 +154,7 @@ export class Call {
   private onFailed(event: EndEvent): void {
     const { replaces } = this;
     this.wasAnsweredElsewhere = /cause=(200|26)\b/.test(reasonOf(event));
-    if (this.recoveryAttempts === 0 || !replaces) return this.end(describeEnd(event));
+    if (!this.isRecovering || !replaces) return this.end(describeEnd(event));
     // 481 means that the call ended while no page was open.
     if (statusOf(event) === 481 || this.recoveryAttempts === RECOVERY_ATTEMPTS) return this.end();
     this.session = undefined;

@@ -6,7 +6,7 @@ import { lastPacketAt } from "../storage";
 const POLL_MS = 100;
 const PACKET_MS = 20;
 /** Shorter gaps are jitter. */
-const GAP_MIN_MS = 150;
+const GAP_MIN_MS = 100;
 /** Gaps that follow each other within this time belong to one fault, and the longest of them counts. */
 const SAME_FAULT_MS = 2_000;
 /** An ongoing gap is reported each time that it has lasted this much longer. */
@@ -27,7 +27,7 @@ export class GapMeter {
   /** Measures this connection. Without one, as during hold, the meter pauses and the silence does not count. */
   watch(connection?: RTCPeerConnection): void {
     if (connection === this.connection) return;
-    if (this.connection) lastPacketAt.set("");
+    if (!connection) lastPacketAt.set("");
     clearInterval(this.timer);
     this.connection = connection;
     this.packets = 0;

@@ -5,7 +5,7 @@ import type { RTCSession } from "jssip/lib/RTCSession";
 import type { IncomingRTCSessionEvent, OutgoingRTCSessionEvent } from "jssip/lib/UA";
 import { type Schemas, leaveNode } from "../../api";
 import { type CallState, type Command, type PhoneState, normalizeNumber } from "../state";
-import { callLog, instanceId, lastDialled, savedCalls } from "../storage";
+import { callLog, instanceId, lastDialled, lastPacketAt, savedCalls } from "../storage";
 import { Call, type CallEvents, newCallState } from "./call";
 import { INVALID_NUMBER, LOGIN_REFUSED, NOT_CONNECTED, describeMicrophoneError } from "./errors";
 import { GapMeter } from "./gaps";
@@ -102,7 +102,7 @@ export class Phone {
 
   private onRegistered(): void {
     if (!this.hasRecovered && !this.call) {
-      [this.call, this.consultation] = savedCalls.load().map(({ replaces, state }) => {
+      [this.call, this.consultation] = savedCalls.load(this.account.uri).map(({ replaces, state }) => {
         const call = this.newCall({ ...state, isMediaLost: false });
         call.recover(replaces);
         return call;
@@ -164,7 +164,9 @@ export class Phone {
   }
 
   private onEnded(ended: Call, error?: string): void {
-    if (!ended.wasAnsweredElsewhere) callLog.add(this.account.uri, ended.state);
+    // A call that could not be recovered may have ended long ago.
+    const endedAt = ended.isRecovering ? Number(lastPacketAt.get()) : Date.now();
+    if (!ended.wasAnsweredElsewhere) callLog.add(this.account.uri, ended.state, endedAt);
     // When the consultation ends, the first call stays on hold until the user resumes it.
     if (ended === this.call) this.call = this.consultation;
     this.consultation = undefined;
@@ -189,7 +191,8 @@ export class Phone {
     this.gaps.watch(phase === "connected" && !isHeld ? active?.session?.connection : undefined);
     const ringback = phase === "calling" && active?.needsRingback ? "ringback" : undefined;
     this.tones.set(phase === "ringing" && !isAnswering ? "ringtone" : ringback);
-    if (this.hasRecovered) savedCalls.save([this.call, this.consultation].flatMap((call) => call?.saved ?? []));
+    const saved = [this.call, this.consultation].flatMap((call) => call?.saved ?? []);
+    if (this.hasRecovered) savedCalls.save(saved.map((call) => ({ ...call, uri: this.account.uri })));
     this.onState(this.state);
   }
 }

@@ -6,12 +6,12 @@ import type { Socket } from "jssip";
 const CONNECT_TIMEOUT_MS = 2_000;
 /** The pause after every node has failed. */
 const RETRY_MS = 500;
-/** Deadlines are counted in ticks, not in time, so that a stalled page does not blame the node. */
+/** The keep-alive deadline is counted in ticks, so that a stalled page does not blame the node. */
 const TICK_MS = 250;
 /** During a call, a node that answers no keep-alive for this many ticks is taken to be frozen. */
 const PONG_TICKS = 5;
 /** A node sends OPTIONS pings every few seconds. One that has lost its lease sends none, but answers keep-alives. */
-const SIP_TICKS = 32;
+const SIP_SILENCE_MS = 8_000;
 /** The CRLF keep-alive and its response (RFC 5626 section 4.4.1). */
 const PING = "\r\n\r\n";
 const PONG = "\r\n";
@@ -49,7 +49,7 @@ export class FailoverSocket implements Socket {
   private wasConnected = false;
   private isNodeUnready = false;
   private ticksWithoutPong = 0;
-  private ticksWithoutSip = 0;
+  private lastSipAt = 0;
   private ticker?: ReturnType<typeof setInterval>;
   private retry?: ReturnType<typeof setTimeout>;
   /** Requests that the next node must get if this one fails: a lost BYE leaves a call up, a lost REGISTER stalls. */
@@ -97,15 +97,15 @@ export class FailoverSocket implements Socket {
   }
 
   private get isHealthy(): boolean {
-    const isAnswering = this.ticksWithoutPong <= PONG_TICKS && this.ticksWithoutSip <= SIP_TICKS;
+    const isAnswering = this.ticksWithoutPong <= PONG_TICKS && Date.now() - this.lastSipAt < SIP_SILENCE_MS;
     return this.isConnected() && isAnswering && !this.isNodeUnready;
   }
 
   private tick(): void {
     if (!this.isConnected()) return;
-    this.ticksWithoutSip += 1;
-    this.ticksWithoutPong = this.isInCall ? this.ticksWithoutPong + 1 : 0;
-    if (this.isInCall) this.active?.socket.send(PING);
+    const isUrgent = this.isInCall || this.unanswered.size > 0;
+    this.ticksWithoutPong = isUrgent ? this.ticksWithoutPong + 1 : 0;
+    if (isUrgent) this.active?.socket.send(PING);
     if (!this.isHealthy) this.tryNextNode();
   }
 
@@ -146,7 +146,8 @@ export class FailoverSocket implements Socket {
       this.onLeft(this.active.node);
     }
     this.active = { socket, node };
-    this.failures = this.ticksWithoutPong = this.ticksWithoutSip = 0;
+    this.failures = this.ticksWithoutPong = 0;
+    this.lastSipAt = Date.now();
     this.isNodeUnready = false;
     socket.binaryType = "arraybuffer";
     socket.onmessage = ({ data }) => this.receive(typeof data === "string" ? data : new TextDecoder().decode(data));
@@ -165,7 +166,7 @@ export class FailoverSocket implements Socket {
   private receive(message: string): void {
     this.ticksWithoutPong = 0;
     if (message === PONG) return;
-    this.ticksWithoutSip = 0;
+    this.lastSipAt = Date.now();
     this.isNodeUnready = false;
     if (/^SIP\/2\.0 [2-6]/.test(message)) this.unanswered.delete(transactionOf(message) ?? "");
     this.onReachable(true);

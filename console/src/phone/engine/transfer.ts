@@ -9,7 +9,10 @@ type Report = (text: string, isError: boolean) => void;
 /** Transfers `call` to `number`. With a consultation call, the transferred party takes the user's place in it. */
 export function transfer(call: Call, number: string, consultation: Call | undefined, report: Report): void {
   const failed = (status?: number): void =>
-    report(`The transfer to ${number} failed. ${status ? describeStatus(status) : "The server did not respond."}`, true);
+    report(
+      `The transfer to ${number} failed. ${status ? describeStatus(status) : "The server did not respond."}`,
+      true,
+    );
   const eventHandlers = {
     requestSucceeded: () => report(`Transferring the call to ${number}…`, false),
     requestFailed: ({ response }: { response: IncomingResponse | null }) => failed(response?.status_code),
