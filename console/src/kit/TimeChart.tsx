@@ -53,10 +53,15 @@ function chartOptions({ series, height = 240, format = formatNumber }: Props, co
     value: (_plot, value) => (value === null ? NO_VALUE : format(value)),
   }));
   const valueRange: uPlot.Range.Function = (_plot, min, max) => [Math.min(0, min * 1.1), max > 0 ? max * 1.1 : 1];
+  // Half a step on each side keeps the first and the last bar whole.
+  const timeRange: uPlot.Range.Function = ({ data: [times] }, min, max) => {
+    const margin = times.length > 1 ? (max - min) / (times.length - 1) / 2 : DAY_S / 2;
+    return [min - margin, max + margin];
+  };
   return {
     height,
     cursor: { y: false, drag: { x: false, y: false } },
-    scales: { y: { range: valueRange } },
+    scales: { x: { range: timeRange }, y: { range: valueRange } },
     series: [{ label: "Time", value: showTime }, ...lines],
     axes: [
       { ...axis, grid: { show: false }, space: 80, size: 32, values: timeLabels },

@@ -57,6 +57,7 @@ function SearchBox({ tenant, onClose }: Props) {
     <Stack gap="xs">
       <TextInput
         data-autofocus
+        autoFocus
         size="md"
         role="combobox"
         aria-label="Search everything"

@@ -65,7 +65,7 @@ function Switcher({ tenant }: { tenant?: string }) {
           value={search}
           onChange={(event) => setSearch(event.currentTarget.value)}
         />
-        <Combobox.Options aria-label="Customers" mah={320} style={{ overflowY: "auto" }}>
+        <Combobox.Options aria-label="Customers" tabIndex={0} mah={320} style={{ overflowY: "auto" }}>
           {!search && <Combobox.Option value={ALL}>All customers</Combobox.Option>}
           {names.map((name) => (
             <Combobox.Option key={name} value={name} fw={name === tenant ? 650 : undefined}>

@@ -60,6 +60,7 @@ const buildTheme = (color: string) =>
       Drawer: { defaultProps: { position: "right", padding: "lg", closeButtonProps } },
       Select: { defaultProps: { allowDeselect: false, checkIconPosition: "right", clearButtonProps } },
       NumberInput: { defaultProps: { hideControls: true } },
+      Menu: { defaultProps: { withInitialFocusPlaceholder: false } },
       Tooltip: { defaultProps: { openDelay: 300, fz: "xs" } },
     },
   });
@@ -81,10 +82,26 @@ const toneVariables = (offset: number) =>
     ]),
   );
 
+/** Mantine's tinted backgrounds, as in alerts, use the status tones. */
+const TINTS = Object.fromEntries(
+  Object.entries({
+    green: "good",
+    teal: "good",
+    yellow: "warning",
+    orange: "warning",
+    red: "bad",
+    blue: "info",
+  }).flatMap(([color, tone]) => [
+    [`--mantine-color-${color}-light`, `var(--tone-${tone}-bg)`],
+    [`--mantine-color-${color}-light-color`, `var(--tone-${tone})`],
+  ]),
+);
+
 const variables: CSSVariablesResolver = ({ colors: { gray, dark, brand = gray } }) => ({
   variables: {},
   light: {
     ...toneVariables(0),
+    ...TINTS,
     "--canvas": gray[0],
     "--surface": "#fff",
     "--border": gray[2],
@@ -94,6 +111,8 @@ const variables: CSSVariablesResolver = ({ colors: { gray, dark, brand = gray } 
   },
   dark: {
     ...toneVariables(2),
+    ...TINTS,
+    "--mantine-color-brand-light": `color-mix(in srgb, ${brand[6]} 24%, ${dark[7]})`,
     "--canvas": dark[8],
     "--surface": dark[7],
     "--border": dark[5],

@@ -30,14 +30,17 @@ const WALKS: Walk[] = [
 
 async function inspect(page: Page): Promise<string[]> {
   await settled(page);
+  const { pathname, search } = new URL(page.url());
+  const name = pathname + search;
+  const screenshot = async (size: string) => {
+    if (IS_FULL) await page.screenshot({ path: test.info().outputPath(`${size}${name.replace(/\W+/g, "-")}.png`) });
+  };
   const faults = await pageFaults(page);
+  await screenshot("desktop");
   await page.setViewportSize(PHONE);
   faults.push(...(await overflowFaults(page)));
-  const { pathname, search } = new URL(page.url());
-  const name = `${pathname}${search}`;
-  if (IS_FULL) await page.screenshot({ path: test.info().outputPath(`${name.replace(/\W+/g, "-")}-390.png`) });
+  await screenshot("phone");
   await page.setViewportSize(DESKTOP);
-  if (IS_FULL) await page.screenshot({ path: test.info().outputPath(`${name.replace(/\W+/g, "-")}.png`) });
   return faults.map((fault) => `${name}: ${fault}`);
 }
 

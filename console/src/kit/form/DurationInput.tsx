@@ -1,4 +1,4 @@
-import { NativeSelect, NumberInput } from "@mantine/core";
+import { NumberInput } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 
 /** The props that all inputs of the kit share. */
@@ -44,20 +44,22 @@ export function DurationInput({ value, onChange, ...props }: InputProps<string>)
       allowDecimal={false}
       allowNegative={false}
       onChange={(next) => change(next, unit)}
-      rightSectionWidth={104}
+      rightSectionWidth={96}
       rightSectionPointerEvents="all"
       rightSection={
-        <NativeSelect
+        <select
+          className="unit-select"
           aria-label="Unit"
-          variant="unstyled"
           disabled={props.disabled}
-          data={UNITS.filter((one) => one.value !== "ms" || unit === "ms").map(({ value, label }) => ({
-            value,
-            label,
-          }))}
           value={unit}
           onChange={(event) => change(count, event.currentTarget.value)}
-        />
+        >
+          {UNITS.filter((one) => one.value !== "ms" || unit === "ms").map((one) => (
+            <option key={one.value} value={one.value}>
+              {one.label}
+            </option>
+          ))}
+        </select>
       }
     />
   );

@@ -90,7 +90,7 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
             {filters.map(({ field, label, options }) => (
               <Select
                 key={field}
-                w={160}
+                w={140}
                 clearable
                 aria-label={label}
                 placeholder={label}

@@ -3,6 +3,7 @@ import { ArrowDown, ArrowUp, ChevronsUpDown } from "lucide-react";
 import type { MouseEvent, ReactNode } from "react";
 import { Link } from "wouter";
 import { orDash } from "../display";
+import { NO_VALUE } from "../format";
 import { useNavigate } from "../hooks";
 
 export interface Column<Row> {
@@ -86,16 +87,19 @@ function BodyRow<Row>({
   };
   return (
     <Table.Tr onClick={onClick} data-clickable={href || open ? true : undefined}>
-      {columns.map(({ header, cell, align, secondary }, index) => (
-        <Table.Td
-          key={index}
-          data-label={header}
-          data-align={header ? align : "right"}
-          data-secondary={secondary || undefined}
-        >
-          <div>{index === 0 ? opener(orDash(cell(row))) : header ? orDash(cell(row)) : cell(row)}</div>
-        </Table.Td>
-      ))}
+      {columns.map(({ header, cell, align, secondary }, index) => {
+        const content = header ? orDash(cell(row)) : cell(row);
+        return (
+          <Table.Td
+            key={index}
+            data-label={header}
+            data-align={header ? align : "right"}
+            data-secondary={secondary || undefined}
+          >
+            <div data-empty={content === NO_VALUE || undefined}>{index === 0 ? opener(content) : content}</div>
+          </Table.Td>
+        );
+      })}
     </Table.Tr>
   );
 }
