@@ -59,7 +59,7 @@ export default function FlowList() {
   return (
     <Page
       title="Call flows"
-      description="A call flow routes the calls to a number through business hours, IVR menus, ring groups and voicemail."
+      description="A call flow routes incoming calls through business hours, IVR menus, ring groups and voicemail."
       actions={add("New call flow")}
     >
       {mayEdit && <Drafts tenant={tenant} />}

@@ -9,6 +9,10 @@ const button = (scope: Page | Locator, name: string) => scope.getByRole("button"
 const card = (page: Page, name: string) => page.getByRole("group", { name: new RegExp(`^Step ${name}:`) });
 const open = (page: Page, name: string) => card(page, name).getByText(name, { exact: true }).first().click();
 
+function voicemailFlow(longest: string): Flow {
+  return { name: "desk", start: "box", steps: { box: { voicemail: { of: "101", longest } } } };
+}
+
 async function uploadGreeting(page: Page, name: string) {
   const buffer = await readFile(new URL("../../../prompts/en/welcome.wav", import.meta.url));
   await button(page, "Upload or record").click();
@@ -37,9 +41,9 @@ function hiddenConnections(): string[] {
   });
 }
 
-test("builds an IVR with business hours, a greeting, a ring group and voicemail", async ({ page, api, ...setup }) => {
-  const tenant = await setup.makeTenant();
-  await setup.logIn("tenant_admin", { tenant, path: `/t/${tenant}/flows` });
+test("builds an IVR with hours, greeting, ring group and voicemail", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/flows` });
   await button(page, "New call flow").click();
   await page.getByRole("textbox", { name: "Name" }).fill("front-desk");
   await page.getByRole("radio", { name: "Blank" }).click();
@@ -119,13 +123,12 @@ test("opens and saves a flow with every kind of step unchanged", async ({ page, 
 test("shows a refusal at its field, and another version in the review", async ({ page, api, makeTenant, logIn }) => {
   const tenant = await makeTenant();
   const url = `/v1/tenants/${tenant}/flows/desk`;
-  const flow = (longest: string) => ({ name: "desk", start: "box", steps: { box: { voicemail: { of: "101", longest } } } });
-  await api.put(url, flow("1m"));
+  await api.put(url, voicemailFlow("1m"));
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/flows/desk` });
   await open(page, "box");
   await choose(page, "Mailbox", "102");
   await api.delete(`/v1/tenants/${tenant}/extensions/102`);
-  await api.put(url, flow("2m"));
+  await api.put(url, voicemailFlow("2m"));
 
   await button(page, "Review and save").click();
   await expect(page.getByText("This call flow changed while you edited it")).toBeVisible();
@@ -137,7 +140,7 @@ test("shows a refusal at its field, and another version in the review", async ({
 
 test("shows a supervisor the flow without a way to change it", async ({ page, api, makeTenant, logIn }) => {
   const tenant = await makeTenant();
-  await api.put(`/v1/tenants/${tenant}/flows/desk`, { name: "desk", start: "box", steps: { box: { voicemail: { of: "101" } } } });
+  await api.put(`/v1/tenants/${tenant}/flows/desk`, voicemailFlow("1m"));
   await api.put(`/v1/tenants/${tenant}/numbers/610`, { number: "610", to: { flow: "desk" } });
   await logIn("supervisor", { tenant, path: `/t/${tenant}/flows` });
   await page.getByRole("row", { name: /desk.*610/ }).getByRole("link", { name: "desk" }).click();

@@ -4,7 +4,7 @@ import "@xyflow/react/style.css";
 import { Menu, Text, useComputedColorScheme } from "@mantine/core";
 import { Background, ControlButton, Controls, Panel, ReactFlow, useReactFlow } from "@xyflow/react";
 import type { OnConnectEnd, OnNodesChange } from "@xyflow/react";
-import { WandSparkles } from "lucide-react";
+import { Expand, type LucideIcon, Scan, Shrink, WandSparkles } from "lucide-react";
 import { type DragEvent, type KeyboardEvent, useRef, useState } from "react";
 import type { Origin } from "../editor/actions";
 import { DRAGGED_KIND, PaletteDropdown } from "../editor/Palette";
@@ -17,12 +17,28 @@ import { EntryCard, StepCard } from "./Cards";
 import type { Point, Positions } from "./geometry";
 import { LinkEdge, type RoutedEdge } from "./LinkEdge";
 import { type CardNode, useGraph } from "./useGraph";
-import { FIT, useViewport } from "./useViewport";
+import { MIN_ZOOM, useViewport } from "./useViewport";
 
 const NODE_TYPES = { step: StepCard, entry: EntryCard };
 const EDGE_TYPES = { link: LinkEdge };
 
-export function Canvas({ numbers, visits }: { numbers: string[]; visits?: Visit[] }) {
+function Control({ label, icon: Icon, onClick }: { label: string; icon: LucideIcon; onClick: () => void }) {
+  return (
+    <ControlButton title={label} aria-label={label} onClick={onClick}>
+      <Icon style={{ fill: "none" }} strokeWidth={2.5} />
+    </ControlButton>
+  );
+}
+
+interface CanvasProps {
+  numbers: string[];
+  visits?: Visit[];
+  /** The editor covers the navigation. */
+  isExpanded: boolean;
+  onExpand: () => void;
+}
+
+export function Canvas({ numbers, visits, isExpanded, onExpand }: CanvasProps) {
   const { flow, selected, actions, isReadOnly } = useEditor();
   const { screenToFlowPosition } = useReactFlow();
   const frame = useRef<HTMLDivElement>(null);
@@ -30,8 +46,8 @@ export function Canvas({ numbers, visits }: { numbers: string[]; visits?: Visit[
   const [selectedLink, setSelectedLink] = useState<string>();
   /** A connection that was dropped on the empty canvas, and waits for the kind of its new step. */
   const [loose, setLoose] = useState<{ from: Origin; pointer: Point }>();
-  const { boxes, nodes, edges } = useGraph({ numbers, visits, dragged, selectedLink });
-  useViewport(frame, boxes);
+  const { boxes, links, nodes, edges } = useGraph({ numbers, visits, dragged, selectedLink });
+  const fit = useViewport(frame, boxes, links, isExpanded);
 
   /** The corner of a new card whose head is under the pointer. */
   const cornerAt = (pointer: Point) => {
@@ -56,11 +72,12 @@ export function Canvas({ numbers, visits }: { numbers: string[]; visits?: Visit[
     const pointer = "changedTouches" in event ? event.changedTouches[0] : event;
     if (!fromHandle?.id || !pointer) return;
     const from = { step: fromHandle.nodeId, outcome: fromHandle.id };
-    const under = document.elementFromPoint(pointer.clientX, pointer.clientY);
+    const [x, y] = [pointer.clientX, pointer.clientY];
+    const under = document.elementFromPoint(x, y);
     const card = under?.closest<HTMLElement>("[data-step]")?.dataset.step;
     const next = isValid ? toNode?.id : card === from.step ? undefined : card;
     if (next) actions.connect(from, next);
-    else if (under?.matches(".react-flow__pane")) setLoose({ from, pointer: { x: pointer.clientX, y: pointer.clientY } });
+    else if (under?.matches(".react-flow__pane")) setLoose({ from, pointer: { x, y } });
   };
   const onDrop = (event: DragEvent) => {
     event.preventDefault();
@@ -70,7 +87,7 @@ export function Canvas({ numbers, visits }: { numbers: string[]; visits?: Visit[
   const onKeyDown = ({ key }: KeyboardEvent) => {
     if (key === "Escape") select();
     if (isReadOnly || (key !== "Delete" && key !== "Backspace")) return;
-    const link = edges.find(({ id }) => id === selectedLink)?.data?.link;
+    const link = links.find(({ id }) => id === selectedLink);
     if (selected) actions.remove(selected);
     else if (link) actions.connect({ step: link.source, outcome: link.outcome }, "");
   };
@@ -100,18 +117,16 @@ export function Canvas({ numbers, visits }: { numbers: string[]; visits?: Visit[
         selectionKeyCode={null}
         multiSelectionKeyCode={null}
         panActivationKeyCode={null}
-        minZoom={0.1}
-        fitView
-        fitViewOptions={FIT}
+        minZoom={MIN_ZOOM}
       >
         <Background gap={20} />
-        <Controls showInteractive={false} fitViewOptions={FIT}>
-          <ControlButton title="Tidy up" aria-label="Tidy up" onClick={actions.tidy}>
-            <WandSparkles style={{ fill: "none" }} />
-          </ControlButton>
+        <Controls showInteractive={false} showFitView={false}>
+          <Control label="Fit to view" icon={Scan} onClick={fit} />
+          <Control label="Tidy up" icon={WandSparkles} onClick={actions.tidy} />
+          <Control label={isExpanded ? "Collapse" : "Expand"} icon={isExpanded ? Shrink : Expand} onClick={onExpand} />
         </Controls>
         {Object.keys(flow.steps).length === 0 && (
-          <Panel position="top-center">
+          <Panel position="center-left" className={classes.hint}>
             <Text size="sm">Drag a step here from the palette, or click it.</Text>
           </Panel>
         )}
@@ -119,7 +134,11 @@ export function Canvas({ numbers, visits }: { numbers: string[]; visits?: Visit[
       {loose && (
         <Menu opened onClose={() => setLoose(undefined)} position="bottom-start">
           <Menu.Target>
-            <button aria-label="New step" className={classes.anchor} style={{ left: loose.pointer.x, top: loose.pointer.y }} />
+            <button
+              aria-label="New step"
+              className={classes.anchor}
+              style={{ left: loose.pointer.x, top: loose.pointer.y }}
+            />
           </Menu.Target>
           <PaletteDropdown onPick={(kind) => actions.add(kind, cornerAt(loose.pointer), loose.from)} />
         </Menu>

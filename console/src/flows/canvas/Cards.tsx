@@ -3,6 +3,7 @@
 import { Text, ThemeIcon } from "@mantine/core";
 import { Handle, type Node, type NodeProps, Position } from "@xyflow/react";
 import { PhoneIncoming } from "lucide-react";
+import { memo } from "react";
 import { KindIcon } from "../editor/KindIcon";
 import { ProblemIcon } from "../editor/ProblemList";
 import { kindOf, summaryOf } from "../model/catalogue";
@@ -17,10 +18,11 @@ export type Trace = "on" | "off" | undefined;
 export type StepNode = Node<{ step: Step; ports: Port[]; problem?: FlowProblem; trace: Trace }, "step">;
 export type EntryNode = Node<{ numbers: string[] }, "entry">;
 
-export function StepCard({ id, data, selected, isConnectable }: NodeProps<StepNode>) {
+function StepCardView({ id, data, selected, isConnectable }: NodeProps<StepNode>) {
   const { step, ports, problem, trace } = data;
   const kind = kindOf(step);
-  const detail = [kind.label, summaryOf(step)].filter(Boolean).join(" · ");
+  const summary = summaryOf(step) || "Not set up yet";
+  const isNamedByKind = id.replaceAll("-", " ") === kind.label.toLowerCase().replaceAll("-", " ");
   return (
     <div
       className={classes.card}
@@ -30,14 +32,14 @@ export function StepCard({ id, data, selected, isConnectable }: NodeProps<StepNo
       data-trace={trace}
     >
       <Handle type="target" position={Position.Top} className={classes.inlet} isConnectableStart={false} />
-      <div className={classes.head} title={problem?.message ?? detail}>
+      <div className={classes.head} title={problem?.message ?? `${kind.label}: ${summary}`}>
         <KindIcon kind={kind} />
         <div className={classes.words}>
-          <Text size="sm" fw={600} truncate>
-            {id}
+          <Text size="xs" c="dimmed" truncate>
+            <b className={classes.name}>{id}</b> {isNamedByKind ? "" : kind.label}
           </Text>
           <Text size="xs" c="dimmed" truncate>
-            {detail}
+            {summary}
           </Text>
         </div>
         {problem && <ProblemIcon isWarning={problem.isWarning} />}
@@ -61,6 +63,12 @@ export function StepCard({ id, data, selected, isConnectable }: NodeProps<StepNo
     </div>
   );
 }
+
+/** Every edit makes new nodes, but only the cards whose content changed render again. */
+export const StepCard = memo(StepCardView, (a, b) => {
+  const shown = ({ selected, data }: typeof a) => [selected, data.step, data.ports, data.problem?.message, data.trace];
+  return shown(a).every((value, index) => value === shown(b)[index]);
+});
 
 export function EntryCard({ data, isConnectable }: NodeProps<EntryNode>) {
   return (

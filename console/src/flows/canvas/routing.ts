@@ -1,6 +1,7 @@
 // Routes links at right angles around the cards. Links to the same card may merge; all others keep apart.
 
 import { type Box, linkId, type Point } from "./geometry";
+import { CARD_GAP, Obstacles, type Rect, span, touches } from "./obstacles";
 
 export interface Link {
   id: string;
@@ -10,55 +11,9 @@ export interface Link {
   points: Point[];
 }
 
-interface Rect {
-  left: number;
-  right: number;
-  top: number;
-  bottom: number;
-}
-
-interface Obstacles {
-  cards: Rect[];
-  /** The segments of the links that are already routed. */
-  runs: (Rect & { target: string })[];
-}
-
 /** The distances from a card at which a link can run. */
 const TRACKS = [20, 30, 40, 50, 60, 70, 80, 90, 100, 110, 120];
-const COST = { behindCard: 100_000, sharedRun: 2_000, crossing: 60, bend: 20, merge: -15 };
-
-const touches = (a: Rect, b: Rect, margin: number) =>
-  a.left < b.right + margin && b.left < a.right + margin && a.top < b.bottom + margin && b.top < a.bottom + margin;
-
-function span(a: Point, b: Point): Rect {
-  const [left, right] = a.x < b.x ? [a.x, b.x] : [b.x, a.x];
-  return { left, right, top: Math.min(a.y, b.y), bottom: Math.max(a.y, b.y) };
-}
-
-function segments(points: Point[]): Rect[] {
-  const all = points.slice(1).map((point, index) => span(points[index] ?? point, point));
-  return all.filter(({ left, right, top, bottom }) => left < right || top < bottom);
-}
-
-function cost(points: Point[], target: string, { cards, runs }: Obstacles): number {
-  let total = 0;
-  for (const [index, segment] of segments(points).entries()) {
-    const isVertical = segment.left === segment.right;
-    total += segment.right - segment.left + segment.bottom - segment.top + COST.bend;
-    // The first and the last segment touch their own cards, so only the others keep a margin.
-    const isEnd = index === 0 || (isVertical && segment.bottom === points.at(-1)?.y);
-    for (const card of cards) if (touches(segment, card, isEnd ? 0 : 12)) total += COST.behindCard;
-    let merges = false;
-    for (const run of runs) {
-      if (!touches(segment, run, 7)) continue;
-      const isParallel = isVertical === (run.left === run.right);
-      if (run.target !== target) total += isParallel ? COST.sharedRun : COST.crossing;
-      else merges ||= isParallel && (isVertical ? run.left === segment.left : run.top === segment.top);
-    }
-    if (merges) total += COST.merge;
-  }
-  return total;
-}
+const LANES_TRIED = 14;
 
 function cheapest<T>(options: T[], price: (option: T) => number): T {
   const priced = options.map((option) => ({ option, price: price(option) }));
@@ -70,17 +25,19 @@ function lanes(from: Point, to: Point, cards: Rect[]): number[] {
   const { top, bottom } = span({ x: 0, y: from.y + 20 }, { x: 0, y: to.y - 20 });
   const passed = cards.filter((card) => card.top < bottom && top < card.bottom);
   const beside = passed.flatMap(({ left, right }) => TRACKS.slice(0, 6).flatMap((gap) => [left - gap, right + gap]));
-  const isFree = (x: number) => passed.every(({ left, right }) => x <= left - 12 || x >= right + 12);
+  const isFree = (x: number) => passed.every(({ left, right }) => x <= left - CARD_GAP || x >= right + CARD_GAP);
   const detour = (x: number) => Math.abs(x - from.x) + Math.abs(x - to.x);
-  const free = [...new Set([from.x, to.x, ...beside])].filter(isFree);
-  return free.sort((a, b) => detour(a) - detour(b)).slice(0, 14);
+  const free: number[] = [];
+  for (const x of [...new Set([from.x, to.x, ...beside])].sort((a, b) => detour(a) - detour(b))) {
+    if (isFree(x) && free.push(x) === LANES_TRIED) break;
+  }
+  return free;
 }
 
-function route(from: Point, to: Point, target: string, all: Obstacles): Point[] {
+function route(from: Point, to: Point, target: string, cards: Rect[], obstacles: Obstacles): Point[] {
   const band = { ...span(from, to), left: -Infinity, right: Infinity };
-  const isNear = (rect: Rect) => touches(rect, band, 140);
-  const near = { cards: all.cards.filter(isNear), runs: all.runs.filter(isNear) };
-  const price = (points: Point[]) => cost(points, target, near);
+  const near = cards.filter((card) => touches(card, band, 140));
+  const price = (points: Point[]) => obstacles.price(points, target, near);
   const through = (out: number, x: number, into: number): Point[] => [
     from,
     { x: from.x, y: from.y + out },
@@ -90,7 +47,7 @@ function route(from: Point, to: Point, target: string, all: Obstacles): Point[] 
     to,
   ];
   // The lane is chosen first, and then the two horizontal runs, one at a time.
-  const lane = cheapest(lanes(from, to, near.cards), (x) => price(through(20, x, 20)));
+  const lane = cheapest(lanes(from, to, near), (x) => price(through(20, x, 20)));
   const out = cheapest(TRACKS, (gap) => price(through(gap, lane, 20)));
   const into = cheapest(TRACKS, (gap) => price(through(out, lane, gap)));
   const heights = [...TRACKS.map((gap) => from.y + gap), ...TRACKS.map((gap) => to.y - gap)];
@@ -114,10 +71,12 @@ export function routeLinks(boxes: Box[]): Link[] {
   const outward = ({ from, to }: { from: Point; to: Point }) => (to.x > from.x ? -from.x : from.x);
   ends.sort((a, b) => a.from.y - b.from.y || outward(a) - outward(b));
   const cards = boxes.map((box) => span(box, { x: box.x + box.width, y: box.y + box.height }));
-  const obstacles: Obstacles = { cards, runs: [] };
+  const obstacles = new Obstacles(ends.length);
+  // Every link leaves its handle downwards, so that stretch is reserved before any link is routed.
+  for (const { from, target } of ends) obstacles.add([from, { x: from.x, y: from.y + 20 }], target);
   return ends.map(({ from, to, ...link }) => {
-    const points = route(from, to, link.target, obstacles);
-    obstacles.runs.push(...segments(points).map((run) => ({ ...run, target: link.target })));
+    const points = route(from, to, link.target, cards, obstacles);
+    obstacles.add(points, link.target);
     return { ...link, id: linkId(link.source, link.outcome), points };
   });
 }

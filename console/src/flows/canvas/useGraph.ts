@@ -23,6 +23,9 @@ export interface GraphOptions {
   selectedLink?: string;
 }
 
+/** With more cards than this, links follow a dragged card only when it is dropped. */
+const LIVE_ROUTING_MAX = 60;
+
 function handlesOf({ id, width, height, ports }: Box): NodeHandle[] {
   const outlets = ports.map(({ key, x }): NodeHandle => {
     return { id: key, type: "source", position: Position.Bottom, x, y: height };
@@ -42,7 +45,8 @@ export function useGraph({ numbers, visits, dragged, selectedLink }: GraphOption
   // Routing is the costly part, so it depends on the geometry by value, and typing in a form does not repeat it.
   const geometry = JSON.stringify(resting.map((box) => ({ ...box, ...own(dragged, box.id) })));
   const boxes = useMemo((): Box[] => JSON.parse(geometry), [geometry]);
-  const links = useMemo(() => routeLinks(boxes), [boxes]);
+  const routed = resting.length > LIVE_ROUTING_MAX ? JSON.stringify(resting) : geometry;
+  const links = useMemo(() => routeLinks(JSON.parse(routed)), [routed]);
   return useMemo(() => {
     const path = visits && pathOf(visits);
     const traceOf = (id: string): Trace => path && (path.has(id) ? "on" : "off");
@@ -60,10 +64,11 @@ export function useGraph({ numbers, visits, dragged, selectedLink }: GraphOption
       const { id, source, target, outcome } = link;
       const data = { link, trace: traceOf(id), isHighlighted: source === selected };
       const ariaLabel = `Connection from ${source === ENTRY ? "the incoming call" : source} to ${target}`;
-      return { id, type: "link", source, target, sourceHandle: outcome, data, selected: id === selectedLink, ariaLabel };
+      const ends = { source, target, sourceHandle: outcome };
+      return { id, type: "link", ...ends, data, selected: id === selectedLink, ariaLabel };
     });
     // Links to the same step merge, so the emphasized ones are drawn last.
-    const emphasis = ({ data, selected }: RoutedEdge) => Number(selected || data?.trace === "on" || data?.isHighlighted);
-    return { boxes, nodes, edges: edges.sort((a, b) => emphasis(a) - emphasis(b)) };
+    const rank = ({ data, selected }: RoutedEdge) => Number(selected || data?.trace === "on" || data?.isHighlighted);
+    return { boxes, links, nodes, edges: edges.sort((a, b) => rank(a) - rank(b)) };
   }, [boxes, links, flow, numbers, problems, selected, selectedLink, visits]);
 }

@@ -1,5 +1,6 @@
 import { CloseButton, Group, Stack, Title } from "@mantine/core";
 import type { ReactNode } from "react";
+import classes from "./editor.module.css";
 
 interface PanelProps {
   title: string;
@@ -8,10 +9,17 @@ interface PanelProps {
   children: ReactNode;
 }
 
+/** Takes the focus if the control that opened the panel has disappeared. */
+function catchFocus(panel: HTMLElement | null) {
+  if (!panel || document.activeElement !== document.body) return;
+  panel.focus({ preventScroll: true });
+  scrollTo(0, 0);
+}
+
 /** The frame of what the editor shows beside the canvas. */
 export function Panel({ title, icon, onClose, children }: PanelProps) {
   return (
-    <Stack component="section" aria-label={title} gap="md" p="md">
+    <Stack component="section" ref={onClose && catchFocus} tabIndex={-1} aria-label={title} className={classes.panel}>
       <Group gap="sm" wrap="nowrap">
         {icon}
         <Title order={2} size="h5" flex={1}>

@@ -6,7 +6,8 @@ import classes from "./editor.module.css";
 export function ProblemIcon({ isWarning }: { isWarning?: boolean }) {
   const Icon = isWarning ? TriangleAlert : CircleAlert;
   const color = isWarning ? "var(--tone-warning)" : "var(--tone-bad)";
-  return <Icon size={16} color={color} role="img" aria-label={isWarning ? "Warning" : "Error"} style={{ flex: "none" }} />;
+  const label = isWarning ? "Warning" : "Error";
+  return <Icon size={16} color={color} role="img" aria-label={label} style={{ flex: "none" }} />;
 }
 
 /** Each problem opens the step that has it. */

@@ -9,6 +9,7 @@ import { type Difference, type StepChange, stepChanges } from "../model/changes"
 import { type Flow, fromStored, isSame } from "../model/flow";
 import { errorsOf } from "../model/problems";
 import { fetchFlow, FLOW, useSavedFlow } from "../queries";
+import classes from "./editor.module.css";
 import { KindIcon } from "./KindIcon";
 import { ProblemList } from "./ProblemList";
 import { useEditor } from "./useEditor";
@@ -73,7 +74,7 @@ function Changes({ saved }: { saved?: Flow }) {
 }
 
 export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) => void; onClose: () => void }) {
-  const { tenant, flow, problems, markSaved, showRefusal } = useEditor();
+  const { tenant, flow, problems, isSendable, markSaved, showRefusal, clearRefusal } = useEditor();
   const saved = useSavedFlow(tenant, flow.name, "review");
   const [error, setError] = useState<unknown>();
   const [isSaving, setSaving] = useState(false);
@@ -81,6 +82,7 @@ export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) =>
   const save = async () => {
     setSaving(true);
     setError(undefined);
+    clearRefusal();
     try {
       if (!isSame(await fetchFlow(tenant, flow.name), saved.data)) {
         await saved.refetch();
@@ -97,7 +99,9 @@ export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) =>
   return (
     <Modal opened onClose={onClose} title="Review changes" size="lg">
       <Stack>
-        <Loaded query={saved}>{(stored) => <Changes saved={stored ?? undefined} />}</Loaded>
+        <section className={classes.changes} tabIndex={0} aria-label="Changes">
+          <Loaded query={saved}>{(stored) => <Changes saved={stored ?? undefined} />}</Loaded>
+        </section>
         {problems.length > 0 && (
           <Alert color={isBlocked ? "red" : "yellow"} title={isBlocked ? "Fix these problems to save" : "Warnings"}>
             <ProblemList problems={problems} onOpen={onOpenStep} />
@@ -108,7 +112,7 @@ export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) =>
           <Button variant="default" onClick={onClose}>
             Keep editing
           </Button>
-          <Button loading={isSaving} disabled={isBlocked || saved.data === undefined} onClick={save}>
+          <Button loading={isSaving} disabled={!isSendable || saved.data === undefined} onClick={save}>
             Save call flow
           </Button>
         </Group>

@@ -61,7 +61,7 @@ interface SimulationProps {
 }
 
 export function Simulation({ script, visits, onScript, onResult, onClose }: SimulationProps) {
-  const { tenant, flow, problems, actions, showRefusal } = useEditor();
+  const { tenant, flow, problems, isSendable, actions, showRefusal, clearRefusal } = useEditor();
   const [error, setError] = useState<unknown>();
   const [isRunning, setRunning] = useState(false);
   const [errors, replies] = [errorsOf(problems), webhookOutcomes(flow)];
@@ -69,9 +69,10 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
   const change = (changed: Script) => onScript({ ...script, ...changed });
   const run = async (event: FormEvent) => {
     event.preventDefault();
-    if (keysError || errors.length > 0) return;
+    if (keysError || !isSendable) return;
     setRunning(true);
     setError(undefined);
+    clearRefusal();
     onResult();
     try {
       const input = { path: { tenant, key: flow.name }, body: { ...script, flow } };
@@ -115,7 +116,7 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
             onChange={(server) => change({ server })}
           />
         )}
-        <Button type="submit" leftSection={<Play size={15} />} loading={isRunning} disabled={errors.length > 0}>
+        <Button type="submit" leftSection={<Play size={15} />} loading={isRunning} disabled={!isSendable}>
           Run simulation
         </Button>
       </Stack>

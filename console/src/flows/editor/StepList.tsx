@@ -1,7 +1,8 @@
 // The flow as a list of steps, for screens that are too narrow for the canvas.
 
-import { Badge, Button, Group, Menu, Paper, Stack, Text } from "@mantine/core";
+import { Button, Group, Menu, Paper, Stack, Text } from "@mantine/core";
 import { Plus } from "lucide-react";
+import { StatusBadge } from "../../kit";
 import { kindOf, summaryOf } from "../model/catalogue";
 import { orderedSteps } from "../model/flow";
 import { outcomesOf } from "../model/outcomes";
@@ -30,7 +31,7 @@ export function StepList() {
                   {[kindOf(step).label, summaryOf(step)].filter(Boolean).join(" · ")}
                 </Text>
               </Stack>
-              {name === flow.start && <Badge variant="default">First step</Badge>}
+              {name === flow.start && <StatusBadge tone="info">First step</StatusBadge>}
               {here.length > 0 && <ProblemIcon isWarning={errorsOf(here).length === 0} />}
             </Group>
             {connected.map(({ key, label, next }) => (

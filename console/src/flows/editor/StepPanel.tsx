@@ -3,6 +3,7 @@
 import { Alert, Button, Divider, Group, Text, TextInput } from "@mantine/core";
 import { Copy, Flag, Trash2 } from "lucide-react";
 import { useState } from "react";
+import { NO_VALUE } from "../../kit";
 import { StepField } from "../fields/StepField";
 import { describeValue } from "../model/changes";
 import { fieldsOf, kindOf, valuesOf } from "../model/catalogue";
@@ -34,7 +35,7 @@ function StepName({ name }: { name: string }) {
 
 function StepActions({ name, step }: { name: string; step: Step }) {
   const { flow, actions } = useEditor();
-  const look = { size: "compact-sm", variant: "default" };
+  const look = { size: "xs", variant: "default" };
   return (
     <Group gap="xs">
       {flow.start !== name && (
@@ -70,7 +71,12 @@ export function StepPanel({ name, step }: { name: string; step: Step }) {
       <StepName key={name} name={name} />
       {fieldsOf(step).map((field) =>
         isReadOnly ? (
-          <TextInput key={field.label} label={field.label} value={describeValue(field, values[field.key]) ?? "–"} readOnly />
+          <TextInput
+            key={field.label}
+            label={field.label}
+            value={describeValue(field, values[field.key]) ?? NO_VALUE}
+            readOnly
+          />
         ) : (
           <StepField
             key={field.label}

@@ -3,11 +3,12 @@
 import { ActionIcon, Button, Menu } from "@mantine/core";
 import { useHotkeys } from "@mantine/hooks";
 import { CircleAlert, Copy, Ellipsis, Play, Redo2, RotateCcw, Trash2, Undo2 } from "lucide-react";
-import { useState } from "react";
+import { Suspense, useState } from "react";
 import { api } from "../../api";
 import { ConfirmDialog, plural, tenantPath, useNavigate } from "../../kit";
-import { NewFlowDialog } from "../list/NewFlowDialog";
+import { errorsOf } from "../model/problems";
 import { fetchFlow, FLOW } from "../queries";
+import { NewFlowDialog } from "./onDemand";
 import { forgetFlow } from "./storage";
 import { useEditor } from "./useEditor";
 
@@ -47,7 +48,7 @@ function MoreMenu({ numbers }: { numbers: string[] }) {
           )}
         </Menu.Dropdown>
       </Menu>
-      {dialog === "copy" && <NewFlowDialog original={flow} onClose={onClose} />}
+      <Suspense>{dialog === "copy" && <NewFlowDialog original={flow} onClose={onClose} />}</Suspense>
       <ConfirmDialog
         opened={dialog === "discard"}
         title="Discard the draft?"
@@ -82,11 +83,12 @@ export function Toolbar({ numbers, onProblems, onSimulate, onReview }: ToolbarPr
     ["mod+shift+Z", actions.redo],
     ["mod+Y", actions.redo],
   ]);
+  const tone = errorsOf(problems).length > 0 ? "var(--tone-bad)" : "var(--tone-warning)";
   const icon = { variant: "default", size: "input-sm" };
   return (
     <>
       {problems.length > 0 && (
-        <Button variant="subtle" c="var(--tone-bad)" leftSection={<CircleAlert size={15} />} onClick={onProblems}>
+        <Button variant="subtle" c={tone} leftSection={<CircleAlert size={15} />} onClick={onProblems}>
           {plural(problems.length, "problem")}
         </Button>
       )}

@@ -3,19 +3,18 @@
 import { Card } from "@mantine/core";
 import { useMediaQuery } from "@mantine/hooks";
 import { ReactFlowProvider } from "@xyflow/react";
-import { useMemo, useState } from "react";
+import { Suspense, useEffect, useMemo, useState } from "react";
 import { Page, StatusBadge, tenantPath } from "../../kit";
 import { Canvas } from "../canvas/Canvas";
 import { type Flow, own } from "../model/flow";
 import type { Visit } from "../model/transcript";
 import { useNumbersByFlow } from "../queries";
 import classes from "./editor.module.css";
+import { preload, Review, Simulation, StepPanel } from "./onDemand";
 import { Overview } from "./Overview";
 import { Palette } from "./Palette";
-import { Review } from "./Review";
-import { type Script, Simulation } from "./Simulation";
+import type { Script } from "./Simulation";
 import { StepList } from "./StepList";
-import { StepPanel } from "./StepPanel";
 import { Toolbar } from "./Toolbar";
 import { useEditor } from "./useEditor";
 
@@ -32,9 +31,11 @@ export function Workspace() {
   const numbersByFlow = useNumbersByFlow(tenant);
   const numbers = useMemo(() => numbersByFlow.get(flow.name) ?? [], [numbersByFlow, flow.name]);
   const [isSimulating, setSimulating] = useState(false);
+  const [isExpanded, setExpanded] = useState(false);
   const [isReviewing, setReviewing] = useState(false);
   const [script, setScript] = useState<Script>({});
   const [result, setResult] = useState<{ flow: Flow; visits?: Visit[] }>();
+  useEffect(preload, []);
   // An edit outdates the simulated path.
   const visits = isSimulating && result?.flow === flow ? result.visits : undefined;
   const show = (step: string | undefined, simulates: boolean) => {
@@ -53,7 +54,7 @@ export function Workspace() {
     />
   );
   const detail = selected && step ? <StepPanel name={selected} step={step} /> : simulation;
-  const panel = detail || <Overview numbers={numbers} />;
+  const panel = <Suspense>{detail || <Overview numbers={numbers} />}</Suspense>;
   const toolbar = !isReadOnly && (
     <Toolbar
       numbers={numbers}
@@ -63,13 +64,13 @@ export function Workspace() {
     />
   );
   const breadcrumbs = [{ label: "Call flows", href: tenantPath(tenant, "flows") }];
-  return (
+  const page = (
     <Page title={flow.name} width="full" breadcrumbs={breadcrumbs} badge={<SaveState />} actions={toolbar}>
       {isWide ? (
         <div className={classes.workspace}>
           {!isReadOnly && <Palette onPick={(kind) => actions.add(kind)} />}
           <ReactFlowProvider>
-            <Canvas numbers={numbers} visits={visits} />
+            <Canvas {...{ numbers, visits, isExpanded }} onExpand={() => setExpanded(!isExpanded)} />
           </ReactFlowProvider>
           <div key={opened} className={classes.side}>
             {panel}
@@ -83,7 +84,10 @@ export function Workspace() {
           </Card>
         </>
       )}
-      {isReviewing && <Review onOpenStep={(name) => show(name, false)} onClose={() => setReviewing(false)} />}
+      <Suspense>
+        {isReviewing && <Review onOpenStep={(name) => show(name, false)} onClose={() => setReviewing(false)} />}
+      </Suspense>
     </Page>
   );
+  return <div className={isWide && isExpanded ? classes.expanded : undefined}>{page}</div>;
 }

@@ -3,7 +3,7 @@
 import { createContext, use, useEffect, useMemo, useReducer, useState } from "react";
 import { ApiError } from "../../api";
 import { type Flow, isSame } from "../model/flow";
-import { findProblems, type FlowProblem } from "../model/problems";
+import { errorsOf, findProblems, type FlowProblem } from "../model/problems";
 import { locateRefusal } from "../model/refusal";
 import { editorActions } from "./actions";
 import { reduceHistory } from "./history";
@@ -21,10 +21,9 @@ export function useEditorState(tenant: string, opened: Draft, isReadOnly: boolea
   const { flow, positions } = history.present;
   const isDirty = useMemo(() => !isSame(flow, base), [flow, base]);
   const actions = useMemo(() => editorActions(dispatch), []);
-  const problems = useMemo(
-    () => [...(refusal?.flow === flow ? refusal.problems : []), ...findProblems(flow)],
-    [flow, refusal],
-  );
+  const refused = refusal?.flow === flow ? refusal.problems : undefined;
+  const local = useMemo(() => findProblems(flow), [flow]);
+  const problems = useMemo(() => [...(refused ?? []), ...local], [refused, local]);
 
   useEffect(() => writePositions(tenant, name, positions), [tenant, name, positions]);
   useEffect(() => {
@@ -42,6 +41,9 @@ export function useEditorState(tenant: string, opened: Draft, isReadOnly: boolea
     isDirty,
     isReadOnly,
     problems,
+    /** A refusal does not count: its cause, such as a missing extension, can be fixed elsewhere. */
+    isSendable: errorsOf(local).length === 0,
+    clearRefusal: () => setRefusal(undefined),
     actions,
     canUndo: history.past.length > 0,
     canRedo: history.future.length > 0,

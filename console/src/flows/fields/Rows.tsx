@@ -32,5 +32,5 @@ export function Row({ name, onRemove, children }: { name: string; onRemove: () =
 }
 
 export function AddButton(props: { onClick: () => void; disabled?: boolean; children: string }) {
-  return <Button variant="default" size="xs" leftSection={<Plus size={14} />} {...props} />;
+  return <Button variant="default" size="xs" w="fit-content" leftSection={<Plus size={14} />} {...props} />;
 }

@@ -46,7 +46,7 @@ export function SpeechField({ label, error, value, onChange, ...choices }: Field
           <PartInput {...choices} part={part} onChange={(next) => change(parts.with(index, next))} />
         </Row>
       ))}
-      <Group gap={6} grow>
+      <Group gap={6}>
         <AddButton disabled={isFull} onClick={() => change([...parts, { prompt: "the-answer-is" }])}>
           Add prompt
         </AddButton>

@@ -3,12 +3,11 @@
 import { Group, Radio, SimpleGrid, Text } from "@mantine/core";
 import { ApiError, useTenant } from "../../api";
 import { FormDialog, tenantPath, TextField, useForm, useNavigate } from "../../kit";
+import { NAME_HELP, nameError, toName } from "../../pbx/names";
 import { forgetFlow, readDraft, writeDraft } from "../editor/storage";
 import type { Flow } from "../model/flow";
 import { TEMPLATES } from "../model/templates";
 import { fetchFlow } from "../queries";
-
-const NAME = /^(?!\.+$)[\w.-]{1,63}$/;
 
 function Templates({ value, onChange }: { value: string; onChange: (label: string) => void }) {
   return (
@@ -39,10 +38,9 @@ export function NewFlowDialog({ original, onClose }: { original?: Flow; onClose:
   const navigate = useNavigate();
   const form = useForm({
     initial: { name: original ? `${original.name}-copy` : "", template: TEMPLATES[0]?.label ?? "" },
-    validate: ({ name }) => ({
-      name: !NAME.test(name) && "Use up to 63 letters, digits, dots, hyphens and underscores, without spaces.",
-    }),
-    onSubmit: async ({ name, template }) => {
+    validate: ({ name }) => ({ name: nameError(name) }),
+    onSubmit: async ({ name: typed, template }) => {
+      const name = toName(typed);
       const isTaken = readDraft(tenant, name) ?? (await fetchFlow(tenant, name));
       if (isTaken) throw new ApiError(409, "A call flow or a draft already has this name.", "name");
       const { start = "", steps = {} } = original ?? TEMPLATES.find(({ label }) => label === template) ?? {};
@@ -50,12 +48,12 @@ export function NewFlowDialog({ original, onClose }: { original?: Flow; onClose:
       const isKept = writeDraft(tenant, name, { flow: { name, start, steps } });
       if (!isKept) throw new Error("The browser cannot store the draft. Allow this site to store data.");
     },
-    onSuccess: (_, { name }) => navigate(tenantPath(tenant, "flows", name)),
+    onSuccess: (_, { name }) => navigate(tenantPath(tenant, "flows", toName(name))),
   });
   const title = original ? "Duplicate call flow" : "New call flow";
   return (
     <FormDialog form={form} title={title} size="lg" submitLabel="Open editor" onClose={onClose}>
-      <TextField name="name" label="Name" placeholder="front-desk" required data-autofocus />
+      <TextField name="name" label="Name" description={NAME_HELP} required data-autofocus />
       {!original && <Templates value={form.values.template} onChange={(label) => form.set("template", label)} />}
     </FormDialog>
   );

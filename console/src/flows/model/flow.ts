@@ -69,13 +69,18 @@ export function stepNameError(name: string, others: string[]): string | undefine
   return others.includes(name) ? "Another step has this name." : undefined;
 }
 
-/** The steps that a call can reach, nearest to the start first. */
+/** The steps that a call can reach, each after the steps that lead to it. */
 export function reachable(flow: Flow): string[] {
-  const found = new Set(own(flow.steps, flow.start) ? [flow.start] : []);
-  for (const name of found) {
-    for (const next of Object.values(own(flow.steps, name)?.then ?? {})) if (own(flow.steps, next)) found.add(next);
-  }
-  return [...found];
+  const [seen, finished] = [new Set<string>(), [] as string[]];
+  const visit = (name: string) => {
+    const step = own(flow.steps, name);
+    if (!step || seen.has(name)) return;
+    seen.add(name);
+    Object.values(step.then ?? {}).reverse().forEach(visit);
+    finished.push(name);
+  };
+  visit(flow.start);
+  return finished.reverse();
 }
 
 /** All steps in reading order: the reachable ones first. */

@@ -19,11 +19,14 @@ export function outcomeLabel(step: Step, key: string): string {
   return own(kind.outcomes, key) ?? (kind.custom?.isDtmf ? `Press ${key}` : key);
 }
 
+const isSymbol = (key: string) => Number(/^[*#]/.test(key));
+const byKey = (a: string, b: string) => isSymbol(a) - isSymbol(b) || a.localeCompare(b, "en", { numeric: true });
+
 export function outcomesOf(step: Step): Outcome[] {
   const kind = kindOf(step);
   const fixed = Object.keys(kind.outcomes);
   const custom = Object.keys(step.then ?? {}).filter((key) => !fixed.includes(key));
-  return [...custom.sort(), ...fixed].map((key) => ({
+  return [...custom.sort(byKey), ...fixed].map((key) => ({
     key,
     label: outcomeLabel(step, key),
     next: own(step.then, key) ?? "",
