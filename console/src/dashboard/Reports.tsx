@@ -1,4 +1,4 @@
-import { Group, Select, SimpleGrid } from "@mantine/core";
+import { Group, Select, SimpleGrid, Text } from "@mantine/core";
 import { ChartColumn } from "lucide-react";
 import { useMay } from "../api";
 import { Loaded, Page, Picker, UrlTable, setUrlParams, useParam, useUrlState } from "../kit";
@@ -65,6 +65,13 @@ export default function Reports() {
         label={`${isUsage ? "Usage" : "Traffic"} by ${DIMENSIONS[by].label.toLowerCase()}`}
         search={by === "tenant" || by === "trunk" ? "Name" : false}
         defaultSort={by === "day" || by === "hour" ? "-key" : "-minutes"}
+        toolbar={
+          by === "destination" && (
+            <Text size="sm" c="dimmed" pb={8}>
+              Outbound calls, by country code
+            </Text>
+          )
+        }
         live={false}
         columns={reportColumns(by, isUsage)}
         rowKey={(row) => `${row.key}/${row.currency}`}

@@ -31,4 +31,4 @@ export function Severity({ alert }: { alert: Alert }) {
 }
 
 /** The most urgent alerts, and the number of all. */
-export const useTopAlerts = () => useGet("/v1/alerts", { query: { q: "", limit: 5 } });
+export const useTopAlerts = () => useGet("/v1/alerts", { query: { q: "", limit: 3 } });

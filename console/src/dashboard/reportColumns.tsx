@@ -10,7 +10,7 @@ export const DIMENSIONS: Record<Dimension, { label: string; name: (key: string) 
   hour: { label: "Hour", name: (key) => formatDateTime(startOf(key)) },
   tenant: { label: "Customer", name: (key) => key },
   trunk: { label: "Trunk", name: (key) => key || "No trunk" },
-  destination: { label: "Destination", name: (key) => (key ? `${destinationOf(key) ?? ""} ${key}` : "Internal") },
+  destination: { label: "Destination", name: (key) => (key ? `${destinationOf(key) ?? ""} ${key}` : "Other") },
 };
 
 const figure = (header: string, sort: string, cell: Column<TrafficRow>["cell"], secondary = false) =>

@@ -1,7 +1,7 @@
-import { Button } from "@mantine/core";
-import { Plus, TableProperties } from "lucide-react";
+import { Alert, Button, Group } from "@mantine/core";
+import { CalendarClock, Plus, TableProperties } from "lucide-react";
 import { useState } from "react";
-import { type Column, DataTable, formatDateTime } from "../../kit";
+import { type Column, DataTable, formatDateTime, plural, useUrlState } from "../../kit";
 import { destinationOf } from "../destination";
 import { PriceLookup } from "./PriceLookup";
 import { RateDialog } from "./RateDialog";
@@ -21,8 +21,10 @@ const columns = (currency?: string): Column<Rate>[] => [
 export function RateTable({ name, deck }: { name: string; deck: Deck }) {
   const { query, current } = useVersions(name);
   const [editing, setEditing] = useState<{ rate?: Rate }>();
+  const [at, setAt] = useUrlState("at");
+  const next = query.data?.items.findLast(({ state }) => state === "coming");
   // While an imported version is in effect, the deck's own rates price no call.
-  const isEditable = query.isSuccess && !current;
+  const isEditable = query.isSuccess && !current && !at;
   const versions = (query.data?.items ?? []).map(({ since }) => ({ value: since, label: formatDateTime(since) }));
   const add = isEditable && (
     <Button variant="default" leftSection={<Plus size={15} />} onClick={() => setEditing({})}>
@@ -31,6 +33,17 @@ export function RateTable({ name, deck }: { name: string; deck: Deck }) {
   );
   return (
     <>
+      {next && !at && (
+        <Alert role="note" icon={<CalendarClock size={18} />}>
+          <Group justify="space-between" gap="xs">
+            A version with {plural(next.rows, "prefix", "prefixes")} replaces these rates on{" "}
+            {formatDateTime(next.since)}.
+            <Button size="compact-sm" variant="default" onClick={() => setAt(next.since)}>
+              Show its rates
+            </Button>
+          </Group>
+        </Alert>
+      )}
       <PriceLookup name={name} currency={deck.currency} />
       <DataTable
         key={current?.id}

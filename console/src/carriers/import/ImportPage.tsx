@@ -26,7 +26,7 @@ function Wizard({ name, deck }: { name: string; deck: Deck }) {
     onSuccess: ({ rows }) => {
       isDone.current = true;
       toast.success(`${plural(rows, "rate")} imported`);
-      navigate(`${deckPath(name)}${job.since ? "?tab=versions" : ""}`);
+      navigate(deckPath(name));
     },
   });
   return (

@@ -1,21 +1,14 @@
 import { Button, Group, Text } from "@mantine/core";
 import { Cable, Plus } from "lucide-react";
 import { Link } from "wouter";
-import { formatPdd } from "../../dashboard/traffic";
-import { type Column, DataTable, Page, TextLink, formatPercent } from "../../kit";
+import { PeriodSwitch, usePeriod } from "../../dashboard/period";
+import { type Totals, formatPdd, sum, useTraffic } from "../../dashboard/traffic";
+import { type Column, DataTable, Page, TextLink, formatDuration, formatPercent } from "../../kit";
 import { deckPath, trunkPath } from "../paths";
 import type { Trunk } from "./model";
-import {
-  HealthBadge,
-  RegistrationBadge,
-  STATUS_POLL_MS,
-  channelUse,
-  figure,
-  formatMos,
-  outboundPrefixes,
-} from "./status";
+import { HealthBadge, RegistrationBadge, STATUS_POLL_MS, channelUse, outboundPrefixes } from "./status";
 
-const COLUMNS: Column<Trunk>[] = [
+const columns = (traffic: (trunk: Trunk) => Totals): Column<Trunk>[] => [
   { header: "Name", sort: "name", cell: (trunk) => trunk.name },
   {
     header: "Status",
@@ -41,12 +34,13 @@ const COLUMNS: Column<Trunk>[] = [
     cell: ({ rate_deck }) => rate_deck && <TextLink href={deckPath(rate_deck)}>{rate_deck}</TextLink>,
   },
   { header: "Active calls", sort: "calls", align: "right", cell: channelUse },
-  { header: "ASR", sort: "asr_percent", align: "right", cell: (trunk) => formatPercent(figure(trunk.asr_percent)) },
-  { header: "PDD", sort: "pdd_ms", align: "right", secondary: true, cell: (trunk) => formatPdd(figure(trunk.pdd_ms)) },
-  { header: "MOS", sort: "mos_x100", align: "right", secondary: true, cell: (trunk) => formatMos(trunk.mos_x100) },
+  { header: "ASR", align: "right", cell: (trunk) => formatPercent(traffic(trunk).asr) },
+  { header: "ACD", align: "right", cell: (trunk) => formatDuration(traffic(trunk).acd) },
+  { header: "PDD", align: "right", secondary: true, cell: (trunk) => formatPdd(traffic(trunk).pdd) },
 ];
 
 export default function TrunkList() {
+  const rows = useTraffic("trunk", usePeriod()).data ?? [];
   const add = (
     <Button component={Link} href="/trunks/new" leftSection={<Plus size={16} />}>
       Add trunk
@@ -55,15 +49,20 @@ export default function TrunkList() {
   return (
     <Page
       title="Trunks"
-      description="SIP trunks to your carriers. ASR, PDD and MOS are those of each trunk's recent outbound calls."
-      actions={add}
+      description="The status is live. ASR, ACD and PDD are those of the chosen period."
+      actions={
+        <>
+          <PeriodSwitch />
+          {add}
+        </>
+      }
     >
       <DataTable
         list="/v1/trunks"
         label="Trunks"
         search="Name, proxy or prefix"
         every={STATUS_POLL_MS}
-        columns={COLUMNS}
+        columns={columns(({ name }) => sum(rows.filter(({ key }) => key === name)))}
         rowKey={(trunk) => trunk.name}
         rowHref={(trunk) => trunkPath(trunk.name)}
         empty={{

@@ -15,7 +15,13 @@ export function FormatSection() {
         <SelectField name="inbound_format" label="Inbound numbers" options={NUMBER_FORMATS} {...override} />
         <SelectField name="identity_header" label="Identity header" options={IDENTITY_HEADERS} {...override} />
         <SelectField name="from_user" label="User in From" options={FROM_USERS} {...override} />
-        <SelectField name="dialled_in" label="Location of the DID" options={DID_LOCATIONS} {...override} />
+        <SelectField
+          name="dialled_in"
+          label="Location of the DID"
+          options={DID_LOCATIONS}
+          clearable
+          placeholder="Automatic"
+        />
         <SelectField name="shows" label="Caller ID of forwarded calls" options={FORWARDED_CALLER_IDS} />
         <TextField name="number_prefix" label="Tech prefix" placeholder="None" />
       </FieldRow>

@@ -63,13 +63,13 @@ export function RoutingSection() {
       <TagsField
         name="prefixes"
         label="Outbound prefixes"
-        placeholder="+44"
-        description="The numbers that this trunk takes. Enter + for all numbers, or nothing for an inbound-only trunk."
+        placeholder="Add a prefix"
+        description="Enter a prefix such as +44, or + for all numbers. Without any, the trunk is inbound only."
       />
       <TagsField
         name="from"
         label="Source addresses"
-        placeholder="198.51.100.0/28"
+        placeholder="Add an address or a network"
         description="The address alone authenticates an inbound call, so list only the carrier's own hosts."
       />
       <FieldRow>

@@ -1,17 +1,20 @@
 import { Alert, Button, Group, SimpleGrid, Stack, Text, Title } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";
-import { RotateCw, Unplug } from "lucide-react";
+import { PhoneCall, RotateCw, Unplug } from "lucide-react";
 import { type Schemas, reloadAtLiveNode, useGet, useSession } from "../../api";
 import { ErrorAlert, Loaded, Page, Section, plural } from "../../kit";
+import { usePhone } from "../../phone";
 import classes from "../cluster/cluster.module.css";
 import type { Member } from "../cluster/ClusterMap";
 import { control } from "./controls";
 import { Scenarios } from "./Scenarios";
 
 const POLL_MS = 1_000;
+/** The extension of the demo's simulated colleague. */
+const COLLEAGUE = "104";
 
 function describe(call?: Schemas["CallView"]): string {
-  if (!call) return "No call is active. Call extension 104 from the phone, and a simulated colleague answers.";
+  if (!call) return "No call is active. Call the simulated colleague to start one.";
   const verb = call.answer ? "is talking to" : "is calling";
   return `${call.from} ${verb} ${call.to}. Node ${call.node} carries the call.`;
 }
@@ -48,6 +51,7 @@ function Node({ node, hasQuorum, run }: { node: Member; hasQuorum: boolean; run:
 
 export default function DemoPage() {
   const session = useSession();
+  const phone = usePhone();
   const cluster = useGet("/v1/cluster", { every: POLL_MS });
   const calls = useGet("/v1/calls", { every: POLL_MS }).data?.items ?? [];
   const isOwn = ({ tenant, from, to }: Schemas["CallView"]) =>
@@ -62,6 +66,11 @@ export default function DemoPage() {
       <Section title="Current call">
         <Text role="status">{describe(call)}</Text>
         <Group gap="xs">
+          {phone.phase === "ready" && (
+            <Button leftSection={<PhoneCall size={16} />} onClick={() => phone.dial(COLLEAGUE)}>
+              Call the colleague
+            </Button>
+          )}
           <Button leftSection={<Unplug size={16} />} disabled={!call} onClick={() => run(`${call?.node}/kill`)}>
             Kill the call's node
           </Button>
