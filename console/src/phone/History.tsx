@@ -58,7 +58,7 @@ export function History({ uri }: { uri: string }): ReactElement {
   return (
     <Stack gap={4}>
       <ScrollArea.Autosize mah={280} scrollbars="y">
-        <Box component="ul" m={0} p={0} maw={270} aria-label="Recent calls">
+        <Box component="ul" m={0} p={0} style={{ contain: "inline-size" }} miw={250} aria-label="Recent calls">
           {calls.map((call) => (
             <Entry key={call.startedAt} call={call} />
           ))}

@@ -30,7 +30,7 @@ export function Tile({ title, subtitle, status, onDropCall, children }: Props): 
       role="group"
       aria-label={title}
       className={classes.tile}
-      style={{ "--lamp": `var(--tone-${status.tone})` } as CSSProperties}
+      style={{ "--lamp": status.tone === "neutral" ? "var(--border)" : `var(--tone-${status.tone})` } as CSSProperties}
       data-over={isOver || undefined}
       onDragEnter={accepts}
       onDragOver={(event) => setOver(accepts(event))}

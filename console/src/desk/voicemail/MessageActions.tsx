@@ -1,4 +1,4 @@
-import { ActionIcon, Group, Menu } from "@mantine/core";
+import { ActionIcon, Menu } from "@mantine/core";
 import { Check, Download, Ellipsis, Phone, Trash2 } from "lucide-react";
 import { type ReactElement, useState } from "react";
 import { api, useTenant } from "../../api";
@@ -15,7 +15,7 @@ export function MessageActions({ message }: { message: Message }): ReactElement 
   const download = useAction(() => downloadMessage(tenant, message));
   const canCallBack = phone && isDialable(message.from) && !isFax(message);
   return (
-    <Group gap="xs" justify="flex-end" wrap="nowrap">
+    <>
       <Menu position="bottom-end">
         <Menu.Target>
           <ActionIcon variant="default" size={30} aria-label={`Actions for the ${describe(message)}`}>
@@ -48,6 +48,6 @@ export function MessageActions({ message }: { message: Message }): ReactElement 
         success="Message deleted"
         onConfirm={() => api.delete("/v1/tenants/{tenant}/messages/{id}", { path: { tenant, id: message.id } })}
       />
-    </Group>
+    </>
   );
 }

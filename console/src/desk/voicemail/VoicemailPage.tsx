@@ -32,9 +32,6 @@ function Sender({ message }: { message: Message }): ReactElement {
           {formatPhone(message.from)}
         </Text>
       )}
-      <Text size="xs" c="dimmed" hiddenFrom="sm">
-        {formatDateTime(message.time)}
-      </Text>
     </>
   );
 }
@@ -97,10 +94,14 @@ export default function VoicemailPage(): ReactElement {
           { header: "Received", sort: "time", secondary: true, cell: ({ time }) => formatDateTime(time) },
           { header: "Length", sort: "seconds", secondary: true, cell: lengthOf },
           {
-            header: "Message",
-            cell: (message) => <Content message={message} isOwn={message.extension === extension} />,
+            header: "",
+            cell: (message) => (
+              <Group gap="xs" justify="flex-end" wrap="nowrap">
+                <Content message={message} isOwn={message.extension === extension} />
+                <MessageActions message={message} />
+              </Group>
+            ),
           },
-          { header: "", cell: (message) => <MessageActions message={message} /> },
         ]}
         empty={{ icon: Voicemail, title: "No messages", description }}
       />
