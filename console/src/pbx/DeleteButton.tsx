@@ -1,5 +1,6 @@
 import { useTenant } from "../api";
 import { ConfirmButton, tenantPath, useNavigate } from "../kit";
+import { explainInUse } from "./refusal";
 
 interface Props {
   /** Such as "extension 101". */
@@ -13,7 +14,7 @@ interface Props {
 /** Deletes the subject of a detail page. */
 export function DeleteButton({ what, message, page, remove }: Props) {
   const [tenant, navigate] = [useTenant(), useNavigate()];
-  const onConfirm = () => remove().then(() => navigate(tenantPath(tenant, page)));
+  const onConfirm = () => remove().then(() => navigate(tenantPath(tenant, page)), explainInUse);
   return (
     <ConfirmButton title={`Delete ${what}?`} message={message} success={`Deleted ${what}`} onConfirm={onConfirm}>
       Delete

@@ -9,7 +9,7 @@ const UNITS: Record<string, string> = { s: "second", m: "minute", h: "hour" };
 const inWords = (duration: string) =>
   `${parseInt(duration)} ${UNITS[duration.slice(-1)]}${parseInt(duration) === 1 ? "" : "s"}`;
 
-/** Checks a duration in the browser, where the server's error would name no field. */
+/** Checks a duration in the browser, because the server's error uses the API's notation. */
 export function rangeError(duration: string | null | undefined, least: string, most: string): string | false {
   const isOutside = duration && (durationMs(duration) < durationMs(least) || durationMs(duration) > durationMs(most));
   return Boolean(isOutside) && `Choose from ${inWords(least)} to ${inWords(most)}.`;

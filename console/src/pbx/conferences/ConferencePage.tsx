@@ -24,7 +24,8 @@ const BLANK: Room = { members: 50, chimes: true };
 function ConferenceForm({ room }: { room: Room }) {
   const form = useRoutedForm(CONFERENCE, {
     initial: { ...BLANK, ...room },
-    validate: ({ pin, moderator_pin }) => ({
+    validate: ({ pin, moderator_pin, members = 0 }) => ({
+      members: (members < 2 || members > 500) && "Choose from 2 to 500.",
       pin: pinError(pin) || (Boolean(moderator_pin) && !pin && "A moderator PIN needs a participant PIN."),
       moderator_pin: pinError(moderator_pin),
     }),

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { api, apiUrl, download, useMay, useTenant } from "../../api";
 import { AudioPlayer, ConfirmButton, DataTable, Page, formatBytes, formatDateTime, useAction } from "../../kit";
 import { isDocument } from "../names";
+import { explainInUse } from "../refusal";
 import GreetingDialog from "./GreetingDialog";
 
 const FILE = "/v1/tenants/{tenant}/objects/{name}";
@@ -27,7 +28,7 @@ function Actions({ name, onReplace }: { name: string; onReplace?: () => void }) 
             size="xs"
             title={`Delete ${name}?`}
             success="File deleted"
-            onConfirm={() => api.delete(FILE, { path })}
+            onConfirm={() => api.delete(FILE, { path }).catch(explainInUse)}
           >
             Delete
           </ConfirmButton>

@@ -44,6 +44,7 @@ export function Holidays() {
           <Pill
             key={holiday}
             size="md"
+            bd="1px solid var(--border)"
             withRemoveButton
             removeButtonProps={{ "aria-label": `Remove ${holidayLabel(holiday)}`, "aria-hidden": false, tabIndex: 0 }}
             onRemove={() => onChange(holidays.filter((other) => other !== holiday))}

@@ -38,10 +38,11 @@ function NewNumber({ onClose }: { onClose: () => void }) {
 
 const SHOWN_WARNINGS = 10;
 
-/** Forwards, transfers and keys whose number does not exist. */
+/** Forwards and transfers whose number does not exist. */
 function Warnings() {
-  const warnings = useGet("/v1/tenants/{tenant}/warnings", { path: { tenant: useTenant() }, live: false }).data
-    ?.warnings;
+  const all = useGet("/v1/tenants/{tenant}/warnings", { path: { tenant: useTenant() }, live: false }).data?.warnings;
+  // The server also warns of each speed dial key, because it is not an extension.
+  const warnings = all?.filter((warning) => !warning.startsWith("device "));
   if (!warnings?.length) return null;
   return (
     <Alert color="yellow" role="status" title="Some settings name a number that does not exist">

@@ -3,13 +3,29 @@ import { Upload } from "lucide-react";
 import { useState } from "react";
 import { useTenant } from "../../api";
 import { FieldRow, Form, Page, Section, SelectField, TextField } from "../../kit";
-import { plural, tenantPath, toast, useForm, useNavigate } from "../../kit";
+import { plural, tenantPath, toast, useField, useForm, useNavigate } from "../../kit";
 import { toOptions } from "../fields";
 import { ColumnMapping, ImportPreview } from "./ImportPreview";
 import { FIELDS, type ImportOptions, type Report, sendList } from "./importing";
 import { ModelFields } from "./ModelFields";
 
 const TABLE_FILES = ".csv,.tsv,.txt,.xlsx,.xlsm,.zip,text/csv";
+
+function ListFile({ onChange }: { onChange: (file: File | null) => void }) {
+  const { value, error } = useField<File>("file");
+  return (
+    <FileInput
+      label="Phone list"
+      description="CSV, XLSX or ZIP, with MAC addresses and optionally vendors, models and extensions."
+      placeholder="Choose a file"
+      leftSection={<Upload size={15} />}
+      accept={TABLE_FILES}
+      value={value ?? null}
+      error={error}
+      onChange={onChange}
+    />
+  );
+}
 
 /** Help for a file that the server could not read, and whose columns are therefore unknown. */
 function ReadingHelp() {
@@ -82,15 +98,7 @@ export default function ImportPage() {
         onCancel={() => navigate(list)}
       >
         <Section>
-          <FileInput
-            label="Phone list"
-            description="CSV, XLSX or ZIP, with MAC addresses and optionally vendors, models and extensions."
-            placeholder="Choose a file"
-            leftSection={<Upload size={15} />}
-            accept={TABLE_FILES}
-            value={form.values.file ?? null}
-            onChange={chooseFile}
-          />
+          <ListFile onChange={chooseFile} />
           <Text size="sm" c="dimmed">
             Rows without a vendor or model get these defaults:
           </Text>

@@ -1,6 +1,6 @@
 // The phone's programmable keys, drawn as a panel. The phone fills its keys in order, so the list has no gaps.
 
-import { Alert, Text, UnstyledButton } from "@mantine/core";
+import { Alert, Text, UnstyledButton, VisuallyHidden } from "@mantine/core";
 import { type LucideIcon, Phone, Plus } from "lucide-react";
 import { useState } from "react";
 import { Section, plural, useField } from "../../kit";
@@ -46,7 +46,6 @@ export function KeyEditor({ line, capacity }: { line?: string | null; capacity?:
       <UnstyledButton
         key={index}
         className={classes.key}
-        aria-label={`Key ${index + 1}: ${label}, ${KEY_TYPES[type].label}`}
         data-type={type}
         data-surplus={index >= limit || undefined}
         draggable
@@ -56,6 +55,7 @@ export function KeyEditor({ line, capacity }: { line?: string | null; capacity?:
         onDrop={() => dragged !== undefined && put(dragged, keys[dragged] ?? "", index)}
         onClick={() => setEdited(index)}
       >
+        <VisuallyHidden>Key {index + 1}: </VisuallyHidden>
         <Face
           icon={KEY_TYPES[type].icon}
           label={label}

@@ -7,6 +7,7 @@ export type Report = Schemas["DeviceImportView"];
 
 export const FIELDS = { mac: "MAC address", vendor: "Vendor", model: "Model", extension: "Extension" };
 export const IGNORE = "ignore";
+const SHOWN_FAULTS = 5;
 
 export interface ImportOptions {
   file?: File;
@@ -31,12 +32,15 @@ function mapping({ columns = {}, typed, reader }: ImportOptions): string {
 /** The API's advice names command-line flags, for which this page has fields. */
 export const withoutFlags = (text: string) =>
   text
-    .replace(
-      /--map (\w+)=("[^"]*"|[^\s,;]+)/g,
-      (_, name: string) => `“${name in FIELDS ? "Column names" : "Reading options"}”`,
+    .replace(/--map (\w+)=("[^"]*"|[^\s,;]+)/g, (_, name: string) =>
+      name in FIELDS ? "“Column names”" : "“Reading options”",
     )
     .replace(/(“[^”]+”)(,? (or |and )?\1)+/g, "$1")
-    .replace(/--(vendor|model)\b/g, "a default $1");
+    .replace(
+      /(vendor|model) is not 1 to 63 of a-z, 0-9 and '-'/g,
+      "the $1 is missing or invalid; choose a default above",
+    )
+    .replace("the mac column", "the column of MAC addresses");
 
 export async function sendList(tenant: string, options: ImportOptions, isPreview: boolean): Promise<Report> {
   const { file = "", vendor, model } = options;
@@ -46,6 +50,9 @@ export async function sendList(tenant: string, options: ImportOptions, isPreview
     return await api.post("/v1/tenants/{tenant}/devices", { path: { tenant }, query, body });
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    throw new ApiError(error.status, withoutFlags(error.message), undefined, error.errors.map(withoutFlags));
+    const faults = error.errors.length > 0 ? error.errors : [error.message];
+    const more = faults.length > SHOWN_FAULTS ? [`${faults.length - SHOWN_FAULTS} more`] : [];
+    const text = [...faults.slice(0, SHOWN_FAULTS).map(withoutFlags), ...more].join("; ");
+    throw new ApiError(error.status, `The list cannot be imported: ${text}`, "file");
   }
 }

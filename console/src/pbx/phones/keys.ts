@@ -11,7 +11,7 @@ export const KEY_TYPES: Record<KeyType, { label: string; help: string; icon: Luc
   speed: { label: "Speed dial", help: "Dials a number, written as you would dial it at the phone.", icon: Zap },
   parking: {
     label: "Parking",
-    help: "Is lit while a call is parked in the slot, and retrieves that call.",
+    help: "The key is lit while a call is parked in the slot, and retrieves that call.",
     icon: SquareParking,
   },
   feature: {

@@ -3,7 +3,7 @@ import { Gauge } from "lucide-react";
 import { Link } from "wouter";
 import { useGet, useTenant } from "../../api";
 import { DurationField, FieldRow, Loaded, NumberField, Section, SelectField, SwitchField, tenantPath } from "../../kit";
-import { toOptions } from "../fields";
+import { rangeError, toOptions } from "../fields";
 import { RecordSwitch } from "../RecordSwitch";
 import { BoundGreeting } from "../routing/BranchFields";
 import { RoutedForm, RoutedPage, useRoutedForm, useSavedName } from "../routing/RoutedPage";
@@ -22,7 +22,14 @@ const BLANK: Queue = {
 function QueueForm({ queue }: { queue: Queue }) {
   const form = useRoutedForm(QUEUE, {
     initial: { ...BLANK, ...queue, agents: (queue.agents ?? []).map(toRow) },
-    validate: ({ agents }) => ({ agents: skillsError(agents) }),
+    validate: (values) => ({
+      agents: skillsError(values.agents),
+      ring: rangeError(values.ring, "1s", "10m"),
+      wrap_up: rangeError(values.wrap_up, "0s", "1h"),
+      answer_within: rangeError(values.answer_within, "1s", "1h"),
+      announce: rangeError(values.announce, "10s", "1h"),
+      longest_wait: rangeError(values.longest_wait, "1s", "10h"),
+    }),
     toBody: (values) => ({ ...values, agents: values.agents.map(fromRow) }),
   });
   return (

@@ -3,6 +3,7 @@
 import { ApiError, type Schemas, api, apiUrl, errorText, fetchAll, isNotFound, useAll, useTenant } from "../../api";
 import { toast } from "../../kit";
 import { digitsError, nameError, toNumber } from "../names";
+import { explainInUse } from "../refusal";
 import { type Destination, isDid, isSame } from "./destination";
 
 export const NUMBER = "/v1/tenants/{tenant}/numbers/{key}";
@@ -62,6 +63,6 @@ export async function deleteWithNumbers(tenant: string, to: Destination, remove:
     await remove();
   } catch (error) {
     for (const key of numbers) await api.put(NUMBER, { path: { tenant, key }, body: { to } });
-    throw error;
+    explainInUse(error);
   }
 }

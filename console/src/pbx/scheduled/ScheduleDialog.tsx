@@ -1,7 +1,8 @@
 import { api, randomHex, useTenant } from "../../api";
 import { FieldRow, FormDialog, PickerField, SelectField, TextField, useForm } from "../../kit";
 import { toOptions } from "../fields";
-import { phoneNumberError } from "../names";
+import { phoneNumberError, toNumber } from "../names";
+import { useExtensionNames } from "../useExtensionLabel";
 import { PURPOSES, SCHEDULED_CALL, type ScheduledCall, fromValues, toValues } from "./scheduledCall";
 
 const TARGETS = {
@@ -24,6 +25,7 @@ const TARGETS = {
 
 export function ScheduleDialog({ call, onClose }: { call: ScheduledCall; onClose: () => void }) {
   const tenant = useTenant();
+  const extensions = useExtensionNames();
   const initial = toValues(call);
   const form = useForm({
     initial,
@@ -31,7 +33,7 @@ export function ScheduleDialog({ call, onClose }: { call: ScheduledCall; onClose
     validate: ({ calls, at, by }) => ({
       calls: phoneNumberError(calls),
       at: at !== initial.at && new Date(at ?? "").getTime() < Date.now() && "Choose a time in the future.",
-      by: !by && Boolean(calls?.trim().startsWith("+")) && "Choose the extension that pays for the call.",
+      by: !by && extensions?.has(toNumber(calls)) === false && "Choose the extension that pays for the call.",
     }),
     onSubmit: (values) =>
       api.put(SCHEDULED_CALL, { path: { tenant, id: call.id ?? `call-${randomHex(8)}` }, body: fromValues(values) }),

@@ -57,8 +57,7 @@ export default function ScheduledList() {
         empty={{
           icon: CalendarClock,
           title: "No calls are scheduled",
-          description:
-            "A scheduled call rings a number at a set time, and connects it on answer.",
+          description: "A scheduled call rings a number at a set time, and connects it on answer.",
         }}
       />
       {edited && <ScheduleDialog call={edited} onClose={() => setEdited(undefined)} />}

@@ -6,7 +6,7 @@ export type User = Schemas["User"];
 export const USER = "/v1/tenants/{tenant}/users/{key}";
 
 export const ROLES: [Role, string][] = [
-  ["user", "Makes calls in the browser, and sees the own calls and voicemail."],
+  ["user", "Uses the browser phone, with call history and voicemail."],
   ["supervisor", "Also sees all calls and the wallboard, and monitors agents."],
   ["tenant_admin", "Also manages extensions, numbers, call flows, phones and users."],
 ];
