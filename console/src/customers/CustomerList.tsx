@@ -132,8 +132,22 @@ const Blocks = () => (
 );
 
 export default function CustomerList() {
+  const { role, tenant } = useSession();
+  const ownAccount = role === "reseller" && tenant && (
+    <Button component={Link} href={tenantPath(tenant)} variant="default">
+      Your own account
+    </Button>
+  );
   return (
-    <Page title="Customers" actions={newCustomer}>
+    <Page
+      title="Customers"
+      actions={
+        <>
+          {ownAccount}
+          {newCustomer}
+        </>
+      }
+    >
       <PageTabs
         tabs={[
           { value: "all", label: "All customers", content: <Customers /> },

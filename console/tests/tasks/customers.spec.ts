@@ -1,3 +1,4 @@
+import { readFile } from "node:fs/promises";
 import type { Locator, Page } from "@playwright/test";
 import { type Schemas, TANDEM_URL, choose, expect, test, unique } from "../fixtures";
 import { api } from "../support/cluster.ts";
@@ -168,4 +169,14 @@ test("an administrator creates, uses and revokes an API token", async ({ page, m
   await page.getByRole("dialog").getByRole("button", { name: "Revoke" }).click();
   await expect(page.getByText("No API tokens yet")).toBeVisible();
   expect(await read()).toBe(401);
+});
+
+test("an operator downloads an invoice", async ({ page, logIn }) => {
+  const [invoice] = (await api.get<Schemas["List_InvoiceView"]>("/v1/invoices?limit=1")).items;
+  test.skip(!invoice, "An invoice needs a month that has ended, which only a cluster with the sample data has.");
+  await logIn("operator", { path: `/t/${invoice?.tenant}` });
+  await page.getByRole("tab", { name: "Invoices" }).click();
+  const download = page.waitForEvent("download");
+  await page.getByRole("row", { name: invoice?.number }).getByRole("button", { name: "Download PDF" }).click();
+  expect(await readFile(await (await download).path(), "latin1")).toMatch(/^%PDF-/);
 });

@@ -24,6 +24,7 @@ function AddressField() {
       description="The company's name and postal address, in up to 6 lines."
       error={error}
       value={value?.join("\n") ?? ""}
+      onBlur={() => value?.includes("") && onChange(value.filter(Boolean))}
       onChange={({ currentTarget: { value: text } }) => onChange(text ? text.split("\n") : [])}
     />
   );

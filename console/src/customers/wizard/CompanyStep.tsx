@@ -1,5 +1,6 @@
 import { Select, TextInput } from "@mantine/core";
-import { useSession } from "../../api";
+import { useDebouncedValue } from "@mantine/hooks";
+import { useGet, useSession } from "../../api";
 import { FieldRow, type FormState, PickerField, Section, TextField, useField } from "../../kit";
 import { COUNTRIES } from "../countries";
 import { rulesOf } from "../fields/DialRuleFields";
@@ -18,8 +19,18 @@ function suggestedDomain(name = ""): string | undefined {
   return name ? `${name}.${parent}` : undefined;
 }
 
+/** Warns while the name is typed. The last step checks again, and a reseller sees only its own customers here. */
+function useIsTaken(typed: string, isCreated: boolean): boolean {
+  const [name] = useDebouncedValue(typed, 250);
+  const enabled = !isCreated && /^[a-z0-9-]+$/.test(name);
+  const found = useGet("/v1/tenants", { query: { filter: `name:${name}` }, enabled, live: false }).data;
+  return !isCreated && Boolean(found?.items.some((one) => one.name === typed));
+}
+
 function NameField({ form }: { form: FormState<Answers> }) {
   const { value, error, onChange } = useField<string>("name", { label: "Customer name", required: true });
+  const isCreated = form.values.created.length > 0;
+  const isTaken = useIsTaken(value ?? "", isCreated);
   const rename = (typed: string) => {
     const name = typed.toLowerCase().trimStart().replaceAll(" ", "-");
     if (form.values.domain === suggestedDomain(value)) form.set("domain", suggestedDomain(name));
@@ -31,9 +42,8 @@ function NameField({ form }: { form: FormState<Answers> }) {
       autoComplete="off"
       label="Customer name"
       description="Lower-case letters, digits and hyphens. It cannot be changed."
-      placeholder="corner-bakery"
-      disabled={form.values.created.length > 0}
-      error={error}
+      disabled={isCreated}
+      error={error ?? (isTaken && "A customer with this name exists already.")}
       value={value ?? ""}
       onChange={(event) => rename(event.currentTarget.value)}
     />
