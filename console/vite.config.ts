@@ -17,6 +17,8 @@ export default defineConfig({
   worker: { rollupOptions: { output: { entryFileNames: "failover.js" } } },
   build: {
     target: "es2022",
+    // The first browsers with light-dark(). For older ones the minifier rewrites it, and the colours are lost.
+    cssTarget: ["chrome123", "firefox120", "safari17.5"],
     // pack.mjs moves the result into dist.
     outDir: "node_modules/.cache/console",
     manifest: true,

@@ -8,7 +8,7 @@ import { pageFaults, settled } from "./support/inspect.ts";
 
 const OPERATOR = "olivia@provider.example";
 const ADMINISTRATOR = "alice@acme.example";
-const SUPERVISOR = "ben@acme.example";
+const DISPATCHER = "joy@city-cabs.example";
 const VISITOR = "you@demo.example";
 
 interface Picture {
@@ -35,7 +35,7 @@ const PICTURES: Picture[] = [
   { name: "customer", user: OPERATOR, path: "/t/acme" },
   { name: "call", user: OPERATOR, path: carrierCallPath },
   { name: "flow-editor", user: ADMINISTRATOR, path: "/t/acme/flows/main-menu" },
-  { name: "wallboard", user: SUPERVISOR, path: "/t/acme/wallboard", isDark: true },
+  { name: "wallboard", user: DISPATCHER, path: "/t/city-cabs-sample/wallboard", isDark: true },
   { name: "break-it", user: VISITOR, path: "/demo", prepare: answerCall },
 ];
 
