@@ -9,7 +9,7 @@ export function Amounts({ amounts }: { amounts: Money }) {
   const className = known.length > 1 ? classes.oneOfSeveral : undefined;
   return known.sort().map((currency) => (
     <div key={currency} className={className}>
-      {formatMoney(amounts[currency], currency)}
+      {formatMoney(amounts[currency], currency, 2)}
     </div>
   ));
 }

@@ -15,11 +15,12 @@ interface Props {
   period: Period;
 }
 
-/** A day or hour without calls has no row in the report, and is zero in the chart. */
+/** A day or hour without calls has no row in the report, and is zero in the chart unless it is yet to come. */
 function timeline({ rows, period }: Props) {
   const totals = new Map(totalsByKey(rows).map((total) => [startOf(total.key).getTime(), total]));
   const times = stepsOf(period);
-  const values = (value: (total: Totals) => number | null) => times.map((at) => value(totals.get(at) ?? sum([])));
+  const values = (value: (total: Totals) => number | null) =>
+    times.map((at) => (at > Date.now() ? null : value(totals.get(at) ?? sum([]))));
   return { times, values };
 }
 

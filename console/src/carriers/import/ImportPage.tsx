@@ -31,7 +31,7 @@ function Wizard({ name, deck }: { name: string; deck: Deck }) {
   });
   return (
     <>
-      <Stepper active={step} size="sm" allowNextStepsSelect={false} onStepClick={setStep}>
+      <Stepper active={step} size="xs" wrap={false} allowNextStepsSelect={false} onStepClick={setStep}>
         <Stepper.Step label="Upload" />
         <Stepper.Step label="Map columns" />
         <Stepper.Step label="Preview" />

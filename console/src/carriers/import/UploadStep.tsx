@@ -45,8 +45,8 @@ export function UploadStep({ job: { upload, since }, currency, onChange }: Props
       <TextInput
         type="datetime-local"
         label="Effective from"
-        description="In your time zone. If empty, the rates apply at once."
-        maw={360}
+        description="In your time zone. If empty, rates apply at once, or from their date in the sheet."
+        maw={440}
         value={since}
         onChange={(event) => onChange({ since: event.currentTarget.value })}
       />

@@ -15,7 +15,7 @@ const columns = (traffic: (trunk: Trunk) => Totals): Column<Trunk>[] => [
     cell: (trunk) => (
       <Group gap={4}>
         <RegistrationBadge trunk={trunk} />
-        <HealthBadge trunk={trunk} />
+        {(!trunk.auth?.register || trunk.accepted_percent !== null) && <HealthBadge trunk={trunk} />}
       </Group>
     ),
   },
