@@ -1,0 +1,50 @@
+import { api, useSession } from "../api";
+import { DescriptionList, Form, Page, ROLE_LABELS, SecretField, Section, formatDateTime, useForm } from "../kit";
+import { NO_PASSWORD_HINT, NewPasswordFields, checkRepeated } from "./NewPassword";
+import { SecondFactorSection } from "./SecondFactor";
+
+function PasswordSection() {
+  const form = useForm({
+    initial: { present: "", password: "", repeated: "" },
+    validate: checkRepeated,
+    onSubmit: ({ present, password }) =>
+      api.put("/v1/session/password", { body: { present: present || undefined, password } }),
+    success: "Your password is changed.",
+    // The change ends the session. This request finds that out, which brings up the login form.
+    onSuccess: () => void api.get("/v1/session").catch(() => undefined),
+  });
+  return (
+    <Section title="Password" description="Changing your password logs you out of all browsers.">
+      <Form form={form} submitLabel="Change password">
+        <SecretField
+          name="present"
+          label="Current password"
+          description={NO_PASSWORD_HINT}
+          autoComplete="current-password"
+        />
+        <NewPasswordFields />
+      </Form>
+    </Section>
+  );
+}
+
+export default function Account() {
+  const { name, email, role, phone, expires_at } = useSession();
+  return (
+    <Page title="My account" width="narrow">
+      <Section title="Profile">
+        <DescriptionList
+          items={[
+            { label: "Name", value: name },
+            { label: "E-mail address", value: email },
+            { label: "Role", value: ROLE_LABELS[role] },
+            { label: "Extension", value: phone?.extension },
+            { label: "Session ends", value: formatDateTime(expires_at) },
+          ]}
+        />
+      </Section>
+      {email && <PasswordSection />}
+      {email && <SecondFactorSection />}
+    </Page>
+  );
+}

@@ -1,0 +1,66 @@
+import { NumberInput } from "@mantine/core";
+import { type ReactNode, useState } from "react";
+
+/** The props that all inputs of the kit share. */
+export interface InputProps<Value> {
+  label: string;
+  description?: ReactNode;
+  placeholder?: string;
+  error?: string;
+  required?: boolean;
+  disabled?: boolean;
+  value: Value | null | undefined;
+  onChange: (value: Value | undefined) => void;
+}
+
+const UNITS = [
+  { value: "ms", label: "ms", ms: 1 },
+  { value: "s", label: "seconds", ms: 1_000 },
+  { value: "m", label: "minutes", ms: 60_000 },
+  { value: "h", label: "hours", ms: 3_600_000 },
+  { value: "d", label: "days", ms: 86_400_000 },
+];
+
+const unitMs = (unit?: string) => UNITS.find(({ value }) => value === unit)?.ms ?? 1;
+const parts = (text: string) => [...text.matchAll(/(\d+)(ms|[smhd])/g)];
+
+/** The milliseconds of an API duration, such as "1m30s". */
+export const durationMs = (text: string) =>
+  parts(text).reduce((sum, [, count, unit]) => sum + Number(count) * unitMs(unit), 0);
+
+/** Edits an API duration, such as "30s", as a number and a unit. */
+export function DurationInput({ value, onChange, ...props }: InputProps<string>) {
+  const [emptyUnit, setEmptyUnit] = useState("s");
+  const unit = parts(value ?? "").at(-1)?.[2] ?? emptyUnit;
+  const count = value ? durationMs(value) / unitMs(unit) : "";
+  const change = (nextCount: number | string, nextUnit: string) => {
+    setEmptyUnit(nextUnit);
+    onChange(nextCount === "" ? undefined : `${Number(nextCount)}${nextUnit}`);
+  };
+  return (
+    <NumberInput
+      {...props}
+      value={count}
+      allowDecimal={false}
+      allowNegative={false}
+      onChange={(next) => change(next, unit)}
+      rightSectionWidth={96}
+      rightSectionPointerEvents="all"
+      rightSection={
+        <select
+          className="unit-select"
+          aria-label="Unit"
+          disabled={props.disabled}
+          value={unit}
+          onChange={(event) => change(count, event.currentTarget.value)}
+        >
+          {UNITS.filter((one) => one.value !== "ms" || unit === "ms").map((one) => (
+            <option key={one.value} value={one.value}>
+              {one.label}
+            </option>
+          ))}
+        </select>
+      }
+    />
+  );
+}
