@@ -9,7 +9,7 @@ RELEASE = $(CARGO_TARGET_DIR)/release
 DEBUG = $(CARGO_TARGET_DIR)/debug
 FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
 
-.PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos fuzz bench fmt lint
+.PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos fuzz bench screenshots fmt lint
 .DEFAULT_GOAL := help
 
 help: ## this list
@@ -97,6 +97,10 @@ bench: ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into docs/inte
 	$(CARGO) build --release -p tandem-phones -p tandem-cluster -p tandem-media --features tandem-phones/bench --example etcd_commits --example commits --example failover --example storage --example sessions
 	$(CARGO) build --release -p tandem-api --example reports
 	@bench/run.sh
+
+screenshots: demo-build ## regenerate the manual's pictures from a demo with sample data
+	@deploy/install/browser.sh
+	@console/tests/screenshots.sh $(DEBUG)/tandem
 
 fmt: ## format the code
 	$(CARGO) fmt --all

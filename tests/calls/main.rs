@@ -9,6 +9,7 @@ mod calls;
 mod carriers;
 mod conferences;
 mod console;
+mod console_tasks;
 mod consultations;
 mod credit;
 mod dialects;

@@ -1,0 +1,66 @@
+//! Runs the console's Playwright tests, `console/tests/tasks/*.spec.ts`. Each file gets a cluster of its own.
+
+use crate::support::demo::Demo;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+fn console() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("console")
+}
+
+#[track_caller]
+fn run_spec(demo: &Demo, name: &str, settings: &[(&str, &str)]) {
+    let status = Command::new(console().join("node_modules/.bin/playwright"))
+        .args(["test", "--config", "tests/playwright.config.ts", &format!("tasks/{name}.spec.ts")])
+        .current_dir(console())
+        .env("TANDEM_URL", format!("http://{}:8080", demo.sip(1).ip()))
+        .env("TANDEM_TOKEN", demo.token())
+        .env("CONSOLE_TEST_OUTPUT", demo.dir.join("playwright"))
+        .envs(settings.iter().copied())
+        .status()
+        .expect("console/build.sh has installed Playwright");
+    assert!(status.success(), "{name}.spec.ts failed; its screenshots are in {}", demo.dir.display());
+}
+
+macro_rules! specs {
+    ($($test:ident: $file:literal in $start:ident,)*) => {
+        $(
+            #[test]
+            fn $test() {
+                run_spec(&Demo::$start(), $file, &[]);
+            }
+        )*
+
+        const SPECS: &[&str] = &[$($file),*];
+    };
+}
+
+specs! {
+    calls: "calls" in start,
+    carriers: "carriers" in start,
+    customers: "customers" in start_with_sample_data,
+    dashboard: "dashboard" in start,
+    desk: "desk" in start,
+    flows: "flows" in start,
+    frame: "frame" in start,
+    pages: "pages" in start,
+    pbx_settings: "pbx" in start,
+    pbx_files: "pbx-files" in start,
+    phone: "phone" in start,
+    system: "system" in start,
+}
+
+#[test]
+fn all_pages_of_all_roles_in_light_and_dark() {
+    run_spec(&Demo::start_with_sample_data(), "pages", &[("CONSOLE_FULL", "1")]);
+}
+
+#[test]
+fn every_spec_file_is_run() {
+    let files = std::fs::read_dir(console().join("tests/tasks")).expect("the folder");
+    let names = files.filter_map(|file| file.ok()?.file_name().into_string().ok());
+    let mut found: Vec<String> =
+        names.filter_map(|name| Some(name.strip_suffix(".spec.ts")?.to_owned())).collect();
+    found.sort();
+    assert_eq!(found, SPECS);
+}
