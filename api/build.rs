@@ -26,11 +26,9 @@ fn main() -> io::Result<()> {
 /// Builds a copy, because a build script must not write into its sources. Returns the copy's folder.
 fn build_console(source: &Path, copy: &Path) -> io::Result<PathBuf> {
     println!("cargo:rerun-if-changed=../console/src");
-    for name in files(source)? {
-        let to = copy.join(&name);
-        fs::create_dir_all(to.parent().unwrap_or(copy))?;
-        fs::copy(source.join(&name), to)?;
-    }
+    copy_folder(source, copy)?;
+    // The console plays the built-in prompts.
+    copy_folder(&source.join("../prompts/en"), &copy.join("../prompts/en"))?;
     fs::create_dir_all(copy.join("dist"))?;
     // With NODE_ENV=production npm leaves out the build tools.
     let build = Command::new("sh").arg(copy.join("build.sh")).env_remove("NODE_ENV").output()?;
@@ -42,6 +40,15 @@ fn build_console(source: &Path, copy: &Path) -> io::Result<PathBuf> {
         println!("cargo:warning=Node.js 20 or later was not found: this binary has no web console");
     }
     Ok(copy.to_owned())
+}
+
+fn copy_folder(source: &Path, copy: &Path) -> io::Result<()> {
+    for name in files(source)? {
+        let to = copy.join(&name);
+        fs::create_dir_all(to.parent().unwrap_or(copy))?;
+        fs::copy(source.join(&name), to)?;
+    }
+    Ok(())
 }
 
 /// Writes a Rust expression that lists the name and content of each file below `folder`.

@@ -2,7 +2,7 @@
 
 mod template;
 mod time_zone;
-mod variables;
+pub(super) mod variables;
 
 use axum::http::{Method, header};
 use axum::response::{IntoResponse, Response};

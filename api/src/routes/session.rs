@@ -332,6 +332,7 @@ fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Prob
             username: token.id.clone(),
             password: secret.clone(),
         }),
+        sip_proxies: nodes.iter().map(|node| super::provision::variables::sip_address(node)).collect(),
         nodes: nodes.into_iter().map(|node| node.api_url.clone()).collect(),
     })
 }

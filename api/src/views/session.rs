@@ -33,6 +33,10 @@ pub struct SessionView {
     /// Node URLs. The base URLs of all full nodes, with the responding node first. Each accepts SIP over WebSocket at
     /// `/sip` (RFC 7118). Example: `["https://n1.example.com:8080"]`.
     pub nodes: Vec<String>,
+    /// SIP proxies. The host and SIP port of each full node, for phones that are set up by hand.
+    /// Example: `["n1.example.com:5060"]`.
+    #[serde(default)]
+    pub sip_proxies: Vec<String>,
     /// Brand. The brand of the user's tenant, or else of its reseller. `null` if there is none.
     #[serde(default)]
     pub brand: Option<Brand>,

@@ -78,7 +78,7 @@ users:
 
 tenants:
   - name: acme
-    dial_rules: {country: "44", international: "00", national: "0"}
+    dial_rules: {country: "44", international: "00", national: "0", emergency: ["999", "112"]}
     recording: {at_once: 10, minutes_monthly: 1000, keep: 90d}
     account:
       balance: "100.00"
@@ -140,7 +140,7 @@ tenants:
     domain: city-cabs.example
     timezone: Europe/London
     currency: GBP
-    dial_rules: {country: "44", international: "00", national: "0"}
+    dial_rules: {country: "44", international: "00", national: "0", emergency: ["999", "112"]}
     account:
       balance: "150.00"
       credit_limit: "500.00"
@@ -171,7 +171,7 @@ tenants:
     domain: harbour-dental.example
     timezone: Europe/London
     currency: GBP
-    dial_rules: {country: "44", international: "00", national: "0"}
+    dial_rules: {country: "44", international: "00", national: "0", emergency: ["999", "112"]}
     account:
       balance: "40.00"
       rate_deck: retail-sample
@@ -196,7 +196,7 @@ tenants:
     domain: bright-telecom.example
     timezone: Europe/London
     currency: GBP
-    dial_rules: {country: "44", international: "00", national: "0"}
+    dial_rules: {country: "44", international: "00", national: "0", emergency: ["999", "112"]}
     account:
       balance: "200.00"
       credit_limit: "500.00"
@@ -211,7 +211,7 @@ tenants:
     timezone: Europe/London
     currency: GBP
     reseller: bright-telecom-sample
-    dial_rules: {country: "44", international: "00", national: "0"}
+    dial_rules: {country: "44", international: "00", national: "0", emergency: ["999", "112"]}
     account:
       balance: "100.00"
       credit_limit: "200.00"

@@ -7,7 +7,9 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::NAME_MAX;
-use crate::config::{Digests, KeyLayout, Kind, Reference, Resource, ResourceEnv, StatField, ValidationError};
+use crate::config::{
+    Digests, KeyLayout, Kind, LiveField, Reference, Resource, ResourceEnv, StatField, ValidationError,
+};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -87,6 +89,18 @@ impl Resource for Device {
         count: |state, tenant, mac| {
             u32::try_from(state.find::<Device>(tenant, mac).map_or(0, Device::surplus_keys))
                 .unwrap_or(u32::MAX)
+        },
+    }];
+    const LIVE_FIELDS: &'static [LiveField] = &[LiveField {
+        name: "provisioned_at",
+        description: "Provisioned. When the phone first fetched its configuration, or last fetched a new password. \
+            Null if it has never fetched it. Example: `\"2026-11-22T13:16:22.000Z\"`.",
+        value: |state, tenant, mac| {
+            state
+                .find::<Device>(tenant, mac)
+                .and_then(|device| device.fetched)
+                .map(ClusterTime::rfc3339)
+                .into()
         },
     }];
 

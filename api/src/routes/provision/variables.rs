@@ -113,6 +113,11 @@ fn server(node: &NodeRecord) -> Server<'_> {
     Server { host, port, address }
 }
 
+/// The host and port at which phones reach a node.
+pub(crate) fn sip_address(node: &NodeRecord) -> String {
+    server(node).address
+}
+
 /// The full nodes, alternating between sites, so that a phone's backup server is in another site. The MAC address
 /// rotates the list, which spreads phones over the nodes.
 fn nodes_for<'a>(view: &'a State, mac: &str) -> Vec<&'a NodeRecord> {

@@ -14,7 +14,7 @@ export function RegistrationBadge({ trunk }: { trunk: Trunk }) {
 
 export function HealthBadge({ trunk }: { trunk: Trunk }) {
   if (trunk.demoted) return <StatusBadge tone="bad">Demoted</StatusBadge>;
-  if (typeof trunk.accepted_percent !== "number") return <StatusBadge>Not measured</StatusBadge>;
+  if (typeof trunk.accepted_percent !== "number") return <StatusBadge>No recent calls</StatusBadge>;
   if (trunk.accepted_percent < 50) return <StatusBadge tone="warning">Refusing calls</StatusBadge>;
   return <StatusBadge tone="good">Healthy</StatusBadge>;
 }

@@ -49,7 +49,7 @@ function saveCredentials({ tenant, domain, phones }: Provisioned) {
 
 function Credentials(result: Provisioned) {
   const { tenant, domain, phones } = result;
-  const hosts = new Set(useSession().nodes.map((node) => new URL(node).hostname));
+  const hosts = new Set(useSession().sip_proxies);
   return (
     <Section
       title="SIP credentials"

@@ -1,6 +1,6 @@
-import { Alert } from "@mantine/core";
+import { Alert, Text } from "@mantine/core";
 import { type Schemas, api, randomHex, useTenant } from "../../api";
-import { ConfirmButton, Section } from "../../kit";
+import { ConfirmButton, Section, formatRelative } from "../../kit";
 import { LinkCreator } from "../LinkCreator";
 import { DEVICE, VENDORS } from "./models";
 
@@ -25,6 +25,11 @@ export function Provisioning({ phone }: { phone: Schemas["Device"] }) {
       description="A new or reset phone needs this URL once. It then fetches changes by itself."
       actions={renew}
     >
+      <Text size="sm">
+        {typeof phone.provisioned_at === "string"
+          ? `The phone was provisioned ${formatRelative(phone.provisioned_at)}.`
+          : "The phone has not fetched its configuration yet."}
+      </Text>
       {!vendor && (
         <Alert color="yellow">
           Phones of this vendor cannot be provisioned. Enter the extension's SIP settings by hand.
