@@ -4,6 +4,7 @@
 //! published document has these parts under their own keys, and a test fails if a field lacks one.
 
 mod corrections;
+mod export;
 mod fields;
 mod operations;
 
@@ -28,6 +29,7 @@ static PUBLISHED: LazyLock<Value> = LazyLock::new(|| {
     crate::lists::routes::document(&mut document);
     fields::annotate(&mut document);
     corrections::apply(&mut document);
+    export::describe(&mut document);
     operations::annotate(&mut document);
     document
 });

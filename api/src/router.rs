@@ -166,7 +166,7 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
 ///
 /// Returns this description of the API. No token is required.
 #[utoipa::path(get, path = "/v1/openapi.json", tag = "health", security(()),
-    responses((status = 200, description = "The OpenAPI 3.1 document", content_type = "application/json")))]
+    responses((status = 200, description = "The OpenAPI 3.1 document", body = Object)))]
 async fn document() -> Response {
     axum::Json(crate::openapi::published()).into_response()
 }

@@ -132,6 +132,14 @@ pub(super) fn types() -> Page {
     page.text("These are the JSON bodies of the [HTTP API](api.md), in alphabetical order.");
     for name in schemas.names().filter(|name| !name.starts_with("List_")) {
         page.heading(2, name);
+        if let Some(original) = name.strip_prefix("Exported") {
+            page.text(&format!(
+                "{} See [{original}]({}).",
+                text(schemas.get(name), "description"),
+                on_this_page(original)
+            ));
+            continue;
+        }
         if name != "ConfigFile" && !configuration.contains(&name) {
             schemas.write(&mut page, schemas.get(name), &on_this_page);
             continue;

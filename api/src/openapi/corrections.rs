@@ -7,7 +7,42 @@ const ANY_FILE: &str = "application/octet-stream";
 /// The media types of responses that are not text.
 const BINARY: [&str; 3] = [ANY_FILE, "application/pdf", "audio/wav"];
 
+/// The key field of each resource. If a body omits the key, the path gives it.
+const KEYS: [(&str, &str); 18] = [
+    ("Appointment", "id"),
+    ("Callflow", "name"),
+    ("CdrFeed", "name"),
+    ("Device", "mac"),
+    ("ExchangeRate", "name"),
+    ("Extension", "number"),
+    ("InnerNetwork", "network"),
+    ("Issuer", "name"),
+    ("MailRelay", "name"),
+    ("Number", "number"),
+    ("Plan", "name"),
+    ("Queue", "name"),
+    ("RateDeck", "name"),
+    ("Room", "name"),
+    ("SpendCap", "currency"),
+    ("Tenant", "name"),
+    ("Trunk", "name"),
+    ("User", "email"),
+];
+
+/// The further media types of GET operations. They are added last, because generators parse only the first one.
+const FURTHER_MEDIA_TYPES: [(&str, &str); 5] = [
+    ("/provision/{secret}/{file}", "application/xml"),
+    ("/v1/tenants/{tenant}/agents/figures", "text/csv"),
+    ("/v1/tenants/{tenant}/messages/{id}/sound", "application/pdf"),
+    ("/v1/tenants/{tenant}/objects/{name}", "application/pdf"),
+    ("/v1/tenants/{tenant}/queues/{queue}/figures", "text/csv"),
+];
+
 pub(super) fn apply(document: &mut Value) {
+    // A generated client sends defaults, and an empty key differs from the path.
+    for (schema, key) in KEYS {
+        remove(document, &format!("{schema}/properties/{key}"), "default");
+    }
     if let Some(Value::Object(schemas)) = document.pointer_mut("/components/schemas") {
         flatten_tenant_file(schemas);
         name_setting(schemas, "forward", "SettingForward");
@@ -15,12 +50,21 @@ pub(super) fn apply(document: &mut Value) {
     }
     // The default is the stored zero, which is not a time.
     remove(document, "Appointment/properties/at", "default");
-    remove(document, "List_Appointment/properties/items/items/properties/at", "default");
     // `GET /v1/config` returns these.
     remove(document, "Extension/properties/password_digest", "writeOnly");
     remove(document, "User/properties/password_hash", "writeOnly");
     let Some(Value::Object(paths)) = document.get_mut("paths") else { return };
     paths.values_mut().filter_map(Value::as_object_mut).flat_map(Map::values_mut).for_each(describe_files);
+    for (path, media_type) in FURTHER_MEDIA_TYPES {
+        add_media_type(paths, path, media_type);
+    }
+}
+
+fn add_media_type(paths: &mut Map<String, Value>, path: &str, media_type: &str) {
+    let content = paths.get_mut(path).and_then(|item| item.pointer_mut("/get/responses/200/content"));
+    let Some(Value::Object(content)) = content else { return };
+    let body = if BINARY.contains(&media_type) { binary() } else { json!({"schema": {"type": "string"}}) };
+    content.insert(media_type.to_owned(), body);
 }
 
 fn remove(document: &mut Value, schema: &str, keyword: &str) {
@@ -89,6 +133,14 @@ mod tests {
     }
 
     #[test]
+    fn no_key_has_a_default() {
+        for (schema, key) in KEYS {
+            let field = &published()["components"]["schemas"][schema]["properties"][key];
+            assert!(field.is_object() && field.get("default").is_none(), "{schema}.{key}");
+        }
+    }
+
+    #[test]
     fn the_schemas_allow_what_an_export_contains() {
         let schemas = &published()["components"]["schemas"];
         for field in ["domain", "extensions"] {
@@ -102,11 +154,7 @@ mod tests {
     #[test]
     fn the_schemas_avoid_what_the_python_generator_rejects() {
         let schemas = &published()["components"]["schemas"];
-        for appointment in
-            [&schemas["Appointment"], &schemas["List_Appointment"]["properties"]["items"]["items"]]
-        {
-            assert_eq!(appointment["properties"]["at"].get("default"), None);
-        }
+        assert_eq!(schemas["Appointment"]["properties"]["at"].get("default"), None);
         assert_eq!(schemas["SettingForward"]["required"], json!(["when", "to"]));
         assert_eq!(schemas["SettingSpeedDial"]["required"], json!(["key", "to"]));
     }

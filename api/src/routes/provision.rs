@@ -29,7 +29,7 @@ const PASSWORD_GRACE_MS: u64 = 60_000;
 /// phone's configuration. An unknown phone or a wrong secret gets 404.
 #[utoipa::path(get, path = "/provision/{secret}/{file}", tag = "devices", security(()),
     params(("secret" = String, Path), ("file" = String, Path)),
-    responses((status = 200, description = "The configuration file", content_type = "text/plain")))]
+    responses((status = 200, description = "The configuration file", body = String, content_type = "text/plain")))]
 pub(crate) async fn settings(
     api: Shared,
     method: Method,

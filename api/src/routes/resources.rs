@@ -96,10 +96,10 @@ macro_rules! paths {
 
         /// The read-only fields of each resource type, by schema name: counters and live state.
         pub(crate) fn read_only_fields() -> impl Iterator<Item = (String, &'static [StatField], &'static [LiveField])> {
-            let tenant = (<Tenant as utoipa::ToSchema>::name().into_owned(), Tenant::STATS, Tenant::LIVE_FIELDS);
-            let trunk = (<Trunk as utoipa::ToSchema>::name().into_owned(), Trunk::STATS, Trunk::LIVE_FIELDS);
-            [tenant, trunk, $((<$type as utoipa::ToSchema>::name().into_owned(), $type::STATS,
-                $type::LIVE_FIELDS)),*].into_iter()
+            fn of<T: Resource + utoipa::ToSchema>() -> (String, &'static [StatField], &'static [LiveField]) {
+                (<T as utoipa::ToSchema>::name().into_owned(), T::STATS, T::LIVE_FIELDS)
+            }
+            [of::<Tenant>(), of::<Trunk>(), of::<ScheduledCall>(), $(of::<$type>()),*].into_iter()
         }
     };
 }

@@ -282,7 +282,8 @@ fn is_same_identity(one: &Token, other: &Token) -> bool {
 
 /// Get the current session
 ///
-/// Returns the session of the cookie or bearer token. The console uses it to resume after a page reload.
+/// Returns the session of the cookie or bearer token. The console uses it to resume after a page reload. An API token
+/// is not a session, and gets 401.
 #[utoipa::path(get, path = "/v1/session", tag = "session", responses((status = 200, body = SessionView)))]
 pub(crate) async fn show(
     api: Shared,
