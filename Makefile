@@ -78,6 +78,7 @@ chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEE
 	@deploy/install/chaos.sh
 	@deploy/install/firefox.sh
 	@deploy/install/linphone.sh
+	@deploy/install/openapi.sh
 	@deploy/install/deb.sh
 	@deploy/install/machine.sh
 	@console/build.sh

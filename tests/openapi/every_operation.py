@@ -1,0 +1,59 @@
+"""Calls every operation of the API through the generated client, on a demo cluster with sample data.
+
+Usage: every_operation.py URL TOKEN DOCUMENT
+"""
+
+import sys
+import traceback
+from pathlib import Path
+
+import calls
+import logins
+import nodes
+import resources
+from client import Api
+
+# The scenarios that read the sample data come before those that change it.
+SCENARIOS = [
+    resources.lists,
+    resources.reports,
+    resources.csv_files,
+    resources.configuration,
+    resources.examples,
+    resources.rate_import,
+    resources.billing,
+    resources.desk_phones,
+    logins.tokens,
+    logins.tenant_user,
+    logins.provider_user,
+    calls.call_handling,
+    calls.live_call,
+    calls.conference,
+    calls.scheduled_call,
+    calls.prompts,
+    calls.voicemail,
+    calls.recordings,
+    nodes.event_streams,
+    nodes.websocket,
+    nodes.absent_targets,
+    nodes.maintenance,
+]
+
+
+def main(url: str, token: str, document: str) -> int:
+    api = Api(url, token, Path(document))
+    for scenario in SCENARIOS:
+        try:
+            scenario(api)
+        except Exception:  # noqa: BLE001 - the other scenarios still run
+            api.failures.append(f"{scenario.__name__}: {traceback.format_exc()}")
+    if missing := sorted(api.operations.keys() - api.called):
+        api.failures.append(f"no scenario called {', '.join(missing)}")
+    for failure in api.failures:
+        print(f"FAILED {failure}")
+    print(f"generated client: {len(api.called)} of {len(api.operations)} operations, {len(api.failures)} failures")
+    return 1 if api.failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

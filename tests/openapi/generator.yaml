@@ -1,0 +1,2 @@
+# The default hooks only format the generated code.
+post_hooks: []

@@ -1,0 +1,56 @@
+"""Scenarios for the cluster, and for the three operations whose responses do not end."""
+
+import json
+
+from client import Api, eventually
+from resources import TENANT
+from tandem_client.models import EventView
+
+
+def event_streams(api: Api) -> None:
+    """Special case: a generated function waits for the end of the body, so this one only builds the request."""
+    for operation, path in [("get_events", []), ("get_tenants_tenant_events", [TENANT])]:
+        with api.client.get_httpx_client().stream(**api.module(operation)._get_kwargs(*path)) as response:
+            assert (response.status_code, response.headers["content-type"]) == (200, "text/event-stream")
+            api.call(
+                "put_tenants_tenant_extensions_key",
+                TENANT,
+                "110",
+                body={"name": operation, "password": "plum-kettle-47"},
+            )
+            data = next(line for line in response.iter_lines() if line.startswith("data:"))
+            EventView.from_dict(json.loads(data.removeprefix("data:")))
+        api.called.add(operation)
+
+
+def websocket(api: Api) -> None:
+    """Special case: the generated client cannot speak WebSocket, so this one ends after the handshake."""
+    headers = {
+        "Connection": "Upgrade",
+        "Upgrade": "websocket",
+        "Sec-WebSocket-Version": "13",
+        "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==",
+        "Sec-WebSocket-Protocol": "sip",
+    }
+    with api.client.get_httpx_client().stream(**api.module("get_sip")._get_kwargs(), headers=headers) as response:
+        assert (response.status_code, response.headers["sec-websocket-protocol"]) == (101, "sip")
+    api.called.add("get_sip")
+
+
+def absent_targets(api: Api) -> None:
+    """The demo has no dead node, banned host or blocked extension, so these operations must return a problem."""
+    api.call("delete_cluster_nodes_node", "n9", refused=404)
+    api.call("delete_bans_address", "198.51.100.7", refused=404)
+    api.call("delete_tenants_tenant_blocks_extension", TENANT, "101", refused=404)
+
+
+def maintenance(api: Api) -> None:
+    assert api.call("post_cluster_backup", body=api.example("Backup")).payload.read()
+    api.call("post_cluster_salvage", body={"cdrs": []})
+    api.call("post_cluster_invite", body=api.example("Invitation", "node"))
+    api.call("post_cluster_nodes_node_promote", "n3")
+    api.call("post_cluster_nodes_node_drain", "n3", reason="kernel upgrade")
+    api.call("post_cluster_nodes_node_undrain", "n3")
+    api.call("post_cluster_key")
+    api.call("post_cluster_nodes_node_lead", "n1")
+    eventually("n1 to lead", lambda: api.call("get_cluster").get("leader") == "n1")

@@ -1,0 +1,110 @@
+"""Scenarios for lists, configuration and billing."""
+
+import datetime
+
+from client import Api, Json
+
+TENANT = "acme"
+
+
+def lists(api: Api) -> None:
+    """Calls each GET operation that needs no input except the tenant."""
+    streams = {"get_events", "get_tenants_tenant_events", "get_sip"}
+    need_input = {"get_session", "get_sip_trace", "get_search", "get_tenants_tenant_explain"}
+    for name, operation in api.operations.items():
+        path = operation["path"]
+        if name.startswith("get_") and name not in streams | need_input and "{" not in path.replace("{tenant}", ""):
+            api.call(name, *([TENANT] if "{tenant}" in path else []))
+
+
+def reports(api: Api) -> None:
+    assert api.items("get_search", q="acme")
+    assert api.call("get_tenants", q="acme", sort="-name")["total"] == 1
+    assert api.items("get_reports_traffic", timezone="Europe/London")
+    api.call("get_tenants_tenant_explain", TENANT, from_="101", to="+442079460000")
+    api.call("get_tenants_tenant_queues_queue_figures", TENANT, "support")
+
+
+def csv_files(api: Api) -> None:
+    assert TENANT in api.csv("get_tenants")
+    assert api.csv("get_tenants_tenant_cdrs", TENANT)
+    assert api.csv("get_tenants_tenant_agents_figures", TENANT)
+    assert api.csv("get_tenants_tenant_queues_queue_figures", TENANT, "support")
+
+
+def configuration(api: Api) -> None:
+    exported = api.call("get_config", with_secrets=True)
+    assert api.call("post_config", body=exported, dry_run=True)["changes"] == []
+
+
+def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
+    """Returns each resource's operation suffix, path and body, in an order that satisfies their references."""
+    example = api.example
+    flow = example("Callflow", "name")
+    user = example("User", "email tenant password_hash totp queues")
+    tenant = "example"
+    return [
+        ("rate_decks_key", ("carrier-a",), example("RateDeck", "name markup")),
+        ("rate_decks_key", ("retail-gbp",), example("RateDeck", "name rates")),
+        ("trunks_key", ("carrier-a",), example("Trunk", "name srtp", auth=example("Login"))),
+        ("cdr_feeds_key", ("billing",), example("CdrFeed", "name")),
+        ("exchange_rates_key", ("USD-EUR",), example("ExchangeRate", "name")),
+        ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network")),
+        ("issuers_key", ("tandem-ltd",), example("Issuer", "name")),
+        ("mail_relays_key", ("main",), example("MailRelay", "name", auth=example("Login", "register"))),
+        ("plans_key", ("basic",), example("Plan", "name")),
+        ("spend_caps_key", ("GBP",), example("SpendCap", "currency")),
+        ("users_key", ("bob@example.com",), {"name": "Bob", "role": "operator"}),
+        ("tenants_tenant", (tenant,), example("Tenant", "name reseller")),
+        ("tenants_tenant_extensions_key", (tenant, "102"), {"password": "plum-kettle-47"}),
+        ("tenants_tenant_extensions_key", (tenant, "103"), {"password": "plum-kettle-47"}),
+        ("tenants_tenant_extensions_key", (tenant, "101"), example("Extension", "number password_digest pbx guest")),
+        ("tenants_tenant_queues_key", (tenant, "support"), example("Queue", "name music")),
+        ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name")),
+        ("tenants_tenant_flows_key", (tenant, "front-desk"), flow),
+        ("tenants_tenant_numbers_key", (tenant, "+442079460100"), example("Number", "number")),
+        ("tenants_tenant_devices_key", (tenant, "00:15:65:aa:bb:cc"), example("Device", "mac")),
+        ("tenants_tenant_users_key", (tenant, "ann@example.com"), user),
+    ]
+
+
+def examples(api: Api) -> None:
+    """Creates, reads, lists and deletes each kind of resource."""
+    created = example_resources(api)
+    for name, path, body in created:
+        api.call(f"put_{name}", *path, body=body)
+    for name, path, _ in created:
+        api.call(f"get_{name}", *path)
+        assert api.items(f"get_{name.rsplit('_', 1)[0]}", *path[:-1]), name
+    configuration(api)
+    for name, path, _ in reversed(created):
+        api.call(f"delete_{name}", *path)
+
+
+def rate_import(api: Api) -> None:
+    deck = "imported"
+    api.call("put_rate_decks_key", deck, body={"currency": "GBP"})
+    api.call("post_rate_decks_key_versions", deck, body=b"prefix,per_minute\n4420,0.012\n")
+    assert [rate["prefix"] for rate in api.items("get_rate_decks_key_rates", deck)] == ["+4420"]
+    [version] = api.items("get_rate_decks_key_versions", deck)
+    api.call("delete_rate_decks_key_versions_version", deck, version["id"])
+    api.call("delete_rate_decks_key", deck)
+
+
+def billing(api: Api) -> None:
+    number = api.items("get_tenants_tenant_invoices", TENANT)[0]["number"]
+    api.call("get_tenants_tenant_invoices_number", TENANT, number)
+    assert api.call("get_tenants_tenant_invoices_number_pdf", TENANT, number).payload.read(4) == b"%PDF"
+    api.call("post_tenants_tenant_ledger", TENANT, body=api.example("EntryBody", "cdr"))
+    since = datetime.datetime.now(datetime.UTC) - datetime.timedelta(days=3)
+    api.call("post_tenants_tenant_rerate", TENANT, body=api.example("RerateBody", "until", since=since.isoformat()))
+    api.call("put_tenants_tenant_brand", TENANT, body=api.example("Brand"))
+
+
+def desk_phones(api: Api) -> None:
+    rows = b"mac,extension\n00:15:65:aa:bb:01,104\n"
+    api.call("post_tenants_tenant_devices", TENANT, body=rows, vendor="yealink", model="t54w")
+    token = api.call("post_tokens", body={"device": "00:15:65:aa:bb:01"})["token"]
+    assert "104" in api.call("get_provision_secret_file", token, "001565aabb01.cfg")
+    token = api.call("post_tokens", body={"device": "00:00:5e:00:53:02"})["token"]
+    assert "<?xml" in api.call("get_provision_secret_file", token, "snomD785-00005E005302.htm")
