@@ -48,7 +48,9 @@ test("provisions a Yealink with its keys", async ({ page, request, makeTenant, l
 
   await click(page, "Create provisioning URL");
   const url = await page.getByRole("textbox", { name: "Provisioning URL" }).inputValue();
+  await expect(page.getByText("The phone has not fetched its configuration yet.")).toBeVisible();
   const file = await (await request.get(`${url}${mac}.cfg`)).text();
+  await expect(page.getByText("The phone was provisioned")).toBeVisible();
   expect(file).toContain("account.1.user_name = 101");
   expect(file.match(/linekey\.[234]\.value = .*/g)).toEqual([
     "linekey.2.value = 102",
