@@ -10,5 +10,7 @@ fi
 changed() { find src public ./*.json ./*.ts ./*.mjs index.html build.sh -newer dist/app.js.br; }
 [ -e dist/app.js.br ] && [ -z "$(changed)" ] && exit 0
 echo "console: building"
-[ -d node_modules ] && [ node_modules -nt package-lock.json ] || npm ci --no-audit --no-fund --loglevel=error
+if [ ! -d node_modules ] || [ -n "$(find package-lock.json -newer node_modules)" ]; then
+    npm ci --no-audit --no-fund --loglevel=error
+fi
 npm run --silent build

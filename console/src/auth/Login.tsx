@@ -20,7 +20,9 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
   });
   const back = <TextButton onClick={onBack}>Back to login</TextButton>;
   if (sentTo) {
-    const description = `If ${sentTo} has an account, a link to set a new password is on its way. If no e-mail arrives, ask your administrator for a link.`;
+    const description =
+      `If ${sentTo} has an account, a link to set a new password is on its way. ` +
+      "If no e-mail arrives, ask your administrator for a link.";
     return (
       <AuthCard title="Check your e-mail" description={description}>
         {back}

@@ -29,7 +29,7 @@ function Introduction({ document: { info } }: { document: OpenApi }) {
     <Page title="API reference" description={`Version ${info.version}`} width="narrow" actions={download}>
       <Markdown text={info.description} />
       <Section title="Authentication">
-        <Markdown text="Create a token on the console's **API tokens** page, and send it to any node as a bearer token." />
+        <Markdown text="Create a token under **API tokens** in the console, and send it as a bearer token." />
         <Sample
           title="Example request"
           text={`curl ${location.origin}/v1/tenants \\\n  -H "Authorization: Bearer $TANDEM_TOKEN"`}
