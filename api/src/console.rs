@@ -85,6 +85,7 @@ fn file_response(name: &str, plain: &File, headers: &HeaderMap) -> Response {
         Some("js") => "text/javascript; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
         Some("svg") => "image/svg+xml",
+        Some("wav") => "audio/wav",
         _ => "application/octet-stream",
     };
     let about = [(header::CONTENT_TYPE, kind), (header::VARY, "accept-encoding")];

@@ -80,6 +80,8 @@ test("an administrator follows a refused call to its fraud block, and lifts it",
   const deck = unique("retail");
   await api.put(`/v1/rate-decks/${deck}`, { currency: "USD", rates: [{ prefix: "+44", per_minute: "0.01" }] });
   const tenant = await makeTenant({ account: { balance: "10", rate_deck: deck } });
+  // A number that no trunk takes is unknown, not barred. No call reaches this trunk.
+  await api.put(`/v1/trunks/${unique("carrier")}`, { proxy: "sip:127.0.0.1:9", prefixes: ["+44909", "+4420794600"] });
   const blocks = async () => (await api.get<Schemas["List_BlockView"]>(`/v1/tenants/${tenant}/blocks`)).items;
   // Ten attempts in a minute to a barred number block the extension.
   await expect.poll(() => dial(tenant, "101", "+449098790000").then(blocks), { intervals: [0] }).toHaveLength(1);

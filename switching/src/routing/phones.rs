@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::net::SocketAddr;
 
+use tandem_sip::uri::Uri;
 use tandem_state::config::Extension;
 use tandem_state::{Binding, BindingKey, Flow, State, TenantId};
 
@@ -123,12 +124,17 @@ pub fn signalling_paths(
     let own = Some(phone.flow.clone()).filter(lasts);
     let bound =
         || state.ringing_extensions(tenant, phone.number).flat_map(|desk| state.bindings_of(tenant, desk));
-    let instances: Vec<&str> = bound()
-        .filter(|binding| binding.spec.contact == phone.contact)
-        .filter_map(|binding| instance_of(&binding.spec.key))
-        .collect();
+    // In a dialog, a phone adds parameters such as `ob` (RFC 5626) to the Contact that it has registered.
+    let contact = Uri::parse(phone.contact).ok();
+    let has_contact = |binding: &&Binding| {
+        let is_same_uri =
+            |contact: &Uri<'_>| Uri::parse(&binding.spec.contact).is_ok_and(|own| own.is_same(contact));
+        binding.spec.contact == phone.contact || contact.as_ref().is_some_and(is_same_uri)
+    };
+    let instances: Vec<&str> =
+        bound().filter(has_contact).filter_map(|binding| instance_of(&binding.spec.key)).collect();
     let is_same = |binding: &&Binding| {
-        binding.spec.contact == phone.contact
+        has_contact(binding)
             || instance_of(&binding.spec.key).is_some_and(|instance| instances.contains(&instance))
     };
     let registered = bound().filter(is_same).map(|binding| binding.spec.flow.clone());
@@ -246,6 +252,22 @@ mod tests {
         let flows: Vec<Flow> =
             signalling_paths.into_iter().map(|signalling_path| signalling_path.flow).collect();
         assert_eq!(flows, [fixture::flow(1), fixture::flow(2)]);
+    }
+
+    #[test]
+    fn a_phone_that_has_already_registered_elsewhere_is_found_although_its_dialog_adds_ob() {
+        let mut state = fixture::state();
+        bind(&mut state, flow_of(1), "sip:a@phone.invalid;transport=ws", fixture::flow(1));
+        let lost = Flow { node: NodeId(2), ..fixture::flow(7) };
+        let flows = |contact| {
+            let phone = Phone { number: "101", contact, flow: &lost, trunk: "" };
+            signalling_paths(&state, &here(), TenantId(1), &phone)
+                .into_iter()
+                .map(|path| path.flow)
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(flows("sip:a@phone.invalid;transport=ws;ob"), [fixture::flow(1)]);
+        assert_eq!(flows("sip:b@phone.invalid;transport=ws;ob"), [], "another phone of the extension");
     }
 
     #[test]
