@@ -1,4 +1,4 @@
-//! What a reseller may do with its customers. The API checks this, because the replicated state does not know who made
+//! A reseller's rights over its customers. The API checks this, because the replicated state does not know who made
 //! a change.
 //!
 //! A reseller pays for each call of its customers by its own account. Their prices and credit are therefore its own

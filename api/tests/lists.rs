@@ -66,9 +66,9 @@ async fn every_list_takes_the_parameters_and_names_a_wrong_one() {
             assert_eq!((reply.status, &reply.body["field"]), (400, &json!(field)), "{path}?{query}");
         }
     }
-    let stranger = node.tenant_token("globex").await;
+    let other_tenant = node.tenant_token("globex").await;
     for query in ["q=Ann", "format=csv", "sort=colour"] {
-        let reply = node.request("GET", &format!("{EXTENSIONS}?{query}"), &stranger, None, &[]).await;
+        let reply = node.request("GET", &format!("{EXTENSIONS}?{query}"), &other_tenant, None, &[]).await;
         assert_eq!(reply.status, 404, "{query}: {}", reply.text);
     }
     node.stop().await;

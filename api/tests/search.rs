@@ -43,7 +43,7 @@ async fn search_finds_numbers_and_macs_as_typed_and_only_what_the_role_may_read(
     apply(&node, json!({"tenants": [acme], "trunks": [trunk]})).await;
     let (operator, admin) = (&node.operator, &node.tenant_token("acme").await);
     let user = &token(&node, json!({"tenant": "acme", "role": "user", "extension": "101"})).await;
-    let stranger = &node.tenant_token("globex").await;
+    let other_tenant = &node.tenant_token("globex").await;
 
     let all = ["extension acme 101", "extension globex 101", "user acme ann@acme.example", "trunk - annex"];
     assert_eq!(search(&node, operator, "ANN").await, all);
@@ -56,7 +56,7 @@ async fn search_finds_numbers_and_macs_as_typed_and_only_what_the_role_may_read(
     ] {
         assert_eq!(search(&node, admin, term).await, [found], "{term}");
         assert!(search(&node, user, term).await.is_empty(), "{term}");
-        assert!(search(&node, stranger, term).await.is_empty(), "{term}");
+        assert!(search(&node, other_tenant, term).await.is_empty(), "{term}");
     }
     assert_eq!(search(&node, operator, "globex").await, ["tenant globex globex"]);
     assert!(search(&node, admin, "globex").await.is_empty());

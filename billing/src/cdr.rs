@@ -85,7 +85,7 @@ pub struct CdrView {
     /// Media bytes. The RTP bytes that Tandem received and sent, including RTP headers. Example: `2097712`.
     #[serde(default)]
     pub media_bytes: u64,
-    /// Carrier cost. What the carrier charges by the trunk's rate deck. Only operators get it, and only for answered
+    /// Carrier cost. The carrier's charge by the trunk's rate deck. Only operators get it, and only for answered
     /// calls. Example: `"0.0061"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub carrier_cost: Option<String>,

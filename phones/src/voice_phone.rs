@@ -44,7 +44,7 @@ pub struct VoicePhoneHandle {
     thread: Option<JoinHandle<()>>,
 }
 
-/// What the handle asks of the phone.
+/// A request from the handle to the phone.
 enum Order {
     Call(String),
     HangUp,

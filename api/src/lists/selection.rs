@@ -21,7 +21,7 @@ struct Parameters {
     columns: String,
 }
 
-/// What the caller wants of a list.
+/// The caller's conditions, order and format for a list.
 #[derive(Debug, Default)]
 pub(super) struct Selection {
     /// In lower case. Empty matches every item.

@@ -26,7 +26,7 @@ type Report = Result<JsonResponse<List<TrafficView>>, Problem>;
 /// The most days or hours in one report.
 const PERIODS_MAX: usize = 4_000;
 
-/// What a report's rows stand for.
+/// The grouping of a report's rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum GroupBy {
@@ -41,7 +41,7 @@ enum GroupBy {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ReportQuery {
-    /// What a row stands for. Days and hours without calls have no row. The default is `day`.
+    /// The grouping of the rows. Days and hours without calls have no row. The default is `day`.
     #[param(inline)]
     by: Option<GroupBy>,
     /// Only calls that started at or after this time (RFC 3339). The default is the first call.

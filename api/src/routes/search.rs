@@ -25,7 +25,7 @@ const PER_KIND_MAX: usize = 10;
 /// Maximum length of a search term, in characters.
 const TERM_MAX: usize = 200;
 
-/// What to search for.
+/// The search text.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct SearchQuery {

@@ -19,7 +19,7 @@ pub enum SearchKind {
 /// One result of a search.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SearchResultView {
-    /// Kind. What the result is. Example: `"extension"`.
+    /// Kind. The type of the result. Example: `"extension"`.
     pub kind: SearchKind,
     /// Tenant. The tenant that the result belongs to. `null` for the provider's trunks and users. Example: `"acme"`.
     pub tenant: Option<String>,

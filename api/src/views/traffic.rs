@@ -30,10 +30,10 @@ pub struct TrafficView {
     pub minutes: f64,
     /// Media bytes. The RTP bytes that Tandem received and sent. Example: `3823560000`.
     pub media_bytes: u64,
-    /// Revenue. What the viewer's customers were charged. For an operator, that is the reseller's charge where a tenant
+    /// Revenue. The charges to the viewer's customers. For an operator, that is the reseller's charge where a tenant
     /// has a reseller. In a tenant's own report, it is what the tenant was charged. Example: `"22.23"`.
     pub revenue: String,
-    /// Carrier cost. What the carriers charge, or for a reseller what the provider charges. `null` if it is unknown, or
+    /// Carrier cost. The carriers' charges, or for a reseller the provider's. `null` if it is unknown, or
     /// in several currencies that have no exchange rate. Example: `"11.12"`.
     pub carrier_cost: Option<String>,
     /// Carrier currency. The currency of `carrier_cost`. Example: `"GBP"`.
@@ -49,7 +49,7 @@ pub struct TrafficView {
     pub currency: String,
 }
 
-/// Whose revenue and cost a report shows.
+/// The party whose revenue and cost a report shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Viewer {
     Operator,

@@ -1,4 +1,4 @@
-// What the customer pages share: rights, amounts, number classes, and what may be assigned to an account.
+// Shared by the customer pages: rights, amounts, number classes, and what may be assigned to an account.
 
 import { type Schemas, isProvider, useGet, useSession } from "../api";
 

@@ -1,4 +1,4 @@
-// What the list and the editor read from the API.
+// The API queries of the list and the editor.
 
 import { useQuery } from "@tanstack/react-query";
 import { useMemo } from "react";

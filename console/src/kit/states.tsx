@@ -1,4 +1,4 @@
-// What a page shows while it has no data.
+// A page's loading, error and empty states.
 
 import { Alert, Button, Skeleton, Stack, Text, ThemeIcon } from "@mantine/core";
 import { CircleAlert, Inbox, type LucideIcon, SearchX } from "lucide-react";

@@ -1,4 +1,4 @@
-// What other areas use of the softphone.
+// The softphone's interface to other areas.
 
 import type { AudioGap, CallPhase, CallState } from "./state";
 import { send, usePhoneState } from "./store";

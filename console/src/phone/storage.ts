@@ -1,4 +1,4 @@
-// What the softphone keeps in the browser, so that it survives a reload and passes from tab to tab.
+// The softphone's data in the browser, which survives a reload and passes from tab to tab.
 
 import type { CallState } from "./state";
 

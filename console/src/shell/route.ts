@@ -1,4 +1,4 @@
-// What an area's routes.ts exports.
+// The types of an area's routes.ts.
 
 import type { LucideIcon } from "lucide-react";
 import type { ComponentType } from "react";

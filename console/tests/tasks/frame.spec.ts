@@ -1,4 +1,4 @@
-// What all pages share: login, the tenant in the URL, search, lists, drafts, branding and the API reference.
+// The frame of all pages: login, the tenant in the URL, search, lists, drafts, branding and the API reference.
 
 import { createHmac } from "node:crypto";
 import type { Page } from "@playwright/test";

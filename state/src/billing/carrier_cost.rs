@@ -1,4 +1,4 @@
-//! What the provider pays a carrier for a call.
+//! The carrier's rate and cost for a call.
 
 use tandem_encoding::Record;
 

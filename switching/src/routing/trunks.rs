@@ -49,7 +49,7 @@ pub struct TrunkLine {
     pub(crate) called: String,
     /// The tenant's charge for this leg.
     pub(crate) charge: Option<Charge>,
-    /// What the carrier charges for this leg.
+    /// The carrier's rate for this leg.
     pub(crate) carrier_rate: Option<Box<CarrierRate>>,
     /// The allowed codecs; empty allows all.
     pub(crate) codecs: Vec<String>,

@@ -26,7 +26,7 @@ const BATCH_BYTES: usize = 128 * 1024;
 /// A query waits for a catalogue that lags by at most this many CDRs.
 const QUERY_LAG_MAX: u64 = 20_000;
 
-/// What a CDR can be looked up by.
+/// A search term of a CDR.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Term<'a> {
     Number(&'a str),

@@ -17,7 +17,7 @@ use super::sled_index::SledIndex;
 use super::{Archive, ArchiveError};
 use crate::version::read_stored;
 
-/// What traffic is grouped by.
+/// The property by which traffic is grouped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Dimension {
     /// One group for everything.
@@ -59,10 +59,10 @@ pub struct Totals {
     pub pdd_count: u64,
     #[n(6)]
     pub media_bytes: u64,
-    /// What the tenants were charged.
+    /// The tenants' charges.
     #[n(7)]
     pub charged: i64,
-    /// What the provider earned: the reseller's charge where there is one, and otherwise the tenant's.
+    /// The provider's revenue: the reseller's charge where there is one, and otherwise the tenant's.
     #[n(8)]
     pub earned: i64,
     #[n(9)]
@@ -116,7 +116,7 @@ impl Totals {
 /// Totals by group.
 pub type Traffic = BTreeMap<Group, Totals>;
 
-/// What a CDR adds to each group of a dimension.
+/// A CDR's share in each group of a dimension.
 fn contributions(cdr: &Cdr, dimension: Dimension) -> Vec<(Group, Totals)> {
     let group =
         |name: &str| Group { name: name.to_owned(), currency: cdr.currency.clone(), ..Group::default() };

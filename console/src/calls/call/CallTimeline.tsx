@@ -1,4 +1,4 @@
-// What happened in a call, in order: each attempt, the carriers that it tried, its answer and its end.
+// A call's events, in order: each attempt, the carriers that it tried, its answer and its end.
 
 import { Text, Timeline } from "@mantine/core";
 import { Section, formatDuration, formatTime } from "../../kit";

@@ -1,4 +1,4 @@
-// What an attempt cost the customer and the provider, with a refund.
+// An attempt's cost to the customer and the provider, with a refund.
 
 import { Button } from "@mantine/core";
 import { useState } from "react";

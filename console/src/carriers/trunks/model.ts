@@ -1,4 +1,4 @@
-// What the trunk form checks and sends.
+// The trunk form's validation and request body.
 
 import type { Schemas } from "../../api";
 import type { FormErrors } from "../../kit";

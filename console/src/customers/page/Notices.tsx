@@ -1,4 +1,4 @@
-// What needs attention at a customer: credit, fraud blocks and faults in its configuration.
+// A customer's notices: credit, fraud blocks and faults in its configuration.
 
 import { Alert, List } from "@mantine/core";
 import { TriangleAlert } from "lucide-react";

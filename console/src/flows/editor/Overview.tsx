@@ -1,4 +1,4 @@
-// What concerns the whole flow: its first step, its problems, and the numbers that lead to it.
+// The panel for the whole flow: its first step, its problems, and the numbers that lead to it.
 
 import { Divider, Group, Select, Text } from "@mantine/core";
 import { useMay } from "../../api";

@@ -1,4 +1,4 @@
-// What the browser keeps of a call flow: the unsaved draft, and the positions of cards that were moved by hand.
+// A call flow's data in the browser: the unsaved draft, and the positions of cards that were moved by hand.
 
 import type { Positions } from "../canvas/geometry";
 import type { Flow } from "../model/flow";

@@ -1,4 +1,4 @@
-// Starting points for a new call flow. What only the user can know, such as extensions, is left for the forms to ask.
+// Starting points for a new call flow. Values such as extensions are left for the forms to ask.
 
 import type { Flow } from "./flow";
 

@@ -1,4 +1,4 @@
-// What the pages of ring groups and business hours share, as views of call flows.
+// Shared by the pages of ring groups and business hours, as views of call flows.
 
 import { Button, TextInput } from "@mantine/core";
 import { Search, SearchX, Workflow } from "lucide-react";
