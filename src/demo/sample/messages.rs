@@ -55,12 +55,12 @@ impl Messages {
     pub(super) async fn store(&self, node: &PastNode) -> anyhow::Result<()> {
         let mut changes = Vec::new();
         for (cdr, audio) in &self.voicemails {
-            let audio = node.cluster.store_file(encode_wav(audio, Band::Narrow, 1)).await?;
-            changes.push(ConfigChange::put(TENANT, voicemail(cdr, audio)));
+            let file = node.cluster.store_file(encode_wav(audio, Band::Narrow, 1)).await?;
+            changes.push(ConfigChange::put(TENANT, voicemail(cdr, file)));
         }
         let (cdr, audio) = &self.recording;
-        let audio = node.cluster.store_file(encode_wav(audio, Band::Narrow, 2)).await?;
-        changes.push(ConfigChange::put(TENANT, recording(cdr, audio)));
+        let file = node.cluster.store_file(encode_wav(audio, Band::Narrow, 2)).await?;
+        changes.push(ConfigChange::put(TENANT, recording(cdr, file)));
         node.commit(node.principal(), Command::Configure { changes }).await
     }
 }
@@ -99,7 +99,7 @@ fn answered(
     Ok(cdr)
 }
 
-fn voicemail(cdr: &Cdr, audio: FileHash) -> VoicemailMessage {
+fn voicemail(cdr: &Cdr, file: FileHash) -> VoicemailMessage {
     VoicemailMessage {
         id: VoicemailMessage::id_of(cdr.start, cdr.call, 0),
         extension: cdr.to.number.clone(),
@@ -107,20 +107,20 @@ fn voicemail(cdr: &Cdr, audio: FileHash) -> VoicemailMessage {
         name: cdr.from.name.clone(),
         time: cdr.start,
         seconds: cdr.billed_s,
-        audio,
+        sound: file,
         call: cdr.call,
         ..VoicemailMessage::default()
     }
 }
 
-fn recording(cdr: &Cdr, audio: FileHash) -> Recording {
+fn recording(cdr: &Cdr, file: FileHash) -> Recording {
     Recording {
         id: VoicemailMessage::id_of(cdr.start, cdr.call, 0),
         call: cdr.call,
         interaction: cdr.interaction,
         start: cdr.start,
         seconds: cdr.billed_s,
-        audio,
+        sound: file,
         parties: vec![cdr.from.clone(), cdr.to.clone()],
         queue: "support".to_owned(),
     }
