@@ -13,11 +13,18 @@ use tandem_state::{State, TenantId};
 use crate::problem::Problem;
 use crate::session::Session;
 
-/// A trunk's deck is never offered, because a customer's CDRs would reveal the carrier's prices.
+/// A customer's CDRs reveal its deck's prices. A deck is therefore offered only if the reseller, one of its customers or
+/// a direct customer pays by it: never a trunk's deck, another reseller's, or one that is not in use yet.
 pub(crate) fn is_deck_offered(view: &State, seller: &Tenant, deck: &RateDeck) -> bool {
     let own = Reference { kind: Kind::RateDeck, key: deck.name.clone() };
+    let users = || view.referring_to(TenantId::PROVIDER, &own);
+    let tenants = users().filter(|by| by.kind == Kind::Tenant).filter_map(|by| view.tenant_by_name(&by.key));
+    let is_direct =
+        |tenant: &Tenant| tenant.reseller.is_empty() && view.resold_by(&tenant.name).next().is_none();
+    let is_own = |tenant: &Tenant| tenant.name == seller.name || tenant.reseller == seller.name;
     deck.currency == seller.currency
-        && view.referring_to(TenantId::PROVIDER, &own).all(|by| by.kind != Kind::Trunk)
+        && users().all(|by| by.kind != Kind::Trunk)
+        && tenants.map(|(_, tenant)| tenant).any(|tenant| is_own(tenant) || is_direct(tenant))
 }
 
 pub(crate) fn is_plan_offered(seller: &Tenant, plan: &Plan) -> bool {

@@ -41,7 +41,9 @@ async fn request_reset(node: &Node, email: &str) {
 
 async fn confirm(node: &Node, token: &str, password: &str) -> u16 {
     let body = json!({"token": token, "password": password});
-    node.send("POST", "/v1/session/password-reset/confirm", "", body).await.status
+    let reply = node.send("POST", "/v1/session/password-reset/confirm", "", body).await;
+    assert_eq!(reply.header("x-tandem-user").is_some_and(|user| user.contains('@')), reply.status == 204);
+    reply.status
 }
 
 /// The token in a link or a mail. The link must start with the node's configured URL, not with the `Host` header.

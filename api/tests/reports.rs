@@ -51,7 +51,7 @@ async fn a_search_finds_every_matching_cdr_once_and_newest_first() {
     cdrs.sort_by_key(|cdr| std::cmp::Reverse(cdr.start));
     let (acme, week) = (node.tenant_id("acme"), MONTH_START.plus_ms(7 * 24 * HOUR_MS));
     let called = cdrs[40].to.number.clone();
-    let cases: [(String, Condition<'_>); 8] = [
+    let cases: [(String, Condition<'_>); 9] = [
         ("/v1/cdrs?number=107".into(), &|cdr| cdr.from.number == "107"),
         (format!("/v1/cdrs?number={called}"), &|cdr| cdr.to.number == called),
         (format!("/v1/tenants/acme/cdrs?from=107&until={}", week.rfc3339()), &|cdr| {
@@ -67,6 +67,7 @@ async fn a_search_finds_every_matching_cdr_once_and_newest_first() {
         ("/v1/cdrs?number=102&filter=sip_code:486".into(), &|cdr| {
             cdr.from.number == "102" && cdr.cause == Cause::Busy
         }),
+        (format!("/v1/cdrs?q=00{}", &called[1..]), &|cdr| cdr.to.number == called),
         (format!("/v1/cdrs?call={}", cdrs[9].call), &|cdr| cdr.call == cdrs[9].call),
     ];
     for (path, is_match) in cases {

@@ -15,7 +15,7 @@ async fn with_rita() -> (Node, String) {
     let node = Node::with_tenants().await;
     let deck = |name: &str, currency: &str| json!({"name": name, "currency": currency, "rates": []});
     node.apply(json!({
-        "rate_decks": [deck("retail", "GBP"), deck("carrier", "GBP"), deck("euro", "EUR")],
+        "rate_decks": [deck("retail", "GBP"), deck("carrier", "GBP"), deck("euro", "EUR"), deck("unused", "GBP")],
         "plans": [{"name": "basic", "currency": "GBP"}, {"name": "basis", "currency": "EUR"}],
         "issuers": [{"name": "provider", "address": ["Provider Ltd."]}],
         "trunks": [{"name": "out", "proxy": "sip:127.0.0.1:9", "prefixes": ["+"], "rate_deck": "carrier"}],

@@ -112,12 +112,13 @@ pub(crate) struct NewPasswordBody {
 ///
 /// Sets the password, and ends all of the user's sessions, tokens and links. The user then logs in, with the second
 /// factor if there is one. An expired or used link gets 401. A refused password does not use up the link.
+/// The header `X-Tandem-User` has the user's e-mail address, percent-encoded.
 #[utoipa::path(post, path = "/v1/session/password-reset/confirm", tag = "session", security(()),
     request_body = NewPasswordBody, responses((status = 204, description = "The password is set; log in")))]
 pub(crate) async fn confirm(
     api: Shared,
     SmallJson(body): SmallJson<NewPasswordBody>,
-) -> Result<StatusCode, Problem> {
+) -> Result<(StatusCode, [(&'static str, String); 1]), Problem> {
     let view = api.consistent_view().await?;
     let (owner, link) = password_link::find(&view, &body.token).ok_or_else(link_used)?;
     let user = view.find::<User>(owner, &link.user).ok_or_else(link_used)?;
@@ -125,13 +126,21 @@ pub(crate) async fn confirm(
     // Without the former version the hash gets a new salt, so the sessions end even if the password is the same.
     user.complete(None, "", &HostEnv)?;
     let (name, principal) = (owner_name(&view, owner), Principal::Token(user.email.clone()));
+    let login = [("x-tandem-user", percent_encoded(&user.email))];
     let changes = vec![ConfigChange::remove::<Token>(name, &link.id), ConfigChange::put(name, user)];
     match api.cluster.propose(principal, None, Command::Configure { changes }).await?.outcome {
-        Ok(_) => Ok(StatusCode::NO_CONTENT),
+        Ok(_) => Ok((StatusCode::NO_CONTENT, login)),
         // A concurrent request has used the link first.
         Err(Refusal::NoSuch(_)) => Err(link_used()),
         Err(refusal) => Err(refusal.into()),
     }
+}
+
+fn percent_encoded(text: &str) -> String {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"@.-_".contains(&byte);
+    text.bytes()
+        .map(|byte| if is_plain(byte) { char::from(byte).into() } else { format!("%{byte:02X}") })
+        .collect()
 }
 
 fn link_used() -> Problem {

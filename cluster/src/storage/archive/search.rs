@@ -32,6 +32,8 @@ pub struct CdrFilter {
 const READS_MAX: usize = 20_000;
 /// The most index rows that one search looks at.
 const ROWS_MAX: usize = 500_000;
+/// Shorter numbers are extensions or parts of numbers, in which a leading zero counts.
+const PHONE_DIGITS_MIN: usize = 8;
 /// The most candidates that are taken from the index at once.
 const CHUNK_MAX: usize = 2_000;
 
@@ -65,12 +67,14 @@ impl CdrFilter {
 
 fn contains_text(cdr: &Cdr, text: &str, numbers: [&str; 2]) -> bool {
     let (text, digits) = (text.trim().to_lowercase(), plain_number(text));
+    // A phone number may be typed with its national or international prefix, which CDRs do not have.
+    let digits = if digits.len() >= PHONE_DIGITS_MIN { digits.trim_start_matches('0') } else { &digits };
     let names = [&cdr.from.name, &cdr.to.name, &cdr.from.number, &cdr.to.number, &cdr.trunk];
     // A short number would occur in many IDs by chance.
     let is_id = text.len() >= 16 && cdr.id.contains(&text);
     is_id
         || names.iter().any(|name| name.to_lowercase().contains(&text))
-        || (!digits.is_empty() && numbers.iter().any(|number| number.contains(&digits)))
+        || (!digits.is_empty() && numbers.iter().any(|number| number.contains(digits)))
 }
 
 impl Archive {
