@@ -58,7 +58,7 @@ async fn a_reseller_creates_a_customer_from_its_offers_and_sees_only_its_custome
         (offers["plans"].as_array().unwrap().len(), &offers["plans"][0]["name"]),
         (1, &json!("basic"))
     );
-    assert_eq!(node.get("/v1/offers").await.body["rate_decks"].as_array().unwrap().len(), 3);
+    assert_eq!(node.get("/v1/offers").await.body["rate_decks"].as_array().unwrap().len(), 4);
     let created = get(&node, SHOP, &rita).await.body;
     assert_eq!((&created["currency"], &created["limits"]), (&json!("GBP"), &json!({"calls": 10})));
     assert_eq!(node.send("PUT", SHOP, &rita, created).await.status, 200, "what was read can be sent back");
