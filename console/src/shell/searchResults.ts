@@ -1,7 +1,17 @@
 // Turns the server's search hits and the console's own pages into links.
 
 import { useDebouncedValue } from "@mantine/hooks";
-import { Building2, Cable, Hash, type LucideIcon, Phone, PhoneCall, Smartphone, UserRound } from "lucide-react";
+import {
+  Building2,
+  Cable,
+  Hash,
+  History,
+  type LucideIcon,
+  Phone,
+  PhoneCall,
+  Smartphone,
+  UserRound,
+} from "lucide-react";
 import { type Schemas, type Session, isProvider, useGet, useSession } from "../api";
 import { tenantPath } from "../kit/hooks";
 import { navEntries } from "./registry";
@@ -41,6 +51,17 @@ function matchingPages(session: Session, text: string, tenant?: string): SearchR
     .filter(({ label }) => text !== "" && label.toLowerCase().includes(text.toLowerCase()));
 }
 
+/** A search of the call records, if the text looks like a phone number. A provider searches all of its customers. */
+function callRecordsOf(session: Session, text: string, tenant?: string): SearchResult[] {
+  const number = text.replace("(0)", "").replace(/[\s().-]/g, "");
+  const scope = isProvider(session) ? undefined : tenant;
+  const page = navEntries(session, scope).find(({ href }) => href.endsWith("/cdrs"));
+  if (!page || !/^\+?\d{5,17}$/.test(number)) return [];
+  // Records hold E.164 numbers, which have no national or international dialling prefix.
+  const href = `${page.href}?q=${encodeURIComponent(number.replace(/^0+(?=\d{4})/, ""))}`;
+  return [{ href, icon: History, kind: "Calls", label: `Call records of ${text}`, detail: "All time" }];
+}
+
 export function useSearchResults(text: string, tenant?: string) {
   const session = useSession();
   const [q] = useDebouncedValue(text, 150);
@@ -50,6 +71,9 @@ export function useSearchResults(text: string, tenant?: string) {
     const detail = [owner, hit.detail].filter(Boolean).join(" · ");
     return { ...KINDS[hit.kind], href: hrefOf(hit, session), label: hit.label, detail };
   });
-  const results: SearchResult[] = [...matchingPages(session, text, tenant), ...hits];
-  return { results, error: query.error, isLoading: q !== text || query.isLoading };
+  const isLoading = q !== text || query.isLoading;
+  // The offer waits for the hits, so that Enter opens an exact hit first.
+  const records = isLoading ? [] : callRecordsOf(session, text, tenant);
+  const results: SearchResult[] = [...matchingPages(session, text, tenant), ...hits, ...records];
+  return { results, error: query.error, isLoading };
 }

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import type { Page } from "@playwright/test";
 import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, test, unique } from "../fixtures";
 import { placeCall, startCarrier } from "../support/sipPeers.ts";
 
@@ -9,6 +10,15 @@ const dial = (tenant: string, number: string, dialled: string) => {
   return placeCall({ node, domain: `${tenant}.example.com`, number, password: SIP_PASSWORD }, dialled);
 };
 
+const CALL_FIELDS = "direction,from,from_name,to,to_name,status,cause,sip_code,billed_s,cost,currency";
+
+async function exported(page: Page, button: string): Promise<string[][]> {
+  const download = page.waitForEvent("download");
+  await page.getByRole("button", { name: button }).click();
+  const lines = (await readFile(await (await download).path(), "utf8")).trim().split(/\r?\n/);
+  return lines.map((line) => line.split(","));
+}
+
 test("an operator finds out why a call failed", async ({ page, api, makeTenant, logIn }) => {
   const [tenant, trunk, number] = [await makeTenant(), unique("carrier"), uniqueNumber()];
   const carrier = await startCarrier("503 No circuit");
@@ -17,6 +27,17 @@ test("an operator finds out why a call failed", async ({ page, api, makeTenant, 
   expect(await dial(tenant, "101", number)).toBe(503);
   carrier.stop();
 
+  await page.keyboard.press("Control+k");
+  await page.getByRole("combobox", { name: "Search everything" }).fill(number.replace("+354", "00354 "));
+  await page.getByRole("option", { name: "Call records of 00354" }).click();
+  await expect(page.getByRole("searchbox", { name: "Search call records" })).toHaveValue(number.slice(1));
+  await expect(page.getByRole("row", { name: tenant })).toBeVisible();
+  const [header, record] = await exported(page, "Export CSV");
+  expect(header?.join()).toBe(`start,tenant,${CALL_FIELDS},trunk,carrier_cost,carrier_currency`);
+  expect(record).toEqual(expect.arrayContaining([tenant, "503"]));
+  expect((await exported(page, "Export all fields"))[0]).toContain("carriers");
+
+  await page.getByRole("searchbox", { name: "Search call records" }).clear();
   await page.getByRole("textbox", { name: "Exact number" }).fill(number);
   const row = page.getByRole("row", { name: tenant });
   await expect(row).toContainText("Unreachable");
@@ -57,13 +78,10 @@ test("an administrator exports last week's calls of one extension", async ({ pag
   await choose(page, "Extension", "101");
   await expect(rows).toHaveCount(2);
 
-  const download = page.waitForEvent("download");
-  await page.getByRole("button", { name: "Export CSV" }).click();
-  const csv = await readFile(await (await download).path(), "utf8");
-  const [header = [], ...records] = csv
-    .trim()
-    .split(/\r?\n/)
-    .map((line) => line.split(","));
+  const [header = [], ...records] = await exported(page, "Export CSV");
+  expect(header.join()).toBe(`start,${CALL_FIELDS}`);
+  const [all] = await exported(page, "Export all fields");
+  expect(all).toEqual(expect.arrayContaining([...header, "id", "mos_x100", "pdd_ms"]));
   const parties = records.map((record) => [record[header.indexOf("from")], record[header.indexOf("to")]]);
   expect(parties).toEqual([
     ["103", "101"],

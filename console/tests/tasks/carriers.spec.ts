@@ -17,9 +17,9 @@ test("an operator adds a trunk from a preset and sees it register", async ({ pag
   await logIn("operator", { path: "/trunks" });
   await page.getByRole("link", { name: "Add trunk" }).first().click();
   await page.getByRole("radio", { name: "Account with PAI" }).click();
-  await page.getByRole("textbox", { name: /^Name/ }).fill(carrier.trunk);
+  await page.getByRole("textbox", { name: /^Name/ }).fill(carrier.trunk.toUpperCase().replace("-", " "));
   await page.getByRole("textbox", { name: "SIP proxy" }).fill(carrier.proxy);
-  await page.getByRole("combobox", { name: "Outbound prefixes" }).fill("+99901");
+  await page.getByRole("combobox", { name: "Outbound prefixes" }).fill("99901");
   await page.getByRole("switch", { name: "Register with the carrier" }).check();
   await page.getByRole("button", { name: "Add trunk" }).click();
   await expect(page.getByText("These settings need a user name.")).toBeVisible();
@@ -54,7 +54,7 @@ test("an operator imports a rate sheet, browses its rates and withdraws it", asy
   const rates = page.getByRole("table", { name: "Rates" });
   await logIn("operator", { path: "/rate-decks" });
   await page.getByRole("button", { name: "New rate deck" }).first().click();
-  await page.getByRole("textbox", { name: /^Name/ }).fill(deck);
+  await page.getByRole("textbox", { name: /^Name/ }).fill(deck.toUpperCase().replace("-", " "));
   await choose(page.getByRole("dialog"), "Currency", "EUR");
   await page.getByRole("button", { name: "Create rate deck" }).click();
   await page.getByRole("button", { name: "Add rate" }).click();
@@ -73,7 +73,7 @@ test("an operator imports a rate sheet, browses its rates and withdraws it", asy
   await page.getByRole("button", { name: "Skip “Tax”" }).click();
   await page.getByRole("checkbox", { name: "Remember this mapping" }).check();
   await page.getByRole("button", { name: "Preview changes" }).click();
-  await expect(page.getByRole("group", { name: "New", exact: true })).toContainText("1");
+  await expect(page.getByRole("group", { name: "Newly callable" })).toContainText("1");
   await expect(page.getByRole("row", { name: "+4930" })).toContainText(/€0\.02 per minute.*€0\.0125 per minute/);
   await expect(page.getByRole("group", { name: "Price increases" })).toContainText("1");
   expect(await versions()).toEqual([]);
@@ -92,4 +92,41 @@ test("an operator imports a rate sheet, browses its rates and withdraws it", asy
   await page.getByRole("dialog").getByRole("button", { name: "Withdraw" }).click();
   await expect(page.getByText("No imported versions")).toBeVisible();
   expect(await versions()).toEqual([]);
+});
+
+test("the preview shows removed prefixes, ignored columns and a scheduled version", async ({ page, api, logIn }) => {
+  const deck = unique("deck");
+  const rates = Object.entries({ "+44": "0.01", "+4477": "0.031", "+225": "0.2" });
+  await api.put(`/v1/rate-decks/${deck}`, {
+    currency: "EUR",
+    rates: rates.map(([prefix, per_minute]) => ({ prefix, per_minute })),
+  });
+  const preview = async (sheet: string, since = "") => {
+    await page.getByRole("link", { name: "Import rate sheet" }).click();
+    const chooser = page.waitForEvent("filechooser");
+    await page.getByRole("button", { name: "Choose file" }).click();
+    await (await chooser).setFiles({ name: "rates.csv", mimeType: "text/csv", buffer: Buffer.from(sheet) });
+    await page.getByLabel("Effective from").fill(since);
+    await page.getByRole("button", { name: "Continue" }).click();
+    await page.getByRole("button", { name: "Preview changes" }).click();
+  };
+  const year = new Date().getFullYear() + 2;
+  await logIn("operator", { path: `/rate-decks/${deck}` });
+  await preview("Prefix,Rate\n44,0.02\n", `${year}-01-05T00:00`);
+  await page.getByRole("button", { name: "Apply rates" }).click();
+
+  await preview("Destination,Prefix,Rate\nUK,44,0.01\n");
+  await expect(page.getByRole("row", { name: "+4477" })).toContainText("Removed, falls back to +44");
+  await expect(page.getByRole("row", { name: "+225" })).toContainText("Removed, no longer callable");
+  await expect(page.getByRole("group", { name: "No longer callable" })).toContainText("1");
+  await expect(page.getByText("removes 1 prefix whose numbers fall back")).toBeVisible();
+  await expect(page.getByText("The column “Destination” is not imported.")).toBeVisible();
+
+  const warning = page.getByRole("alert").filter({ hasText: "A scheduled version will replace these rates" });
+  await expect(warning).toContainText(`Jan 5, ${year}`);
+  await warning.getByRole("button", { name: "Withdraw" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Withdraw" }).click();
+  await expect(warning).toHaveCount(0);
+  expect(await api.get(`/v1/rate-decks/${deck}/versions`)).toMatchObject({ items: [] });
+  await expect(page.getByRole("button", { name: "Apply rates" })).toBeEnabled();
 });

@@ -8,6 +8,7 @@ import { formatDateTime, formatDuration, formatMoney, humanize } from "../../kit
 import { CAUSE_OPTIONS } from "../causes";
 import { type Cdr, CustomerLink, Outcome, Party } from "../display";
 import { scopedPath, useScope } from "../scope";
+import { csvFields } from "./csvFields";
 import { RecordFilters, useRecordQuery } from "./RecordFilters";
 
 const options = (...values: string[]) => values.map((value) => ({ value, label: humanize(value) }));
@@ -78,6 +79,7 @@ export default function CallRecords() {
         filters={FILTERS}
         toolbar={<RecordFilters />}
         columns={columnsOf(!tenant, role === "operator")}
+        {...csvFields(!tenant, role === "operator")}
         rowKey={(cdr) => cdr.id}
         rowHref={(cdr) => scopedPath(tenant, "calls", cdr.call)}
         empty={Object.values(query).some(Boolean) ? NO_MATCHES : NO_CALLS}

@@ -31,9 +31,11 @@ function NumberFilter() {
   }
   return (
     <TextInput
-      w={160}
+      w={240}
       aria-label="Exact number"
-      placeholder="Exact number"
+      placeholder="Exact number, with country code"
+      description={/^(0|\d{7})/.test(number.replace(/[\s().-]/g, "")) && "A phone number needs + and its country code."}
+      inputWrapperOrder={["input", "description"]}
       value={number}
       onChange={(event) => setNumber(event.currentTarget.value)}
     />

@@ -2,9 +2,10 @@ import { Button } from "@mantine/core";
 import { useDisclosure } from "@mantine/hooks";
 import { Plus, TableProperties } from "lucide-react";
 import { api, useAll } from "../../api";
-import { DataTable, FormDialog, Page, PickerField, TextField } from "../../kit";
+import { DataTable, FormDialog, Page, PickerField } from "../../kit";
 import { formatDate, plural, useForm, useNavigate } from "../../kit";
-import { badName } from "../checks";
+import { badName, tidyName } from "../checks";
+import { NameField } from "../fields";
 import { deckPath } from "../paths";
 import { type Deck, useVersions } from "./rates";
 
@@ -15,13 +16,16 @@ function NewDeckDialog({ onClose }: { onClose: () => void }) {
   const form = useForm({
     initial: BLANK,
     validate: ({ name }) => ({ name: badName(name) }),
-    onSubmit: (body) => api.create("/v1/rate-decks/{key}", { path: { key: body.name ?? "" }, body }),
+    onSubmit: (deck) => {
+      const name = tidyName(deck.name);
+      return api.create("/v1/rate-decks/{key}", { path: { key: name }, body: { ...deck, name } });
+    },
     success: "Rate deck created",
     onSuccess: (deck) => navigate(deckPath(deck.name)),
   });
   return (
     <FormDialog form={form} title="New rate deck" submitLabel="Create rate deck" onClose={onClose}>
-      <TextField name="name" label="Name" required placeholder="carrier-a" data-autofocus />
+      <NameField label="Name" required placeholder="carrier-a" data-autofocus />
       <PickerField name="currency" kind="currency" label="Currency" required />
     </FormDialog>
   );

@@ -9,7 +9,7 @@ import { CLASSES, type Deck, type Rate, formatFee, formatPrice, useVersions } fr
 
 const columns = (currency?: string): Column<Rate>[] => [
   { header: "Prefix", cell: (rate) => rate.prefix },
-  { header: "Destination", cell: (rate) => destinationOf(rate.prefix) },
+  { header: "Country of prefix", cell: (rate) => destinationOf(rate.prefix) },
   { header: "Class", secondary: true, cell: (rate) => rate.class && CLASSES[rate.class] },
   { header: "Per minute", align: "right", cell: (rate) => formatPrice(rate.per_minute, currency) },
   { header: "Off-peak", align: "right", secondary: true, cell: (rate) => formatPrice(rate.off_peak, currency) },

@@ -1,5 +1,6 @@
 // The importer's messages advise command-line flags. This module turns that advice into buttons.
 
+import { formatDateTime } from "../../kit";
 import { CHOICES, FIELDS, IGNORE, type Pair, type SheetColumn, TEXTS } from "./mapping";
 
 /** A change of the mapping that resolves an error. */
@@ -41,12 +42,14 @@ export function inWords(message: string): string {
   const text = message
     .replace(/^body:? /, "")
     .replace(ADVICE, "")
-    .replace(/version \d+ of/, "a version from")
-    .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString())
+    .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => formatDateTime(time))
     .replace(/"([^"]*)"|\b[a-z]+_[a-z]+\b/g, (name, cell) => (cell === undefined ? label(name) : `“${cell}”`));
   const advice = option ? ` See “${option.label}” under “Reading options”.` : "";
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.${advice}`;
 }
+
+/** The ID of the scheduled version that a note announces, if it announces one. */
+export const scheduledVersionIn = (note: string) => /^version (\d+) of an earlier import/.exec(note)?.[1];
 
 /** The columns that the error for an unknown column lists. */
 export function columnsIn(message: string): SheetColumn[] {

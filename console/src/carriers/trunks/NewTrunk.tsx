@@ -1,5 +1,6 @@
 import { api } from "../../api";
 import { Form, Page, useForm, useNavigate } from "../../kit";
+import { tidyName } from "../checks";
 import { TRUNKS, trunkPath } from "../paths";
 import { type Trunk, toBody, validate } from "./model";
 import { AuthenticationSection, ConnectionSection, MediaSection, PresetSection, RoutingSection } from "./sections";
@@ -12,7 +13,10 @@ export default function NewTrunk() {
     initial: DEFAULTS,
     draft: "trunk/new",
     validate,
-    onSubmit: (trunk) => api.create("/v1/trunks/{key}", { path: { key: trunk.name ?? "" }, body: toBody(trunk) }),
+    onSubmit: (trunk) => {
+      const name = tidyName(trunk.name);
+      return api.create("/v1/trunks/{key}", { path: { key: name }, body: toBody({ ...trunk, name }) });
+    },
     success: "Trunk added",
     onSuccess: (trunk) => navigate(trunkPath(trunk.name)),
   });

@@ -3,6 +3,7 @@
 import { NumberInput } from "@mantine/core";
 import { DurationField, FieldRow, HoursField, NumberField, SchemaFields, Section } from "../../kit";
 import { SelectField, TagsField, TextField, useField } from "../../kit";
+import { PrefixesField } from "../fields";
 import { DID_LOCATIONS, FORWARDED_CALLER_IDS, FROM_USERS, IDENTITY_HEADERS, NUMBER_FORMATS } from "./presets";
 
 export function FormatSection() {
@@ -85,7 +86,7 @@ export function AdvancedSection() {
         <TextField name="domain" label="SIP domain" description="If it differs from the proxy's host." />
         <NumberField name="weight" label="Weight" min={1} description="The share among trunks of equal cost." />
       </FieldRow>
-      <TagsField
+      <PrefixesField
         name="brings"
         label="Inbound DID prefixes"
         description="If trunks share a source address, an inbound call belongs to the one that matches its DID."

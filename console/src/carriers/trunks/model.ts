@@ -2,7 +2,7 @@
 
 import type { Schemas } from "../../api";
 import type { FormErrors } from "../../kit";
-import { badName } from "../checks";
+import { badName, tidyName } from "../checks";
 
 export type Trunk = Schemas["Trunk"];
 
@@ -18,7 +18,7 @@ export function validate(trunk: Trunk, saved?: Trunk): FormErrors {
   const needsPassword = auth?.username && auth.username !== saved?.auth?.username;
   const isNational = [preset, called_format, caller_format, inbound_format].includes("national");
   return {
-    name: badName(trunk.name) || (!saved && trunk.name === "new" && "Choose another name."),
+    name: badName(trunk.name) || (!saved && tidyName(trunk.name) === "new" && "Choose another name."),
     "auth.username": !!needsUser && !auth?.username && "These settings need a user name.",
     "auth.password": !!needsPassword && !auth?.password && "Enter the password for this user name.",
     prefixes: badPrefix(trunk.prefixes),

@@ -2,6 +2,7 @@
 
 import { FieldRow, NumberField, PickerField, SecretField, Section } from "../../kit";
 import { SwitchField, TagsField, TextField } from "../../kit";
+import { NameField, PrefixesField } from "../fields";
 import { PresetCards } from "./PresetCards";
 import { CODECS } from "./presets";
 
@@ -25,7 +26,7 @@ export function ConnectionSection({ isNew }: { isNew?: boolean }) {
   return (
     <Section title="Connection">
       <FieldRow>
-        {isNew && <TextField name="name" label="Name" required placeholder="carrier-a" description="Shown in CDRs." />}
+        {isNew && <NameField label="Name" required placeholder="carrier-a" description="Shown in CDRs." />}
         <TextField
           name="proxy"
           label="SIP proxy"
@@ -60,7 +61,7 @@ export function AuthenticationSection({ hasPassword }: { hasPassword?: boolean }
 export function RoutingSection() {
   return (
     <Section title="Routing">
-      <TagsField
+      <PrefixesField
         name="prefixes"
         label="Outbound prefixes"
         placeholder="Add a prefix"

@@ -31,6 +31,8 @@ export interface TableProps<Row> extends RowsProps<Row>, Pick<ReadOptions, "live
   toolbar?: ReactNode;
   /** The exported API fields, or false for no export. All fields are exported by default. */
   csv?: string[] | false;
+  /** The API fields of a second, complete export, for a table whose `csv` is a selection. */
+  fullCsv?: string[];
   pageSize?: number;
   /** Prefixes the table's parameters in the page's URL. Two tables on a page need different ones. */
   id?: string;
@@ -48,7 +50,7 @@ function listQuery<Row>({ query, filters = [] }: TableProps<Row>, chosen: (name:
 
 /** A list at any API URL. The server searches, sorts, filters and pages it; the page's URL keeps those choices. */
 export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
-  const { url, label, empty, search, filters = [], toolbar, csv, id, pageSize = 50 } = props;
+  const { url, label, empty, search, filters = [], toolbar, csv, fullCsv, id, pageSize = 50 } = props;
   useSearch();
   const key = (name: string) => (id ? `${id}.${name}` : name);
   const chosen = (name: string) => new URLSearchParams(location.search).get(key(name)) ?? "";
@@ -57,8 +59,10 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
   const sort = chosen("sort") || props.defaultSort;
   const listUrl = apiUrl(url, { query: { q, ...listQuery(props, chosen), ...(sort && { sort }) } });
   const { query, onPrevious, onNext } = usePages<Row>(listUrl, pageSize, key("page"), props);
-  const exportUrl = apiUrl(listUrl, { query: { format: "csv", columns: csv ? csv.join(",") : undefined } });
-  const exporting = useAction(() => download(exportUrl, `${label.toLowerCase().replaceAll(" ", "-")}.csv`));
+  const exportUrl = (fields?: string[]) => apiUrl(listUrl, { query: { format: "csv", columns: fields?.join(",") } });
+  const fileName = label.toLowerCase().replaceAll(" ", "-");
+  const exporting = useAction(() => download(exportUrl(csv || undefined), `${fileName}.csv`));
+  const exportingAll = useAction(() => download(exportUrl(fullCsv), `${fileName}-all-fields.csv`));
 
   const { items: rows, total } = query.data ?? {};
   const narrowing = ["q", ...filters.map(({ field }) => field)];
@@ -110,6 +114,11 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
               onClick={() => exporting.run()}
             >
               Export CSV
+            </Button>
+          )}
+          {fullCsv && (
+            <Button variant="default" loading={exportingAll.isPending} onClick={() => exportingAll.run()}>
+              Export all fields
             </Button>
           )}
         </Group>
