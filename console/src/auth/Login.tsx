@@ -21,10 +21,10 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
   const back = <TextButton onClick={onBack}>Back to login</TextButton>;
   if (sentTo) {
     const description =
-      `If ${sentTo} has an account, a link to set a new password is on its way. ` +
-      "If no e-mail arrives, ask your administrator for a link.";
+      `If ${sentTo} has an account and your provider has set up e-mail, you get a link that sets a new password. ` +
+      "If no e-mail arrives, ask your administrator or your provider for a link.";
     return (
-      <AuthCard title="Check your e-mail" description={description}>
+      <AuthCard title="Reset link requested" description={description}>
         {back}
       </AuthCard>
     );
@@ -32,7 +32,7 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
   return (
     <AuthCard
       title="Reset your password"
-      description="Enter your e-mail address to get a link that sets a new password."
+      description="If your provider has set up e-mail, you get a link that sets a new password. Otherwise, ask your administrator."
     >
       <Form form={form} submitLabel={false}>
         <TextField
@@ -45,7 +45,7 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
           autoFocus
         />
         <Button type="submit" loading={form.isSubmitting}>
-          Send reset link
+          Request reset link
         </Button>
       </Form>
       {back}
@@ -53,10 +53,17 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
   );
 }
 
-export default function Login({ notice, onLogin }: { notice?: string; onLogin: (session: Session) => void }) {
-  const [needsCode, setNeedsCode] = useState(false);
+interface Props {
+  notice?: string;
+  /** A login that lacks only its second factor. */
+  started?: Schemas["LoginBody"];
+  onLogin: (session: Session) => void;
+}
+
+export default function Login({ notice, started, onLogin }: Props) {
+  const [needsCode, setNeedsCode] = useState(Boolean(started));
   const [isForgotten, setForgotten] = useState(false);
-  const [initial, setInitial] = useState<Schemas["LoginBody"]>({});
+  const [initial, setInitial] = useState<Schemas["LoginBody"]>(started ?? {});
   const submit = async (body: Schemas["LoginBody"]) => {
     try {
       onLogin(await logIn({ ...body, code: body.code?.replaceAll(" ", "") }));

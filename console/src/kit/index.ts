@@ -9,6 +9,7 @@ export { HoursInput } from "./form/HoursInput";
 export { useLeaveGuard } from "./form/leaveGuard";
 export { MultiPicker, Picker } from "./form/Picker";
 export type { Option, PickerKind } from "./form/pickerSources";
+export { toE164, toSlug } from "./form/tidy";
 export { type FormErrors, type FormState, useForm } from "./form/useForm";
 export * from "./format";
 export * from "./hooks";

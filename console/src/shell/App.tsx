@@ -1,6 +1,6 @@
 import { Center, Loader } from "@mantine/core";
 import { Suspense, lazy, useEffect, useState } from "react";
-import { ApiError, type Session, errorText } from "../api";
+import { ApiError, type Schemas, type Session, errorText } from "../api";
 import { SessionContext, openSession } from "../api/session";
 import { Toasts } from "../kit/toast";
 import { ErrorBoundary } from "./ErrorBoundary";
@@ -19,6 +19,8 @@ interface Visit {
   session?: Session;
   /** Why the login form is shown, if not simply because nobody is logged in. */
   notice?: string;
+  /** A login that lacks only its second factor. */
+  started?: Schemas["LoginBody"];
 }
 
 function failedVisit(error: unknown): Visit {
@@ -40,8 +42,8 @@ const Spinner = () => (
 
 function Screen({ visit, setVisit }: { visit?: Visit; setVisit: (visit: Visit) => void }) {
   if (isReference) return <Reference />;
-  if (!visit) return resetToken ? <ResetPassword token={resetToken} onDone={() => setVisit({})} /> : <Spinner />;
-  if (!visit.session) return <Login notice={visit.notice} onLogin={(session) => setVisit({ session })} />;
+  if (!visit) return resetToken ? <ResetPassword token={resetToken} onDone={setVisit} /> : <Spinner />;
+  if (!visit.session) return <Login {...visit} onLogin={(session) => setVisit({ session })} />;
   return (
     <SessionContext value={visit.session}>
       <Shell onExpired={() => setVisit({ notice: "Your session has ended. Log in again to continue." })} />

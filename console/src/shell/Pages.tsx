@@ -9,6 +9,7 @@ import { EmptyState, Loading } from "../kit/states";
 import { ErrorBoundary } from "./ErrorBoundary";
 import { movedPath } from "./redirects";
 import { PAGES, isAllowed, landingPath } from "./registry";
+import { useIsTenantMissing } from "./useIsTenantMissing";
 
 const NOT_FOUND = {
   icon: Compass,
@@ -42,6 +43,7 @@ function Unavailable({ exists }: { exists: boolean }) {
 export function Pages() {
   const session = useSession();
   const [path] = useLocation();
+  if (useIsTenantMissing(tenantOfPath(path))) return <Unavailable exists={false} />;
   const allowed = PAGES.filter((page) => isAllowed(page, session, tenantOfPath(path)));
   return (
     <ErrorBoundary key={path} reload={() => reloadAtLiveNode(session)}>

@@ -22,20 +22,23 @@ async function enterCompany(page: Page, name: string) {
 }
 
 test("an operator creates a customer, and resumes after its DID is refused", async ({ page, makeTenant, logIn }) => {
-  const [deck, plan, tenant, taken, did] = [
+  const [deck, plan, tenant, taken, contested, did] = [
     await makeDeck(),
     unique("plan"),
     unique("bakery"),
     uniqueDid(),
     uniqueDid(),
+    uniqueDid(),
   ];
   await api.put(`/v1/plans/${plan}`, { currency: "GBP", monthly: "10.00" });
-  await api.put(`/v1/tenants/${await makeTenant()}/numbers/${taken}`, { to: { extension: "101" } });
+  const other = await makeTenant();
+  const take = (number: string) => api.put(`/v1/tenants/${other}/numbers/${number}`, { to: { extension: "101" } });
+  await take(taken);
   await logIn("operator", { path: "/customers" });
 
   await enterCompany(page, tenant);
   await choose(page, "Rate deck", deck);
-  await field(page, "Opening credit").fill("25.00");
+  await field(page, "Opening credit").fill("£25,00");
   await choose(page, "Plans", new RegExp(plan));
   await page.keyboard.press("Escape");
   await press(page, "Continue");
@@ -47,6 +50,12 @@ test("an operator creates a customer, and resumes after its DID is refused", asy
   await field(page, "Phone number (DID)").fill(taken);
   await field(page, "E-mail address").fill(`ann@${tenant}.example`);
   await press(page, "Continue");
+  await expect(page.getByText(`The customer ${other} has this number already.`)).toBeVisible();
+  await field(page, "Phone number (DID)").fill(contested);
+  await press(page, "Continue");
+  // Another customer gets the number after the step has checked it.
+  await expect(page.getByRole("heading", { name: "Review" })).toBeVisible();
+  await take(contested);
   await press(page, "Create customer");
 
   await expect(field(page, "Phone number (DID)")).toHaveAttribute("aria-invalid", "true");
@@ -57,7 +66,7 @@ test("an operator creates a customer, and resumes after its DID is refused", asy
     await press(page, "Continue");
     await expect(page.getByRole("heading", { name: next })).toBeVisible();
   }
-  await field(page, "Phone number (DID)").fill(did);
+  await field(page, "Phone number (DID)").fill(did.replace("+4420", "020 "));
   await press(page, "Continue");
   await press(page, "Finish setup");
 
@@ -79,6 +88,29 @@ test("an operator creates a customer, and resumes after its DID is refused", asy
   expect(await api.get(`/v1/tenants/${tenant}/users`)).toMatchObject({ items: [{ role: "tenant_admin" }] });
 });
 
+test("the wizard refuses a SIP domain in use, and warns of a paid plan without invoices", async ({
+  page,
+  makeTenant,
+  logIn,
+}) => {
+  const [other, deck, plan] = [await makeTenant(), await makeDeck(), unique("plan")];
+  await api.put(`/v1/plans/${plan}`, { currency: "GBP", monthly: "10.00" });
+  const { domain = "" } = await api.get<Schemas["Tenant"]>(`/v1/tenants/${other}`);
+  // A reseller without customers has no invoice issuer.
+  const reseller = await makeTenant({ currency: "GBP", account: { balance: "100", rate_deck: deck } });
+  await logIn("reseller", { tenant: reseller, path: "/customers" });
+  await enterCompany(page, unique("cafe"));
+  await choose(page, "Plans", new RegExp(plan));
+  await expect(page.getByText("pays the monthly fee but gets no invoices")).toBeVisible();
+
+  page.once("dialog", (dialog) => dialog.accept());
+  await logIn("operator", { path: "/customers/new" });
+  await field(page, "Customer name").fill(unique("cafe"));
+  await field(page, "SIP domain").fill(domain.toUpperCase());
+  await press(page, "Continue");
+  await expect(page.getByText(`The customer ${other} uses this SIP domain already.`)).toBeVisible();
+});
+
 test("a reseller creates a customer, which sees the reseller's brand", async ({ page, makeTenant, logIn }) => {
   const [deck, tenant, did] = [await makeDeck(), unique("florist"), uniqueDid()];
   const reseller = await makeTenant({ currency: "GBP", account: { balance: "100", rate_deck: deck } });
@@ -93,7 +125,7 @@ test("a reseller creates a customer, which sees the reseller's brand", async ({ 
   );
   await (await chooser).setFiles({ name: "logo.svg", mimeType: "image/svg+xml", buffer: logo });
   await expect(page.getByRole("button", { name: "Remove logo" })).toBeVisible();
-  await field(page, "Colour").fill("#0b7285");
+  await field(page, "Colour").fill("0b7285");
   await field(page, "Colour").blur();
   await press(page, "Save");
   await expect(page.getByRole("link", { name: "Harbour Telecom" })).toBeVisible();
@@ -119,6 +151,23 @@ test("a reseller creates a customer, which sees the reseller's brand", async ({ 
   await expect(page.getByRole("link", { name: "Harbour Telecom" })).toBeVisible();
   await expect(page.getByRole("group", { name: "Balance" })).toContainText("£5.00");
   await expect(page.getByRole("button", { name: "Top up" })).toHaveCount(0);
+});
+
+test("an operator routes a DID in national form to an IVR", async ({ page, makeTenant, logIn }) => {
+  const [tenant, did] = [await makeTenant({ dial_rules: { country: "44", national: "0" } }), uniqueDid()];
+  const steps = {
+    hours: { schedule: { open: ["Mon-Fri 09:00-17:00"] }, then: { open: "menu" } },
+    menu: { menu: { prompt: "welcome" }, then: { "1": "box" } },
+    box: { voicemail: { of: "101" } },
+  };
+  await api.put(`/v1/tenants/${tenant}/flows/main`, { start: "hours", steps });
+  await logIn("operator", { path: `/t/${tenant}/numbers` });
+  await press(page, "Add number");
+  await field(page, "Number").fill(did.replace("+4420", "020 "));
+  await choose(page, "Destination", "Call flow main");
+  await press(page, "Create number");
+  await expect(page.getByRole("link", { name: "Call flow main" })).toBeVisible();
+  expect(await api.get(`/v1/tenants/${tenant}/numbers/${did}`)).toMatchObject({ to: { flow: "main" } });
 });
 
 async function book(page: Page, action: string, amount: string, reason: string) {
@@ -158,7 +207,7 @@ test("an administrator creates, uses and revokes an API token", async ({ page, m
   await logIn("tenant_admin", { tenant });
   await page.getByRole("link", { name: "API tokens" }).click();
   await press(page, "New token");
-  await field(page, "Name").fill("crm-sync");
+  await field(page, "Name").fill("CRM sync");
   await press(page, "Create token");
   const headers = { authorization: `Bearer ${await field(page, "API token").inputValue()}` };
   const read = async () => (await fetch(`${TANDEM_URL}/v1/tenants/${tenant}/extensions`, { headers })).status;

@@ -73,8 +73,8 @@ test("a user who forgot the password sets a new one by link", async ({ page, api
   await page.goto("/");
   await button(page, "Forgot your password?").click();
   await field(page, "E-mail address").fill(email);
-  await button(page, "Send reset link").click();
-  await expect(heading(page)).toHaveText("Check your e-mail");
+  await button(page, "Request reset link").click();
+  await expect(heading(page)).toHaveText("Reset link requested");
 
   // An invitation returns the same kind of link that the e-mail carries.
   const { link } = await api.post<Schemas["UserInvitationView"]>(`${url}/invitation`);
@@ -85,8 +85,28 @@ test("a user who forgot the password sets a new one by link", async ({ page, api
   await expect(page.getByText("The passwords do not match.")).toBeVisible();
   await field(page, "Repeat password").fill(PASSWORD);
   await button(page, "Set password").click();
-  await submitLogin(page, email, PASSWORD);
+  // The console logs the user in if the node's response names the user.
+  await expect(button(page, "Log in").or(button(page, "Account menu"))).toBeVisible();
+  if (await button(page, "Log in").isVisible()) await submitLogin(page, email, PASSWORD);
   await expect(button(page, "Account menu")).toBeVisible();
+});
+
+test("an invited user is logged in if the response names the user", async ({ page, api, makeTenant }) => {
+  const { email, url } = await makeUser("user", { tenant: await makeTenant() });
+  const { link } = await api.post<Schemas["UserInvitationView"]>(`${url}/invitation`);
+  await page.route("**/password-reset/confirm", async (route) => {
+    await route.fulfill({ response: await route.fetch(), headers: { "x-tandem-user": encodeURIComponent(email) } });
+  });
+  await page.goto(`/${new URL(link).hash}`);
+  await field(page, "New password").fill(PASSWORD);
+  await field(page, "Repeat password").fill(PASSWORD);
+  await button(page, "Set password").click();
+  await expect(button(page, "Account menu")).toBeVisible();
+});
+
+test("a reseller finds no page in a tenant that is not its customer", async ({ page, logIn, makeTenant }) => {
+  await logIn("reseller", { tenant: await makeTenant(), path: `/t/${await makeTenant()}/extensions` });
+  await expect(heading(page)).toHaveText("Page not found");
 });
 
 test("the chosen customer is in the header and the URL, and survives a reload", async ({ page, logIn, makeTenant }) => {
@@ -169,12 +189,12 @@ test("old, unknown and forbidden addresses lead somewhere", async ({ page, logIn
   const tenant = await makeTenant();
   await logIn("tenant_admin", { tenant, path: "/tenant/devices" });
   await expect(page).toHaveURL(`/t/${tenant}/phones`);
-  await page.goto("/no-such-page");
-  await expect(heading(page)).toHaveText("Page not found");
-  for (const forbidden of ["/trunks", "/t/another/extensions"]) {
-    await page.goto(forbidden);
-    await expect(heading(page)).toHaveText("No access");
+  for (const unknown of ["/no-such-page", "/t/another/extensions"]) {
+    await page.goto(unknown);
+    await expect(heading(page)).toHaveText("Page not found");
   }
+  await page.goto("/trunks");
+  await expect(heading(page)).toHaveText("No access");
 });
 
 test("the API reference needs no login, and has search and examples", async ({ page }) => {

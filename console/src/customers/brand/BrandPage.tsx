@@ -8,6 +8,14 @@ import { Preview, isColor } from "./Preview";
 
 const SWATCHES = ["#0b7285", "#1864ab", "#5f3dc4", "#a61e4d", "#c92a2a", "#d9480f", "#2b8a3e", "#343a40"];
 
+/** Completes `ffcc00` and `#fc0` to `#ffcc00`. */
+const toColor = (typed: string) =>
+  typed
+    .trim()
+    .replace(/^#?([\da-f]{6})$/i, "#$1")
+    .replace(/^#?([\da-f])([\da-f])([\da-f])$/i, "#$1$1$2$2$3$3");
+const tidied = (brand: Schemas["Brand"]) => ({ ...brand, color: brand.color && toColor(brand.color) });
+
 function ColorField() {
   const { value, error, onChange } = useField<string>("color", { label: "Colour" });
   return (
@@ -21,6 +29,7 @@ function ColorField() {
       fixOnBlur={false}
       error={error}
       value={value ?? ""}
+      onBlur={() => value && toColor(value) !== value && onChange(toColor(value))}
       onChange={(color) => onChange(color || undefined)}
     />
   );
@@ -33,9 +42,9 @@ function BrandForm({ tenant, saved }: { tenant: string; saved: Schemas["Brand"] 
     draft: `brand/${tenant}`,
     validate: ({ name, color, logo }) => ({
       name: !name?.trim() && Boolean(color ?? logo) && "A brand with a colour or a logo needs a name.",
-      color: !!color && !isColor(color) && "Enter # and six hexadecimal digits, such as #0b7285.",
+      color: !!color && !isColor(toColor(color)) && "Enter six hexadecimal digits, such as #0b7285.",
     }),
-    onSubmit: (body) => api.put("/v1/tenants/{tenant}/brand", { path: { tenant }, body }),
+    onSubmit: (brand) => api.put("/v1/tenants/{tenant}/brand", { path: { tenant }, body: tidied(brand) }),
     success: "Branding saved",
     // The console reads its own brand with the session.
     onSuccess: () => session.role === "reseller" && void reloadAtLiveNode(session),
@@ -48,7 +57,7 @@ function BrandForm({ tenant, saved }: { tenant: string; saved: Schemas["Brand"] 
         <LogoField />
       </Section>
       <Section title="Preview">
-        <Preview brand={form.values} />
+        <Preview brand={tidied(form.values)} />
       </Section>
     </Form>
   );

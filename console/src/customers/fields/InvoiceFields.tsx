@@ -6,7 +6,7 @@ import { FieldRow, TextField, useField } from "../../kit";
 import { withAssigned } from "./PricingFields";
 
 /** A reseller may use only the issuers that the provider has given to one of its customers. */
-function useIssuers(): string[] {
+export function useIssuers(): string[] {
   const mayList = useMay()("GET /v1/issuers");
   const issuers = useAll("/v1/issuers", { enabled: mayList, live: false }).data ?? [];
   const customers = useAll("/v1/tenants", { enabled: !mayList, live: false }).data ?? [];

@@ -3,7 +3,7 @@
 import { Button, Code, Modal, Stack, Text } from "@mantine/core";
 import { useState } from "react";
 import { ApiError, type Schemas, activeNode, api } from "../../api";
-import { CopyField, FormDialog, PickerField, SelectField, TextField, useForm } from "../../kit";
+import { CopyField, FormDialog, PickerField, SelectField, TextField, toSlug, useForm } from "../../kit";
 
 const ACCESS = [
   { value: "tenant_admin", label: "Administrator: change the whole phone system" },
@@ -44,8 +44,10 @@ export function NewTokenDialog({ tenant, onClose }: { tenant: string; onClose: (
   const [token, setToken] = useState<string>();
   const form = useForm<Schemas["TokenBody"], Schemas["NewTokenView"]>({
     initial: { role: "tenant_admin" },
-    validate: ({ id }) => ({ id: !/^[a-z0-9-]+$/.test(id ?? "") && "Use lower-case letters, digits and hyphens." }),
-    onSubmit: (values) => create(tenant, values),
+    validate: ({ id }) => ({
+      id: !/^[a-z0-9-]+$/.test(toSlug(id)) && "Use letters without accents, digits and hyphens.",
+    }),
+    onSubmit: (values) => create(tenant, { ...values, id: toSlug(values.id) }),
     onSuccess: (created) => setToken(created.token),
   });
   if (token) return <Secret tenant={tenant} token={token} onClose={onClose} />;

@@ -19,7 +19,7 @@ function suggestedDomain(name = ""): string | undefined {
   return name ? `${name}.${parent}` : undefined;
 }
 
-/** Warns while the name is typed. The last step checks again, and a reseller sees only its own customers here. */
+/** Warns while the name is typed. Continue checks again, and a reseller sees only its own customers here. */
 function useIsTaken(typed: string, isCreated: boolean): boolean {
   const [name] = useDebouncedValue(typed, 250);
   const enabled = !isCreated && /^[a-z0-9-]+$/.test(name);

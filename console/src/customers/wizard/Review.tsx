@@ -1,6 +1,7 @@
-import { DescriptionList, Section, formatMoney } from "../../kit";
+import { DescriptionList, Section, formatMoney, toE164 } from "../../kit";
 import { EmergencyWarning } from "../fields/DialRuleFields";
-import { type Answers, toE164 } from "./values";
+import { NoIssuerWarning } from "./invoicing";
+import type { Answers } from "./values";
 
 export function Review({ answers }: { answers: Answers }) {
   const { account, currency, dial_rules: rules, extensions, did, admin } = answers;
@@ -23,10 +24,11 @@ export function Review({ answers }: { answers: Answers }) {
             label: "Extensions",
             value: extensions.map(({ number, name = "" }) => `${number} ${name}`.trim()).join(", "),
           },
-          { label: "Phone number", value: did && `${toE164(did)}, rings ${answers.didTarget}` },
+          { label: "Phone number", value: did && `${toE164(did, rules)}, rings ${answers.didTarget}` },
           { label: "Administrator", value: admin.email },
         ]}
       />
+      <NoIssuerWarning customer={answers} />
       {!rules?.emergency?.length && <EmergencyWarning />}
     </Section>
   );

@@ -5,16 +5,18 @@ import { Form, type FormState, TextLink, tenantPath, useForm } from "../../kit";
 import type { Customer } from "../account";
 import { CompanyStep } from "./CompanyStep";
 import { Review } from "./Review";
+import { conflictsOfStep } from "./conflicts";
+import { useBlankAccount } from "./invoicing";
 import { type Provisioned, provision } from "./provision";
 import { AccessStep, BillingStep, DialRulesStep, ExtensionsStep } from "./steps";
 import { type Answers, STEP, errorsOfStep } from "./values";
 
 const LABELS = ["Company", "Billing", "Dial rules", "Extensions", "Access", "Review"];
 
-const initialAnswers = (seller?: Customer): Answers => ({
+const initialAnswers = (account: Customer["account"], seller?: Customer): Answers => ({
   currency: seller?.currency,
   timezone: seller?.timezone,
-  account: { rate_deck: "" },
+  account,
   extensions: [{ number: "201" }, { number: "202" }],
   didTarget: "201",
   admin: {},
@@ -58,8 +60,9 @@ function PartlyCreated({ form }: { form: FormState<Answers> }) {
 /** `seller` is the reseller's own tenant. */
 export function Wizard({ seller, onDone }: { seller?: Customer; onDone: (result: Provisioned) => void }) {
   const [step, setStep] = useState(STEP.company);
+  const [isChecking, setChecking] = useState(false);
   const form: FormState<Answers> = useForm({
-    initial: initialAnswers(seller),
+    initial: initialAnswers(useBlankAccount(), seller),
     draft: "new-customer",
     validate: (answers) => errorsOfStep(step, answers),
     onSubmit: (answers) =>
@@ -71,7 +74,12 @@ export function Wizard({ seller, onDone }: { seller?: Customer; onDone: (result:
     onSuccess: onDone,
   });
   const isLast = step === STEP.review;
-  const next = async () => (form.check() ? setStep(step + 1) : undefined);
+  const next = async () => {
+    setChecking(true);
+    const conflicts = await conflictsOfStep(step, form.values, seller?.name ?? form.values.reseller ?? undefined);
+    setChecking(false);
+    if (form.check(conflicts)) setStep((now) => (now === step ? step + 1 : now));
+  };
   const startOver = () => {
     form.reset();
     setStep(STEP.company);
@@ -93,7 +101,7 @@ export function Wizard({ seller, onDone }: { seller?: Customer; onDone: (result:
             Back
           </Button>
         )}
-        <Button type="submit" loading={form.isSubmitting}>
+        <Button type="submit" loading={form.isSubmitting || isChecking}>
           {isLast ? finish : "Continue"}
         </Button>
       </Group>

@@ -1,7 +1,8 @@
 // Creates a customer part by part. Each part can be written again, so a run that failed can be repeated.
 
 import { ApiError, type Schemas, api, randomHex } from "../../api";
-import { type Answers, STEP, extensionPart, listedExtension, toE164 } from "./values";
+import { toE164 } from "../../kit";
+import { type Answers, STEP, extensionPart, listedExtension } from "./values";
 
 export interface Provisioned {
   tenant: string;
@@ -50,7 +51,8 @@ function partsOf(answers: Answers, { tenant, phones, admin: email }: Provisioned
     }),
   );
   if (answers.did) {
-    const input = { path: { tenant, key: toE164(answers.did) }, body: { to: { extension: answers.didTarget ?? "" } } };
+    const key = toE164(answers.did, answers.dial_rules);
+    const input = { path: { tenant, key }, body: { to: { extension: answers.didTarget ?? "" } } };
     const write = () => api.put("/v1/tenants/{tenant}/numbers/{key}", input);
     parts.push({ key: "number", write, locate: () => [STEP.access, "did"] });
   }

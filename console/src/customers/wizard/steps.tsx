@@ -7,6 +7,7 @@ import { FieldRow, type FormState, MoneyField, PickerField, Section, SelectField
 import { DialRuleFields } from "../fields/DialRuleFields";
 import { InvoiceFields } from "../fields/InvoiceFields";
 import { PricingFields } from "../fields/PricingFields";
+import { NoIssuerWarning, useBlankAccount } from "./invoicing";
 import { type Answers, extensionPart } from "./values";
 
 interface StepProps {
@@ -16,8 +17,9 @@ interface StepProps {
 export function BillingStep({ form }: StepProps) {
   const { account, currency, created } = form.values;
   const isOperator = useSession().role === "operator";
+  const blankAccount = useBlankAccount();
   const setCharged = (isCharged: boolean) => {
-    form.set("account", isCharged ? { rate_deck: "" } : undefined);
+    form.set("account", isCharged ? blankAccount : undefined);
     form.set("reseller", undefined);
   };
   return (
@@ -44,6 +46,7 @@ export function BillingStep({ form }: StepProps) {
             <MoneyField name="account.credit_limit" label="Credit limit (overdraft)" currency={currency} />
           </FieldRow>
           <InvoiceFields />
+          <NoIssuerWarning customer={form.values} />
           {isOperator && <PickerField name="reseller" kind="tenant" label="Reseller" placeholder="Direct customer" />}
         </>
       )}

@@ -1,6 +1,6 @@
 // The wizard's answers and their checks.
 
-import type { FormErrors } from "../../kit";
+import { type FormErrors, toE164 } from "../../kit";
 import { type Customer, amountError } from "../account";
 import { dialRuleErrors } from "../fields/DialRuleFields";
 
@@ -23,9 +23,6 @@ export const STEP = { company: 0, billing: 1, dialRules: 2, extensions: 3, acces
 
 export const extensionPart = (number = "") => `extension ${number}`;
 
-/** A number as people write it, in E.164. */
-export const toE164 = (number: string) => number.replace("(0)", "").replace(/[\s()./-]/g, "");
-
 /** The chosen extension, unless it has since been removed from the list. */
 export const listedExtension = ({ extensions }: Answers, number: string | undefined) =>
   extensions.find((one) => one.number === number)?.number;
@@ -39,9 +36,10 @@ function extensionErrors({ extensions, dial_rules: rules }: Answers): FormErrors
 }
 
 function accessErrors(answers: Answers): FormErrors {
-  const { did, didTarget, admin } = answers;
+  const { did, didTarget, admin, dial_rules: rules } = answers;
   return {
-    did: did && !/^\+[1-9]\d{3,14}$/.test(toE164(did)) && "Start with + and the country code, as in +442079460000.",
+    did:
+      did && !/^\+[1-9]\d{3,14}$/.test(toE164(did, rules)) && "Start with + and the country code, as in +442079460000.",
     didTarget: did && !listedExtension(answers, didTarget) && "Choose the extension that receives the number's calls.",
     "admin.email":
       (admin.email || admin.name) && !/^[^\s@]+@[^\s@]+$/.test(admin.email?.trim() ?? "") && "Enter an e-mail address.",

@@ -2,11 +2,13 @@
 
 import { MultiSelect, NumberInput, PasswordInput, Select, Switch, TagsInput, TextInput, Textarea } from "@mantine/core";
 import type { NumberInputProps, PasswordInputProps, TextInputProps } from "@mantine/core";
+import { useState } from "react";
 import { DurationInput, type InputProps } from "./DurationInput";
 import { useField } from "./Form";
 import { HoursInput } from "./HoursInput";
 import { MultiPicker, Picker, type PickerSource } from "./Picker";
 import type { Option } from "./pickerSources";
+import { toAmount } from "./tidy";
 
 export type FieldProps = { name: string } & Omit<InputProps<unknown>, "value" | "onChange" | "error">;
 
@@ -67,10 +69,29 @@ export function NumberField({ name, ...props }: FieldProps & Omit<NumberInputPro
   );
 }
 
-/** An amount as a decimal string, which avoids rounding. */
-export function MoneyField({ currency, ...props }: FieldProps & { currency?: string | null }) {
+/** An amount as a decimal string, which avoids rounding. The input shows what was typed until it loses the focus. */
+export function MoneyField({ name, currency, ...props }: FieldProps & { currency?: string | null }) {
+  const { value, error, onChange } = useField<string>(name, props);
+  const [typed, setTyped] = useState<string>();
+  const change = (text: string) => {
+    setTyped(text);
+    onChange(toAmount(text, currency) || undefined);
+  };
   const unit = currency && <span className="input-unit">{currency}</span>;
-  return <TextField inputMode="decimal" placeholder="0.00" rightSection={unit} rightSectionWidth={52} {...props} />;
+  return (
+    <TextInput
+      autoComplete="off"
+      inputMode="decimal"
+      placeholder="0.00"
+      rightSection={unit}
+      rightSectionWidth={52}
+      {...props}
+      error={error}
+      value={typed !== undefined && toAmount(typed, currency) === (value ?? "") ? typed : (value ?? "")}
+      onChange={(event) => change(event.currentTarget.value)}
+      onBlur={() => setTyped(undefined)}
+    />
+  );
 }
 
 export function SwitchField({ name, label, description, disabled }: FieldProps) {

@@ -42,7 +42,7 @@ export interface FormState<T = unknown> {
   /** Discards the edits and the draft. */
   reset: () => void;
   /** Checks the mounted fields and shows their errors, as a wizard does before its next step. */
-  check: () => boolean;
+  check: (further?: FormErrors) => boolean;
   submit: () => Promise<void>;
   register: (path: string, info: FieldInfo) => () => void;
 }
@@ -95,8 +95,10 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
     setError(undefined);
   };
 
-  const check = () => {
-    const found = Object.entries(options.validate?.(values) ?? {}).filter(([, message]) => message);
+  const check = (further: FormErrors = {}) => {
+    const found = [further, options.validate?.(values) ?? {}]
+      .flatMap((one) => Object.entries(one))
+      .filter(([, message]) => message);
     const missing = [...fields].filter(([path, { required }]) => required && isBlank(getPath(values, path)));
     const all = [...found, ...missing.map(([path, { label }]) => [path, `${label ?? "A value"} is required.`])];
     setErrors(Object.fromEntries(all));

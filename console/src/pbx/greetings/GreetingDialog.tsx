@@ -73,8 +73,9 @@ function suggestName({ name }: File): string {
   return base
     .normalize("NFD")
     .replace(/\p{M}/gu, "")
-    .replace(/[^\w.-]+/g, "-")
-    .slice(-63);
+    .replace(/[^\w.]+/g, "-")
+    .slice(-63)
+    .replace(/^-|-(?=\.|$)/g, "");
 }
 
 async function refuseExisting(tenant: string, name: string) {

@@ -3,22 +3,32 @@ import { Hash, Plus } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, errorText, useGet, useMay, useSession, useTenant } from "../../api";
 import { DataTable, FormDialog, Page, StatusBadge, TextField, formatPhone, tenantPath, useForm } from "../../kit";
-import { digitsError, toNumber } from "../names";
+import { toE164 } from "../../kit";
+import { digitsError } from "../names";
 import { isDid } from "../routing/destination";
 import { NUMBER, refuseUsedNumber } from "../routing/numbers";
 import { BoundDestination, DestinationLink } from "./fields";
 
 const ASK_PROVIDER = "Ask your provider for a new DID.";
 
+/** A number in national form is a DID. Unseparated digits without a leading zero stay an internal number. */
+function toKey(typed = "", rules?: Schemas["DialRules"] | null): string {
+  return /^[1-9]\d*$/.test(typed.trim()) ? typed.trim() : toE164(typed, rules);
+}
+
 function NewNumber({ onClose }: { onClose: () => void }) {
   const tenant = useTenant();
   const mayAddDids = useSession().role === "operator";
+  const rules = useGet("/v1/tenants/{tenant}", { path: { tenant } }).data?.dial_rules;
   const form = useForm<Schemas["Number"]>({
     initial: {},
     draft: `numbers/${tenant}/new`,
-    validate: ({ number }) => ({ number: isDid(toNumber(number)) ? !mayAddDids && ASK_PROVIDER : digitsError(number) }),
+    validate: ({ number }) => ({
+      number: isDid(toKey(number, rules)) ? !mayAddDids && ASK_PROVIDER : digitsError(toKey(number, rules)),
+    }),
     onSubmit: async ({ number, to }) => {
-      const key = toNumber(number);
+      // The dial rules decide what the number means, so the form cannot go on without them.
+      const key = toKey(number, rules ?? (await api.get("/v1/tenants/{tenant}", { path: { tenant } })).dial_rules);
       await refuseUsedNumber(tenant, key);
       return api.put(NUMBER, { path: { tenant, key }, body: { to } });
     },

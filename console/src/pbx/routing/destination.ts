@@ -13,6 +13,16 @@ export const isRingGroup = (flow: Flow) => Boolean(firstStep(flow)?.dial);
 /** Business hours are a call flow that starts with a schedule. */
 export const isHours = (flow: Flow) => Boolean(firstStep(flow)?.schedule);
 
+/** Whether only the single final steps that the ring group and business hours pages offer follow the first step. */
+function isPlain({ start, steps = {} }: Flow): boolean {
+  return Object.entries(steps).every(([name, step]) => {
+    const { dial, transfer, queue, room, voicemail, play, hangup, then } = step;
+    const isOffered =
+      dial?.to?.length === 1 || typeof queue === "string" || transfer || room || voicemail || play || hangup;
+    return name === start || (isOffered && Object.keys(then ?? {}).length === 0);
+  });
+}
+
 export function split(destination?: Destination | null): [DestinationKind, string] {
   return (Object.entries(destination ?? {})[0] ?? ["extension", ""]) as [DestinationKind, string];
 }
@@ -35,7 +45,7 @@ const PAGES = {
 /** What the console calls a destination, and its page. */
 export function describe(tenant: string, destination: Destination | undefined, flows: Flow[] = []) {
   const [kind, key] = split(destination);
-  const flow = kind === "flow" ? flows.find(({ name }) => name === key) : undefined;
+  const flow = kind === "flow" ? flows.find((one) => one.name === key && isPlain(one)) : undefined;
   const { noun, page } = PAGES[flow && isRingGroup(flow) ? "group" : flow && isHours(flow) ? "hours" : kind];
   return { noun, key, href: tenantPath(tenant, page, key) };
 }

@@ -4,7 +4,7 @@ import { KeyRound, Plus } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api } from "../../api";
 import { ConfirmButton, CopyField, DataTable, FormDialog, Page, PickerField, ROLE_LABELS } from "../../kit";
-import { SelectField, TextField, formatDate, formatDateTime, useForm } from "../../kit";
+import { SelectField, TextField, formatDate, formatDateTime, toSlug, useForm } from "../../kit";
 
 type Token = Schemas["TokenView"];
 
@@ -20,9 +20,10 @@ function NewTokenDialog({ onCreated, onClose }: { onCreated: (secret: string) =>
   const form = useForm({
     initial: BLANK,
     validate: ({ id }) => ({
-      id: !/^[a-z0-9-]{0,64}$/.test(id ?? "") && "Use lower-case letters, digits and hyphens.",
+      id: !/^[a-z0-9-]{0,64}$/.test(toSlug(id)) && "Use up to 64 letters without accents, digits and hyphens.",
     }),
-    onSubmit: (body) => api.post("/v1/tokens", { body: body.role === "operator" ? { ...body, tenant: null } : body }),
+    onSubmit: ({ id, tenant, ...body }) =>
+      api.post("/v1/tokens", { body: { ...body, id: toSlug(id), tenant: body.role === "operator" ? null : tenant } }),
     onSuccess: ({ token }) => {
       onClose();
       onCreated(token);

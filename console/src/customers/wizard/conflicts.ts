@@ -1,0 +1,34 @@
+// Finds answers that another tenant uses already. The server still refuses those that the user may not see.
+
+import { type Schemas, api } from "../../api";
+import { type FormErrors, toE164 } from "../../kit";
+import { type Answers, STEP } from "./values";
+
+/** A failed search finds nothing, so that it does not block the wizard. */
+async function search(kind: Schemas["SearchKind"], q = "") {
+  const found = q ? await api.get("/v1/search", { query: { q } }).catch(() => undefined) : undefined;
+  return found?.items.filter((one) => one.kind === kind) ?? [];
+}
+
+async function companyConflicts({ name, domain: typed, created }: Answers): Promise<FormErrors> {
+  const domain = typed?.trim().toLowerCase();
+  const [byName, byDomain] = await Promise.all([search("tenant", name), search("tenant", domain)]);
+  const owner = byDomain.find(({ key, detail }) => detail === domain && key !== name);
+  return {
+    name: created.length === 0 && byName.some(({ key }) => key === name) && "A customer with this name exists already.",
+    domain: owner && `The customer ${owner.key} uses this SIP domain already.`,
+  };
+}
+
+async function didConflicts({ name, did, dial_rules: rules }: Answers, seller?: string): Promise<FormErrors> {
+  const number = toE164(did ?? "", rules);
+  const found = number.startsWith("+") ? await search("number", number) : [];
+  const owner = found.find(({ key, tenant }) => key === number && tenant !== name && tenant !== seller);
+  return { did: owner && `The customer ${owner.tenant} has this number already.` };
+}
+
+/** `seller` is the customer's reseller, whose own DIDs can move to the customer. */
+export async function conflictsOfStep(step: number, answers: Answers, seller?: string): Promise<FormErrors> {
+  if (step === STEP.company) return companyConflicts(answers);
+  return step === STEP.access ? didConflicts(answers, seller) : {};
+}
