@@ -32,7 +32,7 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
   return (
     <AuthCard
       title="Reset your password"
-      description="If your provider has set up e-mail, you get a link that sets a new password. Otherwise, ask your administrator."
+      description="The link arrives only if your provider has set up e-mail. Otherwise, ask your administrator."
     >
       <Form form={form} submitLabel={false}>
         <TextField
