@@ -38,7 +38,7 @@ export default function Account() {
             { label: "Name", value: name },
             { label: "E-mail address", value: email },
             { label: "Role", value: ROLE_LABELS[role] },
-            { label: "Extension", value: phone?.extension },
+            !!phone && { label: "Extension", value: phone.extension },
             { label: "Session ends", value: formatDateTime(expires_at) },
           ]}
         />

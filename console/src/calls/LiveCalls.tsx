@@ -9,7 +9,7 @@ export default function LiveCalls() {
   const tenant = useScope();
   const isOperator = useSession().role === "operator";
   return (
-    <Page title="Live calls" description="The calls that are ringing or connected. The list updates by itself.">
+    <Page title="Live calls" description="The calls that are ringing or connected right now.">
       <DataTable
         list={tenant ? "/v1/tenants/{tenant}/calls" : "/v1/calls"}
         label="Live calls"

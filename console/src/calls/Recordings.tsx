@@ -12,7 +12,7 @@ export default function Recordings() {
       ? "Call recording is turned off for this account. The provider turns it on in the account's settings."
       : "A call is recorded if its extension or queue is set to record, or if somebody starts a recording.";
   return (
-    <Page title="Recordings" description="The audit log notes each playback and download.">
+    <Page title="Recordings" description="Play or download recorded calls. The audit log notes each access.">
       <DataTable
         list="/v1/tenants/{tenant}/recordings"
         label="Recordings"

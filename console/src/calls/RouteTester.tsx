@@ -84,11 +84,13 @@ export default function RouteTester() {
       {enabled ? (
         <Loaded query={result}>{(explained) => <Result {...explained} />}</Loaded>
       ) : (
-        <EmptyState
-          icon={Route}
-          title="Choose an extension and a number"
-          description="The test shows each check in order. It places no call and costs nothing."
-        />
+        <Section>
+          <EmptyState
+            icon={Route}
+            title="Choose an extension and a number"
+            description="The test shows each check in order. It places no call and costs nothing."
+          />
+        </Section>
       )}
     </Page>
   );

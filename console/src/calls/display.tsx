@@ -2,7 +2,7 @@
 
 import { Text } from "@mantine/core";
 import type { Schemas } from "../api";
-import { NO_VALUE, StatusBadge, TextLink, formatNumber, formatPhone, tenantPath } from "../kit";
+import { NO_VALUE, StatusBadge, TextLink, formatDate, formatNumber, formatPhone, formatTime, tenantPath } from "../kit";
 import { causeOf } from "./causes";
 
 export type Cdr = Schemas["CdrView"];
@@ -10,13 +10,27 @@ export type Cdr = Schemas["CdrView"];
 export function Party({ number, name }: { number: string; name?: string }) {
   return (
     <>
-      {number ? formatPhone(number) : "Anonymous"}
+      <span className={number.startsWith("+") ? "no-wrap" : undefined}>
+        {number ? formatPhone(number) : "Anonymous"}
+      </span>
       {name && name !== number && (
         <Text span display="block" size="xs" c="dimmed">
           {name}
         </Text>
       )}
     </>
+  );
+}
+
+/** A date above its time of day, which keeps the column of a wide table narrow. */
+export function StartTime({ at }: { at: string }) {
+  return (
+    <span className="no-wrap">
+      {formatDate(at)}{" "}
+      <Text span display="block" size="xs" c="dimmed">
+        {formatTime(at)}
+      </Text>
+    </span>
   );
 }
 

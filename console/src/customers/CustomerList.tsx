@@ -10,7 +10,7 @@ import { BLOCK_COLUMNS } from "./blocks";
 
 const newCustomer = (
   <Button component={Link} href="/customers/new" leftSection={<Plus size={16} />}>
-    New customer
+    Add customer
   </Button>
 );
 
@@ -141,6 +141,7 @@ export default function CustomerList() {
   return (
     <Page
       title="Customers"
+      description="Your customers, with their plans, spending and balances."
       actions={
         <>
           {ownAccount}

@@ -23,7 +23,7 @@ export default function Reports() {
   const traffic = useTraffic(period.step, period, scope);
   const description = isUsage
     ? "Calls, minutes and charges. Days are in your browser's time zone."
-    : "Days are in your browser's time zone. The table has a separate row for each currency.";
+    : "Traffic, revenue and margin, with one row for each currency. Days are in your browser's time zone.";
   return (
     <Page title={isUsage ? "Usage" : "Reports"} description={description}>
       <Group gap="sm" align="flex-start">

@@ -19,7 +19,7 @@ function DoNotDisturb({ saved, ...path }: Props): ReactElement {
       <Switch
         size="md"
         label="Do not disturb"
-        description="No phone rings, and calls follow the forward for busy. This switch applies at once, like *41."
+        description="No phone rings, and calls are handled as when busy. The switch applies at once, like dialling *41."
         checked={saved.do_not_disturb ?? false}
         aria-busy={toggle.isPending}
         onChange={(event) => toggle.run(event.currentTarget.checked)}

@@ -60,13 +60,13 @@ export default function FlowList() {
     <Page
       title="Call flows"
       description="A call flow routes incoming calls through business hours, IVR menus, ring groups and voicemail."
-      actions={add("New call flow")}
+      actions={add("Add call flow")}
     >
       {mayEdit && <Drafts tenant={tenant} />}
       <DataTable
         list="/v1/tenants/{tenant}/flows"
         label="Call flows"
-        search="Search call flows"
+        search="Name"
         defaultSort="name"
         csv={["name", "start"]}
         rowKey={({ name = "" }) => name}

@@ -1,4 +1,4 @@
-import { Stack, Tabs } from "@mantine/core";
+import { Box, Stack, Tabs } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useUrlState } from "./hooks";
 
@@ -15,13 +15,15 @@ export function PageTabs({ tabs }: { tabs: (Tab | false)[] }) {
   const active = shown.find((tab) => tab.value === chosen) ?? shown[0];
   return (
     <Tabs value={active?.value} onChange={choose} keepMounted={false}>
-      <Tabs.List mb="lg">
-        {shown.map(({ value, label }) => (
-          <Tabs.Tab key={value} value={value}>
-            {label}
-          </Tabs.Tab>
-        ))}
-      </Tabs.List>
+      <Box className="page-tabs" mb="lg">
+        <Tabs.List>
+          {shown.map(({ value, label }) => (
+            <Tabs.Tab key={value} value={value}>
+              {label}
+            </Tabs.Tab>
+          ))}
+        </Tabs.List>
+      </Box>
       {shown.map(({ value, content }) => (
         <Tabs.Panel key={value} value={value}>
           <Stack gap="lg">{content}</Stack>

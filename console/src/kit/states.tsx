@@ -14,7 +14,7 @@ export interface EmptyStateProps {
 
 export function EmptyState({ icon: Icon = Inbox, title, description, action }: EmptyStateProps) {
   return (
-    <Stack align="center" gap={6} py={40} px="md" ta="center">
+    <Stack align="center" gap={6} py={40} px="md" ta="center" style={{ textWrap: "balance" }}>
       <ThemeIcon variant="light" size={44} radius="xl" mb={6}>
         <Icon size={22} />
       </ThemeIcon>

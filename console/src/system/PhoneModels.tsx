@@ -1,7 +1,8 @@
 import { Phone } from "lucide-react";
 import { useGet } from "../api";
 import { formatMos } from "../carriers/trunks/status";
-import { Loaded, Page, SimpleTable, formatNumber, formatPercent, humanize } from "../kit";
+import { Loaded, Page, SimpleTable, formatNumber, formatPercent } from "../kit";
+import { modelLabel } from "../pbx/phones/models";
 
 export default function PhoneModels() {
   const query = useGet("/v1/phone-models", { live: false });
@@ -14,7 +15,7 @@ export default function PhoneModels() {
             rows={items}
             rowKey={({ vendor, model }) => `${vendor} ${model}`}
             columns={[
-              { header: "Model", cell: ({ vendor, model }) => `${humanize(vendor)} ${model}` },
+              { header: "Model", cell: ({ vendor, model }) => modelLabel(vendor, model) },
               { header: "Phones", align: "right", cell: ({ phones }) => formatNumber(phones) },
               { header: "Calls", align: "right", cell: ({ calls }) => formatNumber(calls) },
               { header: "MOS", align: "right", cell: ({ mos_x100 }) => formatMos(mos_x100) },
@@ -27,7 +28,7 @@ export default function PhoneModels() {
             empty={{
               icon: Phone,
               title: "No desk phones yet",
-              description: "A model appears here once a customer has a provisioned phone of it.",
+              description: "A model appears here once a customer provisions such a phone.",
             }}
           />
         )}

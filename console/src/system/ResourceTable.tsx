@@ -2,7 +2,7 @@ import { Button } from "@mantine/core";
 import { type LucideIcon, Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { ListPath } from "../api";
-import { type Column, ConfirmButton, FormDialog, type FormErrors, Section, UrlTable, useForm } from "../kit";
+import { type Column, ConfirmButton, FormDialog, type FormErrors, Page, Section, UrlTable, useForm } from "../kit";
 
 interface Props<Row, Values> {
   list: ListPath;
@@ -26,6 +26,8 @@ interface Props<Row, Values> {
   absence: string;
   /** For a resource that consists of its key. */
   isImmutable?: boolean;
+  /** Makes the list a page of its own, and not a section. */
+  isPage?: boolean;
 }
 
 const capitalize = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
@@ -69,8 +71,9 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
       Delete
     </ConfirmButton>
   );
+  const Frame = props.isPage ? Page : Section;
   return (
-    <Section description={description} actions={add}>
+    <Frame title={label} description={description} actions={add}>
       <UrlTable<Row>
         url={list}
         id={list.split("/").at(-1)}
@@ -81,6 +84,6 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
         empty={{ icon, title: `No ${noun}s yet`, description: props.absence }}
       />
       {editing && <Editor {...props} row={editing.row} onClose={() => setEditing(undefined)} />}
-    </Section>
+    </Frame>
   );
 }

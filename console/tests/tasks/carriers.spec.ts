@@ -53,11 +53,11 @@ test("an operator imports a rate sheet, browses its rates and withdraws it", asy
   const versions = async () => (await api.get<{ items: unknown[] }>(`/v1/rate-decks/${deck}/versions`)).items;
   const rates = page.getByRole("table", { name: "Rates" });
   await logIn("operator", { path: "/rate-decks" });
-  await page.getByRole("button", { name: "New rate deck" }).first().click();
+  await page.getByRole("button", { name: "Add rate deck" }).first().click();
   await page.getByRole("textbox", { name: /^Name/ }).fill(deck);
   await choose(page.getByRole("dialog"), "Currency", "EUR");
   await page.getByRole("button", { name: "Create rate deck" }).click();
-  await page.getByRole("button", { name: "Add rate" }).click();
+  await page.getByRole("button", { name: "Add rate", exact: true }).click();
   await page.getByRole("textbox", { name: "Prefix" }).fill("+49");
   await page.getByRole("textbox", { name: "Price per minute" }).fill("0.02");
   await page.getByRole("button", { name: "Save" }).click();

@@ -15,7 +15,7 @@ async function makeDeck(): Promise<string> {
 }
 
 async function enterCompany(page: Page, name: string) {
-  await page.getByRole("link", { name: "New customer" }).first().click();
+  await page.getByRole("link", { name: "Add customer" }).first().click();
   await field(page, "Customer name").fill(name);
   await choose(page, "Country", "United Kingdom");
   await press(page, "Continue");
@@ -157,7 +157,7 @@ test("an administrator creates, uses and revokes an API token", async ({ page, m
   const tenant = await makeTenant();
   await logIn("tenant_admin", { tenant });
   await page.getByRole("link", { name: "API tokens" }).click();
-  await press(page, "New token");
+  await press(page, "Add token");
   await field(page, "Name").fill("crm-sync");
   await press(page, "Create token");
   const headers = { authorization: `Bearer ${await field(page, "API token").inputValue()}` };

@@ -44,7 +44,7 @@ function hiddenConnections(): string[] {
 test("builds an IVR with hours, greeting, ring group and voicemail", async ({ page, api, makeTenant, logIn }) => {
   const tenant = await makeTenant();
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/flows` });
-  await button(page, "New call flow").click();
+  await button(page, "Add call flow").click();
   await page.getByRole("textbox", { name: "Name" }).fill("front-desk");
   await page.getByRole("radio", { name: "Blank" }).click();
   await button(page, "Open editor").click();
@@ -143,7 +143,10 @@ test("shows a supervisor the flow without a way to change it", async ({ page, ap
   await api.put(`/v1/tenants/${tenant}/flows/desk`, voicemailFlow("1m"));
   await api.put(`/v1/tenants/${tenant}/numbers/610`, { number: "610", to: { flow: "desk" } });
   await logIn("supervisor", { tenant, path: `/t/${tenant}/flows` });
-  await page.getByRole("row", { name: /desk.*610/ }).getByRole("link", { name: "desk" }).click();
+  await page
+    .getByRole("row", { name: /desk.*610/ })
+    .getByRole("link", { name: "desk" })
+    .click();
   await open(page, "box");
   await card(page, "box").press("Delete");
   await expect(page.getByRole("textbox", { name: "Mailbox" })).toHaveValue("101");

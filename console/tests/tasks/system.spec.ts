@@ -12,7 +12,7 @@ test("an operator invites a colleague, and creates and revokes an API token", as
   await page.getByRole("button", { name: "Done" }).click();
 
   await page.getByRole("link", { name: "API tokens" }).click();
-  await page.getByRole("button", { name: "New token" }).click();
+  await page.getByRole("button", { name: "Add token" }).click();
   await dialog.getByRole("textbox", { name: "Name" }).fill(name);
   await dialog.getByRole("button", { name: "Create token" }).click();
   const authorization = `Bearer ${await page.getByRole("textbox", { name: "Token", exact: true }).inputValue()}`;

@@ -23,7 +23,7 @@ export function ActiveCall({ call }: { call: LiveCall }) {
           { header: "Address", cell: (leg) => leg.remote },
           { header: "Transport", cell: (leg) => leg.transport.toUpperCase() },
           { header: "Codec", cell: (leg) => leg.codec },
-          { header: "Holds the call", cell: (leg) => (leg.held ? "Yes" : "No") },
+          { header: "Holding", cell: (leg) => (leg.held ? "Yes" : "No") },
         ]}
       />
     </Section>

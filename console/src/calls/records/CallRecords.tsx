@@ -4,9 +4,9 @@ import { Button } from "@mantine/core";
 import { History, SearchX } from "lucide-react";
 import { useSession } from "../../api";
 import { type Column, DataTable, Page, type TableFilter, setUrlParams } from "../../kit";
-import { formatDateTime, formatDuration, formatMoney, humanize } from "../../kit";
+import { formatDuration, formatMoney, humanize } from "../../kit";
 import { CAUSE_OPTIONS } from "../causes";
-import { type Cdr, CustomerLink, Outcome, Party } from "../display";
+import { type Cdr, CustomerLink, Outcome, Party, StartTime } from "../display";
 import { scopedPath, useScope } from "../scope";
 import { RecordFilters, useRecordQuery } from "./RecordFilters";
 
@@ -36,7 +36,7 @@ const NO_MATCHES = {
 
 function columnsOf(isProviderWide: boolean, isOperator: boolean): (Column<Cdr> | false)[] {
   return [
-    { header: "Time", cell: (cdr) => formatDateTime(cdr.start) },
+    { header: "Time", cell: (cdr) => <StartTime at={cdr.start} /> },
     isProviderWide && { header: "Customer", cell: (cdr) => <CustomerLink tenant={cdr.tenant} /> },
     { header: "From", cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
     { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },

@@ -20,7 +20,7 @@ function NewDeckDialog({ onClose }: { onClose: () => void }) {
     onSuccess: (deck) => navigate(deckPath(deck.name)),
   });
   return (
-    <FormDialog form={form} title="New rate deck" submitLabel="Create rate deck" onClose={onClose}>
+    <FormDialog form={form} title="Add rate deck" submitLabel="Create rate deck" onClose={onClose}>
       <TextField name="name" label="Name" required placeholder="carrier-a" data-autofocus />
       <PickerField name="currency" kind="currency" label="Currency" required />
     </FormDialog>
@@ -39,7 +39,7 @@ export default function DeckList() {
   const trunksOf = (deck: Deck) => trunks.filter((trunk) => trunk.rate_deck === deck.name).map(({ name }) => name);
   const add = (
     <Button leftSection={<Plus size={16} />} onClick={adding.open}>
-      New rate deck
+      Add rate deck
     </Button>
   );
   return (

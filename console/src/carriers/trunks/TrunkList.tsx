@@ -49,7 +49,7 @@ export default function TrunkList() {
   return (
     <Page
       title="Trunks"
-      description="The status is live. ASR, ACD and PDD are those of the chosen period."
+      description="Your connections to carriers, with their live status and their quality in the chosen period."
       actions={
         <>
           <PeriodSwitch />

@@ -28,7 +28,7 @@ export function Preview({ brand: { name, color, logo } }: { brand: Schemas["Bran
           <Text fw={700} size="lg">
             Extensions
           </Text>
-          <Text {...filled}>New extension</Text>
+          <Text {...filled}>Add extension</Text>
         </Group>
       </Group>
     </Paper>

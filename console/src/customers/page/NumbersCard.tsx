@@ -18,7 +18,7 @@ const targetOf = ({ to }: Schemas["Number"]) =>
 export function NumbersCard({ tenant }: { tenant: string }) {
   const dids = useGet("/v1/tenants/{tenant}/numbers", { path: { tenant }, query: { q: "+", limit: SHOWN } });
   const manage = (
-    <Button component={Link} href={tenantPath(tenant, "numbers")} variant="default">
+    <Button component={Link} href={tenantPath(tenant, "numbers")} size="xs" variant="default">
       Manage numbers
     </Button>
   );

@@ -31,7 +31,7 @@ export function PlanCard({ customer }: { customer: Customer }) {
   const limit = (amount?: string | null) => (amount ? formatMoney(amount, currency) : "No limit");
   const allowed = CLASS_OPTIONS.filter(({ value }) => (account?.allow ?? DEFAULT_CLASSES).some((one) => one === value));
   const change = (
-    <Button variant="default" onClick={() => setOpen(true)}>
+    <Button size="xs" variant="default" onClick={() => setOpen(true)}>
       {account ? "Change plan" : "Start charging"}
     </Button>
   );

@@ -40,7 +40,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} size="lg" title={isNew ? "New plan" : `Plan ${plan.name}`} onClose={onClose}>
+    <FormDialog form={form} size="lg" title={isNew ? "Add plan" : `Plan ${plan.name}`} onClose={onClose}>
       <FieldRow>
         <TextField name="name" label="Name" placeholder="business" disabled={!isNew} required data-autofocus />
         <PickerField name="currency" kind="currency" label="Currency" required />

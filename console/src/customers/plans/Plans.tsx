@@ -20,7 +20,7 @@ const COLUMNS: Column<Plan>[] = [
     cell: (plan) => formatNumber(plan.free_minutes || null),
   },
   {
-    header: "Free to",
+    header: "Included destinations",
     secondary: true,
     cell: (plan) => (plan.free_minutes ? labels(CLASS_OPTIONS, plan.free_classes) : ""),
   },
@@ -47,7 +47,7 @@ function ProviderPlans() {
   const [open, setOpen] = useState<Plan>();
   const add = (
     <Button leftSection={<Plus size={16} />} onClick={() => setOpen(NEW_PLAN)}>
-      New plan
+      Add plan
     </Button>
   );
   return (

@@ -50,7 +50,7 @@ export function NewTokenDialog({ tenant, onClose }: { tenant: string; onClose: (
   });
   if (token) return <Secret tenant={tenant} token={token} onClose={onClose} />;
   return (
-    <FormDialog form={form} title="New API token" submitLabel="Create token" onClose={onClose}>
+    <FormDialog form={form} title="Add API token" submitLabel="Create token" onClose={onClose}>
       <TextField
         name="id"
         label="Name"

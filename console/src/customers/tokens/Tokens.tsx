@@ -36,7 +36,7 @@ export default function Tokens() {
         API reference
       </Button>
       <Button leftSection={<Plus size={16} />} onClick={() => setOpen(true)}>
-        New token
+        Add token
       </Button>
     </>
   );

@@ -27,7 +27,7 @@ export default function NewCustomer() {
     );
   }
   return (
-    <Page title="New customer" breadcrumbs={BREADCRUMBS} width="narrow">
+    <Page title="Add customer" breadcrumbs={BREADCRUMBS} width="narrow">
       {isReseller ? (
         <Loaded query={seller}>{(own) => <Wizard seller={own} onDone={setResult} />}</Loaded>
       ) : (

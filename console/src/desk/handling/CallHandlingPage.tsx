@@ -15,7 +15,7 @@ export default function CallHandlingPage(): ReactElement {
   return (
     <Page
       title="Call handling"
-      description={extension && `What happens to calls for extension ${extension}.`}
+      description={`What happens to calls for ${extension ? `extension ${extension}` : "an extension"}.`}
       width="narrow"
       actions={isAdmin && picker}
     >
@@ -26,7 +26,7 @@ export default function CallHandlingPage(): ReactElement {
           <EmptyState
             icon={PhoneForwarded}
             title="Choose an extension"
-            description="Its forwarding and DND appear here."
+            description="Its forwarding, do not disturb and blocked callers appear here."
           />
         </Section>
       )}

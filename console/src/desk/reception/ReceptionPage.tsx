@@ -20,7 +20,7 @@ export default function ReceptionPage(): ReactElement {
   );
   const description = phone
     ? "During a call, drag the caller onto a colleague or a parking slot, or use its button."
-    : "The status of each extension. To call and transfer here, your user needs an extension of this customer.";
+    : "The status of each extension. You need an extension of your own here to place and transfer calls.";
   return (
     <Page title="Reception" description={description} actions={currentCall}>
       <Parking tenant={tenant} />

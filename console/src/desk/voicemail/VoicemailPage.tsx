@@ -73,7 +73,7 @@ export default function VoicemailPage(): ReactElement {
     <Page
       title="Voicemail"
       description={
-        showsOwn ? `Voicemail and faxes for extension ${extension}.` : "Voicemail and faxes of all extensions."
+        showsOwn ? `Voicemail and faxes for extension ${extension}.` : "Voicemail and faxes for all extensions."
       }
       actions={
         canChoose && <SegmentedControl aria-label="Mailbox" data={MAILBOXES} value={mailbox} onChange={setMailbox} />

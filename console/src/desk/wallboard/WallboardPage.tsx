@@ -43,7 +43,9 @@ export default function WallboardPage(): ReactElement {
   return (
     <Page
       title="Wallboard"
-      description={seesQueues ? "Queues and agents, live." : "Your state as a queue agent, and your calls today."}
+      description={
+        seesQueues ? "The live state of your queues and agents." : "Your state as a queue agent, and your calls today."
+      }
       actions={queues.length > 0 && periods}
     >
       <Loaded query={agents}>
@@ -61,7 +63,7 @@ export default function WallboardPage(): ReactElement {
             {agents.length === 0 ? (
               <NoAgents tenant={tenant} seesQueues={seesQueues} />
             ) : (
-              <Section title="Agents" description="The statistics count from midnight.">
+              <Section title="Agents" description="Today's figures, since midnight.">
                 <Agents tenant={tenant} agents={agents} today={today?.agents} />
               </Section>
             )}

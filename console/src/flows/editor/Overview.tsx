@@ -35,7 +35,7 @@ export function Overview({ numbers }: { numbers: string[] }) {
             {number}
           </StatusBadge>
         ))}
-        {numbers.length === 0 && (base ? "No number leads here yet." : "Save the flow, then route a number to it.")}
+        {numbers.length === 0 && (base ? "No number routes here yet." : "Save the flow, then route a number to it.")}
         {base && mayRoute && <TextLink href={tenantPath(tenant, "numbers")}>Route a number</TextLink>}
       </Group>
       <Divider label="Problems" labelPosition="left" />

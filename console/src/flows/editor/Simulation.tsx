@@ -88,7 +88,7 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
         <TextInput
           type="datetime-local"
           label="Time of the call"
-          description="In the tenant's time zone. If empty, now."
+          description="In the account's time zone. Leave it empty for the current time."
           value={script.at ?? ""}
           onChange={(event) => change({ at: event.currentTarget.value || undefined })}
         />

@@ -50,7 +50,7 @@ export function NewFlowDialog({ original, onClose }: { original?: Flow; onClose:
     },
     onSuccess: (_, { name }) => navigate(tenantPath(tenant, "flows", toName(name))),
   });
-  const title = original ? "Duplicate call flow" : "New call flow";
+  const title = original ? "Duplicate call flow" : "Add call flow";
   return (
     <FormDialog form={form} title={title} size="lg" submitLabel="Open editor" onClose={onClose}>
       <TextField name="name" label="Name" description={NAME_HELP} required data-autofocus />

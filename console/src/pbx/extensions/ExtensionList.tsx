@@ -2,7 +2,7 @@ import { Button } from "@mantine/core";
 import { Phone, Plus } from "lucide-react";
 import { useState } from "react";
 import { useMay, useTenant } from "../../api";
-import { DataTable, Page, tenantPath } from "../../kit";
+import { DataTable, Page, formatPhone, tenantPath } from "../../kit";
 import { numbersOf, useNumbers } from "../routing/numbers";
 import { EXTENSION, type Extension, RegistrationBadge } from "./extension";
 import { NewExtension } from "./NewExtension";
@@ -39,7 +39,7 @@ export default function ExtensionList() {
           {
             header: "Direct numbers",
             secondary: true,
-            cell: ({ number = "" }) => numbersOf(numbers, { extension: number }).join(", "),
+            cell: ({ number = "" }) => numbersOf(numbers, { extension: number }).map(formatPhone).join(", "),
           },
           { header: "Call handling", secondary: true, cell: handling },
           { header: "E-mail", sort: "email", secondary: true, cell: ({ email }) => email },

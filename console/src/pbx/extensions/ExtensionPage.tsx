@@ -15,9 +15,6 @@ export default function ExtensionPage() {
   const mayEdit = useMay()(`PUT ${EXTENSION}`);
   const actions = (
     <>
-      <Button component={Link} href={`${tenantPath(tenant, "cdrs")}?number=${number}`} variant="default">
-        View calls
-      </Button>
       {mayEdit && (
         <DeleteButton
           what={`extension ${number}`}
@@ -26,6 +23,9 @@ export default function ExtensionPage() {
           remove={() => api.delete(EXTENSION, { path })}
         />
       )}
+      <Button component={Link} href={`${tenantPath(tenant, "cdrs")}?number=${number}`} variant="default">
+        View calls
+      </Button>
     </>
   );
   return (

@@ -22,7 +22,7 @@ function CallerId() {
   const label = "Outbound caller ID";
   const { value = "", ...field } = useField<string>("caller_id", { label });
   const dids = (useNumbers().data ?? []).map(({ number = "" }) => number).filter(isDid);
-  const description = "One of your DIDs. The default is the extension's own, or else your first.";
+  const description = "Defaults to the extension's own DID, or else to your first DID.";
   return <Autocomplete {...{ label, description, value }} {...field} placeholder="Default" limit={50} data={dids} />;
 }
 

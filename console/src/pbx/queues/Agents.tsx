@@ -44,7 +44,7 @@ export function Agents() {
     <TagsInput
       aria-label={`Skills of ${agent.extension}`}
       size="xs"
-      placeholder={agent.skills.length === 0 ? "Such as german 5" : undefined}
+      placeholder={agent.skills.length === 0 ? "For example: german 5" : undefined}
       value={agent.skills}
       onChange={(next) => change(agent, { skills: next })}
     />
@@ -52,7 +52,7 @@ export function Agents() {
   return (
     <Section
       title="Team"
-      description="A higher tier rings only if no agent of a lower one is free. A call flow can require a skill."
+      description="A higher tier rings only if no agent of a lower one is free. A skill is a word and a level, which a call flow can require."
     >
       <MultiPicker
         kind="extension"

@@ -43,7 +43,7 @@ function QueueForm({ queue }: { queue: Queue }) {
           <DurationField
             name="answer_within"
             label="Service level target"
-            description="Calls answered within this time count."
+            description="The service level is the share of calls answered within this time."
             required
           />
         </FieldRow>

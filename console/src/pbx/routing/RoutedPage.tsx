@@ -72,8 +72,8 @@ export function RoutedPage({ type, actions, children }: { type: Routed; actions?
       actions={
         name && (
           <>
-            {actions}
             {deletion}
+            {actions}
           </>
         )
       }

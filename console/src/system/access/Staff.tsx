@@ -1,5 +1,5 @@
 import { ActionIcon, Button, Group, Menu, Modal, Stack, Text } from "@mantine/core";
-import { Ellipsis, Plus, Users } from "lucide-react";
+import { Ellipsis, UserPlus, Users } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, errorText, useSession } from "../../api";
 import { ConfirmDialog, CopyField, DataTable, Page, ROLE_LABELS, StatusBadge, useAction } from "../../kit";
@@ -73,7 +73,7 @@ export default function Staff() {
     { onSuccess: setInvitation },
   );
   const add = (
-    <Button leftSection={<Plus size={16} />} loading={invite.isPending} onClick={() => setEditing({})}>
+    <Button leftSection={<UserPlus size={16} />} loading={invite.isPending} onClick={() => setEditing({})}>
       Invite user
     </Button>
   );
@@ -94,7 +94,7 @@ export default function Staff() {
           { header: "E-mail address", sort: "email", cell: (user) => user.email },
           { header: "Name", sort: "name", cell: (user) => user.name },
           { header: "Role", sort: "role", cell: (user) => ROLE_LABELS[user.role ?? "user"] },
-          { header: "Tenant", sort: "tenant", secondary: true, cell: (user) => user.tenant },
+          { header: "Customer", sort: "tenant", secondary: true, cell: (user) => user.tenant },
           { header: "Two-factor", cell: twoFactor },
           { header: "Sessions", align: "right", secondary: true, cell: (user) => user.sessions },
           { header: "", cell: (user) => <RowMenu user={user} invite={invite.run} /> },

@@ -50,9 +50,9 @@ export function StaffDialog({ user, onCreated, onClose }: Props) {
         <PickerField
           name="tenant"
           kind="tenant"
-          label={isReseller ? "Reseller" : "Tenant"}
+          label={isReseller ? "Reseller" : "Customer"}
           required={isReseller}
-          description={isReseller ? "The reseller's own tenant." : "Only for an operator with a browser phone."}
+          description={isReseller ? "The reseller's own account." : "Only for an operator with a browser phone."}
         />
         {tenant && (
           <PickerField

@@ -29,10 +29,10 @@ function NewTokenDialog({ onCreated, onClose }: { onCreated: (secret: string) =>
     },
   });
   return (
-    <FormDialog form={form} title="New API token" submitLabel="Create token" onClose={onClose}>
+    <FormDialog form={form} title="Add API token" submitLabel="Create token" onClose={onClose}>
       <TextField name="id" label="Name" required placeholder="billing-export" data-autofocus />
       <SelectField name="role" label="Role" required options={ROLES} />
-      {form.values.role !== "operator" && <PickerField name="tenant" kind="tenant" label="Tenant" required />}
+      {form.values.role !== "operator" && <PickerField name="tenant" kind="tenant" label="Customer" required />}
     </FormDialog>
   );
 }
@@ -66,7 +66,7 @@ export default function Tokens() {
   );
   const add = (
     <Button leftSection={<Plus size={16} />} onClick={adding.open}>
-      New token
+      Add token
     </Button>
   );
   return (
@@ -74,7 +74,7 @@ export default function Tokens() {
       <DataTable
         list="/v1/tokens"
         label="API tokens"
-        search="Name, tenant or user"
+        search="Name, customer or user"
         // Only console sessions and one-time links expire.
         query={{ filter: showsAll ? undefined : "until:" }}
         toolbar={toggle}

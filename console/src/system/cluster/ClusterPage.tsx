@@ -53,7 +53,11 @@ function Summary({ cluster: { nodes, quorum, leader } }: { cluster: Cluster }) {
 export default function ClusterPage() {
   const query = useGet("/v1/cluster", { every: 2_000 });
   return (
-    <Page title="Cluster" badge={query.data && <ClusterBadges cluster={query.data} />}>
+    <Page
+      title="Cluster"
+      description="The health and load of each node."
+      badge={query.data && <ClusterBadges cluster={query.data} />}
+    >
       <Loaded query={query}>
         {(cluster) => (
           <>
