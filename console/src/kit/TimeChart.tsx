@@ -26,6 +26,8 @@ interface Props {
 
 const COLORS = ["brand", "teal", "orange", "grape", "cyan", "pink"];
 const DAY_S = 86_400;
+/** The steps of an axis that shows counts. */
+const WHOLE_STEPS = Array.from({ length: 13 }, (_, power) => [1, 2, 5].map((step) => step * 10 ** power)).flat();
 
 const isDaily = ({ data: [times] }: uPlot) => (times[1] ?? Infinity) - (times[0] ?? 0) > DAY_S * 0.9;
 
@@ -52,6 +54,7 @@ function chartOptions({ series, height = 240, format = formatNumber }: Props, co
     points: kind === "bars" ? { show: false } : { size: 5 },
     value: (_plot, value) => (value === null ? NO_VALUE : format(value)),
   }));
+  const isWhole = series.every(({ values }) => values.every((value) => Number.isInteger(value ?? 0)));
   const valueRange: uPlot.Range.Function = (_plot, min, max) => [Math.min(0, min * 1.1), max > 0 ? max * 1.1 : 1];
   // Half a step on each side keeps the first and the last bar whole.
   const timeRange: uPlot.Range.Function = ({ data: [times] }, min, max) => {
@@ -69,6 +72,7 @@ function chartOptions({ series, height = 240, format = formatNumber }: Props, co
         ...axis,
         grid: { stroke: isDark ? "#2b3242" : "#e9ecf2", width: 1 },
         size: (_plot, labels) => 20 + 7 * Math.max(2, ...(labels ?? []).map((label) => label.length)),
+        ...(isWhole && { incrs: WHOLE_STEPS }),
         values: (_plot, ticks) => ticks.map((tick) => format(tick)),
       },
     ],

@@ -13,6 +13,8 @@ interface Toast {
   id: number;
   kind: keyof typeof KINDS;
   message: string;
+  /** A toast replaces an earlier one with the same topic. */
+  topic: string;
 }
 
 let toasts: Toast[] = [];
@@ -31,15 +33,15 @@ function subscribe(listener: () => void) {
 
 const dismiss = (id: number) => update(toasts.filter((other) => other.id !== id));
 
-function show(kind: Toast["kind"], message: string) {
+function show(kind: Toast["kind"], message: string, topic = message) {
   const id = ++lastId;
-  update([...toasts.filter((other) => other.message !== message).slice(-2), { id, kind, message }]);
+  update([...toasts.filter((other) => other.topic !== topic).slice(-2), { id, kind, message, topic }]);
   setTimeout(() => dismiss(id), KINDS[kind].visibleMs);
 }
 
 export const toast = {
   success: (message: string) => show("success", message),
-  info: (message: string) => show("info", message),
+  info: (message: string, topic?: string) => show("info", message, topic),
   warning: (message: string) => show("warning", message),
   error: (error: unknown) => show("error", errorText(error)),
 };

@@ -80,7 +80,9 @@ export function Shell({ onExpired }: { onExpired: () => void }) {
     const on = (name: string, listener: (event: Event) => void) => connection.addEventListener(name, listener, stop);
     on("expired", () => expire());
     on("warning", (event) => toast.warning(`Warning: ${(event as CustomEvent<string>).detail.replaceAll("`", "")}`));
-    on("failover", () => toast.info(`A node does not respond. The console now uses ${new URL(activeNode()).host}.`));
+    on("failover", () =>
+      toast.info(`A node does not respond. The console now uses ${new URL(activeNode()).host}.`, "failover"),
+    );
     return () => stop.abort();
   }, []);
   return (

@@ -3,7 +3,7 @@
 import { Button } from "@mantine/core";
 import { Phone } from "lucide-react";
 import { Link } from "wouter";
-import { causeOf } from "../../calls/causes";
+import { Outcome } from "../../calls/display";
 import { sipStatus } from "../../calls/sipCodes";
 import { Amounts } from "../../dashboard/Amounts";
 import { PeriodSwitch, usePeriod } from "../../dashboard/period";
@@ -57,9 +57,9 @@ export function RecentCalls({ name }: { name: string }) {
           { header: "Direction", secondary: true, cell: (cdr) => humanize(cdr.direction) },
           { header: "From", cell: (cdr) => formatPhone(cdr.from) },
           { header: "To", cell: (cdr) => formatPhone(cdr.to) },
-          { header: "Result", cell: (cdr) => causeOf(cdr.cause).label },
+          { header: "Result", cell: (cdr) => <Outcome cdr={cdr} /> },
           { header: "SIP response", secondary: true, cell: ({ sip_code }) => (sip_code ? sipStatus(sip_code) : null) },
-          { header: "Duration", align: "right", cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s) },
+          { header: "Talk time", align: "right", cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s) },
         ]}
         empty={{ icon: Phone, title: "No calls yet", description: "A call appears here after it has ended." }}
       />

@@ -48,7 +48,7 @@ function MosField() {
 
 export function QualitySection() {
   return (
-    <Section title="Quality thresholds" description="Tandem tries a trunk last while its recent calls miss one.">
+    <Section title="Quality thresholds" description="If its recent calls miss a threshold, the trunk is tried last.">
       <FieldRow>
         <NumberField name="expected.answered_percent" label="Minimum ASR" description="In percent." max={100} />
         <DurationField

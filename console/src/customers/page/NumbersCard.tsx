@@ -39,7 +39,7 @@ export function NumbersCard({ tenant }: { tenant: string }) {
               rowHref={(one) => tenantPath(tenant, "numbers", one.number)}
               columns={[
                 { header: "Number", cell: (one) => formatPhone(one.number) },
-                { header: "Goes to", cell: targetOf },
+                { header: "Destination", cell: targetOf },
               ]}
             />
           )

@@ -24,6 +24,7 @@ export function SpeedDials(): ReactElement {
   const { value: rows = [], onChange } = useField<Rows>("speed_dials");
   const add = (
     <Button
+      size="xs"
       variant="default"
       leftSection={<Plus size={15} />}
       onClick={() => onChange([...rows, { key: firstFreeKey(rows) }])}

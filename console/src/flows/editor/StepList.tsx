@@ -27,7 +27,7 @@ export function StepList() {
                 <Text size="sm" fw={600} truncate>
                   {name}
                 </Text>
-                <Text size="xs" c="dimmed" truncate>
+                <Text size="xs" c="dimmed" lineClamp={2}>
                   {[kindOf(step).label, summaryOf(step)].filter(Boolean).join(" · ")}
                 </Text>
               </Stack>

@@ -171,10 +171,13 @@ export function DataTable<P extends ListPath>({ list, path, ...props }: Source<P
   return <UrlTable key={url} url={url} {...props} />;
 }
 
+type SimpleProps<Row> = RowsProps<Row> & { rows: Row[]; empty?: EmptyStateProps; toolbar?: ReactNode };
+
 /** A table of rows that the page already has. */
-export function SimpleTable<Row>({ rows, empty, ...props }: RowsProps<Row> & { rows: Row[]; empty?: EmptyStateProps }) {
+export function SimpleTable<Row>({ rows, empty, toolbar, ...props }: SimpleProps<Row>) {
   return (
     <Card padding={0} className="table-card">
+      {toolbar && <div className="table-toolbar">{toolbar}</div>}
       {rows.length === 0 && empty ? <EmptyState {...empty} /> : <Rows {...props} rows={rows} />}
     </Card>
   );

@@ -6,9 +6,9 @@ import type { AgentRow } from "./queue";
 
 const STATES: Record<string, [string, Tone]> = {
   idle: ["Available", "good"],
-  offered: ["Ringing", "info"],
-  talking: ["On a call", "info"],
-  wrap_up: ["Wrap-up", "warning"],
+  offered: ["Ringing", "warning"],
+  talking: ["On a call", "bad"],
+  wrap_up: ["Wrap-up", "info"],
   paused: ["Paused", "warning"],
   away: ["Offline", "neutral"],
 };

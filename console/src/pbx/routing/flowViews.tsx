@@ -5,7 +5,8 @@ import { Search, SearchX, Workflow } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { type Schemas, useAll, useGet, useTenant } from "../../api";
-import { type Column, EmptyState, type EmptyStateProps, Loaded, SimpleTable, tenantPath, useUrlState } from "../../kit";
+import { type Column, EmptyState, type EmptyStateProps, Loaded, SimpleTable } from "../../kit";
+import { formatPhone, tenantPath, useUrlState } from "../../kit";
 import type { Flow } from "./destination";
 import { numbersOf, useNumbers } from "./numbers";
 import { type Routed, RoutedPage, useSavedName } from "./RoutedPage";
@@ -67,35 +68,37 @@ export function FlowTable({ type, columns, empty }: TableProps) {
   const flows = useAll("/v1/tenants/{tenant}/flows", { path: { tenant } });
   const numbers = useNumbers().data ?? [];
   const [search, setSearch] = useUrlState("q");
-  const numbersText = (flow: Flow) => numbersOf(numbers, { flow: flow.name ?? "" }).join(", ");
+  const numbersText = (flow: Flow) =>
+    numbersOf(numbers, { flow: flow.name ?? "" })
+      .map(formatPhone)
+      .join(", ");
   const isFound = (flow: Flow) =>
     `${flow.name} ${numbersText(flow)}`.toLowerCase().includes(search.trim().toLowerCase());
+  const searchBox = (
+    <TextInput
+      type="search"
+      maw={340}
+      aria-label={`Search ${type.title.toLowerCase()}`}
+      placeholder="Name or number"
+      leftSection={<Search size={15} />}
+      value={search}
+      onChange={(event) => setSearch(event.currentTarget.value)}
+    />
+  );
   const table = (all: Flow[]) => (
-    <>
-      {all.length > 0 && (
-        <TextInput
-          type="search"
-          maw={340}
-          aria-label={`Search ${type.title.toLowerCase()}`}
-          placeholder="Name or number"
-          leftSection={<Search size={15} />}
-          value={search}
-          onChange={(event) => setSearch(event.currentTarget.value)}
-        />
-      )}
-      <SimpleTable<FlowProps>
-        label={type.title}
-        rows={all.filter(isFound).map((flow) => ({ flow, numbers }))}
-        rowKey={({ flow }) => flow.name}
-        rowHref={({ flow }) => tenantPath(tenant, type.page, flow.name)}
-        columns={[
-          { header: "Name", cell: ({ flow }) => flow.name },
-          { header: "Numbers", cell: ({ flow }) => numbersText(flow) },
-          ...columns,
-        ]}
-        empty={all.length > 0 ? { icon: SearchX, title: "No matches" } : empty}
-      />
-    </>
+    <SimpleTable<FlowProps>
+      label={type.title}
+      toolbar={all.length > 0 && searchBox}
+      rows={all.filter(isFound).map((flow) => ({ flow, numbers }))}
+      rowKey={({ flow }) => flow.name}
+      rowHref={({ flow }) => tenantPath(tenant, type.page, flow.name)}
+      columns={[
+        { header: "Name", cell: ({ flow }) => flow.name },
+        { header: "Numbers", cell: ({ flow }) => numbersText(flow) },
+        ...columns,
+      ]}
+      empty={all.length > 0 ? { icon: SearchX, title: "No matches" } : empty}
+    />
   );
   return <Loaded query={flows}>{(all) => table(all.filter(type.matches))}</Loaded>;
 }
