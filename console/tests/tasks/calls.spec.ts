@@ -80,6 +80,8 @@ test("an administrator follows a refused call to its fraud block, and lifts it",
   const deck = unique("retail");
   await api.put(`/v1/rate-decks/${deck}`, { currency: "USD", rates: [{ prefix: "+44", per_minute: "0.01" }] });
   const tenant = await makeTenant({ account: { balance: "10", rate_deck: deck } });
+  // The limit of concurrent calls is also the extension's calls per second, which the attempts must not reach.
+  await api.put(`/v1/tenants/${tenant}/extensions/101`, { name: "Ann", password: SIP_PASSWORD, calls: 100 });
   // A number that no trunk takes is unknown, not barred. No call reaches this trunk.
   await api.put(`/v1/trunks/${unique("carrier")}`, { proxy: "sip:127.0.0.1:9", prefixes: ["+44909", "+4420794600"] });
   const blocks = async () => (await api.get<Schemas["List_BlockView"]>(`/v1/tenants/${tenant}/blocks`)).items;
