@@ -18,7 +18,7 @@ const targetOf = ({ to }: Schemas["Number"]) =>
 export function NumbersCard({ tenant }: { tenant: string }) {
   const dids = useGet("/v1/tenants/{tenant}/numbers", { path: { tenant }, query: { q: "+", limit: SHOWN } });
   const manage = (
-    <Button component={Link} href={tenantPath(tenant, "numbers")} variant="default">
+    <Button component={Link} href={tenantPath(tenant, "numbers")} size="xs" variant="default">
       Manage numbers
     </Button>
   );
@@ -39,7 +39,7 @@ export function NumbersCard({ tenant }: { tenant: string }) {
               rowHref={(one) => tenantPath(tenant, "numbers", one.number)}
               columns={[
                 { header: "Number", cell: (one) => formatPhone(one.number) },
-                { header: "Goes to", cell: targetOf },
+                { header: "Destination", cell: targetOf },
               ]}
             />
           )
