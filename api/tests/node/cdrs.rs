@@ -1,6 +1,7 @@
 //! A month of synthetic CDRs. The same number always gives the same CDR.
 
 use futures_util::{StreamExt as _, stream};
+use tandem_cluster::ProposeError;
 use tandem_state::billing::money::Money;
 use tandem_state::*;
 
@@ -76,7 +77,10 @@ impl Node {
         let propose = async |cdr| {
             let command = Command::Salvage { cdr: Box::new(cdr) };
             let done = self.cluster.propose(Principal::Node(self.cluster.node_id()), None, command).await;
-            done.unwrap().outcome.unwrap();
+            // A flood can outrun the disk. A proposal that has timed out is still in the only node's log.
+            if !matches!(done, Err(ProposeError::Unknown { .. })) {
+                done.unwrap().outcome.unwrap();
+            }
         };
         stream::iter(cdrs).for_each_concurrent(256, propose).await;
     }
