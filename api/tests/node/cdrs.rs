@@ -77,7 +77,7 @@ impl Node {
         let propose = async |cdr| {
             let command = Command::Salvage { cdr: Box::new(cdr) };
             let done = self.cluster.propose(Principal::Node(self.cluster.node_id()), None, command).await;
-            // A flood can outrun the disk. A proposal that has timed out is still in the only node's log.
+            // A flood can outrun the archive's writer. A proposal that has timed out is still in the only node's log.
             if !matches!(done, Err(ProposeError::Unknown { .. })) {
                 done.unwrap().outcome.unwrap();
             }
