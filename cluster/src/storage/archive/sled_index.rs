@@ -83,9 +83,10 @@ impl SledIndex {
         SledIndex::open(directory)
     }
 
-    /// Whether the index is much larger than the records that it covers.
+    /// Whether the index is much larger than the records that it covers. With its catalogue, a healthy index has up to
+    /// about six times their size.
     pub(crate) fn is_bloated(&self, records_bytes: u64) -> bool {
-        let limit = BLOATED_BYTES.saturating_add(records_bytes.saturating_mul(4));
+        let limit = BLOATED_BYTES.saturating_add(records_bytes.saturating_mul(12));
         self.db.size_on_disk().is_ok_and(|bytes| bytes > limit)
     }
 
