@@ -1,4 +1,4 @@
-// The pictures in docs/pictures. A page with a fault is not saved.
+// The screenshots in docs/pictures. A page with a fault is not saved.
 
 import { fileURLToPath } from "node:url";
 import type { Page } from "@playwright/test";
@@ -11,7 +11,7 @@ const ADMINISTRATOR = "alice@acme.example";
 const DISPATCHER = "joy@city-cabs.example";
 const VISITOR = "you@demo.example";
 
-interface Picture {
+interface Screenshot {
   name: string;
   user: string;
   path: string | (() => Promise<string>);
@@ -30,7 +30,7 @@ async function answerCall(page: Page) {
   await page.getByText("Connected", { exact: true }).first().waitFor();
 }
 
-const PICTURES: Picture[] = [
+const SCREENSHOTS: Screenshot[] = [
   { name: "console", user: OPERATOR, path: "/" },
   { name: "customer", user: OPERATOR, path: "/t/acme" },
   { name: "call", user: OPERATOR, path: carrierCallPath },
@@ -39,7 +39,7 @@ const PICTURES: Picture[] = [
   { name: "break-it", user: VISITOR, path: "/demo", prepare: answerCall },
 ];
 
-for (const { name, user, path, isDark, prepare } of PICTURES) {
+for (const { name, user, path, isDark, prepare } of SCREENSHOTS) {
   test(name, async ({ page }) => {
     await page.emulateMedia({ colorScheme: isDark ? "dark" : "light" });
     await openLink(page, user, typeof path === "string" ? path : await path());
