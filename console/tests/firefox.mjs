@@ -55,6 +55,8 @@ async function awaitAudio(what) {
 try {
   await page.goto(link);
   await click("button", "Answer");
+  // The phone creates its connection only once the microphone is open.
+  await page.waitForFunction(() => window.connection !== undefined);
   await awaitAudio("answered");
   await click("a", "Failover demo");
   await click("button", "Kill the call's node");
