@@ -16,6 +16,7 @@ use crate::login::LoginThrottle;
 use crate::mailer::Mailer;
 use crate::password_link::LinkLimits;
 use crate::problem::Problem;
+use crate::suppliers::{NoSuppliers, Suppliers};
 use crate::switch::Switch;
 
 /// Limits and timeouts of the API on one node.
@@ -66,6 +67,7 @@ pub struct Api {
     pub(crate) cluster: Cluster,
     pub(crate) switch: Arc<dyn Switch>,
     pub(crate) mailer: Arc<dyn Mailer>,
+    pub(crate) suppliers: Arc<dyn Suppliers>,
     pub(crate) prometheus: PrometheusHandle,
     pub(crate) limits: Limits,
     pub(crate) streams: Arc<ClientPool<String>>,
@@ -99,9 +101,16 @@ impl Api {
             cluster,
             switch,
             mailer,
+            suppliers: Arc::new(NoSuppliers),
             prometheus,
             limits,
         }
+    }
+
+    /// Lets the API search for numbers at suppliers.
+    #[must_use]
+    pub fn with_suppliers(self, suppliers: Arc<dyn Suppliers>) -> Api {
+        Api { suppliers, ..self }
     }
 
     /// Closes the event streams and the listener, and makes `/readyz` fail. Requests in progress are completed.

@@ -36,6 +36,7 @@ mod router;
 mod routes;
 mod server;
 mod session;
+mod suppliers;
 mod switch;
 mod table_upload;
 pub mod time;
@@ -51,6 +52,7 @@ pub use openapi::{openapi, published as published_openapi};
 pub use page::List;
 pub use problem::Problem;
 pub use server::serve;
+pub use suppliers::{NoSuppliers, SupplierFuture, Suppliers};
 pub use switch::{
     BindingStatus, BindingsFuture, HangupError, HangupFuture, NoSwitch, PhoneSocket, Switch, TraceFuture,
     TraceSelection, TracedMessage,

@@ -110,6 +110,11 @@ impl Problem {
         Problem::new(StatusCode::CONFLICT, "conflict", "Conflict with the current state", detail)
     }
 
+    /// 402.
+    pub(crate) fn payment_required(detail: impl Into<String>) -> Problem {
+        Problem::new(StatusCode::PAYMENT_REQUIRED, "payment-required", "Payment required", detail)
+    }
+
     /// 413.
     pub(crate) fn too_large(detail: impl Into<String>) -> Problem {
         Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", "Request body too large", detail)
@@ -234,7 +239,9 @@ impl From<Refusal> for Problem {
             | Refusal::SpendLimit(_)
             | Refusal::ClassNotAllowed(_)
             | Refusal::ExtensionBlocked(_)
+            | Refusal::Conflict(_)
             | Refusal::Busy(_) => Problem::conflict(text),
+            Refusal::PaymentRequired(_) | Refusal::Suspended => Problem::payment_required(text),
         }
     }
 }

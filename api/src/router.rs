@@ -19,7 +19,7 @@ use crate::problem::Problem;
 use crate::routes::{
     account, agents, alerts, audit, backup, bans, brand, call_handling, calls, cdrs, cluster, conferences,
     config, credentials, deck_rates, devices, events, explain, flow_simulation, health, invitations,
-    invoices, members, objects, offers, parking, password_reset, phone_models, provision, queue_statistics,
+    invoices, members, objects, offers, parking, password_reset, payments, signup, tasks, phone_models, provision, queue_statistics,
     rates, recordings, registrations, reports, rerate, resources, salvage, scheduled_calls, search, session,
     tenant_tokens, tenants, tokens, trace, voicemail, websocket,
 };
@@ -63,7 +63,8 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// All routes with their OpenAPI descriptions.
 pub(crate) fn documented() -> OpenApiRouter<Api> {
-    resources::add_to(OpenApiRouter::new())
+    let groups = [resources::add_to, invoices::add_to, payments::add_to, signup::add_to, tasks::add_to];
+    (groups.into_iter().fold(OpenApiRouter::new(), |router, add_to| add_to(router)))
         .routes(routes!(cluster::status))
         .routes(routes!(cluster::hash))
         .routes(routes!(cluster::doctor))
@@ -121,10 +122,6 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         .routes(routes!(flow_simulation::run))
         .routes(routes!(phone_models::list))
         .routes(routes!(devices::import))
-        .routes(routes!(invoices::list_all))
-        .routes(routes!(invoices::list))
-        .routes(routes!(invoices::show))
-        .routes(routes!(invoices::pdf))
         .routes(routes!(rates::versions, rates::import))
         .routes(routes!(rates::remove))
         .routes(routes!(deck_rates::list))

@@ -6,4 +6,6 @@
 pub mod cdr;
 pub mod csv;
 pub mod invoice;
+pub mod offers;
 pub mod periods;
+pub mod stripe;

@@ -1,4 +1,5 @@
-//! Background jobs: invoicing, billing periods, e-mail, calendars, CDR feeds and the CDR catalogue.
+//! Background jobs: invoicing, billing periods, e-mail, calendars, CDR feeds, the CDR catalogue, and the outbox of
+//! tasks at number suppliers, payment gateways and redirect services.
 //!
 //! A job lists its due tasks and runs one. The [`runner`] handles everything else: leadership, the interval,
 //! concurrency, back-off and metrics. The binary runs each [`Service`] under its supervisor, which restarts it after a
@@ -10,10 +11,17 @@ mod calendars;
 mod cdr_catalog;
 mod cdr_feeds;
 mod cdr_files;
+mod http;
 mod invoices;
 mod mail;
+mod notices;
+mod outbox;
+mod payments;
 mod periods;
+mod redirects;
+mod reviews;
 pub mod runner;
+pub mod suppliers;
 
 use std::path::PathBuf;
 use std::pin::Pin;
@@ -23,6 +31,7 @@ use tandem_cluster::Cluster;
 use tandem_state::{Command, Outcome, Principal};
 
 pub use crate::mail::direct::TextMail;
+use crate::outbox::Outbox;
 use crate::runner::Job;
 
 type JobFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
@@ -53,6 +62,11 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
         Service::of(cluster, mail::Outbox::new(cluster.clone())),
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
         Service::of(cluster, periods::Periods(cluster.clone())),
+        Service::of(cluster, reviews::Reviews(cluster.clone())),
+        Service::of(cluster, Outbox::new(cluster, suppliers::Numbers::default())),
+        Service::of(cluster, Outbox::new(cluster, payments::Payments::default())),
+        Service::of(cluster, Outbox::new(cluster, redirects::Redirects::default())),
+        Service::of(cluster, Outbox::new(cluster, notices::Notices::default())),
         Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),
         Service::of(cluster, calendars::Status(calendars)),
     ]

@@ -1,21 +1,25 @@
 //! Billing: rate decks, plans, accounts, reservations, the ledger, invoices, fraud detection and CDR feeds.
 
 pub(crate) mod account;
+pub(crate) mod address;
 pub(crate) mod carrier_cost;
 pub(crate) mod cdr_feed;
 pub(crate) mod cdr_feed_position;
 pub(crate) mod charge;
+pub mod currency;
 pub(crate) mod exchange_rate;
 pub(crate) mod fraud;
 pub(crate) mod invoice;
 pub(crate) mod issuer;
 pub(crate) mod ledger;
+mod meter;
 pub mod money;
 pub(crate) mod month;
 pub(crate) mod plan;
 pub(crate) mod rate_deck;
 pub(crate) mod rate_table;
 pub mod rates;
+mod receivable;
 pub(crate) mod reservation;
 pub(crate) mod spend_cap;
 pub(crate) mod terms;
@@ -24,7 +28,7 @@ use imbl::OrdMap;
 
 use crate::billing::money::Money;
 use crate::calls::{Call, Initiator};
-use crate::config::{Plan, RateTable, Resource};
+use crate::config::{Plan, Product, RateTable, Resource};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 use crate::tenants::Usage;
@@ -36,6 +40,8 @@ pub use account::{
 pub use carrier_cost::{CarrierCost, CarrierRate};
 pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
+pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
+pub use receivable::{InvoiceFiles, MonthBill, Receivable};
 
 /// The replicated billing tables.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -48,6 +54,10 @@ pub struct BillingTables {
     pub reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
     /// The sequence number of the next CDR to deliver, by CDR feed.
     pub feed_positions: OrdMap<String, u64>,
+    /// The recurring fees of the running month, other than those of the tenants' own plans.
+    pub meters: OrdMap<MeterKey, Meter>,
+    /// The unpaid invoices, by tenant and invoice number.
+    pub receivables: OrdMap<(TenantId, String), Receivable>,
 }
 
 /// An upper bound for the start time of any rate deck version.
@@ -61,10 +71,10 @@ impl State {
         rows.map(|(_, table)| &**table)
     }
 
-    /// A paid feature that the resource needs and the tenant lacks: some plan includes it, but none of the tenant's
-    /// plans does.
+    /// A paid feature that the resource needs and the tenant lacks: some plan or add-on includes it, but none of
+    /// the tenant's does.
     pub fn missing_paid_feature<T: Resource>(&self, tenant: TenantId, one: &T) -> Option<&'static str> {
-        if self.config.plans.is_empty() {
+        if self.config.plans.is_empty() && self.config.products.is_empty() {
             return None;
         }
         let has = |plan: &Plan, feature: &str| plan.features.iter().any(|sold| sold == feature);
@@ -73,7 +83,9 @@ impl State {
         let is_missing = |feature: &&str| {
             let sold = self.all_of::<Plan>(TenantId::PROVIDER).any(|plan| has(plan, feature));
             let mut own = own().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name));
-            sold && !own.any(|plan| has(plan, feature))
+            let adds = |addon: &Product| addon.features.iter().any(|sold| sold == feature);
+            let sold = sold || self.all_of::<Product>(TenantId::PROVIDER).any(adds);
+            sold && !own.any(|plan| has(plan, feature)) && !self.addon_products(tenant).any(adds)
         };
         one.features().into_iter().find(is_missing)
     }

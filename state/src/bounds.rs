@@ -48,6 +48,28 @@ pub const PLANS_MAX: usize = 1_000;
 pub const ISSUERS_MAX: usize = 100;
 /// Invoices of all tenants.
 pub const INVOICES_MAX: usize = 5_000_000;
+/// Products in the catalogue.
+pub const PRODUCTS_MAX: usize = 10_000;
+/// Number ranges.
+pub const NUMBER_RANGES_MAX: usize = 100_000;
+/// Handsets, in stock or sold.
+pub const HANDSETS_MAX: usize = 500_000;
+/// Each of these: number suppliers, payment gateways, redirect services, dunning policies and sign-up pages.
+pub const PARTNERS_MAX: usize = 1_000;
+/// Items of one order.
+pub const ORDER_ITEMS_MAX: usize = 100;
+/// Numbers of one port order.
+pub const PORT_NUMBERS_MAX: usize = 1_000;
+/// A tenant's pending orders, and its open port orders.
+pub const PENDING_MAX: u32 = 20;
+/// The card payments that a tenant can start in 24 hours.
+pub const PAYMENTS_PER_DAY_MAX: u32 = 100;
+/// The orders, the port orders and the payments that are kept for each tenant. The ledger keeps their amounts.
+pub const RECORDS_KEPT: usize = 2_000;
+/// Bytes of a URL.
+pub const URL_MAX: usize = 2_048;
+/// Milliseconds in 24 hours.
+pub const DAY_MS: u64 = 24 * 3_600_000;
 /// Currencies with a spend cap.
 pub const SPEND_CAPS_MAX: usize = 200;
 /// Exchange rates of the provider.

@@ -8,6 +8,7 @@ use tandem_encoding::Record;
 use crate::billing::money::Money;
 use crate::billing::{Correction, NewEntry, PeriodBounds};
 use crate::calls::{CallChange, CallEvent, Cdr, Invite, NewCall, RefusedCall};
+use crate::commerce::Action;
 use crate::conferences::ConferenceChange;
 use crate::config::ConfigChange;
 use crate::ids::*;
@@ -423,6 +424,15 @@ pub enum Command {
         #[n(2)]
         leg: LegId,
     },
+    /// Acts on orders, port orders, payments, invoices or a tenant's standing.
+    #[n(35, since = 3)]
+    Commerce(#[n(1)] Box<Action>),
+}
+
+impl From<Action> for Command {
+    fn from(action: Action) -> Command {
+        Command::Commerce(Box::new(action))
+    }
 }
 
 impl Command {
@@ -453,6 +463,7 @@ impl Command {
             | Command::LiftBan { .. }
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
+            | Command::Commerce(_)
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }
@@ -494,6 +505,7 @@ impl Command {
             | Command::LiftBan { .. }
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
+            | Command::Commerce(_)
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }

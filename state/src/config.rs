@@ -6,6 +6,7 @@ mod changes;
 pub(crate) mod credentials;
 pub mod diff;
 mod examples;
+mod holdings;
 mod index;
 mod mentions;
 mod reference_report;

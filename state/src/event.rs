@@ -10,6 +10,7 @@ use tandem_encoding::Record;
 use crate::billing::FraudReason;
 use crate::billing::money::Money;
 use crate::calls::{Cause, Party};
+use crate::commerce::CommerceEvent;
 use crate::ids::*;
 use crate::nodes::{LeaseEnd, NodeRecord};
 use crate::queues::Absence;
@@ -184,6 +185,9 @@ pub enum EventKind {
     /// `appointment.missed`: a scheduled call was not answered, or its fax failed, and it is not retried
     #[n(38, since = 2)]
     ScheduledCallMissed(#[n(1)] String),
+    /// `order.completed` and the other events of commerce
+    #[n(39, since = 3)]
+    Commerce(#[n(1)] CommerceEvent),
 }
 
 impl EventKind {
@@ -232,6 +236,7 @@ impl EventKind {
             EventKind::Monitor(_) => "call.unobserved",
             EventKind::ScheduledCallDue { .. } => "appointment.due",
             EventKind::ScheduledCallMissed(_) => "appointment.missed",
+            EventKind::Commerce(event) => event.name(),
         }
     }
 }

@@ -67,6 +67,7 @@ impl State {
         ensure(1, rebuilt.tenants.by_name == self.tenants.by_name, || "tenants by name".to_owned())?;
         ensure(1, rebuilt.index.claims == self.index.claims, || "claims".to_owned())?;
         ensure(1, rebuilt.tenants.tokens == self.tenants.tokens, || "tokens by hash".to_owned())?;
+        ensure(1, rebuilt.index.customers == self.index.customers, || "customers".to_owned())?;
         ensure(1, rebuilt.index.references == self.index.references, || "references".to_owned())?;
         ensure(1, rebuilt.registrations.per_node == self.registrations.per_node, || {
             format!("{:?} for {:?}", self.registrations.per_node, rebuilt.registrations.per_node)
@@ -264,7 +265,7 @@ mod tests {
             (2, |s| s.tenants.last_id = TenantId(0)),
             (3, |s| {
                 let to = NumberTarget::Extension("9".into());
-                s.put_resource(TenantId(1), Number { number: "+44".into(), to });
+                s.put_resource(TenantId(1), Number { number: "+44".into(), to, ..Number::default() });
             }),
             (4, |s| drop(s.take_resource::<Extension>(TenantId(1), "101"))),
             (1, |s| s.calls.by_sip_call_id.clear()),

@@ -13,7 +13,7 @@
 //! - [`config`]: the resource model, configuration changes and the apply file
 //! - [`tenants`]: tenants, extensions, users, API tokens, desk phones, call forwarding and PINs
 //! - [`registrations`]: SIP bindings, subscriptions (BLF, MWI), failed authentications and bans
-//! - [`numbers`]: DIDs, country calling codes and number classes
+//! - [`numbers`]: DIDs, the number inventory, country calling codes and number classes
 //! - [`trunks`]: SIP trunks, channel limits and carrier health
 //! - [`calls`]: active calls, legs, attempts, CDRs, failover, monitoring and scheduled calls
 //! - [`callflows`]: call flows (IVR) and their prompts
@@ -22,6 +22,7 @@
 //! - [`recordings`]: call recording
 //! - [`messaging`]: voicemail, e-mail and instant messages
 //! - [`billing`]: rate decks, accounts, the ledger, invoices, fraud detection and CDR feeds
+//! - [`commerce`]: the catalogue, orders, porting, payments, dunning and sign-up
 
 pub mod apply;
 pub mod archive;
@@ -30,6 +31,7 @@ pub mod bounds;
 pub mod callflows;
 pub mod calls;
 pub mod command;
+pub mod commerce;
 pub mod conferences;
 pub mod config;
 pub mod escape;

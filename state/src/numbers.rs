@@ -1,9 +1,12 @@
-//! Phone numbers: DIDs, country calling codes and number classes.
+//! Phone numbers: DIDs, the inventory with its ranges and suppliers, country calling codes and number classes.
 
 pub(crate) mod calling_code;
 pub(crate) mod class;
 pub(crate) mod dialled;
 pub(crate) mod did;
+pub(crate) mod inventory;
+pub(crate) mod range;
+pub(crate) mod supplier;
 
 use crate::config::{Kind, Number};
 use crate::ids::TenantId;
@@ -14,6 +17,11 @@ impl State {
     pub fn find_did(&self, number: &str) -> Option<(TenantId, &Number)> {
         let (tenant, key) = self.index.claims.get(&(Kind::Number, number.to_owned()))?;
         Some((*tenant, self.find(*tenant, key)?))
+    }
+
+    /// Like [`State::find_did`], but without numbers that another provider still has, because they are being ported in.
+    pub fn find_hosted_did(&self, number: &str) -> Option<(TenantId, &Number)> {
+        self.find_did(number).filter(|_| self.held_state(number) != Some(inventory::NumberState::PortingIn))
     }
 
     /// Whether `dialled` is one of the tenant's emergency numbers. Emergency calls bypass all restrictions and limits.

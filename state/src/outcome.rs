@@ -41,6 +41,9 @@ pub enum Reply {
     /// The number of the new ledger entry, and the resulting balance.
     #[n(6, since = 2)]
     Entered(#[n(1)] u64, #[n(2)] Money),
+    /// The ID of a new order, port order, payment or refund.
+    #[n(7, since = 3)]
+    Placed(#[n(1)] u64),
 }
 
 /// The reason why a command was not applied. It is a value, not an error.
@@ -210,4 +213,16 @@ pub enum Refusal {
     #[error("all channels of trunk {0} are in use")]
     #[n(28, since = 2)]
     TrunkFull(#[n(1)] String),
+    /// The request contradicts the current state, for the given reason.
+    #[error("{0}")]
+    #[n(29, since = 3)]
+    Conflict(#[n(1)] String),
+    /// An order cannot be paid. The text names the missing amount.
+    #[error("{0}")]
+    #[n(30, since = 3)]
+    PaymentRequired(#[n(1)] String),
+    /// The tenant's standing does not allow the call or order.
+    #[error("the account is restricted or suspended; pay the overdue invoices, or contact your provider")]
+    #[n(31, since = 3)]
+    Suspended,
 }

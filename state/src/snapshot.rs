@@ -53,6 +53,8 @@ struct SnapshotHead {
     cluster_key: Option<KeyId>,
     #[n(6, since = 2)]
     last_queue_position: u64,
+    #[n(7, since = 3)]
+    last_commerce_id: u64,
 }
 
 /// Generates the encoder and decoder of the primary (not derived) tables, each with its number.
@@ -91,6 +93,17 @@ tables! {
     16 queues.agents,
     17 queues.statistics,
     18 recordings.daily_ms,
+    19 billing.meters,
+    20 billing.receivables,
+    21 commerce.numbers,
+    22 commerce.aging,
+    23 commerce.orders,
+    24 commerce.holds,
+    25 commerce.ports,
+    26 commerce.payments,
+    27 commerce.payment_references,
+    28 commerce.customers,
+    29 commerce.work,
 }
 
 /// A resource table's number is this offset plus the number of its resource type.
@@ -146,6 +159,7 @@ impl State {
             last_tenant: self.tenants.last_id,
             cluster_key: self.nodes.cluster_key,
             last_queue_position: self.queues.last_position,
+            last_commerce_id: self.commerce.last_id,
         };
         rows.write(|row| head.put(row))?;
         write_tables(self, &mut rows)?;
@@ -202,7 +216,7 @@ impl<W: Write> RowWriter<W> {
 fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError> {
     let damaged = |why: String| SnapshotError::Corrupt(why);
     let mut from = Reader::strict(body, newest);
-    let SnapshotHead { apply_version, position, time, last_tenant, cluster_key, last_queue_position } =
+    let SnapshotHead { apply_version, position, time, last_tenant, cluster_key, last_queue_position, last_commerce_id } =
         SnapshotHead::take(&mut from)?;
     if apply_version > newest.0 {
         return Err(SnapshotError::UnknownApplyVersion(apply_version));
@@ -211,6 +225,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
     state.tenants.last_id = last_tenant;
     state.nodes.cluster_key = cluster_key;
     state.queues.last_position = last_queue_position;
+    state.commerce.last_id = last_commerce_id;
     while !from.is_at_end() {
         let table = from.number()?;
         read_row(&mut state, table, &mut from)?;

@@ -8,6 +8,7 @@ use imbl::OrdMap;
 use crate::archive::{Stream, StreamHead};
 use crate::billing::BillingTables;
 use crate::calls::CallTables;
+use crate::commerce::CommerceTables;
 use crate::conferences::ConferenceTables;
 use crate::config::{ConfigIndex, Resources};
 use crate::ids::ClusterTime;
@@ -46,6 +47,7 @@ pub struct State {
     pub conferences: ConferenceTables,
     pub recordings: RecordingTables,
     pub billing: BillingTables,
+    pub commerce: CommerceTables,
 }
 
 impl Default for State {
@@ -67,6 +69,7 @@ impl Default for State {
             conferences: ConferenceTables::default(),
             recordings: RecordingTables::default(),
             billing: BillingTables::default(),
+            commerce: CommerceTables::default(),
         }
     }
 }

@@ -72,8 +72,8 @@ impl State {
 
     /// The tenants whose reseller is the tenant `name`.
     pub fn resold_by<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (TenantId, &'a Tenant)> {
-        let all = self.config.tenants.iter().map(|((id, _), tenant)| (*id, &**tenant));
-        all.filter(move |(_, tenant)| !name.is_empty() && tenant.reseller == name)
+        let rows = self.index.customers.range((name.to_owned(), TenantId(0))..=(name.to_owned(), TenantId(u32::MAX)));
+        rows.filter_map(|((_, id), ())| Some((*id, self.tenant(*id)?)))
     }
 
     pub fn extension(&self, tenant: TenantId, number: &str) -> Option<&Extension> {

@@ -60,6 +60,7 @@ pub fn weight(cause: Cause) -> u8 {
         | Cause::SpendLimit
         | Cause::ClassNotAllowed
         | Cause::ExtensionBlocked
+        | Cause::AccountSuspended
         | Cause::BelowCost => 5,
         Cause::UnknownNumber => 4,
         Cause::Forbidden => 3,
@@ -99,6 +100,7 @@ pub fn q850(cause: Cause) -> u8 {
         | Cause::SpendLimit
         | Cause::ClassNotAllowed
         | Cause::ExtensionBlocked
+        | Cause::AccountSuspended
         | Cause::BelowCost => 21,
         Cause::NoMedia | Cause::MaxDuration | Cause::SessionExpired => 102,
         Cause::NodeShutdown | Cause::NodeLost => 41,
@@ -110,7 +112,8 @@ pub fn q850(cause: Cause) -> u8 {
 pub fn cause_of_refusal(refusal: &Refusal) -> Cause {
     match refusal {
         Refusal::LimitReached { .. } | Refusal::TrunkFull(_) => Cause::LimitReached,
-        Refusal::NoCredit => Cause::NoCredit,
+        Refusal::NoCredit | Refusal::PaymentRequired(_) => Cause::NoCredit,
+        Refusal::Suspended => Cause::AccountSuspended,
         Refusal::SpendLimit(_) => Cause::SpendLimit,
         Refusal::ClassNotAllowed(_) => Cause::ClassNotAllowed,
         Refusal::ExtensionBlocked(_) => Cause::ExtensionBlocked,
@@ -122,6 +125,7 @@ pub fn cause_of_refusal(refusal: &Refusal) -> Cause {
         Refusal::OutcomeForgotten
         | Refusal::StaleRevision { .. }
         | Refusal::OutOfOrder
+        | Refusal::Conflict(_)
         | Refusal::NotInForce { .. }
         | Refusal::NoBinding
         | Refusal::NoCall

@@ -7,6 +7,8 @@ use axum::response::{IntoResponse, Response};
 use tandem_billing::invoice::Document;
 use tandem_state::TenantId;
 use tandem_state::config::Invoice;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
 
 use super::{Shared, blocking};
 use crate::api::Api;
@@ -19,6 +21,14 @@ use crate::session::Session;
 use crate::views::{InvoiceDocumentView, InvoiceView};
 
 type Invoices = Result<JsonResponse<List<InvoiceView>>, Problem>;
+
+pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+    router
+        .routes(routes!(list_all))
+        .routes(routes!(list))
+        .routes(routes!(show))
+        .routes(routes!(pdf))
+}
 
 /// List all invoices
 ///

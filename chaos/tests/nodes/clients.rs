@@ -127,7 +127,7 @@ impl Client {
         let invocation = record.invoke_number(&number, op.clone());
         match op {
             NumberOp::Take((_, to)) => {
-                let config = Number { number, to: NumberTarget::Extension(to) };
+                let config = Number { number, to: NumberTarget::Extension(to), ..Number::default() };
                 let change = ConfigChange::put(tenant, config);
                 invocation.answer(number_response(self.configure(change).await));
             }

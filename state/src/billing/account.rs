@@ -6,6 +6,7 @@ use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 
+use crate::billing::Fee;
 use crate::billing::money::Money;
 use crate::calls::Initiator;
 use crate::command::Principal;
@@ -166,6 +167,9 @@ pub struct ClosedMonth {
     /// The plans that the tenant had during the month.
     #[n(3)]
     pub subscriptions: Vec<PlanSubscription>,
+    /// The numbers, extensions and add-ons that the tenant pays for.
+    #[n(4, since = 3)]
+    pub fees: Vec<Fee>,
 }
 
 impl ClosedMonth {
@@ -178,10 +182,10 @@ impl ClosedMonth {
         Money(i64::try_from(cost).unwrap_or(i64::MAX))
     }
 
-    /// The sum of all plan fees.
+    /// The sum of all monthly fees.
     pub fn cost(&self) -> Money {
         let costs = self.subscriptions.iter().map(|subscription| self.cost_of(subscription).0);
-        Money(costs.fold(0, i64::saturating_add))
+        Money(costs.fold(0, i64::saturating_add)).plus(self.fees.iter().map(|fee| self.cost_of_fee(fee)).sum())
     }
 }
 
@@ -329,9 +333,23 @@ pub enum EntryKind {
     /// A manual correction by the provider.
     #[n(5)]
     Adjustment,
-    /// The plan fees of a month.
+    /// The monthly fees for plans, numbers, extensions and add-ons.
     #[n(6)]
     Invoice,
+    /// A set-up or porting fee, or its refund.
+    #[n(7, since = 3)]
+    Order,
+    /// The tax that an invoice adds to net prices.
+    #[n(8, since = 3)]
+    Tax,
+    /// The difference between a month's exact amounts and its invoice's rounded total.
+    #[n(9, since = 3)]
+    Rounding,
+    #[n(10, since = 3)]
+    CreditNote,
+    /// A payment that went back to the tenant by a refund or a chargeback, or the undoing of that.
+    #[n(11, since = 3)]
+    PaymentReversal,
 }
 
 impl EntryKind {
@@ -345,6 +363,11 @@ impl EntryKind {
             EntryKind::Refund => "refunds",
             EntryKind::Adjustment => "adjustments",
             EntryKind::Invoice => "plan_revenue",
+            EntryKind::Order => "order_revenue",
+            EntryKind::Tax => "tax",
+            EntryKind::Rounding => "rounding",
+            EntryKind::CreditNote => "credit_notes",
+            EntryKind::PaymentReversal => "payments",
         }
     }
 }

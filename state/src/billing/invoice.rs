@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use crate::billing::money::Money;
 use crate::bounds::INVOICES_MAX;
-use crate::config::{Resource, ValidationError};
+use crate::config::{Kind, Reference, Resource, ValidationError};
 use crate::ids::{ClusterTime, FileHash, TenantId};
 
 /// A tenant's invoice for one month. Its document is a file that is replicated to all nodes.
@@ -44,6 +44,18 @@ pub struct Invoice {
     #[n(8)]
     #[schema(value_type = u64)]
     pub made: ClusterTime,
+    /// The stored PDF. Without one, the PDF is rendered from the document.
+    #[n(9, since = 3)]
+    #[serde(skip)]
+    pub pdf: Option<FileHash>,
+    /// `None` for a credit note, and for an invoice whose payment is not tracked.
+    #[n(10, since = 3)]
+    #[serde(skip)]
+    pub due: Option<ClusterTime>,
+    /// For a credit note, whose total is negative: the number of the invoice that it corrects.
+    #[n(11, since = 3)]
+    #[serde(skip)]
+    pub corrects: String,
 }
 
 impl Invoice {
@@ -63,6 +75,10 @@ impl Resource for Invoice {
 
     fn key(&self) -> &str {
         &self.number
+    }
+
+    fn refers_to(&self) -> Vec<Reference> {
+        Reference::unless_empty(Kind::Invoice, &self.corrects).collect()
     }
 
     /// Only `apply` creates invoices, so any attempt to configure one is refused.

@@ -4,8 +4,10 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use super::address::check_line;
 use crate::bounds::{DISPLAY_NAME_MAX, ISSUERS_MAX};
-use crate::config::{Resource, ValidationError, check_name};
+use crate::config::{PostalAddress, Resource, ValidationError, check_email, check_name, check_vat_id};
+use crate::tenants::brand::check_logo;
 
 /// The company that issues invoices, as it appears in their header and footer.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -22,6 +24,35 @@ pub struct Issuer {
     /// `"VAT GB 123 4567 89"`.
     #[n(3)]
     pub foot: String,
+    /// Postal address. The legal name and structured address, which replace `address`. E-invoices need it.
+    #[n(4, since = 3)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub postal_address: Option<PostalAddress>,
+    /// VAT ID. With its country prefix. E-invoices with tax or reverse charge need it. Example: `"GB123456789"`.
+    #[n(5, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub vat_id: String,
+    /// Registration number. The number in the company register. Example: `"01234567"`.
+    #[n(6, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub registration_number: String,
+    /// IBAN. The account for bank transfers. Example: `"GB33BUKB20201555555555"`.
+    #[n(7, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub iban: String,
+    /// BIC. The bank of that account. Example: `"BUKBGB22"`.
+    #[n(8, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub bic: String,
+    /// E-mail address. The contact for questions about invoices. Example: `"billing@provider.example"`.
+    #[n(9, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub email: String,
+    /// Logo. A PNG or JPEG image of at most 48 KiB, as a Base64 data URL. Example:
+    /// `"data:image/png;base64,iVBORw0KGgo="`.
+    #[n(10, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub logo: String,
 }
 
 /// The maximum number of lines in an address.
@@ -36,6 +67,35 @@ pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(),
         ));
     }
     Ok(())
+}
+
+/// Checks an IBAN's length and check digits (ISO 13616).
+fn is_iban(text: &str) -> bool {
+    let plain: Vec<char> = text.chars().filter(|c| *c != ' ').collect();
+    let mut rotated = plain.iter().skip(4).chain(plain.iter().take(4)).map(|c| c.to_digit(36));
+    let rest = rotated.try_fold(0, |rest, digit| digit.map(|d| (rest * if d < 10 { 10 } else { 100 } + d) % 97));
+    (15..=34).contains(&plain.len()) && text.len() <= 42 && rest == Some(1)
+}
+
+impl Issuer {
+    fn check_details(&self) -> Result<(), ValidationError> {
+        self.postal_address.as_ref().map_or(Ok(()), |address| address.check("postal_address"))?;
+        check_vat_id("vat_id", &self.vat_id)?;
+        check_line("registration_number", &self.registration_number)?;
+        check_line("bic", &self.bic)?;
+        if !self.iban.is_empty() && !is_iban(&self.iban) {
+            return Err(ValidationError::new("iban", "has a wrong length or wrong check digits"));
+        }
+        if !self.email.is_empty() {
+            check_email("email", &self.email)?;
+        }
+        match self.logo.split_once(';') {
+            _ if self.logo.is_empty() => Ok(()),
+            Some(("data:image/png" | "data:image/jpeg", _)) => check_logo(&self.logo),
+            _ => Err("must be a PNG or JPEG image, as a data URL".to_owned()),
+        }
+        .map_err(|why| ValidationError::new("logo", why))
+    }
 }
 
 impl Resource for Issuer {
@@ -56,7 +116,8 @@ impl Resource for Issuer {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         check_address("address", &self.address)?;
-        if self.address.is_empty() {
+        self.check_details()?;
+        if self.address.is_empty() && self.postal_address.is_none() {
             return Err(ValidationError::new("address", "is missing"));
         }
         if self.foot.len() > 2 * DISPLAY_NAME_MAX {

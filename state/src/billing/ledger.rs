@@ -35,7 +35,7 @@ impl State {
         let fits = match requested.kind {
             EntryKind::TopUp | EntryKind::Refund => requested.amount > Money(0),
             EntryKind::Adjustment => requested.amount != Money(0),
-            EntryKind::Opening | EntryKind::Call | EntryKind::Invoice => {
+            _ => {
                 return Err(invalid(
                     "kind",
                     "is written by the switch itself: say top_up, refund or adjustment",
@@ -57,6 +57,10 @@ impl State {
         }
         let (number, balance) = self.post_entry(step, tenant, requested.clone());
         step.effects.push(Publication::Audit(format!("enter {} into account {name}", requested.amount)));
+        // A refund is a line of the next invoice, so it does not also pay an earlier one.
+        if requested.amount > Money(0) && requested.kind != EntryKind::Refund {
+            self.use_credit(step, tenant, "", requested.amount);
+        }
         Ok(Reply::Entered(number, balance))
     }
 
@@ -100,6 +104,13 @@ impl State {
         let calls = corrections.chunk_by(|one, next| one.cdr == next.cdr).count();
         step.effects.push(Publication::Audit(format!("rate {calls} calls of tenant {name} anew")));
         Ok(Reply::Done)
+    }
+
+    /// Posts an entry that concerns no call, unless its amount is zero.
+    pub(crate) fn book(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, kind: EntryKind, amount: Money, reason: &str) {
+        if !amount.is_zero() {
+            self.post_entry(step, tenant, NewEntry { kind, amount, cdr: String::new(), reason: reason.to_owned() });
+        }
     }
 
     /// Posts an entry. Returns its number and the new balance.

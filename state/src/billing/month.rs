@@ -3,6 +3,7 @@
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{ClosedMonth, EntryKind, NewEntry, PlanSubscription};
+use crate::commerce::OrderState;
 use crate::config::{Invoice, Mail, Plan};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -16,7 +17,7 @@ impl State {
     pub(crate) fn sync_plan_subscriptions(&mut self, step: &ApplyStep<'_>, tenant: TenantId) {
         let plans = self.tenant(tenant).and_then(|config| config.account.as_ref()).map(|terms| &terms.plans);
         let wanted: Vec<(String, Money)> =
-            plans.into_iter().flatten().map(|name| self.plan_fee(name)).collect();
+            plans.into_iter().flatten().map(|name| self.plan_fee(tenant, name)).collect();
         let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
         for had in account.subscriptions.iter_mut().filter(|had| had.until.is_none()) {
             if !wanted.iter().any(|(plan, _)| *plan == had.plan) {
@@ -31,9 +32,9 @@ impl State {
         }
     }
 
-    fn plan_fee(&self, name: &str) -> (String, Money) {
+    fn plan_fee(&self, tenant: TenantId, name: &str) -> (String, Money) {
         let plan = self.find::<Plan>(TenantId::PROVIDER, name);
-        (name.to_owned(), plan.map_or(Money(0), |plan| plan.monthly))
+        (name.to_owned(), plan.map_or(Money(0), |plan| self.plan_price(tenant, plan).0))
     }
 
     /// The tenant's plan that includes free minutes, if any.
@@ -56,6 +57,9 @@ impl State {
     /// The reason why a tenant's account cannot yet be deleted, alone or with the tenant, or change its currency: money
     /// or an invoice would be lost.
     pub(crate) fn unsettled_reason(&self, tenant: TenantId) -> Option<String> {
+        if let Some(why) = self.open_business(tenant) {
+            return Some(why);
+        }
         let account = self.billing.accounts.get(&tenant)?;
         if account.balance != Money(0) {
             return Some(format!("has {} in its account: put that to zero first", account.balance));
@@ -67,6 +71,9 @@ impl State {
         let gets_invoices = self.tenant(tenant)?.account.as_ref()?.invoices.is_some();
         let is_used =
             account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
+        let is_recent = |at: Option<ClusterTime>| at.is_some_and(|at| at >= account.month_start);
+        let has_ordered = self.orders(tenant).any(|one| one.state == OrderState::Completed && is_recent(one.finished) && !one.setup().is_zero());
+        let is_used = is_used || has_ordered || self.meters(tenant).next().is_some();
         let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
             `invoices` away";
         (gets_invoices && (is_used || !account.closed_months.is_empty())).then(|| why.to_owned())
@@ -83,17 +90,18 @@ impl State {
             .unwrap_or_default();
         let continuing = had.iter().filter(|one| one.until.is_none());
         let continuing: Vec<PlanSubscription> = continuing
-            .map(|one| PlanSubscription { since: until, monthly: self.plan_fee(&one.plan).1, ..one.clone() })
+            .map(|one| PlanSubscription { since: until, monthly: self.plan_fee(tenant, &one.plan).1, ..one.clone() })
             .collect();
+        let fees = self.close_meters(tenant, until);
         let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
         (account.subscriptions, account.free_s) = (continuing, 0);
         if account.closed_months.len() < CLOSED_MAX {
-            account.closed_months.push(ClosedMonth { from, until, subscriptions: had });
+            account.closed_months.push(ClosedMonth { from, until, subscriptions: had, fees });
         }
     }
 
-    /// Issues the invoice of a closed month with the next number, and debits the plan fees. A month without usage has
-    /// no `document` and gets no invoice. A repeated request is refused.
+    /// Issues the unrounded invoice of state machine version 2, and debits the plan fees. A month without usage has no
+    /// `document` and gets no invoice. A repeated request is refused.
     pub(crate) fn issue_invoice(
         &mut self,
         step: &mut ApplyStep<'_>,
@@ -102,15 +110,11 @@ impl State {
         document: Option<FileHash>,
         usage: Money,
     ) -> Outcome {
-        let none = || Refusal::NoSuch(format!("month of tenant {tenant} that waits for its invoice"));
-        let account = self.billing.accounts.get_mut(&tenant).ok_or_else(none)?;
-        let at = account.closed_months.iter().position(|month| month.until == until).ok_or_else(none)?;
-        let month = account.closed_months.remove(at);
+        let month = self.take_closed_month(tenant, until)?;
         let plans = month.cost();
         let mut reason = "plans".to_owned();
         if let Some(document) = document {
-            let last = self.config.invoices.get_max().and_then(|((_, number), _)| number.parse::<u64>().ok());
-            let number = Invoice::number(last.unwrap_or(0).saturating_add(1));
+            let number = self.next_invoice_number(0);
             let currency = self.tenant(tenant).map_or_else(String::new, |config| config.currency.clone());
             let total = Money(usage.0.saturating_add(plans.0));
             let invoice = Invoice {
@@ -122,6 +126,7 @@ impl State {
                 currency,
                 document,
                 made: step.now,
+                ..Invoice::default()
             };
             self.put_resource(TenantId::PROVIDER, invoice);
             self.mail_invoice(tenant, &number);
@@ -135,7 +140,14 @@ impl State {
         Ok(Reply::Done)
     }
 
-    fn mail_invoice(&mut self, tenant: TenantId, number: &str) {
+    pub(super) fn take_closed_month(&mut self, tenant: TenantId, until: ClusterTime) -> Result<ClosedMonth, Refusal> {
+        let none = || Refusal::NoSuch(format!("month of tenant {tenant} that waits for its invoice"));
+        let account = self.billing.accounts.get_mut(&tenant).ok_or_else(none)?;
+        let at = account.closed_months.iter().position(|month| month.until == until).ok_or_else(none)?;
+        Ok(account.closed_months.remove(at))
+    }
+
+    pub(super) fn mail_invoice(&mut self, tenant: TenantId, number: &str) {
         let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
         let to = terms.and_then(|terms| terms.invoices.as_ref()).map(|invoices| invoices.email.clone());
         if let Some(to) = to.filter(|to| !to.is_empty()) {
@@ -189,7 +201,7 @@ mod tests {
     /// An account on the plan `basic`, at the start of a month of ten days. The plan `fax` exists too.
     fn state() -> State {
         let mut state = with_account("100.00");
-        let issuer = Issuer { name: "us".into(), address: vec!["We".into()], foot: String::new() };
+        let issuer = Issuer { name: "us".into(), address: vec!["We".into()], ..Issuer::default() };
         let changes = vec![plan("basic", "10.00", 1), plan("fax", "3.00", 0), ConfigChange::put("", issuer)];
         run(&mut state, propose(1, 61, configure(changes))).outcomes[0].clone().unwrap();
         with_plans(&mut state, 0, &["basic"]);

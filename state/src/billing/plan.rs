@@ -5,10 +5,13 @@ use tandem_callflow::Step;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use super::address::check_line;
 use super::rate_deck::{check_currency, check_currency_of_payers};
+use super::terms::is_default;
+use crate::commerce::catalog::product::check_prices;
 use crate::billing::money::Money;
 use crate::bounds::{PLANS_MAX, excerpt};
-use crate::config::{Kind, Reference, Resource, ValidationError, check_name};
+use crate::config::{Kind, Reference, ResaleItem, Resource, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
@@ -40,6 +43,38 @@ pub struct Plan {
     #[n(6)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub features: Vec<String>,
+    /// Title. The name in the shop and on invoices. If omitted, it is `name`. Example: `"Office"`.
+    #[n(7, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub title: String,
+    /// Description. One line for the shop. Example: `"For teams of up to 20"`.
+    #[n(8, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub description: String,
+    /// Public. Customers can choose the plan themselves. It then replaces their other public plan.
+    #[n(9, since = 3)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub public: bool,
+    /// Price per extension. The monthly fee of each extension beyond `included_extensions`. Example: `"3.00"`.
+    #[n(10, since = 3)]
+    #[serde(default, skip_serializing_if = "Money::is_zero")]
+    #[schema(value_type = String)]
+    pub per_extension: Money,
+    /// Included extensions. The extensions that the monthly fee covers. Example: `5`.
+    #[n(11, since = 3)]
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub included_extensions: u32,
+    /// Reseller's monthly fee. The amount that a reseller pays for each customer with the plan. Example: `"6.00"`.
+    #[n(12, since = 3)]
+    #[serde(default, skip_serializing_if = "Money::is_zero")]
+    #[schema(value_type = String)]
+    pub reseller_monthly: Money,
+    /// Reseller's price per extension. The amount that a reseller pays for each such extension of a customer. Example:
+    /// `"2.00"`.
+    #[n(13, since = 3)]
+    #[serde(default, skip_serializing_if = "Money::is_zero")]
+    #[schema(value_type = String)]
+    pub reseller_per_extension: Money,
 }
 
 impl Default for Plan {
@@ -51,7 +86,21 @@ impl Default for Plan {
             free_minutes: 0,
             free_classes: vec![NumberClass::Domestic],
             features: Vec::new(),
+            title: String::new(),
+            description: String::new(),
+            public: false,
+            per_extension: Money(0),
+            included_extensions: 0,
+            reseller_monthly: Money(0),
+            reseller_per_extension: Money(0),
         }
+    }
+}
+
+impl Plan {
+    /// The name for customers.
+    pub fn label(&self) -> &str {
+        if self.title.is_empty() { &self.name } else { &self.title }
     }
 }
 
@@ -79,6 +128,9 @@ impl Resource for Plan {
         if self.monthly < Money(0) {
             return Err(ValidationError::new("monthly", "is below zero"));
         }
+        check_line("title", &self.title)?;
+        check_line("description", &self.description)?;
+        check_prices(&[("per_extension", self.per_extension), ("reseller_monthly", self.reseller_monthly), ("reseller_per_extension", self.reseller_per_extension)])?;
         if self.free_minutes > FREE_MINUTES_MAX {
             return Err(ValidationError::new("free_minutes", format!("are more than {FREE_MINUTES_MAX}")));
         }
@@ -89,6 +141,11 @@ impl Resource for Plan {
             )),
             None => Ok(()),
         }
+    }
+
+    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
+        let reseller = state.reseller_with_price(ResaleItem::Plan, &self.name)?;
+        Some(format!("has a price at the reseller {}", state.tenant_name(reseller)))
     }
 
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {

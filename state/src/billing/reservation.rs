@@ -10,6 +10,7 @@ use crate::billing::{
 };
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, Cdr, Initiator};
+use crate::commerce::Standing;
 use crate::config::{AccountSettings, SpendCap, SpendLimits};
 use crate::ids::*;
 use crate::outcome::Refusal;
@@ -56,13 +57,14 @@ impl State {
         self.tenants.by_name.get(&self.tenant(tenant)?.reseller).copied()
     }
 
-    /// A tenant's available credit: its balance plus its credit limit, less reservations.
+    /// A tenant's available credit: its balance plus its credit limit, less reservations for calls and orders.
     pub fn available_credit(&self, tenant: TenantId) -> Money {
         let credit = self.tenant(tenant).and_then(|config| config.account.as_ref());
         let credit = credit.map_or(0, |account| account.credit_limit.0);
         let balance = self.billing.accounts.get(&tenant).map_or(0, |account| account.balance.0);
         let reserved = self.tenants.usage.get(&tenant).map_or(0, |usage| usage.reserved.0);
-        Money(balance.saturating_add(credit).saturating_sub(reserved))
+        let ordered = self.commerce.holds.get(&tenant).copied().unwrap_or_default();
+        Money(balance.saturating_add(credit).saturating_sub(reserved)).minus(ordered)
     }
 
     /// The amount left under each tenant-wide limit, with the refusal for exceeding it.
@@ -72,6 +74,7 @@ impl State {
             |of: fn(&Account) -> Period| self.billing.accounts.get(&tenant).map(|account| of(account).spent);
         let (day, month) = (spent(|account| account.day), spent(|account| account.month));
         let SpendLimits { daily, monthly, .. } = terms.spend_limits;
+        let daily = daily.into_iter().chain(self.customer(tenant).probation.map(|one| one.daily_spend)).min();
         let [today, this_month] = self.spend_cap_budgets(tenant);
         [
             (self.available_credit(tenant), Refusal::NoCredit),
@@ -150,8 +153,11 @@ impl State {
             let is_free = is_refused || !attempt.is_outbound(direction);
             match (terms, &attempt.charge) {
                 (None, _) => attempt.charge = None,
+                (Some(_), Some(charge)) if !charge.is_inbound() && self.standing(tenant) != Standing::Active => {
+                    return Err(Refusal::Suspended);
+                }
                 (Some(terms), Some(charge))
-                    if !charge.is_inbound() && !terms.allow.contains(&charge.class) =>
+                    if !charge.is_inbound() && (!terms.allow.contains(&charge.class) || self.probation_bars(tenant, charge.class, &attempt.to.number)) =>
                 {
                     return Err(Refusal::ClassNotAllowed(attempt.to.number.clone()));
                 }

@@ -4,9 +4,10 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use super::address::check_line;
 use super::issuer::check_address;
 use crate::billing::money::Money;
-use crate::config::{Kind, Plan, RateDeck, Reference, ValidationError, check_email};
+use crate::config::{Kind, Plan, PostalAddress, RateDeck, Reference, ValidationError, check_email, check_vat_id};
 use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
@@ -84,11 +85,71 @@ pub struct InvoiceSettings {
     #[n(3)]
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub email: String,
-    /// Tax rate. The tax that all prices include, in percent from 0 to 100. If omitted, it is zero. Example: `"20"`.
+    /// Tax rate. In percent, from 0 to 100. If omitted, it is zero. Example: `"20"`.
     #[n(4)]
     #[serde(default)]
     #[schema(value_type = String)]
     pub tax_percent: Money,
+    /// Pricing. Whether prices include the tax (`gross`), or the invoice adds it (`net`). If omitted, it is `gross`.
+    #[n(5, since = 3)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pricing: Option<Pricing>,
+    /// Reverse charge. The customer owes the tax, so the invoice has none and says so. It needs `vat_id`.
+    #[n(6, since = 3)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reverse_charge: bool,
+    /// VAT ID. The customer's, with its country prefix. Example: `"DE123456789"`.
+    #[n(7, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub vat_id: String,
+    /// Postal address. The customer's legal name and structured address, which replace `address`. E-invoices need it.
+    #[n(8, since = 3)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub postal_address: Option<PostalAddress>,
+    /// Payment term. The days from issue to the due date, up to 365. If omitted, it is 14. Example: `14`.
+    #[n(9, since = 3)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub due_days: Option<u32>,
+    /// Dunning policy. The steps for overdue invoices. If omitted, the policy `default` applies if it exists. Example:
+    /// `"strict"`.
+    #[n(10, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub dunning: String,
+    /// Buyer reference. The customer's own reference, such as a cost centre, for each invoice. Example: `"PO-4711"`.
+    #[n(11, since = 3)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub buyer_reference: String,
+}
+
+/// Whether prices include tax (`gross`) or not (`net`).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Pricing {
+    #[default]
+    #[n(1)]
+    Gross,
+    #[n(2)]
+    Net,
+}
+
+impl InvoiceSettings {
+    /// The days from issue to the due date.
+    pub fn payment_term_days(&self) -> u32 {
+        self.due_days.unwrap_or(14)
+    }
+
+    fn check_details(&self) -> Result<(), ValidationError> {
+        self.postal_address.as_ref().map_or(Ok(()), |address| address.check("account"))?;
+        check_vat_id("account", &self.vat_id)?;
+        check_line("account", &self.buyer_reference)?;
+        if self.reverse_charge && self.vat_id.is_empty() {
+            return Err(ValidationError::new("account", "needs the customer's `vat_id` for reverse charge"));
+        }
+        if self.payment_term_days() > 365 {
+            return Err(ValidationError::new("account", "has a payment term of more than 365 days"));
+        }
+        Ok(())
+    }
 }
 
 /// Limits on the cost of a tenant's calls, including reserved credit. Days and months are those of the tenant's time
@@ -212,6 +273,7 @@ impl AccountSettings {
         {
             return error("has a plan twice");
         }
+        self.invoices.as_ref().map_or(Ok(()), InvoiceSettings::check_details)?;
         let Some(InvoiceSettings { address, email, tax_percent, .. }) = &self.invoices else { return Ok(()) };
         check_address("account", address)?;
         if !(Money(0)..=Money(100_000_000)).contains(tax_percent) {
@@ -230,7 +292,8 @@ impl AccountSettings {
         let deck = self.decks().map(move |deck| to(Kind::RateDeck, deck));
         let plans = self.plans.iter().map(move |plan| to(Kind::Plan, plan));
         let issuer = self.invoices.iter().map(move |invoices| to(Kind::Issuer, &invoices.issuer));
-        deck.chain(plans).chain(issuer)
+        let dunning = self.invoices.iter().flat_map(|one| Reference::unless_empty(Kind::DunningPolicy, &one.dunning));
+        deck.chain(plans).chain(issuer).chain(dunning)
     }
 
     /// Checks that the decks and plans are in the tenant's currency, and that at most one plan has free minutes.

@@ -139,6 +139,9 @@ pub enum Cause {
     /// Every carrier for the number costs more than the tenant pays, and the rate deck does not allow calls below cost.
     #[n(26, since = 2)]
     BelowCost,
+    /// The account is restricted or suspended, for non-payment or by staff.
+    #[n(27, since = 3)]
+    AccountSuspended,
 }
 
 /// The media quality of an attempt, for the worse of the two directions.

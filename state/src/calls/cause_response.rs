@@ -50,6 +50,7 @@ pub fn response_for(cause: Cause) -> CauseResponse {
         Cause::ClassNotAllowed => answer(403, "Forbidden", "class_not_allowed"),
         Cause::ExtensionBlocked => answer(403, "Forbidden", "extension_blocked"),
         Cause::BelowCost => answer(503, "Service Unavailable", "below_cost"),
+        Cause::AccountSuspended => answer(403, "Forbidden", "account_suspended"),
     }
 }
 
@@ -66,6 +67,7 @@ pub fn response_for_direction(direction: CallDirection, cause: Cause) -> CauseRe
             | Cause::SpendLimit
             | Cause::ClassNotAllowed
             | Cause::ExtensionBlocked
+            | Cause::AccountSuspended
             | Cause::BelowCost,
         ) => answer(480, "Temporarily Unavailable", response_for(cause).metric),
         _ => response_for(cause),

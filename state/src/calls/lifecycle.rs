@@ -69,6 +69,12 @@ impl State {
         let change = self.validate_change(&call, &new_call.change, step.now);
         let change = change.inspect_err(|refusal| limit_hit(step, new_call.tenant, refusal))?;
         let is_emergency = self.is_emergency(new_call.tenant, &new_call.to.number);
+        if self.is_call_suspended(new_call.tenant, new_call.direction, &new_call.to.number) {
+            return Err(Refusal::Suspended);
+        }
+        if is_emergency {
+            self.allow_emergency_callback(new_call.tenant);
+        }
         let used = self.tenants.usage.get(&new_call.tenant).map_or(0, |usage| usage.calls);
         if let Some(limit) = limits.calls.filter(|_| !is_emergency)
             && used >= limit

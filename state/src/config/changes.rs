@@ -94,18 +94,22 @@ impl State {
         self.change_one(&mut step, change).map(drop)
     }
 
-    fn change_all<'a>(
+    pub(crate) fn change_all<'a>(
         &mut self,
         step: &mut ApplyStep<'_>,
         changes: impl Iterator<Item = &'a ConfigChange>,
     ) -> Outcome {
         let (mut names, mut touched) = (Vec::new(), Vec::new());
+        let mut billed = std::collections::BTreeSet::new();
         for change in changes {
+            let before = self.before_change(change);
             let Some((tenant, verb, name)) = self.change_one(step, change)? else { continue };
+            self.follow_change(step, tenant, before, &mut billed);
             step.effects.push(Publication::Audit(format!("{verb} {name}")));
             names.push(name);
             touched.push(tenant);
         }
+        billed.into_iter().for_each(|tenant| self.sync_meters(tenant));
         let mut notified = std::collections::BTreeSet::new();
         for id in touched {
             self.distribute_calls(step, id);
@@ -233,8 +237,9 @@ impl State {
             return self.remove_tenant(step, key);
         }
         let (id, name) = (self.owner(tenant)?, display_name::<T>(tenant, key));
-        if self.find::<T>(id, key).is_none() {
-            return Err(Refusal::NoSuch(name));
+        let Some(known) = self.find::<T>(id, key) else { return Err(Refusal::NoSuch(name)) };
+        if let Some(why) = known.removal_blocker(self, id) {
+            return Err(invalid(name, why));
         }
         let own = Reference { kind: T::KIND, key: key.to_owned() };
         let by = self.referring_to(id, &own).filter(|by| !by.kind.cascades()).take(REFERRERS_SHOWN);
@@ -288,6 +293,7 @@ impl State {
             return Err(invalid(format!("tenant {name}"), format!("is that of reseller {}", user.email)));
         }
         self.drop_bindings(step, id, None);
+        self.release_holdings(step, id);
         self.remove_all_of(id);
         self.queues.agents = self
             .queues

@@ -5,6 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::ValidationError;
+use crate::bounds::URL_MAX;
 use crate::tenants::device::Secret;
 
 /// Credentials with which Tandem authenticates to a remote server: a carrier, a mail relay or a calendar server.
@@ -52,4 +53,31 @@ pub(crate) fn complete(now: &mut Option<Login>, former: Option<&Login>) {
     {
         now.password = former.password.clone();
     }
+}
+
+/// Keeps a stored secret that the update omits.
+pub(crate) fn keep_secret(now: &mut Secret, former: Option<&Secret>) {
+    if let Some(former) = former.filter(|_| now.is_none()) {
+        now.clone_from(former);
+    }
+}
+
+/// Validates a required API key.
+pub(crate) fn check_secret(field: &'static str, secret: &Secret) -> Result<(), ValidationError> {
+    if (1..=512).contains(&secret.0.len()) && !secret.0.chars().any(char::is_control) {
+        return Ok(());
+    }
+    let why = "needs 1 to 512 bytes on one line; give it again after a change of `url`, or export with --with-secrets";
+    Err(ValidationError::new(field, why))
+}
+
+/// Validates an HTTP URL, which may be empty.
+pub(crate) fn check_url(field: &'static str, url: &str) -> Result<(), ValidationError> {
+    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
+    let host = rest.and_then(|rest| rest.split('/').next()).unwrap_or_default();
+    let is_plain = url.len() <= URL_MAX && url.bytes().all(|b| b.is_ascii_graphic());
+    if url.is_empty() || (is_plain && !host.is_empty() && !host.contains('@')) {
+        return Ok(());
+    }
+    Err(ValidationError::new(field, "must be a URL that starts with https:// or http://"))
 }

@@ -176,7 +176,7 @@ impl Planner<'_> {
         for ((id, name), tenant) in state.config.tenants.iter().filter(|((_, name), _)| !kept.contains(name))
         {
             let busy = state.tenants.usage.get(id).is_some_and(|usage| usage.calls > 0);
-            self.remove(name, &**tenant, busy, &self.contents(*id));
+            self.remove((*id, name), &**tenant, busy, &self.contents(*id));
         }
     }
 
@@ -195,7 +195,7 @@ impl Planner<'_> {
         let (state, Some(id)) = (self.state, of.id) else { return Ok(()) };
         for one in state.all_of::<T>(id).filter(|one| !kept.contains(one.key())) {
             let busy = T::HAS_CALLS && has_calls(state, id, one.key());
-            self.remove(of.name, one, busy, "");
+            self.remove((id, of.name), one, busy, "");
         }
         Ok(())
     }
@@ -228,9 +228,9 @@ impl Planner<'_> {
         Ok(now)
     }
 
-    /// Plans to remove a resource that the file omits, if pruning is on.
-    fn remove<T: ResourceTable>(&mut self, tenant: &str, one: &T, busy: bool, contents: &str) {
-        if !self.prune {
+    /// Plans to remove a resource that the file omits, if pruning is on and no customer ordered it.
+    fn remove<T: ResourceTable>(&mut self, (id, tenant): (TenantId, &str), one: &T, busy: bool, contents: &str) {
+        if !self.prune || one.is_ordered(self.state, id) {
             return;
         }
         let name = display_name::<T>(tenant, one.key());

@@ -15,6 +15,8 @@ pub struct ConfigIndex {
     pub claims: OrdMap<(Kind, String), (TenantId, String)>,
     /// Derived: the references between resources, as (owner, target, referrer).
     pub references: OrdMap<(TenantId, Reference, Reference), ()>,
+    /// Derived: the customers of each reseller, by the reseller's name.
+    pub customers: OrdMap<(String, TenantId), ()>,
 }
 
 impl State {
@@ -38,6 +40,8 @@ impl State {
             .chain(self.config.recordings.values().map(|recording| recording.sound))
             .chain(self.config.rate_tables.values().map(|table| table.file))
             .chain(self.config.invoices.values().map(|invoice| invoice.document))
+            .chain(self.config.invoices.values().filter_map(|invoice| invoice.pdf))
+            .chain(self.commerce.ports.values().flat_map(|port| &port.documents).map(|document| document.file))
     }
 
     /// The tenant's resources that refer to `to`.
@@ -71,6 +75,9 @@ impl State {
         if let Some(claim) = former.claim() {
             self.index.claims.remove(&(T::KIND, claim.to_owned()));
         }
+        if let Some(reseller) = former.reseller() {
+            self.index.customers.remove(&(reseller.to_owned(), tenant));
+        }
         if let Some(hash) = former.secret_hash() {
             self.tenants.tokens.remove(&(hash, tenant, key.to_owned()));
         }
@@ -84,6 +91,9 @@ impl State {
     pub(crate) fn index_references<T: ResourceTable>(&mut self, tenant: TenantId, one: &T) {
         if let Some(claim) = one.claim() {
             self.index.claims.insert((T::KIND, claim.to_owned()), (tenant, one.key().to_owned()));
+        }
+        if let Some(reseller) = one.reseller() {
+            self.index.customers.insert((reseller.to_owned(), tenant), ());
         }
         if let Some(hash) = one.secret_hash() {
             self.tenants.tokens.insert((hash, tenant, one.key().to_owned()), ());

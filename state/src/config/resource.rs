@@ -18,6 +18,7 @@ use crate::bounds::{NAME_MAX, excerpt};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
+pub use crate::billing::address::{PostalAddress, check_vat_id};
 pub use crate::billing::cdr_feed::{CdrFeed, CdrFormat};
 pub use crate::billing::exchange_rate::ExchangeRate;
 pub use crate::billing::invoice::Invoice;
@@ -26,11 +27,21 @@ pub use crate::billing::plan::Plan;
 pub use crate::billing::rate_deck::{Markup, Rate, RateDeck};
 pub use crate::billing::rate_table::RateTable;
 pub use crate::billing::spend_cap::SpendCap;
-pub use crate::billing::terms::{AccountSettings, FraudThresholds, InvoiceSettings, SpendLimits};
+pub use crate::billing::terms::{AccountSettings, FraudThresholds, InvoiceSettings, Pricing, SpendLimits};
 pub use crate::callflows::callflow::Callflow;
 pub use crate::callflows::inner_network::InnerNetwork;
 pub use crate::callflows::object::Object;
 pub use crate::calls::scheduled_call::{Callback, ScheduledCall, ScheduledTarget};
+pub use crate::commerce::catalog::addon::Addon;
+pub use crate::commerce::catalog::handset::Handset;
+pub use crate::commerce::catalog::product::{Product, ProductKind};
+pub use crate::commerce::catalog::redirect_service::{RedirectKind, RedirectService};
+pub use crate::commerce::catalog::resale_price::{ResaleItem, ResalePrice};
+pub use crate::commerce::dunning::{DunningPolicy, DunningStep};
+pub use crate::commerce::payment::gateway::{GatewayKind, PaymentGateway};
+pub use crate::commerce::signup::{ProbationTerms, SignupPage};
+pub use crate::numbers::range::NumberRange;
+pub use crate::numbers::supplier::{NumberSupplier, SupplierKind};
 pub use crate::conferences::room::Conference;
 pub use crate::config::credentials::Login;
 pub use crate::messaging::instant_message::InstantMessage;
@@ -73,6 +84,8 @@ macro_rules! for_each_tenant_resource {
             7 flows Callflow,
             4 numbers Number,
             5 devices Device,
+            39 addons Addon,
+            40 prices ResalePrice,
             22 users User,
         }
     };
@@ -96,6 +109,14 @@ macro_rules! for_each_provider_resource {
             20 cdr_feeds CdrFeed,
             21 spend_caps SpendCap,
             30 exchange_rates ExchangeRate,
+            31 number_suppliers NumberSupplier,
+            32 number_ranges NumberRange,
+            33 products Product,
+            34 handsets Handset,
+            35 redirect_services RedirectService,
+            36 payment_gateways PaymentGateway,
+            37 dunning_policies DunningPolicy,
+            38 signup_pages SignupPage,
         }
     };
 }
@@ -224,6 +245,21 @@ pub trait Resource:
         Ok(())
     }
 
+    /// The reason why the resource cannot be removed now, other than a reference to it.
+    fn removal_blocker(&self, _state: &State, _tenant: TenantId) -> Option<String> {
+        None
+    }
+
+    /// Whether a customer ordered the resource. Pruning then keeps it, and the customer may remove it.
+    fn is_ordered(&self, _state: &State, _tenant: TenantId) -> bool {
+        false
+    }
+
+    /// The name of a tenant's reseller, if it has one.
+    fn reseller(&self) -> Option<&str> {
+        None
+    }
+
     /// A resource that must not coexist with this one, because a dialled number would be ambiguous.
     fn conflicts_with(&self) -> Option<Reference> {
         None
@@ -308,7 +344,7 @@ pub(crate) fn is_number(text: &str) -> bool {
 }
 
 /// Checks the basic syntax of an e-mail address. The mail server has the last word.
-pub(crate) fn check_email(field: &'static str, address: &str) -> Result<(), ValidationError> {
+pub fn check_email(field: &'static str, address: &str) -> Result<(), ValidationError> {
     let is_plain = |text: &str| {
         !text.is_empty() && text.bytes().all(|b| b.is_ascii_graphic() && !b"<>,;:\"()".contains(&b))
     };
@@ -344,6 +380,13 @@ pub struct LiveField {
 pub struct Reference {
     pub kind: Kind,
     pub key: String,
+}
+
+impl Reference {
+    /// The reference that an optional field makes.
+    pub(crate) fn unless_empty(kind: Kind, key: &str) -> impl Iterator<Item = Reference> + use<> {
+        (!key.is_empty()).then(|| Reference { kind, key: key.to_owned() }).into_iter()
+    }
 }
 
 /// A resource table, keyed by tenant and resource key.
@@ -465,10 +508,19 @@ pub(crate) fn display_name<T: Resource>(tenant: &str, key: &str) -> String {
 }
 
 /// Validates an E.164 number: `+` and 1 to 15 digits.
-pub(crate) fn check_e164(field: &'static str, number: &str) -> Result<(), ValidationError> {
+pub fn check_e164(field: &'static str, number: &str) -> Result<(), ValidationError> {
     let digits = number.strip_prefix('+').unwrap_or_default();
     if (1..=15).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit()) {
         return Ok(());
     }
     Err(ValidationError::new(field, "is not E.164: '+' and 1 to 15 digits"))
+}
+
+/// Validates a list of E.164 prefixes, in which `+` stands for all numbers.
+pub(crate) fn check_prefixes(prefixes: &[String]) -> Result<(), ValidationError> {
+    let fits = |prefix: &String| prefix == "+" || check_e164("prefixes", prefix).is_ok();
+    if prefixes.len() <= 1_000 && prefixes.iter().all(fits) {
+        return Ok(());
+    }
+    Err(ValidationError::new("prefixes", "must be at most 1000 prefixes of '+' and digits, such as +44"))
 }

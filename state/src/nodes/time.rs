@@ -18,6 +18,7 @@ impl State {
         self.run_scheduler(step);
         self.stop_recordings_over_quota(step);
         self.expire_recordings(step);
+        self.expire_aging_numbers();
         Ok(Reply::Done)
     }
 

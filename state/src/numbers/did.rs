@@ -4,7 +4,10 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{Kind, Reference, Resource, ValidationError, check_e164};
+use super::inventory::NumberState;
+use crate::config::{Kind, PostalAddress, ProductKind, Reference, Resource, ResourceEnv, ValidationError, check_e164};
+use crate::ids::TenantId;
+use crate::tables::State;
 
 /// A DID or an internal number, and the destination of its calls.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -17,6 +20,17 @@ pub struct Number {
     /// Destination. The extension, call flow, queue or conference room that receives the number's calls.
     #[n(2)]
     pub to: NumberTarget,
+    /// Product. The product whose monthly fee the tenant pays for this DID. An order sets it, and only an operator can
+    /// change it. If omitted, an existing number keeps its product; an empty string makes the number free.
+    /// Example: `"uk-did"`.
+    #[n(3, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub product: Option<String>,
+    /// Emergency address. The place to which emergency services are sent for calls from this DID. If omitted, an
+    /// existing number keeps its address; an empty object removes it.
+    #[n(4, since = 3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub emergency_address: Option<PostalAddress>,
 }
 
 /// The destination of a number, in the same tenant. It is an object with exactly one of the following keys.
@@ -62,6 +76,10 @@ impl Resource for Number {
                 "is neither E.164 ('+' and 1 to 15 digits) nor 1 to 15 digits",
             ));
         }
+        if is_internal && self.product.is_some() {
+            return Err(ValidationError::new("product", "applies only to DIDs"));
+        }
+        self.emergency_address.as_ref().map_or(Ok(()), |address| address.check("emergency_address"))?;
         if self.to == NumberTarget::default() {
             Err(ValidationError::new("to", "is missing"))
         } else {
@@ -85,7 +103,40 @@ impl Resource for Number {
             NumberTarget::Queue(queue) => (Kind::Queue, queue),
             NumberTarget::Room(room) => (Kind::Conference, room),
         };
-        vec![Reference { kind, key: key.clone() }]
+        let product = Reference::unless_empty(Kind::Product, self.product.as_deref().unwrap_or_default());
+        std::iter::once(Reference { kind, key: key.clone() }).chain(product).collect()
+    }
+
+    fn needs_operator(&self, former: Option<&Number>) -> bool {
+        let stored = former.map(|former| former.product.as_deref().unwrap_or_default());
+        self.product.as_deref().zip(stored).is_some_and(|(given, stored)| given != stored)
+    }
+
+    fn complete(&mut self, former: Option<&Number>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+        let product = self.product.take().or_else(|| former?.product.clone());
+        let address = self.emergency_address.take().or_else(|| former?.emergency_address.clone());
+        self.product = product.filter(|name| !name.is_empty());
+        self.emergency_address = address.filter(|address| *address != PostalAddress::default());
+        Ok(())
+    }
+
+    fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
+        let is_claimed = state.commerce.numbers.get(&self.number).is_some_and(|held| {
+            held.state == NumberState::Reserved || (held.state == NumberState::PortingIn && held.tenant != tenant)
+        });
+        if is_claimed || state.is_releasing(&self.number) {
+            return Err(ValidationError::new("number", "is being ordered, ported in or given back to its supplier"));
+        }
+        self.product.as_ref().map_or(Ok(()), |name| state.check_product(tenant, name, ProductKind::Number))
+    }
+
+    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
+        let is_porting = matches!(state.held_state(&self.number), Some(NumberState::PortingIn | NumberState::PortingOut));
+        is_porting.then(|| "is being ported; finish or cancel its port order first".to_owned())
+    }
+
+    fn is_ordered(&self, state: &State, _: TenantId) -> bool {
+        state.commerce.numbers.get(&self.number).is_some_and(|held| held.order != 0)
     }
 
     fn conflicts_with(&self) -> Option<Reference> {
@@ -106,7 +157,7 @@ mod tests {
     fn invalid_numbers_are_refused() {
         for odd in ["", "+", "44x", "+44x", "+1234567890123456", "1234567890123456"] {
             let to = NumberTarget::Extension("101".into());
-            assert!(Number { number: odd.into(), to }.check().is_err(), "{odd}");
+            assert!(Number { number: odd.into(), to, ..Number::default() }.check().is_err(), "{odd}");
         }
     }
 }

@@ -7,7 +7,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{DISPLAY_NAME_MAX, LOGO_BYTES_MAX};
-use crate::config::ValidationError;
+use crate::config::{SignupPage, ValidationError};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -58,7 +58,7 @@ fn is_color(text: &str) -> bool {
         .is_some_and(|digits| digits.len() == 6 && digits.bytes().all(|b| b.is_ascii_hexdigit()))
 }
 
-fn check_logo(url: &str) -> Result<(), String> {
+pub(crate) fn check_logo(url: &str) -> Result<(), String> {
     let parts = url.strip_prefix("data:image/").and_then(|rest| rest.split_once(";base64,"));
     let (format, encoded) = parts.ok_or("must be a data URL that starts like data:image/png;base64,")?;
     if encoded.len() > LOGO_BYTES_MAX / 3 * 4 {
@@ -76,10 +76,11 @@ fn check_logo(url: &str) -> Result<(), String> {
 }
 
 impl State {
-    /// The brand that a tenant's users see: the tenant's own, or else its reseller's.
+    /// The brand that a tenant's users see: the tenant's own, its sign-up page's, or else its reseller's.
     pub fn brand_for(&self, tenant: TenantId) -> Option<&Brand> {
         let of = |id| self.tenant(id)?.brand.as_deref();
-        of(tenant).or_else(|| of(self.reseller(tenant)?))
+        let page = || self.find::<SignupPage>(TenantId::PROVIDER, &self.customer(tenant).signup_page);
+        of(tenant).or_else(|| page()?.brand.as_deref()).or_else(|| of(self.reseller(tenant)?))
     }
 }
 

@@ -109,24 +109,8 @@ impl Resource for Device {
     }
 
     fn check(&self) -> Result<(), ValidationError> {
-        if self.mac.len() != 12 || !self.mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
-            return Err(ValidationError::new(
-                "mac",
-                "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc",
-            ));
-        }
-        let is_name = |text: &str| {
-            let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
-            (1..=NAME_MAX).contains(&text.len()) && text.bytes().all(plain)
-        };
-        for (field, text) in [("vendor", &self.vendor), ("model", &self.model)] {
-            if !is_name(text) {
-                return Err(ValidationError::new(
-                    field,
-                    format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
-                ));
-            }
-        }
+        check_mac(&self.mac)?;
+        check_vendor_and_model(&self.vendor, &self.model)?;
         let is_number = |key: &String| {
             let digits = key.strip_prefix('*').unwrap_or(key);
             (1..=15).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit())
@@ -172,6 +156,11 @@ impl Resource for Device {
         self.secret = Secret::default();
     }
 
+    fn is_ordered(&self, state: &State, tenant: TenantId) -> bool {
+        let handset = state.find::<crate::config::Handset>(TenantId::PROVIDER, &self.mac);
+        handset.and_then(|handset| handset.order).is_some_and(|(buyer, _)| buyer == tenant)
+    }
+
     fn claim(&self) -> Option<&str> {
         Some(&self.mac)
     }
@@ -181,7 +170,33 @@ impl Resource for Device {
     }
 }
 
-fn mac<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+pub(crate) fn check_mac(mac: &str) -> Result<(), ValidationError> {
+        if mac.len() != 12 || !mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
+            return Err(ValidationError::new(
+                "mac",
+                "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc",
+            ));
+        }
+Ok(())
+}
+
+pub(crate) fn check_vendor_and_model(vendor: &str, model: &str) -> Result<(), ValidationError> {
+        let is_name = |text: &str| {
+            let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
+            (1..=NAME_MAX).contains(&text.len()) && text.bytes().all(plain)
+        };
+        for (field, text) in [("vendor", vendor), ("model", model)] {
+            if !is_name(text) {
+                return Err(ValidationError::new(
+                    field,
+                    format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+                ));
+            }
+        }
+Ok(())
+}
+
+pub(crate) fn mac<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     String::deserialize(deserializer).map(|given| normalize_mac(&given))
 }
 

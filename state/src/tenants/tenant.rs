@@ -231,6 +231,16 @@ impl Resource for Tenant {
                 return Err(ValidationError::new("currency", format!("can't be changed: the tenant {why}")));
             }
         }
+        if let Some((id, _)) = former {
+            let numbers = state.all_of::<crate::config::Number>(id).filter_map(|one| one.product.as_deref());
+            let numbers = numbers.filter_map(|name| state.find::<crate::config::Product>(crate::ids::TenantId::PROVIDER, name));
+            let seller = state.tenant_by_name(&self.reseller).map_or(&self.currency, |(_, one)| &one.currency);
+            let mut products = numbers.chain(state.addon_products(id));
+            if let Some(other) = products.find(|one| one.currency != self.currency || one.currency != *seller) {
+                let why = format!("of the tenant and its reseller must be {}, for the product {}", other.currency, other.name);
+                return Err(ValidationError::new("currency", why));
+            }
+        }
         let loses_account = former.filter(|(_, former)| former.account.is_some() && self.account.is_none());
         if let Some(why) = loses_account.and_then(|(id, _)| state.unsettled_reason(id)) {
             return Err(ValidationError::new("account", format!("can't be taken away: the tenant {why}")));
@@ -246,6 +256,15 @@ impl Resource for Tenant {
             Some(_) if state.resold_by(&self.name).next().is_some() => error("can't be had by a reseller"),
             Some(_) => Ok(()),
         }
+    }
+
+    fn reseller(&self) -> Option<&str> {
+        Some(self.reseller.as_str()).filter(|name| !name.is_empty())
+    }
+
+    fn is_ordered(&self, state: &State, id: crate::ids::TenantId) -> bool {
+        let has_ordered = |number: &crate::config::Number| number.is_ordered(state, id);
+        state.customer(id).signed_up.is_some() || state.all_of(id).any(has_ordered)
     }
 
     fn ends_registrations(&self, now: Option<&Tenant>) -> bool {

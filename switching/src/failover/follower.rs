@@ -162,6 +162,7 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::BanLifted(_)
         | EventKind::ExtensionSuspected(..)
         | EventKind::ExtensionBlocked(..)
+        | EventKind::Commerce(_)
         | EventKind::ExtensionUnblocked(_)
         | EventKind::AccountLow(_)
         | EventKind::TrunkDemoted(..)

@@ -235,7 +235,11 @@ fn explain_rating(
     }
     let price = rating::current_price(ctx, config, &terms.rate_deck, number).ok().flatten();
     let class = rating::class(config, price.as_ref(), number);
-    let allowed = if terms.allow.contains(&class) { "allowed" } else { "not allowed" };
+    let allowed = match terms.allow.contains(&class) {
+        true if ctx.view.probation_bars(tenant, class, number) => "not allowed during the account's probation",
+        true => "allowed",
+        false => "not allowed",
+    };
     steps.push(("class", format!("{class}: {allowed}")));
     steps.push((
         "price",
@@ -284,7 +288,7 @@ fn explain_trunks(
     from: &str,
     number: &str,
 ) {
-    if let Some((owner, _)) = ctx.view.find_did(number) {
+    if let Some((owner, _)) = ctx.view.find_hosted_did(number) {
         let name = ctx.view.tenant(owner).map_or("", |owner| owner.name.as_str());
         return steps.push(("carrier", format!("none: this is an on-net call to a DID of tenant {name}")));
     }

@@ -107,7 +107,7 @@ mod tests {
         let to = NumberTarget::Extension("102".into());
         let changes = vec![
             ConfigChange::put("acme", Extension { pbx: Some(Box::new(pbx)), ..existing }),
-            ConfigChange::put("acme", Number { number: "+442075866660".into(), to }),
+            ConfigChange::put("acme", Number { number: "+442075866660".into(), to, ..Number::default() }),
         ];
         fixture::apply(&mut state, 2_000, Command::Configure { changes });
         state

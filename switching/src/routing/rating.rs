@@ -65,6 +65,9 @@ pub(crate) fn charge(
         return Err(Cause::ExtensionBlocked);
     }
     let (price, class) = allowed_price(ctx, config, terms, number)?;
+    if ctx.view.probation_bars(tenant, class, number) {
+        return Err(Cause::ClassNotAllowed);
+    }
     let wholesale = |by| {
         let terms = terms_of(ctx, by).ok_or(Cause::NoRate)?;
         let (price, class) = allowed_price(ctx, config, terms, number)?;

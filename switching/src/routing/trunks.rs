@@ -18,6 +18,7 @@ use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
+use tandem_state::commerce::Standing;
 use tandem_state::config::{Login, Network, Number, NumberTarget, Proxy, Trunk};
 use tandem_state::{CallDirection, CarrierRate, Cause, Charge, Flow, Party, State, TenantId, Transport};
 
@@ -128,13 +129,16 @@ fn route_outbound(
         caller.asserted_number.map(asserted_caller).or_else(|| outbound_caller_id(ctx.view, tenant, own?));
     let caller = Caller { own: own.as_ref(), ..caller };
     let is_emergency = ctx.view.is_emergency(tenant, &to.number);
+    if !is_emergency && ctx.view.standing(tenant) != Standing::Active {
+        return Err(NoRoute { to, cause: Cause::AccountSuspended });
+    }
     let needs_pin =
         ctx.view.extension(tenant, payer).is_some_and(|own| own.asks_pin) && !caller.is_pin_verified;
     if !is_emergency && (needs_pin || !rating::may_call(ctx, tenant, payer, &to.number)) {
         return Err(NoRoute { to, cause: Cause::ClassNotAllowed });
     }
     // A DID that is hosted here stays on-net: a carrier would only send the call back.
-    if ctx.view.find_did(&to.number).is_some() {
+    if ctx.view.find_hosted_did(&to.number).is_some() {
         let target = on_net::target(ctx, &to, caller).into_iter();
         return Ok(Route {
             direction: CallDirection::Outbound,

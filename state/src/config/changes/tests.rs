@@ -13,7 +13,7 @@ fn configured(names: &[&str]) -> Outcome {
 
 fn put_number(tenant: &str, number: &str, to: &str) -> ConfigChange {
     let to = NumberTarget::Extension(to.into());
-    ConfigChange::put(tenant, Number { number: number.into(), to })
+    ConfigChange::put(tenant, Number { number: number.into(), to, ..Number::default() })
 }
 
 fn put_token(tenant: &str, id: &str, secret: u8) -> ConfigChange {

@@ -57,7 +57,7 @@ fn read_configuration(from: &mut Input<'_>, state: &mut State) -> Result<(), Mal
         config.extensions.insert(row, Arc::new(extension));
     }
     for (number, tenant, to) in from.read::<Vec<(String, TenantId, NumberTarget)>>()? {
-        config.numbers.insert((tenant, number.clone()), Arc::new(Number { number, to }));
+        config.numbers.insert((tenant, number.clone()), Arc::new(Number { number, to, ..Number::default() }));
     }
     Ok(())
 }

@@ -1,0 +1,1 @@
+//! Stripe's amounts, objects and webhook signatures.

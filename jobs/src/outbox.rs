@@ -1,0 +1,145 @@
+//! Runs the tasks of the replicated outbox, which act at other systems.
+//!
+//! A [`Worker`] advances one task as far as it can. This module records its last error in the state, polls a task that
+//! waits for the other system, and removes one that is done.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tandem_cluster::Cluster;
+use tandem_state::commerce::{Action, TenantAction, Work};
+use tandem_state::{State, TenantId};
+use tokio::time::Instant;
+
+use crate::runner::{Failure, Job};
+
+/// The most tasks that run at once for one supplier, gateway or service.
+const PER_DESTINATION: usize = 4;
+/// The limit for one run, beyond the timeouts of its requests.
+const RUN_TIMEOUT: Duration = Duration::from_secs(300);
+/// A waiting task is polled at a twentieth of its age, within these bounds.
+const POLL_MIN: Duration = Duration::from_secs(1);
+const POLL_MAX: Duration = Duration::from_secs(300);
+
+/// The failure of a run. The task is tried again after a back-off.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct TaskError {
+    /// The cause, for the provider's staff. It contains no secret.
+    pub(crate) why: String,
+    /// The least wait that the other system has asked for.
+    pub(crate) retry_after: Duration,
+}
+
+impl<T: Into<String>> From<T> for TaskError {
+    fn from(why: T) -> TaskError {
+        TaskError { why: why.into(), retry_after: Duration::ZERO }
+    }
+}
+
+/// Carries out some kinds of [`Work`].
+pub(crate) trait Worker: Send + Sync + 'static {
+    /// The name in logs, metrics and `tandem doctor`.
+    const NAME: &'static str;
+    /// The advice of `tandem doctor` while a task fails.
+    const ADVICE: &'static str;
+
+    /// The name of the system that a task talks to, or `None` if the task is another worker's.
+    fn destination(&self, view: &State, work: &Work) -> Option<String>;
+
+    /// Advances a task. It may run again at any point, also on another node, so it must look an action up before it
+    /// repeats it. After `Ok`, the task is removed unless [`State::is_outstanding`] holds; then it is polled.
+    fn perform(&self, cluster: &Cluster, work: &Work) -> impl Future<Output = Result<(), TaskError>> + Send;
+}
+
+/// Commits a command for a tenant. Once this returns, this node's view has its result.
+pub(crate) async fn report(cluster: &Cluster, tenant: TenantId, action: TenantAction) -> Result<(), TaskError> {
+    Ok(crate::commit(cluster, Action::Tenant(tenant, action).into()).await?)
+}
+
+/// A task, its version and its destination. A task that is queued again has a new key, and so runs at once.
+type Key = (Work, u64, String);
+
+/// The job of one worker.
+pub(crate) struct Outbox<W> {
+    cluster: Cluster,
+    worker: W,
+    not_before: Mutex<BTreeMap<(Work, u64), Instant>>,
+}
+
+impl<W: Worker> Outbox<W> {
+    pub(crate) fn new(cluster: &Cluster, worker: W) -> Outbox<W> {
+        Outbox { cluster: cluster.clone(), worker, not_before: Mutex::default() }
+    }
+
+    fn waits(&self) -> MutexGuard<'_, BTreeMap<(Work, u64), Instant>> {
+        self.not_before.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records the result of a run, and returns the wait before the next.
+    async fn conclude(&self, work: &Work, version: u64, result: &Result<(), TaskError>) -> Result<Duration, String> {
+        let view = self.cluster.view();
+        let Some(status) = view.commerce.work.get(work) else { return Ok(Duration::ZERO) };
+        let error = result.as_ref().err().map_or("", |error| error.why.as_str());
+        if result.is_ok() && !view.is_outstanding(work) {
+            crate::commit(&self.cluster, Action::Finish(work.clone(), version).into()).await?;
+        } else if status.error.is_empty() != error.is_empty() || !error.starts_with(&status.error) {
+            crate::commit(&self.cluster, Action::NoteError(work.clone(), error.to_owned()).into()).await?;
+        }
+        Ok(Duration::from_millis(view.time.since_ms(status.since) / 20).clamp(POLL_MIN, POLL_MAX))
+    }
+}
+
+impl<W: Worker> Job for Outbox<W> {
+    type Key = Key;
+    const NAME: &'static str = W::NAME;
+    const INTERVAL: Duration = Duration::from_millis(250);
+    const RETRY: Duration = Duration::from_secs(1);
+    const RETRY_MAX: Duration = Duration::from_secs(600);
+    const CONCURRENCY: usize = 32;
+
+    fn keys(&self) -> Vec<Key> {
+        let (view, now, mut waits) = (self.cluster.view(), Instant::now(), self.waits());
+        waits.retain(|_, until| *until > now);
+        // A failing task stays listed, so that the runner keeps its back-off.
+        let tasks = view.commerce.work.iter();
+        let due = tasks.filter(|(work, status)| !status.error.is_empty() || !waits.contains_key(&((*work).clone(), status.version)));
+        due.filter_map(|(work, status)| Some((work.clone(), status.version, self.worker.destination(&view, work)?)))
+            .collect()
+    }
+
+    fn may_start<'a>((work, _, destination): &Key, running: impl Iterator<Item = &'a Key>) -> bool {
+        let same: Vec<&Key> = running.filter(|other| other.0 == *work || other.2 == *destination).collect();
+        same.len() < PER_DESTINATION && same.iter().all(|other| other.0 != *work)
+    }
+
+    async fn run(&self, (work, version, _): &Key, _: u32) -> Result<(), String> {
+        // A deposed leader must not act, and a new one must see all that its predecessor committed.
+        let position = self.cluster.read_index().await.map_err(|error| error.to_string())?;
+        if !self.cluster.wait_applied(position, RUN_TIMEOUT).await || !self.cluster.view().commerce.work.contains_key(work) {
+            return Ok(());
+        }
+        let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.cluster, work)).await;
+        let result = result.unwrap_or_else(|_| Err("the task timed out".into()));
+        let poll = self.conclude(work, *version, &result).await?;
+        match result {
+            Ok(()) => drop(self.waits().insert((work.clone(), *version), Instant::now() + poll)),
+            Err(error) => {
+                tokio::time::sleep(error.retry_after.min(Self::RETRY_MAX)).await;
+                return Err(error.why);
+            }
+        }
+        Ok(())
+    }
+
+    fn log_failure(&self, (work, _, destination): &Key, failure: &Failure, is_repeat: bool) {
+        if !is_repeat {
+            tracing::warn!(service = W::NAME, destination, ?work, why = failure.error, "a task failed; will retry");
+        }
+    }
+
+    fn report(&self, failures: Vec<(&Key, &Failure)>) {
+        let last: BTreeMap<&str, &str> = failures.iter().map(|(key, one)| (key.2.as_str(), one.error.as_str())).collect();
+        self.cluster.warn(W::NAME, last.into_iter().map(|(destination, why)| format!("{destination}: {why}")), W::ADVICE);
+    }
+}

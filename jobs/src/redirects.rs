@@ -1,0 +1,23 @@
+//! Registers ordered handsets at their vendors' redirect services.
+
+use tandem_cluster::Cluster;
+use tandem_state::State;
+use tandem_state::commerce::Work;
+
+use crate::outbox::{TaskError, Worker};
+
+#[derive(Default)]
+pub(crate) struct Redirects {}
+
+impl Worker for Redirects {
+    const NAME: &'static str = "redirect-services";
+    const ADVICE: &'static str = "";
+
+    fn destination(&self, _view: &State, _work: &Work) -> Option<String> {
+        None
+    }
+
+    async fn perform(&self, _cluster: &Cluster, _work: &Work) -> Result<(), TaskError> {
+        Ok(())
+    }
+}

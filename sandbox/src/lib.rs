@@ -1,0 +1,3 @@
+//! Stateful fakes of the systems that commerce talks to.
+
+pub mod stripe;

@@ -1,0 +1,224 @@
+//! Recurring fees for numbers, extensions and add-ons. They follow from the tenant's current configuration, so nothing
+//! is unbilled, or billed after it is gone.
+
+use std::collections::BTreeMap;
+
+use tandem_encoding::Record;
+
+use crate::billing::ClosedMonth;
+use crate::billing::money::Money;
+use crate::config::{Addon, Extension, Number, Plan, Product};
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::State;
+
+/// The kind of thing that has a monthly fee.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
+pub enum FeeKind {
+    /// A customer's plan, as its reseller pays for it. A tenant's own plans are its account's `subscriptions`.
+    #[n(1)]
+    Plan,
+    /// The extensions beyond those that a plan includes.
+    #[n(2)]
+    Extensions,
+    #[n(3)]
+    Number,
+    #[n(4)]
+    Addon,
+}
+
+/// A thing that has a monthly fee.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
+pub struct FeeItem {
+    #[n(1)]
+    pub kind: FeeKind,
+    /// The name of the plan or product.
+    #[n(2)]
+    pub name: String,
+    /// The DID, for a number.
+    #[n(3)]
+    pub number: String,
+}
+
+/// The paying tenant, the tenant that has the item, and the item. The two tenants differ for a reseller's share.
+pub type MeterKey = (TenantId, TenantId, FeeItem);
+
+/// The use of one item in the running month.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Meter {
+    /// The price of one unit for a whole month. A new price applies from the next month.
+    #[n(1)]
+    pub monthly: Money,
+    /// The units in use now; 0 once the item is gone.
+    #[n(2)]
+    pub quantity: u32,
+    /// When the item was first used in this month.
+    #[n(3)]
+    pub first: ClusterTime,
+    /// When the quantity last changed.
+    #[n(4)]
+    pub changed: ClusterTime,
+    /// Units times milliseconds, up to `changed`.
+    #[n(5)]
+    pub unit_ms: u64,
+    /// The customer's name, if a reseller pays.
+    #[n(6)]
+    pub customer: String,
+}
+
+/// The use of one item in a closed month.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Fee {
+    #[n(1)]
+    pub item: FeeItem,
+    /// The customer's name, if a reseller pays.
+    #[n(2)]
+    pub customer: String,
+    /// The price of one unit for a whole month.
+    #[n(3)]
+    pub monthly: Money,
+    #[n(4)]
+    pub from: ClusterTime,
+    #[n(5)]
+    pub until: ClusterTime,
+    /// Units times milliseconds.
+    #[n(6)]
+    pub unit_ms: u64,
+}
+
+impl Meter {
+    fn accrue(&mut self, until: ClusterTime) {
+        let more = until.since_ms(self.changed).saturating_mul(self.quantity.into());
+        (self.unit_ms, self.changed) = (self.unit_ms.saturating_add(more), until.max(self.changed));
+    }
+
+    /// The fee if the month ends at `until`.
+    fn fee(&self, item: &FeeItem, until: ClusterTime) -> Fee {
+        let mut meter = self.clone();
+        if meter.quantity > 0 {
+            meter.accrue(until);
+        }
+        let Meter { monthly, first: from, changed: until, unit_ms, customer, .. } = meter;
+        Fee { item: item.clone(), customer, monthly, from, until, unit_ms }
+    }
+}
+
+impl ClosedMonth {
+    /// The pro rata cost of an item in this month, rounded to the nearest 0.000001.
+    pub fn cost_of_fee(&self, fee: &Fee) -> Money {
+        let whole = i128::from(self.until.since_ms(self.from)).max(1);
+        let doubled = i128::from(fee.monthly.0).saturating_mul(i128::from(fee.unit_ms)).saturating_mul(2);
+        Money(i64::try_from(doubled.saturating_add(whole).div_euclid(2 * whole)).unwrap_or(i64::MAX))
+    }
+}
+
+impl State {
+    /// The meters that a tenant pays for, including those of its customers.
+    pub fn meters(&self, payer: TenantId) -> impl Iterator<Item = (&MeterKey, &Meter)> {
+        self.meters_from(payer, TenantId(0)).take_while(move |((of, ..), _)| *of == payer)
+    }
+
+    fn meters_from(&self, payer: TenantId, user: TenantId) -> impl Iterator<Item = (&MeterKey, &Meter)> {
+        let first = FeeItem { kind: FeeKind::Plan, name: String::new(), number: String::new() };
+        self.billing.meters.range((payer, user, first)..)
+    }
+
+    /// The running month as it would close if nothing changed. `None` until the account's first month is opened.
+    pub fn running_month(&self, tenant: TenantId) -> Option<ClosedMonth> {
+        let account = self.billing.accounts.get(&tenant).filter(|one| one.month_start > ClusterTime(0))?;
+        let (from, until) = (account.month_start, account.month.ends);
+        let fees = self.fees_until(tenant, until);
+        Some(ClosedMonth { from, until, subscriptions: account.subscriptions.clone(), fees })
+    }
+
+    fn fees_until(&self, payer: TenantId, until: ClusterTime) -> Vec<Fee> {
+        let fees = self.meters(payer).map(|((.., item), meter)| meter.fee(item, until));
+        fees.filter(|fee| fee.unit_ms > 0).collect()
+    }
+
+    /// Starts, changes and stops the meters of a tenant, and its reseller's for it, to match its configuration.
+    pub(crate) fn sync_meters(&mut self, tenant: TenantId) {
+        for payer in std::iter::once(tenant).chain(self.reseller(tenant)) {
+            self.set_meters(payer, tenant, self.billable_items(payer, tenant), self.time);
+        }
+    }
+
+    /// Stops the meters that `payer` has for `user`.
+    pub(crate) fn stop_meters(&mut self, payer: TenantId, user: TenantId) {
+        self.set_meters(payer, user, BTreeMap::new(), self.time);
+    }
+
+    /// Returns the fees of the month that ended at `until`, and restarts the meters at the current prices.
+    pub(crate) fn close_meters(&mut self, payer: TenantId, until: ClusterTime) -> Vec<Fee> {
+        let fees = self.fees_until(payer, until);
+        self.remove_meters(payer);
+        let name = self.tenant_name(payer);
+        let users: Vec<TenantId> = self.resold_by(&name).map(|(id, _)| id).chain([payer]).collect();
+        let begins = self.billing.accounts.get(&payer).map_or(until, |account| account.month_start);
+        for user in users {
+            self.set_meters(payer, user, self.billable_items(payer, user), begins.max(until));
+        }
+        fees
+    }
+
+    pub(crate) fn remove_meters(&mut self, payer: TenantId) {
+        let keys: Vec<MeterKey> = self.meters(payer).map(|(key, _)| key.clone()).collect();
+        keys.iter().for_each(|key| drop(self.billing.meters.remove(key)));
+    }
+
+    fn set_meters(&mut self, payer: TenantId, user: TenantId, mut wanted: Billable, now: ClusterTime) {
+        // A change between the month's end and its closing counts for the next month.
+        let ends = self.billing.accounts.get(&payer).map(|account| account.month.ends);
+        let now = ends.filter(|ends| *ends > ClusterTime(0)).map_or(now, |ends| now.min(ends));
+        let own = self.meters_from(payer, user).take_while(|((by, of, _), _)| (*by, *of) == (payer, user));
+        let mut changed = Vec::new();
+        for (key, meter) in own {
+            let quantity = wanted.remove(&key.2).map_or(0, |(quantity, _)| quantity);
+            if quantity != meter.quantity {
+                let mut meter = meter.clone();
+                meter.accrue(now);
+                changed.push((key.clone(), Meter { quantity, ..meter }));
+            }
+        }
+        let customer = if payer == user { String::new() } else { self.tenant_name(user) };
+        changed.extend(wanted.into_iter().map(|(item, (quantity, monthly))| {
+            let customer = customer.clone();
+            ((payer, user, item), Meter { monthly, quantity, first: now, changed: now, unit_ms: 0, customer })
+        }));
+        self.billing.meters.extend(changed);
+    }
+
+    /// The items that `user` has now, at the prices of `payer`.
+    fn billable_items(&self, payer: TenantId, user: TenantId) -> Billable {
+        let mut items = Billable::new();
+        let Some(terms) = self.tenant(user).and_then(|tenant| tenant.account.as_deref()) else { return items };
+        let mut add = |kind, name: &str, number: &str, quantity: u32, monthly: Money| {
+            if quantity > 0 && monthly > Money(0) {
+                items.insert(FeeItem { kind, name: name.into(), number: number.into() }, (quantity, monthly));
+            }
+        };
+        let extensions = || u32::try_from(self.all_of::<Extension>(user).count()).unwrap_or(u32::MAX);
+        for plan in terms.plans.iter().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name)) {
+            let each = if payer == user { self.plan_price(user, plan).1 } else { plan.reseller_per_extension };
+            if each > Money(0) {
+                let beyond = extensions().saturating_sub(plan.included_extensions);
+                add(FeeKind::Extensions, &plan.name, "", beyond, each);
+            }
+            add(FeeKind::Plan, &plan.name, "", (payer != user).into(), plan.reseller_monthly);
+        }
+        let product = |name: &str| self.find::<Product>(TenantId::PROVIDER, name);
+        let monthly = |one: &Product| if payer == user { self.price(user, one) } else { one.wholesale() }.monthly;
+        for addon in self.all_of::<Addon>(user).filter_map(|addon| product(&addon.product)) {
+            let quantity = if addon.per_extension { extensions() } else { 1 };
+            add(FeeKind::Addon, &addon.name, "", quantity, monthly(addon));
+        }
+        for did in self.all_of::<Number>(user) {
+            if let Some(product) = did.product.as_deref().and_then(product) {
+                add(FeeKind::Number, &product.name, &did.number, 1, monthly(product));
+            }
+        }
+        items
+    }
+}
+
+/// The quantity and monthly unit price of each item.
+type Billable = BTreeMap<FeeItem, (u32, Money)>;

@@ -1,0 +1,155 @@
+//! The provider's business with its tenants: the catalogue, orders, porting, payments, dunning and sign-up.
+//!
+//! Start reading at [`Action`]. Nothing here talks to another system: `apply` records an intent as [`Work`], a job on
+//! the leader carries it out, and a further command reports the result.
+
+mod action;
+pub(crate) mod catalog;
+mod customer;
+pub(crate) mod dunning;
+mod event;
+mod order;
+pub(crate) mod payment;
+mod port;
+mod review;
+pub(crate) mod signup;
+#[cfg(test)]
+mod tests;
+mod work;
+
+use std::sync::Arc;
+
+use imbl::OrdMap;
+
+use crate::apply::ApplyStep;
+use crate::billing::Account;
+use crate::billing::money::Money;
+use crate::bounds::{RECORDS_KEPT, invalid};
+use crate::config::{Tenant, ValidationError};
+use crate::ids::{ClusterTime, TenantId};
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+pub use crate::numbers::inventory::{HeldNumber, InventoryEntry, InventoryQuery, InventoryTotals, NumberState};
+pub use action::{Action, TenantAction};
+pub use catalog::Price;
+pub use customer::{Customer, Hold, Probation, Standing};
+pub use dunning::{Dunning, DunningAction};
+pub use event::CommerceEvent;
+pub use order::{Delivery, DeliveryReport, ItemKind, Order, OrderItem, OrderLine, OrderState, SupplierOffer};
+pub use payment::{
+    AutoTopUp, Card, Dispute, GatewayReport, NewPayment, Payment, PaymentMethod, PaymentState, Refund,
+};
+pub use port::{
+    PortComment, PortDirection, PortDocument, PortDocumentKind, PortForm, PortHolder, PortNumber, PortOrder,
+    PortParty, PortState, PortUpdate,
+};
+pub use signup::Signup;
+pub use work::{Topic, Work, WorkStatus};
+
+/// Records by tenant and ID.
+pub type Records<T> = OrdMap<(TenantId, u64), Arc<T>>;
+
+/// The replicated tables of commerce.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct CommerceTables {
+    /// The last ID of an order, port order, payment or task.
+    pub last_id: u64,
+    /// The numbers that were ordered, ported or released.
+    pub numbers: OrdMap<String, HeldNumber>,
+    /// The ends of ageing periods. A row whose number has changed since is ignored.
+    pub aging: OrdMap<(ClusterTime, String), ()>,
+    pub orders: Records<Order>,
+    /// The credit that pending orders have reserved, by payer.
+    pub holds: OrdMap<TenantId, Money>,
+    pub ports: Records<PortOrder>,
+    pub payments: Records<Payment>,
+    /// The payments by their gateways' IDs.
+    pub payment_references: OrdMap<String, (TenantId, u64)>,
+    pub customers: OrdMap<TenantId, Customer>,
+    /// The outbox.
+    pub work: OrdMap<Work, WorkStatus>,
+}
+
+fn rows_of<T>(table: &Records<T>, tenant: TenantId) -> impl DoubleEndedIterator<Item = &T> {
+    table.range((tenant, 0)..=(tenant, u64::MAX)).map(|(_, one)| &**one)
+}
+
+/// Removes and returns the tenant's oldest finished record, if it has as many as are kept.
+fn make_room<T>(table: &mut Records<T>, tenant: TenantId, is_finished: impl Fn(&T) -> bool) -> Option<Arc<T>> {
+    let rows = || table.range((tenant, 0)..=(tenant, u64::MAX));
+    rows().nth(RECORDS_KEPT - 1)?;
+    let oldest = *rows().find(|(_, one)| is_finished(one))?.0;
+    table.remove(&oldest)
+}
+
+fn remove_rows<T>(table: &mut Records<T>, tenant: TenantId) -> Vec<Arc<T>> {
+    let keys: Vec<_> = table.range((tenant, 0)..=(tenant, u64::MAX)).map(|(key, _)| *key).collect();
+    keys.iter().filter_map(|key| table.remove(key)).collect()
+}
+
+fn field_refusal(ValidationError { field, why }: ValidationError) -> Refusal {
+    invalid(field, why)
+}
+
+impl State {
+    /// A new ID. It follows the clock, so that a cluster that is restored from a backup does not reuse one that a
+    /// supplier or gateway has already seen.
+    fn next_commerce_id(&mut self) -> u64 {
+        self.commerce.last_id = self.commerce.last_id.saturating_add(1).max(self.time.0);
+        self.commerce.last_id
+    }
+
+    /// Runs a change, and undoes it and its events if it is refused.
+    pub(crate) fn atomically<T>(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        change: impl FnOnce(&mut State, &mut ApplyStep<'_>) -> Result<T, Refusal>,
+    ) -> Result<T, Refusal> {
+        let (before, effects) = (self.clone(), step.effects.len());
+        change(self, step).inspect_err(|_| {
+            *self = before;
+            step.effects.truncate(effects);
+        })
+    }
+
+    pub(crate) fn known_tenant(&self, tenant: TenantId) -> Result<&Tenant, Refusal> {
+        self.tenant(tenant).ok_or_else(|| Refusal::NoTenant(tenant.to_string()))
+    }
+
+    pub(crate) fn account_of(&self, tenant: TenantId) -> Result<&Account, Refusal> {
+        let account = self.known_tenant(tenant)?.account.as_ref().and(self.billing.accounts.get(&tenant));
+        account.ok_or_else(|| Refusal::PaymentRequired("the tenant has no account; ask your provider for one".into()))
+    }
+
+    /// The unfinished business that prevents the removal of a tenant or of its account.
+    pub(crate) fn open_business(&self, tenant: TenantId) -> Option<String> {
+        let order = self.orders(tenant).find(|one| one.state == OrderState::Pending || one.awaits_supplier());
+        let port = || self.port_orders(tenant).find(|one| one.is_in_progress());
+        let payment = || self.payments(tenant).find(|one| one.awaits_gateway());
+        let open = order.map(|one| format!("order {}", one.id));
+        let open = open.or_else(|| port().map(|one| format!("port order {}", one.id)));
+        let open = open.or_else(|| payment().map(|one| format!("payment {}", one.id)));
+        let resold = || self.commerce.holds.get(&tenant).map(|_| "order of a customer".to_owned());
+        open.or_else(resold).map(|open| format!("has the unfinished {open}: wait for it, or cancel it"))
+    }
+
+    /// Removes the records of a tenant that is being removed.
+    pub(crate) fn remove_business(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let cards: Vec<String> = self.customer(tenant).cards.iter().map(|card| card.id.clone()).collect();
+        cards.iter().for_each(|card| drop(self.remove_card(step, tenant, card)));
+        self.commerce.customers.remove(&tenant);
+        remove_rows(&mut self.commerce.orders, tenant);
+        remove_rows(&mut self.commerce.ports, tenant);
+        for payment in remove_rows(&mut self.commerce.payments, tenant) {
+            self.commerce.work.remove(&Work::Payment(tenant, payment.id));
+            self.forget_references(&payment);
+        }
+        let unpaid: Vec<String> = self.receivables(tenant).map(|(number, _)| number.to_owned()).collect();
+        for number in unpaid {
+            self.billing.receivables.remove(&(tenant, number));
+        }
+        self.reseller(tenant).into_iter().for_each(|reseller| self.stop_meters(reseller, tenant));
+        self.remove_meters(tenant);
+    }
+}

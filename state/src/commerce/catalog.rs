@@ -1,0 +1,71 @@
+//! The catalogue: products, handsets in stock, the add-ons that tenants have, and resellers' prices.
+
+pub(crate) mod addon;
+pub(crate) mod handset;
+pub(crate) mod product;
+pub(crate) mod redirect_service;
+pub(crate) mod resale_price;
+
+use crate::billing::money::Money;
+use crate::config::{Addon, Plan, Product, ProductKind, ResaleItem, ResalePrice};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// The price of a product for one payer.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Price {
+    pub setup: Money,
+    pub monthly: Money,
+    /// The fee for porting a number in.
+    pub porting: Money,
+}
+
+impl State {
+    /// A tenant's price of a product: its reseller's price, or else the list price.
+    pub fn price(&self, tenant: TenantId, product: &Product) -> Price {
+        self.retail_price(self.reseller(tenant), product)
+    }
+
+    /// The price of a product for the customers of a reseller, or for direct customers.
+    pub fn retail_price(&self, reseller: Option<TenantId>, product: &Product) -> Price {
+        let own = self.resale_price(reseller, ResaleItem::Product, &product.name);
+        Price {
+            setup: own.and_then(|own| own.setup).unwrap_or(product.setup),
+            monthly: own.and_then(|own| own.monthly).unwrap_or(product.monthly),
+            porting: own.and_then(|own| own.porting).unwrap_or(product.porting),
+        }
+    }
+
+    /// A tenant's monthly fee of a plan, and its price per further extension.
+    pub fn plan_price(&self, tenant: TenantId, plan: &Plan) -> (Money, Money) {
+        self.retail_plan_price(self.reseller(tenant), plan)
+    }
+
+    /// Like [`State::plan_price`], for the customers of a reseller, or for direct customers.
+    pub fn retail_plan_price(&self, reseller: Option<TenantId>, plan: &Plan) -> (Money, Money) {
+        let own = self.resale_price(reseller, ResaleItem::Plan, &plan.name);
+        let per_extension = own.and_then(|own| own.per_extension).unwrap_or(plan.per_extension);
+        (own.and_then(|own| own.monthly).unwrap_or(plan.monthly), per_extension)
+    }
+
+    fn resale_price(&self, reseller: Option<TenantId>, kind: ResaleItem, name: &str) -> Option<&ResalePrice> {
+        self.find::<ResalePrice>(reseller?, name).filter(|price| price.kind == kind)
+    }
+
+    /// The products that can be ordered in a currency.
+    pub fn products_on_sale<'a>(&'a self, currency: &'a str) -> impl Iterator<Item = &'a Product> {
+        self.all_of::<Product>(TenantId::PROVIDER).filter(move |one| !one.hidden && one.currency == currency)
+    }
+
+    /// The product that prices a number: the one with the longest matching prefix.
+    pub fn number_product<'a>(&'a self, currency: &'a str, number: &str) -> Option<&'a Product> {
+        let products = self.products_on_sale(currency).filter(|one| one.kind == ProductKind::Number);
+        let matching = products.filter_map(|one| Some((one.matched_length(number)?, one)));
+        matching.min_by_key(|(length, _)| std::cmp::Reverse(*length)).map(|(_, one)| one)
+    }
+
+    /// The products of a tenant's add-ons.
+    pub fn addon_products(&self, tenant: TenantId) -> impl Iterator<Item = &Product> {
+        self.all_of::<Addon>(tenant).filter_map(|addon| self.find(TenantId::PROVIDER, &addon.product))
+    }
+}

@@ -1,0 +1,224 @@
+//! Completes, fails and cancels orders.
+
+use std::sync::Arc;
+
+use super::*;
+use crate::apply::ApplyStep;
+use crate::billing::EntryKind;
+use crate::bounds::{ACTION_MAX, invalid, truncate};
+use crate::commerce::{CommerceEvent, Topic, Work};
+use crate::config::{Addon, ConfigChange, Number, Plan};
+use crate::numbers::inventory::NumberState;
+use crate::outcome::Refusal;
+
+impl State {
+    fn known_order(&self, tenant: TenantId, id: u64) -> Result<Order, Refusal> {
+        self.order(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("order {id}")))
+    }
+
+    /// Completes a pending order whose items are all delivered, or has its numbers bought.
+    pub(super) fn advance_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) {
+        let order = self.order(tenant, id).filter(|one| one.state == OrderState::Pending);
+        let Some(order) = order.filter(|one| one.awaits_payment_until.is_none()).cloned() else { return };
+        if order.awaits_supplier() {
+            return self.queue_work(Work::Order(tenant, id));
+        }
+        match self.atomically(step, |state, step| state.deliver_items(step, tenant, &order)) {
+            Ok(()) => {
+                self.book_setup_fees(step, tenant, &order, Money::negated);
+                self.close_order(step, tenant, order, OrderState::Completed);
+            }
+            Err(refusal) => self.abandon_order(step, tenant, order, Some(&refusal.to_string())),
+        }
+    }
+
+    /// Starts the orders that waited for a payment, as far as the credit allows.
+    pub(crate) fn resume_orders(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let waiting: Vec<Order> = self.orders(tenant).filter(|one| one.awaits_payment_until.is_some()).cloned().collect();
+        for order in waiting {
+            if self.check_may_order(tenant).and_then(|()| self.reserve_money(tenant, &order)).is_ok() {
+                let id = order.id;
+                self.commerce.orders.insert((tenant, id), Arc::new(Order { awaits_payment_until: None, ..order }));
+                self.advance_order(step, tenant, id);
+            }
+        }
+    }
+
+    /// Adds the items to the tenant's configuration.
+    pub(super) fn deliver_items(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
+        let config = self.known_tenant(tenant)?.clone();
+        let mut changes = Vec::new();
+        for OrderItem { line, kind, .. } in &order.items {
+            let name = config.name.as_str();
+            changes.push(match kind {
+                ItemKind::Plan => {
+                    let mut config = config.clone();
+                    let is_kept = |plan: &String| self.find::<Plan>(TenantId::PROVIDER, plan).is_some_and(|p| !p.public);
+                    let terms = config.account.get_or_insert_default();
+                    terms.plans.retain(is_kept);
+                    terms.plans.push(line.plan.clone());
+                    ConfigChange::tenant(config)
+                }
+                ItemKind::Number => {
+                    self.hold_number(&line.number, NumberState::InService, tenant).until = None;
+                    let to = line.to.clone().ok_or_else(|| invalid("to", "is missing"))?;
+                    let (product, emergency_address) = (Some(line.product.clone()), line.emergency_address.clone());
+                    ConfigChange::put(name, Number { number: line.number.clone(), to, product, emergency_address })
+                }
+                ItemKind::Hardware => ConfigChange::put(name, line.devices.first().cloned().unwrap_or_default()),
+                ItemKind::Addon => ConfigChange::put(name, Addon { product: line.product.clone(), order: order.id }),
+            });
+        }
+        self.change_all(step, changes.iter()).map(drop)
+    }
+
+    /// Books one ledger entry for each item and payer. `signed` turns a fee into the entry's amount.
+    fn book_setup_fees(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, order: &Order, signed: fn(Money) -> Money) {
+        for item in &order.items {
+            let subject = [&item.title, &item.line.number, &item.mac].map(String::as_str);
+            let subject = subject.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
+            let fees = (signed(item.setup), order.reseller.map(|by| (by, signed(item.reseller_setup))));
+            self.book_one_time_fee(step, tenant, fees, &format!("{subject}, order {}", order.id));
+        }
+    }
+
+    /// Books an amount for the tenant, and one for its reseller.
+    pub(crate) fn book_one_time_fee(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        (own, resold): (Money, Option<(TenantId, Money)>),
+        reason: &str,
+    ) {
+        self.book(step, tenant, EntryKind::Order, own, reason);
+        if let Some((reseller, amount)) = resold {
+            self.book(step, reseller, EntryKind::Order, amount, &format!("{}: {reason}", self.tenant_name(tenant)));
+        }
+    }
+
+    fn close_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, mut order: Order, state: OrderState) {
+        if order.state == OrderState::Pending && order.awaits_payment_until.take().is_none() {
+            order.fees(tenant).for_each(|(payer, fees)| self.add_hold(payer, fees.negated()));
+        }
+        (order.state, order.finished) = (state, Some(step.now));
+        order.items.iter_mut().for_each(|item| item.line.devices.clear());
+        step.commerce_event(tenant, CommerceEvent::Order { id: order.id, state });
+        match state {
+            OrderState::Completed => self.queue_mail(tenant, Topic::OrderCompleted(order.id)),
+            OrderState::Failed => self.queue_mail(tenant, Topic::OrderFailed(order.id)),
+            OrderState::Pending | OrderState::Cancelled => {}
+        }
+        self.store_order(tenant, order);
+    }
+
+    fn store_order(&mut self, tenant: TenantId, order: Order) {
+        if !order.awaits_supplier() {
+            self.commerce.work.remove(&Work::Order(tenant, order.id));
+        }
+        self.commerce.orders.insert((tenant, order.id), Arc::new(order));
+    }
+
+    /// Fails a pending order, or cancels it if there is no `failure`. A number whose request is under way stays
+    /// reserved until the supplier's answer is known.
+    fn abandon_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, mut order: Order, failure: Option<&str>) {
+        for item in &mut order.items {
+            if item.delivery == Delivery::Queued {
+                item.delivery = Delivery::Failed;
+            }
+            self.give_back(tenant, order.id, item);
+        }
+        truncate(failure.unwrap_or_default(), 2 * ACTION_MAX).clone_into(&mut order.failure);
+        let state = if failure.is_some() { OrderState::Failed } else { OrderState::Cancelled };
+        self.close_order(step, tenant, order, state);
+    }
+
+    /// Returns an item of an order that has ended to the stock or to its supplier.
+    fn give_back(&mut self, tenant: TenantId, order: u64, item: &OrderItem) {
+        self.update_handset(&item.mac, |handset| handset.order = None);
+        let number = item.line.number.as_str();
+        let held = self.commerce.numbers.get(number);
+        let Some(held) = held.filter(|held| held.order == order && held.state == NumberState::Reserved) else { return };
+        match (item.delivery, held.until) {
+            (Delivery::Queued | Delivery::Sent, _) => {}
+            (Delivery::Failed, _) => drop(self.commerce.numbers.remove(number)),
+            (Delivery::Delivered, Some(until)) => self.age_number(number, tenant, until),
+            (Delivery::Delivered, None) => self.give_up_number(number),
+        }
+    }
+
+    /// Cancels a pending order. With `undo`, it also takes back a completed order's items and refunds its fees.
+    pub(crate) fn cancel_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64, undo: bool) -> Result<(), Refusal> {
+        let order = self.known_order(tenant, id)?;
+        match order.state {
+            OrderState::Pending => self.abandon_order(step, tenant, order, None),
+            OrderState::Completed if undo => {
+                self.take_back_items(step, tenant, &order)?;
+                self.book_setup_fees(step, tenant, &order, |fee| fee);
+                self.close_order(step, tenant, order, OrderState::Cancelled);
+            }
+            OrderState::Completed => {
+                let why = "the order is already completed; release its numbers or cancel its add-ons instead";
+                return Err(Refusal::Conflict(why.to_owned()));
+            }
+            OrderState::Failed | OrderState::Cancelled => {}
+        }
+        Ok(())
+    }
+
+    fn take_back_items(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
+        let (name, mut changes) = (self.tenant_name(tenant), Vec::new());
+        for OrderItem { line, mac, .. } in &order.items {
+            let is_held = self.commerce.numbers.get(&line.number).is_some_and(|held| held.order == order.id);
+            if is_held && self.find::<Number>(tenant, &line.number).is_some() {
+                changes.push(ConfigChange::remove::<Number>(&name, &line.number));
+            }
+            if self.find::<Addon>(tenant, &line.product).is_some_and(|addon| addon.order == order.id) {
+                changes.push(ConfigChange::remove::<Addon>(&name, &line.product));
+            }
+            changes.extend(self.find::<Device>(tenant, mac).map(|_| ConfigChange::remove::<Device>(&name, mac)));
+        }
+        self.change_all(step, changes.iter())?;
+        for item in &order.items {
+            self.update_handset(&item.mac, |one| one.order = one.order.filter(|by| *by != (tenant, order.id)));
+        }
+        Ok(())
+    }
+
+    /// Records a job's news about the item with this index. News about an item that is settled changes nothing.
+    pub(crate) fn report_delivery(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        (tenant, id, index): (TenantId, u64, u32),
+        report: &DeliveryReport,
+    ) -> Result<(), Refusal> {
+        let mut order = self.known_order(tenant, id)?;
+        let is_pending = order.state == OrderState::Pending && order.awaits_payment_until.is_none();
+        let item = order.items.get_mut(index as usize).ok_or_else(|| invalid("item", "does not exist"))?;
+        let is_open = item.delivery <= Delivery::Sent;
+        match report {
+            DeliveryReport::Sending if is_pending && is_open => {
+                (item.delivery, item.sent) = (Delivery::Sent, item.sent.or(Some(step.now)));
+            }
+            DeliveryReport::Sending => return Err(Refusal::Conflict("the item must not be sent".to_owned())),
+            _ if !is_open => return Ok(()),
+            DeliveryReport::Pending(note) => truncate(note, ACTION_MAX).clone_into(&mut item.note),
+            DeliveryReport::Delivered(reference) => {
+                (item.delivery, item.note) = (Delivery::Delivered, String::new());
+                let held = self.commerce.numbers.get_mut(&item.line.number);
+                held.into_iter().for_each(|held| truncate(reference, ACTION_MAX).clone_into(&mut held.supplier_ref));
+            }
+            DeliveryReport::Failed(_) => item.delivery = Delivery::Failed,
+        }
+        let item = item.clone();
+        self.store_order(tenant, order.clone());
+        match (order.state, report) {
+            (OrderState::Pending, DeliveryReport::Failed(why)) => {
+                self.abandon_order(step, tenant, order, Some(&format!("{}: {why}", item.line.number)));
+            }
+            (OrderState::Pending, DeliveryReport::Delivered(_)) => self.advance_order(step, tenant, id),
+            (OrderState::Pending, _) => {}
+            _ => self.give_back(tenant, id, &item),
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,233 @@
+//! Checks, prices and reserves a new order.
+
+use std::sync::Arc;
+
+use super::*;
+use crate::apply::ApplyStep;
+use crate::bounds::{ACTION_MAX, ORDER_ITEMS_MAX, PENDING_MAX, excerpt, invalid};
+use crate::commerce::{CommerceEvent, Standing, field_refusal, make_room};
+use crate::config::{Addon, Handset, Number, NumberSupplier, Plan, Product, ProductKind, check_e164};
+use crate::numbers::inventory::NumberState;
+use crate::outcome::Refusal;
+
+/// How long the first order of a new customer waits for the payment.
+const PAYMENT_WAIT_MS: u64 = 2 * 3_600_000;
+const REQUIREMENTS_MAX: usize = 20;
+
+impl State {
+    /// Places an order and returns its ID. An order from the provider's own stock completes at once.
+    pub(crate) fn place_order(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        lines: &[OrderLine],
+        awaits_payment: bool,
+    ) -> Result<u64, Refusal> {
+        self.check_may_order(tenant)?;
+        if !(1..=ORDER_ITEMS_MAX).contains(&lines.len()) {
+            return Err(invalid("items", format!("must be 1 to {ORDER_ITEMS_MAX}")));
+        }
+        if self.orders(tenant).filter(|order| order.state == OrderState::Pending).count() >= PENDING_MAX as usize {
+            return Err(Refusal::LimitReached { name: "pending orders".to_owned(), limit: PENDING_MAX });
+        }
+        let id = self.next_commerce_id();
+        let mut order = Order {
+            id,
+            state: OrderState::Pending,
+            items: Vec::new(),
+            currency: self.known_tenant(tenant)?.currency.clone(),
+            reseller: self.reseller(tenant),
+            author: step.principal.clone(),
+            created: step.now,
+            finished: None,
+            failure: String::new(),
+            awaits_payment_until: awaits_payment.then(|| step.now.plus_ms(PAYMENT_WAIT_MS)),
+        };
+        for line in lines {
+            let item = self.reserve_item(tenant, &order, line)?;
+            order.items.push(item);
+        }
+        self.check_number_allowance(tenant, &order)?;
+        if !awaits_payment {
+            self.reserve_money(tenant, &order)?;
+        }
+        // The delivery must be possible now, so that a wrong destination is refused before a number is bought.
+        let mut trial = ApplyStep { effects: Vec::new(), ..*step };
+        self.clone().deliver_items(&mut trial, tenant, &order)?;
+        let work = self.commerce.work.clone();
+        make_room(&mut self.commerce.orders, tenant, |old| {
+            old.state != OrderState::Pending && !work.contains_key(&crate::commerce::Work::Order(tenant, old.id))
+        });
+        step.commerce_event(tenant, CommerceEvent::Order { id, state: order.state });
+        self.commerce.orders.insert((tenant, id), Arc::new(order));
+        self.advance_order(step, tenant, id);
+        Ok(id)
+    }
+
+    /// Refuses a tenant without an account, or in bad standing.
+    pub(crate) fn check_may_order(&self, tenant: TenantId) -> Result<(), Refusal> {
+        self.account_of(tenant)?;
+        if self.standing(tenant) == Standing::Active { Ok(()) } else { Err(Refusal::Suspended) }
+    }
+
+    fn reserve_item(&mut self, tenant: TenantId, order: &Order, line: &OrderLine) -> Result<OrderItem, Refusal> {
+        let mut item = OrderItem {
+            line: OrderLine { plan: line.plan.clone(), ..OrderLine::default() },
+            kind: ItemKind::Plan,
+            title: String::new(),
+            setup: Money(0),
+            monthly: Money(0),
+            reseller_setup: Money(0),
+            mac: String::new(),
+            delivery: Delivery::Delivered,
+            note: String::new(),
+            sent: None,
+        };
+        if !line.plan.is_empty() {
+            let plan = self.ordered_plan(order, line)?;
+            return Ok(OrderItem { title: plan.label().into(), monthly: self.plan_price(tenant, plan).0, ..item });
+        }
+        let product = self.ordered_product(tenant, &order.currency, line)?.clone();
+        let price = self.price(tenant, &product);
+        (item.title, item.setup, item.monthly) = (product.label().to_owned(), price.setup, price.monthly);
+        item.reseller_setup = order.reseller.map_or(Money(0), |_| product.wholesale().setup);
+        item.kind = match product.kind {
+            ProductKind::Number => self.reserve_number(tenant, order.id, line, &mut item)?,
+            ProductKind::Hardware => self.reserve_handset((tenant, order.id), &product, line, &mut item)?,
+            ProductKind::Addon => self.check_addon(tenant, order, &product)?,
+        };
+        item.line.product = product.name;
+        Ok(item)
+    }
+
+    fn ordered_plan(&self, order: &Order, line: &OrderLine) -> Result<&Plan, Refusal> {
+        if !line.product.is_empty() || !line.number.is_empty() || order.items.iter().any(|i| i.kind == ItemKind::Plan) {
+            return Err(invalid("plan", "needs an item of its own, and an order can have only one"));
+        }
+        let plan = self.find::<Plan>(TenantId::PROVIDER, &line.plan);
+        let plan = plan.filter(|plan| plan.public && plan.currency == order.currency);
+        plan.ok_or_else(|| invalid("plan", format!("{} is not on sale", excerpt(&line.plan))))
+    }
+
+    fn ordered_product<'a>(
+        &'a self,
+        tenant: TenantId,
+        currency: &'a str,
+        line: &OrderLine,
+    ) -> Result<&'a Product, Refusal> {
+        let (best, number) = (self.number_product(currency, &line.number), excerpt(&line.number));
+        let product = match line.product.as_str() {
+            "" if number.is_empty() => Err(invalid("product", "is missing")),
+            "" => best.ok_or_else(|| invalid("number", format!("{number} has no price in {currency}"))),
+            name => (self.find::<Product>(TenantId::PROVIDER, name).filter(|product| !product.hidden))
+                .ok_or_else(|| invalid("product", format!("{} is not on sale", excerpt(name)))),
+        }?;
+        self.check_product(tenant, &product.name, product.kind).map_err(field_refusal)?;
+        if product.kind != ProductKind::Number {
+            return if number.is_empty() { Ok(product) } else { Err(invalid("number", "needs a number product")) };
+        }
+        check_e164("number", &line.number).map_err(field_refusal)?;
+        match best {
+            Some(best) if best.matched_length(&number) == product.matched_length(&number) => Ok(product),
+            Some(best) => Err(invalid("product", format!("for {number} is {}", best.name))),
+            None => Err(invalid("number", format!("{number} does not match the product's prefixes"))),
+        }
+    }
+
+    fn reserve_number(
+        &mut self,
+        tenant: TenantId,
+        order: u64,
+        line: &OrderLine,
+        item: &mut OrderItem,
+    ) -> Result<ItemKind, Refusal> {
+        let number = line.number.as_str();
+        let is_long = |(id, value): (&String, &String)| id.len().max(value.len()) > ACTION_MAX;
+        if line.requirements.len() > REQUIREMENTS_MAX || line.requirements.iter().any(is_long) {
+            return Err(invalid("requirements", format!("must be at most {REQUIREMENTS_MAX} of {ACTION_MAX} bytes")));
+        }
+        let has_api = |offer: &&SupplierOffer| {
+            self.find::<NumberSupplier>(TenantId::PROVIDER, &offer.supplier).is_some_and(NumberSupplier::has_api)
+        };
+        let offer = line.offer.as_ref().filter(|_| !self.is_in_inventory(number)).filter(has_api).cloned();
+        if offer.is_none() && !self.is_in_stock_for(tenant, number) {
+            return Err(Refusal::Conflict(format!("{number} is not available; choose another number")));
+        }
+        let held = self.hold_number(number, NumberState::Reserved, tenant);
+        held.order = order;
+        if let Some(SupplierOffer { supplier, monthly_cost, currency }) = offer.clone() {
+            (held.supplier, held.monthly_cost, held.currency) = (supplier, monthly_cost, currency);
+            item.delivery = Delivery::Queued;
+        }
+        item.line = OrderLine { offer, devices: Vec::new(), ..line.clone() };
+        Ok(ItemKind::Number)
+    }
+
+    fn reserve_handset(
+        &mut self,
+        order: (TenantId, u64),
+        product: &Product,
+        line: &OrderLine,
+        item: &mut OrderItem,
+    ) -> Result<ItemKind, Refusal> {
+        let is_free = |device: &&Device| {
+            let handset = self.find::<Handset>(TenantId::PROVIDER, &device.mac);
+            handset.is_some_and(|one| one.product == product.name && self.handset_holder(one).is_none())
+        };
+        let device = line.devices.iter().find(is_free);
+        let device = device.ok_or_else(|| Refusal::Conflict(format!("{} is out of stock", product.label())))?;
+        self.update_handset(&device.mac, |handset| handset.order = Some(order));
+        item.line.to = device.extension.clone().map(NumberTarget::Extension);
+        (item.mac, item.line.devices) = (device.mac.clone(), vec![device.clone()]);
+        Ok(ItemKind::Hardware)
+    }
+
+    fn check_addon(&self, tenant: TenantId, order: &Order, product: &Product) -> Result<ItemKind, Refusal> {
+        let pending = self.orders(tenant).filter(|other| other.state == OrderState::Pending).chain([order]);
+        let is_ordered = pending.flat_map(|one| &one.items).any(|item| item.line.product == product.name);
+        if is_ordered || self.find::<Addon>(tenant, &product.name).is_some() {
+            return Err(Refusal::Conflict(format!("the account already has {}", product.label())));
+        }
+        Ok(ItemKind::Addon)
+    }
+
+    fn check_number_allowance(&self, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
+        let Some(probation) = self.customer(tenant).probation else { return Ok(()) };
+        let numbers = |one: &Order| one.items.iter().filter(|item| item.kind == ItemKind::Number).count();
+        let pending: usize = self.orders(tenant).filter(|one| one.state == OrderState::Pending).map(numbers).sum();
+        let held = self.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+')).count();
+        if numbers(order) > 0 && held + pending + numbers(order) > probation.numbers as usize {
+            return Err(Refusal::LimitReached { name: "numbers of a new account".to_owned(), limit: probation.numbers });
+        }
+        Ok(())
+    }
+
+    /// Reserves the set-up fees. A product that has only a monthly fee needs some credit.
+    pub(super) fn reserve_money(&mut self, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
+        let is_recurring = order.items.iter().any(|item| item.kind != ItemKind::Plan && item.monthly > Money(0));
+        for (payer, fees) in order.fees(tenant).filter(|(_, fees)| is_recurring || *fees > Money(0)) {
+            self.check_funds(tenant, payer, fees.max(Money(1)))?;
+        }
+        order.fees(tenant).for_each(|(payer, fees)| self.add_hold(payer, fees));
+        Ok(())
+    }
+
+    /// Refuses unless `payer`, the tenant or its reseller, has `amount` of available credit.
+    pub(crate) fn check_funds(&self, tenant: TenantId, payer: TenantId, amount: Money) -> Result<(), Refusal> {
+        let currency = &self.known_tenant(payer)?.currency;
+        let missing = amount.minus(self.available_credit(payer)).rounded_up(currency);
+        let why = match missing > Money(0) {
+            false => return Ok(()),
+            true if payer == tenant => format!("the account lacks {} {currency}; top it up", missing.in_currency(currency)),
+            true => "the reseller's account has too little credit; contact your provider".to_owned(),
+        };
+        Err(Refusal::PaymentRequired(why))
+    }
+
+    pub(super) fn add_hold(&mut self, payer: TenantId, amount: Money) {
+        let sum = self.commerce.holds.remove(&payer).unwrap_or_default().plus(amount);
+        if !sum.is_zero() {
+            self.commerce.holds.insert(payer, sum);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! Automatic payments from a saved card: the collection of invoices, and top-ups.
+
+use super::*;
+use crate::apply::ApplyStep;
+use crate::bounds::{DAY_MS, PAYMENTS_PER_DAY_MAX};
+
+/// The attempts to collect one invoice.
+const COLLECTIONS_MAX: u32 = 4;
+
+impl State {
+    /// The automatic payment that should start now, if any. Only one runs at a time.
+    pub(crate) fn due_payment(&self, tenant: TenantId, now: ClusterTime) -> Option<NewPayment> {
+        let customer = self.customer(tenant);
+        if customer.cards.is_empty() || customer.paused_until.is_some_and(|until| now < until) {
+            return None;
+        }
+        let balance = self.billing.accounts.get(&tenant)?.balance;
+        let top_up = customer.auto_top_up.filter(|settings| balance < settings.below);
+        let mut unpaid = self.receivables(tenant).filter(|(_, one)| one.attempts < COLLECTIONS_MAX);
+        let unpaid = unpaid.next().filter(|_| !customer.pays_manually);
+        if top_up.is_none() && unpaid.is_none() {
+            return None;
+        }
+        let gateway = self.gateway_for(tenant).filter(|gateway| gateway.name == customer.gateway)?;
+        let config = self.tenant(tenant).filter(|config| config.account.is_some())?;
+        let today = || self.payments(tenant).rev().take_while(|one| now.since_ms(one.created) < DAY_MS);
+        let pending = || self.payments(tenant).filter(|one| one.state == PaymentState::Pending);
+        if pending().any(|one| one.request.method == PaymentMethod::SavedCard)
+            || today().count() >= PAYMENTS_PER_DAY_MAX as usize
+        {
+            return None;
+        }
+        let request = |amount: Money, invoice: &str| NewPayment {
+            method: PaymentMethod::SavedCard,
+            amount: amount.max(gateway.minimum).rounded_up(&config.currency),
+            invoice: invoice.to_owned(),
+            ..NewPayment::default()
+        };
+        // The customer may be paying the invoice on the gateway's page right now.
+        let unpaid = unpaid.filter(|(number, _)| !pending().any(|one| one.request.invoice == *number));
+        unpaid.map(|(number, one)| request(one.open, number)).or_else(|| {
+            let counts = |one: &&Payment| one.is_automatic && one.request.invoice.is_empty() && one.state <= PaymentState::Succeeded;
+            let charged: Money = today().filter(counts).map(|one| one.request.amount).sum();
+            let (next, limit) = top_up.map(|settings| (request(settings.amount, ""), settings.daily_limit))?;
+            (charged.plus(next.amount) <= limit).then_some(next)
+        })
+    }
+
+    pub(crate) fn start_due_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let Some(request) = self.due_payment(tenant, step.now) else { return };
+        if let Some(unpaid) = self.billing.receivables.get_mut(&(tenant, request.invoice.clone())) {
+            unpaid.attempts = unpaid.attempts.saturating_add(1);
+        }
+        if self.create_payment(step, tenant, request, true).is_err() {
+            let until = step.now.plus_ms(DAY_MS);
+            self.update_customer(step, tenant, |customer| customer.paused_until = Some(until));
+        }
+    }
+}

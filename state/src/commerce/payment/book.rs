@@ -1,0 +1,194 @@
+//! Applies a gateway's reports to a payment, and books the difference that they make.
+
+use std::sync::Arc;
+
+use super::start::REFUNDS_MAX;
+use super::*;
+use crate::apply::ApplyStep;
+use crate::billing::EntryKind;
+use crate::bounds::{ACTION_MAX, DAY_MS, URL_MAX, check_len, truncate};
+use crate::commerce::{CommerceEvent, Topic, Work};
+use crate::outcome::Refusal;
+
+const CARDS_MAX: usize = 5;
+/// The pause after a failed automatic payment.
+const RETRY_MS: u64 = DAY_MS;
+
+impl Payment {
+    fn merge(&mut self, report: &GatewayReport) -> Result<(), Refusal> {
+        for (known, reported) in [(&mut self.session, &report.session), (&mut self.intent, &report.intent)] {
+            check_len("reference", reported, ACTION_MAX)?;
+            if known.is_empty() {
+                known.clone_from(reported);
+            } else if !reported.is_empty() && known != reported {
+                return Err(Refusal::Conflict(format!("the payment belongs to {known}, not to {reported}")));
+            }
+        }
+        check_len("checkout_url", &report.checkout_url, URL_MAX)?;
+        if self.checkout_url.is_empty() {
+            self.checkout_url.clone_from(&report.checkout_url);
+        }
+        // Only a payment that was made can be refunded or disputed, whichever event arrives first.
+        let is_reversed = report.refunded > Money(0) || !report.disputes.is_empty();
+        match if is_reversed { Some(PaymentState::Succeeded) } else { report.state } {
+            Some(PaymentState::Succeeded) => (self.state, self.failure) = (PaymentState::Succeeded, String::new()),
+            Some(state) if self.state == PaymentState::Pending => {
+                (self.state, self.failure) = (state, truncate(&report.failure, ACTION_MAX).to_owned());
+            }
+            _ => {}
+        }
+        self.reported_refunds = self.reported_refunds.max(report.refunded);
+        report.refunds.iter().for_each(|refund| self.merge_refund(refund));
+        report.disputes.iter().for_each(|dispute| self.merge_dispute(dispute));
+        Ok(())
+    }
+
+    /// A refund goes from pending to succeeded, and can fail even after that.
+    fn merge_refund(&mut self, reported: &Refund) {
+        let reference = truncate(&reported.reference, ACTION_MAX).to_owned();
+        let reason = truncate(&reported.reason, ACTION_MAX).to_owned();
+        let state = reported.state.min(PaymentState::Failed);
+        let is_same = |one: &Refund| match one.reference.is_empty() || reference.is_empty() {
+            true => one.id != 0 && one.id == reported.id,
+            false => one.reference == reference,
+        };
+        match self.refunds.iter().position(is_same).and_then(|at| self.refunds.get_mut(at)) {
+            Some(known) => {
+                if state == PaymentState::Failed && !reason.is_empty() {
+                    known.reason = reason;
+                }
+                known.state = known.state.max(state);
+                known.reference = reference.max(known.reference.clone());
+            }
+            None if reference.is_empty() => {}
+            None => {
+                self.refunds.push(Refund { id: 0, reference, amount: reported.amount.max(Money(0)), state, reason });
+                self.refunds.truncate(2 * REFUNDS_MAX);
+            }
+        }
+    }
+
+    fn merge_dispute(&mut self, reported: &Dispute) {
+        let reference = truncate(&reported.reference, ACTION_MAX).to_owned();
+        match self.disputes.iter_mut().find(|one| one.reference == reference) {
+            Some(known) => known.is_reinstated |= reported.is_reinstated,
+            None => self.disputes.push(Dispute { reference, amount: reported.amount.max(Money(0)), ..*reported }),
+        }
+        self.disputes.truncate(REFUNDS_MAX);
+    }
+}
+
+impl State {
+    pub(crate) fn report_payment(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        (tenant, id): (TenantId, u64),
+        report: &GatewayReport,
+    ) -> Result<(), Refusal> {
+        let former = self.known_payment(tenant, id)?;
+        let mut payment = former.clone();
+        payment.merge(report)?;
+        for reference in [&payment.session, &payment.intent].into_iter().filter(|one| !one.is_empty()) {
+            let owner = *self.commerce.payment_references.entry(reference.clone()).or_insert((tenant, id));
+            if owner != (tenant, id) {
+                return Err(Refusal::Conflict(format!("{reference} belongs to another payment")));
+            }
+        }
+        if self.customer(tenant).gateway == payment.gateway {
+            self.remember_card(step, tenant, &mut payment, report)?;
+        }
+        let has_failed = payment.state == PaymentState::Failed && former.state == PaymentState::Pending;
+        let is_disputed = payment.disputed() > former.disputed();
+        if is_disputed || (has_failed && payment.is_automatic) {
+            // After a chargeback or a demand for authentication, only the customer can switch charging on again.
+            let wait_ms = if is_disputed || report.needs_customer { u64::MAX } else { RETRY_MS };
+            let until = step.now.plus_ms(wait_ms);
+            self.update_customer(step, tenant, |customer| customer.paused_until = customer.paused_until.max(Some(until)));
+        }
+        if has_failed && payment.is_automatic {
+            self.queue_mail(tenant, Topic::PaymentFailed(id));
+        }
+        if report.recheck || (payment.awaits_gateway() && !former.awaits_gateway()) {
+            self.queue_work(Work::Payment(tenant, id));
+        }
+        self.store_payment(step, tenant, payment);
+        Ok(())
+    }
+
+    fn remember_card(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        payment: &mut Payment,
+        report: &GatewayReport,
+    ) -> Result<(), Refusal> {
+        check_len("customer", &report.customer, ACTION_MAX)?;
+        if self.customer(tenant).gateway_customer.is_empty() {
+            self.update_customer(step, tenant, |customer| customer.gateway_customer.clone_from(&report.customer));
+        }
+        let is_wanted = payment.request.saves_card || payment.request.method == PaymentMethod::CardSetup;
+        let is_due = is_wanted && payment.state == PaymentState::Succeeded && payment.saved_card.is_empty();
+        let Some(card) = report.card.as_ref().filter(|_| is_due) else { return Ok(()) };
+        [&card.id, &card.brand, &card.last4].into_iter().try_for_each(|text| check_len("card", text, ACTION_MAX))?;
+        payment.saved_card.clone_from(&card.id);
+        let same = |old: &Card| Card { id: card.id.clone(), ..old.clone() } == *card;
+        let (mut replaced, mut kept): (Vec<Card>, Vec<Card>) = self.customer(tenant).cards.iter().cloned().partition(same);
+        kept.insert(0, card.clone());
+        replaced.extend(kept.split_off(kept.len().min(CARDS_MAX)));
+        for old in replaced.into_iter().filter(|old| old.id != card.id) {
+            self.queue_work(Work::DetachCard(payment.gateway.clone(), old.id));
+        }
+        self.update_customer(step, tenant, |customer| (customer.cards, customer.paused_until) = (kept, None));
+        Ok(())
+    }
+
+    /// Stores a payment, and books the change in its effect on the balance.
+    pub(super) fn store_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, mut payment: Payment) {
+        let (id, state, amount) = (payment.id, payment.state, payment.request.amount);
+        let former = self.payment(tenant, id).map(|former| (former.state, former.credit()));
+        let is_changed = former.is_none_or(|(former, _)| former != state);
+        if state != PaymentState::Pending {
+            (payment.checkout_url, payment.is_cancelling) = (String::new(), false);
+            payment.finished = if is_changed { Some(step.now) } else { payment.finished };
+        }
+        let payment = Arc::new(payment);
+        self.commerce.payments.insert((tenant, id), Arc::clone(&payment));
+        let mut credited = former.map_or(Money(0), |(_, credit)| credit);
+        if is_changed {
+            step.commerce_event(tenant, CommerceEvent::Payment { id, state, amount });
+        }
+        if is_changed && state == PaymentState::Succeeded && amount > Money(0) {
+            let reason = match payment.request.method {
+                PaymentMethod::BankTransfer => format!("bank transfer {id} {}", payment.request.reference),
+                _ => format!("card payment {id}"),
+            };
+            self.book(step, tenant, EntryKind::TopUp, amount, reason.trim_end());
+            self.queue_mail(tenant, Topic::PaymentReceived(id));
+            self.use_credit(step, tenant, &payment.request.invoice, amount);
+            credited = amount;
+        }
+        self.book_reversal(step, tenant, &payment, payment.credit().minus(credited));
+    }
+
+    /// Books a refund or chargeback, or with a positive `change` its undoing.
+    fn book_reversal(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, payment: &Payment, change: Money) {
+        if change.is_zero() {
+            return;
+        }
+        let cause = if payment.disputes.is_empty() { "refund" } else { "dispute" };
+        let reason = format!("{cause} of payment {}{}", payment.id, if change > Money(0) { " undone" } else { "" });
+        self.book(step, tenant, EntryKind::PaymentReversal, change, &reason);
+        step.commerce_event(tenant, CommerceEvent::PaymentReversed { id: payment.id, amount: change.negated() });
+        if change > Money(0) {
+            self.use_credit(step, tenant, &payment.request.invoice, change);
+        } else {
+            self.reopen_invoices(tenant, change.negated());
+        }
+    }
+
+    /// Uses new credit: it pays the unpaid invoices, which lifts dunning, and starts the orders that waited for it.
+    pub(crate) fn use_credit(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, invoice: &str, amount: Money) {
+        self.settle_invoices(step, tenant, invoice, amount);
+        self.resume_orders(step, tenant);
+    }
+}

@@ -1,0 +1,139 @@
+//! Payment gateways.
+
+use serde::{Deserialize, Serialize};
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use super::PaymentState;
+use crate::billing::money::Money;
+use crate::billing::rate_deck::check_currency;
+use crate::bounds::PARTNERS_MAX;
+use crate::commerce::catalog::product::check_prices;
+use crate::config::credentials::{check_secret, check_url, keep_secret};
+use crate::config::{Resource, ResourceEnv, Secret, ValidationError, check_name};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// The API of a payment gateway. Only `stripe` exists.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum GatewayKind {
+    #[default]
+    #[n(1)]
+    Stripe,
+}
+
+/// An account at a payment gateway. A tenant pays through the first gateway in name order that matches its reseller and
+/// its currency.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct PaymentGateway {
+    /// Name. Identifies the gateway, also in its webhook URL. Example: `"card"`.
+    #[n(1)]
+    pub name: String,
+    /// Kind. The gateway's API.
+    #[n(2)]
+    pub kind: GatewayKind,
+    /// API URL. If omitted, Tandem uses the gateway's public API. Example: `"https://api.stripe.com"`.
+    #[n(3)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub url: String,
+    /// Secret key. The API key. If omitted, the stored key stays, provided that the URL is unchanged.
+    #[n(4)]
+    #[serde(skip_serializing_if = "Secret::is_none")]
+    #[schema(write_only)]
+    pub secret_key: Secret,
+    /// Webhook secret. The key with which the gateway signs its events. If omitted, the stored secret stays. Without
+    /// one, all events are refused, and Tandem learns of payments only by polling.
+    #[n(5)]
+    #[serde(skip_serializing_if = "Secret::is_none")]
+    #[schema(write_only)]
+    pub webhook_secret: Secret,
+    /// Reseller. The tenant whose customers pay through this gateway. If omitted, direct customers do.
+    /// Example: `"partner"`.
+    #[n(6)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub reseller: String,
+    /// Currency. The only currency that the gateway is used for. If omitted, it is used for all. Example: `"GBP"`.
+    #[n(7)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub currency: String,
+    /// Minimum payment. A smaller unpaid invoice is collected with this amount, and the rest stays as credit.
+    /// Example: `"1.00"`.
+    #[n(8)]
+    #[serde(skip_serializing_if = "Money::is_zero")]
+    #[schema(value_type = String)]
+    pub minimum: Money,
+}
+
+impl Resource for PaymentGateway {
+    const NOUN: &'static str = "payment gateway";
+    const KEY: &'static str = "name";
+    const SECRETS: &'static [&'static str] = &["secret_key", "webhook_secret"];
+    const PROVIDER_OWNED: bool = true;
+    const MAX: usize = PARTNERS_MAX;
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn is_operator_managed(_: &str) -> bool {
+        true
+    }
+
+    fn check(&self) -> Result<(), ValidationError> {
+        check_name("name", &self.name)?;
+        check_url("url", &self.url)?;
+        check_secret("secret_key", &self.secret_key)?;
+        if !self.webhook_secret.is_none() {
+            check_secret("webhook_secret", &self.webhook_secret)?;
+        }
+        if !self.currency.is_empty() {
+            check_currency(&self.currency)?;
+        }
+        check_prices(&[("minimum", self.minimum)])
+    }
+
+    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+        let same = former.filter(|former| former.url == self.url);
+        keep_secret(&mut self.secret_key, same.map(|former| &former.secret_key));
+        keep_secret(&mut self.webhook_secret, former.map(|former| &former.webhook_secret));
+        Ok(())
+    }
+
+    fn redact(&mut self) {
+        (self.secret_key, self.webhook_secret) = Default::default();
+    }
+
+    fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
+        state.check_reseller(&self.reseller)
+    }
+
+    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
+        let mut payments = state.commerce.payments.values();
+        let pending = payments.find(|one| one.gateway == self.name && one.state == PaymentState::Pending)?;
+        Some(format!("has the pending payment {}; cancel it or wait for it", pending.id))
+    }
+}
+
+impl State {
+    /// The gateway through which a tenant pays.
+    pub fn gateway_for(&self, tenant: TenantId) -> Option<&PaymentGateway> {
+        self.tenant(tenant).and_then(|config| self.gateway_of_seller(&config.reseller, &config.currency))
+    }
+
+    /// The gateway for the customers of a reseller, or for direct customers if the name is empty.
+    pub fn gateway_of_seller(&self, reseller: &str, currency: &str) -> Option<&PaymentGateway> {
+        let mut all = self.all_of::<PaymentGateway>(TenantId::PROVIDER);
+        all.find(|one| one.reseller == reseller && (one.currency.is_empty() || one.currency == currency))
+    }
+
+    /// Validates a `reseller` field, which may be empty.
+    pub(crate) fn check_reseller(&self, name: &str) -> Result<(), ValidationError> {
+        let seller = self.tenant_by_name(name).map(|(_, seller)| seller);
+        if name.is_empty() || seller.is_some_and(|seller| seller.account.is_some() && seller.reseller.is_empty()) {
+            return Ok(());
+        }
+        Err(ValidationError::new("reseller", "must be a tenant with an account, and without a reseller"))
+    }
+}

@@ -1,0 +1,225 @@
+//! Starts payments and refunds, and changes a tenant's payment settings.
+
+use super::*;
+use crate::apply::ApplyStep;
+use crate::bounds::{ACTION_MAX, DAY_MS, PAYMENTS_PER_DAY_MAX, URL_MAX, check_len, check_non_blank_len, excerpt, invalid};
+use crate::commerce::{Work, make_room};
+use crate::config::Invoice;
+use crate::outcome::Refusal;
+
+/// The largest payment, in millionths: above any real one in any currency, and far below an overflow.
+const AMOUNT_MAX: Money = Money(1_000_000_000_000_000);
+pub(super) const REFUNDS_MAX: usize = 50;
+
+fn check_amount(field: &str, amount: Money, currency: &str) -> Result<(), Refusal> {
+    if amount <= Money(0) || amount > AMOUNT_MAX {
+        return Err(invalid(field, "must be above zero, and at most 1,000,000,000"));
+    }
+    if amount != amount.rounded(currency) {
+        return Err(invalid(field, format!("has more decimal places than {currency}")));
+    }
+    Ok(())
+}
+
+impl State {
+    pub(super) fn known_payment(&self, tenant: TenantId, id: u64) -> Result<Payment, Refusal> {
+        self.payment(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("payment {id}")))
+    }
+
+    /// Records a payment and returns its ID. A bank transfer is booked at once.
+    pub(crate) fn start_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, request: &NewPayment) -> Result<u64, Refusal> {
+        self.create_payment(step, tenant, request.clone(), false)
+    }
+
+    pub(super) fn create_payment(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        mut request: NewPayment,
+        is_automatic: bool,
+    ) -> Result<u64, Refusal> {
+        let currency = self.known_tenant(tenant)?.currency.clone();
+        self.check_payment(tenant, &request, &currency)?;
+        let is_transfer = request.method == PaymentMethod::BankTransfer;
+        let gateway = if is_transfer { String::new() } else { self.prepare_card_payment(step, tenant, &mut request)? };
+        self.remove_old_payments(tenant);
+        let id = self.next_commerce_id();
+        let [session, checkout_url, intent, failure, saved_card] = Default::default();
+        let payment = Payment {
+            id,
+            request,
+            state: PaymentState::Pending,
+            currency,
+            gateway,
+            is_automatic,
+            created: step.now,
+            finished: None,
+            session,
+            checkout_url,
+            intent,
+            failure,
+            is_cancelling: false,
+            refunds: Vec::new(),
+            reported_refunds: Money(0),
+            disputes: Vec::new(),
+            saved_card,
+        };
+        if is_transfer {
+            self.store_payment(step, tenant, Payment { state: PaymentState::Succeeded, ..payment });
+        } else {
+            self.store_payment(step, tenant, payment);
+            self.queue_work(Work::Payment(tenant, id));
+        }
+        Ok(id)
+    }
+
+    fn check_payment(&self, tenant: TenantId, request: &NewPayment, currency: &str) -> Result<(), Refusal> {
+        self.account_of(tenant)?;
+        check_len("return_url", &request.return_url, URL_MAX)?;
+        check_len("reference", &request.reference, ACTION_MAX / 2)?;
+        match request.method {
+            PaymentMethod::CardSetup if request.amount.is_zero() => {}
+            PaymentMethod::CardSetup => return Err(invalid("amount", "does not apply to saving a card")),
+            _ => check_amount("amount", request.amount, currency)?,
+        }
+        let invoice = self.find::<Invoice>(TenantId::PROVIDER, &request.invoice);
+        if !request.invoice.is_empty() && invoice.is_none_or(|invoice| invoice.tenant != tenant) {
+            return Err(invalid("invoice", format!("{} is not an invoice of this account", excerpt(&request.invoice))));
+        }
+        let is_entered = |one: &Payment| one.request.reference == request.reference && !one.credit().is_zero();
+        if !request.reference.is_empty() && self.payments(tenant).any(is_entered) {
+            return Err(Refusal::Exists(format!("a payment with the reference {}", request.reference)));
+        }
+        Ok(())
+    }
+
+    /// Chooses the gateway and the card. Returns the gateway's name.
+    fn prepare_card_payment(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        request: &mut NewPayment,
+    ) -> Result<String, Refusal> {
+        let none = || Refusal::Conflict("card payments are not set up for this account; ask your provider".into());
+        let gateway = self.gateway_for(tenant).ok_or_else(none)?.clone();
+        if request.method != PaymentMethod::CardSetup && request.amount < gateway.minimum {
+            return Err(invalid("amount", format!("must be at least {}", gateway.minimum)));
+        }
+        let today = self.payments(tenant).rev().take_while(|one| step.now.since_ms(one.created) < DAY_MS);
+        if today.count() >= PAYMENTS_PER_DAY_MAX as usize {
+            return Err(Refusal::LimitReached { name: "payments in a day".to_owned(), limit: PAYMENTS_PER_DAY_MAX });
+        }
+        let is_charging = |one: &Payment| {
+            (one.state, one.request.method) == (PaymentState::Pending, PaymentMethod::SavedCard)
+                && one.request.invoice == request.invoice
+        };
+        if !request.invoice.is_empty() && self.payments(tenant).any(is_charging) {
+            return Err(Refusal::Conflict("a saved card is being charged for this invoice".to_owned()));
+        }
+        if self.customer(tenant).gateway != gateway.name {
+            self.update_customer(step, tenant, |customer| {
+                (customer.gateway, customer.gateway_customer) = (gateway.name.clone(), String::new());
+                customer.cards.clear();
+            });
+        }
+        let mut cards = self.customer(tenant).cards.iter();
+        request.card = match request.method {
+            PaymentMethod::SavedCard => (cards.find(|card| request.card.is_empty() || card.id == request.card))
+                .ok_or_else(|| invalid("card", "is not one of the account's saved cards"))?
+                .id
+                .clone(),
+            _ => String::new(),
+        };
+        Ok(gateway.name)
+    }
+
+    fn remove_old_payments(&mut self, tenant: TenantId) {
+        let work = &self.commerce.work;
+        let is_done = |old: &Payment| !work.contains_key(&Work::Payment(tenant, old.id));
+        if let Some(old) = make_room(&mut self.commerce.payments, tenant, is_done) {
+            self.forget_references(&old);
+        }
+    }
+
+    pub(crate) fn forget_references(&mut self, payment: &Payment) {
+        self.commerce.payment_references.remove(&payment.session);
+        self.commerce.payment_references.remove(&payment.intent);
+    }
+
+    /// Has the gateway close a payment page that is still open.
+    pub(crate) fn cancel_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) -> Result<(), Refusal> {
+        let payment = self.known_payment(tenant, id)?;
+        match payment.state {
+            PaymentState::Pending if payment.request.method != PaymentMethod::SavedCard => {
+                self.store_payment(step, tenant, Payment { is_cancelling: true, ..payment });
+                self.queue_work(Work::Payment(tenant, id));
+                Ok(())
+            }
+            PaymentState::Failed | PaymentState::Cancelled => Ok(()),
+            _ => Err(Refusal::Conflict("the payment has been sent, and can only be refunded".to_owned())),
+        }
+    }
+
+    /// Requests a refund and returns its ID. That of a bank transfer is booked at once.
+    pub(crate) fn refund_payment(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        (tenant, id): (TenantId, u64),
+        amount: Money,
+        reason: &str,
+    ) -> Result<u64, Refusal> {
+        let mut payment = self.known_payment(tenant, id)?;
+        check_amount("amount", amount, &payment.currency)?;
+        check_non_blank_len("reason", reason, ACTION_MAX)?;
+        if amount > payment.refundable() || payment.refunds.len() >= REFUNDS_MAX {
+            return Err(invalid("amount", format!("is more than the {} that can be refunded", payment.refundable())));
+        }
+        let refund = self.next_commerce_id();
+        let (reference, state) = match payment.request.method {
+            PaymentMethod::BankTransfer => (refund.to_string(), PaymentState::Succeeded),
+            _ => (String::new(), PaymentState::Pending),
+        };
+        payment.refunds.push(Refund { id: refund, reference, amount, state, reason: reason.to_owned() });
+        if payment.awaits_gateway() {
+            self.queue_work(Work::Payment(tenant, id));
+        }
+        self.store_payment(step, tenant, payment);
+        Ok(refund)
+    }
+
+    pub(crate) fn set_payment_settings(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        (auto_top_up, pays_manually, default_card): (Option<AutoTopUp>, bool, &str),
+    ) -> Result<(), Refusal> {
+        if let Some(AutoTopUp { amount, daily_limit, .. }) = auto_top_up {
+            check_amount("auto_top_up.amount", amount, &self.known_tenant(tenant)?.currency)?;
+            let minimum = self.gateway_for(tenant).map_or(Money(0), |gateway| gateway.minimum);
+            if amount < minimum {
+                return Err(invalid("auto_top_up.amount", format!("must be at least {minimum}")));
+            }
+            if daily_limit < amount {
+                return Err(invalid("auto_top_up.daily_limit", "must be at least the amount of one top-up"));
+            }
+        }
+        if !default_card.is_empty() && !self.customer(tenant).cards.iter().any(|card| card.id == default_card) {
+            return Err(invalid("default_card", "is not one of the account's saved cards"));
+        }
+        self.update_customer(step, tenant, |customer| {
+            (customer.auto_top_up, customer.pays_manually, customer.paused_until) = (auto_top_up, pays_manually, None);
+            customer.cards.sort_by_key(|card| card.id != default_card);
+        });
+        Ok(())
+    }
+
+    pub(crate) fn remove_card(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: &str) -> Result<(), Refusal> {
+        let customer = self.customer(tenant);
+        if !customer.cards.iter().any(|card| card.id == id) {
+            return Err(Refusal::NoSuch(format!("card {}", excerpt(id))));
+        }
+        self.queue_work(Work::DetachCard(customer.gateway.clone(), id.to_owned()));
+        self.update_customer(step, tenant, |customer| customer.cards.retain(|card| card.id != id));
+        Ok(())
+    }
+}

@@ -1,0 +1,174 @@
+//! Creates and edits port orders, and adds their documents and comments.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::*;
+use crate::apply::ApplyStep;
+use crate::billing::address::check_line;
+use crate::bounds::{ACTION_MAX, PENDING_MAX, PORT_NUMBERS_MAX, check_len, check_non_blank_len, excerpt, invalid};
+use crate::commerce::{Topic, Work, field_refusal, make_room};
+use crate::config::{Number, NumberSupplier, Resource, check_e164, check_email};
+use crate::numbers::inventory::NumberState;
+use crate::outcome::Refusal;
+
+const DOCUMENTS_MAX: u32 = 10;
+const COMMENTS_MAX: u32 = 200;
+const COMMENT_BYTES_MAX: usize = 2_000;
+
+impl PortHolder {
+    fn check(&self) -> Result<(), Refusal> {
+        let lines = [("holder.contact", &self.contact), ("holder.carrier", &self.carrier), ("holder.pin", &self.pin.0)];
+        let mut lines = lines.into_iter().chain([("holder.account_number", &self.account_number)]);
+        lines.try_for_each(|(field, text)| check_line(field, text)).map_err(field_refusal)?;
+        self.address.as_ref().map_or(Ok(()), |address| address.check("holder.address")).map_err(field_refusal)?;
+        if self.email.is_empty() { Ok(()) } else { check_email("holder.email", &self.email).map_err(field_refusal) }
+    }
+}
+
+impl State {
+    pub(super) fn known_port(&self, tenant: TenantId, id: u64) -> Result<PortOrder, Refusal> {
+        self.port_order(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("port order {id}")))
+    }
+
+    pub(super) fn store_port(&mut self, tenant: TenantId, mut port: PortOrder) {
+        if self.port_order(tenant, port.id) != Some(&port) {
+            port.changed = self.time;
+            self.commerce.ports.insert((tenant, port.id), Arc::new(port));
+        }
+    }
+
+    /// Creates a draft and returns its ID.
+    pub(crate) fn create_port(&mut self, tenant: TenantId, form: &PortForm) -> Result<u64, Refusal> {
+        let has_reference = |port: &&PortOrder| port.numbers.iter().any(|one| one.supplier_ref == form.supplier_ref);
+        if let Some(known) = self.port_orders(tenant).filter(|_| !form.supplier_ref.is_empty()).find(has_reference) {
+            return Ok(known.id);
+        }
+        let open = self.port_orders(tenant).filter(|port| port.state() < PortState::Completed).count();
+        if form.direction == PortDirection::In && open >= PENDING_MAX as usize {
+            return Err(Refusal::LimitReached { name: "open port orders".to_owned(), limit: PENDING_MAX });
+        }
+        make_room(&mut self.commerce.ports, tenant, |old| old.state() >= PortState::Completed);
+        let id = self.next_commerce_id();
+        let port = PortOrder { id, direction: form.direction, created: self.time, ..PortOrder::default() };
+        self.fill_in(tenant, port, form).map(|()| id)
+    }
+
+    /// Replaces the form. After the submission, its numbers and supplier cannot change.
+    pub(crate) fn edit_port(&mut self, tenant: TenantId, id: u64, form: &PortForm) -> Result<(), Refusal> {
+        let port = self.known_port(tenant, id)?;
+        if port.state() > PortState::ActionRequired {
+            return Err(Refusal::Conflict("a port order can be changed only as a draft or when action is required".into()));
+        }
+        self.fill_in(tenant, port, form)
+    }
+
+    fn fill_in(&mut self, tenant: TenantId, mut port: PortOrder, form: &PortForm) -> Result<(), Refusal> {
+        form.holder.check()?;
+        check_len("supplier_ref", &form.supplier_ref, ACTION_MAX)?;
+        let numbers: BTreeSet<&String> = form.numbers.iter().map(|(number, _)| number).collect();
+        if numbers.len() != form.numbers.len() || !(1..=PORT_NUMBERS_MAX).contains(&numbers.len()) {
+            return Err(invalid("numbers", format!("must be 1 to {PORT_NUMBERS_MAX} different numbers")));
+        }
+        if port.revision == 0 {
+            numbers.iter().try_for_each(|number| self.check_portable(tenant, port.direction, number))?;
+            port.supplier = self.port_supplier(port.direction, form)?;
+            let draft = |(number, _): &(String, _)| PortNumber {
+                number: number.clone(),
+                to: None,
+                state: PortState::Draft,
+                foc: None,
+                supplier_ref: form.supplier_ref.clone(),
+                reason: String::new(),
+            };
+            port.numbers = form.numbers.iter().map(draft).collect();
+        } else if numbers != port.numbers.iter().map(|one| &one.number).collect() {
+            return Err(invalid("numbers", "cannot change after the submission; cancel the port order and start anew"));
+        }
+        for one in port.numbers.iter_mut().filter(|_| port.direction == PortDirection::In) {
+            one.to = form.numbers.iter().find(|(number, _)| *number == one.number).and_then(|(_, to)| to.clone());
+            self.check_destination(tenant, one)?;
+        }
+        let pin = if form.holder.pin.is_none() { &port.holder.pin } else { &form.holder.pin }.clone();
+        (port.holder, port.requested) = (PortHolder { pin, ..form.holder.clone() }, form.requested);
+        self.store_port(tenant, port);
+        Ok(())
+    }
+
+    pub(super) fn check_destination(&self, tenant: TenantId, one: &PortNumber) -> Result<(), Refusal> {
+        let did = Number { to: one.to.clone().unwrap_or_default(), ..Number::default() };
+        if did.refers_to().iter().all(|to| self.has(tenant, to)) {
+            return Ok(());
+        }
+        Err(invalid("to", format!("of {} is missing, or does not exist", one.number)))
+    }
+
+    pub(super) fn check_portable(&self, tenant: TenantId, direction: PortDirection, number: &str) -> Result<(), Refusal> {
+        let not_e164 = |_| invalid("numbers", format!("has {:?}, which is not in E.164 form", excerpt(number)));
+        check_e164("numbers", number).map_err(not_e164)?;
+        let entry = self.inventory_entry(number).map(|entry| (entry.state, entry.tenant));
+        match (direction, entry) {
+            (PortDirection::In, None | Some((NumberState::PortedOut, _))) => Ok(()),
+            (PortDirection::In, _) => Err(Refusal::Conflict(format!("{number} is already with this provider, or is being ported"))),
+            (PortDirection::Out, entry) if entry == Some((NumberState::InService, Some(tenant))) => Ok(()),
+            (PortDirection::Out, _) => Err(Refusal::Conflict(format!("{number} is not in service at this tenant"))),
+        }
+    }
+
+    fn port_supplier(&self, direction: PortDirection, form: &PortForm) -> Result<String, Refusal> {
+        let mut all = self.all_of::<NumberSupplier>(TenantId::PROVIDER);
+        if form.supplier.is_empty() {
+            let serves = |one: &&NumberSupplier| form.numbers.iter().all(|(number, _)| one.serves(number));
+            let first = all.find(serves).filter(|_| direction == PortDirection::In);
+            return Ok(first.map_or_else(String::new, |one| one.name.clone()));
+        }
+        let named = all.find(|one| one.name == form.supplier);
+        named.map(|one| one.name.clone()).ok_or_else(|| invalid("supplier", "does not exist"))
+    }
+
+    pub(crate) fn add_port_document(&mut self, tenant: TenantId, id: u64, document: &PortDocument) -> Result<(), Refusal> {
+        let mut port = self.known_port(tenant, id)?;
+        if port.state() >= PortState::Completed {
+            return Err(Refusal::Conflict("the port order has ended".to_owned()));
+        }
+        check_line("name", &document.name).and(check_line("media_type", &document.media_type)).map_err(field_refusal)?;
+        let is_replaced = |old: &PortDocument| {
+            old.kind == document.kind && (old.kind != PortDocumentKind::Other || old.file == document.file)
+        };
+        port.documents.retain(|old| !is_replaced(old));
+        if port.documents.len() >= DOCUMENTS_MAX as usize {
+            return Err(Refusal::LimitReached { name: "documents".to_owned(), limit: DOCUMENTS_MAX });
+        }
+        port.documents.push(document.clone());
+        self.store_port(tenant, port);
+        Ok(())
+    }
+
+    pub(crate) fn comment_on_port(
+        &mut self,
+        step: &ApplyStep<'_>,
+        (tenant, id): (TenantId, u64),
+        comment: &PortComment,
+    ) -> Result<(), Refusal> {
+        let mut port = self.known_port(tenant, id)?;
+        check_non_blank_len("text", &comment.text, COMMENT_BYTES_MAX)?;
+        check_len("author", &comment.author, ACTION_MAX)?;
+        let is_same = |old: &PortComment| old.party == PortParty::Supplier && old.author == comment.author;
+        if comment.party == PortParty::Supplier && port.comments.iter().any(is_same) {
+            return Ok(());
+        }
+        let index = u32::try_from(port.comments.len()).unwrap_or(u32::MAX);
+        if index >= COMMENTS_MAX {
+            return Err(Refusal::LimitReached { name: "comments".to_owned(), limit: COMMENTS_MAX });
+        }
+        port.comments.push(PortComment { at: step.now, ..comment.clone() });
+        if comment.party != PortParty::Customer {
+            self.queue_mail(tenant, Topic::PortComment(id, index));
+        }
+        if comment.party != PortParty::Supplier && self.commerce.work.contains_key(&Work::Port(tenant, id)) {
+            self.queue_work(Work::Port(tenant, id));
+        }
+        self.store_port(tenant, port);
+        Ok(())
+    }
+}

@@ -1,0 +1,217 @@
+//! Submits and cancels port orders, and follows each number to its cut-over.
+
+use std::collections::BTreeSet;
+
+use super::*;
+use crate::apply::ApplyStep;
+use crate::billing::money::Money;
+use crate::bounds::{ACTION_MAX, excerpt, invalid, truncate};
+use crate::commerce::{CommerceEvent, Topic, Work};
+use crate::config::{ConfigChange, Extension, Number, NumberSupplier};
+use crate::numbers::inventory::{HeldNumber, NumberState};
+use crate::outcome::Refusal;
+
+impl State {
+    /// Submits a draft, or submits a corrected order again. The numbers are reserved from now on.
+    pub(crate) fn submit_port(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) -> Result<(), Refusal> {
+        let mut port = self.known_port(tenant, id)?;
+        if port.state() > PortState::ActionRequired {
+            return if port.is_in_progress() { Ok(()) } else { Err(Refusal::Conflict("the port order has ended".into())) };
+        }
+        if port.direction == PortDirection::In {
+            self.check_port_in(tenant, &port)?;
+        }
+        let due: Vec<&PortNumber> = port.numbers.iter().filter(|one| one.state <= PortState::ActionRequired).collect();
+        for PortNumber { number, .. } in due.iter().filter(|one| one.state == PortState::Draft) {
+            self.check_portable(tenant, port.direction, number)?;
+            match port.direction {
+                PortDirection::In => {
+                    let held = self.hold_number(number, NumberState::PortingIn, tenant);
+                    (held.order, held.supplier) = (id, port.supplier.clone());
+                }
+                PortDirection::Out => drop(self.hold_number(number, NumberState::PortingOut, tenant)),
+            }
+        }
+        let updates: Vec<PortUpdate> = due.into_iter().map(|one| update_to(one, PortState::Submitted)).collect();
+        port.revision = port.revision.saturating_add(1);
+        self.tell_supplier(tenant, &port, Topic::PortRequest(id));
+        self.apply_port_updates(step, tenant, port, &updates)
+    }
+
+    fn check_port_in(&self, tenant: TenantId, port: &PortOrder) -> Result<(), Refusal> {
+        self.check_may_order(tenant)?;
+        let required = [
+            ("holder.address", port.holder.address.is_some(), "is missing"),
+            ("holder.contact", !port.holder.contact.trim().is_empty(), "is missing"),
+            ("documents", port.document(PortDocumentKind::Loa).is_some(), "need the signed LOA"),
+            ("documents", port.document(PortDocumentKind::Bill).is_some(), "need a recent bill of the losing carrier"),
+        ];
+        if let Some((field, _, why)) = required.into_iter().find(|(_, is_given, _)| !is_given) {
+            return Err(invalid(field, why));
+        }
+        let open = || port.numbers.iter().filter(|one| one.state <= PortState::ActionRequired);
+        open().try_for_each(|one| self.check_destination(tenant, one))?;
+        let currency = &self.known_tenant(tenant)?.currency;
+        let products = || open().filter_map(|one| self.number_product(currency, &one.number));
+        let own: Money = products().map(|product| self.price(tenant, product).porting).sum();
+        let resold = self.reseller(tenant).map(|by| (by, products().map(|one| one.wholesale().porting).sum()));
+        let mut fees = std::iter::once((tenant, own)).chain(resold).filter(|(_, fees)| *fees > Money(0));
+        fees.try_for_each(|(payer, fees)| self.check_funds(tenant, payer, fees))
+    }
+
+    /// Queues the job for a supplier with an API, or else the e-mail. Returns whether the supplier has an API.
+    fn tell_supplier(&mut self, tenant: TenantId, port: &PortOrder, topic: Topic) -> bool {
+        let supplier = self.find::<NumberSupplier>(TenantId::PROVIDER, &port.supplier);
+        let has_api = supplier.map(NumberSupplier::has_api);
+        match has_api {
+            Some(true) => self.queue_work(Work::Port(tenant, port.id)),
+            Some(false) if port.direction == PortDirection::In => self.queue_mail(tenant, topic),
+            Some(false) | None => {}
+        }
+        has_api == Some(true)
+    }
+
+    /// Cancels the numbers that have not moved. A supplier with an API must confirm it first.
+    pub(crate) fn cancel_port(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) -> Result<(), Refusal> {
+        let port = self.known_port(tenant, id)?;
+        if port.state() == PortState::Completed {
+            return Err(Refusal::Conflict("the numbers have already been ported".to_owned()));
+        }
+        if port.is_in_progress() && self.tell_supplier(tenant, &port, Topic::PortCancellation(id)) {
+            self.store_port(tenant, PortOrder { is_cancelling: true, ..port });
+            return Ok(());
+        }
+        let updates: Vec<PortUpdate> = port.numbers.iter().map(|one| update_to(one, PortState::Cancelled)).collect();
+        self.apply_port_updates(step, tenant, port, &updates)
+    }
+
+    /// Records news from staff, or from the job about the submission `revision`. News about an older one is ignored.
+    pub(crate) fn update_port(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        (tenant, id, revision): (TenantId, u64, Option<u32>),
+        updates: &[PortUpdate],
+    ) -> Result<(), Refusal> {
+        let mut port = self.known_port(tenant, id)?;
+        if port.revision == 0 {
+            return Err(Refusal::Conflict("the port order has not been submitted".to_owned()));
+        }
+        if revision.is_some_and(|revision| revision != port.revision) {
+            return Ok(());
+        }
+        port.sent_revision = revision.unwrap_or(port.sent_revision);
+        self.apply_port_updates(step, tenant, port, updates)
+    }
+
+    fn apply_port_updates(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        mut port: PortOrder,
+        updates: &[PortUpdate],
+    ) -> Result<(), Refusal> {
+        let mut news = BTreeSet::new();
+        for update in updates {
+            let known = port.numbers.iter_mut().find(|one| one.number == update.number);
+            let unknown = || invalid("numbers", format!("has {}, which is not in the port order", excerpt(&update.number)));
+            let known = known.ok_or_else(unknown)?;
+            let former = known.clone();
+            if former.state >= PortState::Completed {
+                continue;
+            }
+            known.merge(update)?;
+            if (former.state, former.foc, &former.reason) != (known.state, known.foc, &known.reason) {
+                news.insert(known.state);
+            }
+            if former.state != known.state && (former.state, known.state) != (PortState::Draft, PortState::Cancelled) {
+                match port.direction {
+                    PortDirection::In => self.follow_port_in(step, tenant, port.id, known)?,
+                    PortDirection::Out => self.follow_port_out(step, tenant, known)?,
+                }
+            }
+        }
+        for state in news {
+            step.commerce_event(tenant, CommerceEvent::Port { id: port.id, state });
+            if port.revision > 0 {
+                self.queue_mail(tenant, Topic::PortChanged(port.id, state));
+            }
+        }
+        if port.state() >= PortState::Completed {
+            (port.is_cancelling, port.holder.pin) = Default::default();
+            self.commerce.work.remove(&Work::Port(tenant, port.id));
+        }
+        self.store_port(tenant, port);
+        Ok(())
+    }
+
+    /// Routes the number once its FOC date is confirmed, and bills it once it has moved.
+    fn follow_port_in(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64, one: &PortNumber) -> Result<(), Refusal> {
+        let (config, number) = (self.known_tenant(tenant)?.clone(), one.number.as_str());
+        let mut did = self.find::<Number>(tenant, number).cloned().unwrap_or_else(|| self.new_ported_did(tenant, one));
+        match one.state {
+            PortState::Scheduled => {}
+            PortState::Completed => {
+                self.hold_number(number, NumberState::InService, tenant);
+                let product = self.number_product(&config.currency, number).cloned();
+                if let Some(product) = product.filter(|_| self.pays_in(tenant, &config.currency)) {
+                    let resold = self.reseller(tenant).map(|by| (by, product.wholesale().porting.negated()));
+                    let fees = (self.price(tenant, &product).porting.negated(), resold);
+                    self.book_one_time_fee(step, tenant, fees, &format!("Porting of {number}, port order {id}"));
+                    did.product = Some(product.name);
+                }
+            }
+            PortState::Rejected | PortState::Cancelled => return self.remove_ported_number(step, tenant, number),
+            PortState::Draft | PortState::ActionRequired | PortState::Submitted => return Ok(()),
+        }
+        self.change_all(step, [ConfigChange::put(config.name, did)].iter()).map(drop)
+    }
+
+    /// If its destination was deleted meanwhile, the number rings at the tenant's first extension.
+    fn new_ported_did(&self, tenant: TenantId, one: &PortNumber) -> Number {
+        let first = || self.all_of::<Extension>(tenant).next().map(|first| NumberTarget::Extension(first.number.clone()));
+        let to = one.to.clone().filter(|_| self.check_destination(tenant, one).is_ok()).or_else(first);
+        Number { number: one.number.clone(), to: to.unwrap_or_default(), ..Number::default() }
+    }
+
+    fn follow_port_out(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, one: &PortNumber) -> Result<(), Refusal> {
+        match one.state {
+            PortState::Completed => return self.remove_ported_number(step, tenant, &one.number),
+            PortState::Rejected | PortState::Cancelled => drop(self.hold_number(&one.number, NumberState::InService, tenant)),
+            PortState::Draft | PortState::ActionRequired | PortState::Submitted | PortState::Scheduled => {}
+        }
+        Ok(())
+    }
+
+    /// Removes a number that another provider has. It does not age, and a range does not offer it again.
+    fn remove_ported_number(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: &str) -> Result<(), Refusal> {
+        let gone = HeldNumber { state: NumberState::PortedOut, tenant, since: step.now, ..HeldNumber::default() };
+        self.commerce.numbers.insert(number.to_owned(), gone);
+        if self.find::<Number>(tenant, number).is_some() {
+            self.change_all(step, [ConfigChange::remove::<Number>(self.tenant_name(tenant), number)].iter())?;
+        }
+        if self.range_of(number).is_none() {
+            self.commerce.numbers.remove(number);
+        }
+        Ok(())
+    }
+}
+
+impl PortNumber {
+    fn merge(&mut self, update: &PortUpdate) -> Result<(), Refusal> {
+        self.foc = update.foc.or(self.foc);
+        match update.state {
+            PortState::Draft => return Err(invalid("state", "cannot go back to draft")),
+            PortState::Scheduled if self.foc.is_none() => return Err(invalid("foc", "is needed to schedule a port")),
+            _ => {}
+        }
+        (self.state, self.reason) = (update.state, truncate(&update.reason, ACTION_MAX).to_owned());
+        if !update.supplier_ref.is_empty() {
+            truncate(&update.supplier_ref, ACTION_MAX).clone_into(&mut self.supplier_ref);
+        }
+        Ok(())
+    }
+}
+
+fn update_to(one: &PortNumber, state: PortState) -> PortUpdate {
+    PortUpdate { number: one.number.clone(), state, foc: None, supplier_ref: String::new(), reason: String::new() }
+}

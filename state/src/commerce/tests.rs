@@ -1,0 +1,1 @@
+//! Tests of the life cycles of orders, ports, payments and invoices.

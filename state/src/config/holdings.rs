@@ -1,0 +1,85 @@
+//! Keeps the number inventory, the recurring fees and the redirect services in step with the configuration.
+
+use std::collections::BTreeSet;
+
+use crate::apply::ApplyStep;
+use crate::config::*;
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// The part of a change that matters here, noted before the change is made.
+pub(super) enum HoldingChange {
+    None,
+    /// An extension or add-on comes or goes.
+    Quantity,
+    /// A tenant changes. It had this reseller.
+    Tenant(Option<TenantId>),
+    Plan(String),
+    NumberPut(String),
+    NumberRemoved(String),
+    /// The device with this MAC address comes, goes or gets a new secret.
+    Device(String),
+}
+
+impl State {
+    pub(super) fn before_change(&self, change: &ConfigChange) -> HoldingChange {
+        match change {
+            ConfigChange::Put { tenant, resource } => {
+                let id = self.tenants.by_name.get(tenant).copied().unwrap_or_default();
+                match resource {
+                    AnyResource::Tenant(one) => {
+                        HoldingChange::Tenant(self.tenants.by_name.get(&one.name).and_then(|id| self.reseller(*id)))
+                    }
+                    AnyResource::Plan(plan) => HoldingChange::Plan(plan.name.clone()),
+                    AnyResource::Number(one) => HoldingChange::NumberPut(one.number.clone()),
+                    AnyResource::Addon(_) => HoldingChange::Quantity,
+                    AnyResource::Extension(one) if self.extension(id, &one.number).is_none() => HoldingChange::Quantity,
+                    AnyResource::Device(one)
+                        if self.find::<Device>(id, &one.mac).is_none_or(|known| known.secret != one.secret) =>
+                    {
+                        HoldingChange::Device(one.mac.clone())
+                    }
+                    _ => HoldingChange::None,
+                }
+            }
+            ConfigChange::Remove { kind: Kind::Number, key, .. } => HoldingChange::NumberRemoved(key.clone()),
+            ConfigChange::Remove { kind: Kind::Device, key, .. } => HoldingChange::Device(key.clone()),
+            ConfigChange::Remove { kind: Kind::Extension | Kind::Addon, .. } => HoldingChange::Quantity,
+            ConfigChange::Remove { .. } => HoldingChange::None,
+        }
+    }
+
+    /// Follows a change that was made, and adds to `billed` the tenants whose fees may differ now.
+    pub(super) fn follow_change(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        change: HoldingChange,
+        billed: &mut BTreeSet<TenantId>,
+    ) {
+        match change {
+            HoldingChange::None => return,
+            HoldingChange::Device(mac) => return self.redirect_handset(&mac),
+            HoldingChange::Plan(key) => {
+                let users = self.referring_to(TenantId::PROVIDER, &Reference { kind: Kind::Plan, key });
+                return billed.extend(users.filter_map(|by| self.tenants.by_name.get(&by.key)));
+            }
+            HoldingChange::Tenant(Some(former)) if self.reseller(tenant) != Some(former) => {
+                self.stop_meters(former, tenant);
+            }
+            HoldingChange::NumberPut(number) => self.number_assigned(tenant, &number),
+            HoldingChange::NumberRemoved(number) => self.number_released(step, tenant, &number),
+            HoldingChange::Tenant(_) | HoldingChange::Quantity => {}
+        }
+        billed.insert(tenant);
+    }
+
+    /// Releases the numbers, handsets and records of a tenant that is being removed.
+    pub(super) fn release_holdings(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let numbers: Vec<String> = self.all_of::<Number>(tenant).map(|one| one.number.clone()).collect();
+        numbers.iter().for_each(|number| self.number_released(step, tenant, number));
+        let macs: Vec<String> = self.all_of::<Device>(tenant).map(|one| one.mac.clone()).collect();
+        macs.iter().for_each(|mac| self.redirect_handset(mac));
+        self.remove_business(step, tenant);
+    }
+}

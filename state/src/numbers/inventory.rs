@@ -1,0 +1,163 @@
+//! The number inventory: the state of each number, and its ageing after a release.
+//!
+//! Only numbers with a history have a row. A number without one is in service if a tenant has it, and otherwise
+//! available if it lies in one of the provider's ranges.
+
+mod search;
+
+use serde::{Deserialize, Serialize};
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use super::range::AGING_DAYS;
+use crate::apply::ApplyStep;
+use crate::billing::money::Money;
+use crate::bounds::{DAY_MS, EXPIRED_PER_TICK_MAX};
+use crate::commerce::{CommerceEvent, Work};
+use crate::config::NumberSupplier;
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::State;
+
+pub use search::{InventoryEntry, InventoryQuery, InventoryTotals};
+
+/// The state of a number in the inventory.
+///
+/// - `available`: any tenant can order it.
+/// - `reserved`: an order for it is pending.
+/// - `in_service`: a tenant has it.
+/// - `porting_in`: a port order brings it from another provider.
+/// - `porting_out`: a port order takes it to another provider. It works until the cut-over.
+/// - `aging`: it was released, and only its former tenant can order it.
+/// - `ported_out`: it lies in one of the provider's ranges, but another provider has it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum NumberState {
+    #[default]
+    #[n(1)]
+    Available,
+    #[n(2)]
+    Reserved,
+    #[n(3)]
+    InService,
+    #[n(4)]
+    PortingIn,
+    #[n(5)]
+    PortingOut,
+    #[n(6)]
+    Aging,
+    #[n(7)]
+    PortedOut,
+}
+
+/// A number that was ordered, ported or released.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct HeldNumber {
+    #[n(1)]
+    pub state: NumberState,
+    /// The present or last tenant.
+    #[n(2)]
+    pub tenant: TenantId,
+    /// The ID of the order or port order that brought the number; 0 if an operator assigned it.
+    #[n(3)]
+    pub order: u64,
+    /// The supplier that the number was bought from or ported to; empty for a number of a range.
+    #[n(4)]
+    pub supplier: String,
+    /// The supplier's ID of the number.
+    #[n(5)]
+    pub supplier_ref: String,
+    #[n(6)]
+    pub monthly_cost: Money,
+    /// The currency of the cost.
+    #[n(7)]
+    pub currency: String,
+    /// When the state began.
+    #[n(8)]
+    pub since: ClusterTime,
+    /// The end of the ageing period. It stays set while the former tenant's order for the number is pending.
+    #[n(9)]
+    pub until: Option<ClusterTime>,
+}
+
+impl State {
+    /// Whether a number is being given back to its supplier. Nobody can have it meanwhile.
+    pub(crate) fn is_releasing(&self, number: &str) -> bool {
+        self.commerce.work.contains_key(&Work::Release(number.to_owned()))
+    }
+
+    pub(crate) fn held_state(&self, number: &str) -> Option<NumberState> {
+        self.commerce.numbers.get(number).map(|held| held.state)
+    }
+
+    /// Whether `tenant` can order a number from the provider's own stock: a free number of a range, or one that the
+    /// tenant has released.
+    pub fn is_in_stock_for(&self, tenant: TenantId, number: &str) -> bool {
+        match self.commerce.numbers.get(number) {
+            Some(held) => held.state == NumberState::Aging && held.tenant == tenant && !self.is_releasing(number),
+            None => self.range_of(number).is_some() && self.find_did(number).is_none(),
+        }
+    }
+
+    /// Whether the number is in the inventory, in any state.
+    pub fn is_in_inventory(&self, number: &str) -> bool {
+        self.commerce.numbers.contains_key(number) || self.find_did(number).is_some() || self.range_of(number).is_some()
+    }
+
+    /// Changes a number's state and tenant, and keeps its supplier.
+    pub(crate) fn hold_number(&mut self, number: &str, state: NumberState, tenant: TenantId) -> &mut HeldNumber {
+        let held = self.commerce.numbers.entry(number.to_owned()).or_default();
+        (held.state, held.tenant, held.since) = (state, tenant, self.time);
+        held
+    }
+
+    /// Updates the inventory after a tenant got a DID.
+    pub(crate) fn number_assigned(&mut self, tenant: TenantId, number: &str) {
+        let Some(held) = self.commerce.numbers.get(number) else { return };
+        if matches!(held.state, NumberState::Aging | NumberState::PortedOut) {
+            // A number that moves between tenants in one command still counts as ordered.
+            let order = if held.since == self.time { held.order } else { 0 };
+            let held = self.hold_number(number, NumberState::InService, tenant);
+            (held.order, held.until) = (order, None);
+        }
+    }
+
+    /// Starts the ageing period after a tenant lost a DID of the inventory.
+    pub(crate) fn number_released(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: &str) {
+        let (held, range) = (self.commerce.numbers.get(number), self.range_of(number));
+        if !held.map_or(range.is_some(), |held| held.state == NumberState::InService) {
+            return;
+        }
+        let supplier = held.and_then(|held| self.find::<NumberSupplier>(TenantId::PROVIDER, &held.supplier));
+        let days = range.map(|range| range.aging_days).or(supplier.map(|supplier| supplier.aging_days));
+        self.age_number(number, tenant, step.now.plus_ms(u64::from(days.unwrap_or(AGING_DAYS)) * DAY_MS));
+        step.commerce_event(tenant, CommerceEvent::NumberReleased { number: number.to_owned() });
+    }
+
+    pub(crate) fn age_number(&mut self, number: &str, tenant: TenantId, until: ClusterTime) {
+        self.hold_number(number, NumberState::Aging, tenant).until = Some(until);
+        self.commerce.aging.insert((until, number.to_owned()), ());
+    }
+
+    /// Ends the ageing periods that are over.
+    pub(crate) fn expire_aging_numbers(&mut self) {
+        for _ in 0..EXPIRED_PER_TICK_MAX {
+            let first = self.commerce.aging.get_min().map(|(row, ())| row.clone());
+            let Some((until, number)) = first.filter(|(until, _)| *until <= self.time) else { return };
+            self.commerce.aging.remove(&(until, number.clone()));
+            let held = self.commerce.numbers.get(&number);
+            if held.is_some_and(|held| held.state == NumberState::Aging && held.until == Some(until)) {
+                self.give_up_number(&number);
+            }
+        }
+    }
+
+    /// Makes a number of a range available, or has a supplier's number released there.
+    pub(crate) fn give_up_number(&mut self, number: &str) {
+        let has_supplier = self.commerce.numbers.get(number).is_some_and(|held| !held.supplier.is_empty());
+        if has_supplier && self.range_of(number).is_none() {
+            self.queue_work(Work::Release(number.to_owned()));
+        } else {
+            self.commerce.numbers.remove(number);
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! Lists and counts the inventory. Ranges are never expanded in memory.
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+use super::{HeldNumber, NumberState};
+use crate::billing::money::Money;
+use crate::config::{Kind, NumberRange};
+use crate::ids::TenantId;
+use crate::numbers::range::digits;
+use crate::tables::State;
+
+/// A number of the inventory.
+#[derive(Debug, Clone)]
+pub struct InventoryEntry<'a> {
+    pub number: String,
+    pub state: NumberState,
+    /// The tenant that has, reserved or released the number.
+    pub tenant: Option<TenantId>,
+    pub range: Option<&'a NumberRange>,
+    pub held: Option<&'a HeldNumber>,
+}
+
+impl<'a> InventoryEntry<'a> {
+    /// The supplier's name, or empty.
+    pub fn supplier(&self) -> &'a str {
+        let held = self.held.map(|held| held.supplier.as_str()).filter(|name| !name.is_empty());
+        held.or(self.range.map(|range| range.supplier.as_str())).unwrap_or_default()
+    }
+
+    /// The provider's monthly cost, and its currency, which is empty if the cost is unknown.
+    pub fn cost(&self) -> (Money, &'a str) {
+        let held = self.held.filter(|held| !held.supplier.is_empty());
+        let own = self.range.map(|range| (range.monthly_cost, range.currency.as_str()));
+        held.map(|held| (held.monthly_cost, held.currency.as_str())).or(own).unwrap_or_default()
+    }
+}
+
+/// A selection of inventory numbers.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct InventoryQuery<'a> {
+    /// The start of the numbers, with `+`.
+    pub prefix: &'a str,
+    /// Digits anywhere in the number.
+    pub contains: &'a str,
+    pub state: Option<NumberState>,
+    /// The last number of the previous page.
+    pub after: &'a str,
+}
+
+/// The number of numbers in each state and their monthly cost, by supplier and currency.
+pub type InventoryTotals = BTreeMap<(String, String), BTreeMap<NumberState, (u64, Money)>>;
+
+impl InventoryQuery<'_> {
+    fn matches(&self, number: &str) -> bool {
+        number > self.after && number.starts_with(self.prefix) && number.contains(self.contains)
+    }
+
+    /// The first number of a range from `from` on that matches. It jumps over numbers that cannot match.
+    fn next_in(&self, range: &NumberRange, from: u64) -> Option<u64> {
+        let length = u32::try_from(range.first.len() - 1).ok()?;
+        let with_prefix = next_with_digits(from, length, self.prefix.trim_start_matches('+'), 0)?;
+        let places = 0..=length.checked_sub(u32::try_from(self.contains.len()).ok()?)?;
+        let next = places.filter_map(|at| next_with_digits(with_prefix, length, self.contains, at)).min()?;
+        let is_in_prefix = next_with_digits(next, length, self.prefix.trim_start_matches('+'), 0) == Some(next);
+        (is_in_prefix && next <= digits(&range.last)).then_some(next)
+    }
+}
+
+/// The lowest number of `length` digits from `from` on that has the digits `part` at the position `at`.
+fn next_with_digits(from: u64, length: u32, part: &str, at: u32) -> Option<u64> {
+    if part.is_empty() {
+        return Some(from);
+    }
+    let width = u32::try_from(part.len()).ok()?;
+    let low = 10_u64.pow(length.checked_sub(at.checked_add(width)?)?);
+    let (block, wanted) = (low * 10_u64.pow(width), part.parse::<u64>().ok()?);
+    let start = from / block * block + wanted * low;
+    let next = if from < start + low { start.max(from) } else { start + block };
+    (next < 10_u64.pow(length)).then_some(next)
+}
+
+impl State {
+    /// A number's entry, or `None` if it is not in the inventory.
+    pub fn inventory_entry(&self, number: &str) -> Option<InventoryEntry<'_>> {
+        let (held, range) = (self.commerce.numbers.get(number), self.range_of(number));
+        let owner = self.index.claims.get(&(Kind::Number, number.to_owned())).map(|(tenant, _)| *tenant);
+        let state = held.map(|held| held.state).or(owner.map(|_| NumberState::InService));
+        let state = state.or(range.map(|_| NumberState::Available))?;
+        let tenant = owner.or(held.map(|held| held.tenant));
+        Some(InventoryEntry { number: number.to_owned(), state, tenant, range, held })
+    }
+
+    /// The matching numbers in ascending order of their text.
+    pub fn inventory<'a>(&'a self, query: InventoryQuery<'a>) -> impl Iterator<Item = InventoryEntry<'a>> {
+        let is_wanted = move |state| query.state.is_none_or(|wanted| wanted == state);
+        let taken = self.taken_numbers(query.prefix.max(query.after));
+        let taken = taken.take_while(move |(number, _)| {
+            query.state != Some(NumberState::Available) && number.starts_with(query.prefix)
+        });
+        let taken = taken.filter(move |(number, state)| is_wanted(*state) && query.matches(number));
+        let ranges = self.number_ranges().filter(move |_| is_wanted(NumberState::Available));
+        let free = self.free_numbers(ranges.collect(), query);
+        let numbers = merged(taken.map(|(number, _)| number.to_owned()), free, |one, other| one.cmp(other));
+        numbers.filter_map(|number| self.inventory_entry(&number))
+    }
+
+    /// Ranges of one length do not overlap, so each length is one ascending sequence.
+    fn free_numbers<'a>(
+        &'a self,
+        ranges: Vec<&'a NumberRange>,
+        query: InventoryQuery<'a>,
+    ) -> Box<dyn Iterator<Item = String> + 'a> {
+        let mut by_length: BTreeMap<usize, Vec<&NumberRange>> = BTreeMap::new();
+        for range in ranges.into_iter().filter(|range| range.last.as_str() >= query.prefix.max(query.after)) {
+            by_length.entry(range.first.len()).or_default().push(range);
+        }
+        by_length.into_values().fold(Box::new(std::iter::empty()), |all, ranges| {
+            let more = ranges.into_iter().flat_map(move |range| self.free_in(range, query));
+            Box::new(merged(all, more, |one, other| one.cmp(other)))
+        })
+    }
+
+    fn free_in<'a>(&'a self, range: &'a NumberRange, query: InventoryQuery<'a>) -> impl Iterator<Item = String> {
+        let after: String = query.after.chars().chain(std::iter::repeat('0')).take(range.first.len()).collect();
+        let first = query.next_in(range, digits(&range.first).max(digits(&after)));
+        let candidates = std::iter::successors(first, move |last| query.next_in(range, last + 1));
+        let mut taken = None;
+        let free = candidates.filter(move |candidate| {
+            let taken = taken.get_or_insert_with(|| {
+                let taken = self.taken_numbers(&format!("+{candidate}"));
+                let taken = taken.take_while(|(number, _)| *number <= range.last.as_str());
+                taken.filter(|(number, _)| number.len() == range.first.len()).map(|(n, _)| digits(n)).peekable()
+            });
+            while taken.next_if(|number| number < candidate).is_some() {}
+            taken.peek() != Some(candidate)
+        });
+        free.map(|digits| format!("+{digits}")).filter(move |number| number.as_str() > query.after)
+    }
+
+    /// The numbers from `from` on that are not available, in ascending order.
+    fn taken_numbers<'a>(&'a self, from: &str) -> impl Iterator<Item = (&'a str, NumberState)> + use<'a> {
+        let held = self.commerce.numbers.range((Bound::Included(from.to_owned()), Bound::Unbounded));
+        let dids = self.index.claims.range((Kind::Number, from.to_owned())..);
+        let dids = dids.map(|(claim, _)| claim).take_while(|(kind, _)| *kind == Kind::Number);
+        let dids = dids.map(|(_, number)| (number.as_str(), NumberState::InService));
+        merged(held.map(|(number, held)| (number.as_str(), held.state)), dids, |one, other| one.0.cmp(other.0))
+    }
+
+    /// Counts the whole inventory.
+    pub fn inventory_totals(&self) -> InventoryTotals {
+        let mut totals = InventoryTotals::new();
+        let mut add = |supplier: &str, (each, currency): (Money, &str), state, count: u64| {
+            let sum = totals.entry((supplier.into(), currency.into())).or_default().entry(state).or_default();
+            let cost = Money(each.0.saturating_mul(i64::try_from(count).unwrap_or(i64::MAX)));
+            *sum = (sum.0.saturating_add(count), sum.1.plus(cost));
+        };
+        let mut taken: BTreeMap<&str, u64> = BTreeMap::new();
+        for entry in self.taken_numbers("").filter_map(|(number, _)| self.inventory_entry(number)) {
+            add(entry.supplier(), entry.cost(), entry.state, 1);
+            entry.range.into_iter().for_each(|range| *taken.entry(&range.name).or_default() += 1);
+        }
+        for range in self.number_ranges() {
+            let free = range.size().saturating_sub(taken.get(range.name.as_str()).copied().unwrap_or(0));
+            add(&range.supplier, (range.monthly_cost, &range.currency), NumberState::Available, free);
+        }
+        totals
+    }
+}
+
+/// Merges two ascending sequences. Of two equal items, the first sequence's is kept.
+fn merged<T>(
+    one: impl Iterator<Item = T>,
+    other: impl Iterator<Item = T>,
+    compare: impl Fn(&T, &T) -> std::cmp::Ordering,
+) -> impl Iterator<Item = T> {
+    let (mut one, mut other) = (one.peekable(), other.peekable());
+    std::iter::from_fn(move || match one.peek().zip(other.peek()).map(|(one, other)| compare(one, other)) {
+        Some(std::cmp::Ordering::Greater) => other.next(),
+        Some(std::cmp::Ordering::Equal) => other.next().and(one.next()),
+        Some(std::cmp::Ordering::Less) | None => one.next().or_else(|| other.next()),
+    })
+}

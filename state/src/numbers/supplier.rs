@@ -1,0 +1,153 @@
+//! Number suppliers: the wholesale carriers at which Tandem orders, ports and releases numbers.
+
+use serde::{Deserialize, Serialize};
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use super::range::{AGING_DAYS, check_aging_days};
+use crate::billing::address::check_line;
+use crate::bounds::PARTNERS_MAX;
+use crate::config::credentials::{check_secret, check_url, keep_secret};
+use crate::config::{
+    Kind, Reference, Resource, ResourceEnv, Secret, ValidationError, check_email, check_name, check_prefixes,
+};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// The way in which Tandem talks to a number supplier.
+///
+/// - `telnyx`: the Telnyx API.
+/// - `twilio`: the Twilio API.
+/// - `email`: a supplier without an API, which gets port orders and releases by e-mail.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum SupplierKind {
+    #[n(1)]
+    Telnyx,
+    #[n(2)]
+    Twilio,
+    #[default]
+    #[n(3)]
+    Email,
+}
+
+/// A wholesale carrier that sells and ports numbers.
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct NumberSupplier {
+    /// Name. Identifies the supplier. Port orders go to the first supplier in name order whose `prefixes` match.
+    /// Example: `"telnyx"`.
+    #[n(1)]
+    pub name: String,
+    /// Kind. The supplier's API, or `email`.
+    #[n(2)]
+    pub kind: SupplierKind,
+    /// API URL. If omitted, Tandem uses the supplier's public API. Example: `"https://api.telnyx.com/v2"`.
+    #[n(3)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub url: String,
+    /// API key. The Telnyx API key or the Twilio auth token. If omitted, the stored key stays, provided that the URL is
+    /// unchanged.
+    #[n(4)]
+    #[serde(skip_serializing_if = "Secret::is_none")]
+    #[schema(write_only)]
+    pub api_key: Secret,
+    /// Account SID. For Twilio only. Example: `"AC0123456789abcdef0123456789abcdef"`.
+    #[n(5)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub account: String,
+    /// Trunk. The trunk on which the supplier delivers calls. Example: `"carrier-a"`.
+    #[n(6)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub trunk: String,
+    /// Connection. The Telnyx connection ID or Twilio trunk SID to which new numbers are routed. If omitted, Tandem
+    /// creates a connection that leads to its nodes. Example: `"1293384261075731499"`.
+    #[n(7)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub connection: String,
+    /// E-mail address. The address that gets port orders and releases. Required for the kind `email`.
+    /// Example: `"porting@carrier.example"`.
+    #[n(8)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub email: String,
+    /// Prefixes. The numbers that the supplier is used for. If omitted, it is used for all. Example: `["+44"]`.
+    #[n(9)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub prefixes: Vec<String>,
+    /// Ageing period. The days for which a released number is kept before it goes back to the supplier, up to 3,650.
+    /// Example: `30`.
+    #[n(10)]
+    pub aging_days: u32,
+}
+
+impl Default for NumberSupplier {
+    fn default() -> NumberSupplier {
+        let [name, url, account, trunk, connection, email] = Default::default();
+        let (kind, api_key, prefixes) = Default::default();
+        NumberSupplier { name, kind, url, api_key, account, trunk, connection, email, prefixes, aging_days: AGING_DAYS }
+    }
+}
+
+impl NumberSupplier {
+    pub fn has_api(&self) -> bool {
+        self.kind != SupplierKind::Email
+    }
+
+    /// Whether the supplier is used for some numbers that start with `prefix`, which can be a whole number.
+    pub fn serves(&self, prefix: &str) -> bool {
+        let overlaps = |own: &String| prefix.starts_with(own) || own.starts_with(prefix);
+        self.prefixes.is_empty() || self.prefixes.iter().any(overlaps)
+    }
+}
+
+impl Resource for NumberSupplier {
+    const NOUN: &'static str = "number supplier";
+    const KEY: &'static str = "name";
+    const SECRETS: &'static [&'static str] = &["api_key"];
+    const PROVIDER_OWNED: bool = true;
+    const MAX: usize = PARTNERS_MAX;
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn is_operator_managed(_: &str) -> bool {
+        true
+    }
+
+    fn check(&self) -> Result<(), ValidationError> {
+        check_name("name", &self.name)?;
+        check_url("url", &self.url)?;
+        if self.has_api() {
+            check_secret("api_key", &self.api_key)?;
+        }
+        if !self.has_api() || !self.email.is_empty() {
+            check_email("email", &self.email)?;
+        }
+        if self.kind == SupplierKind::Twilio || !self.account.is_empty() {
+            check_name("account", &self.account)?;
+        }
+        check_line("connection", &self.connection)?;
+        check_prefixes(&self.prefixes)?;
+        check_aging_days(self.aging_days)
+    }
+
+    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+        let same = former.filter(|former| (former.kind, &former.url) == (self.kind, &self.url));
+        keep_secret(&mut self.api_key, same.map(|former| &former.api_key));
+        Ok(())
+    }
+
+    fn redact(&mut self) {
+        self.api_key = Secret::default();
+    }
+
+    fn refers_to(&self) -> Vec<Reference> {
+        Reference::unless_empty(Kind::Trunk, &self.trunk).collect()
+    }
+
+    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
+        let (number, _) = state.commerce.numbers.iter().find(|(_, held)| held.supplier == self.name)?;
+        Some(format!("still supplies numbers, such as {number}"))
+    }
+}

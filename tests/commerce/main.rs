@@ -1,0 +1,12 @@
+//! Commerce: orders, porting, payments, dunning, invoices and sign-up, against suppliers and gateways that fail.
+//!
+//! `tests/run e2e NAME` runs one file in its own process.
+
+mod dunning;
+mod e_invoices;
+mod orders;
+mod payments;
+mod porting;
+mod signup;
+#[path = "../support/mod.rs"]
+mod support;
