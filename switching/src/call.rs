@@ -171,6 +171,8 @@ pub struct Call {
     early_media_leg: Option<LegId>,
     early_audio: media::early::EarlyAudio,
     exchange: Option<signalling::reinvite::Exchange>,
+    /// A re-INVITE or UPDATE that waits for an ACK before it is relayed.
+    deferred_offer: Option<(LegId, tandem_sip::transaction::ServerKey, tandem_sip::message::Message)>,
     infos: Vec<signalling::info::RelayedInfo>,
     outputs: VecDeque<Output>,
     /// Discarded legs, such as a previous owner's. The next checkpoint removes them from the replicated state.
@@ -276,7 +278,10 @@ impl Call {
             Input::CancelledLeg(_) => {}
             Input::CallerGone => self.on_caller_gone(now),
             Input::Request { leg, key, message, flow } => self.on_request(now, leg, key, message, flow),
-            Input::Ack { leg, message } => self.on_ack(now, leg, &message),
+            Input::Ack { leg, message } => {
+                self.on_ack(now, leg, &message);
+                self.resume_deferred_offer(now);
+            }
             Input::Response { leg, message } => self.on_response(now, leg, message),
             Input::RequestTimeout { leg, method, cseq } => self.on_request_timeout(now, leg, &method, cseq),
             Input::Proposed { kind, outcome } => self.on_proposal_outcome(now, kind, outcome),

@@ -121,7 +121,8 @@ impl Call {
 
     /// Removes and returns the relayed requests that have no final response yet.
     pub(super) fn take_pending_requests(&mut self) -> Vec<(LegId, ServerKey, Message)> {
-        self.take_pending_exchange().into_iter().chain(self.take_pending_infos()).collect()
+        let offers = self.take_pending_exchange().into_iter().chain(self.deferred_offer.take());
+        offers.chain(self.take_pending_infos()).collect()
     }
 
     /// Releases a leg with a final response, CANCEL or BYE, depending on its stage.

@@ -236,6 +236,7 @@ impl Call {
                 .map(|position| Box::new(FlowState::new(position, caller_identity, setup.domain))),
             early_media_leg: None,
             exchange: None,
+            deferred_offer: None,
             infos: Vec::new(),
             outputs: Default::default(),
             discarded_legs: Vec::new(),

@@ -54,6 +54,7 @@ impl Call {
             || self.creation != crate::call::Creation::Created
             || !settled
             || self.exchange.is_some()
+            || self.deferred_offer.is_some()
             || !self.infos.is_empty()
             || self.is_moving()
             || self.deferred_input.is_some()

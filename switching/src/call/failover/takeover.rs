@@ -144,6 +144,7 @@ impl Call {
             flow_state,
             early_media_leg: None,
             exchange: None,
+            deferred_offer: None,
             infos: Vec::new(),
             outputs: VecDeque::new(),
             discarded_legs: Vec::new(),

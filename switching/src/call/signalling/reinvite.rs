@@ -134,6 +134,10 @@ impl Call {
         if self.leg_mut(id).is_some_and(|leg| leg.is_link_retarget(&message)) {
             return self.on_link_retarget(now, id, key, &message);
         }
+        if self.deferred_offer.is_none() && self.lacks_only_an_ack() {
+            self.deferred_offer = Some((id, key, message));
+            return;
+        }
         let (Some(peer), None) = (self.peer_of(id), self.glare_response(id)) else {
             let (status, retry) = self.glare_response(id).unwrap_or((491, None));
             return self.respond_without_body(id, key, &message, status, retry);
@@ -159,6 +163,28 @@ impl Call {
         let (from, to, request) = (id, peer, message);
         self.exchange =
             Some(Exchange { from, to, key, request, method, cseq, previous_sdp, previous_remotes, stage });
+    }
+
+    /// Whether only the ACK for our 2xx keeps an offer from being relayed. Carriers and PBXs send a re-INVITE right
+    /// after their own ACK, while the other party's is still on its way, and not all of them retry after a 491.
+    fn lacks_only_an_ack(&self) -> bool {
+        let Some(winner) = self.winner() else { return false };
+        let legs = [&self.caller, winner];
+        let is_awaited = match &self.exchange {
+            Some(exchange) => exchange.stage == ExchangeStage::Answered,
+            None => legs.iter().any(|leg| leg.awaits_ack()),
+        };
+        is_awaited
+            && legs.iter().all(|leg| leg.stage == Stage::Confirmed && leg.refresh == TargetRefresh::Done)
+    }
+
+    /// Handles the offer that waited for an ACK.
+    pub(in crate::call) fn resume_deferred_offer(&mut self, now: Now) {
+        let Some((id, key, message)) = self.deferred_offer.take() else { return };
+        match self.leg_mut(id).is_some_and(|leg| !leg.is_over()) {
+            true => self.on_offer(now, id, key, message),
+            false => self.respond_without_body(id, key, &message, 481, None),
+        }
     }
 
     /// Handles an UPDATE without SDP, which only refreshes the remote target (RFC 3311 section 5.2).
