@@ -30,7 +30,9 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
 use crate::tables::State;
 
-pub use crate::numbers::inventory::{HeldNumber, InventoryEntry, InventoryQuery, InventoryTotals, NumberState};
+pub use crate::numbers::inventory::{
+    HeldNumber, InventoryEntry, InventoryQuery, InventoryTotals, NumberState,
+};
 pub use action::{Action, TenantAction};
 pub use catalog::Price;
 pub use customer::{Customer, Hold, Probation, Standing};
@@ -76,7 +78,11 @@ fn rows_of<T>(table: &Records<T>, tenant: TenantId) -> impl DoubleEndedIterator<
 }
 
 /// Removes and returns the tenant's oldest finished record, if it has as many as are kept.
-fn make_room<T>(table: &mut Records<T>, tenant: TenantId, is_finished: impl Fn(&T) -> bool) -> Option<Arc<T>> {
+fn make_room<T>(
+    table: &mut Records<T>,
+    tenant: TenantId,
+    is_finished: impl Fn(&T) -> bool,
+) -> Option<Arc<T>> {
     let rows = || table.range((tenant, 0)..=(tenant, u64::MAX));
     rows().nth(RECORDS_KEPT - 1)?;
     let oldest = *rows().find(|(_, one)| is_finished(one))?.0;
@@ -119,7 +125,9 @@ impl State {
 
     pub(crate) fn account_of(&self, tenant: TenantId) -> Result<&Account, Refusal> {
         let account = self.known_tenant(tenant)?.account.as_ref().and(self.billing.accounts.get(&tenant));
-        account.ok_or_else(|| Refusal::PaymentRequired("the tenant has no account; ask your provider for one".into()))
+        account.ok_or_else(|| {
+            Refusal::PaymentRequired("the tenant has no account; ask your provider for one".into())
+        })
     }
 
     /// The unfinished business that prevents the removal of a tenant or of its account.

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::bounds::*;
+use crate::commerce::NumberState;
 use crate::config::*;
 use crate::ids::*;
 use crate::nodes::ServiceAddress;
@@ -57,7 +58,34 @@ impl State {
         self.tables_are_bounded()?;
         self.leases_match_nodes_and_are_not_from_the_future()?;
         self.service_addresses_belong_to_nodes()?;
-        self.queue_positions_and_offers_are_unique()
+        self.queue_positions_and_offers_are_unique()?;
+        self.inventory_matches_the_dids()?;
+        self.held_credit_matches_the_orders()
+    }
+
+    /// 13: a number in service belongs to its tenant, and one that is reserved, ageing or ported out belongs to none.
+    fn inventory_matches_the_dids(&self) -> Checked {
+        self.commerce.numbers.iter().try_for_each(|(number, held)| {
+            let owner = self.find_did(number).map(|(tenant, _)| tenant);
+            let fits = match held.state {
+                NumberState::InService | NumberState::PortingOut => owner == Some(held.tenant),
+                NumberState::PortingIn => owner.is_none_or(|owner| owner == held.tenant),
+                NumberState::Reserved | NumberState::Aging | NumberState::PortedOut => owner.is_none(),
+                NumberState::Available => false,
+            };
+            ensure(13, fits, || format!("inventory number {number}"))
+        })
+    }
+
+    /// 14: the held credit is the sum of the set-up fees of the pending orders.
+    fn held_credit_matches_the_orders(&self) -> Checked {
+        let mut left = self.commerce.holds.clone();
+        let holding = self.commerce.orders.iter().filter(|(_, order)| order.holds_credit());
+        for (payer, fees) in holding.flat_map(|((tenant, _), order)| order.fees(*tenant)) {
+            let held = left.entry(payer).or_default();
+            *held = held.minus(fees);
+        }
+        ensure(14, left.values().all(|rest| rest.is_zero()), || "held credit".to_owned())
     }
 
     /// 1: the derived tables equal those rebuilt from the primary tables.

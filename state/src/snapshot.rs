@@ -216,8 +216,15 @@ impl<W: Write> RowWriter<W> {
 fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError> {
     let damaged = |why: String| SnapshotError::Corrupt(why);
     let mut from = Reader::strict(body, newest);
-    let SnapshotHead { apply_version, position, time, last_tenant, cluster_key, last_queue_position, last_commerce_id } =
-        SnapshotHead::take(&mut from)?;
+    let SnapshotHead {
+        apply_version,
+        position,
+        time,
+        last_tenant,
+        cluster_key,
+        last_queue_position,
+        last_commerce_id,
+    } = SnapshotHead::take(&mut from)?;
     if apply_version > newest.0 {
         return Err(SnapshotError::UnknownApplyVersion(apply_version));
     }

@@ -72,7 +72,10 @@ impl State {
 
     /// The tenants whose reseller is the tenant `name`.
     pub fn resold_by<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (TenantId, &'a Tenant)> {
-        let rows = self.index.customers.range((name.to_owned(), TenantId(0))..=(name.to_owned(), TenantId(u32::MAX)));
+        let rows = self
+            .index
+            .customers
+            .range((name.to_owned(), TenantId(0))..=(name.to_owned(), TenantId(u32::MAX)));
         rows.filter_map(|((_, id), ())| Some((*id, self.tenant(*id)?)))
     }
 

@@ -158,6 +158,14 @@ pub fn route(
     dialled: &str,
 ) -> Result<Route, NoRoute> {
     let unknown = |cause| NoRoute { to: Party { number: dialled.to_owned(), name: String::new() }, cause };
+    let direction = if state.extension(tenant, from).is_some() {
+        CallDirection::Internal
+    } else {
+        CallDirection::Inbound
+    };
+    if state.is_call_suspended(tenant, direction, dialled) {
+        return Err(unknown(Cause::AccountSuspended));
+    }
     let served = |to: Party, position: Option<FlowPosition>| {
         let position = position.ok_or_else(|| unknown(Cause::UnknownNumber))?;
         let position = position.within_plans(state, tenant).ok_or_else(|| unknown(Cause::Forbidden))?;

@@ -71,5 +71,6 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::OpenPeriods { .. } => "OpenPeriods",
         Command::Invoice { .. } => "Invoice",
         Command::AdvanceFeed { .. } => "FeedRead",
+        Command::Commerce(_) => "Commerce",
     }
 }

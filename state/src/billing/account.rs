@@ -185,7 +185,8 @@ impl ClosedMonth {
     /// The sum of all monthly fees.
     pub fn cost(&self) -> Money {
         let costs = self.subscriptions.iter().map(|subscription| self.cost_of(subscription).0);
-        Money(costs.fold(0, i64::saturating_add)).plus(self.fees.iter().map(|fee| self.cost_of_fee(fee)).sum())
+        Money(costs.fold(0, i64::saturating_add))
+            .plus(self.fees.iter().map(|fee| self.cost_of_fee(fee)).sum())
     }
 }
 

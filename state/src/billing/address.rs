@@ -48,7 +48,9 @@ impl PostalAddress {
         if country.len() != 2 || !country.bytes().all(|b| b.is_ascii_uppercase()) {
             return Err(ValidationError::new(field, "needs a country code of two capitals, such as GB"));
         }
-        [name, street, street_2, postcode, city, region].into_iter().try_for_each(|part| check_line(field, part))
+        [name, street, street_2, postcode, city, region]
+            .into_iter()
+            .try_for_each(|part| check_line(field, part))
     }
 
     /// The address as lines for a letter.

@@ -73,7 +73,8 @@ pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(),
 fn is_iban(text: &str) -> bool {
     let plain: Vec<char> = text.chars().filter(|c| *c != ' ').collect();
     let mut rotated = plain.iter().skip(4).chain(plain.iter().take(4)).map(|c| c.to_digit(36));
-    let rest = rotated.try_fold(0, |rest, digit| digit.map(|d| (rest * if d < 10 { 10 } else { 100 } + d) % 97));
+    let rest =
+        rotated.try_fold(0, |rest, digit| digit.map(|d| (rest * if d < 10 { 10 } else { 100 } + d) % 97));
     (15..=34).contains(&plain.len()) && text.len() <= 42 && rest == Some(1)
 }
 

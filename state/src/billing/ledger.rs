@@ -107,9 +107,20 @@ impl State {
     }
 
     /// Posts an entry that concerns no call, unless its amount is zero.
-    pub(crate) fn book(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, kind: EntryKind, amount: Money, reason: &str) {
+    pub(crate) fn book(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        kind: EntryKind,
+        amount: Money,
+        reason: &str,
+    ) {
         if !amount.is_zero() {
-            self.post_entry(step, tenant, NewEntry { kind, amount, cdr: String::new(), reason: reason.to_owned() });
+            self.post_entry(
+                step,
+                tenant,
+                NewEntry { kind, amount, cdr: String::new(), reason: reason.to_owned() },
+            );
         }
     }
 

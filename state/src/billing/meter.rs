@@ -190,7 +190,9 @@ impl State {
     /// The items that `user` has now, at the prices of `payer`.
     fn billable_items(&self, payer: TenantId, user: TenantId) -> Billable {
         let mut items = Billable::new();
-        let Some(terms) = self.tenant(user).and_then(|tenant| tenant.account.as_deref()) else { return items };
+        let Some(terms) = self.tenant(user).and_then(|tenant| tenant.account.as_deref()) else {
+            return items;
+        };
         let mut add = |kind, name: &str, number: &str, quantity: u32, monthly: Money| {
             if quantity > 0 && monthly > Money(0) {
                 items.insert(FeeItem { kind, name: name.into(), number: number.into() }, (quantity, monthly));
@@ -198,7 +200,8 @@ impl State {
         };
         let extensions = || u32::try_from(self.all_of::<Extension>(user).count()).unwrap_or(u32::MAX);
         for plan in terms.plans.iter().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name)) {
-            let each = if payer == user { self.plan_price(user, plan).1 } else { plan.reseller_per_extension };
+            let each =
+                if payer == user { self.plan_price(user, plan).1 } else { plan.reseller_per_extension };
             if each > Money(0) {
                 let beyond = extensions().saturating_sub(plan.included_extensions);
                 add(FeeKind::Extensions, &plan.name, "", beyond, each);
@@ -206,7 +209,8 @@ impl State {
             add(FeeKind::Plan, &plan.name, "", (payer != user).into(), plan.reseller_monthly);
         }
         let product = |name: &str| self.find::<Product>(TenantId::PROVIDER, name);
-        let monthly = |one: &Product| if payer == user { self.price(user, one) } else { one.wholesale() }.monthly;
+        let monthly =
+            |one: &Product| if payer == user { self.price(user, one) } else { one.wholesale() }.monthly;
         for addon in self.all_of::<Addon>(user).filter_map(|addon| product(&addon.product)) {
             let quantity = if addon.per_extension { extensions() } else { 1 };
             add(FeeKind::Addon, &addon.name, "", quantity, monthly(addon));

@@ -72,7 +72,9 @@ impl State {
         let is_used =
             account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
         let is_recent = |at: Option<ClusterTime>| at.is_some_and(|at| at >= account.month_start);
-        let has_ordered = self.orders(tenant).any(|one| one.state == OrderState::Completed && is_recent(one.finished) && !one.setup().is_zero());
+        let has_ordered = self.orders(tenant).any(|one| {
+            one.state == OrderState::Completed && is_recent(one.finished) && !one.setup().is_zero()
+        });
         let is_used = is_used || has_ordered || self.meters(tenant).next().is_some();
         let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
             `invoices` away";
@@ -90,7 +92,11 @@ impl State {
             .unwrap_or_default();
         let continuing = had.iter().filter(|one| one.until.is_none());
         let continuing: Vec<PlanSubscription> = continuing
-            .map(|one| PlanSubscription { since: until, monthly: self.plan_fee(tenant, &one.plan).1, ..one.clone() })
+            .map(|one| PlanSubscription {
+                since: until,
+                monthly: self.plan_fee(tenant, &one.plan).1,
+                ..one.clone()
+            })
             .collect();
         let fees = self.close_meters(tenant, until);
         let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
@@ -140,7 +146,11 @@ impl State {
         Ok(Reply::Done)
     }
 
-    pub(super) fn take_closed_month(&mut self, tenant: TenantId, until: ClusterTime) -> Result<ClosedMonth, Refusal> {
+    pub(super) fn take_closed_month(
+        &mut self,
+        tenant: TenantId,
+        until: ClusterTime,
+    ) -> Result<ClosedMonth, Refusal> {
         let none = || Refusal::NoSuch(format!("month of tenant {tenant} that waits for its invoice"));
         let account = self.billing.accounts.get_mut(&tenant).ok_or_else(none)?;
         let at = account.closed_months.iter().position(|month| month.until == until).ok_or_else(none)?;

@@ -8,9 +8,9 @@ use utoipa::ToSchema;
 use super::address::check_line;
 use super::rate_deck::{check_currency, check_currency_of_payers};
 use super::terms::is_default;
-use crate::commerce::catalog::product::check_prices;
 use crate::billing::money::Money;
 use crate::bounds::{PLANS_MAX, excerpt};
+use crate::commerce::catalog::product::check_prices;
 use crate::config::{Kind, Reference, ResaleItem, Resource, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
@@ -130,7 +130,11 @@ impl Resource for Plan {
         }
         check_line("title", &self.title)?;
         check_line("description", &self.description)?;
-        check_prices(&[("per_extension", self.per_extension), ("reseller_monthly", self.reseller_monthly), ("reseller_per_extension", self.reseller_per_extension)])?;
+        check_prices(&[
+            ("per_extension", self.per_extension),
+            ("reseller_monthly", self.reseller_monthly),
+            ("reseller_per_extension", self.reseller_per_extension),
+        ])?;
         if self.free_minutes > FREE_MINUTES_MAX {
             return Err(ValidationError::new("free_minutes", format!("are more than {FREE_MINUTES_MAX}")));
         }

@@ -88,7 +88,10 @@ impl State {
     pub fn credited(&self, invoice: &str) -> Money {
         let own = Reference { kind: Kind::Invoice, key: invoice.to_owned() };
         let notes = self.referring_to(TenantId::PROVIDER, &own).filter(|by| by.kind == Kind::Invoice);
-        notes.filter_map(|by| self.find::<Invoice>(TenantId::PROVIDER, &by.key)).map(|n| n.total.negated()).sum()
+        notes
+            .filter_map(|by| self.find::<Invoice>(TenantId::PROVIDER, &by.key))
+            .map(|n| n.total.negated())
+            .sum()
     }
 
     /// The amount that the tenant owes after a further debit, without the calls of the running month.
@@ -142,7 +145,13 @@ impl State {
         }
         let (tenant, corrects) = (known.tenant, invoice.to_owned());
         self.store_invoice(step, files, Invoice { total: amount.negated(), corrects, due: None, ..known })?;
-        self.book(step, tenant, EntryKind::CreditNote, amount, &format!("credit note {}: {reason}", files.number));
+        self.book(
+            step,
+            tenant,
+            EntryKind::CreditNote,
+            amount,
+            &format!("credit note {}: {reason}", files.number),
+        );
         self.use_credit(step, tenant, invoice, amount);
         Ok(())
     }
@@ -168,7 +177,13 @@ impl State {
     }
 
     /// Reduces the unpaid invoices by `amount`: the invoice `first`, and then the oldest.
-    pub(crate) fn settle_invoices(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, first: &str, amount: Money) {
+    pub(crate) fn settle_invoices(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        first: &str,
+        amount: Money,
+    ) {
         let mut unpaid: Vec<_> = self.receivables(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
         unpaid.sort_by_key(|(number, _)| number != first);
         let mut left = amount;
@@ -176,7 +191,9 @@ impl State {
             let paid = one.open.min(left.max(Money(0)));
             left = left.minus(paid);
             if paid < one.open {
-                self.billing.receivables.insert((tenant, number), Receivable { open: one.open.minus(paid), ..one });
+                self.billing
+                    .receivables
+                    .insert((tenant, number), Receivable { open: one.open.minus(paid), ..one });
             } else {
                 self.billing.receivables.remove(&(tenant, number.clone()));
                 step.commerce_event(tenant, CommerceEvent::InvoicePaid { number });

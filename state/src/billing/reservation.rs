@@ -153,11 +153,15 @@ impl State {
             let is_free = is_refused || !attempt.is_outbound(direction);
             match (terms, &attempt.charge) {
                 (None, _) => attempt.charge = None,
-                (Some(_), Some(charge)) if !charge.is_inbound() && self.standing(tenant) != Standing::Active => {
+                (Some(_), Some(charge))
+                    if !charge.is_inbound() && self.standing(tenant) != Standing::Active =>
+                {
                     return Err(Refusal::Suspended);
                 }
                 (Some(terms), Some(charge))
-                    if !charge.is_inbound() && (!terms.allow.contains(&charge.class) || self.probation_bars(tenant, charge.class, &attempt.to.number)) =>
+                    if !charge.is_inbound()
+                        && (!terms.allow.contains(&charge.class)
+                            || self.probation_bars(tenant, charge.class, &attempt.to.number)) =>
                 {
                     return Err(Refusal::ClassNotAllowed(attempt.to.number.clone()));
                 }

@@ -7,7 +7,9 @@ use utoipa::ToSchema;
 use super::address::check_line;
 use super::issuer::check_address;
 use crate::billing::money::Money;
-use crate::config::{Kind, Plan, PostalAddress, RateDeck, Reference, ValidationError, check_email, check_vat_id};
+use crate::config::{
+    Kind, Plan, PostalAddress, RateDeck, Reference, ValidationError, check_email, check_vat_id,
+};
 use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
@@ -292,7 +294,8 @@ impl AccountSettings {
         let deck = self.decks().map(move |deck| to(Kind::RateDeck, deck));
         let plans = self.plans.iter().map(move |plan| to(Kind::Plan, plan));
         let issuer = self.invoices.iter().map(move |invoices| to(Kind::Issuer, &invoices.issuer));
-        let dunning = self.invoices.iter().flat_map(|one| Reference::unless_empty(Kind::DunningPolicy, &one.dunning));
+        let dunning =
+            self.invoices.iter().flat_map(|one| Reference::unless_empty(Kind::DunningPolicy, &one.dunning));
         deck.chain(plans).chain(issuer).chain(dunning)
     }
 

@@ -143,19 +143,29 @@ impl TenantAction {
             TenantAction::PlaceOrder(_) => format!("place order {new_id}"),
             TenantAction::CancelOrder { order, .. } => format!("cancel order {order}"),
             TenantAction::CreatePort(_) => format!("create port order {new_id}"),
-            TenantAction::EditPort(id, _) | TenantAction::AddPortDocument(id, _) => format!("edit port order {id}"),
+            TenantAction::EditPort(id, _) | TenantAction::AddPortDocument(id, _) => {
+                format!("edit port order {id}")
+            }
             TenantAction::SubmitPort(id) => format!("submit port order {id}"),
             TenantAction::CancelPort(id) => format!("cancel port order {id}"),
             TenantAction::UpdatePort { port, revision: None, .. } => format!("update port order {port}"),
             TenantAction::StartPayment(request) => format!("start payment {new_id} of {}", request.amount),
             TenantAction::CancelPayment(id) => format!("cancel payment {id}"),
-            TenantAction::RefundPayment { payment, amount, .. } => format!("refund {amount} of payment {payment}"),
+            TenantAction::RefundPayment { payment, amount, .. } => {
+                format!("refund {amount} of payment {payment}")
+            }
             TenantAction::SetPaymentSettings { .. } => "change the payment settings".to_owned(),
             TenantAction::RemoveCard(_) => "remove a card".to_owned(),
             TenantAction::SetStanding { standing: Standing::Active, .. } => "resume the service".to_owned(),
-            TenantAction::SetStanding { standing: Standing::Restricted, .. } => "restrict the service".to_owned(),
-            TenantAction::SetStanding { standing: Standing::Suspended, .. } => "suspend the service".to_owned(),
-            TenantAction::SetStanding { standing: Standing::Terminated, .. } => "terminate the service".to_owned(),
+            TenantAction::SetStanding { standing: Standing::Restricted, .. } => {
+                "restrict the service".to_owned()
+            }
+            TenantAction::SetStanding { standing: Standing::Suspended, .. } => {
+                "suspend the service".to_owned()
+            }
+            TenantAction::SetStanding { standing: Standing::Terminated, .. } => {
+                "terminate the service".to_owned()
+            }
             TenantAction::LiftProbation => "lift the probation".to_owned(),
             TenantAction::PostponeDunning(_) => "postpone the dunning".to_owned(),
             TenantAction::ReportDelivery { .. }
@@ -184,7 +194,9 @@ impl State {
             }
             Action::SignUp(signup) => return self.sign_up(step, signup).map(Some),
             Action::BillMonths(bills) => bills.iter().try_for_each(|bill| self.bill_month(step, bill))?,
-            Action::Review(tenants) => tenants.iter().take(CHANGES_MAX).for_each(|tenant| self.review(step, *tenant)),
+            Action::Review(tenants) => {
+                tenants.iter().take(CHANGES_MAX).for_each(|tenant| self.review(step, *tenant))
+            }
             Action::NoteError(work, error) => self.note_work_error(work, error),
             Action::Finish(work, version) => self.finish_work(work, *version),
             Action::EndAging(number) => {
@@ -198,7 +210,12 @@ impl State {
         Ok(None)
     }
 
-    fn act_for(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, action: &TenantAction) -> Result<Option<u64>, Refusal> {
+    fn act_for(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        action: &TenantAction,
+    ) -> Result<Option<u64>, Refusal> {
         match action {
             TenantAction::PlaceOrder(lines) => return self.place_order(step, tenant, lines, false).map(Some),
             TenantAction::CancelOrder { order, undo } => self.cancel_order(step, tenant, *order, *undo)?,
@@ -214,7 +231,9 @@ impl State {
             TenantAction::UpdatePort { port, revision, updates } => {
                 self.update_port(step, (tenant, *port, *revision), updates)?;
             }
-            TenantAction::StartPayment(request) => return self.start_payment(step, tenant, request).map(Some),
+            TenantAction::StartPayment(request) => {
+                return self.start_payment(step, tenant, request).map(Some);
+            }
             TenantAction::ReportPayment(id, report) => self.report_payment(step, (tenant, *id), report)?,
             TenantAction::CancelPayment(id) => self.cancel_payment(step, tenant, *id)?,
             TenantAction::RefundPayment { payment, amount, reason } => {
@@ -227,7 +246,9 @@ impl State {
             TenantAction::SetStanding { standing, reason, by_operator } => {
                 self.set_standing(step, tenant, (*standing, reason, *by_operator))?;
             }
-            TenantAction::LiftProbation => self.update_customer(step, tenant, |customer| customer.probation = None),
+            TenantAction::LiftProbation => {
+                self.update_customer(step, tenant, |customer| customer.probation = None)
+            }
             TenantAction::PostponeDunning(until) => {
                 self.update_customer(step, tenant, |customer| customer.postponed_until = *until);
                 self.update_dunning(step, tenant);

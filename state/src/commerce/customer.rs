@@ -21,7 +21,9 @@ use crate::tables::State;
 /// - `restricted`: outbound calls and orders are refused.
 /// - `suspended`: all calls and orders are refused.
 /// - `terminated`: like `suspended`, and the tenant's numbers, plans and add-ons have ended.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Standing {
     #[default]
@@ -142,8 +144,8 @@ impl State {
     /// Whether a suspension refuses a new call to the number `to`.
     pub fn is_call_suspended(&self, tenant: TenantId, direction: CallDirection, to: &str) -> bool {
         let customer = self.customer(tenant);
-        let may_be_callback =
-            direction == CallDirection::Inbound && customer.callback_until.is_some_and(|until| self.time < until);
+        let may_be_callback = direction == CallDirection::Inbound
+            && customer.callback_until.is_some_and(|until| self.time < until);
         customer.standing() >= Standing::Suspended && !may_be_callback && !self.is_emergency(tenant, to)
     }
 
@@ -187,13 +189,17 @@ impl State {
     ) -> Result<(), Refusal> {
         check_len("reason", reason, ACTION_MAX)?;
         if !by_operator && self.customer(tenant).hold.as_ref().is_some_and(|hold| hold.by_operator) {
-            return Err(Refusal::Conflict("the provider has set this tenant's standing; ask the provider".into()));
+            return Err(Refusal::Conflict(
+                "the provider has set this tenant's standing; ask the provider".into(),
+            ));
         }
         if standing == Standing::Terminated {
             self.end_subscriptions(step, tenant)?;
         }
         let hold = Hold { standing, reason: reason.to_owned(), since: step.now, by_operator };
-        self.update_customer(step, tenant, |customer| customer.hold = (standing != Standing::Active).then_some(hold));
+        self.update_customer(step, tenant, |customer| {
+            customer.hold = (standing != Standing::Active).then_some(hold)
+        });
         Ok(())
     }
 
@@ -201,7 +207,10 @@ impl State {
     fn end_subscriptions(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) -> Result<(), Refusal> {
         let mut config = self.known_tenant(tenant)?.clone();
         if let Some(port) = self.port_orders(tenant).find(|port| port.is_in_progress()) {
-            return Err(Refusal::Conflict(format!("port order {} is in progress; finish or cancel it first", port.id)));
+            return Err(Refusal::Conflict(format!(
+                "port order {} is in progress; finish or cancel it first",
+                port.id
+            )));
         }
         let pending = self.orders(tenant).filter(|order| order.state == OrderState::Pending);
         for id in pending.map(|order| order.id).collect::<Vec<_>>() {
@@ -210,7 +219,9 @@ impl State {
         let name = config.name.as_str();
         let dids = self.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+'));
         let mut changes: Vec<_> = dids.map(|one| ConfigChange::remove::<Number>(name, &one.number)).collect();
-        changes.extend(self.all_of::<Addon>(tenant).map(|one| ConfigChange::remove::<Addon>(name, &one.product)));
+        changes.extend(
+            self.all_of::<Addon>(tenant).map(|one| ConfigChange::remove::<Addon>(name, &one.product)),
+        );
         config.account.iter_mut().for_each(|terms| terms.plans.clear());
         changes.push(ConfigChange::tenant(config));
         self.change_all(step, changes.iter())?;

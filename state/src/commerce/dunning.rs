@@ -24,7 +24,9 @@ const STEPS_MAX: usize = 10;
 /// - `suspend`: all calls are refused.
 ///
 /// Emergency calls always work.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum DunningAction {
     #[default]
@@ -83,7 +85,10 @@ impl Resource for DunningPolicy {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if self.steps.len() > STEPS_MAX || !self.steps.is_sorted_by_key(|step| step.after_days) {
-            return Err(ValidationError::new("steps", format!("must be at most {STEPS_MAX}, in order of their days")));
+            return Err(ValidationError::new(
+                "steps",
+                format!("must be at most {STEPS_MAX}, in order of their days"),
+            ));
         }
         check_prices(&[("tolerance", self.tolerance)])
     }
@@ -112,8 +117,12 @@ impl Dunning {
 impl State {
     /// The dunning policy that applies to a tenant.
     pub fn dunning_policy(&self, tenant: TenantId) -> Option<&DunningPolicy> {
-        let named = self.tenant(tenant)?.account.as_ref()?.invoices.as_ref().map(|settings| &settings.dunning);
-        self.find(TenantId::PROVIDER, named.filter(|name| !name.is_empty()).map_or(DEFAULT_POLICY, String::as_str))
+        let named =
+            self.tenant(tenant)?.account.as_ref()?.invoices.as_ref().map(|settings| &settings.dunning);
+        self.find(
+            TenantId::PROVIDER,
+            named.filter(|name| !name.is_empty()).map_or(DEFAULT_POLICY, String::as_str),
+        )
     }
 
     /// The steps that should have been taken by `now`.
@@ -125,9 +134,13 @@ impl State {
             return Dunning::default();
         };
         let is_tolerated = overdue().map(|one| one.open).sum::<Money>() <= policy.tolerance;
-        let is_taken = |step: &&DunningStep| !is_tolerated && now.since_ms(due) / DAY_MS >= step.after_days.into();
+        let is_taken =
+            |step: &&DunningStep| !is_tolerated && now.since_ms(due) / DAY_MS >= step.after_days.into();
         let taken = policy.steps.iter().filter(is_taken);
-        Dunning { steps: u32::try_from(taken.clone().count()).unwrap_or(0), action: taken.map(|one| one.action).max() }
+        Dunning {
+            steps: u32::try_from(taken.clone().count()).unwrap_or(0),
+            action: taken.map(|one| one.action).max(),
+        }
     }
 
     /// Takes the steps that are due, or undoes those that no longer are.

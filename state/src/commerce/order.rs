@@ -189,8 +189,12 @@ impl Order {
         self.awaits_payment_until.is_none() && self.items.iter().any(is_open)
     }
 
+    pub(crate) fn holds_credit(&self) -> bool {
+        self.state == OrderState::Pending && self.awaits_payment_until.is_none()
+    }
+
     /// The set-up fees of the tenant and of its reseller.
-    fn fees(&self, tenant: TenantId) -> impl Iterator<Item = (TenantId, Money)> + use<> {
+    pub(crate) fn fees(&self, tenant: TenantId) -> impl Iterator<Item = (TenantId, Money)> + use<> {
         let wholesale = self.items.iter().map(|item| item.reseller_setup).sum();
         std::iter::once((tenant, self.setup())).chain(self.reseller.map(|reseller| (reseller, wholesale)))
     }

@@ -231,7 +231,8 @@ pub struct GatewayReport {
 impl Payment {
     /// The sum that went back to the customer by refunds.
     pub fn refunded(&self) -> Money {
-        let known = |state| self.refunds.iter().filter(move |one| one.state == state && !one.reference.is_empty());
+        let known =
+            |state| self.refunds.iter().filter(move |one| one.state == state && !one.reference.is_empty());
         let sum = |state| known(state).map(|one| one.amount).sum::<Money>();
         sum(PaymentState::Succeeded).max(self.reported_refunds.minus(sum(PaymentState::Failed)))
     }
@@ -243,7 +244,8 @@ impl Payment {
 
     /// The amount that can still be refunded.
     pub fn refundable(&self) -> Money {
-        let pending = self.refunds.iter().filter(|one| one.state == PaymentState::Pending).map(|one| one.amount);
+        let pending =
+            self.refunds.iter().filter(|one| one.state == PaymentState::Pending).map(|one| one.amount);
         self.credit().minus(pending.sum()).max(Money(0))
     }
 
@@ -254,7 +256,8 @@ impl Payment {
     }
 
     pub(crate) fn awaits_gateway(&self) -> bool {
-        self.state == PaymentState::Pending || self.refunds.iter().any(|one| one.state == PaymentState::Pending)
+        self.state == PaymentState::Pending
+            || self.refunds.iter().any(|one| one.state == PaymentState::Pending)
     }
 }
 

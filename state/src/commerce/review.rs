@@ -34,7 +34,9 @@ impl State {
     }
 
     fn is_probation_over(&self, tenant: TenantId, now: ClusterTime) -> bool {
-        self.customer(tenant).probation.is_some_and(|probation| probation.until.is_some_and(|until| until <= now))
+        self.customer(tenant)
+            .probation
+            .is_some_and(|probation| probation.until.is_some_and(|until| until <= now))
     }
 
     /// The order of a sign-up, if its payment has not come in time.

@@ -9,12 +9,12 @@ use super::{NewPayment, OrderLine, Probation};
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, PARTNERS_MAX, invalid};
+use crate::config::Kind;
 use crate::config::credentials::check_url;
 use crate::config::{
     AccountSettings, Brand, ConfigChange, DialRules, Limits, Plan, Reference, Resource, ResourceEnv, Tenant,
     ValidationError, check_name,
 };
-use crate::config::Kind;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -251,7 +251,10 @@ impl State {
         let newest = self.commerce.customers.values().rev().filter(|one| one.signup_page == page.name);
         let today = newest.take_while(|one| one.signed_up.is_some_and(|at| step.now.since_ms(at) < DAY_MS));
         if today.count() >= page.daily_limit as usize {
-            return Err(Refusal::LimitReached { name: "sign-ups in a day".to_owned(), limit: page.daily_limit });
+            return Err(Refusal::LimitReached {
+                name: "sign-ups in a day".to_owned(),
+                limit: page.daily_limit,
+            });
         }
         if self.tenants.by_name.contains_key(&signup.tenant.name) {
             return Err(Refusal::Exists(format!("tenant {}", signup.tenant.name)));
@@ -262,7 +265,8 @@ impl State {
         let until = (terms.days > 0).then(|| now.plus_ms(u64::from(terms.days) * DAY_MS));
         self.update_customer(step, tenant, |customer| {
             (customer.signup_page, customer.signed_up) = (page.name, Some(now));
-            customer.probation = Some(Probation { until, daily_spend: terms.daily_spend, numbers: terms.numbers });
+            customer.probation =
+                Some(Probation { until, daily_spend: terms.daily_spend, numbers: terms.numbers });
         });
         if !signup.lines.is_empty() {
             self.place_order(step, tenant, &signup.lines, signup.payment.is_some())?;

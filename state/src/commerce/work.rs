@@ -81,7 +81,8 @@ pub struct WorkStatus {
 impl State {
     pub(crate) fn queue_work(&mut self, work: Work) {
         let (version, since) = (self.next_commerce_id(), self.time);
-        let known = self.commerce.work.entry(work).or_insert_with(|| WorkStatus { since, ..WorkStatus::default() });
+        let known =
+            self.commerce.work.entry(work).or_insert_with(|| WorkStatus { since, ..WorkStatus::default() });
         known.version = version;
     }
 
@@ -103,7 +104,9 @@ impl State {
 
     /// Removes a task, unless it was queued again or its record still waits for the other system.
     pub(crate) fn finish_work(&mut self, work: &Work, version: u64) {
-        if self.commerce.work.get(work).is_none_or(|status| status.version != version) || self.is_outstanding(work) {
+        if self.commerce.work.get(work).is_none_or(|status| status.version != version)
+            || self.is_outstanding(work)
+        {
             return;
         }
         self.commerce.work.remove(work);
@@ -122,7 +125,9 @@ impl State {
         match *work {
             Work::Order(tenant, id) => self.order(tenant, id).is_some_and(|order| order.awaits_supplier()),
             Work::Port(tenant, id) => self.port_order(tenant, id).is_some_and(|port| port.is_in_progress()),
-            Work::Payment(tenant, id) => self.payment(tenant, id).is_some_and(|payment| payment.awaits_gateway()),
+            Work::Payment(tenant, id) => {
+                self.payment(tenant, id).is_some_and(|payment| payment.awaits_gateway())
+            }
             Work::Release(_) | Work::DetachCard(..) | Work::Redirect(_) | Work::Mail(..) => false,
         }
     }

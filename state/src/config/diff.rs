@@ -229,7 +229,13 @@ impl Planner<'_> {
     }
 
     /// Plans to remove a resource that the file omits, if pruning is on and no customer ordered it.
-    fn remove<T: ResourceTable>(&mut self, (id, tenant): (TenantId, &str), one: &T, busy: bool, contents: &str) {
+    fn remove<T: ResourceTable>(
+        &mut self,
+        (id, tenant): (TenantId, &str),
+        one: &T,
+        busy: bool,
+        contents: &str,
+    ) {
         if !self.prune || one.is_ordered(self.state, id) {
             return;
         }

@@ -27,15 +27,19 @@ impl State {
             ConfigChange::Put { tenant, resource } => {
                 let id = self.tenants.by_name.get(tenant).copied().unwrap_or_default();
                 match resource {
-                    AnyResource::Tenant(one) => {
-                        HoldingChange::Tenant(self.tenants.by_name.get(&one.name).and_then(|id| self.reseller(*id)))
-                    }
+                    AnyResource::Tenant(one) => HoldingChange::Tenant(
+                        self.tenants.by_name.get(&one.name).and_then(|id| self.reseller(*id)),
+                    ),
                     AnyResource::Plan(plan) => HoldingChange::Plan(plan.name.clone()),
                     AnyResource::Number(one) => HoldingChange::NumberPut(one.number.clone()),
                     AnyResource::Addon(_) => HoldingChange::Quantity,
-                    AnyResource::Extension(one) if self.extension(id, &one.number).is_none() => HoldingChange::Quantity,
+                    AnyResource::Extension(one) if self.extension(id, &one.number).is_none() => {
+                        HoldingChange::Quantity
+                    }
                     AnyResource::Device(one)
-                        if self.find::<Device>(id, &one.mac).is_none_or(|known| known.secret != one.secret) =>
+                        if self
+                            .find::<Device>(id, &one.mac)
+                            .is_none_or(|known| known.secret != one.secret) =>
                     {
                         HoldingChange::Device(one.mac.clone())
                     }

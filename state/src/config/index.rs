@@ -41,7 +41,9 @@ impl State {
             .chain(self.config.rate_tables.values().map(|table| table.file))
             .chain(self.config.invoices.values().map(|invoice| invoice.document))
             .chain(self.config.invoices.values().filter_map(|invoice| invoice.pdf))
-            .chain(self.commerce.ports.values().flat_map(|port| &port.documents).map(|document| document.file))
+            .chain(
+                self.commerce.ports.values().flat_map(|port| &port.documents).map(|document| document.file),
+            )
     }
 
     /// The tenant's resources that refer to `to`.

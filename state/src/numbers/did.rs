@@ -5,7 +5,9 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::inventory::NumberState;
-use crate::config::{Kind, PostalAddress, ProductKind, Reference, Resource, ResourceEnv, ValidationError, check_e164};
+use crate::config::{
+    Kind, PostalAddress, ProductKind, Reference, Resource, ResourceEnv, ValidationError, check_e164,
+};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -112,7 +114,12 @@ impl Resource for Number {
         self.product.as_deref().zip(stored).is_some_and(|(given, stored)| given != stored)
     }
 
-    fn complete(&mut self, former: Option<&Number>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn complete(
+        &mut self,
+        former: Option<&Number>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         let product = self.product.take().or_else(|| former?.product.clone());
         let address = self.emergency_address.take().or_else(|| former?.emergency_address.clone());
         self.product = product.filter(|name| !name.is_empty());
@@ -122,16 +129,21 @@ impl Resource for Number {
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
         let is_claimed = state.commerce.numbers.get(&self.number).is_some_and(|held| {
-            held.state == NumberState::Reserved || (held.state == NumberState::PortingIn && held.tenant != tenant)
+            held.state == NumberState::Reserved
+                || (held.state == NumberState::PortingIn && held.tenant != tenant)
         });
         if is_claimed || state.is_releasing(&self.number) {
-            return Err(ValidationError::new("number", "is being ordered, ported in or given back to its supplier"));
+            return Err(ValidationError::new(
+                "number",
+                "is being ordered, ported in or given back to its supplier",
+            ));
         }
         self.product.as_ref().map_or(Ok(()), |name| state.check_product(tenant, name, ProductKind::Number))
     }
 
     fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
-        let is_porting = matches!(state.held_state(&self.number), Some(NumberState::PortingIn | NumberState::PortingOut));
+        let is_porting =
+            matches!(state.held_state(&self.number), Some(NumberState::PortingIn | NumberState::PortingOut));
         is_porting.then(|| "is being ported; finish or cancel its port order first".to_owned())
     }
 

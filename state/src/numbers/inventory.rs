@@ -29,7 +29,9 @@ pub use search::{InventoryEntry, InventoryQuery, InventoryTotals};
 /// - `porting_out`: a port order takes it to another provider. It works until the cut-over.
 /// - `aging`: it was released, and only its former tenant can order it.
 /// - `ported_out`: it lies in one of the provider's ranges, but another provider has it.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum NumberState {
     #[default]
@@ -93,18 +95,27 @@ impl State {
     /// tenant has released.
     pub fn is_in_stock_for(&self, tenant: TenantId, number: &str) -> bool {
         match self.commerce.numbers.get(number) {
-            Some(held) => held.state == NumberState::Aging && held.tenant == tenant && !self.is_releasing(number),
+            Some(held) => {
+                held.state == NumberState::Aging && held.tenant == tenant && !self.is_releasing(number)
+            }
             None => self.range_of(number).is_some() && self.find_did(number).is_none(),
         }
     }
 
     /// Whether the number is in the inventory, in any state.
     pub fn is_in_inventory(&self, number: &str) -> bool {
-        self.commerce.numbers.contains_key(number) || self.find_did(number).is_some() || self.range_of(number).is_some()
+        self.commerce.numbers.contains_key(number)
+            || self.find_did(number).is_some()
+            || self.range_of(number).is_some()
     }
 
     /// Changes a number's state and tenant, and keeps its supplier.
-    pub(crate) fn hold_number(&mut self, number: &str, state: NumberState, tenant: TenantId) -> &mut HeldNumber {
+    pub(crate) fn hold_number(
+        &mut self,
+        number: &str,
+        state: NumberState,
+        tenant: TenantId,
+    ) -> &mut HeldNumber {
         let held = self.commerce.numbers.entry(number.to_owned()).or_default();
         (held.state, held.tenant, held.since) = (state, tenant, self.time);
         held

@@ -54,7 +54,16 @@ pub struct NumberRange {
 impl Default for NumberRange {
     fn default() -> NumberRange {
         let [name, first, last, locality, supplier, currency] = Default::default();
-        NumberRange { name, first, last, locality, supplier, monthly_cost: Money(0), currency, aging_days: AGING_DAYS }
+        NumberRange {
+            name,
+            first,
+            last,
+            locality,
+            supplier,
+            monthly_cost: Money(0),
+            currency,
+            aging_days: AGING_DAYS,
+        }
     }
 }
 
@@ -102,7 +111,10 @@ impl Resource for NumberRange {
             return Err(ValidationError::new("first", "must start with a country code"));
         }
         if self.last.len() != self.first.len() || self.last < self.first {
-            return Err(ValidationError::new("last", "must have as many digits as `first`, and not be lower"));
+            return Err(ValidationError::new(
+                "last",
+                "must have as many digits as `first`, and not be lower",
+            ));
         }
         if self.monthly_cost < Money(0) {
             return Err(ValidationError::new("monthly_cost", "is below zero"));
@@ -149,7 +161,8 @@ impl State {
     /// The ranges of numbers of this length that start at or before `number`, nearest first.
     fn ranges_up_to<'a>(&'a self, number: &str) -> impl Iterator<Item = &'a NumberRange> + use<'a> {
         let length = number.len();
-        let claims = self.index.claims.range((Kind::NumberRange, String::new())..=(Kind::NumberRange, number.into()));
+        let claims =
+            self.index.claims.range((Kind::NumberRange, String::new())..=(Kind::NumberRange, number.into()));
         let claims = claims.rev().filter(move |((_, first), _)| first.len() == length);
         claims.filter_map(|(_, (owner, name))| self.find(*owner, name))
     }

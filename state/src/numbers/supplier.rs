@@ -84,7 +84,18 @@ impl Default for NumberSupplier {
     fn default() -> NumberSupplier {
         let [name, url, account, trunk, connection, email] = Default::default();
         let (kind, api_key, prefixes) = Default::default();
-        NumberSupplier { name, kind, url, api_key, account, trunk, connection, email, prefixes, aging_days: AGING_DAYS }
+        NumberSupplier {
+            name,
+            kind,
+            url,
+            api_key,
+            account,
+            trunk,
+            connection,
+            email,
+            prefixes,
+            aging_days: AGING_DAYS,
+        }
     }
 }
 
@@ -132,7 +143,12 @@ impl Resource for NumberSupplier {
         check_aging_days(self.aging_days)
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         let same = former.filter(|former| (former.kind, &former.url) == (self.kind, &self.url));
         keep_secret(&mut self.api_key, same.map(|former| &former.api_key));
         Ok(())

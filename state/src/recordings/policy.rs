@@ -50,7 +50,9 @@ impl State {
 
     /// The tenant's own quota, or else that of an add-on. Without one it cannot record calls.
     pub fn recording_quota(&self, tenant: TenantId) -> Option<RecordingQuota> {
-        self.tenant(tenant)?.recording.or_else(|| self.addon_products(tenant).find_map(|addon| addon.recording))
+        self.tenant(tenant)?
+            .recording
+            .or_else(|| self.addon_products(tenant).find_map(|addon| addon.recording))
     }
 
     fn is_always_recorded(&self, call: &Call) -> bool {
@@ -202,7 +204,11 @@ impl State {
         }
         let retentions =
             self.config.tenants.iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
-        let addons = self.config.addons.keys().filter_map(|(tenant, _)| Some((*tenant, self.recording_quota(*tenant)?.keep?)));
+        let addons = self
+            .config
+            .addons
+            .keys()
+            .filter_map(|(tenant, _)| Some((*tenant, self.recording_quota(*tenant)?.keep?)));
         let retentions = retentions.chain(addons);
         for (tenant, keep) in retentions.collect::<Vec<_>>() {
             for _ in 0..REMOVED_MAX {

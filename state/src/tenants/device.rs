@@ -171,29 +171,23 @@ impl Resource for Device {
 }
 
 pub(crate) fn check_mac(mac: &str) -> Result<(), ValidationError> {
-        if mac.len() != 12 || !mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
-            return Err(ValidationError::new(
-                "mac",
-                "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc",
-            ));
-        }
-Ok(())
+    if mac.len() != 12 || !mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
+        return Err(ValidationError::new("mac", "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc"));
+    }
+    Ok(())
 }
 
 pub(crate) fn check_vendor_and_model(vendor: &str, model: &str) -> Result<(), ValidationError> {
-        let is_name = |text: &str| {
-            let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
-            (1..=NAME_MAX).contains(&text.len()) && text.bytes().all(plain)
-        };
-        for (field, text) in [("vendor", vendor), ("model", model)] {
-            if !is_name(text) {
-                return Err(ValidationError::new(
-                    field,
-                    format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
-                ));
-            }
+    let is_name = |text: &str| {
+        let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
+        (1..=NAME_MAX).contains(&text.len()) && text.bytes().all(plain)
+    };
+    for (field, text) in [("vendor", vendor), ("model", model)] {
+        if !is_name(text) {
+            return Err(ValidationError::new(field, format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
         }
-Ok(())
+    }
+    Ok(())
 }
 
 pub(crate) fn mac<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {

@@ -233,11 +233,18 @@ impl Resource for Tenant {
         }
         if let Some((id, _)) = former {
             let numbers = state.all_of::<crate::config::Number>(id).filter_map(|one| one.product.as_deref());
-            let numbers = numbers.filter_map(|name| state.find::<crate::config::Product>(crate::ids::TenantId::PROVIDER, name));
-            let seller = state.tenant_by_name(&self.reseller).map_or(&self.currency, |(_, one)| &one.currency);
+            let numbers = numbers.filter_map(|name| {
+                state.find::<crate::config::Product>(crate::ids::TenantId::PROVIDER, name)
+            });
+            let seller =
+                state.tenant_by_name(&self.reseller).map_or(&self.currency, |(_, one)| &one.currency);
             let mut products = numbers.chain(state.addon_products(id));
-            if let Some(other) = products.find(|one| one.currency != self.currency || one.currency != *seller) {
-                let why = format!("of the tenant and its reseller must be {}, for the product {}", other.currency, other.name);
+            if let Some(other) = products.find(|one| one.currency != self.currency || one.currency != *seller)
+            {
+                let why = format!(
+                    "of the tenant and its reseller must be {}, for the product {}",
+                    other.currency, other.name
+                );
                 return Err(ValidationError::new("currency", why));
             }
         }

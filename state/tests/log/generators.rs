@@ -145,7 +145,7 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
     });
     let outside = (tenant_name(), 1u32..4, number()).prop_map(|(tenant, digit, to)| {
         let to = NumberTarget::Extension(to);
-        ConfigChange::put(tenant, Number { number: format!("+44{digit}"), to })
+        ConfigChange::put(tenant, Number { number: format!("+44{digit}"), to, ..Number::default() })
     });
     let queue = (tenant_name(), vec(number(), 0..3)).prop_map(|(tenant, agents)| {
         let agents =
@@ -481,6 +481,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::OpenPeriods { .. }
         | Command::Invoice { .. }
         | Command::AdvanceFeed { .. }
+        | Command::Commerce(_)
         | Command::Salvage { .. } => {}
     }
     command

@@ -474,7 +474,11 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
 /// The sample log of state machine version 1.
 pub(crate) fn entries() -> Vec<Batch> {
     let in_acme = || "acme".to_owned();
-    let did = Number { number: "+442075866660".into(), to: NumberTarget::Extension("101".into()), ..Number::default() };
+    let did = Number {
+        number: "+442075866660".into(),
+        to: NumberTarget::Extension("101".into()),
+        ..Number::default()
+    };
     let change = |change| Command::Configure { changes: vec![change] };
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let invite = Some(Invite::from(&b"INVITE sip:102@acme.example SIP/2.0"[..]));

@@ -3,6 +3,7 @@
 
 use tandem_sip::uri::Uri;
 use tandem_state::billing::money::Money;
+use tandem_state::commerce::Standing;
 use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
 use super::targets;
@@ -64,6 +65,15 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
             "this node has no lease (for example, no quorum) and accepts only emergency calls".to_owned(),
         ));
         return Explanation { steps, outcome: Outcome::Refused(Cause::NodeLost, 503) };
+    }
+    match ctx.view.standing(tenant) {
+        Standing::Active => {}
+        Standing::Restricted => {
+            steps.push(("account", "restricted: no outbound calls but emergency calls".to_owned()))
+        }
+        Standing::Suspended | Standing::Terminated => {
+            steps.push(("account", "suspended: only emergency calls".to_owned()))
+        }
     }
     match routing::external_number(ctx.view, tenant, dialled) {
         Some(_) if is_emergency => {
@@ -236,7 +246,9 @@ fn explain_rating(
     let price = rating::current_price(ctx, config, &terms.rate_deck, number).ok().flatten();
     let class = rating::class(config, price.as_ref(), number);
     let allowed = match terms.allow.contains(&class) {
-        true if ctx.view.probation_bars(tenant, class, number) => "not allowed during the account's probation",
+        true if ctx.view.probation_bars(tenant, class, number) => {
+            "not allowed during the account's probation"
+        }
         true => "allowed",
         false => "not allowed",
     };

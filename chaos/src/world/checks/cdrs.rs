@@ -75,6 +75,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::OpenPeriods { .. }
             | Command::Invoice { .. }
             | Command::AdvanceFeed { .. }
+            | Command::Commerce(_)
             | Command::UseClusterKey { .. } => {}
         }
     }

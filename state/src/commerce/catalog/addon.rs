@@ -55,7 +55,12 @@ impl Resource for Addon {
 
 impl State {
     /// Validates that a product exists, and has this kind and the tenant's currency.
-    pub(crate) fn check_product(&self, tenant: TenantId, name: &str, kind: ProductKind) -> Result<(), ValidationError> {
+    pub(crate) fn check_product(
+        &self,
+        tenant: TenantId,
+        name: &str,
+        kind: ProductKind,
+    ) -> Result<(), ValidationError> {
         let error = |why: String| Err(ValidationError::new("product", why));
         match self.find::<Product>(TenantId::PROVIDER, name) {
             None => error(format!("{} is not in the catalogue", excerpt(name))),

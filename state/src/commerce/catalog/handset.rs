@@ -61,7 +61,9 @@ impl Resource for Handset {
             name: "redirected_at",
             description: "Redirected. When the vendor's redirect service accepted the phone, or null. \
                 Example: `\"2026-11-22T13:16:22.000Z\"`.",
-            value: |state, _, mac| stored(state, mac).and_then(|one| one.redirected).map(ClusterTime::rfc3339).into(),
+            value: |state, _, mac| {
+                stored(state, mac).and_then(|one| one.redirected).map(ClusterTime::rfc3339).into()
+            },
         },
     ];
     const LISTS_LIVE_FIELDS: bool = true;
@@ -127,7 +129,8 @@ impl State {
     /// The redirect service for a handset's vendor.
     pub fn redirect_service_of(&self, handset: &Handset) -> Option<&RedirectService> {
         let product = self.find::<Product>(TenantId::PROVIDER, &handset.product)?;
-        self.all_of::<RedirectService>(TenantId::PROVIDER).find(|service| service.kind.vendor() == product.vendor)
+        self.all_of::<RedirectService>(TenantId::PROVIDER)
+            .find(|service| service.kind.vendor() == product.vendor)
     }
 
     /// Has the redirect service updated after an ordered handset's device was added, removed or given a new secret.

@@ -148,7 +148,10 @@ impl Product {
             return Ok(());
         }
         if !self.monthly.is_zero() || !self.wholesale().monthly.is_zero() {
-            return Err(ValidationError::new("monthly", "does not apply to hardware; sell a rental as an add-on"));
+            return Err(ValidationError::new(
+                "monthly",
+                "does not apply to hardware; sell a rental as an add-on",
+            ));
         }
         crate::tenants::device::check_vendor_and_model(&self.vendor, &self.model)
     }
@@ -214,7 +217,8 @@ impl Resource for Product {
         let Some(former) = state.find::<Product>(TenantId::PROVIDER, &self.name) else { return Ok(()) };
         let changed = [("currency", former.currency != self.currency), ("kind", former.kind != self.kind)];
         let Some((field, _)) = changed.into_iter().find(|(_, is_changed)| *is_changed) else { return Ok(()) };
-        let in_use = |user| Err(ValidationError::new(field, format!("cannot change while {user} uses the product")));
+        let in_use =
+            |user| Err(ValidationError::new(field, format!("cannot change while {user} uses the product")));
         self.user(state).map_or(Ok(()), in_use)
     }
 

@@ -99,7 +99,12 @@ impl Resource for RedirectService {
         if is_gdms || !self.password.is_none() { check_secret("password", &self.password) } else { Ok(()) }
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         let same = former.filter(|former| (former.kind, &former.url) == (self.kind, &self.url));
         keep_secret(&mut self.client_secret, same.map(|former| &former.client_secret));
         keep_secret(&mut self.password, same.map(|former| &former.password));

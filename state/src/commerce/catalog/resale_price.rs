@@ -65,19 +65,25 @@ impl Resource for ResalePrice {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         let ResalePrice { setup, monthly, porting, per_extension, .. } = *self;
-        let prices = [("setup", setup), ("monthly", monthly), ("porting", porting), ("per_extension", per_extension)];
+        let prices =
+            [("setup", setup), ("monthly", monthly), ("porting", porting), ("per_extension", per_extension)];
         check_prices(&prices.map(|(field, price)| (field, price.unwrap_or_default())))
     }
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
         let currency = match self.kind {
-            ResaleItem::Product => state.find::<Product>(TenantId::PROVIDER, &self.name).map(|one| &one.currency),
+            ResaleItem::Product => {
+                state.find::<Product>(TenantId::PROVIDER, &self.name).map(|one| &one.currency)
+            }
             ResaleItem::Plan => state.find::<Plan>(TenantId::PROVIDER, &self.name).map(|one| &one.currency),
         };
         if currency.is_some_and(|currency| state.pays_in(tenant, currency)) {
             return Ok(());
         }
-        Err(ValidationError::new("name", "is not in the catalogue with this kind and the reseller's currency"))
+        Err(ValidationError::new(
+            "name",
+            "is not in the catalogue with this kind and the reseller's currency",
+        ))
     }
 }
 

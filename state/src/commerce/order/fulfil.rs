@@ -18,8 +18,7 @@ impl State {
 
     /// Completes a pending order whose items are all delivered, or has its numbers bought.
     pub(super) fn advance_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) {
-        let order = self.order(tenant, id).filter(|one| one.state == OrderState::Pending);
-        let Some(order) = order.filter(|one| one.awaits_payment_until.is_none()).cloned() else { return };
+        let Some(order) = self.order(tenant, id).filter(|one| one.holds_credit()).cloned() else { return };
         if order.awaits_supplier() {
             return self.queue_work(Work::Order(tenant, id));
         }
@@ -34,18 +33,26 @@ impl State {
 
     /// Starts the orders that waited for a payment, as far as the credit allows.
     pub(crate) fn resume_orders(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let waiting: Vec<Order> = self.orders(tenant).filter(|one| one.awaits_payment_until.is_some()).cloned().collect();
+        let waiting: Vec<Order> =
+            self.orders(tenant).filter(|one| one.awaits_payment_until.is_some()).cloned().collect();
         for order in waiting {
             if self.check_may_order(tenant).and_then(|()| self.reserve_money(tenant, &order)).is_ok() {
                 let id = order.id;
-                self.commerce.orders.insert((tenant, id), Arc::new(Order { awaits_payment_until: None, ..order }));
+                self.commerce
+                    .orders
+                    .insert((tenant, id), Arc::new(Order { awaits_payment_until: None, ..order }));
                 self.advance_order(step, tenant, id);
             }
         }
     }
 
     /// Adds the items to the tenant's configuration.
-    pub(super) fn deliver_items(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
+    pub(super) fn deliver_items(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        order: &Order,
+    ) -> Result<(), Refusal> {
         let config = self.known_tenant(tenant)?.clone();
         let mut changes = Vec::new();
         for OrderItem { line, kind, .. } in &order.items {
@@ -53,7 +60,9 @@ impl State {
             changes.push(match kind {
                 ItemKind::Plan => {
                     let mut config = config.clone();
-                    let is_kept = |plan: &String| self.find::<Plan>(TenantId::PROVIDER, plan).is_some_and(|p| !p.public);
+                    let is_kept = |plan: &String| {
+                        self.find::<Plan>(TenantId::PROVIDER, plan).is_some_and(|p| !p.public)
+                    };
                     let terms = config.account.get_or_insert_default();
                     terms.plans.retain(is_kept);
                     terms.plans.push(line.plan.clone());
@@ -62,18 +71,32 @@ impl State {
                 ItemKind::Number => {
                     self.hold_number(&line.number, NumberState::InService, tenant).until = None;
                     let to = line.to.clone().ok_or_else(|| invalid("to", "is missing"))?;
-                    let (product, emergency_address) = (Some(line.product.clone()), line.emergency_address.clone());
-                    ConfigChange::put(name, Number { number: line.number.clone(), to, product, emergency_address })
+                    let (product, emergency_address) =
+                        (Some(line.product.clone()), line.emergency_address.clone());
+                    ConfigChange::put(
+                        name,
+                        Number { number: line.number.clone(), to, product, emergency_address },
+                    )
                 }
-                ItemKind::Hardware => ConfigChange::put(name, line.devices.first().cloned().unwrap_or_default()),
-                ItemKind::Addon => ConfigChange::put(name, Addon { product: line.product.clone(), order: order.id }),
+                ItemKind::Hardware => {
+                    ConfigChange::put(name, line.devices.first().cloned().unwrap_or_default())
+                }
+                ItemKind::Addon => {
+                    ConfigChange::put(name, Addon { product: line.product.clone(), order: order.id })
+                }
             });
         }
         self.change_all(step, changes.iter()).map(drop)
     }
 
     /// Books one ledger entry for each item and payer. `signed` turns a fee into the entry's amount.
-    fn book_setup_fees(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, order: &Order, signed: fn(Money) -> Money) {
+    fn book_setup_fees(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        order: &Order,
+        signed: fn(Money) -> Money,
+    ) {
         for item in &order.items {
             let subject = [&item.title, &item.line.number, &item.mac].map(String::as_str);
             let subject = subject.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
@@ -92,15 +115,27 @@ impl State {
     ) {
         self.book(step, tenant, EntryKind::Order, own, reason);
         if let Some((reseller, amount)) = resold {
-            self.book(step, reseller, EntryKind::Order, amount, &format!("{}: {reason}", self.tenant_name(tenant)));
+            self.book(
+                step,
+                reseller,
+                EntryKind::Order,
+                amount,
+                &format!("{}: {reason}", self.tenant_name(tenant)),
+            );
         }
     }
 
-    fn close_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, mut order: Order, state: OrderState) {
-        if order.state == OrderState::Pending && order.awaits_payment_until.take().is_none() {
+    fn close_order(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        mut order: Order,
+        state: OrderState,
+    ) {
+        if order.holds_credit() {
             order.fees(tenant).for_each(|(payer, fees)| self.add_hold(payer, fees.negated()));
         }
-        (order.state, order.finished) = (state, Some(step.now));
+        (order.state, order.finished, order.awaits_payment_until) = (state, Some(step.now), None);
         order.items.iter_mut().for_each(|item| item.line.devices.clear());
         step.commerce_event(tenant, CommerceEvent::Order { id: order.id, state });
         match state {
@@ -120,7 +155,13 @@ impl State {
 
     /// Fails a pending order, or cancels it if there is no `failure`. A number whose request is under way stays
     /// reserved until the supplier's answer is known.
-    fn abandon_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, mut order: Order, failure: Option<&str>) {
+    fn abandon_order(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        mut order: Order,
+        failure: Option<&str>,
+    ) {
         for item in &mut order.items {
             if item.delivery == Delivery::Queued {
                 item.delivery = Delivery::Failed;
@@ -137,7 +178,10 @@ impl State {
         self.update_handset(&item.mac, |handset| handset.order = None);
         let number = item.line.number.as_str();
         let held = self.commerce.numbers.get(number);
-        let Some(held) = held.filter(|held| held.order == order && held.state == NumberState::Reserved) else { return };
+        let Some(held) = held.filter(|held| held.order == order && held.state == NumberState::Reserved)
+        else {
+            return;
+        };
         match (item.delivery, held.until) {
             (Delivery::Queued | Delivery::Sent, _) => {}
             (Delivery::Failed, _) => drop(self.commerce.numbers.remove(number)),
@@ -147,7 +191,13 @@ impl State {
     }
 
     /// Cancels a pending order. With `undo`, it also takes back a completed order's items and refunds its fees.
-    pub(crate) fn cancel_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64, undo: bool) -> Result<(), Refusal> {
+    pub(crate) fn cancel_order(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        id: u64,
+        undo: bool,
+    ) -> Result<(), Refusal> {
         let order = self.known_order(tenant, id)?;
         match order.state {
             OrderState::Pending => self.abandon_order(step, tenant, order, None),
@@ -165,7 +215,12 @@ impl State {
         Ok(())
     }
 
-    fn take_back_items(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
+    fn take_back_items(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        order: &Order,
+    ) -> Result<(), Refusal> {
         let (name, mut changes) = (self.tenant_name(tenant), Vec::new());
         for OrderItem { line, mac, .. } in &order.items {
             let is_held = self.commerce.numbers.get(&line.number).is_some_and(|held| held.order == order.id);
@@ -175,11 +230,14 @@ impl State {
             if self.find::<Addon>(tenant, &line.product).is_some_and(|addon| addon.order == order.id) {
                 changes.push(ConfigChange::remove::<Addon>(&name, &line.product));
             }
-            changes.extend(self.find::<Device>(tenant, mac).map(|_| ConfigChange::remove::<Device>(&name, mac)));
+            changes
+                .extend(self.find::<Device>(tenant, mac).map(|_| ConfigChange::remove::<Device>(&name, mac)));
         }
         self.change_all(step, changes.iter())?;
         for item in &order.items {
-            self.update_handset(&item.mac, |one| one.order = one.order.filter(|by| *by != (tenant, order.id)));
+            self.update_handset(&item.mac, |one| {
+                one.order = one.order.filter(|by| *by != (tenant, order.id))
+            });
         }
         Ok(())
     }
@@ -192,7 +250,7 @@ impl State {
         report: &DeliveryReport,
     ) -> Result<(), Refusal> {
         let mut order = self.known_order(tenant, id)?;
-        let is_pending = order.state == OrderState::Pending && order.awaits_payment_until.is_none();
+        let is_pending = order.holds_credit();
         let item = order.items.get_mut(index as usize).ok_or_else(|| invalid("item", "does not exist"))?;
         let is_open = item.delivery <= Delivery::Sent;
         match report {
@@ -205,7 +263,8 @@ impl State {
             DeliveryReport::Delivered(reference) => {
                 (item.delivery, item.note) = (Delivery::Delivered, String::new());
                 let held = self.commerce.numbers.get_mut(&item.line.number);
-                held.into_iter().for_each(|held| truncate(reference, ACTION_MAX).clone_into(&mut held.supplier_ref));
+                held.into_iter()
+                    .for_each(|held| truncate(reference, ACTION_MAX).clone_into(&mut held.supplier_ref));
             }
             DeliveryReport::Failed(_) => item.delivery = Delivery::Failed,
         }

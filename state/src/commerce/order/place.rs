@@ -27,7 +27,9 @@ impl State {
         if !(1..=ORDER_ITEMS_MAX).contains(&lines.len()) {
             return Err(invalid("items", format!("must be 1 to {ORDER_ITEMS_MAX}")));
         }
-        if self.orders(tenant).filter(|order| order.state == OrderState::Pending).count() >= PENDING_MAX as usize {
+        if self.orders(tenant).filter(|order| order.state == OrderState::Pending).count()
+            >= PENDING_MAX as usize
+        {
             return Err(Refusal::LimitReached { name: "pending orders".to_owned(), limit: PENDING_MAX });
         }
         let id = self.next_commerce_id();
@@ -56,7 +58,8 @@ impl State {
         self.clone().deliver_items(&mut trial, tenant, &order)?;
         let work = self.commerce.work.clone();
         make_room(&mut self.commerce.orders, tenant, |old| {
-            old.state != OrderState::Pending && !work.contains_key(&crate::commerce::Work::Order(tenant, old.id))
+            old.state != OrderState::Pending
+                && !work.contains_key(&crate::commerce::Work::Order(tenant, old.id))
         });
         step.commerce_event(tenant, CommerceEvent::Order { id, state: order.state });
         self.commerce.orders.insert((tenant, id), Arc::new(order));
@@ -70,7 +73,12 @@ impl State {
         if self.standing(tenant) == Standing::Active { Ok(()) } else { Err(Refusal::Suspended) }
     }
 
-    fn reserve_item(&mut self, tenant: TenantId, order: &Order, line: &OrderLine) -> Result<OrderItem, Refusal> {
+    fn reserve_item(
+        &mut self,
+        tenant: TenantId,
+        order: &Order,
+        line: &OrderLine,
+    ) -> Result<OrderItem, Refusal> {
         let mut item = OrderItem {
             line: OrderLine { plan: line.plan.clone(), ..OrderLine::default() },
             kind: ItemKind::Plan,
@@ -85,7 +93,11 @@ impl State {
         };
         if !line.plan.is_empty() {
             let plan = self.ordered_plan(order, line)?;
-            return Ok(OrderItem { title: plan.label().into(), monthly: self.plan_price(tenant, plan).0, ..item });
+            return Ok(OrderItem {
+                title: plan.label().into(),
+                monthly: self.plan_price(tenant, plan).0,
+                ..item
+            });
         }
         let product = self.ordered_product(tenant, &order.currency, line)?.clone();
         let price = self.price(tenant, &product);
@@ -101,7 +113,10 @@ impl State {
     }
 
     fn ordered_plan(&self, order: &Order, line: &OrderLine) -> Result<&Plan, Refusal> {
-        if !line.product.is_empty() || !line.number.is_empty() || order.items.iter().any(|i| i.kind == ItemKind::Plan) {
+        if !line.product.is_empty()
+            || !line.number.is_empty()
+            || order.items.iter().any(|i| i.kind == ItemKind::Plan)
+        {
             return Err(invalid("plan", "needs an item of its own, and an order can have only one"));
         }
         let plan = self.find::<Plan>(TenantId::PROVIDER, &line.plan);
@@ -124,7 +139,11 @@ impl State {
         }?;
         self.check_product(tenant, &product.name, product.kind).map_err(field_refusal)?;
         if product.kind != ProductKind::Number {
-            return if number.is_empty() { Ok(product) } else { Err(invalid("number", "needs a number product")) };
+            return if number.is_empty() {
+                Ok(product)
+            } else {
+                Err(invalid("number", "needs a number product"))
+            };
         }
         check_e164("number", &line.number).map_err(field_refusal)?;
         match best {
@@ -144,10 +163,14 @@ impl State {
         let number = line.number.as_str();
         let is_long = |(id, value): (&String, &String)| id.len().max(value.len()) > ACTION_MAX;
         if line.requirements.len() > REQUIREMENTS_MAX || line.requirements.iter().any(is_long) {
-            return Err(invalid("requirements", format!("must be at most {REQUIREMENTS_MAX} of {ACTION_MAX} bytes")));
+            return Err(invalid(
+                "requirements",
+                format!("must be at most {REQUIREMENTS_MAX} of {ACTION_MAX} bytes"),
+            ));
         }
         let has_api = |offer: &&SupplierOffer| {
-            self.find::<NumberSupplier>(TenantId::PROVIDER, &offer.supplier).is_some_and(NumberSupplier::has_api)
+            self.find::<NumberSupplier>(TenantId::PROVIDER, &offer.supplier)
+                .is_some_and(NumberSupplier::has_api)
         };
         let offer = line.offer.as_ref().filter(|_| !self.is_in_inventory(number)).filter(has_api).cloned();
         if offer.is_none() && !self.is_in_stock_for(tenant, number) {
@@ -175,7 +198,8 @@ impl State {
             handset.is_some_and(|one| one.product == product.name && self.handset_holder(one).is_none())
         };
         let device = line.devices.iter().find(is_free);
-        let device = device.ok_or_else(|| Refusal::Conflict(format!("{} is out of stock", product.label())))?;
+        let device =
+            device.ok_or_else(|| Refusal::Conflict(format!("{} is out of stock", product.label())))?;
         self.update_handset(&device.mac, |handset| handset.order = Some(order));
         item.line.to = device.extension.clone().map(NumberTarget::Extension);
         (item.mac, item.line.devices) = (device.mac.clone(), vec![device.clone()]);
@@ -194,17 +218,22 @@ impl State {
     fn check_number_allowance(&self, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
         let Some(probation) = self.customer(tenant).probation else { return Ok(()) };
         let numbers = |one: &Order| one.items.iter().filter(|item| item.kind == ItemKind::Number).count();
-        let pending: usize = self.orders(tenant).filter(|one| one.state == OrderState::Pending).map(numbers).sum();
+        let pending: usize =
+            self.orders(tenant).filter(|one| one.state == OrderState::Pending).map(numbers).sum();
         let held = self.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+')).count();
         if numbers(order) > 0 && held + pending + numbers(order) > probation.numbers as usize {
-            return Err(Refusal::LimitReached { name: "numbers of a new account".to_owned(), limit: probation.numbers });
+            return Err(Refusal::LimitReached {
+                name: "numbers of a new account".to_owned(),
+                limit: probation.numbers,
+            });
         }
         Ok(())
     }
 
     /// Reserves the set-up fees. A product that has only a monthly fee needs some credit.
     pub(super) fn reserve_money(&mut self, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
-        let is_recurring = order.items.iter().any(|item| item.kind != ItemKind::Plan && item.monthly > Money(0));
+        let is_recurring =
+            order.items.iter().any(|item| item.kind != ItemKind::Plan && item.monthly > Money(0));
         for (payer, fees) in order.fees(tenant).filter(|(_, fees)| is_recurring || *fees > Money(0)) {
             self.check_funds(tenant, payer, fees.max(Money(1)))?;
         }
@@ -213,12 +242,19 @@ impl State {
     }
 
     /// Refuses unless `payer`, the tenant or its reseller, has `amount` of available credit.
-    pub(crate) fn check_funds(&self, tenant: TenantId, payer: TenantId, amount: Money) -> Result<(), Refusal> {
+    pub(crate) fn check_funds(
+        &self,
+        tenant: TenantId,
+        payer: TenantId,
+        amount: Money,
+    ) -> Result<(), Refusal> {
         let currency = &self.known_tenant(payer)?.currency;
         let missing = amount.minus(self.available_credit(payer)).rounded_up(currency);
         let why = match missing > Money(0) {
             false => return Ok(()),
-            true if payer == tenant => format!("the account lacks {} {currency}; top it up", missing.in_currency(currency)),
+            true if payer == tenant => {
+                format!("the account lacks {} {currency}; top it up", missing.in_currency(currency))
+            }
             true => "the reseller's account has too little credit; contact your provider".to_owned(),
         };
         Err(Refusal::PaymentRequired(why))

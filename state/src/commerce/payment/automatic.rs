@@ -39,9 +39,12 @@ impl State {
         // The customer may be paying the invoice on the gateway's page right now.
         let unpaid = unpaid.filter(|(number, _)| !pending().any(|one| one.request.invoice == *number));
         unpaid.map(|(number, one)| request(one.open, number)).or_else(|| {
-            let counts = |one: &&Payment| one.is_automatic && one.request.invoice.is_empty() && one.state <= PaymentState::Succeeded;
+            let counts = |one: &&Payment| {
+                one.is_automatic && one.request.invoice.is_empty() && one.state <= PaymentState::Succeeded
+            };
             let charged: Money = today().filter(counts).map(|one| one.request.amount).sum();
-            let (next, limit) = top_up.map(|settings| (request(settings.amount, ""), settings.daily_limit))?;
+            let (next, limit) =
+                top_up.map(|settings| (request(settings.amount, ""), settings.daily_limit))?;
             (charged.plus(next.amount) <= limit).then_some(next)
         })
     }

@@ -31,7 +31,9 @@ impl Payment {
         // Only a payment that was made can be refunded or disputed, whichever event arrives first.
         let is_reversed = report.refunded > Money(0) || !report.disputes.is_empty();
         match if is_reversed { Some(PaymentState::Succeeded) } else { report.state } {
-            Some(PaymentState::Succeeded) => (self.state, self.failure) = (PaymentState::Succeeded, String::new()),
+            Some(PaymentState::Succeeded) => {
+                (self.state, self.failure) = (PaymentState::Succeeded, String::new())
+            }
             Some(state) if self.state == PaymentState::Pending => {
                 (self.state, self.failure) = (state, truncate(&report.failure, ACTION_MAX).to_owned());
             }
@@ -62,7 +64,13 @@ impl Payment {
             }
             None if reference.is_empty() => {}
             None => {
-                self.refunds.push(Refund { id: 0, reference, amount: reported.amount.max(Money(0)), state, reason });
+                self.refunds.push(Refund {
+                    id: 0,
+                    reference,
+                    amount: reported.amount.max(Money(0)),
+                    state,
+                    reason,
+                });
                 self.refunds.truncate(2 * REFUNDS_MAX);
             }
         }
@@ -72,7 +80,9 @@ impl Payment {
         let reference = truncate(&reported.reference, ACTION_MAX).to_owned();
         match self.disputes.iter_mut().find(|one| one.reference == reference) {
             Some(known) => known.is_reinstated |= reported.is_reinstated,
-            None => self.disputes.push(Dispute { reference, amount: reported.amount.max(Money(0)), ..*reported }),
+            None => {
+                self.disputes.push(Dispute { reference, amount: reported.amount.max(Money(0)), ..*reported })
+            }
         }
         self.disputes.truncate(REFUNDS_MAX);
     }
@@ -103,7 +113,9 @@ impl State {
             // After a chargeback or a demand for authentication, only the customer can switch charging on again.
             let wait_ms = if is_disputed || report.needs_customer { u64::MAX } else { RETRY_MS };
             let until = step.now.plus_ms(wait_ms);
-            self.update_customer(step, tenant, |customer| customer.paused_until = customer.paused_until.max(Some(until)));
+            self.update_customer(step, tenant, |customer| {
+                customer.paused_until = customer.paused_until.max(Some(until))
+            });
         }
         if has_failed && payment.is_automatic {
             self.queue_mail(tenant, Topic::PaymentFailed(id));
@@ -124,15 +136,20 @@ impl State {
     ) -> Result<(), Refusal> {
         check_len("customer", &report.customer, ACTION_MAX)?;
         if self.customer(tenant).gateway_customer.is_empty() {
-            self.update_customer(step, tenant, |customer| customer.gateway_customer.clone_from(&report.customer));
+            self.update_customer(step, tenant, |customer| {
+                customer.gateway_customer.clone_from(&report.customer)
+            });
         }
         let is_wanted = payment.request.saves_card || payment.request.method == PaymentMethod::CardSetup;
         let is_due = is_wanted && payment.state == PaymentState::Succeeded && payment.saved_card.is_empty();
         let Some(card) = report.card.as_ref().filter(|_| is_due) else { return Ok(()) };
-        [&card.id, &card.brand, &card.last4].into_iter().try_for_each(|text| check_len("card", text, ACTION_MAX))?;
+        [&card.id, &card.brand, &card.last4]
+            .into_iter()
+            .try_for_each(|text| check_len("card", text, ACTION_MAX))?;
         payment.saved_card.clone_from(&card.id);
         let same = |old: &Card| Card { id: card.id.clone(), ..old.clone() } == *card;
-        let (mut replaced, mut kept): (Vec<Card>, Vec<Card>) = self.customer(tenant).cards.iter().cloned().partition(same);
+        let (mut replaced, mut kept): (Vec<Card>, Vec<Card>) =
+            self.customer(tenant).cards.iter().cloned().partition(same);
         kept.insert(0, card.clone());
         replaced.extend(kept.split_off(kept.len().min(CARDS_MAX)));
         for old in replaced.into_iter().filter(|old| old.id != card.id) {
@@ -171,14 +188,24 @@ impl State {
     }
 
     /// Books a refund or chargeback, or with a positive `change` its undoing.
-    fn book_reversal(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, payment: &Payment, change: Money) {
+    fn book_reversal(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        payment: &Payment,
+        change: Money,
+    ) {
         if change.is_zero() {
             return;
         }
         let cause = if payment.disputes.is_empty() { "refund" } else { "dispute" };
-        let reason = format!("{cause} of payment {}{}", payment.id, if change > Money(0) { " undone" } else { "" });
+        let reason =
+            format!("{cause} of payment {}{}", payment.id, if change > Money(0) { " undone" } else { "" });
         self.book(step, tenant, EntryKind::PaymentReversal, change, &reason);
-        step.commerce_event(tenant, CommerceEvent::PaymentReversed { id: payment.id, amount: change.negated() });
+        step.commerce_event(
+            tenant,
+            CommerceEvent::PaymentReversed { id: payment.id, amount: change.negated() },
+        );
         if change > Money(0) {
             self.use_credit(step, tenant, &payment.request.invoice, change);
         } else {
@@ -187,7 +214,13 @@ impl State {
     }
 
     /// Uses new credit: it pays the unpaid invoices, which lifts dunning, and starts the orders that waited for it.
-    pub(crate) fn use_credit(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, invoice: &str, amount: Money) {
+    pub(crate) fn use_credit(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        invoice: &str,
+        amount: Money,
+    ) {
         self.settle_invoices(step, tenant, invoice, amount);
         self.resume_orders(step, tenant);
     }

@@ -94,7 +94,12 @@ impl Resource for PaymentGateway {
         check_prices(&[("minimum", self.minimum)])
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         let same = former.filter(|former| former.url == self.url);
         keep_secret(&mut self.secret_key, same.map(|former| &former.secret_key));
         keep_secret(&mut self.webhook_secret, former.map(|former| &former.webhook_secret));
@@ -131,7 +136,9 @@ impl State {
     /// Validates a `reseller` field, which may be empty.
     pub(crate) fn check_reseller(&self, name: &str) -> Result<(), ValidationError> {
         let seller = self.tenant_by_name(name).map(|(_, seller)| seller);
-        if name.is_empty() || seller.is_some_and(|seller| seller.account.is_some() && seller.reseller.is_empty()) {
+        if name.is_empty()
+            || seller.is_some_and(|seller| seller.account.is_some() && seller.reseller.is_empty())
+        {
             return Ok(());
         }
         Err(ValidationError::new("reseller", "must be a tenant with an account, and without a reseller"))

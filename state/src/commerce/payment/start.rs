@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::apply::ApplyStep;
-use crate::bounds::{ACTION_MAX, DAY_MS, PAYMENTS_PER_DAY_MAX, URL_MAX, check_len, check_non_blank_len, excerpt, invalid};
+use crate::bounds::{
+    ACTION_MAX, DAY_MS, PAYMENTS_PER_DAY_MAX, URL_MAX, check_len, check_non_blank_len, excerpt, invalid,
+};
 use crate::commerce::{Work, make_room};
 use crate::config::Invoice;
 use crate::outcome::Refusal;
@@ -27,7 +29,12 @@ impl State {
     }
 
     /// Records a payment and returns its ID. A bank transfer is booked at once.
-    pub(crate) fn start_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, request: &NewPayment) -> Result<u64, Refusal> {
+    pub(crate) fn start_payment(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        request: &NewPayment,
+    ) -> Result<u64, Refusal> {
         self.create_payment(step, tenant, request.clone(), false)
     }
 
@@ -41,7 +48,8 @@ impl State {
         let currency = self.known_tenant(tenant)?.currency.clone();
         self.check_payment(tenant, &request, &currency)?;
         let is_transfer = request.method == PaymentMethod::BankTransfer;
-        let gateway = if is_transfer { String::new() } else { self.prepare_card_payment(step, tenant, &mut request)? };
+        let gateway =
+            if is_transfer { String::new() } else { self.prepare_card_payment(step, tenant, &mut request)? };
         self.remove_old_payments(tenant);
         let id = self.next_commerce_id();
         let [session, checkout_url, intent, failure, saved_card] = Default::default();
@@ -84,9 +92,13 @@ impl State {
         }
         let invoice = self.find::<Invoice>(TenantId::PROVIDER, &request.invoice);
         if !request.invoice.is_empty() && invoice.is_none_or(|invoice| invoice.tenant != tenant) {
-            return Err(invalid("invoice", format!("{} is not an invoice of this account", excerpt(&request.invoice))));
+            return Err(invalid(
+                "invoice",
+                format!("{} is not an invoice of this account", excerpt(&request.invoice)),
+            ));
         }
-        let is_entered = |one: &Payment| one.request.reference == request.reference && !one.credit().is_zero();
+        let is_entered =
+            |one: &Payment| one.request.reference == request.reference && !one.credit().is_zero();
         if !request.reference.is_empty() && self.payments(tenant).any(is_entered) {
             return Err(Refusal::Exists(format!("a payment with the reference {}", request.reference)));
         }
@@ -100,14 +112,18 @@ impl State {
         tenant: TenantId,
         request: &mut NewPayment,
     ) -> Result<String, Refusal> {
-        let none = || Refusal::Conflict("card payments are not set up for this account; ask your provider".into());
+        let none =
+            || Refusal::Conflict("card payments are not set up for this account; ask your provider".into());
         let gateway = self.gateway_for(tenant).ok_or_else(none)?.clone();
         if request.method != PaymentMethod::CardSetup && request.amount < gateway.minimum {
             return Err(invalid("amount", format!("must be at least {}", gateway.minimum)));
         }
         let today = self.payments(tenant).rev().take_while(|one| step.now.since_ms(one.created) < DAY_MS);
         if today.count() >= PAYMENTS_PER_DAY_MAX as usize {
-            return Err(Refusal::LimitReached { name: "payments in a day".to_owned(), limit: PAYMENTS_PER_DAY_MAX });
+            return Err(Refusal::LimitReached {
+                name: "payments in a day".to_owned(),
+                limit: PAYMENTS_PER_DAY_MAX,
+            });
         }
         let is_charging = |one: &Payment| {
             (one.state, one.request.method) == (PaymentState::Pending, PaymentMethod::SavedCard)
@@ -124,10 +140,11 @@ impl State {
         }
         let mut cards = self.customer(tenant).cards.iter();
         request.card = match request.method {
-            PaymentMethod::SavedCard => (cards.find(|card| request.card.is_empty() || card.id == request.card))
-                .ok_or_else(|| invalid("card", "is not one of the account's saved cards"))?
-                .id
-                .clone(),
+            PaymentMethod::SavedCard => (cards
+                .find(|card| request.card.is_empty() || card.id == request.card))
+            .ok_or_else(|| invalid("card", "is not one of the account's saved cards"))?
+            .id
+            .clone(),
             _ => String::new(),
         };
         Ok(gateway.name)
@@ -147,7 +164,12 @@ impl State {
     }
 
     /// Has the gateway close a payment page that is still open.
-    pub(crate) fn cancel_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) -> Result<(), Refusal> {
+    pub(crate) fn cancel_payment(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        id: u64,
+    ) -> Result<(), Refusal> {
         let payment = self.known_payment(tenant, id)?;
         match payment.state {
             PaymentState::Pending if payment.request.method != PaymentMethod::SavedCard => {
@@ -172,7 +194,10 @@ impl State {
         check_amount("amount", amount, &payment.currency)?;
         check_non_blank_len("reason", reason, ACTION_MAX)?;
         if amount > payment.refundable() || payment.refunds.len() >= REFUNDS_MAX {
-            return Err(invalid("amount", format!("is more than the {} that can be refunded", payment.refundable())));
+            return Err(invalid(
+                "amount",
+                format!("is more than the {} that can be refunded", payment.refundable()),
+            ));
         }
         let refund = self.next_commerce_id();
         let (reference, state) = match payment.request.method {
@@ -203,17 +228,24 @@ impl State {
                 return Err(invalid("auto_top_up.daily_limit", "must be at least the amount of one top-up"));
             }
         }
-        if !default_card.is_empty() && !self.customer(tenant).cards.iter().any(|card| card.id == default_card) {
+        if !default_card.is_empty() && !self.customer(tenant).cards.iter().any(|card| card.id == default_card)
+        {
             return Err(invalid("default_card", "is not one of the account's saved cards"));
         }
         self.update_customer(step, tenant, |customer| {
-            (customer.auto_top_up, customer.pays_manually, customer.paused_until) = (auto_top_up, pays_manually, None);
+            (customer.auto_top_up, customer.pays_manually, customer.paused_until) =
+                (auto_top_up, pays_manually, None);
             customer.cards.sort_by_key(|card| card.id != default_card);
         });
         Ok(())
     }
 
-    pub(crate) fn remove_card(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: &str) -> Result<(), Refusal> {
+    pub(crate) fn remove_card(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        id: &str,
+    ) -> Result<(), Refusal> {
         let customer = self.customer(tenant);
         if !customer.cards.iter().any(|card| card.id == id) {
             return Err(Refusal::NoSuch(format!("card {}", excerpt(id))));

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::address::check_line;
-use crate::bounds::{ACTION_MAX, PENDING_MAX, PORT_NUMBERS_MAX, check_len, check_non_blank_len, excerpt, invalid};
+use crate::bounds::{
+    ACTION_MAX, PENDING_MAX, PORT_NUMBERS_MAX, check_len, check_non_blank_len, excerpt, invalid,
+};
 use crate::commerce::{Topic, Work, field_refusal, make_room};
 use crate::config::{Number, NumberSupplier, Resource, check_e164, check_email};
 use crate::numbers::inventory::NumberState;
@@ -18,11 +20,22 @@ const COMMENT_BYTES_MAX: usize = 2_000;
 
 impl PortHolder {
     fn check(&self) -> Result<(), Refusal> {
-        let lines = [("holder.contact", &self.contact), ("holder.carrier", &self.carrier), ("holder.pin", &self.pin.0)];
+        let lines = [
+            ("holder.contact", &self.contact),
+            ("holder.carrier", &self.carrier),
+            ("holder.pin", &self.pin.0),
+        ];
         let mut lines = lines.into_iter().chain([("holder.account_number", &self.account_number)]);
         lines.try_for_each(|(field, text)| check_line(field, text)).map_err(field_refusal)?;
-        self.address.as_ref().map_or(Ok(()), |address| address.check("holder.address")).map_err(field_refusal)?;
-        if self.email.is_empty() { Ok(()) } else { check_email("holder.email", &self.email).map_err(field_refusal) }
+        self.address
+            .as_ref()
+            .map_or(Ok(()), |address| address.check("holder.address"))
+            .map_err(field_refusal)?;
+        if self.email.is_empty() {
+            Ok(())
+        } else {
+            check_email("holder.email", &self.email).map_err(field_refusal)
+        }
     }
 }
 
@@ -40,8 +53,11 @@ impl State {
 
     /// Creates a draft and returns its ID.
     pub(crate) fn create_port(&mut self, tenant: TenantId, form: &PortForm) -> Result<u64, Refusal> {
-        let has_reference = |port: &&PortOrder| port.numbers.iter().any(|one| one.supplier_ref == form.supplier_ref);
-        if let Some(known) = self.port_orders(tenant).filter(|_| !form.supplier_ref.is_empty()).find(has_reference) {
+        let has_reference =
+            |port: &&PortOrder| port.numbers.iter().any(|one| one.supplier_ref == form.supplier_ref);
+        if let Some(known) =
+            self.port_orders(tenant).filter(|_| !form.supplier_ref.is_empty()).find(has_reference)
+        {
             return Ok(known.id);
         }
         let open = self.port_orders(tenant).filter(|port| port.state() < PortState::Completed).count();
@@ -58,7 +74,9 @@ impl State {
     pub(crate) fn edit_port(&mut self, tenant: TenantId, id: u64, form: &PortForm) -> Result<(), Refusal> {
         let port = self.known_port(tenant, id)?;
         if port.state() > PortState::ActionRequired {
-            return Err(Refusal::Conflict("a port order can be changed only as a draft or when action is required".into()));
+            return Err(Refusal::Conflict(
+                "a port order can be changed only as a draft or when action is required".into(),
+            ));
         }
         self.fill_in(tenant, port, form)
     }
@@ -83,10 +101,14 @@ impl State {
             };
             port.numbers = form.numbers.iter().map(draft).collect();
         } else if numbers != port.numbers.iter().map(|one| &one.number).collect() {
-            return Err(invalid("numbers", "cannot change after the submission; cancel the port order and start anew"));
+            return Err(invalid(
+                "numbers",
+                "cannot change after the submission; cancel the port order and start anew",
+            ));
         }
         for one in port.numbers.iter_mut().filter(|_| port.direction == PortDirection::In) {
-            one.to = form.numbers.iter().find(|(number, _)| *number == one.number).and_then(|(_, to)| to.clone());
+            one.to =
+                form.numbers.iter().find(|(number, _)| *number == one.number).and_then(|(_, to)| to.clone());
             self.check_destination(tenant, one)?;
         }
         let pin = if form.holder.pin.is_none() { &port.holder.pin } else { &form.holder.pin }.clone();
@@ -103,15 +125,25 @@ impl State {
         Err(invalid("to", format!("of {} is missing, or does not exist", one.number)))
     }
 
-    pub(super) fn check_portable(&self, tenant: TenantId, direction: PortDirection, number: &str) -> Result<(), Refusal> {
-        let not_e164 = |_| invalid("numbers", format!("has {:?}, which is not in E.164 form", excerpt(number)));
+    pub(super) fn check_portable(
+        &self,
+        tenant: TenantId,
+        direction: PortDirection,
+        number: &str,
+    ) -> Result<(), Refusal> {
+        let not_e164 =
+            |_| invalid("numbers", format!("has {:?}, which is not in E.164 form", excerpt(number)));
         check_e164("numbers", number).map_err(not_e164)?;
         let entry = self.inventory_entry(number).map(|entry| (entry.state, entry.tenant));
         match (direction, entry) {
             (PortDirection::In, None | Some((NumberState::PortedOut, _))) => Ok(()),
-            (PortDirection::In, _) => Err(Refusal::Conflict(format!("{number} is already with this provider, or is being ported"))),
+            (PortDirection::In, _) => {
+                Err(Refusal::Conflict(format!("{number} is already with this provider, or is being ported")))
+            }
             (PortDirection::Out, entry) if entry == Some((NumberState::InService, Some(tenant))) => Ok(()),
-            (PortDirection::Out, _) => Err(Refusal::Conflict(format!("{number} is not in service at this tenant"))),
+            (PortDirection::Out, _) => {
+                Err(Refusal::Conflict(format!("{number} is not in service at this tenant")))
+            }
         }
     }
 
@@ -126,12 +158,19 @@ impl State {
         named.map(|one| one.name.clone()).ok_or_else(|| invalid("supplier", "does not exist"))
     }
 
-    pub(crate) fn add_port_document(&mut self, tenant: TenantId, id: u64, document: &PortDocument) -> Result<(), Refusal> {
+    pub(crate) fn add_port_document(
+        &mut self,
+        tenant: TenantId,
+        id: u64,
+        document: &PortDocument,
+    ) -> Result<(), Refusal> {
         let mut port = self.known_port(tenant, id)?;
         if port.state() >= PortState::Completed {
             return Err(Refusal::Conflict("the port order has ended".to_owned()));
         }
-        check_line("name", &document.name).and(check_line("media_type", &document.media_type)).map_err(field_refusal)?;
+        check_line("name", &document.name)
+            .and(check_line("media_type", &document.media_type))
+            .map_err(field_refusal)?;
         let is_replaced = |old: &PortDocument| {
             old.kind == document.kind && (old.kind != PortDocumentKind::Other || old.file == document.file)
         };

@@ -13,15 +13,25 @@ use crate::outcome::Refusal;
 
 impl State {
     /// Submits a draft, or submits a corrected order again. The numbers are reserved from now on.
-    pub(crate) fn submit_port(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) -> Result<(), Refusal> {
+    pub(crate) fn submit_port(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        id: u64,
+    ) -> Result<(), Refusal> {
         let mut port = self.known_port(tenant, id)?;
         if port.state() > PortState::ActionRequired {
-            return if port.is_in_progress() { Ok(()) } else { Err(Refusal::Conflict("the port order has ended".into())) };
+            return if port.is_in_progress() {
+                Ok(())
+            } else {
+                Err(Refusal::Conflict("the port order has ended".into()))
+            };
         }
         if port.direction == PortDirection::In {
             self.check_port_in(tenant, &port)?;
         }
-        let due: Vec<&PortNumber> = port.numbers.iter().filter(|one| one.state <= PortState::ActionRequired).collect();
+        let due: Vec<&PortNumber> =
+            port.numbers.iter().filter(|one| one.state <= PortState::ActionRequired).collect();
         for PortNumber { number, .. } in due.iter().filter(|one| one.state == PortState::Draft) {
             self.check_portable(tenant, port.direction, number)?;
             match port.direction {
@@ -32,7 +42,8 @@ impl State {
                 PortDirection::Out => drop(self.hold_number(number, NumberState::PortingOut, tenant)),
             }
         }
-        let updates: Vec<PortUpdate> = due.into_iter().map(|one| update_to(one, PortState::Submitted)).collect();
+        let updates: Vec<PortUpdate> =
+            due.into_iter().map(|one| update_to(one, PortState::Submitted)).collect();
         port.revision = port.revision.saturating_add(1);
         self.tell_supplier(tenant, &port, Topic::PortRequest(id));
         self.apply_port_updates(step, tenant, port, &updates)
@@ -44,7 +55,11 @@ impl State {
             ("holder.address", port.holder.address.is_some(), "is missing"),
             ("holder.contact", !port.holder.contact.trim().is_empty(), "is missing"),
             ("documents", port.document(PortDocumentKind::Loa).is_some(), "need the signed LOA"),
-            ("documents", port.document(PortDocumentKind::Bill).is_some(), "need a recent bill of the losing carrier"),
+            (
+                "documents",
+                port.document(PortDocumentKind::Bill).is_some(),
+                "need a recent bill of the losing carrier",
+            ),
         ];
         if let Some((field, _, why)) = required.into_iter().find(|(_, is_given, _)| !is_given) {
             return Err(invalid(field, why));
@@ -54,7 +69,8 @@ impl State {
         let currency = &self.known_tenant(tenant)?.currency;
         let products = || open().filter_map(|one| self.number_product(currency, &one.number));
         let own: Money = products().map(|product| self.price(tenant, product).porting).sum();
-        let resold = self.reseller(tenant).map(|by| (by, products().map(|one| one.wholesale().porting).sum()));
+        let resold =
+            self.reseller(tenant).map(|by| (by, products().map(|one| one.wholesale().porting).sum()));
         let mut fees = std::iter::once((tenant, own)).chain(resold).filter(|(_, fees)| *fees > Money(0));
         fees.try_for_each(|(payer, fees)| self.check_funds(tenant, payer, fees))
     }
@@ -72,7 +88,12 @@ impl State {
     }
 
     /// Cancels the numbers that have not moved. A supplier with an API must confirm it first.
-    pub(crate) fn cancel_port(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) -> Result<(), Refusal> {
+    pub(crate) fn cancel_port(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        id: u64,
+    ) -> Result<(), Refusal> {
         let port = self.known_port(tenant, id)?;
         if port.state() == PortState::Completed {
             return Err(Refusal::Conflict("the numbers have already been ported".to_owned()));
@@ -81,7 +102,8 @@ impl State {
             self.store_port(tenant, PortOrder { is_cancelling: true, ..port });
             return Ok(());
         }
-        let updates: Vec<PortUpdate> = port.numbers.iter().map(|one| update_to(one, PortState::Cancelled)).collect();
+        let updates: Vec<PortUpdate> =
+            port.numbers.iter().map(|one| update_to(one, PortState::Cancelled)).collect();
         self.apply_port_updates(step, tenant, port, &updates)
     }
 
@@ -113,7 +135,9 @@ impl State {
         let mut news = BTreeSet::new();
         for update in updates {
             let known = port.numbers.iter_mut().find(|one| one.number == update.number);
-            let unknown = || invalid("numbers", format!("has {}, which is not in the port order", excerpt(&update.number)));
+            let unknown = || {
+                invalid("numbers", format!("has {}, which is not in the port order", excerpt(&update.number)))
+            };
             let known = known.ok_or_else(unknown)?;
             let former = known.clone();
             if former.state >= PortState::Completed {
@@ -123,7 +147,9 @@ impl State {
             if (former.state, former.foc, &former.reason) != (known.state, known.foc, &known.reason) {
                 news.insert(known.state);
             }
-            if former.state != known.state && (former.state, known.state) != (PortState::Draft, PortState::Cancelled) {
+            if former.state != known.state
+                && (former.state, known.state) != (PortState::Draft, PortState::Cancelled)
+            {
                 match port.direction {
                     PortDirection::In => self.follow_port_in(step, tenant, port.id, known)?,
                     PortDirection::Out => self.follow_port_out(step, tenant, known)?,
@@ -145,9 +171,16 @@ impl State {
     }
 
     /// Routes the number once its FOC date is confirmed, and bills it once it has moved.
-    fn follow_port_in(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64, one: &PortNumber) -> Result<(), Refusal> {
+    fn follow_port_in(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        id: u64,
+        one: &PortNumber,
+    ) -> Result<(), Refusal> {
         let (config, number) = (self.known_tenant(tenant)?.clone(), one.number.as_str());
-        let mut did = self.find::<Number>(tenant, number).cloned().unwrap_or_else(|| self.new_ported_did(tenant, one));
+        let mut did =
+            self.find::<Number>(tenant, number).cloned().unwrap_or_else(|| self.new_ported_did(tenant, one));
         match one.state {
             PortState::Scheduled => {}
             PortState::Completed => {
@@ -156,11 +189,18 @@ impl State {
                 if let Some(product) = product.filter(|_| self.pays_in(tenant, &config.currency)) {
                     let resold = self.reseller(tenant).map(|by| (by, product.wholesale().porting.negated()));
                     let fees = (self.price(tenant, &product).porting.negated(), resold);
-                    self.book_one_time_fee(step, tenant, fees, &format!("Porting of {number}, port order {id}"));
+                    self.book_one_time_fee(
+                        step,
+                        tenant,
+                        fees,
+                        &format!("Porting of {number}, port order {id}"),
+                    );
                     did.product = Some(product.name);
                 }
             }
-            PortState::Rejected | PortState::Cancelled => return self.remove_ported_number(step, tenant, number),
+            PortState::Rejected | PortState::Cancelled => {
+                return self.remove_ported_number(step, tenant, number);
+            }
             PortState::Draft | PortState::ActionRequired | PortState::Submitted => return Ok(()),
         }
         self.change_all(step, [ConfigChange::put(config.name, did)].iter()).map(drop)
@@ -168,23 +208,38 @@ impl State {
 
     /// If its destination was deleted meanwhile, the number rings at the tenant's first extension.
     fn new_ported_did(&self, tenant: TenantId, one: &PortNumber) -> Number {
-        let first = || self.all_of::<Extension>(tenant).next().map(|first| NumberTarget::Extension(first.number.clone()));
+        let first = || {
+            self.all_of::<Extension>(tenant).next().map(|first| NumberTarget::Extension(first.number.clone()))
+        };
         let to = one.to.clone().filter(|_| self.check_destination(tenant, one).is_ok()).or_else(first);
         Number { number: one.number.clone(), to: to.unwrap_or_default(), ..Number::default() }
     }
 
-    fn follow_port_out(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, one: &PortNumber) -> Result<(), Refusal> {
+    fn follow_port_out(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        one: &PortNumber,
+    ) -> Result<(), Refusal> {
         match one.state {
             PortState::Completed => return self.remove_ported_number(step, tenant, &one.number),
-            PortState::Rejected | PortState::Cancelled => drop(self.hold_number(&one.number, NumberState::InService, tenant)),
+            PortState::Rejected | PortState::Cancelled => {
+                drop(self.hold_number(&one.number, NumberState::InService, tenant))
+            }
             PortState::Draft | PortState::ActionRequired | PortState::Submitted | PortState::Scheduled => {}
         }
         Ok(())
     }
 
     /// Removes a number that another provider has. It does not age, and a range does not offer it again.
-    fn remove_ported_number(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: &str) -> Result<(), Refusal> {
-        let gone = HeldNumber { state: NumberState::PortedOut, tenant, since: step.now, ..HeldNumber::default() };
+    fn remove_ported_number(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        number: &str,
+    ) -> Result<(), Refusal> {
+        let gone =
+            HeldNumber { state: NumberState::PortedOut, tenant, since: step.now, ..HeldNumber::default() };
         self.commerce.numbers.insert(number.to_owned(), gone);
         if self.find::<Number>(tenant, number).is_some() {
             self.change_all(step, [ConfigChange::remove::<Number>(self.tenant_name(tenant), number)].iter())?;
@@ -201,7 +256,9 @@ impl PortNumber {
         self.foc = update.foc.or(self.foc);
         match update.state {
             PortState::Draft => return Err(invalid("state", "cannot go back to draft")),
-            PortState::Scheduled if self.foc.is_none() => return Err(invalid("foc", "is needed to schedule a port")),
+            PortState::Scheduled if self.foc.is_none() => {
+                return Err(invalid("foc", "is needed to schedule a port"));
+            }
             _ => {}
         }
         (self.state, self.reason) = (update.state, truncate(&update.reason, ACTION_MAX).to_owned());
@@ -213,5 +270,11 @@ impl PortNumber {
 }
 
 fn update_to(one: &PortNumber, state: PortState) -> PortUpdate {
-    PortUpdate { number: one.number.clone(), state, foc: None, supplier_ref: String::new(), reason: String::new() }
+    PortUpdate {
+        number: one.number.clone(),
+        state,
+        foc: None,
+        supplier_ref: String::new(),
+        reason: String::new(),
+    }
 }

@@ -62,7 +62,8 @@ impl InventoryQuery<'_> {
         let with_prefix = next_with_digits(from, length, self.prefix.trim_start_matches('+'), 0)?;
         let places = 0..=length.checked_sub(u32::try_from(self.contains.len()).ok()?)?;
         let next = places.filter_map(|at| next_with_digits(with_prefix, length, self.contains, at)).min()?;
-        let is_in_prefix = next_with_digits(next, length, self.prefix.trim_start_matches('+'), 0) == Some(next);
+        let is_in_prefix =
+            next_with_digits(next, length, self.prefix.trim_start_matches('+'), 0) == Some(next);
         (is_in_prefix && next <= digits(&range.last)).then_some(next)
     }
 }
@@ -121,8 +122,13 @@ impl State {
         })
     }
 
-    fn free_in<'a>(&'a self, range: &'a NumberRange, query: InventoryQuery<'a>) -> impl Iterator<Item = String> {
-        let after: String = query.after.chars().chain(std::iter::repeat('0')).take(range.first.len()).collect();
+    fn free_in<'a>(
+        &'a self,
+        range: &'a NumberRange,
+        query: InventoryQuery<'a>,
+    ) -> impl Iterator<Item = String> {
+        let after: String =
+            query.after.chars().chain(std::iter::repeat('0')).take(range.first.len()).collect();
         let first = query.next_in(range, digits(&range.first).max(digits(&after)));
         let candidates = std::iter::successors(first, move |last| query.next_in(range, last + 1));
         let mut taken = None;
@@ -130,7 +136,10 @@ impl State {
             let taken = taken.get_or_insert_with(|| {
                 let taken = self.taken_numbers(&format!("+{candidate}"));
                 let taken = taken.take_while(|(number, _)| *number <= range.last.as_str());
-                taken.filter(|(number, _)| number.len() == range.first.len()).map(|(n, _)| digits(n)).peekable()
+                taken
+                    .filter(|(number, _)| number.len() == range.first.len())
+                    .map(|(n, _)| digits(n))
+                    .peekable()
             });
             while taken.next_if(|number| number < candidate).is_some() {}
             taken.peek() != Some(candidate)
@@ -144,7 +153,9 @@ impl State {
         let dids = self.index.claims.range((Kind::Number, from.to_owned())..);
         let dids = dids.map(|(claim, _)| claim).take_while(|(kind, _)| *kind == Kind::Number);
         let dids = dids.map(|(_, number)| (number.as_str(), NumberState::InService));
-        merged(held.map(|(number, held)| (number.as_str(), held.state)), dids, |one, other| one.0.cmp(other.0))
+        merged(held.map(|(number, held)| (number.as_str(), held.state)), dids, |one, other| {
+            one.0.cmp(other.0)
+        })
     }
 
     /// Counts the whole inventory.

@@ -1,0 +1,63 @@
+use super::*;
+
+const FIRST: &str = "+441134960001";
+const SECOND: &str = "+441134960002";
+
+pub(super) fn form(direction: PortDirection, numbers: &[&str]) -> TenantAction {
+    let holder = json!({"contact": "Ann", "address": {"name": "Acme", "street": "1 Road", "city": "Leeds", "country": "GB"}});
+    let numbers = numbers.iter().map(|number| ((*number).to_owned(), to_101())).collect();
+    let holder = serde_json::from_value(holder).unwrap();
+    TenantAction::CreatePort(Box::new(PortForm { direction, numbers, holder, ..PortForm::default() }))
+}
+
+pub(super) fn submit(shop: &mut Shop, tenant: TenantId, form: TenantAction) -> Result<u64, Refusal> {
+    let id = shop.act(tenant, form)?;
+    for kind in [PortDocumentKind::Loa, PortDocumentKind::Bill] {
+        let (name, media_type) = Default::default();
+        let document = PortDocument { kind, name, media_type, bytes: 1, file: FileHash([9; 32]) };
+        shop.act(tenant, TenantAction::AddPortDocument(id, document))?;
+    }
+    shop.act(tenant, TenantAction::SubmitPort(id)).map(|_| id)
+}
+
+pub(super) fn news(port: u64, number: &str, state: PortState) -> TenantAction {
+    let (supplier_ref, reason) = Default::default();
+    let update = PortUpdate { number: number.into(), state, foc: Some(ClusterTime(9)), supplier_ref, reason };
+    TenantAction::UpdatePort { port, revision: None, updates: vec![update] }
+}
+
+#[test]
+fn each_number_is_routed_at_its_foc_and_billed_from_its_cut_over() {
+    let mut shop = Shop::open();
+    let draft = shop.act(ACME, form(PortDirection::In, &[FIRST])).unwrap();
+    assert!(shop.act(ACME, TenantAction::SubmitPort(draft)).unwrap_err().to_string().contains("LOA"));
+    let id = submit(&mut shop, ACME, form(PortDirection::In, &[FIRST, SECOND])).unwrap();
+    assert!(submit(&mut shop, PARTNER, form(PortDirection::In, &[FIRST])).is_err());
+    assert!(shop.state.find_did(FIRST).is_none() && shop.state.files().any(|file| file == FileHash([9; 32])));
+    shop.act(ACME, news(id, FIRST, PortState::Scheduled)).unwrap();
+    assert!(shop.state.find_did(FIRST).is_some() && shop.state.find_hosted_did(FIRST).is_none());
+    assert!(shop.release(ACME, FIRST).is_err());
+    assert_eq!((shop.balance(ACME), shop.state.meters(ACME).count()), ("10.00".into(), 0));
+    shop.assert_snapshot_keeps_everything();
+    for state in [PortState::Completed, PortState::Completed, PortState::Scheduled] {
+        shop.act(ACME, news(id, FIRST, state)).unwrap();
+    }
+    assert_eq!((shop.balance(ACME), shop.state.meters(ACME).count()), ("7.00".into(), 1));
+    assert_eq!(shop.state.port_order(ACME, id).unwrap().state(), PortState::Submitted);
+    shop.act(ACME, news(id, SECOND, PortState::Scheduled)).unwrap();
+    shop.act(ACME, news(id, SECOND, PortState::Rejected)).unwrap();
+    assert_eq!([shop.number_state(FIRST), shop.number_state(SECOND)], [Some(NumberState::InService), None]);
+    assert!(shop.state.commerce.work.is_empty());
+}
+
+#[test]
+fn a_ported_out_number_is_neither_billed_nor_sold_again() {
+    let mut shop = Shop::open();
+    shop.order(ACME, &[number(OWN)]).unwrap();
+    let id = submit(&mut shop, ACME, form(PortDirection::Out, &[OWN])).unwrap();
+    assert!(shop.state.find_hosted_did(OWN).is_some());
+    shop.act(ACME, news(id, OWN, PortState::Completed)).unwrap();
+    shop.end_month();
+    assert_eq!((shop.number_state(OWN), shop.state.meters(ACME).count()), (Some(NumberState::PortedOut), 0));
+    assert!(shop.order(PARTNER, &[number(OWN)]).is_err() && shop.state.find_did(OWN).is_none());
+}
