@@ -425,6 +425,10 @@ pub(crate) struct DemoArgs {
     /// voicemail and some live calls
     #[arg(long, conflicts_with = "file")]
     pub(crate) sample_data: bool,
+    /// Start a sandbox with a fake number supplier, payment gateway, redirect service and mail relay, and set up
+    /// products, plans and a sign-up page that use it; `--sample-data` includes this
+    #[arg(long)]
+    pub(crate) sandbox: bool,
     /// Write the sample data into the first node's new data directory, and exit; only the demo passes this flag
     #[arg(long, hide = true)]
     pub(crate) write_sample_history: bool,

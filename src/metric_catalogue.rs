@@ -55,6 +55,7 @@ pub(crate) const GROUPS: &[(&str, &[Metric])] = &[
     ("SIP", SIP),
     ("RTP", RTP),
     ("Trunks and billing", TRUNKS),
+    ("Orders and payments", COMMERCE),
     ("Raft", RAFT),
     ("Storage", STORAGE),
     ("Nodes and leases", NODES),
@@ -323,6 +324,18 @@ const TRUNKS: &[Metric] = &[
     .by(&["feed"]),
 ];
 
+const COMMERCE: &[Metric] = &[
+    gauge("tandem_orders_waiting", "Orders that wait for a number supplier."),
+    gauge("tandem_port_orders_waiting", "Port orders that are in progress at a supplier with an API."),
+    gauge("tandem_payments_waiting", "Payments and refunds that wait for a payment gateway."),
+    gauge(
+        "tandem_tasks_failing",
+        "Tasks at suppliers, gateways, redirect services or mail relays whose last run failed.",
+    ),
+    gauge("tandem_invoices_overdue", "Unpaid invoices that are past their due date."),
+    gauge("tandem_tenants_restricted", "Tenants that are restricted, suspended or terminated."),
+];
+
 const RAFT: &[Metric] = &[
     gauge("tandem_raft_leader", "1 if this node is the Raft leader, otherwise 0."),
     gauge("tandem_raft_term", "The current Raft term on this node."),
@@ -541,8 +554,9 @@ const ACTORS: &[Metric] = &[
     .by(&["service"]),
     counter(
         "tandem_job_tasks_total",
-        "Finished tasks of a background job. `service` is `billing-periods`, `calendars`, \
-         `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `invoices` or `mail`; \
+        "Finished tasks of a background job. `service` is `account-reviews`, `billing-periods`, `calendars`, \
+         `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `invoices`, `mail`, `notices`, \
+         `number-suppliers`, `payments` or `redirect-services`; \
          `result` is `ok` or `error`.",
     )
     .by(&["service", "result"]),

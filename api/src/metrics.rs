@@ -6,6 +6,8 @@ use axum::extract::{MatchedPath, Request};
 use axum::middleware::Next;
 use axum::response::Response;
 use metrics::{counter, gauge, histogram};
+use tandem_state::State;
+use tandem_state::commerce::{Standing, Work, WorkStatus};
 
 use crate::api::Api;
 
@@ -26,7 +28,22 @@ pub(crate) async fn refresh(api: &Api) {
     gauge!("tandem_ready").set(u32::from(quorum && api.switch.readiness().is_ok()));
     gauge!("tandem_api_audits").set(saturating_u32(api.audit_queue.slots_in_use()));
     gauge!("tandem_api_streams").set(saturating_u32(api.streams.len()));
+    refresh_commerce(&view);
     api.switch.refresh_gauges();
+}
+
+fn refresh_commerce(view: &State) {
+    let tasks = |is_counted: fn(&Work, &WorkStatus) -> bool| {
+        saturating_u32(view.commerce.work.iter().filter(|(work, status)| is_counted(work, status)).count())
+    };
+    gauge!("tandem_orders_waiting").set(tasks(|work, _| matches!(work, Work::Order(..))));
+    gauge!("tandem_port_orders_waiting").set(tasks(|work, _| matches!(work, Work::Port(..))));
+    gauge!("tandem_payments_waiting").set(tasks(|work, _| matches!(work, Work::Payment(..))));
+    gauge!("tandem_tasks_failing").set(tasks(|_, status| !status.error.is_empty()));
+    let overdue = view.billing.receivables.values().filter(|unpaid| unpaid.due < view.time);
+    gauge!("tandem_invoices_overdue").set(saturating_u32(overdue.count()));
+    let restricted = view.commerce.customers.values().filter(|one| one.standing() != Standing::Active);
+    gauge!("tandem_tenants_restricted").set(saturating_u32(restricted.count()));
 }
 
 fn saturating_u32(count: usize) -> u32 {

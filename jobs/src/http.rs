@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use reqwest::redirect::Policy;
+use reqwest::redirect::{Action, Attempt, Policy};
 use reqwest::{Client, Method, RequestBuilder, StatusCode};
 use serde_json::Value;
 
@@ -14,16 +14,23 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 const BODY_BYTES_MAX: usize = 8 * 1024 * 1024;
 const REDIRECTS_MAX: usize = 3;
 
-/// Follows only redirects that keep the method and the body, and only within the origin, which gets the credentials.
 static CLIENT: LazyLock<Result<Client, String>> = LazyLock::new(|| {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let policy = Policy::custom(|attempt| {
-        let keeps_method = matches!(attempt.status().as_u16(), 307 | 308);
-        let is_same_origin = attempt.previous().iter().all(|earlier| earlier.origin() == attempt.url().origin());
-        if keeps_method && is_same_origin && attempt.previous().len() <= REDIRECTS_MAX { attempt.follow() } else { attempt.stop() }
-    });
-    Client::builder().redirect(policy).timeout(TIMEOUT).build().map_err(|error| error.to_string())
+    let builder = || Client::builder().no_proxy().redirect(Policy::custom(follow)).timeout(TIMEOUT);
+    // A host without CA certificates can still use plain HTTP.
+    builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| error.to_string())
 });
+
+/// Follows only redirects that keep the method and the body, and only within the origin, which gets the credentials.
+fn follow(attempt: Attempt<'_>) -> Action {
+    let keeps_method = matches!(attempt.status().as_u16(), 307 | 308);
+    let is_same_origin = attempt.previous().iter().all(|earlier| earlier.origin() == attempt.url().origin());
+    if keeps_method && is_same_origin && attempt.previous().len() <= REDIRECTS_MAX {
+        attempt.follow()
+    } else {
+        attempt.stop()
+    }
+}
 
 /// A response whose request was either carried out or definitely refused.
 #[derive(Debug, Clone)]

@@ -35,6 +35,7 @@ const GROUPS: &[(&str, &[Event])] = &[
     ("Conferences", CONFERENCES),
     ("Registrations and bans", REGISTRATIONS),
     ("Tenants, billing and fraud detection", TENANTS),
+    ("Orders, payments and invoices", COMMERCE),
     ("Trunks", TRUNKS),
     ("Nodes", NODES),
     ("The stream", STREAM),
@@ -195,6 +196,31 @@ const TENANTS: &[Event] = &[
         &["extension", "cause"],
     ),
     ("extension.unblocked", "The block on the extension's outbound calls was lifted.", &["extension"]),
+];
+
+const COMMERCE: &[Event] = &[
+    ("order.created", "A tenant placed an order.", &["order"]),
+    ("order.completed", "An order was delivered, and its set-up fees were booked.", &["order"]),
+    ("order.failed", "An order could not be delivered. It costs nothing.", &["order"]),
+    ("order.cancelled", "An order was cancelled, or taken back.", &["order"]),
+    ("port.changed", "Some numbers of a port order have a new state or FOC date.", &["port_order", "state"]),
+    ("number.released", "A number of the inventory left its tenant, and is ageing.", &["number"]),
+    ("payment.created", "A card payment was started.", &["payment", "amount"]),
+    ("payment.succeeded", "A payment was credited, or a card was saved.", &["payment", "amount"]),
+    ("payment.failed", "A card payment failed.", &["payment", "amount"]),
+    ("payment.cancelled", "A payment page was closed or has expired.", &["payment", "amount"]),
+    (
+        "payment.reversed",
+        "A refund or chargeback was booked, or with a negative amount undone.",
+        &["payment", "amount"],
+    ),
+    (
+        "invoice.issued",
+        "An invoice was issued, or with a negative amount a credit note.",
+        &["invoice", "amount"],
+    ),
+    ("invoice.paid", "An invoice is fully paid.", &["invoice"]),
+    ("account.standing_changed", "The tenant was restricted, suspended, terminated or resumed.", &["state"]),
 ];
 
 const TRUNKS: &[Event] = &[

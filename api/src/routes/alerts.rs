@@ -1,11 +1,15 @@
 //! Alerts: the present conditions of nodes, trunks and accounts that need attention. They are derived, not stored.
 
+use std::collections::BTreeMap;
+
 use tandem_cluster::{MemberState, NodeStatus, Status};
 use tandem_state::billing::money::Money;
+use tandem_state::commerce::{DunningAction, PortState};
 use tandem_state::config::{AccountSettings, Tenant, Trunk};
 use tandem_state::{Account, DemotionReason, State, TenantId};
 
 use super::Shared;
+use super::tasks::destination;
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
@@ -32,9 +36,11 @@ pub(crate) async fn list(
     if session.is_operator() {
         alerts.extend(of_cluster(view, &api.cluster.status().await));
         alerts.extend(view.all_of::<Trunk>(TenantId::PROVIDER).flat_map(|trunk| of_trunk(view, &trunk.name)));
+        alerts.extend(of_tasks(view));
     }
     for (id, account) in view.billing.accounts.iter().filter(|(id, _)| session.can_see_tenant(**id)) {
         alerts.extend(view.tenant(*id).into_iter().flat_map(|tenant| of_account(tenant, account)));
+        alerts.extend(of_business(view, *id));
     }
     alerts.sort_by_key(|alert| (alert.severity, alert.kind));
     let after: u64 = page.after()?.unwrap_or_default();
@@ -99,6 +105,44 @@ fn of_account(tenant: &Tenant, account: &Account) -> Vec<AlertView> {
     let all =
         blocks.chain(low_balance(tenant, settings, account)).chain(spend_limit(tenant, settings, account));
     all.map(|alert| AlertView { tenant: Some(tenant.name.clone()), ..alert }).collect()
+}
+
+/// One alert for each system at which tasks fail.
+fn of_tasks(view: &State) -> impl Iterator<Item = AlertView> {
+    let failing = view.commerce.work.iter().filter(|(_, status)| !status.error.is_empty());
+    let by_system: BTreeMap<String, _> =
+        failing.map(|(work, status)| (destination(view, work), status)).collect();
+    by_system.into_iter().map(|(system, status)| {
+        let message = format!("A task at {system} fails and is retried: {}", status.error);
+        AlertView {
+            since: Some(rfc3339(status.since)),
+            ..alert(AlertKind::TaskFailing, Warning, &system, message)
+        }
+    })
+}
+
+/// The tenant's oldest overdue invoice, and its port orders that need a correction.
+fn of_business(view: &State, id: TenantId) -> Vec<AlertView> {
+    let Some(Tenant { name, currency, .. }) = view.tenant(id) else { return Vec::new() };
+    let overdue = view.receivables(id).find(|(_, unpaid)| unpaid.due < view.time).map(|(number, unpaid)| {
+        let (severity, effect) = match view.customer(id).dunning.action {
+            None | Some(DunningAction::Remind) => (Warning, ""),
+            Some(DunningAction::Restrict) => (Critical, " Outbound calls are refused until it is paid."),
+            Some(DunningAction::Suspend) => (Critical, " Calls are refused until it is paid."),
+        };
+        let open = unpaid.open.in_currency(currency);
+        let message = format!("Invoice {number} of {name} is overdue with {open} {currency}.{effect}");
+        AlertView {
+            since: Some(rfc3339(unpaid.due)),
+            ..alert(AlertKind::InvoiceOverdue, severity, number, message)
+        }
+    });
+    let ports = view.port_orders(id).filter(|port| port.state() == PortState::ActionRequired).map(|port| {
+        let message = format!("A port order of {name} must be corrected and submitted again.");
+        let alert = alert(AlertKind::PortActionRequired, Warning, &port.id.to_string(), message);
+        AlertView { since: Some(rfc3339(port.changed)), ..alert }
+    });
+    overdue.into_iter().chain(ports).map(|alert| AlertView { tenant: Some(name.clone()), ..alert }).collect()
 }
 
 fn low_balance(tenant: &Tenant, settings: &AccountSettings, account: &Account) -> Option<AlertView> {

@@ -1,9 +1,75 @@
 //! The outbox of tasks at other systems.
 
+use tandem_state::commerce::{Work, WorkStatus};
+use tandem_state::config::Handset;
+use tandem_state::{State, TenantId};
 use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
 
 use crate::api::Api;
+use crate::freshness::ReadConsistency;
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::Query;
+use crate::response::JsonResponse;
+use crate::session::Session;
+use crate::time::rfc3339;
+use crate::views::task::{TaskKind, TaskView};
 
 pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
-    router
+    router.routes(routes!(list))
+}
+
+/// List unfinished tasks
+///
+/// Returns the tasks that Tandem is carrying out at number suppliers, payment gateways, redirect services and mail
+/// relays, each with its last error. Tandem retries a task until it succeeds.
+#[utoipa::path(get, path = "/v1/tasks", tag = "health", params(PageQuery, ReadConsistency),
+    responses((status = 200, body = List<TaskView>)))]
+async fn list(
+    session: Session,
+    Query(page): Query<PageQuery>,
+) -> Result<JsonResponse<List<TaskView>>, Problem> {
+    session.require_operator()?;
+    let (view, after): (&State, u64) = (&session.view, page.after()?.unwrap_or_default());
+    let following = (1_u64..).zip(&view.commerce.work).filter(|(rank, _)| *rank > after);
+    let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
+    let items = found.into_iter().map(|(_, (work, status))| view_of(view, work, status)).collect();
+    Ok(session.respond(List { items, next_cursor }))
+}
+
+fn view_of(view: &State, work: &Work, status: &WorkStatus) -> TaskView {
+    let (kind, tenant, subject) = match work {
+        Work::Order(tenant, id) => (TaskKind::Order, Some(tenant), id.to_string()),
+        Work::Port(tenant, id) => (TaskKind::Port, Some(tenant), id.to_string()),
+        Work::Release(number) => (TaskKind::Release, None, number.clone()),
+        Work::Payment(tenant, id) => (TaskKind::Payment, Some(tenant), id.to_string()),
+        Work::DetachCard(_, card) => (TaskKind::CardRemoval, None, card.clone()),
+        Work::Redirect(mac) => (TaskKind::Redirect, None, mac.clone()),
+        Work::Mail(id, tenant, _) => (TaskKind::Mail, Some(tenant), id.to_string()),
+    };
+    TaskView {
+        kind,
+        tenant: tenant.map(|tenant| view.tenant_name(*tenant)),
+        subject,
+        destination: destination(view, work),
+        since: rfc3339(status.since),
+        error: view.work_error(work).map(str::to_owned),
+    }
+}
+
+/// The name of the system that a task talks to.
+pub(super) fn destination(view: &State, work: &Work) -> String {
+    let name = match work {
+        Work::Order(tenant, id) => (view.order(*tenant, *id).into_iter().flat_map(|order| &order.items))
+            .find_map(|item| Some(item.line.offer.as_ref()?.supplier.as_str())),
+        Work::Port(tenant, id) => view.port_order(*tenant, *id).map(|port| port.supplier.as_str()),
+        Work::Release(number) => view.commerce.numbers.get(number).map(|held| held.supplier.as_str()),
+        Work::Payment(tenant, id) => view.payment(*tenant, *id).map(|payment| payment.gateway.as_str()),
+        Work::DetachCard(gateway, _) => Some(gateway.as_str()),
+        Work::Redirect(mac) => (view.find::<Handset>(TenantId::PROVIDER, mac))
+            .and_then(|handset| Some(view.redirect_service_of(handset)?.name.as_str())),
+        Work::Mail(..) => Some("e-mail"),
+    };
+    name.unwrap_or_default().to_owned()
 }

@@ -16,6 +16,9 @@ pub enum AlertKind {
     FraudBlock,
     SpendLimit,
     LowBalance,
+    TaskFailing,
+    InvoiceOverdue,
+    PortActionRequired,
 }
 
 /// How urgent an alert is: `critical` if calls fail or money is at risk now, and otherwise `warning`.
@@ -35,7 +38,8 @@ pub struct AlertView {
     pub severity: AlertSeverity,
     /// Tenant. The tenant that is affected. `null` for the cluster and its trunks. Example: `"acme"`.
     pub tenant: Option<String>,
-    /// Subject. The name of the node, trunk or tenant, the blocked extension's number, or `cluster`. Example: `"101"`.
+    /// Subject. The name of the node, trunk, tenant or failing system, the number of the blocked extension or of the
+    /// invoice, the port order's ID, or `cluster`. Example: `"101"`.
     pub subject: String,
     /// Message. The condition and its effect, in words. Example: `"Node n2 is down."`.
     pub message: String,

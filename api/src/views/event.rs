@@ -1,6 +1,7 @@
 //! JSON types for the event stream.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::commerce::CommerceEvent;
 use tandem_state::event::{CallInfo, QueueEventKind, RecordingEventKind};
 use tandem_state::{Absence, Event, EventId, EventKind, State};
 use utoipa::ToSchema;
@@ -76,6 +77,27 @@ pub struct EventView {
     /// Example: `["101"]`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub agents: Vec<String>,
+    /// Order. The ID of the order that the event concerns. Example: `"1798313115123"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub order: Option<String>,
+    /// Port order. The ID of the port order that the event concerns. Example: `"1798313115124"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub port_order: Option<String>,
+    /// Payment. The ID of the payment that the event concerns. Example: `"1798313115125"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment: Option<String>,
+    /// Invoice. The number of the invoice or credit note that the event concerns. Example: `"00000017"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invoice: Option<String>,
+    /// Number. The DID that was released. Example: `"+442079460100"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<String>,
+    /// Amount. The amount of the payment, reversal or invoice, in the tenant's currency. Example: `"20.00"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub amount: Option<String>,
+    /// State. The new state of the ported numbers, or the tenant's new standing. Example: `"scheduled"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub state: Option<String>,
 }
 
 /// The call that an event concerns.
@@ -130,9 +152,34 @@ impl EventView {
             appointment: None,
             room: None,
             agents: Vec::new(),
+            order: None,
+            port_order: None,
+            payment: None,
+            invoice: None,
+            number: None,
+            amount: None,
+            state: None,
         };
         view.fill_details(state, event);
         view
+    }
+
+    fn fill_commerce(&mut self, event: &CommerceEvent) {
+        match event {
+            CommerceEvent::Order { id, .. } => self.order = Some(id.to_string()),
+            CommerceEvent::Port { id, state } => {
+                (self.port_order, self.state) = (Some(id.to_string()), Some(variant_name(state)));
+            }
+            CommerceEvent::Payment { id, amount, .. } | CommerceEvent::PaymentReversed { id, amount } => {
+                (self.payment, self.amount) = (Some(id.to_string()), Some(amount.to_string()));
+            }
+            CommerceEvent::InvoiceIssued { number, total } => {
+                (self.invoice, self.amount) = (Some(number.clone()), Some(total.to_string()));
+            }
+            CommerceEvent::InvoicePaid { number } => self.invoice = Some(number.clone()),
+            CommerceEvent::NumberReleased { number } => self.number = Some(number.clone()),
+            CommerceEvent::Standing(standing) => self.state = Some(variant_name(standing)),
+        }
     }
 
     fn fill_details(&mut self, state: &State, event: &Event) {
@@ -186,6 +233,7 @@ impl EventView {
                 self.cause = Some(variant_name(why));
             }
             EventKind::ExtensionUnblocked(extension) => self.extension = Some(extension.clone()),
+            EventKind::Commerce(event) => self.fill_commerce(event),
             EventKind::AccountLow(balance) => self.balance = Some(balance.to_string()),
             EventKind::TrunkDemoted(trunk, why) => {
                 self.trunk = Some(trunk.clone());

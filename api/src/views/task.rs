@@ -1,1 +1,38 @@
 //! JSON types for the outbox.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The kind of a task: buying the numbers of an `order`, a `port` order, the `release` of a number, a `payment` or its
+/// refund, a `card_removal`, a handset's `redirect`, or a `mail`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum TaskKind {
+    Order,
+    Port,
+    Release,
+    Payment,
+    CardRemoval,
+    Redirect,
+    Mail,
+}
+
+/// An unfinished task at a supplier, a payment gateway, a redirect service or the mail relays.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TaskView {
+    /// Kind. The task's purpose. Example: `"order"`.
+    pub kind: TaskKind,
+    /// Tenant. The tenant that the task concerns, or `null`. Example: `"acme"`.
+    pub tenant: Option<String>,
+    /// Subject. The ID of the order, port order, payment, card or mail, the number, or the MAC address.
+    /// Example: `"1798313115123"`.
+    pub subject: String,
+    /// Destination. The name of the supplier, gateway or service, or `e-mail`. Example: `"telnyx"`.
+    pub destination: String,
+    /// Since. When the task was queued.
+    #[schema(format = DateTime)]
+    pub since: String,
+    /// Error. The last failure, or `null` if the task only waits for the other system.
+    /// Example: `"the server responded with 503 Service Unavailable"`.
+    pub error: Option<String>,
+}
