@@ -2,6 +2,7 @@
 
 mod billing;
 mod cluster;
+pub(crate) mod commerce;
 mod devices;
 
 use std::path::PathBuf;
@@ -141,6 +142,8 @@ pub(crate) enum Command {
     /// Show or download an invoice
     #[command(subcommand, after_help = "Example:\n  tandem invoice show 17 --pdf invoice.pdf")]
     Invoice(InvoiceCommand),
+    #[command(flatten)]
+    Commerce(commerce::CommerceCommand),
     /// Show how a call would be routed and rated, without placing it
     #[command(
         subcommand,

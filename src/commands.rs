@@ -6,6 +6,7 @@ mod bans;
 mod calls;
 mod cdrs;
 mod cluster;
+mod commerce;
 mod completion;
 pub(crate) mod config_file;
 mod devices;
@@ -108,6 +109,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Rates(RatesCommand::Rollback { deck, version, remote }) => {
             with_client(&remote, |client| rates::rollback(client, deck, version))
         }
+        Command::Commerce(command) => commerce::run(command),
         Command::Invoices { tenant, remote } => {
             with_client(&remote, |client| invoices::list(client, tenant, remote.format()))
         }

@@ -48,7 +48,12 @@ pub(crate) fn request(method: Method, url: &str) -> Result<RequestBuilder, TaskE
 /// Sends a request. An error means that the outcome is unknown or that the request should be repeated: a network
 /// failure, a timeout, a redirect, 408, 429 or a server error.
 pub(crate) async fn send(request: RequestBuilder) -> Result<Response, TaskError> {
-    let mut response = request.send().await.map_err(describe)?;
+    receive(request.send().await).await
+}
+
+/// The second half of [`send`], for a caller that looks at the headers first.
+pub(crate) async fn receive(sent: reqwest::Result<reqwest::Response>) -> Result<Response, TaskError> {
+    let mut response = sent.map_err(describe)?;
     let status = response.status();
     if status.is_server_error() || status.is_redirection() || matches!(status.as_u16(), 408 | 429) {
         let seconds = |name| response.headers().get(name)?.to_str().ok()?.parse().ok();

@@ -58,7 +58,7 @@ fn is_unmeasured(trunk: &Value, field: &str) -> bool {
 }
 
 /// Formats a field's value for a table cell.
-fn format_value(value: Option<&Value>) -> String {
+pub(super) fn format_value(value: Option<&Value>) -> String {
     match value {
         None | Some(Value::Null) => String::new(),
         Some(Value::String(text)) => text.clone(),

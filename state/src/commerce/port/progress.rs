@@ -39,7 +39,9 @@ impl State {
                     let held = self.hold_number(number, NumberState::PortingIn, tenant);
                     (held.order, held.supplier) = (id, port.supplier.clone());
                 }
-                PortDirection::Out => drop(self.hold_number(number, NumberState::PortingOut, tenant)),
+                PortDirection::Out => {
+                    self.hold_number(number, NumberState::PortingOut, tenant);
+                }
             }
         }
         let updates: Vec<PortUpdate> =
@@ -224,7 +226,7 @@ impl State {
         match one.state {
             PortState::Completed => return self.remove_ported_number(step, tenant, &one.number),
             PortState::Rejected | PortState::Cancelled => {
-                drop(self.hold_number(&one.number, NumberState::InService, tenant))
+                self.hold_number(&one.number, NumberState::InService, tenant);
             }
             PortState::Draft | PortState::ActionRequired | PortState::Submitted | PortState::Scheduled => {}
         }
