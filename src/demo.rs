@@ -6,6 +6,7 @@ mod credentials;
 mod layout;
 mod processes;
 mod sample;
+mod sandbox;
 mod scenarios;
 mod screen;
 mod voice_phone;
@@ -18,6 +19,7 @@ use rustix::fs::{FlockOperation, flock};
 use serde_json::{Value, json};
 use tandem_api::List;
 use tandem_api::views::{JoinTokenView, StatusView};
+use tandem_sandbox::Sandbox;
 use tandem_state::config::apply_file::ApplyFile;
 use tandem_state::config::{Number, NumberTarget};
 
@@ -48,10 +50,11 @@ pub(crate) async fn run(args: DemoArgs) -> anyhow::Result<()> {
     processes::ensure_none_running(&layout)?;
     layout.ports_are_free()?;
     layout.write_configs()?;
-    let _carriers = sample::start_carriers(&args, &layout)?;
+    let carriers = sample::start_carriers(&args, &layout)?;
+    let sandbox = sandbox::start(args.sandbox || !carriers.is_empty(), &layout)?;
     let mut processes = Processes::default();
     let started = tokio::select! {
-        started = bring_up(&args, &layout, wanted.as_ref(), &mut processes) => started,
+        started = bring_up(&args, &layout, wanted.as_ref(), sandbox.as_ref(), &mut processes) => started,
         () = signals.next() => Err(refused("interrupted before the nodes were ready", "")),
     };
     let done = match started {
@@ -121,16 +124,18 @@ async fn bring_up(
     args: &DemoArgs,
     layout: &Layout,
     wanted: Option<&ApplyFile>,
+    sandbox: Option<&Sandbox>,
     processes: &mut Processes,
 ) -> anyhow::Result<Credentials> {
     let (mut credentials, first_hash) = match Credentials::load(layout)? {
         Some(credentials) => (credentials, None),
         None => {
             let (token, hash) = first_token::generate()?;
-            (Credentials { admin_token: token, extensions: Vec::new(), sample_password: None }, Some(hash))
+            (Credentials { admin_token: token, ..Credentials::default() }, Some(hash))
         }
     };
-    if !layout.first()?.is_prepared() {
+    let is_new = !layout.first()?.is_prepared();
+    if is_new {
         create_cluster(args, layout, &mut credentials, first_hash).await?;
     }
     let deadline = Instant::now() + START_MAX;
@@ -151,6 +156,11 @@ async fn bring_up(
     processes.unless_one_exits(layout, wait_until_ready(layout, &client, deadline)).await?;
     apply_config(&client, wanted, &mut credentials).await?;
     credentials.save(layout)?;
+    if let Some(sandbox) = sandbox {
+        let needs_account = is_new && wanted.is_none() && !args.sample_data;
+        sandbox::set_up(sandbox, &client, &mut credentials, needs_account).await?;
+        credentials.save(layout)?;
+    }
     wait_for_replication(layout, &credentials, deadline).await?;
     Ok(credentials)
 }

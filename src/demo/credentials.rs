@@ -12,13 +12,16 @@ use tandem_state::config::apply_file::ApplyFile;
 use super::layout::Layout;
 
 /// The contents of the file.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Credentials {
     pub(super) admin_token: String,
     pub(super) extensions: Vec<Login>,
     /// The password of the sample users and of the sample customers' extensions, if the demo has sample data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) sample_password: Option<String>,
+    /// The URL of the sandbox, if the cluster is set up to use it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) sandbox_url: Option<String>,
 }
 
 /// The SIP account of one extension.
@@ -103,7 +106,7 @@ mod tests {
         };
         let former = ["1", "2", "3", "4"].map(|number| login("acme", number, "old"));
         let extensions = [&[login("globex", "1", "other")][..], &former].concat();
-        let mut credentials = Credentials { admin_token: "t".into(), extensions, sample_password: None };
+        let mut credentials = Credentials { admin_token: "t".into(), extensions, ..Credentials::default() };
         credentials.take_from(&wanted);
         let expected = [login("globex", "1", "other"), login("acme", "1", "new"), login("acme", "2", "old")];
         assert!(credentials.extensions == expected);

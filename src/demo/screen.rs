@@ -10,6 +10,7 @@ pub(super) fn ready(layout: &Layout, credentials: &Credentials, menu: Option<&st
     let head = format!("ready: {} nodes with a quorum, SIP on {}\n\n", layout.nodes.len(), sip.join(", "));
     head + console
         + &super::sample::logins(credentials)
+        + &super::sandbox::paragraph(layout, credentials)
         + &nodes(layout)
         + &phones(layout, credentials, menu)
         + &failures(layout)
@@ -117,6 +118,7 @@ mod tests {
             dir: dir.path().to_owned(),
             file: None,
             sample_data: false,
+            sandbox: false,
             write_sample_history: false,
             no_people: false,
             subnet: "127.0.0".into(),
@@ -132,7 +134,7 @@ mod tests {
         let credentials = Credentials {
             admin_token: "hidden".into(),
             extensions: vec![login("101"), login("102")],
-            sample_password: None,
+            ..Credentials::default()
         };
         let screen =
             ready(&layout, &credentials, Some("600"), &console(true, Some("http://127.0.0.1:8080/#link=x")));

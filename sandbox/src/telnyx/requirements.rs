@@ -1,0 +1,130 @@
+//! Regulatory requirements, and the addresses, documents and requirement groups that meet them.
+
+use std::collections::BTreeMap;
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use serde_json::{Value, json};
+
+use super::{Telnyx, data, decimal_id, invalid, not_found, page, require};
+use crate::supplier::REGULATED_COUNTRY;
+use crate::wire::{Call, Outcome, Reply, items, merge, text, uuid};
+
+/// Values by requirement ID.
+pub(super) type Answers = BTreeMap<String, String>;
+
+struct Requirement {
+    id: &'static str,
+    kind: &'static str,
+    name: &'static str,
+    description: &'static str,
+    example: &'static str,
+}
+
+static REQUIREMENTS: [Requirement; 2] = [
+    Requirement {
+        id: "5a0db0c5-0000-4000-8000-000000000001",
+        kind: "address",
+        name: "Local address",
+        description: "An address in the number's area",
+        example: "Musterstraße 1, 10115 Berlin",
+    },
+    Requirement {
+        id: "5a0db0c5-0000-4000-8000-000000000002",
+        kind: "textual",
+        name: "Company registration number",
+        description: "The number in the commercial register",
+        example: "HRB 12345",
+    },
+];
+
+fn of(country: &str) -> &'static [Requirement] {
+    if country == REGULATED_COUNTRY { &REQUIREMENTS } else { &[] }
+}
+
+pub(super) fn are_met(country: &str, answers: &Answers) -> bool {
+    of(country).iter().all(|one| answers.get(one.id).is_some_and(|value| !value.is_empty()))
+}
+
+pub(super) fn with_values(country: &str, answers: &Answers) -> Vec<Value> {
+    let view = |one: &Requirement| {
+        json!({"requirement_id": one.id, "field_type": one.kind, "field_value": answers.get(one.id)})
+    };
+    of(country).iter().map(view).collect()
+}
+
+pub(super) fn list(call: &Call) -> Outcome {
+    let view = |one: &Requirement| {
+        json!({"id": one.id, "type": one.kind, "name": one.name, "description": one.description, "example": one.example})
+    };
+    let filters = [("country_code", REGULATED_COUNTRY), ("action", "ordering"), ("phone_number_type", "local")];
+    let mut requirement = json!({"requirement_types": REQUIREMENTS.iter().map(view).collect::<Vec<_>>()});
+    for (name, value) in filters {
+        merge(&mut requirement, json!({ name: value }));
+    }
+    let is_wanted = filters.iter().all(|(name, value)| call.query.allows(&format!("filter[{name}]"), value));
+    page(call, if is_wanted { vec![requirement] } else { Vec::new() })
+}
+
+impl Telnyx {
+    /// The `regulatory_requirements` of a request. The value of an address requirement is the ID of an address.
+    pub(super) fn checked_answers(&self, body: &Value) -> Result<Answers, Reply> {
+        let check = |answer: &Value| {
+            let (id, value) = (text(answer, "/requirement_id"), text(answer, "/field_value"));
+            match REQUIREMENTS.iter().find(|one| one.id == id) {
+                None => Err(invalid("requirement_id is unknown.")),
+                Some(one) if one.kind == "address" && self.record("address", value).is_none() => {
+                    Err(invalid("field_value is not the ID of an address."))
+                }
+                Some(_) => Ok((id.to_owned(), value.to_owned())),
+            }
+        };
+        items(body, "/regulatory_requirements").iter().map(check).collect()
+    }
+
+    pub(super) fn answers_of_group(&self, id: &str) -> Result<Answers, Reply> {
+        match self.record("requirement_group", id) {
+            Some(group) => self.checked_answers(group),
+            None if id.is_empty() => Ok(Answers::new()),
+            None => Err(invalid("requirement_group_id is unknown.")),
+        }
+    }
+
+    /// A requirement group is not wrapped in `data`.
+    pub(super) fn answer_groups(&mut self, method: &str, path: &[&str], mut body: Value) -> Outcome {
+        self.checked_answers(&body)?;
+        let (id, change) = match (method, path) {
+            ("POST", []) => {
+                require(&body, &["/action", "/country_code", "/phone_number_type"])?;
+                merge(&mut body, json!({"status": "unapproved"}));
+                return Ok((200, self.store("requirement_group", uuid(), body)));
+            }
+            ("GET", [id]) => (*id, json!({})),
+            ("PATCH", [id]) => (*id, body),
+            ("POST", [id, "submit_for_approval"]) => (*id, json!({"status": "approved"})),
+            _ => return Err(not_found()),
+        };
+        let mut group = self.record("requirement_group", id).ok_or_else(not_found)?.clone();
+        merge(&mut group, change);
+        Ok((200, self.store("requirement_group", id.into(), group)))
+    }
+
+    pub(super) fn add_address(&mut self, body: Value) -> Outcome {
+        require(&body, &["/business_name", "/street_address", "/locality", "/country_code"])?;
+        if let Some(name) = ["first_name", "last_name"].into_iter().find(|name| body.get(name).is_none()) {
+            return Err(invalid(&format!("{name} is required.")));
+        }
+        data(200, self.store("address", decimal_id(), body))
+    }
+
+    /// Takes a file as Base64 in JSON, or as a multipart form.
+    pub(super) fn add_document(&mut self, call: &Call, body: &Value) -> Outcome {
+        let is_multipart = call.header("content-type").starts_with("multipart/form-data");
+        let size = BASE64_STANDARD.decode(text(body, "/file")).map_or(0, |file| file.len());
+        if size == 0 && !(is_multipart && String::from_utf8_lossy(&call.body).contains("name=\"file\"")) {
+            return Err(invalid("file is required."));
+        }
+        let document = json!({"filename": text(body, "/filename"), "status": "pending", "av_scan_status": "scanned"});
+        data(200, self.store("document", uuid(), document))
+    }
+}

@@ -1,0 +1,91 @@
+//! Port-in requests. Each number of a request has its own status and date.
+
+use serde_json::{Value, json};
+
+use super::{ACCOUNT_SID, Twilio, error, not_found, sid};
+use crate::supplier::{Port, PortStatus, country_of, is_portable};
+use crate::wire::{Call, Outcome, Reply, first_missing, items, merge, text};
+
+const REQUIRED: [&str; 6] = [
+    "/account_sid",
+    "/documents/0",
+    "/phone_numbers/0/phone_number",
+    "/losing_carrier_information/customer_name",
+    "/losing_carrier_information/authorized_representative",
+    "/losing_carrier_information/authorized_representative_email",
+];
+
+impl Twilio {
+    pub(super) fn answer_porting(&mut self, call: &Call, path: &[&str]) -> Outcome {
+        match (call.method.as_str(), path) {
+            ("GET", ["Portability", "PhoneNumber", number]) => Ok((200, portability(number))),
+            ("POST", ["PortIn"]) => self.add_request(&call.json()),
+            ("GET", ["PortIn", id]) => Ok((200, self.request(id)?)),
+            ("DELETE", ["PortIn", id]) => {
+                self.request(id)?;
+                let own = self.account.ports.iter_mut().filter(|port| port.reference == *id);
+                own.filter(|port| port.status.is_in_progress()).for_each(|port| port.status = PortStatus::Cancelled);
+                Ok((204, Value::Null))
+            }
+            _ => Err(not_found()),
+        }
+    }
+
+    fn add_request(&mut self, body: &Value) -> Outcome {
+        if let Some(pointer) = first_missing(body, &REQUIRED) {
+            return Err(error(400, 20001, &format!("Missing required parameter {pointer}")));
+        }
+        let numbers: Vec<&str> = items(body, "/phone_numbers").iter().map(|one| text(one, "/phone_number")).collect();
+        let is_porting = |number: &str| self.account.port(number).is_some_and(|port| port.status.is_in_progress());
+        if let Some(number) = numbers.iter().find(|number| !is_portable(number) || is_porting(number)) {
+            return Err(error(400, 20001, &format!("{number} is not portable, or is already being ported")));
+        }
+        let request = sid("KW");
+        self.account.ports.extend(numbers.into_iter().map(|number| Port {
+            id: sid("PU"),
+            reference: request.clone(),
+            numbers: vec![number.into()],
+            status: PortStatus::Submitted,
+            details: body.clone(),
+            ..Port::default()
+        }));
+        Ok((202, self.request(&request)?))
+    }
+
+    fn request(&self, id: &str) -> Result<Value, Reply> {
+        let ports: Vec<&Port> = self.account.ports.iter().filter(|port| port.reference == id).collect();
+        let leading = ports.iter().min_by_key(|port| (port.status != PortStatus::Exception, !port.status.is_in_progress()));
+        let leading = leading.ok_or_else(not_found)?;
+        let numbers: Vec<Value> = ports.iter().copied().map(number).collect();
+        let mut view = leading.details.clone();
+        let own = json!({"port_in_request_sid": id, "port_in_request_status": status(leading), "phone_numbers": numbers});
+        merge(&mut view, own);
+        Ok(view)
+    }
+}
+
+fn portability(number: &str) -> Value {
+    json!({
+        "account_sid": ACCOUNT_SID, "phone_number": number, "country": country_of(number), "number_type": "LOCAL",
+        "portable": is_portable(number), "not_portable_reason": (!is_portable(number)).then_some("UNSUPPORTED"),
+        "pin_and_account_number_required": false,
+    })
+}
+
+fn number(port: &Port) -> Value {
+    json!({
+        "phone_number": port.numbers.first(), "port_in_phone_number_sid": port.id, "portable": true,
+        "port_in_phone_number_status": status(port), "port_date": port.foc,
+        "rejection_reason": Some(&port.reason).filter(|reason| !reason.is_empty()),
+    })
+}
+
+fn status(port: &Port) -> &'static str {
+    match port.status {
+        PortStatus::Draft | PortStatus::Submitted => "In Review",
+        PortStatus::Exception => "Action Required",
+        PortStatus::Confirmed => "In Progress",
+        PortStatus::Ported => "Completed",
+        PortStatus::Cancelled => "Canceled",
+    }
+}
