@@ -9,6 +9,7 @@ use tandem_state::{Command, Refusal, State};
 use crate::api::Api;
 use crate::change::execute;
 use crate::problem::Problem;
+use crate::routes::invoices::printable;
 use crate::session::Session;
 
 /// The header that a response has once for each warning.
@@ -68,6 +69,7 @@ pub(crate) async fn configure(
     key: Option<IdempotencyKey>,
     changes: Vec<ConfigChange>,
 ) -> Result<Warned<u64>, Problem> {
+    printable::check_changes(&session.view, &changes).await?;
     let done = execute(api, session, key, Command::Configure { changes: changes.clone() }).await;
     let done = done.map_err(|problem| with_all_references(session, &changes, problem))?;
     let after = api.cluster.view();

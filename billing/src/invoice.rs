@@ -1,8 +1,19 @@
-//! Invoices: their content and their PDF form.
+//! Invoices and credit notes: their content, and their forms as PDF, UBL and CSV.
 //!
-//! A [`Document`] is stored as JSON. The same document and invoice number always give a byte-identical PDF.
+//! A [`Statement`] is stored as JSON, next to its PDF. A [`Document`] is the unrounded invoice of state machine version
+//! 2. Its PDF is rendered on each request, and is always byte-identical.
 
+mod amount;
+mod closing;
+mod credit_note;
+pub mod itemised;
+mod line;
 mod pdf;
+mod printable;
+mod printer;
+mod sheet;
+mod statement;
+mod ubl;
 
 use std::collections::BTreeMap;
 
@@ -13,7 +24,14 @@ use tandem_state::billing::money::Money;
 use tandem_state::config::{InvoiceSettings, Issuer};
 use tandem_state::{Cdr, ClosedMonth, ClusterTime, EntryKind, LedgerEntry, NumberClass, State, TenantId};
 
-/// The content of an invoice, without its number.
+pub use self::amount::Amount;
+pub use self::closing::{Closing, billed_tenants, due_months};
+pub use self::line::{Line, LineKind};
+pub use self::printable::{check_change, check_details, check_printable, unprintable};
+pub use self::printer::{Printed, Printer, check_logo};
+pub use self::statement::{CorrectedInvoice, Party, Statement, StoredDocument};
+
+/// The content of an unrounded invoice, without its number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Document {
     /// The tenant's name in the configuration.
@@ -52,27 +70,27 @@ pub struct Document {
 
 /// An invoice line for the calls to one number class.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Usage {
+pub struct Usage<M = Money> {
     pub class: NumberClass,
     /// Answered calls.
     pub calls: u64,
     /// Billed seconds.
     pub seconds: u64,
-    pub cost: Money,
+    pub cost: M,
 }
 
 /// An invoice line for a plan's monthly fee.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PlanLine {
+pub struct PlanLine<M = Money> {
     pub plan: String,
     /// The plan's first day in this month.
     pub from: String,
     /// The plan's last day in this month.
     pub until: String,
-    pub cost: Money,
+    pub cost: M,
 }
 
-/// Accumulates a month's CDRs and ledger corrections.
+/// Accumulates a month's CDRs, one-time fees and ledger corrections.
 #[derive(Debug, Clone, Default)]
 pub struct CallTotals {
     by_class: BTreeMap<NumberClass, (u64, u64, i64)>,
@@ -80,40 +98,56 @@ pub struct CallTotals {
     rerated: i64,
     /// Negative.
     refunds: i64,
+    /// The subject and cost of each one-time fee, by the time and number of its ledger entry.
+    one_time: BTreeMap<(ClusterTime, u64), (String, Money)>,
+}
+
+/// The cost and class of a call for `payer`, which is the call's tenant or its reseller.
+fn price_for(cdr: &Cdr, payer: TenantId) -> Option<(Money, NumberClass)> {
+    let own = cdr.charge.as_ref().filter(|_| cdr.tenant == payer).map(|charge| (cdr.cost, charge));
+    let resold = || cdr.charge.as_ref()?.reseller_charges().find(|level| level.reseller == payer);
+    let (cost, charge) = own.or_else(|| resold().map(|level| (level.cost, &level.charge)))?;
+    Some((cost?, charge.class))
 }
 
 impl CallTotals {
     /// Adds a CDR at the price for `of`, which is the call's tenant or its reseller. A call that costs nothing and used
     /// no free minutes is not invoiced.
     pub fn add(&mut self, cdr: &Cdr, of: TenantId) {
-        let own = cdr.charge.as_ref().filter(|_| cdr.tenant == of).map(|charge| (cdr.cost, charge));
-        let resold = || cdr.charge.as_ref()?.reseller_charges().find(|level| level.reseller == of);
-        let found = own.or_else(|| resold().map(|level| (level.cost, &level.charge)));
-        let Some((Some(cost), charge)) = found else { return };
-        let (calls, seconds, sum) = self.by_class.entry(charge.class).or_default();
+        let Some((cost, class)) = price_for(cdr, of) else { return };
+        let (calls, seconds, sum) = self.by_class.entry(class).or_default();
         *calls += 1;
         *seconds += u64::from(cdr.billed_s);
         *sum = sum.saturating_add(cost.0);
     }
 
-    /// Adds a ledger entry if it corrects an earlier charge: a refund or a re-rated call.
-    pub fn add_correction(&mut self, LedgerEntry { entry, .. }: &LedgerEntry) {
+    /// Adds a ledger entry if it is a line of the invoice: a one-time fee, a refund or a re-rated call.
+    pub fn add_entry(&mut self, LedgerEntry { entry, at, number, .. }: &LedgerEntry) {
         let sum = match entry.kind {
             EntryKind::Call if !entry.reason.is_empty() => &mut self.rerated,
             EntryKind::Refund => &mut self.refunds,
+            EntryKind::Order => {
+                self.one_time.insert((*at, *number), (entry.reason.clone(), entry.amount.negated()));
+                return;
+            }
             EntryKind::Call
             | EntryKind::Opening
             | EntryKind::TopUp
             | EntryKind::Adjustment
-            | EntryKind::Invoice => return,
+            | EntryKind::Invoice
+            | EntryKind::Tax
+            | EntryKind::Rounding
+            | EntryKind::CreditNote
+            | EntryKind::PaymentReversal => return,
         };
         *sum = sum.saturating_sub(entry.amount.0);
     }
 
-    /// The cost of all calls, including corrections.
+    /// The cost of all calls, one-time fees and corrections. The ledger already has these amounts.
     pub fn cost(&self) -> Money {
-        let corrections = self.rerated.saturating_add(self.refunds);
-        Money(self.by_class.values().fold(corrections, |sum, (_, _, cost)| sum.saturating_add(*cost)))
+        let calls = self.by_class.values().map(|(_, _, cost)| Money(*cost));
+        let one_time = self.one_time.values().map(|(_, cost)| *cost);
+        calls.chain(one_time).chain([Money(self.rerated), Money(self.refunds)]).sum()
     }
 }
 
@@ -207,19 +241,6 @@ fn included_tax(total: Money, percent: Money) -> Money {
     let (percent, whole) = (i128::from(percent.0), 100_000_000 + i128::from(percent.0));
     let tax = (i128::from(total.0) * percent * 2 + whole).div_euclid(2 * whole);
     Money(i64::try_from(tax).unwrap_or(0))
-}
-
-/// Whether all calls of the month have ended. A call belongs to the month in which it starts.
-pub fn is_complete(view: &State, tenant: TenantId, month: &ClosedMonth) -> bool {
-    let all = billed_tenants(view, tenant);
-    let uses = all.iter().any(|one| view.tenants.usage.get(one).is_some_and(|usage| usage.calls > 0));
-    !uses || !view.calls.active.values().any(|call| all.contains(&call.tenant) && call.start < month.until)
-}
-
-/// The tenants whose calls `tenant` pays for: itself and, for a reseller, its customers.
-pub fn billed_tenants(view: &State, tenant: TenantId) -> Vec<TenantId> {
-    let name = view.tenant(tenant).map_or("", |config| config.name.as_str());
-    std::iter::once(tenant).chain(view.resold_by(name).map(|(id, _)| id)).collect()
 }
 
 #[cfg(test)]

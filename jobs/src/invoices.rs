@@ -1,98 +1,160 @@
 //! Issues the invoice of each closed month. The state machine refuses a second invoice for the same month.
+//!
+//! Months are invoiced in batches, one batch at a time, so a run of any size takes one thread.
+
+mod totals;
 
 use std::time::Duration;
 
-use tandem_billing::invoice::{self, CallTotals, Document};
+use tandem_billing::invoice::{CallTotals, Closing, Document, Printer, due_months};
 use tandem_cluster::Cluster;
-use tandem_cluster::archive::CdrQuery;
-use tandem_state::{ClosedMonth, ClusterTime, Command, State, TenantId};
+use tandem_state::billing::{InvoiceFiles, MonthBill};
+use tandem_state::commerce::Action;
+use tandem_state::{ClosedMonth, ClusterTime, Command, FileHash, State, TenantId};
+use tokio::task::JoinSet;
 
 use crate::runner::{Failure, Job};
 
-/// The page size for reading CDRs and ledger entries.
-const PAGE: usize = 1_000;
+/// The months in one command. Calls wait while it is applied.
+const BATCH: usize = 32;
+/// The invoices whose files are stored at once.
+const STORING_MAX: usize = 4;
+/// The state machine version that has rounded invoices.
+const ROUNDING_VERSION: u16 = 3;
 
 pub(crate) struct Invoicing(pub(crate) Cluster);
 
 impl Job for Invoicing {
-    /// A tenant, and the end of its oldest closed month.
-    type Key = (TenantId, ClusterTime);
+    type Key = ();
     const NAME: &'static str = "invoices";
     const INTERVAL: Duration = Duration::from_secs(2);
-    /// An invoice reads a month of CDRs from the disk.
-    const CONCURRENCY: usize = 1;
 
-    fn keys(&self) -> Vec<Self::Key> {
-        let view = self.0.view();
-        let closed = view
-            .billing
-            .accounts
-            .iter()
-            .filter_map(|(tenant, account)| Some((*tenant, account.closed_months.first()?)));
-        let complete = closed.filter(|(tenant, month)| invoice::is_complete(&view, *tenant, month));
-        complete.map(|(tenant, month)| (tenant, month.until)).collect()
+    fn keys(&self) -> Vec<()> {
+        due_months(&self.0.view()).take(1).map(drop).collect()
     }
 
-    async fn run(&self, &(tenant, until): &Self::Key, _: u32) -> Result<(), String> {
-        let view = self.0.view();
-        let oldest = view.billing.accounts.get(&tenant).and_then(|account| account.closed_months.first());
-        let Some(month) = oldest.filter(|month| month.until == until) else { return Ok(()) };
-        issue(&self.0, &view, tenant, month).await
-    }
-
-    fn log_failure(&self, (tenant, _): &Self::Key, failure: &Failure, _: bool) {
-        tracing::warn!(%tenant, why = failure.error, "cannot issue an invoice; will retry");
-    }
-}
-
-async fn issue(cluster: &Cluster, view: &State, tenant: TenantId, month: &ClosedMonth) -> Result<(), String> {
-    let calls = sum_calls(cluster, tenant, invoice::billed_tenants(view, tenant), month).await?;
-    let document = Document::of(view, tenant, month, &calls);
-    let document = match document {
-        Some(document) => {
-            Some(cluster.store_file(document.to_bytes()).await.map_err(|error| error.to_string())?)
-        }
-        None => None,
-    };
-    crate::commit(cluster, Command::Invoice { tenant, until: month.until, document, usage: calls.cost() })
-        .await
-}
-
-async fn sum_calls(
-    cluster: &Cluster,
-    payer: TenantId,
-    tenants: Vec<TenantId>,
-    month: &ClosedMonth,
-) -> Result<CallTotals, String> {
-    let (archive, from, until) = (cluster.archive(), month.from, month.until);
-    let add = move || {
-        let mut calls = CallTotals::default();
-        for tenant in tenants {
-            let mut cursor = None;
-            loop {
-                let (tenant, since, until) = (Some(tenant), Some(from), Some(until));
-                let page = archive.cdrs(&CdrQuery { tenant, since, until, cursor, limit: PAGE })?;
-                page.items.iter().for_each(|cdr| calls.add(cdr, payer));
-                cursor = page.next_cursor;
-                if cursor.is_none() {
-                    break;
-                }
-            }
-        }
-        let mut cursor = None;
-        loop {
-            let page = archive.ledger(payer, cursor.as_deref(), PAGE)?;
-            let of_month = page.items.iter().filter(|entry| entry.at >= from && entry.at < until);
-            of_month.for_each(|entry| calls.add_correction(entry));
-            let is_before = page.items.last().is_none_or(|entry| entry.at < from);
-            cursor = page.next_cursor.filter(|_| !is_before);
-            if cursor.is_none() {
+    /// A failed month does not hold up the others. The next round retries it, as it does a batch whose first invoice
+    /// number a credit note has taken.
+    async fn run(&self, (): &(), _: u32) -> Result<(), String> {
+        let due: Vec<Month> =
+            due_months(&self.0.view()).map(|(tenant, month)| (tenant, month.clone())).collect();
+        let mut result = Ok(());
+        for batch in due.chunks(BATCH) {
+            result = result.and(invoice_batch(&self.0, batch.to_vec()).await);
+            if !self.0.is_leader() {
                 break;
             }
         }
-        Ok(calls)
+        result
+    }
+
+    fn log_failure(&self, (): &(), failure: &Failure, is_repeat: bool) {
+        if !is_repeat {
+            tracing::warn!(why = failure.error, "cannot issue an invoice; will retry");
+        }
+    }
+}
+
+type Month = (TenantId, ClosedMonth);
+type SummedMonth = (TenantId, ClosedMonth, CallTotals);
+
+/// A month whose files are not stored yet.
+struct Draft {
+    bill: MonthBill,
+    invoice: Option<DraftInvoice>,
+}
+
+struct DraftInvoice {
+    number: String,
+    document: Vec<u8>,
+    pdf: Vec<u8>,
+    due: ClusterTime,
+}
+
+async fn invoice_batch(cluster: &Cluster, batch: Vec<Month>) -> Result<(), String> {
+    let (archive, view) = (cluster.archive(), cluster.view());
+    let sum = move |(tenant, month): Month| match totals::read(&archive, &view, tenant, &month) {
+        Ok(totals) => Ok((tenant, month, totals)),
+        Err(error) => Err(format!("tenant {tenant}: {error}")),
     };
-    let added: Result<Result<CallTotals, tandem_cluster::archive::ArchiveError>, _> =
-        tokio::task::spawn_blocking(add).await;
-    added.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+    let sums: Vec<Result<SummedMonth, String>> =
+        blocking(move || batch.into_iter().map(sum).collect()).await?;
+    let unread = sums.iter().find_map(|sum| sum.as_ref().err().cloned());
+    let months: Vec<SummedMonth> = sums.into_iter().flatten().collect();
+    if cluster.view().apply_version < ROUNDING_VERSION {
+        for month in &months {
+            issue_unrounded(cluster, month).await?;
+        }
+    } else if !months.is_empty() {
+        issue(cluster, months).await?;
+    }
+    unread.map_or(Ok(()), Err)
+}
+
+async fn issue(cluster: &Cluster, months: Vec<SummedMonth>) -> Result<(), String> {
+    let view = cluster.view();
+    let drafts = blocking(move || draft(&view, &months)).await?.ok_or("cannot render the PDF")?;
+    let bills = store_all(cluster, drafts).await?;
+    crate::commit(cluster, Command::from(Action::BillMonths(bills))).await
+}
+
+/// Numbers and renders the invoices. Returns `None` only if the font or PDF library fails.
+fn draft(view: &State, months: &[SummedMonth]) -> Option<Vec<Draft>> {
+    let (mut printer, mut drafts, mut numbered) = (Printer::load()?, Vec::new(), 0);
+    for (tenant, month, totals) in months {
+        let Closing { bill, invoice } = Closing::of(view, *tenant, month, totals);
+        let Some((statement, due)) = invoice else {
+            drafts.push(Draft { bill, invoice: None });
+            continue;
+        };
+        let number = view.next_invoice_number(numbered);
+        numbered += 1;
+        let printed = printer.print(&statement, Some(&number), statement.logo(view, *tenant))?;
+        if !printed.is_faithful {
+            tracing::warn!(%tenant, number, "an invoice has text or a logo that cannot be printed; change it");
+        }
+        let invoice = DraftInvoice { number, document: statement.to_bytes(), pdf: printed.pdf, due };
+        drafts.push(Draft { bill, invoice: Some(invoice) });
+    }
+    Some(drafts)
+}
+
+/// Stores the drafts' files, and returns the bills in the same order.
+async fn store_all(cluster: &Cluster, drafts: Vec<Draft>) -> Result<Vec<MonthBill>, String> {
+    let (mut waiting, mut storing, mut stored) = (drafts.into_iter().enumerate(), JoinSet::new(), Vec::new());
+    loop {
+        for (nth, draft) in waiting.by_ref().take(STORING_MAX - storing.len()) {
+            let cluster = cluster.clone();
+            storing.spawn(async move { store_draft(&cluster, draft).await.map(|bill| (nth, bill)) });
+        }
+        let Some(done) = storing.join_next().await else { break };
+        stored.push(done.map_err(|error| error.to_string())??);
+    }
+    stored.sort_by_key(|(nth, _)| *nth);
+    Ok(stored.into_iter().map(|(_, bill)| bill).collect())
+}
+
+async fn store_draft(cluster: &Cluster, Draft { bill, invoice }: Draft) -> Result<MonthBill, String> {
+    let Some(DraftInvoice { number, document, pdf, due }) = invoice else { return Ok(bill) };
+    let (document, pdf) = (store(cluster, document).await?, store(cluster, pdf).await?);
+    Ok(MonthBill { files: Some(InvoiceFiles { number, document, pdf, due }), ..bill })
+}
+
+/// Issues an invoice that every node understands during an upgrade.
+async fn issue_unrounded(cluster: &Cluster, (tenant, month, totals): &SummedMonth) -> Result<(), String> {
+    let document = Document::of(&cluster.view(), *tenant, month, totals);
+    let document = match document {
+        Some(document) => Some(store(cluster, document.to_bytes()).await?),
+        None => None,
+    };
+    let command = Command::Invoice { tenant: *tenant, until: month.until, document, usage: totals.cost() };
+    crate::commit(cluster, command).await
+}
+
+async fn store(cluster: &Cluster, bytes: Vec<u8>) -> Result<FileHash, String> {
+    cluster.store_file(bytes).await.map_err(|error| error.to_string())
+}
+
+async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, String> {
+    tokio::task::spawn_blocking(work).await.map_err(|error| error.to_string())
 }

@@ -2,6 +2,7 @@
 //! survives the failure of any node.
 
 pub(crate) mod direct;
+mod invoice;
 mod rejections;
 mod voicemail;
 
@@ -9,11 +10,10 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use tandem_billing::invoice::Document;
 use tandem_cluster::Cluster;
 use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, MailTls, VoicemailMessage};
-use tandem_state::{Command, State, TenantId};
-use tandem_transport::smtp::{self, Email, MailError, Relay};
+use tandem_state::{Command, FileHash, State, TenantId};
+use tandem_transport::smtp::{self, Attachment, Email, MailError, Relay};
 
 use self::rejections::Rejections;
 use crate::runner::{Failure, Job};
@@ -102,17 +102,7 @@ async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), S
     let (Outbox { cluster, timed_out, rejections }, (tenant, id)) = (outbox, key);
     let view = cluster.view();
     let Some(mail) = view.find::<Mail>(*tenant, id) else { return Ok(()) };
-    let invoice = mail.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
-    let message = view.find::<VoicemailMessage>(*tenant, id);
-    let Some(file) = invoice.map(|invoice| invoice.document).or(message.map(|message| message.sound)) else {
-        return Ok(());
-    };
-    let bytes = cluster.file(file).await.map_err(|error| error.to_string())?;
-    let bytes = bytes.ok_or("the attachment is not on any reachable node")?;
-    let written = |relay: &MailRelay| match (invoice, message) {
-        (Some(invoice), _) => invoice_email(&view, *tenant, invoice, relay, mail, &bytes),
-        (None, message) => voicemail_email(&view, *tenant, message?, relay, mail, &bytes),
-    };
+    let Some(content) = compose(cluster, &view, *tenant, mail).await? else { return Ok(()) };
     let mut why = NO_RELAY.to_owned();
     let (mut relays, demoted) =
         (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), timed_out.names());
@@ -123,8 +113,11 @@ async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), S
             why = reason;
             continue;
         }
-        let Some((server, email)) = server_of(relay, own_host).zip(written(relay)) else { continue };
-        match smtp::send(&server, email, timeout).await {
+        let Some(server) = server_of(relay, own_host) else { continue };
+        let Content { id: message_id, sender, subject, text, attachments } = content.clone();
+        let (from, to) = (relay.from.clone(), mail.to.clone());
+        let email = Email { id: message_id, from, from_name: sender, to, subject, text, attachment: None };
+        match smtp::send_with(&server, email, attachments, timeout).await {
             Ok(()) => {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 tracing::info!(%tenant, message = id, relay = relay.name, "an e-mail was sent");
@@ -156,50 +149,43 @@ fn server_of(relay: &MailRelay, own_host: &str) -> Option<Relay> {
     Some(Relay { host: host.to_owned(), port, tls, login, own_host: own_host.to_owned() })
 }
 
-fn voicemail_email(
-    view: &State,
-    tenant: TenantId,
-    message: &VoicemailMessage,
-    relay: &MailRelay,
-    mail: &Mail,
-    audio: &[u8],
-) -> Option<Email> {
-    let notification = voicemail::compose(view, tenant, message)?;
-    Some(Email {
-        id: notification.id,
-        from: relay.from.clone(),
-        from_name: notification.sender,
-        to: mail.to.clone(),
-        subject: notification.subject,
-        text: notification.text,
-        attachment: Some((notification.file, message.media_type(), audio.to_vec())),
-    })
+/// The parts of a mail that are the same for every relay.
+#[derive(Clone)]
+struct Content {
+    /// The `Message-ID`.
+    id: String,
+    /// The sender's display name.
+    sender: String,
+    subject: String,
+    text: String,
+    attachments: Vec<Attachment>,
 }
 
-fn invoice_email(
+/// Writes a mail. Returns `None` if its voicemail or its tenant is gone.
+async fn compose(
+    cluster: &Cluster,
     view: &State,
     tenant: TenantId,
-    invoice: &Invoice,
-    relay: &MailRelay,
     mail: &Mail,
-    document: &[u8],
-) -> Option<Email> {
-    let (number, domain) = (&invoice.number, &view.tenant(tenant)?.domain);
-    let document = Document::from_bytes(document)?;
-    let text = format!(
-        "Invoice {number} for {} to {} is attached: {} {}.\n",
-        document.from, document.until, document.currency, document.total
-    );
-    let pdf = document.pdf(number)?;
-    Some(Email {
-        id: format!("<invoice-{number}@{domain}>"),
-        from: relay.from.clone(),
-        from_name: document.issuer.first().cloned().unwrap_or_default(),
-        to: mail.to.clone(),
-        subject: format!("Invoice {number}"),
-        text,
-        attachment: Some((format!("invoice-{number}.pdf"), "application/pdf", pdf)),
-    })
+) -> Result<Option<Content>, String> {
+    let invoice = mail.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
+    if let Some((invoice, config)) = invoice.zip(view.tenant(tenant)) {
+        return invoice::compose(cluster, invoice, &config.domain).await.map(Some);
+    }
+    let Some(message) = view.find::<VoicemailMessage>(tenant, &mail.message) else { return Ok(None) };
+    let audio = read(cluster, message.sound).await?;
+    Ok(voicemail::compose(view, tenant, message).map(|notification| Content {
+        id: notification.id,
+        sender: notification.sender,
+        subject: notification.subject,
+        text: notification.text,
+        attachments: vec![(notification.file, message.media_type(), audio)],
+    }))
+}
+
+async fn read(cluster: &Cluster, file: FileHash) -> Result<Vec<u8>, String> {
+    let bytes = cluster.file(file).await.map_err(|error| error.to_string())?;
+    bytes.ok_or_else(|| "the attachment is not on any reachable node".to_owned())
 }
 
 async fn remove_from_outbox(

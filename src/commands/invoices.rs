@@ -1,11 +1,13 @@
-//! `tandem invoices` and `tandem invoice show`.
+//! `tandem invoices` and `tandem invoice`.
 
-use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use tandem_api::List;
-use tandem_api::views::{InvoiceDocumentView, InvoiceView};
+use tandem_api::views::{
+    CreditNoteBody, InvoiceDocumentView, InvoicePreviewView, InvoiceStatus, InvoiceView,
+};
+use tandem_billing::invoice::{Document, Line, Statement, StoredDocument};
 
 use crate::cli::Format;
 use crate::client::{Client, segment};
@@ -16,55 +18,132 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
     let invoices: List<InvoiceView> =
         client.list(&super::scoped(tenant.as_deref(), "invoices"), &[], usize::MAX).await?;
     show(format, &invoices, |invoices| {
-        let row = |one: InvoiceView| [one.number, one.tenant, one.from, one.until, one.total, one.currency];
+        let row = |one: InvoiceView| {
+            let status = status(&one);
+            [one.number, one.tenant, one.from, one.until, one.total, one.currency, status]
+        };
         match invoices.items.is_empty() {
             true => "no invoices have been issued\n".to_owned(),
             false => table(
-                ["NUMBER", "TENANT", "FROM", "UNTIL", "TOTAL", "CURRENCY"],
+                ["NUMBER", "TENANT", "FROM", "UNTIL", "TOTAL", "CURRENCY", "STATUS"],
                 invoices.items.iter().cloned().map(row),
             ),
         }
     })
 }
 
-/// Shows an invoice, or writes its PDF to a file.
+fn status(invoice: &InvoiceView) -> String {
+    match (invoice.status, &invoice.corrects) {
+        (_, Some(corrected)) => format!("credit note for {corrected}"),
+        (InvoiceStatus::Issued, _) => "issued".to_owned(),
+        (InvoiceStatus::Open, _) => format!("{} open", invoice.open),
+        (InvoiceStatus::Overdue, _) => format!("{} overdue", invoice.open),
+        (InvoiceStatus::Paid, _) => "paid".to_owned(),
+        (InvoiceStatus::Credited, _) => "credited".to_owned(),
+    }
+}
+
+/// Shows an invoice, or writes its PDF, its UBL and its calls to those of the files that are given.
 pub(super) async fn one(
     client: Client,
     number: String,
+    files: [Option<PathBuf>; 3],
+    format: Format,
+) -> anyhow::Result<()> {
+    let (number, path) = find(&client, &number).await?;
+    if files.iter().all(Option::is_none) {
+        let invoice: InvoiceDocumentView = client.get(&path, &[]).await?;
+        return show(format, &invoice, |invoice| match &invoice.document {
+            StoredDocument::Rounded(statement) => rounded(statement, &invoice.invoice),
+            StoredDocument::Unrounded(document) => unrounded(document),
+        });
+    }
+    let forms = [("pdf", "invoice"), ("ubl", "e-invoice"), ("calls", "the calls of invoice")];
+    for ((form, noun), file) in forms.into_iter().zip(files) {
+        let Some(file) = file else { continue };
+        save(&client, &format!("{path}/{form}"), &format!("{noun} {number}"), &file).await?;
+    }
+    Ok(())
+}
+
+pub(super) async fn credit(
+    client: Client,
+    number: String,
+    body: CreditNoteBody,
+    format: Format,
+) -> anyhow::Result<()> {
+    let (number, path) = find(&client, &number).await?;
+    let note: InvoiceView = client.post(&format!("{path}/credit-notes"), &[], &body).await?;
+    show(format, &note, |note| {
+        format!("issued credit note {} for invoice {number}: {} {}\n", note.number, note.currency, note.total)
+    })
+}
+
+/// Shows the running month, or writes its PDF to a file.
+pub(super) async fn preview(
+    client: Client,
+    tenant: String,
     pdf: Option<PathBuf>,
     format: Format,
 ) -> anyhow::Result<()> {
+    let path = format!("/v1/tenants/{}/invoice-preview", segment(&tenant));
+    if let Some(file) = pdf {
+        return save(&client, &format!("{path}/pdf"), "the preview", &file).await;
+    }
+    let preview: InvoicePreviewView = client.get(&path, &[]).await?;
+    show(format, &preview, |InvoicePreviewView { lines, currency, total, tax, net, .. }| {
+        format!("{}total {currency} {total}, of which {tax} are tax\nnet {net}\n", line_table(lines))
+    })
+}
+
+/// The padded number of an invoice, and its API path.
+async fn find(client: &Client, number: &str) -> anyhow::Result<(String, String)> {
     let number = format!("{number:0>8}");
     let all: List<InvoiceView> = client.list("/v1/invoices", &[], usize::MAX).await?;
     let found = all.items.into_iter().find(|one| one.number == number);
     let found = found.ok_or_else(|| refused(format!("no invoice {number}"), "see `tandem invoices`"))?;
     let path = format!("/v1/tenants/{}/invoices/{number}", segment(&found.tenant));
-    if let Some(file) = pdf {
-        let mut to = File::create(&file).with_context(|| file.display().to_string())?;
-        client.read_file(&format!("{path}/pdf"), &mut to).await?;
-        return print(&format!("wrote invoice {number} to {}\n", file.display()));
-    }
-    let invoice: InvoiceDocumentView = client.get(&path, &[]).await?;
-    show(format, &invoice, |invoice| {
-        let document = &invoice.document;
-        let calls = document.usage.iter().map(|one| {
-            let minutes = format!("{}:{:02}", one.seconds / 60, one.seconds % 60);
-            [format!("calls, {}", one.class), one.calls.to_string(), minutes, one.cost.to_string()]
-        });
-        let plans = document.plans.iter().map(|one| {
-            let what = format!("plan {}, {} to {}", one.plan, one.from, one.until);
-            [what, String::new(), String::new(), one.cost.to_string()]
-        });
-        let corrections = document
-            .corrections()
-            .map(|(what, amount)| [what.to_lowercase(), String::new(), String::new(), amount.to_string()]);
-        let rows = table(["WHAT", "CALLS", "MINUTES", "AMOUNT"], calls.chain(plans).chain(corrections));
-        let (total, tax) = (&document.total, &document.tax);
-        format!(
-            "{rows}total {} {total}, of which {tax} are tax\nnet {}, issued {}\n",
-            document.currency,
-            document.net(),
-            document.issued
-        )
-    })
+    Ok((number, path))
+}
+
+/// Downloads first, so that a refusal leaves an existing file as it is.
+async fn save(client: &Client, path: &str, subject: &str, file: &Path) -> anyhow::Result<()> {
+    let mut bytes = Vec::new();
+    client.read_file(path, &mut bytes).await?;
+    std::fs::write(file, bytes).with_context(|| file.display().to_string())?;
+    print(&format!("wrote {subject} to {}\n", file.display()))
+}
+
+fn line_table(lines: &[Line]) -> String {
+    let row = |line: Line| [line.description, line.detail, line.quantity, line.amount.to_string()];
+    table(["DESCRIPTION", "DETAIL", "QUANTITY", "AMOUNT"], lines.iter().cloned().map(row))
+}
+
+fn rounded(statement: &Statement, invoice: &InvoiceView) -> String {
+    let Statement { lines, currency, total, tax, net, issued, due, .. } = statement;
+    let (rows, due) = (line_table(lines), due.as_ref().map(|day| format!(", due {day}")).unwrap_or_default());
+    let status = status(invoice);
+    format!(
+        "{rows}total {currency} {total}, of which {tax} are tax\nnet {net}, issued {issued}{due}, {status}\n"
+    )
+}
+
+fn unrounded(document: &Document) -> String {
+    let calls = document.usage.iter().map(|one| {
+        let minutes = format!("{}:{:02}", one.seconds / 60, one.seconds % 60);
+        [format!("calls, {}", one.class), one.calls.to_string(), minutes, one.cost.to_string()]
+    });
+    let plans = document.plans.iter().map(|one| {
+        let what = format!("plan {}, {} to {}", one.plan, one.from, one.until);
+        [what, String::new(), String::new(), one.cost.to_string()]
+    });
+    let corrections = document
+        .corrections()
+        .map(|(what, amount)| [what.to_lowercase(), String::new(), String::new(), amount.to_string()]);
+    let rows = table(["WHAT", "CALLS", "MINUTES", "AMOUNT"], calls.chain(plans).chain(corrections));
+    let Document { currency, total, tax, issued, .. } = document;
+    format!(
+        "{rows}total {currency} {total}, of which {tax} are tax\nnet {}, issued {issued}\n",
+        document.net()
+    )
 }

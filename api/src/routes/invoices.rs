@@ -1,12 +1,20 @@
-//! Monthly invoices, as JSON and PDF.
+//! Monthly invoices and credit notes, as JSON, PDF and UBL.
+
+mod calls;
+mod credit_notes;
+mod details;
+mod preview;
+pub(crate) mod printable;
 
 use std::ops::Bound;
+use std::sync::Arc;
 
+use axum::body::Body;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use tandem_billing::invoice::Document;
-use tandem_state::TenantId;
+use tandem_billing::invoice::{Printer, Statement, StoredDocument};
 use tandem_state::config::Invoice;
+use tandem_state::{FileHash, State, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -28,11 +36,17 @@ pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
         .routes(routes!(list))
         .routes(routes!(show))
         .routes(routes!(pdf))
+        .routes(routes!(ubl))
+        .routes(routes!(calls::itemised_calls))
+        .routes(routes!(credit_notes::issue_credit_note))
+        .routes(routes!(preview::preview))
+        .routes(routes!(preview::preview_pdf))
+        .routes(routes!(details::show_details, details::put_details))
 }
 
 /// List all invoices
 ///
-/// Returns the invoices of all tenants, ordered by invoice number. A reseller gets those of its customers.
+/// Returns the invoices and credit notes of all tenants, ordered by number. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<InvoiceView>)))]
 pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> Invoices {
@@ -89,8 +103,43 @@ pub(crate) async fn pdf(
     Path((tenant, number)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
     let (invoice, document) = find(&api, &session, &tenant, &number).await?;
-    let pdf = blocking(move || document.pdf(&invoice.number)).await?.ok_or_else(Problem::internal)?;
-    Ok(([(header::CONTENT_TYPE, "application/pdf")], pdf).into_response())
+    let pdf = match (invoice.pdf, document) {
+        (Some(file), _) => read_file(&api, file).await?,
+        (None, StoredDocument::Unrounded(document)) => {
+            blocking(move || document.pdf(&invoice.number)).await?.ok_or_else(Problem::internal)?
+        }
+        (None, StoredDocument::Rounded(_)) => return Err(Problem::internal()),
+    };
+    Ok(pdf_response(pdf))
+}
+
+/// Download an invoice as an e-invoice
+///
+/// Returns the invoice or credit note as UBL 2.1 that conforms to EN 16931. Returns 409 if it was issued without the
+/// data that the standard requires, and names the settings.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}/ubl", tag = "money",
+    params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
+    responses((status = 200, description = "The invoice as UBL", content_type = "application/xml")))]
+pub(crate) async fn ubl(
+    api: Shared,
+    session: Session,
+    Path((tenant, number)): Path<(String, String)>,
+) -> Result<Response, Problem> {
+    let refuse = |why: String| Problem::conflict(format!("{number} is not available as an e-invoice: {why}"));
+    let (_, StoredDocument::Rounded(statement)) = find(&api, &session, &tenant, &number).await? else {
+        return Err(refuse("an earlier version of Tandem issued it with unrounded amounts".to_owned()));
+    };
+    let xml = statement.ubl(&number).map_err(|missing| {
+        refuse(format!("it was issued without {}; add that for future invoices", missing.join(", ")))
+    })?;
+    let name = statement.title().to_lowercase().replace(' ', "-");
+    Ok(download(&format!("{name}-{number}.xml"), "application/xml", xml.into()))
+}
+
+fn find_summary<'a>(session: &'a Session, tenant: &str, number: &str) -> Result<&'a Invoice, Problem> {
+    let (id, _) = session.tenant(tenant)?;
+    let found = session.view.find::<Invoice>(TenantId::PROVIDER, number).filter(|one| one.tenant == id);
+    found.ok_or_else(|| Problem::not_found(format!("no invoice {number}")))
 }
 
 async fn find(
@@ -98,11 +147,34 @@ async fn find(
     session: &Session,
     tenant: &str,
     number: &str,
-) -> Result<(Invoice, Document), Problem> {
-    let (id, _) = session.tenant(tenant)?;
-    let found = session.view.find::<Invoice>(TenantId::PROVIDER, number).filter(|one| one.tenant == id);
-    let invoice = found.ok_or_else(|| Problem::not_found(format!("no invoice {number}")))?;
-    let bytes = api.cluster.file(invoice.document).await.map_err(|_| Problem::internal())?;
-    let bytes = bytes.ok_or_else(|| Problem::unavailable("no reachable node has the invoice"))?;
-    Ok((invoice.clone(), Document::from_bytes(&bytes).ok_or_else(Problem::internal)?))
+) -> Result<(Invoice, StoredDocument), Problem> {
+    let invoice = find_summary(session, tenant, number)?;
+    let bytes = read_file(api, invoice.document).await?;
+    Ok((invoice.clone(), StoredDocument::from_bytes(&bytes).ok_or_else(Problem::internal)?))
+}
+
+async fn read_file(api: &Api, file: FileHash) -> Result<Vec<u8>, Problem> {
+    let bytes = api.cluster.file(file).await.map_err(|_| Problem::internal())?;
+    bytes.ok_or_else(|| Problem::unavailable("no reachable node has the invoice"))
+}
+
+/// Renders a statement, as a preview if it has no number.
+async fn print(
+    view: Arc<State>,
+    tenant: TenantId,
+    statement: Statement,
+    number: Option<String>,
+) -> Result<Vec<u8>, Problem> {
+    let render = move || Printer::load()?.print(&statement, number.as_deref(), statement.logo(&view, tenant));
+    Ok(blocking(render).await?.ok_or_else(Problem::internal)?.pdf)
+}
+
+fn pdf_response(pdf: Vec<u8>) -> Response {
+    ([(header::CONTENT_TYPE, "application/pdf")], pdf).into_response()
+}
+
+fn download(name: &str, media_type: &str, body: Body) -> Response {
+    let disposition = format!("attachment; filename=\"{name}\"");
+    ([(header::CONTENT_TYPE, media_type.to_owned()), (header::CONTENT_DISPOSITION, disposition)], body)
+        .into_response()
 }

@@ -1,4 +1,4 @@
-//! Renders an invoice as an A4 PDF.
+//! Renders an unrounded invoice as an A4 PDF. Such PDFs are not stored, so the output must never change.
 
 use krilla::geom::{PathBuilder, Point, Size};
 use krilla::page::PageSettings;
@@ -11,8 +11,8 @@ use tandem_state::billing::money::Money;
 
 use super::{Document, PlanLine, Usage};
 
-const REGULAR: &[u8] = include_bytes!("../../fonts/Inter-Regular.otf");
-const BOLD: &[u8] = include_bytes!("../../fonts/Inter-SemiBold.otf");
+pub(super) const REGULAR: &[u8] = include_bytes!("../../fonts/Inter-Regular.otf");
+pub(super) const BOLD: &[u8] = include_bytes!("../../fonts/Inter-SemiBold.otf");
 
 /// All lengths are in points.
 const WIDTH: f32 = 595.0;
@@ -28,18 +28,18 @@ const TABLE_BOTTOM: f32 = 700.0;
 const COLUMNS: [f32; 3] = [370.0, 450.0, WIDTH - MARGIN];
 
 /// A font, loaded both for text shaping and for embedding in the PDF.
-struct LoadedFont<'a> {
+pub(super) struct LoadedFont<'a> {
     face: Face<'a>,
-    font: Font,
+    pub(super) font: Font,
 }
 
 impl LoadedFont<'_> {
-    fn of(bytes: &'static [u8]) -> Option<LoadedFont<'static>> {
+    pub(super) fn of(bytes: &'static [u8]) -> Option<LoadedFont<'static>> {
         Some(LoadedFont { face: Face::from_slice(bytes, 0)?, font: Font::new(bytes.to_vec().into(), 0)? })
     }
 
     /// Returns the glyphs of a text and its width at size 1. Uses tabular digits, so that columns of numbers line up.
-    fn shape(&self, text: &str) -> (Vec<KrillaGlyph>, f32) {
+    pub(super) fn shape(&self, text: &str) -> (Vec<KrillaGlyph>, f32) {
         let mut buffer = UnicodeBuffer::new();
         buffer.push_str(text);
         let tabular = Feature::new(rustybuzz::ttf_parser::Tag::from_bytes(b"tnum"), 1, ..);

@@ -1,0 +1,104 @@
+//! Credit notes, which correct issued invoices.
+
+use std::sync::Arc;
+
+use tandem_billing::invoice::{StoredDocument, check_printable};
+use tandem_state::billing::InvoiceFiles;
+use tandem_state::billing::money::Money;
+use tandem_state::bounds::ACTION_MAX;
+use tandem_state::command::IdempotencyKey;
+use tandem_state::commerce::{Action, TenantAction};
+use tandem_state::config::Invoice;
+use tandem_state::{Command, Refusal, Reply, State, TenantId};
+
+use super::{find, print};
+use crate::api::Api;
+use crate::change::JsonRequest;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::routes::Shared;
+use crate::session::Session;
+use crate::views::{CreditNoteBody, InvoiceView};
+
+/// The number is printed before it is committed, so another document can take it first.
+const ATTEMPTS: u32 = 5;
+
+/// Issue a credit note
+///
+/// Credits a part or all of an invoice to the tenant's account, and mails the credit note. Only operators and the
+/// tenant's reseller may do this. Send an `Idempotency-Key` header, so that a repeated request is credited only once.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/invoices/{number}/credit-notes", tag = "money",
+    params(("tenant" = String, Path), ("number" = String, Path)), request_body = CreditNoteBody,
+    responses((status = 201, body = InvoiceView)))]
+pub(crate) async fn issue_credit_note(
+    api: Shared,
+    Path((tenant, number)): Path<(String, String)>,
+    JsonRequest { mut session, key, body }: JsonRequest<CreditNoteBody>,
+) -> Result<JsonResponse<InvoiceView>, Problem> {
+    session.view = api.consistent_view().await?;
+    session.require_reseller(session.tenant(&tenant)?.0)?;
+    let (invoice, document) = find(&api, &session, &tenant, &number).await?;
+    check(&invoice, &body)?;
+    for attempt in 0..ATTEMPTS {
+        let command = prepare(&api, &session, (&invoice, &document), &body).await?;
+        let committed =
+            api.cluster.propose(session.principal(), key_of(key.as_ref(), attempt), command).await?;
+        session.view = api.consistent_view().await?;
+        if !matches!(committed.outcome, Err(Refusal::Conflict(_))) {
+            let view = issued(&session.view, &committed.outcome?).ok_or_else(Problem::internal)?;
+            return Ok(JsonResponse::created(committed.position, view));
+        }
+    }
+    Err(Problem::conflict(
+        "other invoices are being issued; try again in a minute, with a new Idempotency-Key",
+    ))
+}
+
+/// The state machine checks the amount, because the answer depends on earlier credit notes.
+fn check(invoice: &Invoice, body: &CreditNoteBody) -> Result<(), Problem> {
+    if !invoice.corrects.is_empty() {
+        return Err(Problem::conflict(format!(
+            "{} is a credit note, which cannot be credited",
+            invoice.number
+        )));
+    }
+    if body.reason.trim().is_empty() || body.reason.len() > ACTION_MAX {
+        return Err(Problem::invalid("reason", format!("the reason must have 1 to {ACTION_MAX} bytes")));
+    }
+    Ok(check_printable("reason", &body.reason)?)
+}
+
+/// A key stores a refusal too, so each attempt needs its own. No client can send a key with this first character.
+fn key_of(key: Option<&IdempotencyKey>, attempt: u32) -> Option<IdempotencyKey> {
+    let key = key?.clone();
+    if attempt == 0 {
+        return Some(key);
+    }
+    let shortened: String = key.key.chars().take(250).collect();
+    Some(IdempotencyKey { key: format!("\u{1}{attempt} {shortened}"), ..key })
+}
+
+/// Renders and stores the credit note under the next number.
+async fn prepare(
+    api: &Api,
+    session: &Session,
+    (invoice, document): (&Invoice, &StoredDocument),
+    body: &CreditNoteBody,
+) -> Result<Command, Problem> {
+    let view = &session.view;
+    let left = invoice.total.rounded(&invoice.currency).minus(view.credited(&invoice.number));
+    let amount = body.amount.unwrap_or(left);
+    let note = document.credit_note(view, invoice, amount.min(left).max(Money(0)), &body.reason);
+    let (number, json) = (view.next_invoice_number(0), note.to_bytes());
+    let pdf = print(Arc::clone(view), invoice.tenant, note, Some(number.clone())).await?;
+    let (document, pdf) = (api.cluster.store_file(json).await?, api.cluster.store_file(pdf).await?);
+    let (files, reason) = (InvoiceFiles { number, document, pdf, due: view.time }, body.reason.clone());
+    let action = TenantAction::IssueCreditNote { invoice: invoice.number.clone(), amount, reason, files };
+    Ok(Command::from(Action::Tenant(invoice.tenant, action)))
+}
+
+fn issued(view: &State, reply: &Reply) -> Option<InvoiceView> {
+    let Reply::Placed(number) = reply else { return None };
+    Some(InvoiceView::of(view, view.find::<Invoice>(TenantId::PROVIDER, &format!("{number:08}"))?))
+}

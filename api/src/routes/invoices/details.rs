@@ -1,0 +1,79 @@
+//! The billing details that a customer maintains itself.
+
+use tandem_billing::invoice::check_details;
+use tandem_state::Command;
+use tandem_state::config::{ConfigChange, InvoiceSettings, Tenant, check_email, check_vat_id};
+
+use crate::change::{JsonRequest, execute};
+use crate::freshness::ReadConsistency;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::routes::Shared;
+use crate::session::Session;
+use crate::views::BillingDetailsView;
+
+/// Get a tenant's billing details
+///
+/// Returns 404 if the tenant gets no invoices.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/billing-details", tag = "money",
+    params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = BillingDetailsView)))]
+pub(crate) async fn show_details(
+    session: Session,
+    Path(tenant): Path<String>,
+) -> Result<JsonResponse<BillingDetailsView>, Problem> {
+    let (_, tenant) = session.tenant(&tenant)?;
+    Ok(session.respond(BillingDetailsView::of(settings_of(tenant)?)))
+}
+
+/// Set a tenant's billing details
+///
+/// Replaces the details for future invoices. The tax rate and reverse charge are not among them. With reverse charge,
+/// only an operator or the tenant's reseller can change the VAT ID.
+#[utoipa::path(put, path = "/v1/tenants/{tenant}/billing-details", tag = "money", params(("tenant" = String, Path)),
+    request_body = BillingDetailsView, responses((status = 200, body = BillingDetailsView)))]
+pub(crate) async fn put_details(
+    api: Shared,
+    Path(name): Path<String>,
+    JsonRequest { mut session, key, body }: JsonRequest<BillingDetailsView>,
+) -> Result<JsonResponse<BillingDetailsView>, Problem> {
+    // The whole tenant is written, and a stale copy would undo the operator's latest change.
+    session.view = api.consistent_view().await?;
+    let (id, tenant) = session.tenant(&name)?;
+    let settings = changed(settings_of(tenant)?, body, session.sells_to(id))?;
+    let (view, mut tenant) = (BillingDetailsView::of(&settings), tenant.clone());
+    tenant.account.get_or_insert_default().invoices = Some(settings);
+    let changes = vec![ConfigChange::tenant(tenant)];
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    Ok(JsonResponse::ok(done.position, view))
+}
+
+fn settings_of(tenant: &Tenant) -> Result<&InvoiceSettings, Problem> {
+    let settings = tenant.account.as_ref().and_then(|account| account.invoices.as_ref());
+    settings.ok_or_else(|| Problem::not_found(format!("tenant {} gets no invoices", tenant.name)))
+}
+
+/// Validates the details, and merges them into the stored settings.
+fn changed(
+    stored: &InvoiceSettings,
+    details: BillingDetailsView,
+    is_staff: bool,
+) -> Result<InvoiceSettings, Problem> {
+    let BillingDetailsView { postal_address, address, vat_id, email, buyer_reference } = details;
+    postal_address.as_ref().map_or(Ok(()), |address| address.check("postal_address"))?;
+    check_vat_id("vat_id", &vat_id)?;
+    if !email.is_empty() {
+        check_email("email", &email)?;
+    }
+    if stored.reverse_charge && vat_id != stored.vat_id && !is_staff {
+        return Err(Problem::invalid(
+            "vat_id",
+            "reverse charge depends on the VAT ID; ask your provider to change it",
+        ));
+    }
+    let address = address.unwrap_or_else(|| stored.address.clone());
+    let settings =
+        InvoiceSettings { postal_address, address, vat_id, email, buyer_reference, ..stored.clone() };
+    check_details(&settings, stored)?;
+    Ok(settings)
+}

@@ -1,0 +1,101 @@
+//! The preview of the running month's invoice.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::response::Response;
+use tandem_billing::invoice::{CallTotals, Statement};
+use tandem_cluster::archive::{Archive, ArchiveError};
+use tandem_state::{ClosedMonth, State, TenantId};
+
+use super::calls::{BilledCalls, PAGE};
+use super::{pdf_response, print};
+use crate::api::Api;
+use crate::freshness::ReadConsistency;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::routes::{Shared, blocking};
+use crate::session::Session;
+use crate::views::InvoicePreviewView;
+
+/// The leader opens a new account's first month within about a second, and a request waits for that.
+const OPENING_POLLS: u32 = 50;
+const OPENING_POLL: Duration = Duration::from_millis(100);
+
+/// Preview the running month's invoice
+///
+/// Returns the calls and one-time fees so far, and the monthly fees up to the end of the month. Returns 404 if the
+/// tenant has no account.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/invoice-preview", tag = "money",
+    params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = InvoicePreviewView)))]
+pub(crate) async fn preview(
+    api: Shared,
+    session: Session,
+    Path(tenant): Path<String>,
+) -> Result<JsonResponse<InvoicePreviewView>, Problem> {
+    let (month, statement) = running(&api, &session, &tenant).await?;
+    Ok(session.respond(InvoicePreviewView::of(&month, statement)))
+}
+
+/// Download the running month's preview as PDF
+///
+/// The document has no invoice number, and is marked as a preview.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/invoice-preview/pdf", tag = "money",
+    params(("tenant" = String, Path), ReadConsistency),
+    responses((status = 200, description = "The preview as PDF", content_type = "application/pdf")))]
+pub(crate) async fn preview_pdf(
+    api: Shared,
+    session: Session,
+    Path(tenant): Path<String>,
+) -> Result<Response, Problem> {
+    let (id, _) = session.tenant(&tenant)?;
+    let (_, statement) = running(&api, &session, &tenant).await?;
+    Ok(pdf_response(print(Arc::clone(&session.view), id, statement, None).await?))
+}
+
+async fn running(api: &Api, session: &Session, name: &str) -> Result<(ClosedMonth, Statement), Problem> {
+    let (id, tenant) = session.tenant(name)?;
+    let no_account =
+        || Problem::not_found(format!("tenant {name} has no account: its calls are not charged"));
+    tenant.account.as_ref().ok_or_else(no_account)?;
+    let (archive, (view, month)) = (api.cluster.archive(), open_month(api, id).await?);
+    let build = move || -> Result<Option<(ClosedMonth, Statement)>, ArchiveError> {
+        let totals = read_totals(&archive, &view, id, &month)?;
+        Ok(Statement::of(&view, id, &month, &totals).map(|statement| (month, statement)))
+    };
+    blocking(build).await??.ok_or_else(no_account)
+}
+
+async fn open_month(api: &Api, tenant: TenantId) -> Result<(Arc<State>, ClosedMonth), Problem> {
+    for _ in 0..OPENING_POLLS {
+        let view = api.cluster.view();
+        if let Some(month) = view.running_month(tenant) {
+            return Ok((view, month));
+        }
+        tokio::time::sleep(OPENING_POLL).await;
+    }
+    Err(Problem::unavailable("the account's first month is not open yet"))
+}
+
+fn read_totals(
+    archive: &Archive,
+    view: &State,
+    payer: TenantId,
+    month: &ClosedMonth,
+) -> Result<CallTotals, ArchiveError> {
+    let mut totals = CallTotals::default();
+    let mut calls = BilledCalls::of(archive.clone(), view, payer, month.from, month.until);
+    while let Some(page) = calls.next_page()? {
+        page.iter().for_each(|cdr| totals.add(cdr, payer));
+    }
+    let mut cursor = None;
+    loop {
+        let page = archive.ledger(payer, cursor.as_deref(), PAGE)?;
+        page.items.iter().filter(|entry| entry.at >= month.from).for_each(|entry| totals.add_entry(entry));
+        cursor = page.next_cursor.filter(|_| page.items.last().is_some_and(|entry| entry.at >= month.from));
+        if cursor.is_none() {
+            return Ok(totals);
+        }
+    }
+}

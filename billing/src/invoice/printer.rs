@@ -1,0 +1,243 @@
+//! Lays out a [`Statement`] and renders it as PDF. Issued PDFs are stored, so this layout may change.
+
+use std::collections::BTreeMap;
+
+use krilla::image::Image;
+use tandem_state::billing::money::Money;
+use tandem_state::config::{Pricing, ValidationError};
+
+use super::sheet::{
+    Block, Column, Fonts, HEIGHT, LEFT, LOGO_PIXELS_MAX, Page, RIGHT, Style, TOP, Typesetter, load_logo,
+    render,
+};
+use super::{Amount, Line, Party, Statement};
+
+const TEXT: Style = Style { size: 9.5, is_bold: false, grey: 20 };
+const STRONG: Style = Style { is_bold: true, ..TEXT };
+const SMALL: Style = Style { size: 8.0, is_bold: false, grey: 90 };
+const TITLE: Style = Style { size: 18.0, ..STRONG };
+
+const FULL_WIDTH: Column = Column::Left(LEFT, RIGHT);
+const RECIPIENT: Column = Column::Left(LEFT, 300.0);
+const SENDER: Column = Column::Right(320.0, RIGHT);
+const DESCRIPTION: Column = Column::Left(LEFT, 375.0);
+const QUANTITY: Column = Column::Right(380.0, 435.0);
+const AMOUNT: Column = Column::Right(440.0, RIGHT);
+/// The recipient's address starts in the window of an envelope.
+const RECIPIENT_TOP: f32 = 140.0;
+const PAGE_NUMBER_TOP: f32 = HEIGHT - 44.0;
+const GAP: f32 = 6.0;
+
+pub(super) const REVERSE_CHARGE: &str = "Reverse charge: the recipient is liable for the VAT.";
+const REPLACED: &str = "Characters that this document's font lacks are shown as Unicode code points.";
+
+/// Renders PDFs. It keeps the fonts and the decoded logos, so one printer should serve many invoices.
+pub struct Printer {
+    fonts: Fonts,
+    logos: BTreeMap<String, Option<Image>>,
+}
+
+/// A rendered statement.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Printed {
+    pub pdf: Vec<u8>,
+    /// False if the logo is left out or a character is replaced with its code point.
+    pub is_faithful: bool,
+}
+
+impl Printer {
+    /// Returns `None` only if the font library fails.
+    pub fn load() -> Option<Printer> {
+        Some(Printer { fonts: Fonts::load()?, logos: BTreeMap::new() })
+    }
+
+    /// Renders a statement, as a preview if it has no number. `logo` is a data URL or empty. Returns `None` only if the
+    /// PDF library fails.
+    pub fn print(&mut self, statement: &Statement, number: Option<&str>, logo: &str) -> Option<Printed> {
+        let (pages, has_replaced) = lay_out(&self.fonts, statement, number);
+        let image = self.logos.entry(logo.to_owned()).or_insert_with(|| load_logo(logo));
+        let with_logo = image.as_ref().and_then(|image| render(&pages, Some(image)));
+        let is_faithful = !has_replaced && (logo.is_empty() || with_logo.is_some());
+        Some(Printed { pdf: with_logo.or_else(|| render(&pages, None))?, is_faithful })
+    }
+}
+
+/// Refuses a logo that cannot be printed. It decodes the image.
+pub fn check_logo(url: &str) -> Result<(), ValidationError> {
+    let why =
+        format!("must be an intact PNG or JPEG image of at most {LOGO_PIXELS_MAX} pixels, as a data URL");
+    let printed = load_logo(url).and_then(|image| render(&[Page::default()], Some(&image)));
+    printed.map(drop).ok_or(ValidationError { field: "logo", why })
+}
+
+/// Returns the pages, and whether a character was replaced.
+pub(super) fn lay_out(fonts: &Fonts, statement: &Statement, number: Option<&str>) -> (Vec<Page>, bool) {
+    let mut setter = Typesetter { fonts, has_replaced: false };
+    let footer = setter.block(FULL_WIDTH, SMALL, &statement.foot);
+    let bottom = PAGE_NUMBER_TOP - footer.height() - 4.0 * GAP;
+    let mut layout = Layout { statement, setter, full: Vec::new(), page: Page::default(), y: TOP, bottom };
+    let title =
+        number.map_or("Invoice preview".to_owned(), |number| format!("{} {number}", statement.title()));
+    layout.addresses();
+    layout.heading(&title);
+    layout.table();
+    layout.totals();
+    layout.notes(number.unwrap_or_default());
+    layout.finish(&title, &footer)
+}
+
+/// Fills pages from top to bottom.
+struct Layout<'a> {
+    statement: &'a Statement,
+    setter: Typesetter<'a>,
+    full: Vec<Page>,
+    page: Page,
+    y: f32,
+    /// The lower end of the space above the footer.
+    bottom: f32,
+}
+
+impl Layout<'_> {
+    /// Starts a new page unless `height` fits on this one. Returns whether it did.
+    fn make_room(&mut self, height: f32) -> bool {
+        let is_full = self.y + height > self.bottom;
+        if is_full {
+            self.full.push(std::mem::take(&mut self.page));
+            self.y = TOP;
+        }
+        is_full
+    }
+
+    /// Places blocks side by side.
+    fn row<const N: usize>(&mut self, blocks: [Block; N]) {
+        let height = blocks.iter().map(Block::height).fold(0.0, f32::max);
+        self.make_room(height);
+        blocks.into_iter().for_each(|block| self.page.place(self.y, block));
+        self.y += height;
+    }
+
+    fn texts<const N: usize>(&mut self, cells: [(Column, Style, &str); N]) {
+        let blocks = cells.map(|(column, style, text)| self.setter.block(column, style, text));
+        self.row(blocks);
+    }
+
+    fn rule(&mut self) {
+        self.page.rule(self.y + GAP / 2.0);
+        self.y += 1.5 * GAP;
+    }
+
+    fn address(&mut self, column: Column, lines: &[String], party: &Party, email: &str) -> Block {
+        let mut block = self.setter.block(column, STRONG, lines.first().map_or("", String::as_str));
+        for line in lines.iter().skip(1) {
+            block = block.above(self.setter.block(column, TEXT, line));
+        }
+        let details =
+            [("VAT ID ", &*party.vat_id), ("Registration number ", &party.registration_number), ("", email)];
+        for (label, value) in details.into_iter().filter(|(_, value)| !value.is_empty()) {
+            block = block.above(self.setter.block(column, SMALL, &format!("{label}{value}")));
+        }
+        block
+    }
+
+    fn addresses(&mut self) {
+        let Statement { issuer, seller, address, buyer, .. } = self.statement;
+        let sender = self.address(SENDER, issuer, seller, &seller.email);
+        let recipient = self.address(RECIPIENT, address, buyer, "");
+        self.y = (TOP + sender.height()).max(RECIPIENT_TOP + recipient.height()).max(230.0) + 4.0 * GAP;
+        self.page.place(TOP, sender);
+        self.page.place(RECIPIENT_TOP, recipient);
+    }
+
+    fn heading(&mut self, title: &str) {
+        let Statement { issued, from, until, due, buyer_reference, corrects, .. } = self.statement;
+        self.texts([(FULL_WIDTH, TITLE, title)]);
+        self.y += GAP;
+        let facts = [
+            ("Date", Some(issued.clone())),
+            ("Period", Some(format!("{from} to {until}"))),
+            ("Due date", due.clone().filter(|_| self.statement.amount_due.value() > Money(0))),
+            ("Corrects", corrects.as_ref().map(|one| format!("Invoice {} of {}", one.number, one.issued))),
+            ("Your reference", Some(buyer_reference.clone()).filter(|text| !text.is_empty())),
+        ];
+        for (label, value) in facts.iter().filter_map(|(label, value)| Some((*label, value.as_deref()?))) {
+            let muted = Style { grey: SMALL.grey, ..TEXT };
+            self.texts([
+                (Column::Left(LEFT, 140.0), muted, label),
+                (Column::Left(145.0, RIGHT), TEXT, value),
+            ]);
+        }
+        self.y += 4.0 * GAP;
+    }
+
+    fn table_head(&mut self) {
+        let amount = format!("Amount ({})", self.statement.currency);
+        self.texts([
+            (DESCRIPTION, STRONG, "Description"),
+            (QUANTITY, STRONG, "Quantity"),
+            (AMOUNT, STRONG, &amount),
+        ]);
+        self.rule();
+    }
+
+    fn table(&mut self) {
+        self.table_head();
+        for Line { description, detail, quantity, amount, .. } in &self.statement.lines {
+            let subject = self.setter.block(DESCRIPTION, TEXT, description);
+            let subject = subject.above(self.setter.block(DESCRIPTION, SMALL, detail));
+            if self.make_room(subject.height()) {
+                self.table_head();
+            }
+            let quantity = self.setter.block(QUANTITY, TEXT, quantity);
+            let amount = self.setter.block(AMOUNT, TEXT, &amount.to_string());
+            self.row([subject, quantity, amount]);
+            self.y += GAP / 2.0;
+        }
+        self.rule();
+    }
+
+    fn totals(&mut self) {
+        let Statement { currency, net, tax, total, prepaid, amount_due, .. } = self.statement;
+        let mut sums: Vec<(String, Style, Amount)> = vec![(format!("Total {currency}"), STRONG, *total)];
+        let net = ("Net amount".to_owned(), TEXT, *net);
+        let rate = self.statement.tax_rate();
+        match self.statement.pricing {
+            _ if self.statement.tax_percent.is_zero() => {}
+            Pricing::Gross => sums.extend([(format!("Included tax, {rate} %"), TEXT, *tax), net]),
+            Pricing::Net => sums = [vec![net, (format!("Tax, {rate} %"), TEXT, *tax)], sums].concat(),
+        }
+        if !prepaid.value().is_zero() {
+            sums.push(("Paid in advance".to_owned(), TEXT, *prepaid));
+            sums.push((format!("Amount due {currency}"), STRONG, *amount_due));
+        }
+        self.make_room(sums.iter().map(|(_, style, _)| style.line_height() + GAP / 2.0).sum());
+        for (label, style, amount) in sums {
+            self.texts([(Column::Right(LEFT, 435.0), style, &label), (AMOUNT, style, &amount.to_string())]);
+            self.y += GAP / 2.0;
+        }
+    }
+
+    fn notes(&mut self, number: &str) {
+        self.y += 3.0 * GAP;
+        let reverse_charge = self.statement.reverse_charge.then(|| REVERSE_CHARGE.to_owned());
+        let notes =
+            [reverse_charge, Some(self.statement.payment_terms()), self.statement.transfer_details(number)];
+        for note in notes.into_iter().flatten() {
+            self.texts([(FULL_WIDTH, TEXT, &note)]);
+            self.y += GAP / 2.0;
+        }
+        if self.setter.has_replaced {
+            self.texts([(FULL_WIDTH, SMALL, REPLACED)]);
+        }
+    }
+
+    fn finish(mut self, title: &str, footer: &Block) -> (Vec<Page>, bool) {
+        self.full.push(self.page);
+        let count = self.full.len();
+        for (nth, page) in (1..).zip(&mut self.full) {
+            page.place(PAGE_NUMBER_TOP - footer.height() - GAP, footer.clone());
+            let text = format!("{title}, page {nth} of {count}");
+            page.place(PAGE_NUMBER_TOP, self.setter.block(Column::Right(LEFT, RIGHT), SMALL, &text));
+        }
+        (self.full, self.setter.has_replaced)
+    }
+}
