@@ -7,7 +7,8 @@
 //!    once, and replace a latch on an unknown host.
 //! 3. An unknown host is accepted only if no address is latched yet, no known host has sent anything for
 //!    [`UNKNOWN_HOST_US`], and it then passes probation: [`PROBATION_PACKETS`] packets in sequence within
-//!    [`PROBATION_US`]. Some NATs use different public addresses for media and signalling.
+//!    [`PROBATION_US`]. Some NATs use different public addresses for media and signalling. A host that passed at
+//!    the call's previous owner is accepted without the wait and the probation, but is still unknown.
 //! 4. After latching, packets from other addresses are strays, with three exceptions. The exact SDP address always
 //!    wins. A packet that continues the stream (same SSRC, next sequence number) is accepted after a short silence,
 //!    because the NAT may have changed the port. Any other valid packet from a known host is accepted after a long
@@ -46,6 +47,8 @@ const STEP_MAX: u16 = 3;
 pub struct Latch {
     signalled: SignalledPeer,
     trusted_networks: Vec<HostRange>,
+    /// The unknown host that has passed probation before.
+    former_host: Option<IpAddr>,
     /// When the latch was reset or a known host last sent RTCP.
     since_us: u64,
     learned: Option<Learned>,
@@ -98,6 +101,11 @@ impl Latch {
     /// Sets the networks whose hosts are known besides those from signalling.
     pub fn trust(&mut self, networks: &[HostRange]) {
         networks.clone_into(&mut self.trusted_networks);
+    }
+
+    /// Sets the unknown host that has passed probation before.
+    pub fn expect_host(&mut self, host: Option<IpAddr>) {
+        self.former_host = host;
     }
 
     /// Decides whether a valid packet from `from` belongs to the remote party, and if so latches onto that address.
@@ -163,7 +171,9 @@ impl Latch {
         }
         let is_known = self.is_known(from.ip());
         let Some(learned) = self.learned else {
-            return is_known || self.passes_probation(now_us, from, header);
+            return is_known
+                || self.former_host == Some(from.ip())
+                || self.passes_probation(now_us, from, header);
         };
         let quiet_us = now_us.saturating_sub(learned.last_us);
         learned.address == from
@@ -247,6 +257,16 @@ mod tests {
         let mut latch = Latch::default();
         latch.set_signalled(0, signalled(remote, true));
         latch
+    }
+
+    #[test]
+    fn a_host_that_passed_at_the_previous_owner_is_accepted_at_once_but_yields_to_a_known_one() {
+        let mut latch = symmetric("10.0.0.5:4000");
+        assert_eq!(accepted(&mut latch, 0, 20_000, &[1]), None);
+        latch.expect_host(Some(address("192.0.2.66:5").ip()));
+        assert_eq!(accepted(&mut latch, 20_000, 20_000, &[2]), Some(0));
+        assert!(latch.accept(30_000, address("192.0.2.7:9"), packet(2, 1), || false));
+        assert_eq!(accepted(&mut latch, 40_000, 20_000, &[3]), None);
     }
 
     #[test]

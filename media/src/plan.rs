@@ -82,6 +82,8 @@ pub struct EndPlan {
     pub keepalive: Option<PayloadType>,
     /// Further networks from which the party's media is accepted at once, such as a carrier's.
     pub trusted_networks: Vec<HostRange>,
+    /// A host other than those from which the party's RTP has come, so that a new owner accepts it at once.
+    pub former_host: Option<IpAddr>,
     /// The packet time that the party asked for. It applies to audio that the session generates.
     pub ptime_ms: Option<u16>,
     /// DTMF digits to generate for the party.
@@ -325,6 +327,7 @@ impl EndPlan {
             ice: None,
             keepalive: None,
             trusted_networks: Vec::new(),
+            former_host: None,
             ptime_ms: None,
             outgoing_dtmf: None,
         }

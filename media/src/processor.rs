@@ -35,6 +35,8 @@ pub enum Event {
     Played(u32),
     /// After a takeover, the party at this end sends no RTP in spite of the keep-alives.
     Unheard(EndId),
+    /// The party at this end sends RTP from a host that its signalling does not name.
+    OtherHost(EndId, std::net::IpAddr),
     /// The next chunk of a recording.
     Recorded {
         /// The recording's ID.

@@ -167,7 +167,12 @@ impl Relay {
             end_state.dropped.invalid += 1;
             return None;
         };
-        let clock_rate = end_state.admit(now_us, from, header)?;
+        let was_latched = end_state.latch.latched().is_some();
+        let clock_rate = end_state.admit(now_us, from, header);
+        if !was_latched && end_state.latch.latched().is_some() && !end_state.latch.is_known(from.ip()) {
+            self.events.push_back(processor::Event::OtherHost(end, from.ip()));
+        }
+        let (clock_rate, end_state) = (clock_rate?, self.end_mut(end)?);
         let status = end_state.incoming.receive(now_us, header, packet.len(), clock_rate);
         let restarted = match status {
             SequenceStatus::OutOfBounds | SequenceStatus::Duplicate => return None,

@@ -300,6 +300,7 @@ impl Call {
             Input::FaxNegotiated => self.on_fax_negotiated(),
             Input::Played(clip) => self.on_played(now, clip),
             Input::MediaTimeout { since_ms } => self.on_media_timeout(now, since_ms),
+            Input::RtpHost { end, host } => self.remember_rtp_host(end, host),
             Input::NoRtpAfterTakeover(end) => self.repeat_offer(now, end),
             Input::EndMediaTimeout { end, since_ms } => self.ping_silent_leg(now, end, since_ms),
             Input::Handshake { end, handshake } => self.on_dtls_handshake(end, handshake),

@@ -14,8 +14,6 @@ use std::time::Duration;
 
 const BROWSER_TONE: f64 = 500.0;
 const DESK_TONE: f64 = 1300.0;
-/// The tone of the prompt `beep`.
-const BEEP: f64 = 1000.0;
 
 /// A browser softphone (Ann) and a desk phone (Ben).
 struct BrowserCall {
@@ -181,23 +179,16 @@ fn a_page_that_is_reloaded_after_its_node_was_killed_resumes_its_call() {
 
 #[test]
 fn a_frozen_node_costs_a_browser_at_most_three_seconds_of_audio() {
-    // The browser places the call, so node 1 has both its WebSocket and its call. It listens to music, because the gap
-    // also depends on the other phone: see "frozen" in docs/reference/known-limits.md.
+    // The browser places the call, so node 1 has both its WebSocket and its call.
     let mut talk = BrowserCall::begin(2);
-    let flow = json!({"name": "music", "start": "wait", "steps": {"wait": {"hold": {"music": "beep", "for": "5m"}}}});
-    let number = json!({"number": "700", "to": {"flow": "music"}});
-    talk.demo.apply(&json!({"tenants": [{"name": talk.ann.tenant, "flows": [flow], "numbers": [number]}]}));
-    talk.demo.await_applied();
-    talk.browser.simple_command("open phone");
-    talk.browser.type_in("Number", "700");
-    talk.browser.command(&json!({"do": "click", "name": "Call", "in_phone": true}));
-    talk.browser.await_tone(BEEP);
+    talk.calls_the_desk();
+    talk.both_hear();
     talk.demo.signal(1, "-STOP");
     // No takeover is faster than a second, so a shorter gap is jitter from before the freeze.
     let gap = eventually(Duration::from_secs(30), "the audio is back", || {
         Some(audio_gap(&mut talk.browser)).filter(|gap| *gap > Duration::from_secs(1))
     });
-    talk.browser.await_tone(BEEP);
+    talk.browser.await_tone(DESK_TONE);
     talk.demo.signal(1, "-CONT");
     assert!(gap <= timing::limit(Duration::from_secs(3)), "{gap:?}");
 }

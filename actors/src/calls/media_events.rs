@@ -51,6 +51,9 @@ impl Actor for MediaControl {
                 metrics::counter!("tandem_takeover_reoffers_total").increment(1);
                 (session, call::Input::NoRtpAfterTakeover(end), false)
             }
+            Event::Processor { session, event: processor::Event::OtherHost(end, host) } => {
+                (session, call::Input::RtpHost { end, host }, false)
+            }
             Event::Processor { session, event: processor::Event::Played(clip) } => {
                 (session, call::Input::Played(clip), false)
             }

@@ -116,6 +116,7 @@ impl End {
         let uses_ice = plan.ice.is_some();
         self.latch.set_signalled(now_us, SignalledPeer { sdp_address, sip_source, symmetric, uses_ice });
         self.latch.trust(&plan.trusted_networks);
+        self.latch.expect_host(plan.former_host);
         self.dtmf = DtmfSender::planned(self.dtmf.take(), plan.outgoing_dtmf.as_ref());
         self.set_ptime(plan.ptime_ms);
         if self.latch.latched().is_none() {

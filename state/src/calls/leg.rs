@@ -95,4 +95,7 @@ pub struct MediaRecord {
     /// The codec in use, such as `PCMA/8000`; empty before an answer.
     #[n(5)]
     pub codec: String,
+    /// The source of the party's RTP, if its signalling does not name that host.
+    #[n(6, since = 3)]
+    pub rtp_host: Option<std::net::IpAddr>,
 }

@@ -70,6 +70,8 @@ pub enum Input {
     },
     /// The party at this media end accepted the re-INVITE of a takeover, but sends no RTP to this node.
     NoRtpAfterTakeover(EndId),
+    /// The party at this end sends RTP from a host that its signalling does not name.
+    RtpHost { end: EndId, host: std::net::IpAddr },
     /// One party has sent no media for a while.
     EndMediaTimeout {
         end: EndId,

@@ -150,6 +150,8 @@ pub(super) struct LegMedia {
     pub(super) session_id: u64,
     pub(super) version: u64,
     pub(super) codec: String,
+    /// The source of the party's RTP, if its signalling does not name that host.
+    pub(super) rtp_host: Option<std::net::IpAddr>,
     pub(super) extra_streams: Vec<super::media::extra_streams::ExtraStream>,
     /// Our SRTP master key, if the leg is encrypted.
     pub(super) key: Option<MasterKey>,

@@ -326,6 +326,7 @@ impl Leg {
         plan.sip_source = Some(self.flow.remote.ip());
         plan.trusted_networks =
             self.trunk_line.iter().flat_map(|line| &line.networks).map(Network::range).collect();
+        plan.former_host = self.media.rtp_host;
         plan.outgoing_dtmf = self.outgoing_dtmf();
         let Some(sdp) = remote else { return plan };
         let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get(at)) else {

@@ -389,6 +389,7 @@ pub(super) fn leg_media(id: LegId, end: EndId, local_address: SocketAddr) -> Leg
         session_id,
         version: VERSION_BLOCK,
         codec: String::new(),
+        rtp_host: None,
         extra_streams: Vec::new(),
         key: None,
         webrtc: None,

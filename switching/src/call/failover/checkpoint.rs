@@ -79,6 +79,19 @@ impl Call {
         self.checkpoint_state.mark_outdated(note);
     }
 
+    /// Replicates the host from which a party's RTP comes, so that a successor does not wait before it accepts it.
+    pub(in crate::call) fn remember_rtp_host(
+        &mut self,
+        end: tandem_media::plan::EndId,
+        host: std::net::IpAddr,
+    ) {
+        let mut legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
+        let Some(leg) = legs.find(|leg| leg.media.end == end && !leg.is_over()) else { return };
+        if leg.media.rtp_host.replace(host) != Some(host) && self.is_answered() {
+            self.checkpoint(None);
+        }
+    }
+
     /// Proposes the answer or the next checkpoint, if either was waiting for the one that was in flight.
     pub(in crate::call) fn on_checkpoint_done(&mut self) {
         match (std::mem::take(&mut self.checkpoint_state), &self.phase) {
@@ -278,6 +291,7 @@ impl Call {
                 session_id: leg.media.session_id,
                 session_version: leg.media.version,
                 codec: leg.media.codec.clone(),
+                rtp_host: leg.media.rtp_host,
             },
             trunk: leg.trunk_line.as_ref().map(|line| line.trunk.clone()).unwrap_or_default(),
         }

@@ -343,6 +343,7 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
         session_id: record.media.session_id,
         version: u64::from(epoch).saturating_mul(VERSION_BLOCK),
         codec: record.media.codec,
+        rtp_host: record.media.rtp_host,
         extra_streams: Vec::new(),
         key: None,
         webrtc: None,
