@@ -28,7 +28,8 @@ echo "install: Python environment in $venv"
 "$python" -m venv --clear "$venv"
 # Hides the environment from git, and so from tests/lint/run, if the target folder is not ignored.
 echo '*' >"$venv/.gitignore"
-"$venv/bin/python" -m pip install --quiet --disable-pip-version-check --only-binary :all: \
+# localstripe has no wheel. It is pure Python, so it needs no compiler.
+"$venv/bin/python" -m pip install --quiet --disable-pip-version-check --only-binary :all: --no-binary localstripe \
     -r "$root/tests/lint/requirements.txt" -r "$root/tests/requirements.txt"
 "$venv/bin/python" -c 'import pjsua2'
 # Written last, so that an interrupted installation is repeated.
