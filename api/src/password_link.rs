@@ -14,6 +14,7 @@ use crate::api::Api;
 use crate::login::LoginThrottle;
 use crate::mailer::LinkMail;
 use crate::problem::Problem;
+use crate::routes::signup::SignupLimits;
 use crate::session::TokenIdentity;
 use crate::token::{self, owner_name};
 
@@ -22,7 +23,7 @@ const MAIL_TIMEOUT: Duration = Duration::from_secs(20);
 /// Maximum number of password resets that a node handles at once.
 const RESETS_PENDING_MAX: usize = 64;
 /// The sender's name for users without a brand.
-const PRODUCT: &str = "Tandem";
+pub(crate) const PRODUCT: &str = "Tandem";
 
 /// A node's limits on sending links.
 pub(crate) struct LinkLimits {
@@ -31,12 +32,14 @@ pub(crate) struct LinkLimits {
     pub(crate) pending_resets: Semaphore,
     /// Held while a reset counts a user's links and adds one.
     pub(crate) counting: Mutex<()>,
+    pub(crate) signup: SignupLimits,
 }
 
 impl Default for LinkLimits {
     fn default() -> LinkLimits {
         let pending_resets = Semaphore::new(RESETS_PENDING_MAX);
-        LinkLimits { throttle: LoginThrottle::default(), pending_resets, counting: Mutex::new(()) }
+        let (throttle, counting, signup) = Default::default();
+        LinkLimits { throttle, pending_resets, counting, signup }
     }
 }
 
@@ -127,12 +130,16 @@ impl PasswordLink {
 
     /// Sends the link to its user, and logs a failure.
     pub(crate) async fn send(&self, api: &Api) -> Result<(), String> {
-        let sent = tokio::time::timeout(MAIL_TIMEOUT, api.mailer.send(self.mail.clone())).await;
-        let sent = sent.unwrap_or_else(|_| Err("no mail relay responded in time".to_owned()));
-        sent.inspect_err(|why| {
+        send_mail(api, self.mail.clone()).await.inspect_err(|why| {
             tracing::warn!(link = self.token.id, why, "cannot send a password link by e-mail")
         })
     }
+}
+
+/// Sends a mail within the time that a request can wait.
+pub(crate) async fn send_mail(api: &Api, mail: LinkMail) -> Result<(), String> {
+    let sent = tokio::time::timeout(MAIL_TIMEOUT, api.mailer.send(mail)).await;
+    sent.unwrap_or_else(|_| Err("no mail relay responded in time".to_owned()))
 }
 
 pub(crate) fn has_mail_relay(view: &State) -> bool {

@@ -3,17 +3,20 @@ import "./shell/shell.css";
 import "./kit/kit.css";
 import "./kit/table/table.css";
 import { QueryClientProvider } from "@tanstack/react-query";
-import { StrictMode } from "react";
+import { StrictMode, Suspense, lazy } from "react";
 import { createRoot } from "react-dom/client";
 import { queryClient } from "./api/cache";
 import { App } from "./shell/App";
+
+const Signup = lazy(() => import("./signup/Signup"));
+const isSignup = /^\/signup\/?$/.test(location.pathname);
 
 const root = document.getElementById("root");
 if (root) {
   createRoot(root).render(
     <StrictMode>
       <QueryClientProvider client={queryClient}>
-        <App />
+        {isSignup ? (<Suspense><Signup /></Suspense>) : <App />}
       </QueryClientProvider>
     </StrictMode>,
   );

@@ -1,23 +1,135 @@
 //! Sends the e-mails about orders, ports, payments and dunning.
+//!
+//! The outbox holds only a mail's topic. The text is written from the state when the mail is sent, and a repeated mail
+//! has the same `Message-ID`.
+
+mod orders;
+mod payments;
+mod ports;
+mod reader;
+
+use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_state::State;
-use tandem_state::commerce::Work;
+use tandem_state::commerce::{PortDocument, Topic, Work};
+use tandem_state::config::{Issuer, NumberSupplier};
+use tandem_state::{State, TenantId};
+use tandem_transport::smtp::Attachment;
 
+use self::reader::{Notice, Reader};
+use crate::TextMail;
 use crate::outbox::{TaskError, Worker};
+
+/// The timeout for each relay.
+const TIMEOUT: Duration = Duration::from_secs(40);
+const MEDIA_TYPES: [&str; 4] = ["application/pdf", "image/png", "image/jpeg", "image/tiff"];
 
 #[derive(Default)]
 pub(crate) struct Notices {}
 
 impl Worker for Notices {
     const NAME: &'static str = "notices";
-    const ADVICE: &'static str = "";
+    const ADVICE: &'static str =
+        "check the relays under `mail_relays`, and the `email` of suppliers; no mail is lost";
 
-    fn destination(&self, _view: &State, _work: &Work) -> Option<String> {
-        None
+    fn destination(&self, _view: &State, work: &Work) -> Option<String> {
+        matches!(work, Work::Mail(..)).then(|| "mail relays".to_owned())
     }
 
-    async fn perform(&self, _cluster: &Cluster, _work: &Work) -> Result<(), TaskError> {
-        Ok(())
+    async fn perform(&self, cluster: &Cluster, work: &Work) -> Result<(), TaskError> {
+        let Work::Mail(id, tenant, topic) = work else { return Ok(()) };
+        let view = cluster.view();
+        let node_url = view.nodes.records.get(&cluster.node_id()).map_or("", |node| node.api_url.as_str());
+        let mail = Reader::new(&view, *tenant, node_url).and_then(|reader| compose(&reader, *id, topic));
+        let Some(mail) = mail else { return Ok(()) };
+        let attachments = attachments(cluster, documents(&view, *tenant, topic)).await?;
+        match mail.send_with(cluster, &attachments, TIMEOUT).await {
+            Ok(()) => Ok(()),
+            // A supplier's mail stays in the outbox, because the customer would otherwise wait for a lost order.
+            Err(error) if error.is_permanent && !is_for_supplier(topic) => {
+                metrics::counter!("tandem_mails_refused_total").increment(1);
+                tracing::warn!(%tenant, ?topic, why = error.why, "a notice was rejected, and is dropped");
+                Ok(())
+            }
+            Err(error) => {
+                metrics::counter!("tandem_mails_refused_total").increment(1);
+                Err(error.why.into())
+            }
+        }
     }
+}
+
+fn is_for_supplier(topic: &Topic) -> bool {
+    matches!(topic, Topic::PortRequest(_) | Topic::PortCancellation(_))
+}
+
+/// `None` if the mail has no recipient, or no longer applies.
+fn compose(reader: &Reader<'_>, id: u64, topic: &Topic) -> Option<TextMail> {
+    let (to, Notice { subject, paragraphs }) = (recipient(reader, topic)?, notice(reader, topic)?);
+    let sender = if is_for_supplier(topic) { provider_name(reader) } else { reader.brand().to_owned() };
+    let text = format!("Hello,\n\n{}\n\n{sender}\n", paragraphs.join("\n\n"));
+    Some(TextMail { id: format!("notice-{id}"), sender, to: to.to_owned(), subject, text })
+}
+
+fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
+    let (view, tenant) = (reader.view, reader.id);
+    Some(match *topic {
+        Topic::OrderCompleted(id) => orders::completed(reader, view.order(tenant, id)?),
+        Topic::OrderFailed(id) => orders::failed(reader, view.order(tenant, id)?),
+        Topic::PortChanged(id, state) => ports::changed(reader, view.port_order(tenant, id)?, state),
+        Topic::PortComment(id, index) => {
+            let port = view.port_order(tenant, id)?;
+            ports::commented(reader, port, port.comments.get(index as usize)?)
+        }
+        Topic::PortRequest(id) => ports::request(reader, view.port_order(tenant, id)?)?,
+        Topic::PortCancellation(id) => ports::cancellation(view.port_order(tenant, id)?),
+        Topic::PaymentReceived(id) => payments::received(reader, view.payment(tenant, id)?),
+        Topic::PaymentFailed(id) => payments::failed(reader, view.payment(tenant, id)?),
+        Topic::Dunning(action) => payments::dunning(reader, action)?,
+        Topic::ServiceRestored => payments::restored(reader)?,
+    })
+}
+
+fn recipient<'a>(reader: &Reader<'a>, topic: &Topic) -> Option<&'a str> {
+    let view = reader.view;
+    let given = |email: &'a String| Some(email.as_str()).filter(|email| !email.is_empty());
+    match *topic {
+        Topic::PortRequest(id) | Topic::PortCancellation(id) => {
+            let supplier = &view.port_order(reader.id, id)?.supplier;
+            given(&view.find::<NumberSupplier>(TenantId::PROVIDER, supplier)?.email)
+        }
+        Topic::PortChanged(id, _) | Topic::PortComment(id, _) => {
+            given(&view.port_order(reader.id, id)?.holder.email).or_else(|| reader.address())
+        }
+        _ => reader.address(),
+    }
+}
+
+/// A supplier knows the provider, not its resellers. The name is that of the issuer that bills the tenant, or its
+/// reseller.
+fn provider_name(reader: &Reader<'_>) -> String {
+    let view = reader.view;
+    let billed = view.tenant(view.reseller(reader.id).unwrap_or(reader.id));
+    let settings = billed.and_then(|tenant| tenant.account.as_ref()?.invoices.as_ref());
+    let issuer = settings.and_then(|settings| view.find::<Issuer>(TenantId::PROVIDER, &settings.issuer));
+    let name = issuer.and_then(|issuer| {
+        issuer.postal_address.as_ref().map(|address| &address.name).or(issuer.address.first())
+    });
+    name.map_or("Number porting", String::as_str).to_owned()
+}
+
+fn documents<'a>(view: &'a State, tenant: TenantId, topic: &Topic) -> &'a [PortDocument] {
+    let Topic::PortRequest(id) = *topic else { return &[] };
+    view.port_order(tenant, id).map(|port| port.documents.as_slice()).unwrap_or_default()
+}
+
+async fn attachments(cluster: &Cluster, documents: &[PortDocument]) -> Result<Vec<Attachment>, String> {
+    let mut attachments = Vec::new();
+    for PortDocument { name, media_type, file, .. } in documents {
+        let bytes = cluster.file(*file).await.map_err(|error| error.to_string())?;
+        let bytes = bytes.ok_or_else(|| format!("the document {name} is not on any reachable node"))?;
+        let known = MEDIA_TYPES.into_iter().find(|known| *known == media_type.as_str());
+        attachments.push((name.clone(), known.unwrap_or("application/octet-stream"), bytes));
+    }
+    Ok(attachments)
 }

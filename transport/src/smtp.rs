@@ -39,7 +39,10 @@ pub enum MailTls {
     Implicit,
 }
 
-/// An e-mail with at most one attachment.
+/// A file's name, media type and contents.
+pub type Attachment = (String, &'static str, Vec<u8>);
+
+/// An e-mail.
 #[derive(Debug, Clone)]
 pub struct Email {
     /// The `Message-ID`, with angle brackets. Recipients use it to detect duplicates.
@@ -54,8 +57,8 @@ pub struct Email {
     pub subject: String,
     /// The plain-text body.
     pub text: String,
-    /// The attachment's name, media type and contents.
-    pub attachment: Option<(String, &'static str, Vec<u8>)>,
+    /// The first attachment. [`send_with`] adds more.
+    pub attachment: Option<Attachment>,
 }
 
 /// Why a mail was not accepted.
@@ -81,8 +84,18 @@ const SLOWEST_UPLOAD: usize = 64 * 1024;
 /// Submits a mail. The whole exchange may take `timeout`, plus the upload time of a large attachment. After an error
 /// the server may have the mail all the same.
 pub async fn send(relay: &Relay, email: Email, timeout: Duration) -> Result<(), MailError> {
+    send_with(relay, email, Vec::new(), timeout).await
+}
+
+/// Submits a mail like [`send`], with `more` attachments after its own.
+pub async fn send_with(
+    relay: &Relay,
+    email: Email,
+    more: Vec<Attachment>,
+    timeout: Duration,
+) -> Result<(), MailError> {
     let envelope = envelope(&email).map_err(MailError::InvalidMessage)?;
-    let message = written(email).map_err(|error| MailError::InvalidMessage(error.to_string()))?;
+    let message = written(email, more).map_err(|error| MailError::InvalidMessage(error.to_string()))?;
     let timeout = timeout + Duration::from_secs((message.len() / SLOWEST_UPLOAD) as u64);
     let client = client(relay).map_err(|error| MailError::Refused(chain(&error)))?;
     // lettre's own timeout covers only the TCP connect.
@@ -138,19 +151,18 @@ fn envelope(email: &Email) -> Result<Envelope, String> {
     Envelope::new(Some(address(&email.from)?), vec![address(&email.to)?]).map_err(|error| error.to_string())
 }
 
-fn written(email: Email) -> std::io::Result<Vec<u8>> {
+fn written(email: Email, more: Vec<Attachment>) -> std::io::Result<Vec<u8>> {
     let message = MessageBuilder::new()
         .message_id(printable(email.id.trim_matches(['<', '>'])))
         .from((printable(&email.from_name), email.from))
         .to(email.to)
         .subject(printable(&email.subject))
         .text_body(email.text);
-    match email.attachment {
-        Some((name, media_type, bytes)) => {
-            message.attachment(media_type, printable(&name), bytes).write_to_vec()
-        }
-        None => message.write_to_vec(),
-    }
+    let attachments = email.attachment.into_iter().chain(more);
+    let message = attachments.fold(message, |message, (name, media_type, bytes)| {
+        message.attachment(media_type, printable(&name), bytes)
+    });
+    message.write_to_vec()
 }
 
 /// Header values carry caller names, which must not contain line breaks.
@@ -185,9 +197,16 @@ mod tests {
 
     #[test]
     fn a_caller_name_cannot_add_a_header() {
-        let written = String::from_utf8(written(email()).unwrap()).unwrap();
+        let written = String::from_utf8(written(email(), Vec::new()).unwrap()).unwrap();
         assert!(!written.contains("\r\nBcc:"), "{written}");
         assert!(written.contains("Message-ID: <1@acme.example>\r\n"), "{written}");
+    }
+
+    #[test]
+    fn further_attachments_follow_the_first() {
+        let more = vec![("bill.pdf".to_owned(), "application/pdf", vec![1; 10])];
+        let written = String::from_utf8(written(email(), more).unwrap()).unwrap();
+        assert!(written.find("message.wav").unwrap() < written.find("bill.pdf").unwrap(), "{written}");
     }
 
     /// Sends these replies, the first as the greeting and each other after a command, and then stays silent.

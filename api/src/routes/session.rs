@@ -230,8 +230,7 @@ pub(super) fn totp_step(user: &User, code: &str, view: &State) -> Option<u64> {
     login::verify_totp(&user.totp.0, code, view.time.0 / 1_000, user.totp_used)
 }
 
-/// Opens a session for the user or extension of `like`. The change `with` is committed with it, and consumes the link
-/// or the TOTP code.
+/// Opens a session, and responds with it.
 async fn open_session(
     api: &Api,
     view: &State,
@@ -240,6 +239,20 @@ async fn open_session(
     with: Option<ConfigChange>,
     tls: Option<Extension<OverTls>>,
 ) -> Result<Response, Problem> {
+    let (cookies, session) = create_session(api, view, owner, like, with, tls).await?;
+    Ok((StatusCode::CREATED, [NO_STORE], AppendHeaders(cookies), Json(session)).into_response())
+}
+
+/// Creates a session for the user or extension of `like`, and returns it with its cookies. The change `with` is
+/// committed with it, and consumes the link or the TOTP code.
+pub(super) async fn create_session(
+    api: &Api,
+    view: &State,
+    owner: TenantId,
+    like: &Token,
+    with: Option<ConfigChange>,
+    tls: Option<Extension<OverTls>>,
+) -> Result<(Vec<(HeaderName, String)>, SessionView), Problem> {
     let id = token::random_id().map_err(|_| Problem::internal())?;
     let (secret, token) = token::generate(id, view.time).map_err(|_| Problem::internal())?;
     let token = Token {
@@ -270,10 +283,8 @@ async fn open_session(
     let known = login::trusted_cookie(&api.cluster, &session.token.user);
     let known = (!session.token.user.is_empty())
         .then(|| set_cookie(BROWSER_COOKIE, &known, TRUSTED_BROWSER_TTL_S, tls));
-    let cookies = AppendHeaders(
-        [set_cookie(SESSION_COOKIE, &session.secret, SESSION_TTL_S, tls)].into_iter().chain(known),
-    );
-    Ok((StatusCode::CREATED, [NO_STORE], cookies, Json(session_view(api, &session)?)).into_response())
+    let cookies = [set_cookie(SESSION_COOKIE, &session.secret, SESSION_TTL_S, tls)].into_iter().chain(known);
+    Ok((cookies.collect(), session_view(api, &session)?))
 }
 
 fn is_same_identity(one: &Token, other: &Token) -> bool {

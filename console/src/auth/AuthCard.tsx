@@ -2,8 +2,9 @@ import { Card, Center, Stack, Text, Title } from "@mantine/core";
 import { useDocumentTitle } from "@mantine/hooks";
 import type { ReactNode } from "react";
 import { Brand } from "../shell/Brand";
+import { useOffer } from "../signup/visitor";
 
-/** The layout of the pages before login. */
+/** The layout of the pages before login. It shows the brand of the host's sign-up page. */
 export function AuthCard({
   title,
   description,
@@ -14,10 +15,11 @@ export function AuthCard({
   children: ReactNode;
 }) {
   useDocumentTitle(title);
+  const brand = useOffer().data?.brand;
   return (
     <Center component="main" mih="100dvh" p="md">
       <Stack w="100%" maw={400} gap="xl" align="center" pb={60}>
-        <Brand reloads />
+        <Brand brand={brand} reloads />
         <Card w="100%" padding="xl" shadow="sm">
           <Stack>
             <Title order={1}>{title}</Title>

@@ -1,8 +1,9 @@
-import { Alert, Anchor, Button } from "@mantine/core";
+import { Alert, Anchor, Button, Text } from "@mantine/core";
 import { useState } from "react";
 import { ApiError, type Schemas, type Session, api } from "../api";
 import { logIn } from "../api/session";
 import { Form, SecretField, TextField, useForm } from "../kit";
+import { useOffer } from "../signup/visitor";
 import { AuthCard } from "./AuthCard";
 
 const TextButton = ({ onClick, children }: { onClick: () => void; children: string }) => (
@@ -53,6 +54,18 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
   );
 }
 
+function SignupLink() {
+  if (!useOffer().data) return null;
+  return (
+    <Text size="sm" c="dimmed" ta="center">
+      No account yet?{" "}
+      <Anchor href="/signup" inherit underline="always">
+        Sign up
+      </Anchor>
+    </Text>
+  );
+}
+
 interface Props {
   notice?: string;
   /** A login that lacks only its second factor. */
@@ -98,6 +111,7 @@ export default function Login({ notice, started, onLogin }: Props) {
         </Button>
       </Form>
       <TextButton onClick={() => setForgotten(true)}>Forgot your password?</TextButton>
+      <SignupLink />
     </AuthCard>
   );
 }

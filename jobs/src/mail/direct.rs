@@ -1,12 +1,11 @@
-//! Sends an e-mail at once, without the outbox. It is for mail with a secret link, which must not enter the replicated
-//! state.
+//! Sends an e-mail whose text is not in the replicated state: a secret link, or a notice that a job has just written.
 
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
 use tandem_state::TenantId;
 use tandem_state::config::MailRelay;
-use tandem_transport::smtp::{self, Email};
+use tandem_transport::smtp::{self, Attachment, Email, MailError};
 
 use super::{NO_RELAY, server_of};
 
@@ -28,6 +27,15 @@ pub struct TextMail {
     pub text: String,
 }
 
+/// The failure of all relays.
+#[derive(Debug)]
+pub(crate) struct NotSent {
+    /// The error of the last relay.
+    pub(crate) why: String,
+    /// Every relay has rejected this mail, so a retry is useless.
+    pub(crate) is_permanent: bool,
+}
+
 impl TextMail {
     fn via(&self, relay: &MailRelay) -> Email {
         let TextMail { id, sender, to, subject, text } = self.clone();
@@ -38,19 +46,31 @@ impl TextMail {
 
     /// Submits the mail to the first relay that accepts it. The error is that of the last relay.
     pub async fn send(&self, cluster: &Cluster) -> Result<(), String> {
+        self.send_with(cluster, &[], TIMEOUT).await.map_err(|error| error.why)
+    }
+
+    /// Like [`TextMail::send`], with attachments and a timeout for each relay.
+    pub(crate) async fn send_with(
+        &self,
+        cluster: &Cluster,
+        attachments: &[Attachment],
+        timeout: Duration,
+    ) -> Result<(), NotSent> {
         let view = cluster.view();
         let own_host =
             view.nodes.records.get(&cluster.node_id()).map_or("", |node| node.sip_advertise.as_str());
         let relays: Vec<&MailRelay> = view.all_of(TenantId::PROVIDER).collect();
-        let mut why = NO_RELAY.to_owned();
+        let (mut why, mut is_permanent) = (NO_RELAY.to_owned(), !relays.is_empty());
         for relay in relays {
             let Some(server) = server_of(relay, own_host) else { continue };
-            let Err(error) = smtp::send(&server, self.via(relay), TIMEOUT).await else {
+            let Err(error) = smtp::send_with(&server, self.via(relay), attachments.to_vec(), timeout).await
+            else {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 return Ok(());
             };
+            is_permanent &= matches!(error, MailError::Rejected(_) | MailError::InvalidMessage(_));
             why = format!("{}: {error}", relay.name);
         }
-        Err(why)
+        Err(NotSent { why, is_permanent })
     }
 }

@@ -1,0 +1,158 @@
+// The last page of a sign-up, to which the gateway returns. It follows the first payment and the first order.
+
+import { Button, Card, Loader, SimpleGrid, Stack, Text } from "@mantine/core";
+import { CircleAlert, CreditCard, PhoneIncoming } from "lucide-react";
+import { useState } from "react";
+import { Link } from "wouter";
+import { type Schemas, api, useGet, useSession, useTenant } from "../api";
+import { EmptyState, Loaded, Page, StatusBadge, formatAmount, formatDateTime, formatPhone, tenantPath, useAction } from "../kit";
+import { usePhone } from "../phone";
+import { WELCOME_PATH } from "./visitor";
+
+type Order = Schemas["OrderView"];
+type Payment = Schemas["PaymentView"];
+
+const POLL_MS = 1_000;
+
+const NEXT_STEPS = [
+  { page: "extensions", title: "Add your team", text: "Give each colleague an extension." },
+  { page: "port-orders/new", title: "Port your numbers", text: "Bring the numbers that you already have." },
+  { page: "shop", title: "Visit the shop", text: "Order handsets, numbers and add-ons." },
+];
+
+const numberOf = (order?: Order) => order?.items.find((item) => item.number)?.number;
+
+const Waiting = ({ title, text }: { title: string; text: string }) => (
+  <Stack align="center" gap={6} py={40} ta="center" role="status">
+    <Loader mb={6} />
+    <Text fw={600}>{title}</Text>
+    <Text c="dimmed" size="sm">
+      {text}
+    </Text>
+  </Stack>
+);
+
+/** Opens the payment's page again, or starts a new payment of the same amount if that page has closed. */
+async function resume(tenant: string, { state, checkout_url: url, amount }: Payment) {
+  const body = { amount, save_card: true, return_url: location.origin + WELCOME_PATH };
+  const open = state === "pending" ? url : (await api.post("/v1/tenants/{tenant}/payments", { path: { tenant }, body })).checkout_url;
+  if (open) location.assign(open);
+}
+
+function Unpaid({ order, payment }: { order: Order; payment: Payment }) {
+  const tenant = useTenant();
+  const pay = useAction(() => resume(tenant, payment));
+  const [query] = useState(() => new URLSearchParams(location.search));
+  const isSubmitted = query.get("payment") === payment.id && !query.has("checkout");
+  if (payment.state === "pending" && isSubmitted) {
+    return <Waiting title="Confirming your payment" text="This page continues as soon as your bank has answered." />;
+  }
+  if (payment.state === "pending" && !payment.checkout_url) {
+    return <Waiting title="Preparing your payment" text="Our payment provider has not answered yet." />;
+  }
+  const reserved = numberOf(order) ? formatPhone(numberOf(order)) : "your order";
+  return (
+    <EmptyState
+      icon={CreditCard}
+      title={payment.state === "failed" ? "Your payment failed" : "Finish your payment"}
+      description={`${payment.failure ?? ""} We keep ${reserved} for you until ${formatDateTime(order.awaits_payment_until)}.`}
+      action={
+        <Button loading={pay.isPending} onClick={() => pay.run(undefined)}>
+          Pay {formatAmount(payment.amount, payment.currency)}
+        </Button>
+      }
+    />
+  );
+}
+
+function Ended({ order }: { order: Order }) {
+  const tenant = useTenant();
+  const isFailed = order.state === "failed";
+  return (
+    <EmptyState
+      icon={CircleAlert}
+      title={isFailed ? "We could not complete your order" : "Your first order was cancelled"}
+      description={`${order.failure ? `${order.failure}. ` : ""}It costs you nothing, and any payment stays in your account as credit. Choose your plan and a number in the shop.`}
+      action={
+        <Button component={Link} href={tenantPath(tenant, "shop")}>
+          Open the shop
+        </Button>
+      }
+    />
+  );
+}
+
+function Ready({ number }: { number?: string | null }) {
+  const tenant = useTenant();
+  const { available, phase } = usePhone();
+  if (!number) {
+    const choose = (
+      <Button component={Link} href={tenantPath(tenant, "numbers", "buy")}>
+        Choose a number
+      </Button>
+    );
+    return <EmptyState icon={PhoneIncoming} title="Your account is ready" description="You need a number to receive calls." action={choose} />;
+  }
+  const isConnecting = phase === "connecting";
+  return (
+    <Stack align="center" gap="xs" py={40} ta="center" role="status">
+      <Text fw={600}>Your number is live</Text>
+      <Text fz={{ base: 28, sm: 40 }} fw={700} lh={1.2}>
+        {formatPhone(number)}
+      </Text>
+      <Text c="dimmed" size="sm">
+        Call it from your mobile. It rings here in your browser, on any page of this console.
+      </Text>
+      {available && (
+        <StatusBadge tone={isConnecting ? "neutral" : "good"}>
+          {isConnecting ? "Your phone is connecting" : "Your phone is ready"}
+        </StatusBadge>
+      )}
+    </Stack>
+  );
+}
+
+function Progress({ order, payment }: { order?: Order; payment?: Payment }) {
+  if (!order || order.state === "completed") return <Ready number={numberOf(order)} />;
+  if (order.state !== "pending") return <Ended order={order} />;
+  if (order.awaits_payment_until && payment && payment.state !== "succeeded") return <Unpaid {...{ order, payment }} />;
+  const note = order.items.find((item) => item.note)?.note;
+  return <Waiting title="Activating your order" text={note ?? "You also get an e-mail when it is complete."} />;
+}
+
+function NextSteps() {
+  const tenant = useTenant();
+  return (
+    <SimpleGrid cols={{ base: 1, sm: 3 }}>
+      {NEXT_STEPS.map(({ page, title, text }) => (
+        <Card key={page} component={Link} href={`${tenantPath(tenant)}/${page}`}>
+          <Text fw={600}>{title}</Text>
+          <Text size="sm" c="dimmed">
+            {text}
+          </Text>
+        </Card>
+      ))}
+    </SimpleGrid>
+  );
+}
+
+export default function Welcome() {
+  const { name } = useSession();
+  const path = { tenant: useTenant() };
+  const [isSettled, setSettled] = useState(false);
+  const every = isSettled ? undefined : POLL_MS;
+  const orders = useGet("/v1/tenants/{tenant}/orders", { path, every });
+  const payments = useGet("/v1/tenants/{tenant}/payments", { path, every });
+  // Lists start with the newest record.
+  const order = orders.data?.items.at(-1);
+  if (!isSettled && orders.data && order?.state !== "pending") setSettled(true);
+  const payment = payments.data?.items.find(({ method }) => method === "checkout");
+  return (
+    <Page title={name ? `Welcome, ${name}` : "Welcome"} width="narrow">
+      <Card>
+        <Loaded query={orders}>{() => <Loaded query={payments}>{() => <Progress {...{ order, payment }} />}</Loaded>}</Loaded>
+      </Card>
+      {isSettled && <NextSteps />}
+    </Page>
+  );
+}

@@ -1,0 +1,111 @@
+// The first half of a sign-up: plan, number and details. It ends with the confirmation e-mail.
+
+import { Button, Group } from "@mantine/core";
+import { useState } from "react";
+import { ApiError, errorText } from "../api";
+import { Form, type FormErrors, toast, useAction, useForm } from "../kit";
+import { DetailsFields } from "./DetailsFields";
+import { Frame, type Step, stepsOf } from "./Frame";
+import { NumberField } from "./NumberField";
+import { PlanField } from "./PlanField";
+import { Summary } from "./Summary";
+import { type Offer, type SignupRequest, ask } from "./visitor";
+
+const TEXTS = {
+  Plan: { title: "Choose your plan", description: "You can change it at any time." },
+  Number: { title: "Choose your number", description: "You can add more numbers later, or port the ones you have." },
+  Details: { title: "Enter your details", description: "You pay nothing until you have confirmed your e-mail address." },
+};
+
+/** The steps that show a field which the server can refuse later. */
+const STEP_OF_FIELD: Record<string, Step> = { plan: "Plan", number: "Number" };
+
+const send = (values: SignupRequest) => ask("/v1/signup", { ...values, company: values.address?.name });
+
+function detailErrors(offer: Offer, { email, accepts_terms }: SignupRequest): FormErrors {
+  return {
+    email: !!email && !/^\S+@\S+\.\S+$/.test(email.trim()) && "Enter an address such as ann@example.com.",
+    accepts_terms: !!offer.terms_url && !accepts_terms && "Accept the terms of service to continue.",
+  };
+}
+
+function Sent({ values, onBack }: { values: SignupRequest; onBack: () => void }) {
+  const resend = useAction(send, { success: "The e-mail was sent again" });
+  return (
+    <Group gap="xs">
+      <Button variant="default" loading={resend.isPending} onClick={() => resend.run(values)}>
+        Send again
+      </Button>
+      <Button variant="subtle" onClick={onBack}>
+        Change my details
+      </Button>
+    </Group>
+  );
+}
+
+export function Wizard({ offer }: { offer: Offer }) {
+  const steps = stepsOf(offer.plans);
+  const [step, setStep] = useState(steps[0] ?? "Number");
+  const [initial, setInitial] = useState<SignupRequest>({ plan: offer.plans[0]?.name });
+  const go = (distance: number) => setStep(steps[steps.indexOf(step) + distance] ?? step);
+
+  const submit = async (values: SignupRequest) => {
+    try {
+      if (step === "Details") await send(values);
+      setInitial(values);
+      go(1);
+    } catch (error) {
+      const field = (error instanceof ApiError && error.field) || "";
+      if (!STEP_OF_FIELD[field]) throw error;
+      toast.warning(errorText(error));
+      setInitial({ ...values, [field]: undefined });
+      setStep(STEP_OF_FIELD[field]);
+    }
+  };
+  const validate = (values: SignupRequest): FormErrors =>
+    step === "Details" ? detailErrors(offer, values) : { number: step === "Number" && !values.number && "Choose a number." };
+  const form = useForm({ initial, validate, onSubmit: submit });
+  const skipNumber = () => {
+    form.set("number", undefined);
+    go(1);
+  };
+
+  const frame = { progress: { steps, step }, summary: <Summary offer={offer} plan={form.values.plan} number={form.values.number} /> };
+  if (step === "Confirm") {
+    const description = (
+      <>
+        We have sent an e-mail to <b>{initial.email}</b>. Open its link within 24 hours to choose your password and
+        finish your order. If it does not arrive, look in your spam folder.
+      </>
+    );
+    return (
+      <Frame {...frame} title="Check your e-mail" description={description}>
+        <Sent values={initial} onBack={() => go(-1)} />
+      </Frame>
+    );
+  }
+  return (
+    <Frame {...frame} {...TEXTS[step]}>
+      <Form form={form} submitLabel={false}>
+        {step === "Plan" && <PlanField offer={offer} />}
+        {step === "Number" && <NumberField offer={offer} />}
+        {step === "Details" && <DetailsFields offer={offer} />}
+        <Group justify="flex-end" gap="xs" mt="xs">
+          {step !== steps[0] && (
+            <Button variant="default" mr="auto" onClick={() => go(-1)}>
+              Back
+            </Button>
+          )}
+          {step === "Number" && (
+            <Button variant="subtle" px="xs" onClick={skipNumber}>
+              Choose later
+            </Button>
+          )}
+          <Button type="submit" loading={step === "Details" && form.isSubmitting}>
+            {step === "Details" ? "Send confirmation link" : "Continue"}
+          </Button>
+        </Group>
+      </Form>
+    </Frame>
+  );
+}

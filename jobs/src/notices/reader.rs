@@ -1,0 +1,94 @@
+//! The tenant that a notice concerns: its addresses, its brand, and its formats of amounts, times and links.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use tandem_state::billing::money::Money;
+use tandem_state::config::{Tenant, User, UserRole};
+use tandem_state::{ClusterTime, State, TenantId};
+
+/// The sender's name for tenants without a brand.
+const PRODUCT: &str = "Tandem";
+
+/// A notice without its greeting and signature.
+#[derive(Debug)]
+pub(super) struct Notice {
+    pub(super) subject: String,
+    pub(super) paragraphs: Vec<String>,
+}
+
+impl Notice {
+    /// Leaves out empty paragraphs.
+    pub(super) fn new(subject: impl Into<String>, paragraphs: impl IntoIterator<Item = String>) -> Notice {
+        let paragraphs = paragraphs.into_iter().filter(|text| !text.is_empty()).collect();
+        Notice { subject: subject.into(), paragraphs }
+    }
+}
+
+/// A tenant as the reader of a notice.
+pub(super) struct Reader<'a> {
+    pub(super) view: &'a State,
+    pub(super) id: TenantId,
+    pub(super) tenant: &'a Tenant,
+    /// The URL of the console.
+    console: &'a str,
+}
+
+impl<'a> Reader<'a> {
+    /// `None` if the tenant was removed. Links lead to its sign-up page's URL, or else to `node_url`.
+    pub(super) fn new(view: &'a State, id: TenantId, node_url: &'a str) -> Option<Reader<'a>> {
+        let page = view.signup_page_of(id).map(|page| page.url.as_str()).filter(|url| !url.is_empty());
+        Some(Reader { view, id, tenant: view.tenant(id)?, console: page.unwrap_or(node_url) })
+    }
+
+    /// The name under which the tenant knows its provider.
+    pub(super) fn brand(&self) -> &'a str {
+        self.view.brand_for(self.id).map_or(PRODUCT, |brand| &brand.name)
+    }
+
+    /// The address for invoices, or else that of the first tenant admin.
+    pub(super) fn address(&self) -> Option<&'a str> {
+        let invoices = self.tenant.account.as_ref().and_then(|account| account.invoices.as_ref());
+        let billing = invoices.map(|settings| settings.email.as_str()).filter(|email| !email.is_empty());
+        let admin = self.view.all_of::<User>(self.id).find(|user| user.role == UserRole::TenantAdmin);
+        billing.or(admin.map(|user| user.email.as_str()))
+    }
+
+    /// A paragraph with a link to one of the tenant's console pages.
+    pub(super) fn link(&self, label: &str, page: &str) -> String {
+        format!("{label}:\n{}/t/{}/{page}", self.console, self.tenant.name)
+    }
+
+    /// An amount in the tenant's currency.
+    pub(super) fn amount(&self, amount: Money) -> String {
+        amount_in(amount, &self.tenant.currency)
+    }
+
+    pub(super) fn date(&self, time: ClusterTime) -> String {
+        self.format(time, "%-d %B %Y")
+    }
+
+    pub(super) fn date_and_time(&self, time: ClusterTime) -> String {
+        self.format(time, "%-d %B %Y, %H:%M %Z")
+    }
+
+    fn format(&self, time: ClusterTime, format: &str) -> String {
+        let zone = TimeZone::get(&self.tenant.timezone).unwrap_or(TimeZone::UTC);
+        let instant = i64::try_from(time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+        instant.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(zone).strftime(format).to_string()
+    }
+}
+
+/// An amount with its currency, rounded to the minor unit.
+pub(super) fn amount_in(amount: Money, currency: &str) -> String {
+    format!("{currency} {}", amount.in_currency(currency))
+}
+
+/// A paragraph with one item on each line.
+pub(super) fn list(items: impl Iterator<Item = String>) -> String {
+    items.map(|item| format!("- {item}")).collect::<Vec<_>>().join("\n")
+}
+
+/// A labelled value, or an empty text if the value is empty.
+pub(super) fn labelled(label: &str, value: &str) -> String {
+    if value.is_empty() { String::new() } else { format!("{label}: {value}") }
+}
