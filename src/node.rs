@@ -14,6 +14,7 @@ pub(crate) mod mailer;
 mod notify;
 pub(crate) mod pid;
 pub(crate) mod signals;
+mod suppliers;
 mod switch;
 mod watchdog;
 
@@ -83,6 +84,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let limits = Limits { connections_max: shares.api, ..Limits::default() };
     let mailer = Arc::new(mailer::RelayMailer(cluster.clone()));
     let api = Api::new(cluster.clone(), switch.for_api(), mailer, prometheus, limits);
+    let api = api.with_suppliers(Arc::new(suppliers::SupplierApis));
     let https = config.tls.is_some().then_some(certificates.server);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
     let serving = tokio::spawn(async {

@@ -1,23 +1,62 @@
-//! Registers ordered handsets at their vendors' redirect services.
+//! Registers ordered handsets at their vendors' redirect services, which send a new phone to its provisioning URL.
+
+mod grandstream;
+mod yealink;
 
 use tandem_cluster::Cluster;
-use tandem_state::State;
 use tandem_state::commerce::Work;
+use tandem_state::config::{Device, Handset, Kind, RedirectKind, RedirectService};
+use tandem_state::{Role, State, TenantId};
 
 use crate::outbox::{TaskError, Worker};
+
+/// The entry that a redirect service should have for a handset.
+struct Entry {
+    mac: String,
+    serial: String,
+    /// The provisioning URL, or `None` if the handset is no longer a device.
+    url: Option<String>,
+}
 
 #[derive(Default)]
 pub(crate) struct Redirects {}
 
+fn service_of<'a>(view: &'a State, mac: &str) -> Option<(&'a RedirectService, &'a Handset)> {
+    let handset = view.find::<Handset>(TenantId::PROVIDER, mac)?;
+    Some((view.redirect_service_of(handset)?, handset))
+}
+
+/// The device's permanent URL, preferably at a node that has a public one.
+fn provisioning_url(view: &State, mac: &str) -> Option<String> {
+    let (tenant, _) = view.index.claims.get(&(Kind::Device, mac.to_owned()))?;
+    let device = view.find::<Device>(*tenant, mac)?;
+    let full = view.nodes.records.values().filter(|node| node.role == Role::Full);
+    Some(full.min_by_key(|node| node.public_provisioning_url().is_none())?.provisioning_url(&device.secret.0))
+}
+
+/// The URL of a path at the service, which is at `public` unless it has its own URL.
+fn url_of(service: &RedirectService, public: &str, path: &str) -> String {
+    format!("{}{path}", if service.url.is_empty() { public } else { service.url.trim_end_matches('/') })
+}
+
 impl Worker for Redirects {
     const NAME: &'static str = "redirect-services";
-    const ADVICE: &'static str = "";
+    const ADVICE: &'static str =
+        "check the service's credentials and the handset's serial number; the tasks are retried";
 
-    fn destination(&self, _view: &State, _work: &Work) -> Option<String> {
-        None
+    fn destination(&self, view: &State, work: &Work) -> Option<String> {
+        let Work::Redirect(mac) = work else { return None };
+        Some(service_of(view, mac).map(|(service, _)| service.name.clone()).unwrap_or_default())
     }
 
-    async fn perform(&self, _cluster: &Cluster, _work: &Work) -> Result<(), TaskError> {
-        Ok(())
+    async fn perform(&self, cluster: &Cluster, work: &Work) -> Result<(), TaskError> {
+        let (Work::Redirect(mac), view) = (work, cluster.view()) else { return Ok(()) };
+        let Some((service, handset)) = service_of(&view, mac) else { return Ok(()) };
+        let entry =
+            Entry { mac: mac.clone(), serial: handset.serial.clone(), url: provisioning_url(&view, mac) };
+        match service.kind {
+            RedirectKind::Yealink => yealink::update(service, &entry).await,
+            RedirectKind::Grandstream => grandstream::update(service, &entry).await,
+        }
     }
 }

@@ -1,23 +1,208 @@
-//! Buys, ports and releases numbers at suppliers.
+//! Searches, buys, ports and releases numbers at suppliers.
+//!
+//! The module `api` has the interface, which `telnyx` and `twilio` implement. The modules `orders` and `ports` have the
+//! procedures, which are the same for all suppliers.
 
+mod api;
+mod country;
+mod error;
+mod orders;
+mod port_outs;
+mod ports;
+mod routing;
+#[cfg(test)]
+mod samples;
+mod telnyx;
+mod twilio;
+pub(crate) mod wire;
+
+use std::time::Duration;
+
+use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_cluster::Cluster;
-use tandem_state::State;
-use tandem_state::commerce::Work;
+use tandem_state::commerce::{DeliveryReport, PortDirection, PortOrder, Work};
+use tandem_state::config::{Issuer, NumberSupplier, SupplierKind};
+use tandem_state::{State, TenantId};
 
+use self::api::{OwnedNumber, Supplier};
+use self::error::{Refusals, UNAVAILABLE};
+use self::orders::{Doubts, Item};
+pub(crate) use self::port_outs::PortOuts;
+use self::routing::Connections;
+use self::telnyx::Telnyx;
+use self::twilio::Twilio;
+use crate::TextMail;
 use crate::outbox::{TaskError, Worker};
 
+/// The limit for a request that a user waits for.
+const INTERACTIVE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The numbers that a supplier offers. The error is for the provider's staff.
+pub async fn search(supplier: &NumberSupplier, search: &NumberSearch) -> Result<Vec<NumberOffer>, String> {
+    let mut offers = match supplier.kind {
+        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).search(search)).await?,
+        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).search(search)).await?,
+        SupplierKind::Email => Vec::new(),
+    };
+    // Suppliers add numbers that only resemble the search.
+    offers.retain(|one| one.number.starts_with(&search.prefix) && one.number.contains(&search.contains));
+    offers.truncate(search.limit);
+    Ok(offers)
+}
+
+/// The regulatory information that a supplier needs with an order for a number.
+pub async fn requirements(supplier: &NumberSupplier, number: &str) -> Result<Vec<Requirement>, String> {
+    match supplier.kind {
+        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).requirements(number)).await,
+        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).requirements(number)).await,
+        SupplierKind::Email => Ok(Vec::new()),
+    }
+}
+
+async fn interactive<T>(request: impl Future<Output = error::Result<T>>) -> Result<T, String> {
+    let result = tokio::time::timeout(INTERACTIVE_TIMEOUT, request).await;
+    result.map_err(|_| "the server did not respond in time")?.map_err(|error| TaskError::from(error).why)
+}
+
+fn supplier(view: &State, name: &str) -> Option<NumberSupplier> {
+    view.find::<NumberSupplier>(TenantId::PROVIDER, name).cloned()
+}
+
+/// The worker for orders, ports and releases.
 #[derive(Default)]
-pub(crate) struct Numbers {}
+pub(crate) struct Numbers {
+    connections: Connections,
+    doubts: Doubts,
+}
+
+/// One run of a task at one supplier.
+struct Run<'a, S> {
+    worker: &'a Numbers,
+    cluster: &'a Cluster,
+    supplier: &'a NumberSupplier,
+    api: S,
+}
+
+impl<S: Supplier> Run<'_, S> {
+    async fn connection(&self) -> error::Result<String> {
+        self.worker.connections.id(self.cluster, self.supplier, &self.api).await
+    }
+
+    async fn route(&self, owned: &OwnedNumber) -> error::Result<()> {
+        let connection = self.connection().await?;
+        if owned.connection == connection { Ok(()) } else { self.api.route(&owned.id, &connection).await }
+    }
+
+    /// Releases a number, unless the account no longer has it.
+    async fn release(&self, number: &str) -> error::Result<()> {
+        let Some(owned) = self.api.owned(number).await? else { return Ok(()) };
+        self.api.release(&owned.id).await.unless_missing().map(drop)
+    }
+}
+
+impl Numbers {
+    fn at<'a, S>(
+        &'a self,
+        cluster: &'a Cluster,
+        supplier: &'a NumberSupplier,
+        api: fn(NumberSupplier) -> S,
+    ) -> Run<'a, S> {
+        Run { worker: self, cluster, supplier, api: api(supplier.clone()) }
+    }
+
+    /// Advances each item, also after another one has had an error.
+    async fn order(&self, cluster: &Cluster, tenant: TenantId, id: u64) -> error::Result<()> {
+        let (count, mut result) =
+            (cluster.view().order(tenant, id).map_or(0, |order| order.items.len()), Ok(()));
+        for index in (0..).take(count) {
+            let Some((item, name)) = Item::open(&cluster.view(), tenant, id, index) else { continue };
+            let supplier = supplier(&cluster.view(), &name).unwrap_or_default();
+            result = result.and(match supplier.kind {
+                SupplierKind::Telnyx => self.at(cluster, &supplier, Telnyx).buy(&item).await,
+                SupplierKind::Twilio => self.at(cluster, &supplier, Twilio).buy(&item).await,
+                SupplierKind::Email => {
+                    item.report(cluster, DeliveryReport::Failed(UNAVAILABLE.to_owned())).await
+                }
+            });
+        }
+        result
+    }
+
+    async fn port(&self, cluster: &Cluster, tenant: TenantId, port: &PortOrder) -> error::Result<()> {
+        let supplier = supplier(&cluster.view(), &port.supplier).unwrap_or_default();
+        match (port.direction, supplier.kind) {
+            (PortDirection::In, SupplierKind::Telnyx) => {
+                self.at(cluster, &supplier, Telnyx).port_in(tenant, port).await
+            }
+            (PortDirection::In, SupplierKind::Twilio) => {
+                self.at(cluster, &supplier, Twilio).port_in(tenant, port).await
+            }
+            (PortDirection::Out, SupplierKind::Telnyx) if !port.is_cancelling => {
+                self.at(cluster, &supplier, Telnyx).follow_port_out(tenant, port).await
+            }
+            // There is nothing to send or to ask, so a cancellation takes effect at once.
+            _ => ports::report_port(cluster, tenant, port, ports::updates(port, &[])).await,
+        }
+    }
+
+    async fn release(&self, cluster: &Cluster, number: &str) -> error::Result<()> {
+        let view = cluster.view();
+        let Some(held) = view.commerce.numbers.get(number) else { return Ok(()) };
+        let Some(supplier) = supplier(&view, &held.supplier) else { return Ok(()) };
+        match supplier.kind {
+            SupplierKind::Telnyx => self.at(cluster, &supplier, Telnyx).release(number).await,
+            SupplierKind::Twilio => self.at(cluster, &supplier, Twilio).release(number).await,
+            SupplierKind::Email => {
+                let mail = release_mail(&view, &supplier, number, held.since.0);
+                Ok(mail.send(cluster).await.map_err(TaskError::from)?)
+            }
+        }
+    }
+}
+
+/// A repeated mail has the same `Message-ID`.
+fn release_mail(view: &State, supplier: &NumberSupplier, number: &str, released_ms: u64) -> TextMail {
+    let issuer = view.all_of::<Issuer>(TenantId::PROVIDER).next();
+    let provider = issuer
+        .and_then(|one| one.postal_address.as_ref().map(|address| &address.name).or(one.address.first()));
+    TextMail {
+        id: format!("release-{}-{released_ms}", number.trim_start_matches('+')),
+        sender: provider.map_or("Number management", String::as_str).to_owned(),
+        to: supplier.email.clone(),
+        subject: format!("Release of {number}"),
+        text: format!("Please release the number {number} from our account, and stop charging for it.\n"),
+    }
+}
 
 impl Worker for Numbers {
     const NAME: &'static str = "number-suppliers";
-    const ADVICE: &'static str = "";
+    const ADVICE: &'static str = "check the supplier's url, api_key and balance; the tasks are retried";
 
-    fn destination(&self, _view: &State, _work: &Work) -> Option<String> {
-        None
+    fn destination(&self, view: &State, work: &Work) -> Option<String> {
+        let name = match work {
+            Work::Order(tenant, id) => {
+                let offer = view
+                    .order(*tenant, *id)
+                    .and_then(|order| order.items.iter().find_map(|one| one.line.offer.as_ref()));
+                offer.map(|offer| &offer.supplier)
+            }
+            Work::Port(tenant, id) => view.port_order(*tenant, *id).map(|port| &port.supplier),
+            Work::Release(number) => view.commerce.numbers.get(number).map(|held| &held.supplier),
+            Work::Payment(..) | Work::DetachCard(..) | Work::Redirect(_) | Work::Mail(..) => return None,
+        };
+        Some(name.cloned().unwrap_or_default())
     }
 
-    async fn perform(&self, _cluster: &Cluster, _work: &Work) -> Result<(), TaskError> {
+    async fn perform(&self, cluster: &Cluster, work: &Work) -> Result<(), TaskError> {
+        match work {
+            Work::Order(tenant, id) => self.order(cluster, *tenant, *id).await?,
+            Work::Port(tenant, id) => {
+                let Some(port) = cluster.view().port_order(*tenant, *id).cloned() else { return Ok(()) };
+                self.port(cluster, *tenant, &port).await?;
+            }
+            Work::Release(number) => self.release(cluster, number).await?,
+            Work::Payment(..) | Work::DetachCard(..) | Work::Redirect(_) | Work::Mail(..) => {}
+        }
         Ok(())
     }
 }

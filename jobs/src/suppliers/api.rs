@@ -1,0 +1,180 @@
+//! The interface that every supplier with an API implements.
+
+use serde_json::Value;
+use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
+use tandem_state::ClusterTime;
+use tandem_state::commerce::{OrderLine, PortDocument, PortNumber, PortOrder, PortState};
+use tandem_state::config::PostalAddress;
+
+use super::error::Result;
+use super::routing::Destination;
+
+/// A supplier's number API. Any method may be repeated, except for [`Supplier::order`].
+pub(super) trait Supplier: Sync {
+    async fn search(&self, search: &NumberSearch) -> Result<Vec<NumberOffer>>;
+
+    async fn requirements(&self, number: &str) -> Result<Vec<Requirement>>;
+
+    /// Finds or creates the connection that leads to the nodes, and returns its ID.
+    async fn connect(&self, destination: &Destination) -> Result<String>;
+
+    /// Reserves the number if the supplier can, files the regulatory information, and returns the order's parameters.
+    /// It buys nothing.
+    async fn prepare(&self, request: &NumberRequest, connection: &str) -> Result<Value>;
+
+    /// Buys a number.
+    async fn order(&self, request: &NumberRequest, prepared: &Value) -> Result<Purchase>;
+
+    /// Finds an order by Tandem's reference.
+    async fn look_up(&self, request: &NumberRequest) -> Result<Option<Purchase>>;
+
+    /// Asks the supplier to stop a pending order.
+    async fn withdraw(&self, request: &NumberRequest) -> Result<()>;
+
+    /// Finds a number in the provider's account.
+    async fn owned(&self, number: &str) -> Result<Option<OwnedNumber>>;
+
+    async fn route(&self, id: &str, connection: &str) -> Result<()>;
+
+    async fn register_emergency_address(&self, id: &str, address: &PostalAddress) -> Result<()>;
+
+    async fn release(&self, id: &str) -> Result<()>;
+}
+
+/// A supplier's porting API. Any method may be repeated.
+pub(super) trait Porting: Supplier {
+    /// The supplier's orders for a port-in.
+    async fn find_ports(&self, port: &PortOrder) -> Result<Vec<RemotePort>>;
+
+    /// Submits the numbers that the supplier lacks or has objected to, and records the result in `found`.
+    async fn submit_port(&self, submission: &Submission, found: &mut Vec<RemotePort>) -> Result<()>;
+
+    async fn cancel_port(&self, remote: &RemotePort) -> Result<()>;
+
+    /// Whether a port order carries its routing. Otherwise each number is routed when it appears in the account.
+    const ROUTES_PORTS: bool;
+
+    /// The comments on one of the supplier's orders, or `None` if its API has no comments.
+    async fn comments(&self, id: &str) -> Result<Option<Vec<RemoteComment>>>;
+
+    async fn add_comment(&self, id: &str, text: &str) -> Result<()>;
+}
+
+/// One number of an order.
+pub(super) struct NumberRequest {
+    /// Tandem's reference, which the supplier stores with the order.
+    pub(super) reference: String,
+    pub(super) line: OrderLine,
+}
+
+/// The state of an order at the supplier, from the least to the most advanced.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Purchase {
+    /// With the reason for the customer.
+    Failed(&'static str),
+    /// The supplier delivered this number instead of the ordered one.
+    Substituted(String),
+    /// With a remark for the customer, which can be empty.
+    Pending(&'static str),
+    Bought,
+}
+
+/// A number in the provider's account.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct OwnedNumber {
+    pub(super) id: String,
+    pub(super) is_active: bool,
+    pub(super) reference: String,
+    pub(super) connection: String,
+    pub(super) has_emergency_address: bool,
+}
+
+/// A port-in with everything that its submission needs.
+pub(super) struct Submission {
+    pub(super) port: PortOrder,
+    pub(super) connection: String,
+    /// The holder's e-mail address, or else the account's.
+    pub(super) email: String,
+    pub(super) loa: (PortDocument, Vec<u8>),
+    pub(super) bill: (PortDocument, Vec<u8>),
+}
+
+/// The stage of a supplier's port order, from the least to the most relevant for a number that is in several.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Stage {
+    /// The order is cancelled, or its cancellation is under way.
+    Cancelled,
+    /// The supplier refused to create the order, which therefore has no ID.
+    Refused,
+    Draft,
+    Open,
+    Completed,
+}
+
+/// One of the supplier's orders. A port order has several if its numbers have different losing carriers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct RemotePort {
+    pub(super) id: String,
+    pub(super) stage: Stage,
+    pub(super) numbers: Vec<RemoteNumber>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct RemoteNumber {
+    pub(super) number: String,
+    /// The supplier's ID of the number within its order, if it has one.
+    pub(super) id: String,
+    /// `None` if the supplier's state is unknown or changes nothing.
+    pub(super) state: Option<PortState>,
+    pub(super) foc: Option<ClusterTime>,
+    pub(super) reason: String,
+}
+
+pub(super) struct RemoteComment {
+    pub(super) id: String,
+    pub(super) text: String,
+    /// The comment was written from the provider's account.
+    pub(super) is_own: bool,
+}
+
+impl RemotePort {
+    /// Stands for numbers for which the supplier did not create an order.
+    pub(super) fn refused(numbers: &[String], state: PortState, reason: &str) -> RemotePort {
+        let numbers =
+            numbers.iter().map(|number| RemoteNumber { number: number.clone(), ..Default::default() });
+        let mut remote = RemotePort { id: String::new(), stage: Stage::Refused, numbers: numbers.collect() };
+        remote.object(state, reason);
+        remote
+    }
+
+    /// Records the supplier's objection for all numbers of the order.
+    pub(super) fn object(&mut self, state: PortState, reason: &str) {
+        for one in &mut self.numbers {
+            (one.state, one.reason) = (Some(state), reason.to_owned());
+        }
+    }
+}
+
+/// The supplier's order that counts for a number, and the number's entry in it.
+pub(super) fn locate<'a>(
+    found: &'a [RemotePort],
+    number: &str,
+) -> Option<(&'a RemotePort, &'a RemoteNumber)> {
+    let entries = found
+        .iter()
+        .filter_map(|remote| Some((remote, remote.numbers.iter().find(|one| one.number == number)?)));
+    entries.max_by_key(|(remote, _)| remote.stage)
+}
+
+/// The numbers whose port has not ended.
+pub(super) fn open_numbers(port: &PortOrder) -> impl Iterator<Item = &PortNumber> {
+    port.numbers.iter().filter(|one| one.state.is_in_progress())
+}
+
+/// The numbers in progress that none of the supplier's orders has.
+pub(super) fn unsent_numbers(port: &PortOrder, found: &[RemotePort]) -> Vec<String> {
+    open_numbers(port)
+        .filter(|one| locate(found, &one.number).is_none())
+        .map(|one| one.number.clone())
+        .collect()
+}

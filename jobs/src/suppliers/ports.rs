@@ -1,0 +1,183 @@
+//! Submits, follows and cancels port-ins, and exchanges their comments.
+
+use tandem_cluster::Cluster;
+use tandem_state::bounds::{ACTION_MAX, truncate};
+use tandem_state::commerce::{
+    PortComment, PortDocument, PortDocumentKind, PortNumber, PortOrder, PortParty, PortState, PortUpdate,
+    TenantAction,
+};
+use tandem_state::{ClusterTime, State, TenantId};
+
+use super::Run;
+use super::api::{Porting, RemoteComment, RemotePort, Stage, Submission, locate, open_numbers};
+use super::error::{Refusals, Result, anonymous};
+use crate::outbox::{TaskError, report};
+
+/// The state's limits for comments.
+const COMMENTS_MAX: usize = 200;
+const COMMENT_BYTES_MAX: usize = 2_000;
+/// A ported number can appear in the provider's account this long before its FOC date.
+const ROUTING_LEAD_MS: u64 = 24 * 3_600_000;
+
+impl<S: Porting> Run<'_, S> {
+    pub(super) async fn port_in(&self, tenant: TenantId, port: &PortOrder) -> Result<()> {
+        let mut found = self.api.find_ports(port).await?;
+        let mut cancelled = Ok(());
+        if port.is_cancelling {
+            cancelled = self.cancel(&found).await;
+            found = self.api.find_ports(port).await?;
+        } else if port.revision > port.sent_revision {
+            self.api.submit_port(&self.submission(tenant, port).await?, &mut found).await?;
+        }
+        // A refused cancellation or comment must not hide the progress of the port.
+        let commented = self.exchange_comments(tenant, port, &found).await;
+        let updates = self.routed(updates(port, &found)).await?;
+        report_port(self.cluster, tenant, port, updates).await.and(cancelled).and(commented)
+    }
+
+    async fn cancel(&self, found: &[RemotePort]) -> Result<()> {
+        let mut result = Ok(());
+        for remote in found {
+            if matches!(remote.stage, Stage::Draft | Stage::Open) {
+                result = result.and(self.api.cancel_port(remote).await);
+            }
+        }
+        result
+    }
+
+    async fn submission(&self, tenant: TenantId, port: &PortOrder) -> Result<Submission> {
+        let email = match port.holder.email.as_str() {
+            "" => billing_email(&self.cluster.view(), tenant),
+            own => own.to_owned(),
+        };
+        let loa = self.document(port, PortDocumentKind::Loa).await?;
+        let bill = self.document(port, PortDocumentKind::Bill).await?;
+        Ok(Submission { port: port.clone(), connection: self.connection().await?, email, loa, bill })
+    }
+
+    async fn document(&self, port: &PortOrder, kind: PortDocumentKind) -> Result<(PortDocument, Vec<u8>)> {
+        let document =
+            port.document(kind).ok_or_else(|| TaskError::from("the port order lacks its LOA or bill"))?;
+        let unreadable = |why: String| TaskError::from(format!("cannot read {}: {why}", document.name));
+        let bytes = self.cluster.file(document.file).await.map_err(|error| unreadable(error.to_string()))?;
+        Ok((document.clone(), bytes.ok_or_else(|| unreadable("no reachable node has it".to_owned()))?))
+    }
+
+    /// Routes the numbers that have arrived in the account. A port is complete only when its number is routed.
+    async fn routed(&self, updates: Vec<PortUpdate>) -> Result<Vec<PortUpdate>> {
+        if S::ROUTES_PORTS {
+            return Ok(updates);
+        }
+        let (soon, mut kept) = (self.cluster.now().plus_ms(ROUTING_LEAD_MS), Vec::new());
+        for update in updates {
+            let is_complete = update.state == PortState::Completed;
+            let is_near = update.state == PortState::Scheduled && update.foc.is_some_and(|foc| foc <= soon);
+            let owned = if is_complete || is_near { self.api.owned(&update.number).await? } else { None };
+            match owned {
+                Some(owned) => self.route(&owned).await?,
+                None if is_complete => continue,
+                None => {}
+            }
+            kept.push(update);
+        }
+        Ok(kept)
+    }
+
+    async fn exchange_comments(
+        &self,
+        tenant: TenantId,
+        port: &PortOrder,
+        found: &[RemotePort],
+    ) -> Result<()> {
+        let mut room = COMMENTS_MAX.saturating_sub(port.comments.len());
+        for remote in found {
+            let comments =
+                if remote.stage == Stage::Refused { None } else { self.api.comments(&remote.id).await? };
+            let Some(comments) = comments else { continue };
+            for comment in incoming(port, &comments, room) {
+                report(self.cluster, tenant, TenantAction::CommentOnPort(port.id, comment)).await?;
+                room = room.saturating_sub(1);
+            }
+            if remote.stage == Stage::Open {
+                for text in outgoing(port, &comments) {
+                    self.api.add_comment(&remote.id, text).await.unless_refused("comment on a port order")?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Commits the updates that change something.
+pub(super) async fn report_port(
+    cluster: &Cluster,
+    tenant: TenantId,
+    port: &PortOrder,
+    mut updates: Vec<PortUpdate>,
+) -> Result<()> {
+    updates
+        .retain(|update| port.numbers.iter().any(|one| one.number == update.number && changes(one, update)));
+    if updates.is_empty() && port.revision == port.sent_revision {
+        return Ok(());
+    }
+    let action = TenantAction::UpdatePort { port: port.id, revision: Some(port.revision), updates };
+    Ok(report(cluster, tenant, action).await?)
+}
+
+fn billing_email(view: &State, tenant: TenantId) -> String {
+    let settings = view.tenant(tenant).and_then(|tenant| tenant.account.as_ref()?.invoices.as_ref());
+    settings.map(|settings| settings.email.clone()).unwrap_or_default()
+}
+
+/// The state of each number in progress, according to the supplier's orders.
+pub(super) fn updates(port: &PortOrder, found: &[RemotePort]) -> Vec<PortUpdate> {
+    let update = |one: &PortNumber| {
+        let (number, foc, supplier_ref, reason) = (one.number.clone(), None, String::new(), String::new());
+        let Some((remote, entry)) = locate(found, &one.number) else {
+            let cancelled = PortUpdate { number, state: PortState::Cancelled, foc, supplier_ref, reason };
+            return port.is_cancelling.then_some(cancelled);
+        };
+        let (state, reason) = match entry.state {
+            Some(PortState::Scheduled) if entry.foc.or(one.foc).is_none() => (PortState::Submitted, reason),
+            Some(state) => (state, truncate(&anonymous(&entry.reason), ACTION_MAX).to_owned()),
+            None => (one.state, one.reason.clone()),
+        };
+        Some(PortUpdate { number, state, foc: entry.foc, supplier_ref: remote.id.clone(), reason })
+    };
+    open_numbers(port).filter_map(update).collect()
+}
+
+fn changes(one: &PortNumber, update: &PortUpdate) -> bool {
+    let has_new_reference = !update.supplier_ref.is_empty() && update.supplier_ref != one.supplier_ref;
+    has_new_reference
+        || (update.state, update.foc.or(one.foc), &update.reason) != (one.state, one.foc, &one.reason)
+}
+
+/// The supplier's comments that the port order lacks.
+fn incoming(port: &PortOrder, comments: &[RemoteComment], limit: usize) -> Vec<PortComment> {
+    let is_known =
+        |id: &str| port.comments.iter().any(|one| one.party == PortParty::Supplier && one.author == id);
+    let new = comments.iter().filter(|one| !one.is_own && !one.text.trim().is_empty() && !is_known(&one.id));
+    let convert = |one: &RemoteComment| PortComment {
+        party: PortParty::Supplier,
+        author: one.id.clone(),
+        text: truncate(anonymous(&one.text).trim(), COMMENT_BYTES_MAX).to_owned(),
+        at: ClusterTime::default(),
+    };
+    new.take(limit).map(convert).collect()
+}
+
+/// The comments of the customer and of staff that the supplier lacks. They have no ID there, so texts are compared.
+fn outgoing<'a>(port: &'a PortOrder, comments: &[RemoteComment]) -> Vec<&'a str> {
+    let written = port.comments.iter().filter(|one| one.party != PortParty::Supplier);
+    let mut unsent: Vec<&str> = written.map(|one| one.text.trim()).collect();
+    for sent in comments.iter().filter(|one| one.is_own) {
+        if let Some(index) = unsent.iter().position(|text| *text == sent.text.trim()) {
+            unsent.remove(index);
+        }
+    }
+    unsent
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,206 @@
+//! The Telnyx API: JSON with a bearer token. Orders are asynchronous.
+
+mod numbers;
+mod porting;
+#[cfg(test)]
+mod tests;
+
+use reqwest::{Method, RequestBuilder};
+use serde_json::{Value, json};
+use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
+use tandem_state::config::{NumberSupplier, PostalAddress};
+
+pub(super) use self::porting::PortOut;
+use super::api::{NumberRequest, OwnedNumber, Purchase, Supplier};
+use super::country::country_of;
+use super::error::{BAD_ADDRESS, BAD_ANSWERS, Refusals, Result, exchange, required, required_list};
+use super::routing::Destination;
+use super::wire::{flag, items, scalar, text, without_blanks};
+use crate::http;
+
+const PUBLIC_URL: &str = "https://api.telnyx.com/v2";
+const PAGE_SIZE: &str = "250";
+const PAGES_MAX: u64 = 40;
+
+pub(super) struct Telnyx(pub(super) NumberSupplier);
+
+impl Telnyx {
+    fn request(&self, method: Method, path: &str) -> Result<RequestBuilder> {
+        let base = if self.0.url.is_empty() { PUBLIC_URL } else { self.0.url.trim_end_matches('/') };
+        Ok(http::request(method, &format!("{base}{path}"))?.bearer_auth(&self.0.api_key.0))
+    }
+
+    async fn write(&self, method: Method, path: &str, body: &Value) -> Result<Value> {
+        exchange(self.request(method, path)?.json(body)).await
+    }
+
+    /// Sends a request without a body.
+    async fn call(&self, method: Method, path: &str) -> Result<Value> {
+        exchange(self.request(method, path)?).await
+    }
+
+    /// Reads all pages of a list.
+    async fn list(&self, path: &str, filter: &[(&str, &str)]) -> Result<Vec<Value>> {
+        let mut rows = Vec::new();
+        for page in 1..=PAGES_MAX {
+            let request = self.request(Method::GET, path)?.query(filter).query(&[("page[size]", PAGE_SIZE)]);
+            let body = exchange(request.query(&[("page[number]", page)])).await?;
+            rows.extend(required_list(&body, "/data")?);
+            if body.pointer("/meta/total_pages").and_then(Value::as_u64).is_none_or(|pages| page >= pages) {
+                break;
+            }
+        }
+        Ok(rows)
+    }
+
+    async fn available(&self, search: &NumberSearch) -> Result<Vec<Value>> {
+        let Some(filter) = numbers::search_filter(search) else { return Ok(Vec::new()) };
+        let request = self.request(Method::GET, "/available_phone_numbers")?.query(&filter);
+        required_list(&exchange(request).await?, "/data")
+    }
+
+    /// Telnyx sells only numbers that a search has returned. A number that the provider has reserved may be hidden.
+    async fn reserve(&self, NumberRequest { reference, line }: &NumberRequest) -> Result<()> {
+        let search = NumberSearch { prefix: line.number.clone(), contains: String::new(), limit: 1 };
+        let offers = self.available(&search).await?;
+        if offers
+            .iter()
+            .any(|one| text(one, "/phone_number") == line.number && flag(one, "/reservable") == Some(true))
+        {
+            let body =
+                json!({"customer_reference": reference, "phone_numbers": [{"phone_number": line.number}]});
+            self.write(Method::POST, "/number_reservations", &body).await?;
+        }
+        Ok(())
+    }
+
+    async fn create_address(&self, address: &PostalAddress) -> Result<String> {
+        required(&self.write(Method::POST, "/addresses", &numbers::address_body(address)).await?, "/data/id")
+    }
+
+    /// Files the address and the answers, and returns the ID of their requirement group if one is needed.
+    async fn file_requirements(&self, request: &NumberRequest) -> Result<Option<String>> {
+        let address = match &request.line.emergency_address {
+            Some(address) => Some(self.create_address(address).await.or_decline(BAD_ADDRESS)?),
+            None => None,
+        };
+        let requirements = self.requirements(&request.line.number).await?;
+        let Some(body) = numbers::group_body(request, &requirements, address.as_deref()) else {
+            return Ok(None);
+        };
+        let group = self.write(Method::POST, "/requirement_groups", &body).await.or_decline(BAD_ANSWERS)?;
+        required(group.get("data").unwrap_or(&group), "/id").map(Some)
+    }
+
+    /// The orders with Tandem's reference. The list lacks the state of each number.
+    async fn orders(&self, reference: &str) -> Result<Vec<Value>> {
+        let mut orders = Vec::new();
+        for row in self.list("/number_orders", &[("filter[customer_reference]", reference)]).await? {
+            if text(&row, "/customer_reference") == reference {
+                let mut body =
+                    self.call(Method::GET, &format!("/number_orders/{}", required(&row, "/id")?)).await?;
+                orders.push(body.get_mut("data").map_or(row, Value::take));
+            }
+        }
+        Ok(orders)
+    }
+
+    async fn find_or_create_connection(
+        &self,
+        Destination { name, transport, .. }: &Destination,
+    ) -> Result<String> {
+        let listed = self.list("/fqdn_connections", &[("filter[connection_name][contains]", name)]).await;
+        let listed = listed.unless_refused("list connections")?.unwrap_or_default();
+        if let Some(known) = listed.iter().find(|one| text(one, "/connection_name") == name) {
+            return required(known, "/id");
+        }
+        let inbound = json!({"ani_number_format": "+E.164", "dnis_number_format": "+e164", "default_routing_method": "round-robin"});
+        let body = json!({"connection_name": name, "transport_protocol": transport.to_uppercase(), "inbound": inbound});
+        required(&self.write(Method::POST, "/fqdn_connections", &body).await?, "/data/id")
+    }
+}
+
+impl Supplier for Telnyx {
+    async fn search(&self, search: &NumberSearch) -> Result<Vec<NumberOffer>> {
+        let found = match self.available(search).await {
+            Err(error) if numbers::means_no_match(&error) => Vec::new(),
+            other => other?,
+        };
+        Ok(found.iter().filter_map(numbers::offer).collect())
+    }
+
+    async fn requirements(&self, number: &str) -> Result<Vec<Requirement>> {
+        let Some(country) = country_of(number) else { return Ok(Vec::new()) };
+        let rows = self.list("/requirements", &[("filter[country_code]", country)]).await?;
+        Ok(numbers::requirements(&rows, numbers::number_type(number)))
+    }
+
+    async fn connect(&self, destination: &Destination) -> Result<String> {
+        let id = self.find_or_create_connection(destination).await?;
+        let known = self.list("/fqdns", &[("filter[connection_id]", &id)]).await;
+        let known = known.unless_refused("list FQDNs")?.unwrap_or_default();
+        for (host, port) in &destination.nodes {
+            if !known.iter().any(|one| text(one, "/fqdn") == host && scalar(one, "/port") == port.to_string())
+            {
+                let body = json!({"connection_id": id, "fqdn": host, "port": port, "dns_record_type": "a"});
+                self.write(Method::POST, "/fqdns", &body).await?;
+            }
+        }
+        Ok(id)
+    }
+
+    async fn prepare(&self, request: &NumberRequest, connection: &str) -> Result<Value> {
+        self.reserve(request).await.unless_refused("reserve a number")?;
+        let group = self.file_requirements(request).await?;
+        let number = json!({"phone_number": request.line.number, "requirement_group_id": group});
+        let body = json!({"customer_reference": request.reference, "connection_id": connection, "phone_numbers": [number]});
+        Ok(without_blanks(body))
+    }
+
+    async fn order(&self, request: &NumberRequest, prepared: &Value) -> Result<Purchase> {
+        let body = self.write(Method::POST, "/number_orders", prepared).await?;
+        Ok(numbers::purchase(body.get("data").unwrap_or(&Value::Null), &request.line.number))
+    }
+
+    async fn look_up(&self, request: &NumberRequest) -> Result<Option<Purchase>> {
+        let orders = self.orders(&request.reference).await?;
+        Ok(orders.iter().map(|order| numbers::purchase(order, &request.line.number)).max())
+    }
+
+    async fn withdraw(&self, request: &NumberRequest) -> Result<()> {
+        for order in self.orders(&request.reference).await? {
+            let is_pending = matches!(numbers::purchase(&order, &request.line.number), Purchase::Pending(_));
+            for id in items(&order, "/sub_number_orders_ids") {
+                if is_pending {
+                    self.call(Method::PATCH, &format!("/sub_number_orders/{}/cancel", text(id, ""))).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn owned(&self, number: &str) -> Result<Option<OwnedNumber>> {
+        // The filter takes digits only, and also matches longer numbers.
+        let rows =
+            self.list("/phone_numbers", &[("filter[phone_number]", number.trim_start_matches('+'))]).await?;
+        Ok(rows.iter().filter(|row| text(row, "/phone_number") == number).find_map(numbers::owned))
+    }
+
+    async fn route(&self, id: &str, connection: &str) -> Result<()> {
+        self.write(Method::PATCH, &format!("/phone_numbers/{id}"), &json!({"connection_id": connection}))
+            .await
+            .map(drop)
+    }
+
+    async fn register_emergency_address(&self, id: &str, address: &PostalAddress) -> Result<()> {
+        let body =
+            json!({"emergency_enabled": true, "emergency_address_id": self.create_address(address).await?});
+        self.write(Method::POST, &format!("/phone_numbers/{id}/actions/enable_emergency"), &body)
+            .await
+            .map(drop)
+    }
+
+    async fn release(&self, id: &str) -> Result<()> {
+        self.call(Method::DELETE, &format!("/phone_numbers/{id}")).await.map(drop)
+    }
+}

@@ -1,0 +1,239 @@
+//! Port orders at Telnyx, which makes one order for each losing carrier and can split it later.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use reqwest::Method;
+use serde_json::{Value, json};
+use tandem_state::ClusterTime;
+use tandem_state::commerce::{PortDocument, PortOrder, PortState};
+
+use super::Telnyx;
+use crate::suppliers::api::{
+    Porting, RemoteComment, RemoteNumber, RemotePort, Stage, Submission, locate, open_numbers, unsent_numbers,
+};
+use crate::suppliers::error::{Error, Refusals, Result, required, required_list};
+use crate::suppliers::wire::{flag, items, text, time, without_blanks};
+
+fn reference(port: &PortOrder) -> String {
+    format!("tandem-{}", port.id)
+}
+
+impl Telnyx {
+    /// Reads an order, and fetches its numbers if the order lists only the first ones.
+    async fn read_port(&self, order: &Value) -> Result<RemotePort> {
+        let listed = items(order, "/phone_numbers");
+        if order
+            .get("porting_phone_numbers_count")
+            .and_then(Value::as_u64)
+            .is_none_or(|all| all <= listed.len() as u64)
+        {
+            return Ok(remote_port(order, listed));
+        }
+        let all =
+            self.list("/porting_phone_numbers", &[("filter[porting_order_id]", text(order, "/id"))]).await?;
+        Ok(remote_port(order, &all))
+    }
+
+    /// Creates drafts for the portable numbers, and rejects the others.
+    async fn create_drafts(
+        &self,
+        port: &PortOrder,
+        mut numbers: Vec<String>,
+        found: &mut Vec<RemotePort>,
+    ) -> Result<()> {
+        let checked =
+            self.write(Method::POST, "/portability_checks", &json!({"phone_numbers": numbers})).await?;
+        for row in items(&checked, "/data").iter().filter(|row| flag(row, "/portable") == Some(false)) {
+            let number = text(row, "/phone_number").to_owned();
+            let reason = text(row, "/not_portable_reason").replace('_', " ");
+            numbers.retain(|one| *one != number);
+            found.push(RemotePort::refused(&[number], PortState::Rejected, &reason));
+        }
+        if !numbers.is_empty() {
+            let body = json!({"phone_numbers": numbers, "customer_reference": reference(port)});
+            for draft in required_list(&self.write(Method::POST, "/porting_orders", &body).await?, "/data")? {
+                found.push(self.read_port(&draft).await?);
+            }
+        }
+        Ok(())
+    }
+
+    async fn upload(&self, port: &PortOrder, (document, bytes): &(PortDocument, Vec<u8>)) -> Result<String> {
+        let body = json!({"file": STANDARD.encode(bytes), "filename": document.name, "customer_reference": reference(port)});
+        required(&self.write(Method::POST, "/documents", &body).await?, "/data/id")
+    }
+
+    /// Fills in an order and confirms it.
+    async fn confirm(&self, submission: &Submission, remote: &RemotePort) -> Result<RemotePort> {
+        let loa = self.upload(&submission.port, &submission.loa).await?;
+        let bill = self.upload(&submission.port, &submission.bill).await?;
+        let path = format!("/porting_orders/{}", remote.id);
+        self.write(Method::PATCH, &path, &order_body(submission, remote, (&loa, &bill))).await?;
+        let body = self.call(Method::POST, &format!("{path}/actions/confirm")).await?;
+        let numbers: Vec<Value> =
+            remote.numbers.iter().map(|one| json!({"phone_number": one.number})).collect();
+        Ok(RemotePort {
+            id: remote.id.clone(),
+            ..remote_port(body.get("data").unwrap_or(&Value::Null), &numbers)
+        })
+    }
+
+    /// The port-outs that Telnyx has announced, narrowed by a filter.
+    pub(in crate::suppliers) async fn port_outs(&self, filter: &[(&str, &str)]) -> Result<Vec<PortOut>> {
+        Ok(self.list("/portouts", filter).await?.iter().map(port_out).collect())
+    }
+}
+
+impl Porting for Telnyx {
+    const ROUTES_PORTS: bool = true;
+
+    async fn find_ports(&self, port: &PortOrder) -> Result<Vec<RemotePort>> {
+        let (reference, mut found) = (reference(port), Vec::new());
+        let filter = [("filter[customer_reference]", reference.as_str()), ("include_phone_numbers", "true")];
+        for order in self.list("/porting_orders", &filter).await? {
+            if text(&order, "/customer_reference") == reference {
+                found.push(self.read_port(&order).await?);
+            }
+        }
+        Ok(found)
+    }
+
+    async fn submit_port(&self, submission: &Submission, found: &mut Vec<RemotePort>) -> Result<()> {
+        let port = &submission.port;
+        let unsent = unsent_numbers(port, found);
+        let created = if unsent.is_empty() { Ok(()) } else { self.create_drafts(port, unsent, found).await };
+        match created {
+            Err(Error::Refused(_, why)) => {
+                found.push(RemotePort::refused(
+                    &unsent_numbers(port, found),
+                    PortState::ActionRequired,
+                    &why,
+                ));
+            }
+            other => other?,
+        }
+        let due = orders_to_confirm(port, found);
+        for remote in found {
+            if due.contains(&remote.id) {
+                match self.confirm(submission, remote).await {
+                    Err(Error::Refused(_, why)) => remote.object(PortState::ActionRequired, &why),
+                    other => *remote = other?,
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn cancel_port(&self, remote: &RemotePort) -> Result<()> {
+        let path = format!("/porting_orders/{}", remote.id);
+        if remote.stage == Stage::Draft {
+            return self.call(Method::DELETE, &path).await.unless_missing().map(drop);
+        }
+        self.call(Method::POST, &format!("{path}/actions/cancel")).await.map(drop)
+    }
+
+    async fn comments(&self, id: &str) -> Result<Option<Vec<RemoteComment>>> {
+        let mut rows = self.list(&format!("/porting_orders/{id}/comments"), &[]).await?;
+        rows.sort_by_key(|row| time(row, "/created_at"));
+        let comment = |row: &Value| RemoteComment {
+            id: text(row, "/id").to_owned(),
+            text: text(row, "/body").to_owned(),
+            is_own: text(row, "/user_type") == "user",
+        };
+        Ok(Some(rows.iter().map(comment).collect()))
+    }
+
+    async fn add_comment(&self, id: &str, text: &str) -> Result<()> {
+        self.write(Method::POST, &format!("/porting_orders/{id}/comments"), &json!({"body": text}))
+            .await
+            .map(drop)
+    }
+}
+
+/// The IDs of the drafts and of the orders with an objection. A duplicate draft is left alone.
+pub(super) fn orders_to_confirm(port: &PortOrder, found: &[RemotePort]) -> Vec<String> {
+    let located = open_numbers(port).filter_map(|one| locate(found, &one.number));
+    let due = located.filter(|(remote, entry)| {
+        remote.stage == Stage::Draft
+            || (remote.stage == Stage::Open && entry.state == Some(PortState::ActionRequired))
+    });
+    due.map(|(remote, _)| remote.id.clone()).collect()
+}
+
+/// The holder, the documents, the requested FOC date and the routing of an order.
+pub(super) fn order_body(submission: &Submission, remote: &RemotePort, (loa, bill): (&str, &str)) -> Value {
+    let holder = &submission.port.holder;
+    let address = holder.address.clone().unwrap_or_default();
+    let admin = json!({
+        "entity_name": address.name,
+        "auth_person_name": holder.contact,
+        "account_number": holder.account_number,
+        "pin_passcode": holder.pin.0,
+        "billing_phone_number": remote.numbers.first().map(|one| &one.number),
+    });
+    let location = json!({
+        "street_address": address.street,
+        "extended_address": address.street_2,
+        "postal_code": address.postcode,
+        "locality": address.city,
+        "administrative_area": address.region,
+        "country_code": address.country,
+    });
+    without_blanks(json!({
+        "end_user": {"admin": admin, "location": location},
+        "documents": {"loa": loa, "invoice": bill},
+        "activation_settings": {"foc_datetime_requested": submission.port.requested.map(ClusterTime::rfc3339)},
+        "phone_number_configuration": {"connection_id": submission.connection},
+    }))
+}
+
+pub(super) fn remote_port(order: &Value, numbers: &[Value]) -> RemotePort {
+    let (stage, state) = match text(order, "/status/value") {
+        "draft" => (Stage::Draft, None),
+        "in-process" | "submitted" => (Stage::Open, Some(PortState::Submitted)),
+        "exception" => (Stage::Open, Some(PortState::ActionRequired)),
+        "foc-date-confirmed" => (Stage::Open, Some(PortState::Scheduled)),
+        "ported" => (Stage::Completed, Some(PortState::Completed)),
+        "cancel-pending" => (Stage::Cancelled, None),
+        "cancelled" => (Stage::Cancelled, Some(PortState::Cancelled)),
+        _ => (Stage::Open, None),
+    };
+    let details: Vec<&str> =
+        items(order, "/status/details").iter().map(|one| text(one, "/description")).collect();
+    let reason = if state == Some(PortState::ActionRequired) { details.join("; ") } else { String::new() };
+    let entry = RemoteNumber {
+        state,
+        reason,
+        foc: time(order, "/activation_settings/foc_datetime_actual"),
+        ..Default::default()
+    };
+    let numbers = numbers
+        .iter()
+        .map(|one| RemoteNumber { number: text(one, "/phone_number").to_owned(), ..entry.clone() });
+    RemotePort { id: text(order, "/id").to_owned(), stage, numbers: numbers.collect() }
+}
+
+/// Another carrier's request for numbers of the provider.
+pub(in crate::suppliers) struct PortOut {
+    pub(in crate::suppliers) remote: RemotePort,
+    /// The gaining carrier.
+    pub(in crate::suppliers) carrier: String,
+}
+
+pub(super) fn port_out(row: &Value) -> PortOut {
+    let (stage, state) = match text(row, "/status") {
+        "pending" | "rejected-pending" => (Stage::Open, Some(PortState::Submitted)),
+        "authorized" => (Stage::Open, Some(PortState::Scheduled)),
+        "ported" => (Stage::Completed, Some(PortState::Completed)),
+        "rejected" => (Stage::Cancelled, Some(PortState::Rejected)),
+        "canceled" => (Stage::Cancelled, Some(PortState::Cancelled)),
+        _ => (Stage::Open, None),
+    };
+    let reason = if state == Some(PortState::Rejected) { text(row, "/reason") } else { "" }.to_owned();
+    let entry = RemoteNumber { state, reason, foc: time(row, "/foc_date"), ..Default::default() };
+    let numbers = items(row, "/phone_numbers")
+        .iter()
+        .map(|one| RemoteNumber { number: text(one, "").to_owned(), ..entry.clone() });
+    let remote = RemotePort { id: text(row, "/id").to_owned(), stage, numbers: numbers.collect() };
+    PortOut { remote, carrier: text(row, "/carrier_name").to_owned() }
+}

@@ -1,0 +1,27 @@
+//! Connects the API to the number suppliers.
+
+use tandem_api::{SupplierFuture, Suppliers};
+use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
+use tandem_jobs::suppliers;
+use tandem_state::config::NumberSupplier;
+
+/// The [`Suppliers`] that this node asks over their APIs.
+pub(crate) struct SupplierApis;
+
+impl Suppliers for SupplierApis {
+    fn search<'a>(
+        &'a self,
+        supplier: &'a NumberSupplier,
+        search: &'a NumberSearch,
+    ) -> SupplierFuture<'a, Vec<NumberOffer>> {
+        Box::pin(suppliers::search(supplier, search))
+    }
+
+    fn requirements<'a>(
+        &'a self,
+        supplier: &'a NumberSupplier,
+        number: &'a str,
+    ) -> SupplierFuture<'a, Vec<Requirement>> {
+        Box::pin(suppliers::requirements(supplier, number))
+    }
+}
