@@ -1,10 +1,14 @@
 import { useGet, useTenant } from "../api";
 import { SwitchField } from "../kit";
+import { useCatalog } from "../shop/catalog";
 
-/** Says that recording needs the provider's quota, if the tenant has none. */
+/** Says that recording needs the provider's quota or an add-on, if the tenant has neither. */
 export function useRecordingNote(): string | undefined {
   const { data } = useGet("/v1/tenants/{tenant}", { path: { tenant: useTenant() }, live: false });
-  return data && !data.recording ? "Nothing is recorded until your provider enables call recording." : undefined;
+  const addons = useCatalog().data?.products.filter(({ recording }) => recording);
+  if (!data || !addons || data.recording || addons.some(({ subscribed }) => subscribed)) return undefined;
+  const remedy = addons[0] ? `you add ${addons[0].title} in the shop` : "your provider enables call recording";
+  return `Nothing is recorded until ${remedy}.`;
 }
 
 export function RecordSwitch({ label }: { label: string }) {

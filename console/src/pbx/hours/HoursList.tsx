@@ -1,5 +1,6 @@
 import { Clock } from "lucide-react";
 import { Page } from "../../kit";
+import { FeatureHint } from "../../shop/features";
 import { branchLabel } from "../routing/branch";
 import { FlowTable } from "../routing/flowViews";
 import { AddButton } from "../routing/RoutedPage";
@@ -8,6 +9,7 @@ import { HOURS, readHours } from "./hours";
 export default function HoursList() {
   return (
     <Page title="Business hours" description="Route a number by the time of day." actions={<AddButton type={HOURS} />}>
+      <FeatureHint feature="schedule" subject="Business hours" />
       <FlowTable
         type={HOURS}
         columns={[

@@ -1,15 +1,15 @@
 import { Alert, Button, List } from "@mantine/core";
-import { Hash, Plus } from "lucide-react";
+import { Hash, Plus, ShoppingBag } from "lucide-react";
 import { useState } from "react";
+import { Link } from "wouter";
 import { type Schemas, api, errorText, useGet, useMay, useSession, useTenant } from "../../api";
 import { DataTable, FormDialog, Page, StatusBadge, TextField, formatPhone, tenantPath, useForm } from "../../kit";
-import { toE164 } from "../../kit";
+import { formatAmount, toE164 } from "../../kit";
+import { sellsNumbers, useCatalog, useSubscriptions } from "../../shop/catalog";
 import { digitsError } from "../names";
 import { isDid } from "../routing/destination";
 import { NUMBER, refuseUsedNumber } from "../routing/numbers";
 import { BoundDestination, DestinationLink } from "./fields";
-
-const ASK_PROVIDER = "Ask your provider for a new DID.";
 
 /** A number in national form is a DID. Unseparated digits without a leading zero stay an internal number. */
 function toKey(typed = "", rules?: Schemas["DialRules"] | null): string {
@@ -19,12 +19,15 @@ function toKey(typed = "", rules?: Schemas["DialRules"] | null): string {
 function NewNumber({ onClose }: { onClose: () => void }) {
   const tenant = useTenant();
   const mayAddDids = useSession().role === "operator";
+  const didAdvice = sellsNumbers(useCatalog().data)
+    ? "Buy or port a number to get a DID."
+    : "Ask your provider for a new DID.";
   const rules = useGet("/v1/tenants/{tenant}", { path: { tenant } }).data?.dial_rules;
   const form = useForm<Schemas["Number"]>({
     initial: {},
     draft: `numbers/${tenant}/new`,
     validate: ({ number }) => ({
-      number: isDid(toKey(number, rules)) ? !mayAddDids && ASK_PROVIDER : digitsError(toKey(number, rules)),
+      number: isDid(toKey(number, rules)) ? !mayAddDids && didAdvice : digitsError(toKey(number, rules)),
     }),
     onSubmit: async ({ number, to }) => {
       // The dial rules decide what the number means, so the form cannot go on without them.
@@ -37,7 +40,7 @@ function NewNumber({ onClose }: { onClose: () => void }) {
   });
   const help = mayAddDids
     ? "A DID such as +442079460000, or an internal number such as 600."
-    : `An internal number such as 600. ${ASK_PROVIDER}`;
+    : `An internal number such as 600. ${didAdvice}`;
   return (
     <FormDialog form={form} title="Add number" submitLabel="Create number" onClose={onClose}>
       <TextField name="number" type="tel" label="Number" description={help} required data-autofocus />
@@ -68,14 +71,40 @@ function Warnings() {
   );
 }
 
+function OrderButtons({ tenant }: { tenant: string }) {
+  return (
+    <>
+      <Button component={Link} href={tenantPath(tenant, "port-orders", "new")} variant="default">
+        Port numbers in
+      </Button>
+      <Button component={Link} href={tenantPath(tenant, "numbers", "buy")} leftSection={<ShoppingBag size={16} />}>
+        Buy a number
+      </Button>
+    </>
+  );
+}
+
+function emergencyAddress({ number, emergency_address: address }: Schemas["Number"]) {
+  if (!isDid(number)) return null;
+  return address?.street ? `${address.street}, ${address.city}` : <StatusBadge tone="warning">Not set</StatusBadge>;
+}
+
 export default function NumberList() {
   const tenant = useTenant();
   const [isAdding, setAdding] = useState(false);
   const mayEdit = useMay()(`PUT ${NUMBER}`);
+  const canBuy = sellsNumbers(useCatalog().data);
+  const { items = [], currency } = useSubscriptions().data ?? {};
+  const fees = new Map(
+    items.flatMap(({ number, monthly, customer }) => (number && !customer ? [[number, monthly]] : [])),
+  );
   const add = mayEdit && (
-    <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
-      Add number
-    </Button>
+    <>
+      <Button variant={canBuy ? "default" : "filled"} leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
+        Add number
+      </Button>
+      {canBuy && <OrderButtons tenant={tenant} />}
+    </>
   );
   return (
     <Page title="Numbers" description="Your DIDs and internal numbers, and where their calls go." actions={add}>
@@ -94,6 +123,12 @@ export default function NumberList() {
               isDid(number) ? <StatusBadge tone="info">DID</StatusBadge> : <StatusBadge>Internal</StatusBadge>,
           },
           { header: "Destination", cell: ({ to }) => <DestinationLink to={to} /> },
+          { header: "Emergency address", secondary: true, cell: emergencyAddress },
+          fees.size > 0 && {
+            header: "Monthly",
+            align: "right",
+            cell: ({ number = "" }) => formatAmount(fees.get(number), currency),
+          },
         ]}
         empty={{
           icon: Hash,

@@ -1,17 +1,58 @@
 import { Text } from "@mantine/core";
 import { type Schemas, api, useGet, useMay, useSession, useTenant } from "../../api";
-import { Form, Loaded, Page, Section, formatPhone, tenantPath, useForm, useParam } from "../../kit";
+import { ConfirmButton, DescriptionList, Form, Loaded, Page, Section, SelectField, formatAmount } from "../../kit";
+import { formatPhone, tenantPath, useForm, useNavigate, useParam } from "../../kit";
+import { productsOf, useCatalog, useSubscriptions } from "../../shop/catalog";
+import { EMERGENCY_HELP, EmergencyFields } from "../../shop/EmergencyFields";
 import { DeleteButton } from "../DeleteButton";
+import { explainInUse } from "../refusal";
 import { isDid } from "../routing/destination";
 import { NUMBER } from "../routing/numbers";
 import { BoundDestination, DestinationLink } from "./fields";
 
+function useSubscription(number?: string) {
+  const { items, currency } = useSubscriptions().data ?? {};
+  return { subscription: items?.find((one) => one.number === number), currency };
+}
+
+function Price({ saved: { number, product } }: { saved: Schemas["Number"] }) {
+  const { subscription, currency } = useSubscription(number);
+  const products = productsOf(useCatalog().data, "number").map(({ name, title }) => ({ value: name, label: title }));
+  const isHidden = product && !products.some(({ value }) => value === product);
+  const options = isHidden ? [...products, { value: product, label: subscription?.title ?? product }] : products;
+  const mayChange = useSession().role === "operator" && options.length > 0;
+  if (!subscription && !mayChange) return null;
+  return (
+    <Section title="Price">
+      {mayChange && (
+        <SelectField name="product" label="Product" placeholder="Free of charge" options={options} clearable />
+      )}
+      {subscription && (
+        <DescriptionList
+          items={[
+            !mayChange && { label: "Product", value: subscription.title },
+            { label: "Monthly fee", value: formatAmount(subscription.monthly, currency) },
+          ]}
+        />
+      )}
+    </Section>
+  );
+}
+
 function NumberForm({ saved }: { saved: Schemas["Number"] }) {
   const path = { tenant: useTenant(), key: saved.number ?? "" };
   const form = useForm({
-    initial: saved,
+    initial: { ...saved, hasAddress: Boolean(saved.emergency_address?.street) },
     draft: `numbers/${path.tenant}/${path.key}`,
-    onSubmit: (body) => api.put(NUMBER, { path, body }),
+    onSubmit: ({ hasAddress, emergency_address, product, ...rest }) => {
+      // The API keeps an omitted address or product, and removes an empty one.
+      const body = {
+        ...rest,
+        emergency_address: hasAddress ? emergency_address : saved.emergency_address && {},
+        product: product ?? (saved.product && ""),
+      };
+      return api.put(NUMBER, { path, body });
+    },
     success: "Number saved",
   });
   return (
@@ -22,16 +63,44 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
           Calls now go to <DestinationLink to={saved.to} />.
         </Text>
       </Section>
+      {isDid(saved.number) && (
+        <>
+          <Section title="Emergency address" description={EMERGENCY_HELP}>
+            <EmergencyFields />
+          </Section>
+          <Price saved={saved} />
+        </>
+      )}
     </Form>
+  );
+}
+
+function Removal({ saved: { number = "", product } }: { saved: Schemas["Number"] }) {
+  const [tenant, navigate, { role }] = [useTenant(), useNavigate(), useSession()];
+  const { subscription } = useSubscription(number);
+  const remove = () => api.delete(NUMBER, { path: { tenant, key: number } });
+  if (product && subscription?.can_cancel !== false) {
+    return (
+      <ConfirmButton
+        title={`Release ${formatPhone(number)}?`}
+        message="Calls to this number fail from now on, and its monthly fee ends. You may not get the number back."
+        success="Number released"
+        onConfirm={() => remove().then(() => navigate(tenantPath(tenant, "numbers")), explainInUse)}
+      >
+        Release number
+      </ConfirmButton>
+    );
+  }
+  if (isDid(number) && role !== "operator") return null;
+  return (
+    <DeleteButton what={`number ${number}`} message="Calls to this number will fail." page="numbers" remove={remove} />
   );
 }
 
 export default function NumberPage() {
   const [tenant, key] = [useTenant(), useParam("number")];
-  const path = { tenant, key };
-  const query = useGet(NUMBER, { path });
-  const { role } = useSession();
-  const mayDelete = useMay()(`DELETE ${NUMBER}`) && (!isDid(key) || role === "operator");
+  const query = useGet(NUMBER, { path: { tenant, key } });
+  const mayDelete = useMay()(`DELETE ${NUMBER}`);
   return (
     <Page
       width="narrow"
@@ -42,17 +111,7 @@ export default function NumberPage() {
           : "An internal number, which only your extensions can dial."
       }
       breadcrumbs={[{ label: "Numbers", href: tenantPath(tenant, "numbers") }]}
-      actions={
-        mayDelete &&
-        query.data && (
-          <DeleteButton
-            what={`number ${key}`}
-            message="Calls to this number will fail."
-            page="numbers"
-            remove={() => api.delete(NUMBER, { path })}
-          />
-        )
-      }
+      actions={mayDelete && query.data && <Removal saved={query.data} />}
     >
       <Loaded query={query}>{(saved) => <NumberForm saved={saved} />}</Loaded>
     </Page>

@@ -1,5 +1,6 @@
 import { UsersRound } from "lucide-react";
 import { Page } from "../../kit";
+import { FeatureHint } from "../../shop/features";
 import { branchLabel } from "../routing/branch";
 import { FlowTable } from "../routing/flowViews";
 import { AddButton } from "../routing/RoutedPage";
@@ -12,6 +13,7 @@ export default function RingGroupList() {
       description="One number rings several extensions."
       actions={<AddButton type={RING_GROUP} />}
     >
+      <FeatureHint feature="dial" subject="Ring groups" />
       <FlowTable
         type={RING_GROUP}
         columns={[

@@ -1,0 +1,15 @@
+import { SwitchField, useField } from "../kit";
+import { AddressFields } from "../kit/form/AddressFields";
+
+export const EMERGENCY_HELP = "The place to which emergency services are sent for calls from this number.";
+
+/** The `emergency_address` of the surrounding form. Its `hasAddress` says whether the number has one. */
+export function EmergencyFields({ required }: { required?: boolean }) {
+  const hasAddress = useField<boolean>("hasAddress").value;
+  return (
+    <>
+      {!required && <SwitchField name="hasAddress" label="This number has an emergency address" />}
+      {(required || hasAddress) && <AddressFields name="emergency_address" required />}
+    </>
+  );
+}

@@ -1,0 +1,141 @@
+import { Button } from "@mantine/core";
+import { Wallet } from "lucide-react";
+import { Suspense, lazy, useState } from "react";
+import { type Schemas, useAll, useGet, useTenant } from "../../api";
+import { type Customer, balanceTone, useManages } from "../../customers/account";
+import { InvoiceTable } from "../../customers/InvoiceTable";
+import { EmptyState, Loaded, Page, PageTabs, Section, Stat, StatGrid, TextLink } from "../../kit";
+import { formatAmount, formatDate, plural, tenantPath } from "../../kit";
+import { isPositive } from "../money";
+import { Banners, sumOpen } from "./Banners";
+import { BillingDetails } from "./BillingDetails";
+import { PayDialog } from "./PayDialog";
+import { type Invoice, PAYMENT_SETTINGS } from "./payment";
+import { PaymentMethods } from "./PaymentMethods";
+import { PaymentResult } from "./PaymentResult";
+import { Payments } from "./Payments";
+import { Preview } from "./Preview";
+import { TransferDialog } from "./staffDialogs";
+import { Subscriptions } from "./Subscriptions";
+
+const Usage = lazy(async () => ({ default: (await import("../../customers/page/Usage")).Usage }));
+
+const DESCRIPTION = "Your balance, invoices and payments.";
+
+interface FigureProps {
+  customer: Customer;
+  unpaid?: Invoice[];
+  preview?: Schemas["InvoicePreviewView"];
+}
+
+function Figures({ customer, unpaid, preview }: FigureProps) {
+  const { name: tenant = "", currency } = customer;
+  const account = useGet("/v1/tenants/{tenant}/account", { path: { tenant } }).data;
+  const terms = [
+    isPositive(account?.credit_limit) && `Credit limit ${formatAmount(account?.credit_limit, currency)}`,
+    isPositive(account?.held) && `${formatAmount(account?.held, currency)} reserved for orders`,
+  ];
+  const [nextDue] = unpaid?.map(({ due }) => due).sort() ?? [];
+  return (
+    <StatGrid>
+      <Stat
+        label="Balance"
+        value={formatAmount(account?.balance, currency)}
+        tone={account && balanceTone(account, customer)}
+        hint={terms.filter(Boolean).join(" · ")}
+      />
+      <Stat
+        label="Unpaid invoices"
+        value={unpaid && formatAmount(sumOpen(unpaid), currency)}
+        tone={unpaid?.some(({ status }) => status === "overdue") ? "bad" : undefined}
+        hint={nextDue && `${plural(unpaid?.length ?? 0, "invoice")}, due ${formatDate(nextDue)}`}
+      />
+      {preview && (
+        <Stat label="This month so far" value={formatAmount(preview.total, currency)} hint="With monthly fees" />
+      )}
+      <Stat label="Calls this month" value={formatAmount(account?.spent_this_month, currency)} />
+    </StatGrid>
+  );
+}
+
+function Billing({ customer }: { customer: Customer }) {
+  const { name: tenant = "", currency = "" } = customer;
+  const [path, manages, isInvoiced] = [{ tenant }, useManages(tenant), Boolean(customer.account?.invoices)];
+  const [dialog, setDialog] = useState<"top-up" | "overdue" | "transfer">();
+  const settings = useGet(PAYMENT_SETTINGS, { path });
+  const preview = useGet("/v1/tenants/{tenant}/invoice-preview", { path, live: false });
+  const unpaid = useAll("/v1/tenants/{tenant}/invoices", { path }).data?.filter(({ open }) => isPositive(open));
+  const overdue = unpaid?.filter(({ status }) => status === "overdue") ?? [];
+  const onClose = () => setDialog(undefined);
+  const actions = (
+    <>
+      {manages && (
+        <Button variant="default" onClick={() => setDialog("transfer")}>
+          Enter bank transfer
+        </Button>
+      )}
+      {settings.data?.available && <Button onClick={() => setDialog("top-up")}>Top up</Button>}
+    </>
+  );
+  const overview = (
+    <>
+      <Loaded query={preview}>{(data) => <Preview preview={data} isInvoiced={isInvoiced} />}</Loaded>
+      <Subscriptions />
+      <Suspense>
+        <Usage customer={customer} />
+      </Suspense>
+    </>
+  );
+  const whyEmpty = isInvoiced
+    ? "Each month with charges gets an invoice when it has ended."
+    : "Invoices are turned off for this account.";
+  const methods = <Loaded query={settings}>{(data) => <PaymentMethods settings={data} />}</Loaded>;
+  return (
+    <Page title="Billing" description={DESCRIPTION} actions={actions}>
+      <PaymentResult />
+      <Banners overdue={overdue} settings={settings.data} onPay={() => setDialog("overdue")} />
+      <Figures {...{ customer, unpaid }} preview={preview.data} />
+      <PageTabs
+        tabs={[
+          { value: "overview", label: "This month", content: overview },
+          { value: "invoices", label: "Invoices", content: <InvoiceTable {...{ tenant, whyEmpty }} /> },
+          { value: "payments", label: "Payments", content: <Payments /> },
+          { value: "methods", label: "Payment methods", content: methods },
+          isInvoiced && { value: "details", label: "Billing details", content: <BillingDetails /> },
+        ]}
+      />
+      {dialog === "top-up" && <PayDialog {...{ tenant, onClose }} />}
+      {dialog === "overdue" && (
+        <PayDialog
+          {...{ tenant, onClose }}
+          atLeast={sumOpen(overdue)}
+          invoice={overdue.length === 1 ? overdue[0] : undefined}
+        />
+      )}
+      {dialog === "transfer" && <TransferDialog {...{ tenant, currency, onClose }} />}
+    </Page>
+  );
+}
+
+export default function BillingPage() {
+  const tenant = useTenant();
+  const manages = useManages(tenant);
+  const customer = useGet("/v1/tenants/{tenant}", { path: { tenant } });
+  if (customer.data?.account) return <Billing customer={customer.data} />;
+  const advice = manages ? (
+    <TextLink href={tenantPath(tenant)}>Start charging this customer</TextLink>
+  ) : (
+    "Your provider bills you separately."
+  );
+  return (
+    <Page title="Billing" description={DESCRIPTION}>
+      <Loaded query={customer}>
+        {() => (
+          <Section>
+            <EmptyState icon={Wallet} title="This account has no balance" description={advice} />
+          </Section>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,58 @@
+import { ActionIcon, Button, Group, Menu } from "@mantine/core";
+import { Ellipsis } from "lucide-react";
+import { Suspense, lazy, useState } from "react";
+import { apiUrl, download } from "../../api";
+import { useManages } from "../../customers/account";
+import { DownloadButton } from "../../customers/DownloadButton";
+import { useAction } from "../../kit";
+import { isPositive } from "../money";
+import type { InvoiceTask } from "./InvoiceDialog";
+import type { Invoice } from "./payment";
+
+const InvoiceDialog = lazy(() => import("./InvoiceDialog"));
+
+const ENDINGS = { pdf: ".pdf", ubl: ".xml", calls: "-calls.csv" };
+
+function save({ tenant, number, kind }: Invoice, format: keyof typeof ENDINGS) {
+  const url = apiUrl(`/v1/tenants/{tenant}/invoices/{number}/${format}`, { path: { tenant, number } });
+  return download(url, `${kind.replace("_", "-")}-${number}${ENDINGS[format]}`);
+}
+
+export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?: boolean }) {
+  const { tenant, number, kind, status, due, open, total } = invoice;
+  const manages = useManages(tenant);
+  const [task, setTask] = useState<InvoiceTask>();
+  const saving = useAction((format: keyof typeof ENDINGS) => save(invoice, format));
+  const isInvoice = kind === "invoice";
+  const what = `${isInvoice ? "invoice" : "credit note"} ${number}`;
+  const mayCredit = manages && isInvoice && status !== "credited" && isPositive(total);
+  return (
+    <Group gap="xs" justify="flex-end" wrap="nowrap">
+      {canPay && isPositive(open) && (
+        <Button size="xs" aria-label={`Pay ${what}`} onClick={() => setTask("pay")}>
+          Pay
+        </Button>
+      )}
+      <DownloadButton what={what} onDownload={() => save(invoice, "pdf")}>
+        Download PDF
+      </DownloadButton>
+      <Menu position="bottom-end">
+        <Menu.Target>
+          <ActionIcon variant="default" size={30} aria-label={`More actions: ${what}`} loading={saving.isPending}>
+            <Ellipsis size={16} />
+          </ActionIcon>
+        </Menu.Target>
+        <Menu.Dropdown>
+          {(due || !isInvoice) && <Menu.Item onClick={() => saving.run("ubl")}>Download e-invoice (UBL)</Menu.Item>}
+          {isInvoice && <Menu.Item onClick={() => saving.run("calls")}>Download itemised calls (CSV)</Menu.Item>}
+          {mayCredit && <Menu.Divider />}
+          {manages && isPositive(open) && (
+            <Menu.Item onClick={() => setTask("transfer")}>Enter bank transfer</Menu.Item>
+          )}
+          {mayCredit && <Menu.Item onClick={() => setTask("credit")}>Issue credit note</Menu.Item>}
+        </Menu.Dropdown>
+      </Menu>
+      <Suspense>{task && <InvoiceDialog {...{ task, invoice }} onClose={() => setTask(undefined)} />}</Suspense>
+    </Group>
+  );
+}

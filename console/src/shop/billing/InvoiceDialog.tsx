@@ -1,0 +1,14 @@
+import { PayDialog } from "./PayDialog";
+import type { Invoice } from "./payment";
+import { CreditNoteDialog, TransferDialog } from "./staffDialogs";
+
+export type InvoiceTask = "pay" | "transfer" | "credit";
+
+/** The dialogs of an invoice's row. They load on demand. */
+export default function InvoiceDialog(props: { task: InvoiceTask; invoice: Invoice; onClose: () => void }) {
+  const { task, invoice, onClose } = props;
+  const { tenant, currency } = invoice;
+  if (task === "pay") return <PayDialog {...{ tenant, invoice, onClose }} />;
+  if (task === "transfer") return <TransferDialog {...{ tenant, currency, invoice, onClose }} />;
+  return <CreditNoteDialog {...{ invoice, onClose }} />;
+}

@@ -1,0 +1,86 @@
+// Follows the payment that the URL names. The browser's return proves nothing: only the gateway's report does.
+
+import { Button } from "@mantine/core";
+import { useEffect } from "react";
+import { api, errorText, useGet, useTenant } from "../../api";
+import { refresh } from "../../api/cache";
+import { ErrorAlert, formatAmount, setUrlParams, useAction, useUrlState } from "../../kit";
+import { Notice } from "../Notice";
+import { type Payment, openCheckout } from "./payment";
+
+const PAYMENT = "/v1/tenants/{tenant}/payments/{id}";
+const PENDING_POLL_MS = 1_000;
+
+/** The buttons of a payment whose Checkout page is still open. */
+export function CheckoutButtons({ payment: { tenant, id, checkout_url, cancelling } }: { payment: Payment }) {
+  const cancel = useAction(() => api.post(`${PAYMENT}/cancel`, { path: { tenant, id } }));
+  if (!checkout_url || cancelling) return null;
+  return (
+    <>
+      <Button size="xs" variant="default" onClick={() => openCheckout(checkout_url)}>
+        Open payment page
+      </Button>
+      <Button size="xs" variant="default" loading={cancel.isPending} onClick={() => cancel.run()}>
+        Cancel payment
+      </Button>
+    </>
+  );
+}
+
+function Pending({ payment }: { payment: Payment }) {
+  const { method, checkout_url, cancelling } = payment;
+  const hasLeft = useUrlState("checkout")[0] === "cancelled";
+  if (cancelling) return <Notice tone="info">The payment is being cancelled.</Notice>;
+  if (!checkout_url && method !== "saved_card") return <Notice tone="info">The payment page is being prepared.</Notice>;
+  if (checkout_url && hasLeft) {
+    return (
+      <Notice tone="warning" title="You left the payment page" actions={<CheckoutButtons payment={payment} />}>
+        Nothing was charged.
+      </Notice>
+    );
+  }
+  return (
+    <Notice
+      tone="info"
+      title="Waiting for the confirmation"
+      actions={checkout_url && <CheckoutButtons payment={payment} />}
+    >
+      {checkout_url
+        ? "If you have finished on the payment page, the result appears here in a moment."
+        : "Your card is being charged. The result appears here in a moment."}
+    </Notice>
+  );
+}
+
+function Result({ payment, onClose }: { payment: Payment; onClose: () => void }) {
+  const { state, method, amount, currency, invoice, failure } = payment;
+  const isCard = method === "card_setup";
+  if (state === "pending") return <Pending payment={payment} />;
+  if (state === "succeeded") {
+    const use = invoice ? `was paid towards invoice ${invoice}` : "was added to the balance";
+    return (
+      <Notice tone="good" title={isCard ? "Card saved" : "Payment received"} onClose={onClose}>
+        {isCard ? "Nothing was charged." : `${formatAmount(amount, currency)} ${use}.`}
+      </Notice>
+    );
+  }
+  const title = isCard ? "The card was not saved" : `The payment ${state === "failed" ? "failed" : "was cancelled"}`;
+  return (
+    <Notice tone={state === "failed" ? "bad" : "info"} title={title} onClose={onClose}>
+      {failure && errorText(failure)} Nothing was charged.
+    </Notice>
+  );
+}
+
+export function PaymentResult() {
+  const [id] = useUrlState("payment");
+  const path = { tenant: useTenant(), id };
+  const { data, error } = useGet(PAYMENT, { path, enabled: id !== "" });
+  useGet(PAYMENT, { path, every: PENDING_POLL_MS, enabled: data?.state === "pending" });
+  const hasSucceeded = data?.state === "succeeded";
+  useEffect(() => {
+    if (hasSucceeded) void refresh();
+  }, [hasSucceeded]);
+  if (!data) return <ErrorAlert error={error} title="The payment's result could not be loaded" />;
+  return <Result payment={data} onClose={() => setUrlParams({ payment: null, checkout: null })} />;
+}

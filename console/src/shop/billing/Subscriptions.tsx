@@ -1,0 +1,60 @@
+import { Button } from "@mantine/core";
+import { Package } from "lucide-react";
+import { Link } from "wouter";
+import { type Schemas, useTenant } from "../../api";
+import { Loaded, Section, SimpleTable, TextLink, formatAmount, formatPhone, tenantPath } from "../../kit";
+import { CancelAddon } from "../CancelAddon";
+import { useSubscriptions } from "../catalog";
+import { Detail } from "../Detail";
+
+type Subscription = Schemas["SubscriptionView"];
+
+const KINDS = { plan: "Plan", extensions: "Extensions", number: "Number", addon: "Add-on" };
+
+function Item({ item: { title, number, customer } }: { item: Subscription }) {
+  const tenant = useTenant();
+  return (
+    <>
+      {number ? (
+        <TextLink href={tenantPath(customer ?? tenant, "numbers", number)}>{formatPhone(number)}</TextLink>
+      ) : (
+        title
+      )}
+      <Detail>{[number && title, customer && `Resold to ${customer}`].filter(Boolean).join(" · ")}</Detail>
+    </>
+  );
+}
+
+export function Subscriptions() {
+  const [tenant, query] = [useTenant(), useSubscriptions()];
+  const { items, monthly, currency, tax_is_added } = query.data ?? {};
+  const total = `${formatAmount(monthly, currency)} a month${tax_is_added ? ", plus tax" : ""}.`;
+  const shop = (
+    <Button component={Link} href={tenantPath(tenant, "shop")} size="xs" variant="default">
+      Open the shop
+    </Button>
+  );
+  const cancel = ({ kind, name, title, can_cancel, customer }: Subscription) =>
+    kind === "addon" && can_cancel && !customer && <CancelAddon size="xs" {...{ tenant, name, title }} />;
+  return (
+    <Section title="Subscriptions" description={!!items?.length && total} actions={shop}>
+      <Loaded query={query}>
+        {({ items: rows }) => (
+          <SimpleTable
+            label="Subscriptions"
+            rows={rows}
+            rowKey={(row) => rows.indexOf(row)}
+            columns={[
+              { header: "Item", cell: (item) => <Item item={item} /> },
+              { header: "Type", secondary: true, cell: ({ kind }) => KINDS[kind] },
+              { header: "Quantity", align: "right", secondary: true, cell: ({ quantity }) => quantity },
+              { header: "Monthly", align: "right", cell: (item) => formatAmount(item.monthly, currency) },
+              rows.some(cancel) && { header: "", cell: cancel },
+            ]}
+            empty={{ icon: Package, title: "No monthly fees", description: "You pay only for your calls." }}
+          />
+        )}
+      </Loaded>
+    </Section>
+  );
+}

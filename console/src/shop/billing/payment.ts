@@ -1,0 +1,23 @@
+import { ApiError, type Schemas } from "../../api";
+import { humanize } from "../../kit";
+
+export type Payment = Schemas["PaymentView"];
+export type Invoice = Schemas["InvoiceView"];
+export type Settings = Schemas["PaymentSettingsView"];
+
+export const PAYMENT_SETTINGS = "/v1/tenants/{tenant}/payment-settings";
+
+export const cardLabel = ({ brand, last4 }: Schemas["Card"]) =>
+  `${brand === "amex" ? "American Express" : humanize(brand || "card")} ending in ${last4}`;
+
+/** Leaves the console for the gateway's page. */
+export function openCheckout(url: string) {
+  if (!/^https?:\/\//i.test(url)) throw new ApiError(502, "The payment page has an invalid address");
+  location.assign(url);
+}
+
+/** Goes to a new payment's Checkout page if it has one, and else to the page that shows its progress. */
+export function follow(payment: Payment, returnTo: string, navigate: (path: string) => void) {
+  if (payment.checkout_url) openCheckout(payment.checkout_url);
+  else navigate(`${returnTo}?payment=${payment.id}`);
+}

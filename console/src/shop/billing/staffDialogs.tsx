@@ -1,0 +1,95 @@
+// The dialogs with which staff book money: bank transfers, refunds and credit notes.
+
+import { Text } from "@mantine/core";
+import { type Schemas, api } from "../../api";
+import { FormDialog, MoneyField, TextField, formatAmount, useForm } from "../../kit";
+import { amountError, decimalsOf } from "../money";
+import type { Invoice, Payment } from "./payment";
+
+interface TransferProps {
+  tenant: string;
+  currency: string;
+  invoice?: Invoice;
+  onClose: () => void;
+}
+
+export function TransferDialog({ tenant, currency, invoice, onClose }: TransferProps) {
+  const form = useForm<Schemas["BankTransferBody"]>({
+    initial: { amount: invoice?.open, invoice: invoice?.number },
+    validate: ({ amount }) => ({ amount: amountError(amount ?? undefined, currency) }),
+    onSubmit: (body) => api.post("/v1/tenants/{tenant}/bank-transfers", { path: { tenant }, body }),
+    success: "Bank transfer booked",
+    onSuccess: onClose,
+  });
+  const first = invoice ? `invoice ${invoice.number}` : "the oldest unpaid invoices";
+  return (
+    <FormDialog
+      form={form}
+      title={`Enter a bank transfer from ${tenant}`}
+      submitLabel="Book transfer"
+      onClose={onClose}
+    >
+      <Text size="sm">The transfer settles {first} first. Any surplus is added to the balance.</Text>
+      <MoneyField name="amount" label="Amount received" currency={currency} required data-autofocus />
+      <TextField
+        name="reference"
+        label="Bank reference"
+        description="The reference on the bank statement. It prevents booking a transfer twice."
+      />
+    </FormDialog>
+  );
+}
+
+export function RefundDialog({ payment, onClose }: { payment: Payment; onClose: () => void }) {
+  const { tenant, id, currency, refundable, method } = payment;
+  const form = useForm({
+    initial: { amount: refundable, reason: "" },
+    validate: ({ amount }) => ({ amount: amountError(amount, currency, { max: refundable }) }),
+    onSubmit: (body) => api.post("/v1/tenants/{tenant}/payments/{id}/refunds", { path: { tenant, id }, body }),
+    success: method === "bank_transfer" ? "Refund booked" : "Refund started",
+    onSuccess: onClose,
+  });
+  return (
+    <FormDialog form={form} title={`Refund a payment of ${tenant}`} submitLabel="Refund" onClose={onClose}>
+      <Text size="sm">
+        The amount is taken from the balance
+        {method === "bank_transfer" ? ". Transfer it back at your bank." : ", and goes back to the card."} This cannot
+        be undone.
+      </Text>
+      <MoneyField
+        name="amount"
+        label="Amount"
+        currency={currency}
+        description={`Up to ${formatAmount(refundable, currency)}.`}
+        required
+      />
+      <TextField name="reason" label="Reason" description="The customer sees it." required data-autofocus />
+    </FormDialog>
+  );
+}
+
+export function CreditNoteDialog({ invoice, onClose }: { invoice: Invoice; onClose: () => void }) {
+  const { tenant, number, currency, total, credited } = invoice;
+  const left = (Number(total) - Number(credited)).toFixed(decimalsOf(currency));
+  const form = useForm({
+    initial: { amount: left, reason: "" },
+    validate: ({ amount }) => ({ amount: amountError(amount, currency, { max: left }) }),
+    onSubmit: (body) =>
+      api.post("/v1/tenants/{tenant}/invoices/{number}/credit-notes", { path: { tenant, number }, body }),
+    success: "Credit note issued",
+    onSuccess: onClose,
+  });
+  return (
+    <FormDialog form={form} title={`Credit invoice ${number}`} submitLabel="Issue credit note" onClose={onClose}>
+      <Text size="sm">The amount is added to the balance of {tenant}. An issued credit note cannot be changed.</Text>
+      <MoneyField
+        name="amount"
+        label="Amount"
+        currency={currency}
+        description={`Including tax, up to ${formatAmount(left, currency)}.`}
+        required
+      />
+      <TextField name="reason" label="Reason" description="It is printed on the credit note." required data-autofocus />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,150 @@
+import { type Schemas, api, errorText, useGet, useSession, useTenant } from "../../api";
+import { useManages } from "../../customers/account";
+import { ConfirmButton, DescriptionList, Loaded, Page, Section, SimpleTable, TextLink } from "../../kit";
+import { formatAmount, formatDateTime, formatMac, formatPhone, tenantPath, useParam } from "../../kit";
+import { DestinationLink } from "../../pbx/numbers/fields";
+import { Detail } from "../Detail";
+import { isPositive } from "../money";
+import { Notice } from "../Notice";
+import { ORDER_STATES, StateBadge } from "../states";
+
+type Order = Schemas["OrderView"];
+
+const PENDING_POLL_MS = 2_000;
+
+function Outcome({ order }: { order: Order }) {
+  const { tenant, state, failure, setup, currency, items, awaits_payment_until: deadline } = order;
+  const hasNumber = items.some(({ kind }) => kind === "number");
+  if (state === "cancelled") return <Notice tone="info">The order was cancelled, and has no one-time fees.</Notice>;
+  if (state === "failed") {
+    return (
+      <Notice tone="bad" title="The order failed, and nothing was charged">
+        {failure && errorText(failure)}{" "}
+        {hasNumber && <TextLink href={tenantPath(tenant, "numbers", "buy")}>Choose another number</TextLink>}
+      </Notice>
+    );
+  }
+  if (state === "completed") {
+    return (
+      <Notice tone="good" title="The order is complete">
+        {isPositive(setup)
+          ? `${formatAmount(setup, currency)} was charged to your balance.`
+          : "It had no one-time fees."}
+      </Notice>
+    );
+  }
+  if (deadline) {
+    return (
+      <Notice tone="warning" title="The order waits for your payment">
+        It is cancelled on {formatDateTime(deadline)}, unless you{" "}
+        <TextLink href={tenantPath(tenant, "billing")}>pay</TextLink> before then.
+      </Notice>
+    );
+  }
+  return (
+    <Notice tone="info" title="The number is being activated">
+      You can leave this page. The one-time fees are reserved, and are charged only when the order completes.
+    </Notice>
+  );
+}
+
+function Item({ order, item }: { order: Order; item: Schemas["OrderItemView"] }) {
+  const { title, number, mac, note, waiting, supplier } = item;
+  const label = number ? formatPhone(number) : title;
+  const page = number ? ["numbers", number] : mac && ["phones", mac];
+  const facts = [number && title, mac && formatMac(mac), supplier && `from ${supplier}`];
+  return (
+    <>
+      {page && order.state === "completed" ? (
+        <TextLink href={tenantPath(order.tenant, ...page)}>{label}</TextLink>
+      ) : (
+        label
+      )}
+      <Detail>{facts.filter(Boolean).join(" · ")}</Detail>
+      <Detail>{waiting && (note ? errorText(note) : "The activation is in progress.")}</Detail>
+    </>
+  );
+}
+
+function Content({ order }: { order: Order }) {
+  const { items, currency, author, created, finished, state } = order;
+  const [origin, name] = author.split(/:(.*)/);
+  return (
+    <>
+      <Outcome order={order} />
+      <SimpleTable
+        label="Items"
+        rows={items}
+        rowKey={(item) => items.indexOf(item)}
+        columns={[
+          { header: "Item", cell: (item) => <Item order={order} item={item} /> },
+          items.some(({ to }) => to) && { header: "Destination", cell: ({ to }) => to && <DestinationLink to={to} /> },
+          { header: "One-time", align: "right", cell: ({ setup }) => formatAmount(setup, currency) },
+          { header: "Monthly", align: "right", cell: ({ monthly }) => formatAmount(monthly, currency) },
+        ]}
+      />
+      <Section title="Details">
+        <DescriptionList
+          items={[
+            { label: "Placed", value: formatDateTime(created) },
+            {
+              label: "Placed by",
+              value: origin === "user" ? name : origin === "token" ? "An API token" : "The system",
+            },
+            !!finished && { label: ORDER_STATES[state][0], value: formatDateTime(finished) },
+            items.length > 1 && { label: "One-time total", value: formatAmount(order.setup, currency) },
+            items.length > 1 && { label: "Monthly total", value: formatAmount(order.monthly, currency) },
+          ]}
+        />
+      </Section>
+    </>
+  );
+}
+
+function Cancellation({ order: { tenant, id, state, items } }: { order: Order }) {
+  const [manages, { role }] = [useManages(tenant), useSession()];
+  const mayUndo = items.some(({ kind }) => kind === "hardware") ? role === "operator" : manages;
+  const cancel = (undo?: true) =>
+    api.post("/v1/tenants/{tenant}/orders/{id}/cancel", { path: { tenant, id }, query: { undo } });
+  if (state === "pending") {
+    return (
+      <ConfirmButton
+        title={`Cancel order ${id}?`}
+        message="Its numbers are given up, and nothing is charged."
+        success="Order cancelled"
+        onConfirm={() => cancel()}
+      >
+        Cancel order
+      </ConfirmButton>
+    );
+  }
+  if (state !== "completed" || !mayUndo || items.every(({ kind }) => kind === "plan")) return null;
+  return (
+    <ConfirmButton
+      title={`Undo order ${id}?`}
+      message="Its numbers, add-ons and desk phones are removed, and its one-time fees go back to the balance."
+      success="Order undone"
+      onConfirm={() => cancel(true)}
+    >
+      Undo order
+    </ConfirmButton>
+  );
+}
+
+export default function OrderPage() {
+  const path = { tenant: useTenant(), id: useParam("id") };
+  const query = useGet("/v1/tenants/{tenant}/orders/{id}", { path });
+  const order = query.data;
+  useGet("/v1/tenants/{tenant}/orders/{id}", { path, every: PENDING_POLL_MS, enabled: order?.state === "pending" });
+  return (
+    <Page
+      width="narrow"
+      title={`Order ${path.id}`}
+      breadcrumbs={[{ label: "Orders", href: tenantPath(path.tenant, "orders") }]}
+      badge={order && <StateBadge of={ORDER_STATES} state={order.state} />}
+      actions={order && <Cancellation order={order} />}
+    >
+      <Loaded query={query}>{(data) => <Content order={data} />}</Loaded>
+    </Page>
+  );
+}

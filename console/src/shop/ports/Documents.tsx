@@ -1,0 +1,67 @@
+import { Button } from "@mantine/core";
+import { FileText, Upload } from "lucide-react";
+import { useState } from "react";
+import { apiUrl, download } from "../../api";
+import { DownloadButton } from "../../customers/DownloadButton";
+import { FormDialog, Section, SelectField, SimpleTable, formatBytes, useForm } from "../../kit";
+import { FileField } from "./FileField";
+import { type DocumentKind, PORT, type Port, upload } from "./portForm";
+
+const KINDS: Record<DocumentKind, string> = { loa: "Signed LOA", bill: "Recent bill", other: "Other document" };
+
+function UploadDialog({ port: { tenant, id, missing }, onClose }: { port: Port; onClose: () => void }) {
+  const form = useForm<{ kind?: DocumentKind; file?: File }>({
+    initial: { kind: (["loa", "bill"] as const).find((kind) => missing.includes(kind)) ?? "other" },
+    onSubmit: async ({ kind = "other", file }) => file && upload({ tenant, id }, kind, file),
+    success: "Document uploaded",
+    onSuccess: onClose,
+  });
+  const options = Object.entries(KINDS).map(([value, label]) => ({ value, label }));
+  return (
+    <FormDialog form={form} title="Upload a document" submitLabel="Upload" onClose={onClose}>
+      <SelectField
+        name="kind"
+        label="Document"
+        description="A new LOA or bill replaces the previous one."
+        options={options}
+        required
+      />
+      <FileField name="file" label="File" description="A PDF, PNG or JPEG file." required />
+    </FormDialog>
+  );
+}
+
+export function Documents({ port, mayUpload }: { port: Port; mayUpload: boolean }) {
+  const { tenant, id, documents } = port;
+  const [isAdding, setAdding] = useState(false);
+  const add = (
+    <Button size="xs" variant="default" leftSection={<Upload size={14} />} onClick={() => setAdding(true)}>
+      Upload document
+    </Button>
+  );
+  const save = ({ index, name }: Port["documents"][number]) => (
+    <DownloadButton
+      what={name}
+      onDownload={() => download(apiUrl(`${PORT}/documents/{index}`, { path: { tenant, id, index } }), name)}
+    >
+      Download
+    </DownloadButton>
+  );
+  return (
+    <Section title="Documents" actions={mayUpload && add}>
+      <SimpleTable
+        label="Documents"
+        rows={documents}
+        rowKey={({ index }) => index}
+        columns={[
+          { header: "Document", cell: ({ kind }) => KINDS[kind] },
+          { header: "File", cell: ({ name }) => name },
+          { header: "Size", align: "right", secondary: true, cell: ({ bytes }) => formatBytes(bytes) },
+          { header: "", cell: save },
+        ]}
+        empty={{ icon: FileText, title: "No documents" }}
+      />
+      {isAdding && <UploadDialog port={port} onClose={() => setAdding(false)} />}
+    </Section>
+  );
+}

@@ -1,0 +1,134 @@
+import { Text } from "@mantine/core";
+import { useState } from "react";
+import { ApiError, api, errorText, useGet, useSession, useTenant } from "../../api";
+import type { Customer } from "../../customers/account";
+import { Form, Loaded, Page, Section, SwitchField, formatAmount, tenantPath, toast } from "../../kit";
+import { useForm, useNavigate, useParam, useUrlState } from "../../kit";
+import { type Catalog, productsOf, useCatalog } from "../catalog";
+import { OrderBlocker } from "../store/Charges";
+import { Objections } from "./Progress";
+import {
+  PORT,
+  type Port,
+  type Values,
+  isE164,
+  numbersError,
+  parseNumbers,
+  submit,
+  toBody,
+  toValues,
+  upload,
+} from "./portForm";
+import { CarrierSection, DocumentsSection, HolderSection, NumbersSection } from "./sections";
+
+/** The product with the longest prefix that matches the number. */
+function productOf(catalog: Catalog, number: string) {
+  const matches = productsOf(catalog, "number").flatMap((product) =>
+    (product.prefixes.length > 0 ? product.prefixes : [""])
+      .filter((prefix) => number.startsWith(prefix))
+      .map(({ length }) => ({ product, length })),
+  );
+  return matches.sort((a, b) => b.length - a.length)[0]?.product;
+}
+
+function Fees({ catalog, numbers }: { catalog: Catalog; numbers: string[] }) {
+  const products = numbers.filter(isE164).map((number) => productOf(catalog, number));
+  const sum = (fee: "porting" | "monthly") =>
+    formatAmount(
+      products.reduce((total, product) => total + Number(product?.[fee] ?? 0), 0),
+      catalog.currency,
+    );
+  return (
+    <Text size="sm">
+      Nothing is charged until a number has moved.{" "}
+      {products.some(Boolean) && (
+        <>
+          The port then costs <b>{sum("porting")}</b> once, and <b>{sum("monthly")}</b> a month
+          {catalog.tax_is_added && ", plus tax"}.
+        </>
+      )}
+    </Text>
+  );
+}
+
+async function uploadAll(path: { tenant: string; id: string }, values: Values) {
+  for (const kind of ["loa", "bill"] as const) {
+    const file = values[kind];
+    if (!file) continue;
+    await upload(path, kind, file).catch((error: unknown) => {
+      throw new ApiError(422, errorText(error, "The file"), kind);
+    });
+  }
+}
+
+function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; isIn: boolean }) {
+  const [tenant, navigate, catalog] = [useTenant(), useNavigate(), useCatalog().data];
+  // A second attempt after a refused upload or submission continues with the draft that the first one created.
+  const [savedId, setSavedId] = useState(port?.id);
+  const rules = customer.dial_rules;
+  const save = async (values: Values) => {
+    const body = toBody(values, rules, isIn ? "in" : "out");
+    const { id } = await (savedId
+      ? api.put(PORT, { path: { tenant, id: savedId }, body })
+      : api.post("/v1/tenants/{tenant}/port-orders", { path: { tenant }, body }));
+    setSavedId(id);
+    await uploadAll({ tenant, id }, values);
+    if (!values.isDraft) await submit({ tenant, id });
+    return id;
+  };
+  const form = useForm<Values, string>({
+    initial: port ? toValues(port, customer.timezone) : {},
+    draft: `port-orders/${tenant}/${port?.id ?? (isIn ? "in" : "out")}`,
+    validate: (values) => ({ numbers: numbersError(parseNumbers(values.numbers, rules)) }),
+    onSubmit: save,
+    onSuccess: (id, { isDraft }) => {
+      toast.success(isDraft ? "Port order saved" : "Port order submitted");
+      navigate(tenantPath(tenant, "port-orders", id));
+    },
+  });
+  const { values } = form;
+  const numbers = parseNumbers(values.numbers, rules);
+  const isFixed = port !== undefined && port.state !== "draft";
+  const submitLabel = values.isDraft ? "Save" : isFixed ? "Submit again" : "Submit port order";
+  const back = () => navigate(tenantPath(tenant, "port-orders", ...(port ? [port.id] : [])));
+  return (
+    <Form form={form} submitLabel={submitLabel} onCancel={back}>
+      {catalog && isIn && <OrderBlocker catalog={catalog} />}
+      {port && <Objections port={port} />}
+      <NumbersSection {...{ values, numbers, isIn, isFixed }} />
+      <CarrierSection isIn={isIn} hasPin={port?.has_pin} />
+      {isIn && (
+        <>
+          <HolderSection />
+          <DocumentsSection port={port} isDraft={values.isDraft} />
+          <Section title="5. Submission">
+            {catalog && <Fees catalog={catalog} numbers={numbers} />}
+            <SwitchField name="isDraft" label="Submit later" description="You can add the documents in the meantime." />
+          </Section>
+        </>
+      )}
+    </Form>
+  );
+}
+
+export default function PortFormPage() {
+  const [tenant, id, { role }] = [useTenant(), useParam("id"), useSession()];
+  const [direction] = useUrlState("direction");
+  const customer = useGet("/v1/tenants/{tenant}", { path: { tenant } });
+  const port = useGet(PORT, { path: { tenant, id }, enabled: id !== "" });
+  const isIn = id ? port.data?.direction !== "out" : !(direction === "out" && role === "operator");
+  const list = { label: "Port orders", href: tenantPath(tenant, "port-orders") };
+  const form = (saved?: Port) => (
+    <Loaded query={customer}>{(data) => <PortForm customer={data} port={saved} isIn={isIn} />}</Loaded>
+  );
+  return (
+    <Page
+      width="narrow"
+      title={id ? `Edit port order ${id}` : isIn ? "Port your numbers" : "Port numbers out"}
+      description={isIn ? "Move numbers here from another carrier." : "Record that another carrier takes over numbers."}
+      breadcrumbs={[list]}
+    >
+      {id ? <Loaded query={port}>{form}</Loaded> : form()}
+    </Page>
+  );
+}

@@ -1,0 +1,115 @@
+import { Button } from "@mantine/core";
+import { useState } from "react";
+import { api, errorText, useGet, useMay, useTenant } from "../../api";
+import { ConfirmButton, DescriptionList, Loaded, Page, Section, SimpleTable, formatAmount } from "../../kit";
+import { formatDate, formatDateTime, formatPhone, plural, tenantPath, useParam } from "../../kit";
+import { addressLine } from "../../kit/form/AddressFields";
+import { DestinationLink } from "../../pbx/numbers/fields";
+import { Detail } from "../Detail";
+import { isPositive } from "../money";
+import { PORT_STATES, StateBadge } from "../states";
+import { Comments } from "./Comments";
+import { Documents } from "./Documents";
+import { PORT, type Port } from "./portForm";
+import { Progress } from "./Progress";
+import { ProgressDialog, isInProgress } from "./ProgressDialog";
+
+const isOpen = (port: Port) => port.state === "draft" || isInProgress(port);
+
+function Numbers({ port: { numbers, direction } }: { port: Port }) {
+  const status = ({ state, reason }: Port["numbers"][number]) => (
+    <>
+      <StateBadge of={PORT_STATES} state={state} />
+      <Detail>{reason && errorText(reason)}</Detail>
+    </>
+  );
+  return (
+    <SimpleTable
+      label="Numbers"
+      rows={numbers}
+      rowKey={({ number }) => number}
+      columns={[
+        { header: "Number", cell: ({ number }) => formatPhone(number) },
+        { header: "Status", cell: status },
+        { header: "FOC date", cell: ({ foc }) => formatDateTime(foc) },
+        direction === "in" && { header: "Destination", cell: ({ to }) => to && <DestinationLink to={to} /> },
+      ]}
+    />
+  );
+}
+
+function Details({ port }: { port: Port }) {
+  const { holder, has_pin, requested, fee, currency, supplier, created } = port;
+  const isIn = port.direction === "in";
+  const timeZone = useGet("/v1/tenants/{tenant}", { path: { tenant: port.tenant }, live: false }).data?.timezone;
+  return (
+    <Section title="Details">
+      <DescriptionList
+        items={[
+          { label: isIn ? "Losing carrier" : "Gaining carrier", value: holder.carrier },
+          isIn && { label: "Account number", value: holder.account_number },
+          has_pin && { label: "Port-out PIN", value: "Stored until the port ends" },
+          isIn && { label: "Account holder", value: holder.address && addressLine(holder.address) },
+          isIn && { label: "Authorised person", value: [holder.contact, holder.email].filter(Boolean).join(", ") },
+          { label: "Preferred date", value: requested ? formatDate(requested, timeZone) : "The earliest" },
+          isPositive(fee) && {
+            label: "Porting fee",
+            value: `${formatAmount(fee, currency)}, charged as the numbers move`,
+          },
+          !!supplier && { label: "Supplier", value: supplier },
+          { label: "Created", value: formatDateTime(created) },
+        ]}
+      />
+    </Section>
+  );
+}
+
+function Actions({ port, mayEdit, isOperator }: { port: Port; mayEdit: boolean; isOperator: boolean }) {
+  const { tenant, id, cancelling } = port;
+  const [isRecording, setRecording] = useState(false);
+  return (
+    <>
+      {mayEdit && isOpen(port) && !cancelling && (
+        <ConfirmButton
+          title={`Cancel port order ${id}?`}
+          message="The numbers that have not moved stay where they are. A cancelled order cannot be resumed."
+          onConfirm={() => api.post(`${PORT}/cancel`, { path: { tenant, id } })}
+        >
+          Cancel port order
+        </ConfirmButton>
+      )}
+      {isOperator && isInProgress(port) && <Button onClick={() => setRecording(true)}>Record progress</Button>}
+      {isRecording && <ProgressDialog port={port} onClose={() => setRecording(false)} />}
+    </>
+  );
+}
+
+export default function PortPage() {
+  const path = { tenant: useTenant(), id: useParam("id") };
+  const query = useGet(PORT, { path });
+  const isOperator = useMay()(`POST ${PORT}/progress`);
+  const port = query.data;
+  const mayEdit = isOperator || port?.direction === "in";
+  return (
+    <Page
+      width="narrow"
+      title={`Port order ${path.id}`}
+      description={port && `A port-${port.direction} of ${plural(port.numbers.length, "number")}.`}
+      breadcrumbs={[{ label: "Port orders", href: tenantPath(path.tenant, "port-orders") }]}
+      badge={port && <StateBadge of={PORT_STATES} state={port.state} />}
+      actions={port && <Actions {...{ port, mayEdit, isOperator }} />}
+    >
+      <Loaded query={query}>
+        {(data) => (
+          <>
+            <Progress port={data} mayEdit={mayEdit} />
+            <Numbers port={data} />
+            <Details port={data} />
+            <Documents port={data} mayUpload={mayEdit && isOpen(data)} />
+            <Comments port={data} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,67 @@
+// The values of the port order form, and their way to the API.
+
+import { type Schemas, api, apiUrl, request } from "../../api";
+import { plural, toE164 } from "../../kit";
+import { type Destination, isSame } from "../../pbx/routing/destination";
+
+export type Port = Schemas["PortOrderView"];
+export type DocumentKind = Schemas["PortDocumentKind"];
+type Rules = Schemas["DialRules"] | null | undefined;
+
+export const PORT = "/v1/tenants/{tenant}/port-orders/{id}";
+
+export interface Values {
+  /** The numbers as they were typed or pasted. */
+  numbers?: string;
+  to?: Destination;
+  routesEach?: boolean;
+  destinations?: Record<string, Destination>;
+  holder?: Schemas["PortHolder"];
+  requested?: string;
+  supplier?: string;
+  loa?: File;
+  bill?: File;
+  isDraft?: boolean;
+}
+
+/** The different numbers of a list. Spaces within a number are allowed, so a space separates only before a plus. */
+export function parseNumbers(text: string | undefined, rules: Rules): string[] {
+  const parts = (text ?? "").split(/[\n\t,;]|\s(?=\+)/).filter((part) => part.trim());
+  return [...new Set(parts.map((part) => toE164(part.trim(), rules)))];
+}
+
+export const isE164 = (number: string) => /^\+[1-9]\d{6,14}$/.test(number);
+
+export function numbersError(numbers: string[]): string | false {
+  const [first, ...others] = numbers.filter((number) => !isE164(number));
+  if (first === undefined) return false;
+  const more =
+    others.length > 0 ? ` The list has ${plural(others.length, "more such entry", "more such entries")}.` : "";
+  return `“${first}” is not a phone number. Write one number per line, such as +442079460000.${more}`;
+}
+
+export function toValues({ numbers, holder, requested, supplier }: Port, timeZone = "UTC"): Values {
+  const to = numbers[0]?.to ?? undefined;
+  return {
+    numbers: numbers.map(({ number }) => number).join("\n"),
+    to,
+    routesEach: numbers.some((one) => !isSame(one.to ?? undefined, to)),
+    destinations: Object.fromEntries(numbers.flatMap((one) => (one.to ? [[one.number, one.to]] : []))),
+    holder,
+    requested: requested ? new Date(requested).toLocaleDateString("sv", { timeZone }) : undefined,
+    supplier: supplier ?? undefined,
+  };
+}
+
+export function toBody(values: Values, rules: Rules, direction: Port["direction"]): Schemas["PortOrderBody"] {
+  const { to, routesEach, destinations = {}, holder, requested, supplier } = values;
+  const numbers = parseNumbers(values.numbers, rules);
+  const own = Object.entries(destinations).filter(([number]) => routesEach && numbers.includes(number));
+  return { direction, numbers, to, destinations: Object.fromEntries(own), holder, requested, supplier };
+}
+
+export function upload(path: { tenant: string; id: string }, kind: DocumentKind, file: File) {
+  return request("POST", apiUrl(`${PORT}/documents`, { path, query: { kind, name: file.name } }), file);
+}
+
+export const submit = (path: { tenant: string; id: string }) => api.post(`${PORT}/submit`, { path });

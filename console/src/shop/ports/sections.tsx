@@ -1,0 +1,139 @@
+// The sections of the port order form.
+
+import { Text } from "@mantine/core";
+import { useAll, useSession, useTenant } from "../../api";
+import { FieldRow, SecretField, Section, SelectField, SwitchField, TextAreaField, TextField } from "../../kit";
+import { formatPhone, plural, useField } from "../../kit";
+import { AddressFields } from "../../kit/form/AddressFields";
+import { DestinationField } from "../../pbx/DestinationField";
+import { BoundDestination } from "../../pbx/numbers/fields";
+import type { Destination } from "../../pbx/routing/destination";
+import { FileField } from "./FileField";
+import { type Port, type Values, isE164 } from "./portForm";
+
+/** A longer list gets one destination. Each number's own can be set when it has moved. */
+const ROUTED_SINGLY_MAX = 50;
+
+function OwnDestination({ number, fallback }: { number: string; fallback?: Destination }) {
+  const { value, ...field } = useField<Destination>(`destinations.${number}`);
+  return <DestinationField tenant={useTenant()} label={formatPhone(number)} {...field} value={value ?? fallback} />;
+}
+
+interface NumbersProps {
+  values: Values;
+  numbers: string[];
+  isIn: boolean;
+  /** The order has been submitted, so its numbers cannot change. */
+  isFixed: boolean;
+}
+
+export function NumbersSection({ values, numbers, isIn, isFixed }: NumbersProps) {
+  const valid = numbers.filter(isE164);
+  const canRouteEach = isIn && valid.length > 1 && valid.length <= ROUTED_SINGLY_MAX;
+  const help = isFixed
+    ? "The numbers of a submitted order cannot change."
+    : valid.length > 0
+      ? `${plural(valid.length, "number")} recognised.`
+      : "Type or paste them, one per line.";
+  return (
+    <Section title="1. Numbers" description={isIn && "They keep working at your current carrier until the cut-over."}>
+      <TextAreaField name="numbers" label="Numbers to port" description={help} disabled={isFixed} required />
+      {isIn && <BoundDestination />}
+      {canRouteEach && <SwitchField name="routesEach" label="Choose a destination for each number" />}
+      {canRouteEach && values.routesEach && (
+        <FieldRow>
+          {valid.map((number) => (
+            <OwnDestination key={number} number={number} fallback={values.to} />
+          ))}
+        </FieldRow>
+      )}
+      <FieldRow>
+        <TextField
+          name="requested"
+          type="date"
+          label="Preferred date"
+          description="Leave it empty for the earliest date."
+        />
+        {useSession().role === "operator" && isIn && !isFixed && <SupplierField />}
+      </FieldRow>
+    </Section>
+  );
+}
+
+function SupplierField() {
+  const suppliers = useAll("/v1/number-suppliers", { live: false }).data ?? [];
+  const options = suppliers.map(({ name = "" }) => ({ value: name, label: name }));
+  return (
+    <SelectField
+      name="supplier"
+      label="Supplier"
+      placeholder="The first that serves the numbers"
+      options={options}
+      clearable
+    />
+  );
+}
+
+export function CarrierSection({ isIn, hasPin }: { isIn: boolean; hasPin?: boolean }) {
+  const pinHelp = hasPin ? "Leave it empty to keep the stored PIN." : "Some carriers issue a PIN or PAC on request.";
+  return (
+    <Section title={isIn ? "2. Current carrier" : "2. Gaining carrier"}>
+      <FieldRow>
+        <TextField name="holder.carrier" label="Carrier" />
+        {isIn && <TextField name="holder.account_number" label="Account number" description="It is on your bill." />}
+        {isIn && <SecretField name="holder.pin" label="Port-out PIN" description={pinHelp} />}
+      </FieldRow>
+    </Section>
+  );
+}
+
+export function HolderSection() {
+  return (
+    <Section
+      title="3. Account holder"
+      description="Copy the name and the service address exactly from your bill. The carrier rejects a port if they differ."
+    >
+      <AddressFields name="holder.address" required />
+      <FieldRow>
+        <TextField
+          name="holder.contact"
+          label="Authorised person"
+          description="The person who signs the LOA."
+          required
+        />
+        <TextField
+          name="holder.email"
+          type="email"
+          label="E-mail address"
+          description="It gets a mail on each change."
+        />
+      </FieldRow>
+    </Section>
+  );
+}
+
+export function DocumentsSection({ port, isDraft }: { port?: Port; isDraft?: boolean }) {
+  const file = (name: "loa" | "bill") => {
+    const stored = port?.documents.find(({ kind }) => kind === name)?.name;
+    return { name, stored, required: !stored && !isDraft };
+  };
+  return (
+    <Section title="4. Documents" description="Upload PDF, PNG or JPEG files of up to 10 MB.">
+      <FieldRow>
+        <FileField
+          {...file("loa")}
+          label="Signed LOA"
+          description="The letter of authorisation names the holder and the numbers, and permits the port."
+        />
+        <FileField
+          {...file("bill")}
+          label="Recent bill"
+          description="A bill of your current carrier that shows the holder."
+        />
+      </FieldRow>
+      <Text size="sm" c="dimmed">
+        Do not cancel your current contract before the port is complete, or you may lose the numbers.
+      </Text>
+    </Section>
+  );
+}

@@ -1,0 +1,151 @@
+import { Text } from "@mantine/core";
+import { Hash } from "lucide-react";
+import { useState } from "react";
+import { ApiError, type Schemas, useGet, useSession, useTenant } from "../../api";
+import { EmptyState, ErrorAlert, Form, Loaded, Page, Section, TextField, TextLink } from "../../kit";
+import { formatPhone, tenantPath, useForm, useNavigate } from "../../kit";
+import { BoundDestination } from "../../pbx/numbers/fields";
+import { PayDialog } from "../billing/PayDialog";
+import { PaymentResult } from "../billing/PaymentResult";
+import { type Catalog, productsOf, useCatalog } from "../catalog";
+import { EMERGENCY_HELP, EmergencyFields } from "../EmergencyFields";
+import { Charges, OrderBlocker } from "./Charges";
+import { NumberSearch, type Offer } from "./NumberSearch";
+import { placeOrder } from "./placeOrder";
+
+type Requirement = Schemas["Requirement"];
+
+interface Values {
+  offer?: Offer;
+  to?: Schemas["NumberTarget"];
+  hasAddress?: boolean;
+  emergency_address?: Schemas["PostalAddress"];
+  answers?: Record<string, string>;
+}
+
+/** A form path cannot contain the dots of an ID. */
+const answerKey = ({ id }: Requirement) => `q${id.replace(/\W/g, "_")}`;
+const isAddress = ({ kind }: Requirement) => kind === "address";
+
+function toItem({ offer, to, hasAddress, emergency_address, answers }: Values, requirements: Requirement[]) {
+  const questions = requirements.filter((one) => !isAddress(one));
+  return {
+    number: offer?.number,
+    product: offer?.product,
+    to,
+    emergency_address: hasAddress || requirements.some(isAddress) ? emergency_address : undefined,
+    requirements: Object.fromEntries(questions.map((one) => [one.id, answers?.[answerKey(one)] ?? ""])),
+  };
+}
+
+function Questions({ requirements }: { requirements: Requirement[] }) {
+  const questions = requirements.filter((one) => !isAddress(one));
+  if (questions.length === 0) return null;
+  const help = ({ kind, description }: Requirement) =>
+    kind === "document" ? `${description} Send the document to your provider, and enter its reference.` : description;
+  return (
+    <Section title="Regulatory information" description="The number's regulator requires it before the activation.">
+      {questions.map((one) => (
+        <TextField key={one.id} name={`answers.${answerKey(one)}`} label={one.name} description={help(one)} required />
+      ))}
+    </Section>
+  );
+}
+
+function BuyForm({ catalog }: { catalog: Catalog }) {
+  const [tenant, navigate] = [useTenant(), useNavigate()];
+  const [topUp, setTopUp] = useState<number>();
+  const billed = useGet("/v1/tenants/{tenant}/billing-details", { path: { tenant }, live: false }).data?.postal_address;
+  const form = useForm<Values, Schemas["OrderView"]>({
+    initial: { hasAddress: Boolean(billed), emergency_address: billed ?? undefined },
+    // During a top-up the stored draft stays, and the leave guard lets the browser go to the payment page.
+    draft: topUp === undefined ? `numbers/${tenant}/buy` : undefined,
+    validate: ({ offer }) => ({ offer: !offer && "Choose a number." }),
+    onSubmit: (values) => order(values),
+    onSuccess: ({ id }) => navigate(tenantPath(tenant, "orders", id)),
+  });
+  const { offer } = form.values;
+  const asked = useGet("/v1/tenants/{tenant}/number-requirements", {
+    path: { tenant },
+    query: { number: offer?.number ?? "" },
+    enabled: offer?.in_stock === false,
+    live: false,
+  });
+  const requirements = asked.data?.items ?? [];
+
+  async function order(values: Values): Promise<Schemas["OrderView"]> {
+    try {
+      return await placeOrder(tenant, toItem(values, requirements));
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status === 409 && error.message.includes("not available"))) throw error;
+      form.set("offer", undefined);
+      const why = `${formatPhone(offer?.number)} has just been taken. Nothing was charged. Choose another number.`;
+      throw new ApiError(409, why, "offer");
+    }
+  }
+
+  return (
+    <>
+      <Form form={form} submitLabel={offer && !asked.isLoading ? "Buy number" : false}>
+        <Section title="Number">
+          <NumberSearch />
+        </Section>
+        {offer && (
+          <>
+            <Section title="Routing" description="You can change the destination at any time.">
+              <BoundDestination />
+            </Section>
+            <Section title="Emergency address" description={EMERGENCY_HELP}>
+              <EmergencyFields required={requirements.some(isAddress)} />
+            </Section>
+            <ErrorAlert error={asked.error} title="The number's requirements are unknown" retry={asked.refetch} />
+            <Questions requirements={requirements} />
+            <Section title={`Your order: ${formatPhone(offer.number)}`} description={offer.title}>
+              <Charges catalog={catalog} price={offer} onTopUp={setTopUp} />
+              <Text size="sm">
+                {offer.in_stock
+                  ? "The number works as soon as you buy it."
+                  : "The number needs an activation. If that fails, the order costs nothing."}
+              </Text>
+            </Section>
+          </>
+        )}
+      </Form>
+      {topUp !== undefined && (
+        <PayDialog tenant={tenant} atLeast={topUp} returnTo={location.pathname} onClose={() => setTopUp(undefined)} />
+      )}
+    </>
+  );
+}
+
+function Content({ catalog }: { catalog: Catalog }) {
+  const isOperator = useSession().role === "operator";
+  if (!catalog.can_order) return <OrderBlocker catalog={catalog} />;
+  if (productsOf(catalog, "number").length > 0) return <BuyForm catalog={catalog} />;
+  const advice = isOperator ? (
+    <TextLink href="/products">Add a number product in {catalog.currency}</TextLink>
+  ) : (
+    "Ask your provider for a new number."
+  );
+  return (
+    <Section>
+      <EmptyState icon={Hash} title="No numbers are on sale" description={advice} />
+    </Section>
+  );
+}
+
+export default function BuyNumber() {
+  const [tenant, catalog] = [useTenant(), useCatalog()];
+  const porting = <TextLink href={tenantPath(tenant, "port-orders", "new")}>port it</TextLink>;
+  return (
+    <Page
+      width="narrow"
+      title="Buy a number"
+      description={<>To keep a number that you have with another carrier, {porting}.</>}
+      breadcrumbs={[{ label: "Numbers", href: tenantPath(tenant, "numbers") }]}
+    >
+      <PaymentResult />
+      <Loaded query={catalog}>{(data) => <Content catalog={data} />}</Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,96 @@
+// The price of an order before it is placed, and the reasons why it cannot be placed.
+
+import { Button, Text } from "@mantine/core";
+import { useGet, useTenant } from "../../api";
+import { useManages } from "../../customers/account";
+import { DescriptionList, TextLink, formatAmount, tenantPath } from "../../kit";
+import { PAYMENT_SETTINGS } from "../billing/payment";
+import type { Catalog } from "../catalog";
+import { decimalsOf, isPositive } from "../money";
+import { Notice } from "../Notice";
+
+export interface Price {
+  setup: string | number;
+  monthly: string | number;
+}
+
+/** The credit that is lacking for an order. An item with only a monthly fee needs the smallest amount. */
+function missingCredit({ available_credit, currency }: Catalog, { setup, monthly }: Price): number {
+  const unit = 10 ** -decimalsOf(currency);
+  if (!isPositive(setup) && !isPositive(monthly)) return 0;
+  const missing = (Number(setup) || 1e-6) - Number(available_credit);
+  return Math.max(0, Math.ceil(Math.round(missing * 1e6) / Math.round(unit * 1e6)) * unit);
+}
+
+interface Props {
+  catalog: Catalog;
+  price: Price;
+  /** Starts a top-up of at least this amount. An order that needs no credit has none. */
+  onTopUp?: (missing: number) => void;
+}
+
+function CreditNotice({ catalog, price, onTopUp }: Required<Props>) {
+  const canPay = useGet(PAYMENT_SETTINGS, { path: { tenant: useTenant() } }).data?.available;
+  const missing = missingCredit(catalog, price);
+  if (missing === 0) return null;
+  const topUp = (
+    <Button size="xs" onClick={() => onTopUp(missing)}>
+      Top up
+    </Button>
+  );
+  return (
+    <Notice tone="warning" title="Your credit does not cover this order" actions={canPay && topUp}>
+      {canPay ? "Add" : "Ask your provider to add"} at least {formatAmount(missing, catalog.currency)}, and then place
+      the order.
+    </Notice>
+  );
+}
+
+export function Charges({ catalog, price, onTopUp }: Props) {
+  const { currency, available_credit, tax_is_added } = catalog;
+  const isRecurring = isPositive(price.monthly);
+  const notes = [
+    isRecurring && "The monthly fee is on each month's invoice, pro rata for this month.",
+    tax_is_added && "The invoice adds tax to these prices.",
+  ].filter(Boolean);
+  return (
+    <>
+      <div>
+        <DescriptionList
+          items={[
+            { label: "Charged now", value: <b>{formatAmount(price.setup, currency)}</b> },
+            isRecurring && { label: "Monthly fee", value: <b>{formatAmount(price.monthly, currency)}</b> },
+            !!onTopUp && { label: "Your credit", value: formatAmount(available_credit, currency) },
+          ]}
+        />
+        <Text size="xs" c="dimmed">
+          {notes.join(" ")}
+        </Text>
+      </div>
+      {onTopUp && <CreditNotice {...{ catalog, price, onTopUp }} />}
+    </>
+  );
+}
+
+/** Explains why the tenant cannot order, if it cannot. */
+export function OrderBlocker({ catalog }: { catalog: Catalog }) {
+  const tenant = useTenant();
+  const manages = useManages(tenant);
+  if (catalog.can_order) return null;
+  if (catalog.available_credit) {
+    return (
+      <Notice tone="warning" title="This account cannot place orders at present">
+        The <TextLink href={tenantPath(tenant, "billing")}>billing page</TextLink> shows the reason.
+      </Notice>
+    );
+  }
+  return (
+    <Notice tone="info" title="Orders need an account with a balance">
+      {manages ? (
+        <TextLink href={tenantPath(tenant)}>Start charging this customer</TextLink>
+      ) : (
+        "Ask your provider to set one up."
+      )}
+    </Notice>
+  );
+}

@@ -1,0 +1,54 @@
+import { Text } from "@mantine/core";
+import { type Schemas, useTenant } from "../../api";
+import { FormDialog, PickerField, tenantPath, useForm, useNavigate } from "../../kit";
+import type { Catalog } from "../catalog";
+import { Charges, type Price } from "./Charges";
+import { placeOrder } from "./placeOrder";
+
+/** A plan, add-on or handset that the user is about to order. */
+export interface Choice {
+  kind: "plan" | "addon" | "hardware";
+  name: string;
+  title: string;
+  price: Price;
+  /** The order's consequences. */
+  note: string;
+}
+
+const WORDING = {
+  plan: { verb: "Change to", submit: "Change plan", success: "Plan changed" },
+  addon: { verb: "Add", submit: "Add to account", success: "Add-on added" },
+  hardware: { verb: "Order", submit: "Order phone", success: undefined },
+};
+
+interface Props {
+  catalog: Catalog;
+  choice: Choice;
+  onTopUp: (missing: number) => void;
+  onClose: () => void;
+}
+
+export function OrderDialog({ catalog, choice: { kind, name, title, price, note }, onTopUp, onClose }: Props) {
+  const [tenant, navigate] = [useTenant(), useNavigate()];
+  const { verb, submit, success } = WORDING[kind];
+  const form = useForm<Schemas["OrderItemBody"], Schemas["OrderView"]>({
+    initial: kind === "plan" ? { plan: name } : { product: name },
+    onSubmit: (item) => placeOrder(tenant, item),
+    success,
+    onSuccess: ({ id }) => (kind === "hardware" ? navigate(tenantPath(tenant, "orders", id)) : onClose()),
+  });
+  return (
+    <FormDialog form={form} title={`${verb} ${title}`} submitLabel={submit} onClose={onClose}>
+      <Text size="sm">{note}</Text>
+      {kind === "hardware" && (
+        <PickerField
+          name="extension"
+          kind="extension"
+          label="Extension"
+          description="Leave it empty to assign the phone later."
+        />
+      )}
+      <Charges catalog={catalog} price={price} onTopUp={kind === "plan" ? undefined : onTopUp} />
+    </FormDialog>
+  );
+}

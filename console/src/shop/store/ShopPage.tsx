@@ -1,0 +1,95 @@
+import { Button, SimpleGrid, Stack, Title } from "@mantine/core";
+import { Hash, ShoppingBag } from "lucide-react";
+import { type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import { useSession, useTenant } from "../../api";
+import { EmptyState, Loaded, Page, Section, TextLink, tenantPath } from "../../kit";
+import { PayDialog } from "../billing/PayDialog";
+import { PaymentResult } from "../billing/PaymentResult";
+import { type Catalog, productsOf, sellsNumbers, useCatalog } from "../catalog";
+import { AddonCard, HandsetCard, PlanCard } from "./cards";
+import { OrderBlocker } from "./Charges";
+import { type Choice, OrderDialog } from "./OrderDialog";
+
+function Shelf({ title, children }: { title: string; children: ReactNode[] }) {
+  if (children.length === 0) return null;
+  return (
+    <Stack component="section" aria-label={title} gap="sm">
+      <Title order={2}>{title}</Title>
+      <SimpleGrid cols={{ base: 1, sm: 2, lg: 3 }}>{children}</SimpleGrid>
+    </Stack>
+  );
+}
+
+function NothingOnSale({ currency }: { currency: string }) {
+  const advice =
+    useSession().role === "operator" ? (
+      <>
+        The shop shows the public <TextLink href="/plans">plans</TextLink> and the{" "}
+        <TextLink href="/products">products</TextLink> in {currency}.
+      </>
+    ) : (
+      "Ask your provider for another plan or more features."
+    );
+  return (
+    <Section>
+      <EmptyState icon={ShoppingBag} title="No plans, add-ons or phones are on sale" description={advice} />
+    </Section>
+  );
+}
+
+function Shelves({ catalog }: { catalog: Catalog }) {
+  const tenant = useTenant();
+  const [choice, onChoose] = useState<Choice>();
+  const [topUp, setTopUp] = useState<number>();
+  const [addons, handsets] = [productsOf(catalog, "addon"), productsOf(catalog, "hardware")];
+  if (catalog.plans.length + addons.length + handsets.length === 0) return <NothingOnSale {...catalog} />;
+  const onTopUp = (missing: number) => {
+    onChoose(undefined);
+    setTopUp(missing);
+  };
+  return (
+    <>
+      <OrderBlocker catalog={catalog} />
+      <Shelf title="Plans">
+        {catalog.plans.map((item) => (
+          <PlanCard key={item.name} {...{ catalog, item, onChoose }} />
+        ))}
+      </Shelf>
+      <Shelf title="Add-ons">
+        {addons.map((item) => (
+          <AddonCard key={item.name} {...{ catalog, item, onChoose }} />
+        ))}
+      </Shelf>
+      <Shelf title="Desk phones">
+        {handsets.map((item) => (
+          <HandsetCard key={item.name} {...{ catalog, item, onChoose }} />
+        ))}
+      </Shelf>
+      {choice && <OrderDialog {...{ catalog, choice, onTopUp }} onClose={() => onChoose(undefined)} />}
+      {topUp !== undefined && (
+        <PayDialog tenant={tenant} atLeast={topUp} returnTo={location.pathname} onClose={() => setTopUp(undefined)} />
+      )}
+    </>
+  );
+}
+
+export default function ShopPage() {
+  const [tenant, catalog] = [useTenant(), useCatalog()];
+  const tax = catalog.data?.tax_is_added ? " Prices exclude tax." : "";
+  const buy = (
+    <Button component={Link} href={tenantPath(tenant, "numbers", "buy")} leftSection={<Hash size={16} />}>
+      Buy a number
+    </Button>
+  );
+  return (
+    <Page
+      title="Shop"
+      description={`Changes apply at once, and monthly fees are charged pro rata.${tax}`}
+      actions={sellsNumbers(catalog.data) && buy}
+    >
+      <PaymentResult />
+      <Loaded query={catalog}>{(data) => <Shelves catalog={data} />}</Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,166 @@
+// The shop's cards for plans, add-ons and handsets.
+
+import { Button, Card, Group, List, Stack, Text, Title } from "@mantine/core";
+import { Check } from "lucide-react";
+import type { ReactNode } from "react";
+import { type Schemas, useTenant } from "../../api";
+import { StatusBadge, formatAmount, formatNumber, humanize, plural } from "../../kit";
+import { CancelAddon } from "../CancelAddon";
+import { type Catalog, type Product, useSubscriptions } from "../catalog";
+import { featureLabel } from "../features";
+import { isPositive } from "../money";
+import type { Choice } from "./OrderDialog";
+
+interface CardProps {
+  title: string;
+  description: string;
+  badge?: ReactNode;
+  price: string;
+  unit: string;
+  points: (string | false)[];
+  action: ReactNode;
+}
+
+function OfferCard({ title, description, badge, price, unit, points, action }: CardProps) {
+  return (
+    <Card role="group" aria-label={title}>
+      <Stack gap="sm" h="100%">
+        <div>
+          <Group justify="space-between" gap="xs">
+            <Title order={3}>{title}</Title>
+            {badge}
+          </Group>
+          <Text size="sm" c="dimmed">
+            {description}
+          </Text>
+        </div>
+        <Text size="sm" c="dimmed">
+          <Text span fz={24} fw={650} c="var(--mantine-color-text)">
+            {price}
+          </Text>{" "}
+          {unit}
+        </Text>
+        <List
+          size="sm"
+          spacing={4}
+          flex={1}
+          p={0}
+          center
+          icon={<Check size={15} color="var(--tone-good)" display="block" />}
+        >
+          {points.filter(Boolean).map((point) => (
+            <List.Item key={String(point)}>{point}</List.Item>
+          ))}
+        </List>
+        {action}
+      </Stack>
+    </Card>
+  );
+}
+
+interface Props<Item> {
+  catalog: Catalog;
+  item: Item;
+  onChoose: (choice: Choice) => void;
+}
+
+function ChooseButton(props: Omit<Props<Choice>, "catalog"> & { disabled: boolean; children: string }) {
+  const { item, onChoose, disabled, children } = props;
+  return (
+    <Button
+      variant="default"
+      aria-label={`${children}: ${item.title}`}
+      {...{ disabled }}
+      onClick={() => onChoose(item)}
+    >
+      {children}
+    </Button>
+  );
+}
+
+function freeMinutes({ free_minutes, free_classes }: Schemas["CatalogPlanView"]) {
+  const classes = free_classes.map((one) => humanize(one).toLowerCase()).join(", ");
+  return free_minutes > 0 && `${formatNumber(free_minutes)} free minutes${classes && ` (${classes})`}`;
+}
+
+export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["CatalogPlanView"]>) {
+  const { name, title, description, included_extensions: included, per_extension, subscribed } = plan;
+  const further = Math.max(0, catalog.extensions - included);
+  const price = { setup: 0, monthly: Number(plan.monthly) + further * Number(per_extension) };
+  const current = catalog.plans.find((one) => one.subscribed);
+  const lost = current?.features.filter((feature) => !plan.features.includes(feature)).map(featureLabel) ?? [];
+  const note = [
+    current ? `${title} replaces ${current.title} now.` : `${title} starts now.`,
+    isPositive(per_extension) && `The fee is for your ${plural(catalog.extensions, "extension")}.`,
+    lost.length > 0 && `These features end, unless an add-on has them: ${lost.join(", ")}.`,
+  ];
+  const choice: Choice = { kind: "plan", name, title, price, note: note.filter(Boolean).join(" ") };
+  const perExtension = `${formatAmount(per_extension, catalog.currency)} for each ${included > 0 ? "further " : ""}extension`;
+  return (
+    <OfferCard
+      {...{ title, description }}
+      badge={subscribed && <StatusBadge tone="good">Your plan</StatusBadge>}
+      price={formatAmount(plan.monthly, catalog.currency)}
+      unit="a month"
+      points={[
+        included > 0 && `${plural(included, "extension")} included`,
+        isPositive(per_extension) && perExtension,
+        freeMinutes(plan),
+        ...plan.features.map(featureLabel),
+      ]}
+      action={
+        !subscribed && (
+          <ChooseButton item={choice} onChoose={onChoose} disabled={!catalog.can_order}>
+            Choose plan
+          </ChooseButton>
+        )
+      }
+    />
+  );
+}
+
+export function AddonCard({ catalog, item, onChoose }: Props<Product>) {
+  const { name, title, description, setup, per_extension, subscribed } = item;
+  const tenant = useTenant();
+  const own = useSubscriptions().data?.items.find((one) => one.kind === "addon" && one.name === name && !one.customer);
+  const monthly = Number(item.monthly) * (per_extension ? catalog.extensions : 1);
+  const scope = per_extension ? ` The fee is for your ${plural(catalog.extensions, "extension")}.` : "";
+  const note = `The add-on works at once, and you can cancel it at any time.${scope}`;
+  const choice: Choice = { kind: "addon", name, title, price: { setup, monthly }, note };
+  const add = (
+    <ChooseButton item={choice} onChoose={onChoose} disabled={!catalog.can_order}>
+      Add
+    </ChooseButton>
+  );
+  const once = isPositive(setup) ? ` + ${formatAmount(setup, catalog.currency)} set-up` : "";
+  return (
+    <OfferCard
+      {...{ title, description }}
+      badge={subscribed && <StatusBadge tone="good">Active</StatusBadge>}
+      price={formatAmount(item.monthly, catalog.currency)}
+      unit={`a month${per_extension ? " per extension" : ""}${once}`}
+      points={[...item.features.map(featureLabel), item.recording && "Call recording"]}
+      action={subscribed ? own?.can_cancel !== false && <CancelAddon {...{ tenant, name, title }} /> : add}
+    />
+  );
+}
+
+export function HandsetCard({ catalog, item, onChoose }: Props<Product>) {
+  const { name, title, description, in_stock } = item;
+  const note = "The phone is added to your desk phones, with the settings for its extension.";
+  const choice: Choice = { kind: "hardware", name, title, price: item, note };
+  return (
+    <OfferCard
+      {...{ title, description }}
+      badge={<StatusBadge tone={in_stock ? "good" : "neutral"}>{in_stock ? "In stock" : "Out of stock"}</StatusBadge>}
+      price={formatAmount(item.setup, catalog.currency)}
+      unit="once"
+      points={[]}
+      action={
+        <ChooseButton item={choice} onChoose={onChoose} disabled={!catalog.can_order || !in_stock}>
+          Order
+        </ChooseButton>
+      }
+    />
+  );
+}
