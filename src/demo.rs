@@ -160,6 +160,7 @@ async fn bring_up(
         let needs_account = is_new && wanted.is_none() && !args.sample_data;
         sandbox::set_up(sandbox, &client, &mut credentials, needs_account).await?;
         credentials.save(layout)?;
+        sandbox::register_webhook(sandbox, layout).await?;
     }
     wait_for_replication(layout, &credentials, deadline).await?;
     Ok(credentials)

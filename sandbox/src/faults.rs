@@ -234,7 +234,9 @@ impl Exchange {
 
     /// Closes the connection, so the returned response reaches nobody.
     fn hang_up(&self) -> Response {
-        if let Some(ConnectInfo(Connection(Some(socket)))) = self.head.extensions.get::<ConnectInfo<Connection>>() {
+        if let Some(ConnectInfo(Connection(Some(socket)))) =
+            self.head.extensions.get::<ConnectInfo<Connection>>()
+        {
             let _ = socket.shutdown(Shutdown::Both);
         }
         StatusCode::BAD_GATEWAY.into_response()

@@ -4,7 +4,9 @@ use md5::{Digest, Md5};
 use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};
 
-use crate::redirect::{CLIENT_ID, CLIENT_SECRET, FOREIGN_SERIAL, RedirectAccount, RedirectedPhone, plain_mac};
+use crate::redirect::{
+    CLIENT_ID, CLIENT_SECRET, FOREIGN_SERIAL, RedirectAccount, RedirectedPhone, plain_mac,
+};
 use crate::wire::{Call, Outcome, Pairs, Reply, hex, random_id, text};
 
 pub const USERNAME: &str = "sandbox";
@@ -15,12 +17,14 @@ pub(crate) fn answer(account: &mut RedirectAccount, call: &Call) -> Outcome {
     let (segments, body) = (call.segments(), call.json());
     match segments.strip_prefix(&["oapi"]).unwrap_or(&segments) {
         ["oauth", "token"] => log_in(account, &Pairs([call.query.0.clone(), call.form().0].concat())),
-        _ if !account.knows_token(call.query.get("access_token")) => Err((401, json!({"error": "invalid_token"}))),
+        _ if !account.knows_token(call.query.get("access_token")) => {
+            Err((401, json!({"error": "invalid_token"})))
+        }
         _ if call.query.number("timestamp").is_none() || call.query.get("signature") != signature(call) => {
             Err(failure(40003, "The signature is not valid"))
         }
         ["v1.0.0", "device", "add"] => Ok(each_device(&body, |device| add(account, device))),
-        ["v1.0.0", "device", "delete"] => Ok(each_device(&body, |device| delete(account, device))),
+        ["v1.0.0", "device", "config", "xml"] => configure(account, call),
         ["v1.0.0", "device", "list"] => Ok(list(account, &body)),
         _ => Err((404, json!({"error": "not_found"}))),
     }
@@ -41,15 +45,20 @@ fn log_in(account: &mut RedirectAccount, fields: &Pairs) -> Outcome {
     Ok((200, json!({"access_token": account.issue_token(), "token_type": "bearer", "expires_in": 3600})))
 }
 
-/// The signature covers the sorted query with the client's credentials, and the hash of a body.
+/// The signature covers the sorted query, form fields and client credentials, and then the hash of a JSON body. An
+/// uploaded file counts with its MD5 hash.
 fn signature(call: &Call) -> String {
-    let query = call.query.0.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let mut form = call.multipart().0;
+    for (_, file) in form.iter_mut().filter(|(name, _)| name == "xml") {
+        *file = hex(&Md5::digest(file.as_bytes()));
+    }
+    let query = call.query.0.iter().chain(&form).map(|(name, value)| (name.as_str(), value.as_str()));
     let mut fields: Vec<(&str, &str)> = query.filter(|(name, _)| *name != "signature").collect();
     fields.extend([("client_id", CLIENT_ID), ("client_secret", CLIENT_SECRET)]);
     fields.sort_unstable();
     fields.dedup();
     let mut parts: Vec<String> = fields.iter().map(|(name, value)| format!("{name}={value}")).collect();
-    parts.extend((!call.body.is_empty()).then(|| sha256(&call.body)));
+    parts.extend((!call.json().is_null()).then(|| sha256(&call.body)));
     sha256(format!("&{}&", parts.join("&")).as_bytes())
 }
 
@@ -66,7 +75,8 @@ fn each_device(body: &Value, mut operation: impl FnMut(&Value) -> Result<(), &'s
 }
 
 fn add(account: &mut RedirectAccount, device: &Value) -> Result<(), &'static str> {
-    let (mac, serial) = (plain_mac(text(device, "/mac")).ok_or("The MAC address is not valid")?, text(device, "/sn"));
+    let (mac, serial) =
+        (plain_mac(text(device, "/mac")).ok_or("The MAC address is not valid")?, text(device, "/sn"));
     let site = device.get("siteId").map(Value::to_string).unwrap_or_default();
     match serial {
         _ if site.trim_matches('"') != SITE => return Err("The site does not exist"),
@@ -75,20 +85,29 @@ fn add(account: &mut RedirectAccount, device: &Value) -> Result<(), &'static str
         _ if account.phones.contains_key(&mac) => return Err("The device already exists"),
         _ => {}
     }
-    let [url, username, password] = Default::default();
-    account.phones.insert(mac, RedirectedPhone { id: random_id(), serial: serial.into(), url, username, password });
+    account
+        .phones
+        .insert(mac, RedirectedPhone { id: random_id(), serial: serial.into(), url: String::new() });
     Ok(())
 }
 
-fn delete(account: &mut RedirectAccount, device: &Value) -> Result<(), &'static str> {
-    let mac = plain_mac(device.as_str().unwrap_or(text(device, "/mac"))).unwrap_or_default();
-    account.phones.remove(&mac).map(drop).ok_or("The device does not exist")
+/// Reads a phone's provisioning server from its configuration: P212 is the protocol, and P237 the path.
+fn configure(account: &mut RedirectAccount, call: &Call) -> Outcome {
+    let form = call.multipart();
+    let phone = plain_mac(form.get("mac")).and_then(|mac| account.phones.get_mut(&mac));
+    let phone = phone.ok_or_else(|| failure(30002, "The device does not exist"))?;
+    let value =
+        |tag: &str| form.get("xml").split_once(tag)?.1.split('<').next().filter(|value| !value.is_empty());
+    let scheme = if value("<P212>") == Some("1") { "http" } else { "https" };
+    phone.url = value("<P237>").map(|path| format!("{scheme}://{path}")).unwrap_or_default();
+    Ok(success(Value::Null))
 }
 
 fn list(account: &RedirectAccount, body: &Value) -> Reply {
     let wanted = plain_mac(text(body, "/mac")).unwrap_or_default();
     let phones = account.phones.iter().filter(|(mac, _)| mac.contains(&wanted));
-    let phones: Vec<Value> = phones.map(|(mac, phone)| json!({"mac": mac, "sn": phone.serial, "siteId": SITE})).collect();
+    let phones: Vec<Value> =
+        phones.map(|(mac, phone)| json!({"mac": mac, "sn": phone.serial, "siteId": SITE})).collect();
     success(json!({"total": phones.len(), "result": phones}))
 }
 

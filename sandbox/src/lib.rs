@@ -160,7 +160,8 @@ async fn serve(
     faults: Arc<Faults>,
 ) -> io::Result<()> {
     let apis = faults.around(fakes.router(&format!("http://{}", http.local_addr()?)));
-    let service = apis.merge(pages::router(fakes.clone())).into_make_service_with_connect_info::<Connection>();
+    let service =
+        apis.merge(pages::router(fakes.clone())).into_make_service_with_connect_info::<Connection>();
     let served = axum::serve(TcpListener::from_std(http)?, service).into_future();
     tokio::try_join!(served, mail::receive(TcpListener::from_std(smtp)?, fakes.mailbox.clone())).map(drop)
 }

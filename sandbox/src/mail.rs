@@ -88,6 +88,10 @@ fn parse(to: Vec<String>, raw: &[u8]) -> Mail {
         to,
         subject: message.subject().unwrap_or_default().into(),
         text: message.body_text(0).unwrap_or_default().replace("\r\n", "\n"),
-        attachments: message.attachments().filter_map(|part| part.attachment_name()).map(str::to_owned).collect(),
+        attachments: message
+            .attachments()
+            .filter_map(|part| part.attachment_name())
+            .map(str::to_owned)
+            .collect(),
     }
 }

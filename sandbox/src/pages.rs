@@ -24,7 +24,8 @@ const STYLE: &str = ":root { color-scheme: light dark; font: 16px/1.5 system-ui,
     button { font: inherit; margin: 0.25rem 0.5rem 0 0 }";
 
 pub(crate) fn router(fakes: Arc<Fakes>) -> Router {
-    let account = |State(fakes): Shared, Path(supplier): Path<Supplier>| async move { Json(fakes.account(supplier)) };
+    let account =
+        |State(fakes): Shared, Path(supplier): Path<Supplier>| async move { Json(fakes.account(supplier)) };
     Router::new()
         .route("/", get(|| async { Redirect::to("/mail") }))
         .route("/mail", get(mails))
@@ -45,13 +46,21 @@ async fn cause(
 
 async fn mails(State(fakes): Shared) -> Html<String> {
     let articles = lock(&fakes.mailbox).iter().map(mail).collect();
-    page("Mail", "The sandbox keeps the mails that Tandem sends, and delivers none. Reload to see new ones.", articles)
+    page(
+        "Mail",
+        "The sandbox keeps the mails that Tandem sends, and delivers none. Reload to see new ones.",
+        articles,
+    )
 }
 
 fn mail(mail: &Mail) -> String {
     let (subject, to) = (escape(&mail.subject), escape(&mail.to.join(", ")));
-    let files: String = mail.attachments.iter().map(|name| format!("<br>Attachment: {}", escape(name))).collect();
-    format!("<article><h2>{subject}</h2><p>To: {to}{files}</p><pre>{}</pre></article>", with_links(&mail.text))
+    let files: String =
+        mail.attachments.iter().map(|name| format!("<br>Attachment: {}", escape(name))).collect();
+    format!(
+        "<article><h2>{subject}</h2><p>To: {to}{files}</p><pre>{}</pre></article>",
+        with_links(&mail.text)
+    )
 }
 
 fn with_links(text: &str) -> String {
@@ -80,7 +89,8 @@ fn port_form(supplier: &str, port: &Port) -> String {
         None if port.reason.is_empty() => "The port waits for an answer.".to_owned(),
         None => format!("Objection: {}", escape(&port.reason)),
     };
-    let (numbers, first) = (escape(&port.numbers.join(", ")), escape(port.numbers.first().map_or("", String::as_str)));
+    let (numbers, first) =
+        (escape(&port.numbers.join(", ")), escape(port.numbers.first().map_or("", String::as_str)));
     format!(
         "<article><h2>{numbers}</h2><p>{status}</p><form method=\"post\" action=\"/ports/{supplier}\">\
          <input type=\"hidden\" name=\"number\" value=\"{first}\">\
@@ -90,13 +100,19 @@ fn port_form(supplier: &str, port: &Port) -> String {
     )
 }
 
-async fn advance_port(State(fakes): Shared, Path(supplier): Path<Supplier>, body: Bytes) -> Result<Redirect, Refusal> {
+async fn advance_port(
+    State(fakes): Shared,
+    Path(supplier): Path<Supplier>,
+    body: Bytes,
+) -> Result<Redirect, Refusal> {
     let form = Pairs::parse(&body);
     let number = form.get("number").to_owned();
     let in_three_days = Timestamp::now() + SignedDuration::from_hours(72);
     let event = match form.get("step") {
         "confirm" => SupplierEvent::ConfirmPort { number, foc: format!("{in_three_days:.0}") },
-        "object" => SupplierEvent::ObjectToPort { number, reason: "The account number does not match.".into() },
+        "object" => {
+            SupplierEvent::ObjectToPort { number, reason: "The account number does not match.".into() }
+        }
         "complete" => SupplierEvent::CompletePort { number },
         _ => return Err((StatusCode::BAD_REQUEST, "step must be confirm, object or complete".into())),
     };
@@ -104,9 +120,11 @@ async fn advance_port(State(fakes): Shared, Path(supplier): Path<Supplier>, body
 }
 
 fn page(title: &str, introduction: &str, articles: String) -> Html<String> {
-    let articles = if articles.is_empty() { "<p>There are none at the moment.</p>".to_owned() } else { articles };
+    let articles =
+        if articles.is_empty() { "<p>There are none at the moment.</p>".to_owned() } else { articles };
     Html(format!(
-        "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">\
+        "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\">\
+         <meta name=\"viewport\" content=\"width=device-width\">\
          <title>{title} · Tandem sandbox</title><style>{STYLE}</style>\
          <nav><a href=\"/mail\">Mail</a><a href=\"/ports\">Ports</a></nav>\
          <main><h1>Sandbox: {title}</h1><p>{introduction}</p>{articles}</main></html>"

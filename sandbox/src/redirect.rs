@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
-
 use crate::wire::random_id;
 
 pub const CLIENT_ID: &str = "100234";
@@ -12,15 +10,12 @@ pub const CLIENT_SECRET: &str = "sandbox-client-secret";
 pub const FOREIGN_SERIAL: &str = "FOREIGN";
 
 /// A phone that is registered at a redirect service.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RedirectedPhone {
     pub id: String,
     pub serial: String,
-    /// The provisioning URL. At Grandstream it is empty, because the phone's site has the URL.
+    /// The provisioning URL, or nothing.
     pub url: String,
-    /// The HTTP credentials for that URL.
-    pub username: String,
-    pub password: String,
 }
 
 /// The provider's account at a redirect service.

@@ -143,7 +143,9 @@ impl SupplierAccount {
             SupplierEvent::FulfilOrder { number } => _ = self.verdicts.remove(&number),
             SupplierEvent::ConfirmPort { number, foc } => self.open_port(&number)?.confirm(foc),
             SupplierEvent::ObjectToPort { number, reason } => self.open_port(&number)?.object(reason),
-            SupplierEvent::CommentOnPort { number, text } => _ = self.open_port(&number)?.comment(&text, true),
+            SupplierEvent::CommentOnPort { number, text } => {
+                _ = self.open_port(&number)?.comment(&text, true)
+            }
             SupplierEvent::CompletePort { number } => {
                 let arrived = self.open_port(&number)?.complete(number_id);
                 self.numbers.extend(arrived);

@@ -41,7 +41,8 @@ impl Telnyx {
         match (method, path.as_slice()) {
             ("GET", ["available_phone_numbers"]) => self.search(call),
             ("POST", ["number_reservations"]) => self.reserve(&body),
-            ("GET", ["number_reservations", id]) | ("POST", ["number_reservations", id, "actions", "extend"]) => {
+            ("GET", ["number_reservations", id])
+            | ("POST", ["number_reservations", id, "actions", "extend"]) => {
                 data(200, self.record("number_reservation", id).ok_or_else(not_found)?.clone())
             }
             (_, ["number_orders" | "sub_number_orders" | "number_order_phone_numbers", ..]) => {
@@ -76,7 +77,8 @@ impl Telnyx {
 
 /// Numbers, connections and addresses have decimal IDs.
 pub(crate) fn decimal_id() -> String {
-    (u128::from_str_radix(&random_id(), 16).unwrap_or_default() % 10_u128.pow(18) + 10_u128.pow(18)).to_string()
+    (u128::from_str_radix(&random_id(), 16).unwrap_or_default() % 10_u128.pow(18) + 10_u128.pow(18))
+        .to_string()
 }
 
 fn data(status: u16, data: Value) -> Outcome {
@@ -85,7 +87,8 @@ fn data(status: u16, data: Value) -> Outcome {
 
 /// The requested page of a list.
 fn page(call: &Call, all: Vec<Value>) -> Outcome {
-    let (number, size) = (call.query.number("page[number]").unwrap_or(1), call.query.number("page[size]").unwrap_or(20));
+    let (number, size) =
+        (call.query.number("page[number]").unwrap_or(1), call.query.number("page[size]").unwrap_or(20));
     if number == 0 || !(1..=250).contains(&size) {
         return Err(invalid("page[number] starts at 1, and page[size] is 1 to 250."));
     }
@@ -97,7 +100,8 @@ fn page(call: &Call, all: Vec<Value>) -> Outcome {
 }
 
 fn require(body: &Value, pointers: &[&str]) -> Result<(), Reply> {
-    let missing = |pointer| error(422, "10004", "Missing required parameter", &format!("{pointer} is required."));
+    let missing =
+        |pointer| error(422, "10004", "Missing required parameter", &format!("{pointer} is required."));
     first_missing(body, pointers).map(missing).map_or(Ok(()), Err)
 }
 

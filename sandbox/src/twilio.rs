@@ -37,7 +37,10 @@ impl Twilio {
             (_, ["2010-04-01", "Accounts", ACCOUNT_SID, rest @ ..]) => self.answer_numbers(call, rest),
             (_, ["v1", "Porting", rest @ ..]) => self.answer_porting(call, rest),
             ("GET", ["v1", "PhoneNumbers", "Countries", country]) => prices(country),
-            ("POST", ["v1", "Documents"]) if !call.body.is_empty() => Ok((201, json!({"sid": self.add_record("RD")}))),
+            ("POST", ["v1", "Documents"]) => {
+                require(&call.multipart(), &["document_type", "File"])?;
+                Ok((201, json!({"sid": self.add_record("RD")})))
+            }
             ("POST", ["v1", "Trunks"]) => {
                 let name = call.form().get("FriendlyName").into();
                 let added = SipConnection { id: sid("TK"), name, targets: Vec::new() };
@@ -62,7 +65,8 @@ impl Twilio {
     fn answer_origination_urls(&mut self, call: &Call, id: &str) -> Outcome {
         let trunk = self.account.connections.iter_mut().find(|trunk| trunk.id == id).ok_or_else(not_found)?;
         if call.method == "GET" {
-            let urls: Vec<_> = trunk.targets.iter().map(|url| json!({"sip_url": url, "enabled": true})).collect();
+            let urls: Vec<_> =
+                trunk.targets.iter().map(|url| json!({"sip_url": url, "enabled": true})).collect();
             return Ok((200, json!({"origination_urls": urls, "meta": {"next_page_url": null}})));
         }
         let form = call.form();
@@ -95,7 +99,9 @@ pub(crate) fn number_sid() -> String {
 
 fn require(form: &Pairs, names: &[&str]) -> Result<(), Reply> {
     let missing = names.iter().find(|name| form.get(name).is_empty());
-    missing.map_or(Ok(()), |name| Err(error(400, 20001, &format!("Missing required parameter {name} in the post body"))))
+    missing.map_or(Ok(()), |name| {
+        Err(error(400, 20001, &format!("Missing required parameter {name} in the post body")))
+    })
 }
 
 fn error(status: u16, code: u32, message: &str) -> Reply {

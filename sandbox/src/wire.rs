@@ -60,7 +60,8 @@ impl Call {
     }
 
     pub(crate) fn has_basic_auth(&self, user: &str, password: &str) -> bool {
-        self.header("authorization") == format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}")))
+        self.header("authorization")
+            == format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}")))
     }
 
     pub(crate) fn bearer(&self) -> &str {
@@ -78,16 +79,35 @@ impl Call {
         let is_form = self.header("content-type").starts_with("application/x-www-form-urlencoded");
         if is_form { Pairs::parse(&self.body) } else { Pairs(Vec::new()) }
     }
+
+    /// The parts of a `multipart/form-data` body, as text.
+    pub(crate) fn multipart(&self) -> Pairs {
+        let Some((_, boundary)) = self.header("content-type").split_once("boundary=") else {
+            return Pairs(Vec::new());
+        };
+        let field = |part: &str| {
+            let (head, content) = part.split_once("\r\n\r\n")?;
+            Some((head.split('"').nth(1)?.to_owned(), content.strip_suffix("\r\n")?.to_owned()))
+        };
+        Pairs(String::from_utf8_lossy(&self.body).split(&format!("--{boundary}")).filter_map(field).collect())
+    }
 }
 
 /// Serves every path with one function.
-pub(crate) fn router<S: Send + 'static>(state: Arc<Mutex<S>>, answer: fn(&mut S, &Call) -> Outcome) -> Router {
+pub(crate) fn router<S: Send + 'static>(
+    state: Arc<Mutex<S>>,
+    answer: fn(&mut S, &Call) -> Outcome,
+) -> Router {
     let handle = move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
         let query = Pairs::parse(uri.query().unwrap_or_default().as_bytes());
         let call = Call { method, path: uri.path().replace("%2B", "+"), query, headers, body };
         let (Ok((status, body)) | Err((status, body))) = answer(&mut lock(&state), &call);
         let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        std::future::ready(if body.is_null() { status.into_response() } else { (status, Json(body)).into_response() })
+        std::future::ready(if body.is_null() {
+            status.into_response()
+        } else {
+            (status, Json(body)).into_response()
+        })
     };
     Router::new().route("/{*path}", any(handle)).layer(axum::extract::DefaultBodyLimit::disable())
 }

@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::redirect::{CLIENT_ID, CLIENT_SECRET, FOREIGN_SERIAL, RedirectAccount, RedirectedPhone, plain_mac};
+use crate::redirect::{
+    CLIENT_ID, CLIENT_SECRET, FOREIGN_SERIAL, RedirectAccount, RedirectedPhone, plain_mac,
+};
 use crate::wire::{Call, Outcome, Reply, items, random_id, text};
 
 pub(crate) fn answer(account: &mut RedirectAccount, call: &Call) -> Outcome {
@@ -14,6 +16,9 @@ pub(crate) fn answer(account: &mut RedirectAccount, call: &Call) -> Outcome {
         ("POST", ["v2", "token"]) => log_in(account, call, &body),
         _ if !account.knows_token(call.bearer()) => Err(error(401, "900401", "The token is not valid")),
         ("POST", ["v2", "rps", "devices"]) => add(account, &body),
+        ("POST", ["v2", "rps", "addDevicesByMac"]) => {
+            Err(error(403, "900403", "The account needs serial numbers"))
+        }
         ("POST", ["v2", "rps", "listDevices"]) => Ok((200, list(account, &body))),
         ("POST", ["v2", "rps", "delDevices"]) => Ok((200, delete(account, &body))),
         _ => Err(error(404, "900404", "The resource does not exist")),
@@ -38,7 +43,7 @@ fn add(account: &mut RedirectAccount, body: &Value) -> Outcome {
     if account.phones.contains_key(&mac) {
         return Err(error(400, "800003", "The device already exists"));
     }
-    let phone = RedirectedPhone { id: random_id(), serial, url, username: field("/authName"), password: field("/password") };
+    let phone = RedirectedPhone { id: random_id(), serial, url };
     let added = view(&mac, &phone);
     account.phones.insert(mac, phone);
     Ok((201, added))

@@ -3,10 +3,10 @@
 
 use anyhow::Context;
 use serde_json::{Value, json};
-use tandem_sandbox::Sandbox;
+use tandem_sandbox::{Sandbox, stripe};
 
 use super::credentials::Credentials;
-use super::layout::Layout;
+use super::layout::{Layout, Node};
 use crate::client::Client;
 use crate::output::{bold, progress};
 
@@ -45,6 +45,20 @@ pub(super) async fn set_up(
     Ok(())
 }
 
+/// Has the fake gateway send its events to the nodes. Nodes with a public address poll instead, because the sandbox
+/// sends only to loopback addresses.
+pub(super) async fn register_webhook(sandbox: &Sandbox, layout: &Layout) -> anyhow::Result<()> {
+    if layout.public.is_some() {
+        return Ok(());
+    }
+    let url = |node: &Node| format!("{}/v1/payment-gateways/sandbox/webhook", node.api_url());
+    let urls: Vec<String> = layout.nodes.iter().map(url).collect();
+    let endpoint = json!({"urls": urls, "secret": stripe::WEBHOOK_SECRET});
+    let gateway = Client::new(&sandbox.url(""), String::new())?;
+    let registered = gateway.post::<Value>("/stripe/control/endpoints", &[], &endpoint).await;
+    registered.context("cannot register the webhook at the sandbox").map(drop)
+}
+
 fn config(sandbox: &Sandbox) -> anyhow::Result<Value> {
     let text = CONFIG.replace("$URL", &sandbox.url("")).replace("$SMTP", &sandbox.smtp_address().to_string());
     serde_saphyr::from_str(&text).map_err(|error| anyhow::anyhow!("invalid sandbox configuration: {error}"))
@@ -76,6 +90,6 @@ mod tests {
             assert!(urls.all(|url| url.starts_with(&sandbox.url("/"))), "{kind}");
         }
         let secrets = [telnyx::API_KEY, twilio::AUTH_TOKEN, redirect::CLIENT_SECRET, grandstream::PASSWORD];
-        assert!(secrets.iter().all(|secret| CONFIG.contains(secret)));
+        assert!(secrets.iter().chain(&[stripe::WEBHOOK_SECRET]).all(|secret| CONFIG.contains(secret)));
     }
 }

@@ -4,6 +4,7 @@
 
 mod dunning;
 mod e_invoices;
+mod order_faults;
 mod orders;
 mod payments;
 mod porting;

@@ -18,6 +18,8 @@ pub mod phone;
 pub mod pjsua;
 pub mod proxy;
 pub mod rtp;
+pub mod sandbox;
+pub mod shop;
 pub mod sipp;
 pub mod softphone;
 pub mod standing_calls;

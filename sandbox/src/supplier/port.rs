@@ -99,7 +99,13 @@ impl Port {
 
     pub(super) fn split_off(&mut self, number: String) -> Port {
         self.numbers.retain(|own| *own != number);
-        Port { id: uuid(), numbers: vec![number], comments: Vec::new(), parent: self.id.clone(), ..self.clone() }
+        Port {
+            id: uuid(),
+            numbers: vec![number],
+            comments: Vec::new(),
+            parent: self.id.clone(),
+            ..self.clone()
+        }
     }
 }
 

@@ -15,8 +15,10 @@ impl Telnyx {
         }
         let blocks = STOCK.iter().filter(|block| block.country() == country);
         let all = blocks.flat_map(|block| block.numbers().map(move |number| (block, number)));
-        let found = all.filter(|(block, number)| self.is_on_sale(number) && matches(&call.query, block, number));
-        let found: Vec<(&Block, String)> = found.take(call.query.number("filter[limit]").unwrap_or(10)).collect();
+        let found =
+            all.filter(|(block, number)| self.is_on_sale(number) && matches(&call.query, block, number));
+        let found: Vec<(&Block, String)> =
+            found.take(call.query.number("filter[limit]").unwrap_or(10)).collect();
         let offers: Vec<Value> = found.iter().map(|(block, number)| offer(block, number)).collect();
         self.searched.extend(found.into_iter().map(|(_, number)| number));
         Ok((200, json!({"meta": {"total_results": offers.len(), "best_effort_results": 0}, "data": offers})))
@@ -30,7 +32,12 @@ impl Telnyx {
     pub(super) fn check_on_sale(&self, wanted: &[Value]) -> Result<(), Reply> {
         let mut numbers = wanted.iter().map(|one| text(one, "/phone_number"));
         match numbers.find(|number| !self.searched.contains(*number) || !self.is_on_sale(number)) {
-            Some(number) => Err(super::error(422, "85001", "Number not available", &format!("{number} is not available."))),
+            Some(number) => Err(super::error(
+                422,
+                "85001",
+                "Number not available",
+                &format!("{number} is not available."),
+            )),
             None if wanted.is_empty() => Err(invalid("phone_numbers is required.")),
             None => Ok(()),
         }
@@ -46,7 +53,8 @@ impl Telnyx {
         };
         let numbers: Vec<Value> = wanted.iter().map(reserved).collect();
         let reference = text(body, "/customer_reference");
-        let reservation = json!({"status": "success", "customer_reference": reference, "phone_numbers": numbers});
+        let reservation =
+            json!({"status": "success", "customer_reference": reference, "phone_numbers": numbers});
         data(200, self.store("number_reservation", uuid(), reservation))
     }
 
@@ -69,9 +77,15 @@ impl Telnyx {
             ("GET", []) => {}
             ("PATCH", []) if connection.is_empty() => {}
             ("PATCH", []) => held.connection = connection.into(),
-            ("POST", ["actions", "enable_emergency"]) if has_address => held.emergency_address = address.into(),
-            ("POST", ["actions", "enable_emergency"]) => return Err(invalid("emergency_address_id is unknown.")),
-            ("DELETE", []) => return data(200, number(&self.account.release(id).ok_or_else(not_found)?, "deleted")),
+            ("POST", ["actions", "enable_emergency"]) if has_address => {
+                held.emergency_address = address.into()
+            }
+            ("POST", ["actions", "enable_emergency"]) => {
+                return Err(invalid("emergency_address_id is unknown."));
+            }
+            ("DELETE", []) => {
+                return data(200, number(&self.account.release(id).ok_or_else(not_found)?, "deleted"));
+            }
             _ => return Err(not_found()),
         }
         data(200, number(held, "active"))
@@ -94,7 +108,10 @@ impl Telnyx {
 
     pub(super) fn list_connections(&self, call: &Call) -> Outcome {
         let part = call.query.get("filter[connection_name][contains]");
-        page(call, self.account.connections.iter().filter(|one| one.name.contains(part)).map(connection).collect())
+        page(
+            call,
+            self.account.connections.iter().filter(|one| one.name.contains(part)).map(connection).collect(),
+        )
     }
 
     pub(super) fn add_fqdn(&mut self, body: Value) -> Outcome {
@@ -108,7 +125,8 @@ impl Telnyx {
 
     pub(super) fn list_fqdns(&self, call: &Call) -> Outcome {
         let all = self.records.values().filter(|record| text(record, "/record_type") == "fqdn");
-        let own = all.filter(|record| call.query.allows("filter[connection_id]", text(record, "/connection_id")));
+        let own =
+            all.filter(|record| call.query.allows("filter[connection_id]", text(record, "/connection_id")));
         page(call, own.cloned().collect())
     }
 }

@@ -89,8 +89,15 @@ impl Telnyx {
                     verdict => verdict,
                 };
                 if line.status == Verdict::Success {
-                    let (number, reference, connection) = (line.number.clone(), reference.clone(), connection.clone());
-                    self.account.buy(HeldNumber { id: decimal_id(), number, reference, connection, ..Default::default() });
+                    let (number, reference, connection) =
+                        (line.number.clone(), reference.clone(), connection.clone());
+                    self.account.buy(HeldNumber {
+                        id: decimal_id(),
+                        number,
+                        reference,
+                        connection,
+                        ..Default::default()
+                    });
                 }
             }
         }

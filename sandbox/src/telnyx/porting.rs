@@ -36,7 +36,8 @@ impl Telnyx {
             }
             ("PATCH", ["portouts", id, status @ ("authorized" | "rejected-pending")]) => {
                 require(&body, &["/reason"])?;
-                let port = self.account.port_outs.iter_mut().find(|port| port.id == *id).ok_or_else(not_found)?;
+                let port =
+                    self.account.port_outs.iter_mut().find(|port| port.id == *id).ok_or_else(not_found)?;
                 port.status = (*status).into();
                 data(200, port_out(port))
             }
@@ -107,8 +108,12 @@ fn answer_port(port: &mut Port, call: &Call, path: &[&str], body: &Value) -> Out
             require(&port.details, &REQUIRED_TO_CONFIRM)?;
             (port.status, port.reason) = (PortStatus::Submitted, String::new());
         }
-        ("POST", ["actions", "cancel"]) if port.status.is_in_progress() => port.status = PortStatus::Cancelled,
-        ("POST", ["actions", "cancel"]) => return Err(invalid("The order cannot be cancelled in this status.")),
+        ("POST", ["actions", "cancel"]) if port.status.is_in_progress() => {
+            port.status = PortStatus::Cancelled
+        }
+        ("POST", ["actions", "cancel"]) => {
+            return Err(invalid("The order cannot be cancelled in this status."));
+        }
         _ => return Err(not_found()),
     }
     data(200, view(port))
@@ -137,8 +142,10 @@ fn view(port: &Port) -> Value {
         PortStatus::Ported => "ported",
         PortStatus::Cancelled => "cancelled",
     };
-    let number = |number| json!({"phone_number": number, "porting_order_id": port.id, "porting_order_status": status});
-    let details = (port.status == PortStatus::Exception).then(|| json!({"code": "OTHER", "description": port.reason}));
+    let number =
+        |number| json!({"phone_number": number, "porting_order_id": port.id, "porting_order_status": status});
+    let details =
+        (port.status == PortStatus::Exception).then(|| json!({"code": "OTHER", "description": port.reason}));
     let mut view = port.details.clone();
     let own = json!({
         "record_type": "porting_order", "id": port.id, "customer_reference": port.reference,

@@ -48,16 +48,19 @@ pub(super) fn are_met(country: &str, answers: &Answers) -> bool {
 
 pub(super) fn with_values(country: &str, answers: &Answers) -> Vec<Value> {
     let view = |one: &Requirement| {
-        json!({"requirement_id": one.id, "field_type": one.kind, "field_value": answers.get(one.id)})
+        let value = answers.get(one.id);
+        json!({"requirement_id": one.id, "field_type": one.kind, "field_value": value})
     };
     of(country).iter().map(view).collect()
 }
 
 pub(super) fn list(call: &Call) -> Outcome {
     let view = |one: &Requirement| {
-        json!({"id": one.id, "type": one.kind, "name": one.name, "description": one.description, "example": one.example})
+        let Requirement { id, kind, name, description, example } = one;
+        json!({"id": id, "type": kind, "name": name, "description": description, "example": example})
     };
-    let filters = [("country_code", REGULATED_COUNTRY), ("action", "ordering"), ("phone_number_type", "local")];
+    let filters =
+        [("country_code", REGULATED_COUNTRY), ("action", "ordering"), ("phone_number_type", "local")];
     let mut requirement = json!({"requirement_types": REQUIREMENTS.iter().map(view).collect::<Vec<_>>()});
     for (name, value) in filters {
         merge(&mut requirement, json!({ name: value }));
@@ -119,12 +122,12 @@ impl Telnyx {
 
     /// Takes a file as Base64 in JSON, or as a multipart form.
     pub(super) fn add_document(&mut self, call: &Call, body: &Value) -> Outcome {
-        let is_multipart = call.header("content-type").starts_with("multipart/form-data");
         let size = BASE64_STANDARD.decode(text(body, "/file")).map_or(0, |file| file.len());
-        if size == 0 && !(is_multipart && String::from_utf8_lossy(&call.body).contains("name=\"file\"")) {
+        if size == 0 && call.multipart().get("file").is_empty() {
             return Err(invalid("file is required."));
         }
-        let document = json!({"filename": text(body, "/filename"), "status": "pending", "av_scan_status": "scanned"});
+        let document =
+            json!({"filename": text(body, "/filename"), "status": "pending", "av_scan_status": "scanned"});
         data(200, self.store("document", uuid(), document))
     }
 }

@@ -13,7 +13,10 @@ impl Twilio {
             ("GET", ["AvailablePhoneNumbers", country, kind]) => self.search(&call.query, country, kind),
             ("POST", ["Addresses.json"]) => {
                 require(&form, &["CustomerName", "Street", "City", "Region", "PostalCode", "IsoCountry"])?;
-                Ok((201, json!({"sid": self.add_record("AD"), "account_sid": ACCOUNT_SID, "validated": true})))
+                Ok((
+                    201,
+                    json!({"sid": self.add_record("AD"), "account_sid": ACCOUNT_SID, "validated": true}),
+                ))
             }
             ("POST", ["IncomingPhoneNumbers.json"]) => self.buy(&form),
             ("GET", ["IncomingPhoneNumbers.json"]) => {
@@ -24,7 +27,9 @@ impl Twilio {
                 let numbers: Vec<Value> = self.account.numbers.iter().filter(is_wanted).map(view).collect();
                 Ok((200, json!({"incoming_phone_numbers": numbers, "page": 0, "next_page_uri": null})))
             }
-            (method, ["IncomingPhoneNumbers", file]) => self.answer_number(method, file.trim_end_matches(".json"), &form),
+            (method, ["IncomingPhoneNumbers", file]) => {
+                self.answer_number(method, file.trim_end_matches(".json"), &form)
+            }
             _ => Err(not_found()),
         }
     }
@@ -86,7 +91,8 @@ impl Twilio {
 /// Whether a number contains a pattern in which `*` stands for any digit.
 fn has_pattern(number: &str, pattern: &str) -> bool {
     let pattern = pattern.trim_matches('%').as_bytes();
-    let fits = |part: &[u8]| part.iter().zip(pattern).all(|(digit, wanted)| digit == wanted || *wanted == b'*');
+    let fits =
+        |part: &[u8]| part.iter().zip(pattern).all(|(digit, wanted)| digit == wanted || *wanted == b'*');
     pattern.is_empty() || number.as_bytes().windows(pattern.len()).any(fits)
 }
 
@@ -96,7 +102,8 @@ fn update(held: &mut HeldNumber, form: &Pairs) {
         ("TrunkSid", &mut held.connection),
         ("EmergencyAddressSid", &mut held.emergency_address),
     ];
-    for (name, field) in fields.into_iter().filter(|(name, _)| !form.get(name).is_empty()) {
+    for (name, field) in fields.into_iter().filter(|(name, _)| form.0.iter().any(|(given, _)| given == name))
+    {
         *field = form.get(name).into();
     }
 }

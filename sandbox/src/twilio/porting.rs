@@ -1,5 +1,7 @@
 //! Port-in requests. Each number of a request has its own status and date.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value, json};
 
 use super::{ACCOUNT_SID, Twilio, error, not_found, sid};
@@ -20,23 +22,36 @@ impl Twilio {
         match (call.method.as_str(), path) {
             ("GET", ["Portability", "PhoneNumber", number]) => Ok((200, portability(number))),
             ("POST", ["PortIn"]) => self.add_request(&call.json()),
-            ("GET", ["PortIn", id]) => Ok((200, self.request(id)?)),
-            ("DELETE", ["PortIn", id]) => {
-                self.request(id)?;
-                let own = self.account.ports.iter_mut().filter(|port| port.reference == *id);
-                own.filter(|port| port.status.is_in_progress()).for_each(|port| port.status = PortStatus::Cancelled);
-                Ok((204, Value::Null))
+            ("GET", ["PortIn", "PortInRequests"]) => {
+                let ids: BTreeSet<&String> = self.account.ports.iter().map(|port| &port.reference).collect();
+                let requests: Vec<Value> = ids.iter().map(|id| json!({"port_in_request_sid": id})).collect();
+                Ok((200, json!({ "port_in_requests": requests })))
             }
+            ("GET", ["PortIn", id]) => Ok((200, self.request(id)?)),
+            ("DELETE", ["PortIn", id]) => self.cancel(id, None),
+            ("DELETE", ["PortIn", id, "PhoneNumber", number]) => self.cancel(id, Some(number)),
             _ => Err(not_found()),
         }
+    }
+
+    /// Cancels a request, or its number with this SID.
+    fn cancel(&mut self, request: &str, only: Option<&str>) -> Outcome {
+        self.request(request)?;
+        let own = self.account.ports.iter_mut().filter(|port| port.reference == request);
+        for port in own.filter(|port| port.status.is_in_progress() && only.is_none_or(|id| port.id == id)) {
+            port.status = PortStatus::Cancelled;
+        }
+        Ok((204, Value::Null))
     }
 
     fn add_request(&mut self, body: &Value) -> Outcome {
         if let Some(pointer) = first_missing(body, &REQUIRED) {
             return Err(error(400, 20001, &format!("Missing required parameter {pointer}")));
         }
-        let numbers: Vec<&str> = items(body, "/phone_numbers").iter().map(|one| text(one, "/phone_number")).collect();
-        let is_porting = |number: &str| self.account.port(number).is_some_and(|port| port.status.is_in_progress());
+        let numbers: Vec<&str> =
+            items(body, "/phone_numbers").iter().map(|one| text(one, "/phone_number")).collect();
+        let is_porting =
+            |number: &str| self.account.port(number).is_some_and(|port| port.status.is_in_progress());
         if let Some(number) = numbers.iter().find(|number| !is_portable(number) || is_porting(number)) {
             return Err(error(400, 20001, &format!("{number} is not portable, or is already being ported")));
         }
@@ -54,13 +69,26 @@ impl Twilio {
 
     fn request(&self, id: &str) -> Result<Value, Reply> {
         let ports: Vec<&Port> = self.account.ports.iter().filter(|port| port.reference == id).collect();
-        let leading = ports.iter().min_by_key(|port| (port.status != PortStatus::Exception, !port.status.is_in_progress()));
+        let leading = ports.iter().min_by_key(|port| urgency(port.status));
         let leading = leading.ok_or_else(not_found)?;
         let numbers: Vec<Value> = ports.iter().copied().map(number).collect();
         let mut view = leading.details.clone();
-        let own = json!({"port_in_request_sid": id, "port_in_request_status": status(leading), "phone_numbers": numbers});
+        let own = json!({
+            "port_in_request_sid": id, "port_in_request_status": status(leading), "phone_numbers": numbers,
+        });
         merge(&mut view, own);
         Ok(view)
+    }
+}
+
+/// A request has the status of its most urgent number.
+fn urgency(status: PortStatus) -> u8 {
+    match status {
+        PortStatus::Exception => 0,
+        PortStatus::Draft | PortStatus::Submitted => 1,
+        PortStatus::Confirmed => 2,
+        PortStatus::Ported => 3,
+        PortStatus::Cancelled => 4,
     }
 }
 
