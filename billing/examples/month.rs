@@ -6,7 +6,7 @@
 
 use std::time::Instant;
 
-use tandem_billing::invoice::{CallTotals, Document};
+use tandem_billing::invoice::{CallTotals, Closing, Printer};
 use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::config::{AccountSettings, ConfigChange, InvoiceSettings, Issuer, RateDeck, Tenant};
 use tandem_state::*;
@@ -21,13 +21,16 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let (from, until) = (ClusterTime(20_000 * DAY_MS), ClusterTime(20_031 * DAY_MS));
     let month = ClosedMonth { from, until, subscriptions: Vec::new(), fees: Vec::new() };
     let (mut bytes, begun) = (0, Instant::now());
+    let mut printer = Printer::load().ok_or("no fonts")?;
     for tenant in 1..=tenants {
         let mut added = CallTotals::default();
         for nth in 0..calls {
             added.add(&cdr(TenantId(tenant), nth), TenantId(tenant));
         }
-        let document = Document::of(&state, TenantId(tenant), &month, &added).ok_or("no invoice")?;
-        bytes += document.to_bytes().len() + document.pdf(&format!("{tenant:08}")).ok_or("no PDF")?.len();
+        let (statement, _) =
+            Closing::of(&state, TenantId(tenant), &month, &added).invoice.ok_or("no invoice")?;
+        let printed = printer.print(&statement, Some(&format!("{tenant:08}")), "").ok_or("no PDF")?;
+        bytes += statement.to_bytes().len() + printed.pdf.len();
     }
     let ms = begun.elapsed().as_secs_f64() * 1_000.0;
     print_line(&format!(

@@ -12,6 +12,7 @@ use jiff::{SignedDuration, ToSpan, Zoned};
 use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::{Duration, Instant};
+use tandem_state::billing::money::Money;
 
 /// The time left in the month at the start, enough to boot a cluster and make a call. The test then skips the rest.
 const LEFT: Duration = Duration::from_secs(600);
@@ -32,18 +33,20 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     let begun = Instant::now();
     let demo = Demo::start_new_with_env(net, &demo::clock_offset(&format!("{ahead:+}s")));
     let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, net, 91), 5060);
+    let address =
+        |name| json!({"name": name, "street": "1 Exchange Street", "city": "London", "country": "GB"});
     let config = json!({
         "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port),
             "from": "books@provider.example"}],
         "rate_decks": [{"name": "retail", "currency": "USD",
             "rates": [{"prefix": "+44", "per_minute": "0.60", "connect": "0.05"}]}],
         "plans": [{"name": "basic", "currency": "USD", "monthly": "1000.00"}],
-        "issuers": [{"name": "us", "address": ["Provider Ltd.", "1 Exchange Street"], "foot": "VAT 123"}],
+        "issuers": [{"name": "us", "postal_address": address("Provider Ltd."), "vat_id": "GB123456789"}],
         "trunks": [{"name": "carrier", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}],
         "tenants": [{"name": "acme", "dial_rules": {"country": "44", "international": "00", "national": "0"},
                      "account": {"balance": "50.00", "rate_deck": "retail", "plans": ["basic"],
-                                 "invoices": {"issuer": "us", "address": ["Acme Ltd."], "email": "ann@acme.example",
-                                     "tax_percent": "20"}}}],
+                                 "invoices": {"issuer": "us", "postal_address": address("Acme Ltd."),
+                                     "email": "ann@acme.example", "tax_percent": "20"}}}],
     });
     let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
@@ -75,6 +78,9 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     let usage = json!([{"class": "domestic", "calls": 1, "seconds": 1, "cost": "0.06"}]);
     assert_eq!((&document["usage"], &document["plans"][0]["plan"]), (&usage, &"basic".into()), "{document}");
     let entries = demo.items(survivor, "/v1/tenants/acme/ledger");
+    // The plan's exact fee can happen to be a whole cent, which leaves nothing to round.
+    let (rounding, entries): (Vec<Value>, Vec<Value>) =
+        entries.into_iter().partition(|one| one["kind"] == "rounding");
     let kinds: Vec<&Value> = entries.iter().map(|entry| &entry["kind"]).collect();
     assert_eq!(kinds, ["invoice", "refund", "call", "opening"]);
     let others: Vec<&Value> = entries.iter().map(|entry| &entry["contra_account"]).collect();
@@ -83,7 +89,14 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
         (&document["refunds"], &invoices[0]["total"]),
         (&"-0.06".into(), &document["plans"][0]["cost"])
     );
-    assert_eq!(entries[0]["amount"], format!("-{}", document["plans"][0]["cost"].as_str().expect("money")));
+    let money =
+        |amount: &Value| amount.as_str().and_then(|text| text.parse::<Money>().ok()).expect("an amount");
+    let debits = rounding.iter().chain(&entries[..3]).map(|entry| money(&entry["amount"]).negated());
+    assert_eq!(debits.sum::<Money>(), money(&invoices[0]["total"]));
+    let (_, calls) =
+        demo.get(survivor, "/v1/tenants/acme/invoices/00000001/calls").expect("the node answers");
+    let rows: Vec<&str> = calls.lines().collect();
+    assert!(rows.len() == 2 && rows[1].contains(",domestic,") && rows[1].contains(",1,0.06,USD,"), "{calls}");
 
     let file = demo.dir.join("invoice.pdf").display().to_string();
     assert_eq!(demo.cli(survivor, &["invoice", "show", "1", "--pdf", &file]).0, 0);
@@ -94,15 +107,16 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
         "Provider Ltd.",
         "Acme Ltd.",
         "Invoice 00000001",
-        "Calls, domestic",
+        "Domestic calls",
         "0:01",
         "Refunds",
-        "of which 20 % tax",
+        "Included tax, 20 %",
     ] {
         assert!(text.contains(expected), "{expected} in {text}");
     }
     let mail = eventually(3 * SOON, "the mail", || server.mails().into_iter().next());
     assert_eq!((header(&mail, "To"), header(&mail, "Subject")), ("<ann@acme.example>", "Invoice 00000001"));
     assert!(mail.contains("Content-Type: application/pdf") && mail.contains("JVBER"), "{mail}");
+    assert!(mail.contains("invoice-00000001.xml"), "{mail}");
     assert_eq!(demo.items(survivor, "/v1/invoices").len(), 1);
 }

@@ -55,7 +55,7 @@ fn check_billing(demo: &Demo, cdrs: &[Value]) {
     let invoiced: i64 =
         own().filter(|cdr| month.contains(&text(cdr, "start"))).map(|cdr| micros(&cdr["cost"])).sum();
     assert!(invoiced > 0, "{invoice}");
-    assert_eq!(micros(&invoice["total"]), 49_000_000 + invoiced, "{invoice}");
+    assert_eq!(micros(&invoice["total"]), Money(49_000_000 + invoiced).rounded("GBP").0, "{invoice}");
 
     let ledger = demo.items(3, "/v1/tenants/acme/ledger?limit=1000");
     let sum = |kind: &str| -> i64 {

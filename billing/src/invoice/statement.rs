@@ -287,3 +287,6 @@ fn zone_of(state: &State, tenant: TenantId) -> TimeZone {
 pub(super) fn local_date(state: &State, tenant: TenantId, at: ClusterTime) -> String {
     day(&zone_of(state, tenant), at, false)
 }
+
+#[cfg(test)]
+mod tests;
