@@ -67,6 +67,7 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
         Service::of(cluster, Outbox::new(cluster, payments::Payments::default())),
         Service::of(cluster, Outbox::new(cluster, redirects::Redirects::default())),
         Service::of(cluster, Outbox::new(cluster, notices::Notices::default())),
+        Service::of(cluster, suppliers::PortOuts(cluster.clone())),
         Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),
         Service::of(cluster, calendars::Status(calendars)),
     ]

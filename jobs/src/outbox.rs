@@ -31,9 +31,15 @@ pub(crate) struct TaskError {
     pub(crate) retry_after: Duration,
 }
 
-impl<T: Into<String>> From<T> for TaskError {
-    fn from(why: T) -> TaskError {
-        TaskError { why: why.into(), retry_after: Duration::ZERO }
+impl From<String> for TaskError {
+    fn from(why: String) -> TaskError {
+        TaskError { why, retry_after: Duration::ZERO }
+    }
+}
+
+impl From<&str> for TaskError {
+    fn from(why: &str) -> TaskError {
+        why.to_owned().into()
     }
 }
 
@@ -53,7 +59,11 @@ pub(crate) trait Worker: Send + Sync + 'static {
 }
 
 /// Commits a command for a tenant. Once this returns, this node's view has its result.
-pub(crate) async fn report(cluster: &Cluster, tenant: TenantId, action: TenantAction) -> Result<(), TaskError> {
+pub(crate) async fn report(
+    cluster: &Cluster,
+    tenant: TenantId,
+    action: TenantAction,
+) -> Result<(), TaskError> {
     Ok(crate::commit(cluster, Action::Tenant(tenant, action).into()).await?)
 }
 
@@ -77,7 +87,12 @@ impl<W: Worker> Outbox<W> {
     }
 
     /// Records the result of a run, and returns the wait before the next.
-    async fn conclude(&self, work: &Work, version: u64, result: &Result<(), TaskError>) -> Result<Duration, String> {
+    async fn conclude(
+        &self,
+        work: &Work,
+        version: u64,
+        result: &Result<(), TaskError>,
+    ) -> Result<Duration, String> {
         let view = self.cluster.view();
         let Some(status) = view.commerce.work.get(work) else { return Ok(Duration::ZERO) };
         let error = result.as_ref().err().map_or("", |error| error.why.as_str());
@@ -103,9 +118,13 @@ impl<W: Worker> Job for Outbox<W> {
         waits.retain(|_, until| *until > now);
         // A failing task stays listed, so that the runner keeps its back-off.
         let tasks = view.commerce.work.iter();
-        let due = tasks.filter(|(work, status)| !status.error.is_empty() || !waits.contains_key(&((*work).clone(), status.version)));
-        due.filter_map(|(work, status)| Some((work.clone(), status.version, self.worker.destination(&view, work)?)))
-            .collect()
+        let due = tasks.filter(|(work, status)| {
+            !status.error.is_empty() || !waits.contains_key(&((*work).clone(), status.version))
+        });
+        due.filter_map(|(work, status)| {
+            Some((work.clone(), status.version, self.worker.destination(&view, work)?))
+        })
+        .collect()
     }
 
     fn may_start<'a>((work, _, destination): &Key, running: impl Iterator<Item = &'a Key>) -> bool {
@@ -116,7 +135,9 @@ impl<W: Worker> Job for Outbox<W> {
     async fn run(&self, (work, version, _): &Key, _: u32) -> Result<(), String> {
         // A deposed leader must not act, and a new one must see all that its predecessor committed.
         let position = self.cluster.read_index().await.map_err(|error| error.to_string())?;
-        if !self.cluster.wait_applied(position, RUN_TIMEOUT).await || !self.cluster.view().commerce.work.contains_key(work) {
+        if !self.cluster.wait_applied(position, RUN_TIMEOUT).await
+            || !self.cluster.view().commerce.work.contains_key(work)
+        {
             return Ok(());
         }
         let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.cluster, work)).await;
@@ -134,12 +155,23 @@ impl<W: Worker> Job for Outbox<W> {
 
     fn log_failure(&self, (work, _, destination): &Key, failure: &Failure, is_repeat: bool) {
         if !is_repeat {
-            tracing::warn!(service = W::NAME, destination, ?work, why = failure.error, "a task failed; will retry");
+            tracing::warn!(
+                service = W::NAME,
+                destination,
+                ?work,
+                why = failure.error,
+                "a task failed; will retry"
+            );
         }
     }
 
     fn report(&self, failures: Vec<(&Key, &Failure)>) {
-        let last: BTreeMap<&str, &str> = failures.iter().map(|(key, one)| (key.2.as_str(), one.error.as_str())).collect();
-        self.cluster.warn(W::NAME, last.into_iter().map(|(destination, why)| format!("{destination}: {why}")), W::ADVICE);
+        let last: BTreeMap<&str, &str> =
+            failures.iter().map(|(key, one)| (key.2.as_str(), one.error.as_str())).collect();
+        self.cluster.warn(
+            W::NAME,
+            last.into_iter().map(|(destination, why)| format!("{destination}: {why}")),
+            W::ADVICE,
+        );
     }
 }

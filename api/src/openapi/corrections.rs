@@ -5,24 +5,34 @@ use serde_json::{Map, Value, json};
 /// The media type that generators map to a file. The upload routes detect a file's format from its content.
 const ANY_FILE: &str = "application/octet-stream";
 /// The media types of responses that are not text.
-const BINARY: [&str; 3] = [ANY_FILE, "application/pdf", "audio/wav"];
+const BINARY: [&str; 5] = [ANY_FILE, "application/pdf", "audio/wav", "image/jpeg", "image/png"];
 
 /// The key field of each resource. If a body omits the key, the path gives it.
-const KEYS: [(&str, &str); 18] = [
+const KEYS: [(&str, &str); 28] = [
+    ("Addon", "product"),
     ("Appointment", "id"),
     ("Callflow", "name"),
     ("CdrFeed", "name"),
     ("Device", "mac"),
+    ("DunningPolicy", "name"),
     ("ExchangeRate", "name"),
     ("Extension", "number"),
+    ("Handset", "mac"),
     ("InnerNetwork", "network"),
     ("Issuer", "name"),
     ("MailRelay", "name"),
     ("Number", "number"),
+    ("NumberRange", "name"),
+    ("NumberSupplier", "name"),
+    ("PaymentGateway", "name"),
     ("Plan", "name"),
+    ("Product", "name"),
     ("Queue", "name"),
     ("RateDeck", "name"),
+    ("RedirectService", "name"),
+    ("ResalePrice", "name"),
     ("Room", "name"),
+    ("SignupPage", "name"),
     ("SpendCap", "currency"),
     ("Tenant", "name"),
     ("Trunk", "name"),
@@ -30,11 +40,13 @@ const KEYS: [(&str, &str); 18] = [
 ];
 
 /// The further media types of GET operations. They are added last, because generators parse only the first one.
-const FURTHER_MEDIA_TYPES: [(&str, &str); 5] = [
+const FURTHER_MEDIA_TYPES: [(&str, &str); 7] = [
     ("/provision/{secret}/{file}", "application/xml"),
     ("/v1/tenants/{tenant}/agents/figures", "text/csv"),
     ("/v1/tenants/{tenant}/messages/{id}/sound", "application/pdf"),
     ("/v1/tenants/{tenant}/objects/{name}", "application/pdf"),
+    ("/v1/tenants/{tenant}/port-orders/{id}/documents/{index}", "image/jpeg"),
+    ("/v1/tenants/{tenant}/port-orders/{id}/documents/{index}", "image/png"),
     ("/v1/tenants/{tenant}/queues/{queue}/figures", "text/csv"),
 ];
 

@@ -9,5 +9,6 @@
 mod generators;
 mod golden;
 mod properties;
+mod sample_commerce;
 mod sample_log;
 mod sample_log_v3;

@@ -27,7 +27,7 @@ pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |seq: u64, command| at(seq * 1_000, vec![node_proposal(1, seq, command)]);
     let registration = |trunk: &str, failure| Command::SetTrunkRegistration { trunk: trunk.into(), failure };
-    vec![
+    let mut entries = vec![
         genesis(),
         at(2_000, raise()),
         at(
@@ -42,5 +42,8 @@ pub(crate) fn entries() -> Vec<Batch> {
         one(16, registration("carrier-a", Some(408))),
         // A changed trunk starts with a clean health record.
         one(17, trunk("sip:192.0.2.2")),
-    ]
+    ];
+    entries
+        .extend(crate::sample_commerce::commands().into_iter().map(|(second, command)| one(second, command)));
+    entries
 }
