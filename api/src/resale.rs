@@ -87,13 +87,46 @@ impl<'a> Customer<'a> {
 }
 
 /// The change that frees a DID which a reseller moves from its own tenant to the customer `to`, or back from a
-/// customer. Any other new DID needs an operator.
-pub(crate) fn release_did(session: &Session, to: TenantId, number: &str) -> Result<ConfigChange, Problem> {
+/// customer. Any other new DID needs an operator. The DID's new `body` gets its product and emergency address.
+pub(crate) fn release_did(
+    session: &Session,
+    to: TenantId,
+    number: &str,
+    body: &mut Map<String, Value>,
+) -> Result<ConfigChange, Problem> {
     let own = session.identity.owner;
     let may_move =
         |from: &TenantId| (*from == own && session.sells_to(to)) || (to == own && session.sells_to(*from));
-    let from = session.view.find_did(number).map(|(from, _)| from).filter(may_move).ok_or_else(|| {
+    let (from, did) = session.view.find_did(number).filter(|(from, _)| may_move(from)).ok_or_else(|| {
         Problem::forbidden(format!("{number} is not a DID of your own tenant; ask your provider to add it"))
     })?;
+    keep_fields(did, body)?;
     Ok(ConfigChange::remove::<Number>(session.view.tenant_name(from), number))
+}
+
+fn keep_fields(did: &Number, body: &mut Map<String, Value>) -> Result<(), Problem> {
+    let product = Value::from(did.product.clone().unwrap_or_default());
+    if body
+        .insert("product".to_owned(), product.clone())
+        .is_some_and(|given| !given.is_null() && given != product)
+    {
+        return Err(Problem::forbidden("only the provider can change a number's product; leave out product"));
+    }
+    let address = body.entry("emergency_address").or_insert(Value::Null);
+    if address.is_null() {
+        *address = serde_json::to_value(&did.emergency_address).map_err(|_| Problem::internal())?;
+    }
+    Ok(())
+}
+
+/// Fails with 403 unless the session may write the `prices` of this tenant: an operator, or the reseller that owns it.
+pub(crate) fn check_price_owner(session: &Session, tenant: TenantId) -> Result<(), Problem> {
+    if session.is_operator()
+        || (session.identity.role == UserRole::Reseller && session.identity.owner == tenant)
+    {
+        return Ok(());
+    }
+    Err(Problem::forbidden(
+        "a reseller sets its prices in its own tenant, and they apply to all of its customers",
+    ))
 }

@@ -17,11 +17,12 @@ use crate::api::Api;
 use crate::console;
 use crate::problem::Problem;
 use crate::routes::{
-    account, agents, alerts, audit, backup, bans, brand, call_handling, calls, cdrs, cluster, conferences,
-    config, credentials, deck_rates, devices, events, explain, flow_simulation, health, invitations,
-    invoices, members, objects, offers, parking, password_reset, payments, signup, tasks, phone_models, provision, queue_statistics,
-    rates, recordings, registrations, reports, rerate, resources, salvage, scheduled_calls, search, session,
-    tenant_tokens, tenants, tokens, trace, voicemail, websocket,
+    account, agents, alerts, audit, backup, bans, brand, call_handling, calls, catalog, cdrs, cluster,
+    conferences, config, credentials, deck_rates, devices, events, explain, flow_simulation, health,
+    inventory, invitations, invoices, members, objects, offers, orders, parking, password_reset, payments,
+    phone_models, ports, provision, queue_statistics, rates, recordings, registrations, reports, rerate,
+    resources, salvage, scheduled_calls, search, session, signup, standing, tasks, tenant_tokens, tenants,
+    tokens, trace, voicemail, websocket,
 };
 
 /// Builds the router with its middleware.
@@ -44,11 +45,14 @@ pub(crate) fn router(api: Api) -> Router {
         .with_state(api)
 }
 
-/// Allows CORS requests from the cluster's own nodes, because a console served by one node also calls the others.
+/// Allows CORS requests from the cluster's own nodes and sign-up pages, because a console calls all nodes.
 fn cors_layer(api: &Api) -> CorsLayer {
     let cluster = api.cluster.clone();
     let is_node = move |origin: &HeaderValue, _: &Parts| {
-        cluster.view().nodes.records.values().any(|node| node.api_url.as_bytes() == origin.as_bytes())
+        let (view, origin) = (cluster.view(), origin.as_bytes());
+        let mut pages = view.all_of::<tandem_state::config::SignupPage>(tandem_state::TenantId::PROVIDER);
+        view.nodes.records.values().any(|node| node.api_url.as_bytes() == origin)
+            || pages.any(|page| !page.url.is_empty() && page.url.as_bytes() == origin)
     };
     CorsLayer::new()
         .allow_origin(AllowOrigin::predicate(is_node))
@@ -63,7 +67,18 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// All routes with their OpenAPI descriptions.
 pub(crate) fn documented() -> OpenApiRouter<Api> {
-    let groups = [resources::add_to, invoices::add_to, payments::add_to, signup::add_to, tasks::add_to];
+    let groups = [
+        resources::add_to,
+        inventory::add_to,
+        catalog::add_to,
+        orders::add_to,
+        ports::add_to,
+        standing::add_to,
+        invoices::add_to,
+        payments::add_to,
+        signup::add_to,
+        tasks::add_to,
+    ];
     (groups.into_iter().fold(OpenApiRouter::new(), |router, add_to| add_to(router)))
         .routes(routes!(cluster::status))
         .routes(routes!(cluster::hash))

@@ -6,21 +6,26 @@ mod alert;
 mod audit;
 mod ban;
 mod call;
+pub mod catalog;
 mod cluster;
 mod event;
 mod explain;
 mod import_column;
+pub mod inventory;
 mod invoice;
 mod object;
+pub mod order;
 mod parking;
 pub mod payment;
 mod phone_model;
+pub mod port;
 mod rates;
 mod recording;
 mod registration;
 mod search;
 mod session;
 pub mod signup;
+pub mod standing;
 pub mod task;
 mod token;
 mod trace;
@@ -78,4 +83,9 @@ pub(crate) fn principal(state: &State, principal: &Principal) -> String {
         Principal::Token(email) if email.contains('@') => format!("user:{email}"),
         Principal::Token(id) => format!("token:{id}"),
     }
+}
+
+/// `None` for an empty text.
+fn non_empty(text: &str) -> Option<String> {
+    (!text.is_empty()).then(|| text.to_owned())
 }

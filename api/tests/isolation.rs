@@ -6,9 +6,18 @@ mod node;
 use node::Node;
 use serde_json::{Value, json};
 
-/// Routes that need no token (`/sip` uses SIP digest authentication), and the tenant list, which is filtered by token.
-const PUBLIC_ROUTES: [&str; 7] =
-    ["/v1/docs", "/healthz", "/readyz", "/metrics", "/sip", "/v1/openapi.json", "/v1/tenants"];
+/// Routes that need no token (`/sip` uses SIP digest authentication, and the webhook a signature), and the tenant list,
+/// which is filtered by token.
+const PUBLIC_ROUTES: [&str; 8] = [
+    "/v1/docs",
+    "/healthz",
+    "/readyz",
+    "/metrics",
+    "/sip",
+    "/v1/openapi.json",
+    "/v1/payment-gateways/{name}/webhook",
+    "/v1/tenants",
+];
 
 /// The provider's lists, which other roles get narrowed to the tenants that they may see.
 const NARROWED_ROUTES: &[&str] = &[
@@ -19,6 +28,9 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/cdrs",
     "/v1/invoices",
     "/v1/offers",
+    "/v1/orders",
+    "/v1/payments",
+    "/v1/port-orders",
     "/v1/reports/traffic",
 ];
 
@@ -45,6 +57,7 @@ fn protected_operations(document: &Value) -> Vec<(String, String)> {
     let paths = document["paths"].as_object().unwrap().iter().filter(|(path, _)| {
         !PUBLIC_ROUTES.contains(&path.as_str())
             && !path.starts_with("/v1/session")
+            && !path.starts_with("/v1/signup")
             && !path.starts_with("/provision")
     });
     let methods = |item: &Value| {
@@ -62,6 +75,7 @@ fn protected_operations(document: &Value) -> Vec<(String, String)> {
 async fn status(node: &Node, method: &str, path: &str, tenant: &str, token: &str) -> (u16, String) {
     let concrete_path =
         path.replace("{tenant}", tenant).replace("{number}", "101").replace("{id}", &"0".repeat(32));
+    let concrete_path = concrete_path + query_for(path);
     let body = body_for(path);
     let body = if method == "get" || method == "delete" { None } else { Some(&body) };
     // An invalid event ID makes a stream request return at once.
@@ -250,6 +264,15 @@ async fn a_tenant_token_cannot_perform_operator_actions() {
     node.stop().await;
 }
 
+/// The required parameters, so that a request gets as far as the check of its rights.
+fn query_for(path: &str) -> &str {
+    match path {
+        "/v1/tenants/{tenant}/number-requirements" => "?number=%2B441",
+        "/v1/tenants/{tenant}/port-orders/{id}/documents" => "?kind=loa",
+        _ => "",
+    }
+}
+
 fn body_for(path: &str) -> Value {
     match path {
         "/v1/tenants/{tenant}" => json!({"domain": "stolen.example"}),
@@ -261,6 +284,19 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/rooms/{room}/lock" => json!({"locked": true}),
         "/v1/tenants/{tenant}/rooms/{room}/present/{call}" => json!({"muted": true}),
         "/v1/tenants/{tenant}/calls/{id}/recording" => json!({"recording": true}),
+        "/v1/tenants/{tenant}/orders" => json!({"items": [{"product": "ivr"}]}),
+        "/v1/tenants/{tenant}/port-orders" | "/v1/tenants/{tenant}/port-orders/{id}" => {
+            json!({"numbers": ["+449"]})
+        }
+        "/v1/tenants/{tenant}/port-orders/{id}/comments" => json!({"text": "none"}),
+        "/v1/tenants/{tenant}/port-orders/{id}/progress" => json!({"state": "completed"}),
+        "/v1/tenants/{tenant}/payments" | "/v1/tenants/{tenant}/bank-transfers" => {
+            json!({"amount": "100.00"})
+        }
+        "/v1/tenants/{tenant}/payments/{id}/refunds"
+        | "/v1/tenants/{tenant}/invoices/{number}/credit-notes" => {
+            json!({"reason": "none"})
+        }
         "/v1/config" => json!({"tenants": []}),
         "/v1/cluster/salvage" => json!({"cdrs": []}),
         "/v1/cluster/backup" => json!({"passphrase": "open sesame, please"}),

@@ -8,6 +8,7 @@ import traceback
 from pathlib import Path
 
 import calls
+import commerce
 import logins
 import nodes
 import resources
@@ -23,6 +24,13 @@ SCENARIOS = [
     resources.rate_import,
     resources.billing,
     resources.desk_phones,
+    commerce.orders,
+    commerce.ports,
+    commerce.payments,
+    commerce.cards,
+    commerce.webhook,
+    commerce.invoices,
+    commerce.customer,
     logins.tokens,
     logins.tenant_user,
     logins.provider_user,

@@ -5,12 +5,15 @@ import datetime
 from client import Api, Json
 
 TENANT = "acme"
+SANDBOX = "http://127.0.0.1:8090"
+ADDRESS = {"name": "Acme Ltd", "street": "2 Main Street", "postcode": "EC1A 1BB", "city": "London", "country": "GB"}
 
 
 def lists(api: Api) -> None:
     """Calls each GET operation that needs no input except the tenant."""
     streams = {"get_events", "get_tenants_tenant_events", "get_sip"}
     need_input = {"get_session", "get_sip_trace", "get_search", "get_tenants_tenant_explain"}
+    need_input |= {"get_tenants_tenant_number_requirements", "get_signup_quote"}
     for name, operation in api.operations.items():
         path = operation["path"]
         if name.startswith("get_") and name not in streams | need_input and "{" not in path.replace("{tenant}", ""):
@@ -50,10 +53,11 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("cdr_feeds_key", ("billing",), example("CdrFeed", "name")),
         ("exchange_rates_key", ("USD-EUR",), example("ExchangeRate", "name")),
         ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network")),
-        ("issuers_key", ("tandem-ltd",), example("Issuer", "name")),
+        ("issuers_key", ("tandem-ltd",), example("Issuer", "name", postal_address=ADDRESS)),
         ("mail_relays_key", ("main",), example("MailRelay", "name", auth=example("Login", "register"))),
         ("plans_key", ("basic",), example("Plan", "name")),
         ("spend_caps_key", ("GBP",), example("SpendCap", "currency")),
+        *commerce_resources(api),
         ("users_key", ("bob@example.com",), {"name": "Bob", "role": "operator"}),
         ("tenants_tenant", (tenant,), example("Tenant", "name reseller")),
         ("tenants_tenant_extensions_key", (tenant, "102"), {"password": "plum-kettle-47"}),
@@ -62,9 +66,33 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_queues_key", (tenant, "support"), example("Queue", "name music")),
         ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name")),
         ("tenants_tenant_flows_key", (tenant, "front-desk"), flow),
-        ("tenants_tenant_numbers_key", (tenant, "+442079460100"), example("Number", "number")),
+        ("tenants_tenant_numbers_key", (tenant, "+441134960100"), example("Number", "number", emergency_address=ADDRESS)),
+        ("tenants_tenant_addons_key", (tenant, "ivr"), example("Addon", "product")),
+        ("tenants_tenant_prices_key", (tenant, "uk-did"), example("ResalePrice", "name per_extension")),
         ("tenants_tenant_devices_key", (tenant, "00:15:65:aa:bb:cc"), example("Device", "mac")),
         ("tenants_tenant_users_key", (tenant, "ann@example.com"), user),
+    ]
+
+
+def commerce_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
+    """The provider's part of `example_resources`. Each URL leads to the sandbox, and no range overlaps the demo's."""
+    example = api.example
+    product = example("Product", "name features recording per_extension vendor model hidden")
+    hardware = {"kind": "hardware", "currency": "GBP", "vendor": "yealink", "model": "t54w"}
+    numbers = example("NumberRange", "name", first="+441134960100", last="+441134960199")
+    rules = {"country": "44", "emergency": ["999"]}
+    page = example("SignupPage", "name reseller brand plans", dial_rules=rules)
+    return [
+        ("number_suppliers_key", ("wholesale",), example("NumberSupplier", "name", url=f"{SANDBOX}/telnyx/v2")),
+        ("number_ranges_key", ("leeds",), numbers),
+        ("products_key", ("uk-did",), product),
+        ("products_key", ("ivr",), {"kind": "addon", "currency": "GBP"}),
+        ("products_key", ("t54w",), hardware),
+        ("handsets_key", ("00:15:65:aa:bb:dd",), example("Handset", "mac")),
+        ("redirect_services_key", ("ymcs",), example("RedirectService", "name", url=f"{SANDBOX}/yealink")),
+        ("payment_gateways_key", ("spare",), example("PaymentGateway", "name reseller", url=f"{SANDBOX}/stripe")),
+        ("dunning_policies_key", ("strict",), example("DunningPolicy", "name")),
+        ("signup_pages_key", ("main",), page),
     ]
 
 

@@ -19,6 +19,8 @@ const PARAMETERS: [(&str, &str); 5] = [
 
 /// The lists that grow without limit. They are newest first.
 const ARCHIVE: [&str; 3] = ["cdrs", "ledger", "audit"];
+/// This list is read like the archive, because a range can have millions of numbers.
+const INVENTORY: &str = "/v1/inventory";
 
 #[derive(Debug)]
 pub(crate) struct ListRoute {
@@ -66,7 +68,12 @@ impl ListRoute {
 }
 
 /// Routes that search an index and page it themselves. The middleware would have to read all of it.
-const EXCLUDED: [&str; 2] = ["/v1/search", "/v1/rate-decks/{key}/rates"];
+const EXCLUDED: [&str; 4] = [
+    "/v1/search",
+    "/v1/rate-decks/{key}/rates",
+    "/v1/tenants/{tenant}/available-numbers",
+    "/v1/signup/numbers",
+];
 
 fn list_routes(document: &Value) -> BTreeMap<String, ListRoute> {
     let route = |(path, item): (&String, &Value)| {
@@ -77,7 +84,7 @@ fn list_routes(document: &Value) -> BTreeMap<String, ListRoute> {
         let name = path.rsplit('/').next()?.to_owned();
         let route = ListRoute {
             is_paged: names.contains(&"cursor"),
-            is_archive: ARCHIVE.contains(&name.as_str()),
+            is_archive: ARCHIVE.contains(&name.as_str()) || path == INVENTORY,
             has_own_search: names.contains(&"q"),
             fields: readable_fields(document, list.pointer("/properties/items/items")?),
             name,
@@ -125,4 +132,4 @@ pub(crate) fn document(document: &mut Value) {
 }
 
 const TOTAL: &str = "Total. The number of all matches. Present if the request has `q`, `filter` or `sort`, except for \
-    CDRs, ledger entries and audit records in their own order. Example: `2000`.";
+    CDRs, ledger entries, audit records and the inventory in their own order. Example: `2000`.";

@@ -146,12 +146,14 @@ impl Customer<'_> {
         })
     }
 
+    /// A reseller's recording add-on does not count: it covers one tenant, and each customer orders its own.
     fn recording(&self, wanted: &RecordingQuota) -> Result<RecordingQuota, Problem> {
         let former = self.former.and_then(|former| former.recording.as_ref());
         let Some(own) = self.seller.recording.as_ref().or(former) else {
             return Err(Problem::invalid(
                 "recording",
-                "your own tenant cannot record calls; ask your provider",
+                "your own tenant cannot record calls by a quota of its own; ask your provider, or order an add-on for \
+                 the customer",
             ));
         };
         let limit = |name, of: fn(&RecordingQuota) -> Option<u32>| {

@@ -1,14 +1,15 @@
-//! The rate decks and plans that can be assigned to customers.
+//! The rate decks, plans and products that can be assigned to customers.
 
 use serde::Serialize;
 use tandem_state::TenantId;
-use tandem_state::config::{Plan, RateDeck};
+use tandem_state::config::{Plan, Product, RateDeck};
 use utoipa::ToSchema;
 
 use crate::freshness::ReadConsistency;
 use crate::resale;
 use crate::response::JsonResponse;
 use crate::session::Session;
+use crate::views::catalog::CatalogProductView;
 
 /// The rate decks and plans that you may assign to a customer.
 #[derive(Debug, Serialize, ToSchema)]
@@ -17,6 +18,8 @@ pub(crate) struct OffersView {
     rate_decks: Vec<OfferedDeckView>,
     /// Plans. The plans that you may assign.
     plans: Vec<Plan>,
+    /// Products. The products that customers can order, with their list prices and the prices that a reseller pays.
+    products: Vec<CatalogProductView>,
 }
 
 /// A rate deck that you may assign.
@@ -30,7 +33,8 @@ pub(crate) struct OfferedDeckView {
 
 /// List what you may assign to customers
 ///
-/// An operator gets all rate decks and plans. A reseller gets those in its own currency, without the decks of trunks.
+/// An operator gets all rate decks, plans and products. A reseller gets those in its own currency, without the decks of
+/// trunks.
 #[utoipa::path(get, path = "/v1/offers", tag = "money", params(ReadConsistency),
     responses((status = 200, body = OffersView)))]
 pub(crate) async fn list(session: Session) -> JsonResponse<OffersView> {
@@ -44,5 +48,10 @@ pub(crate) async fn list(session: Session) -> JsonResponse<OffersView> {
     let plans = view.all_of::<Plan>(TenantId::PROVIDER).filter(|plan| {
         session.is_operator() || seller.is_some_and(|seller| resale::is_plan_offered(seller, plan))
     });
-    session.respond(OffersView { rate_decks: decks.collect(), plans: plans.cloned().collect() })
+    let products = view.all_of::<Product>(TenantId::PROVIDER).filter(|product| {
+        !product.hidden
+            && (session.is_operator() || seller.is_some_and(|seller| seller.currency == product.currency))
+    });
+    let products = products.map(|one| CatalogProductView::of(view, None, one).with_wholesale(one)).collect();
+    session.respond(OffersView { rate_decks: decks.collect(), plans: plans.cloned().collect(), products })
 }

@@ -11,6 +11,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::Shared;
+use super::commerce::is_repeated;
 use crate::api::Api;
 use crate::caller_id;
 use crate::change::{JsonRequest, WriteRequest, schema_mismatch};
@@ -99,7 +100,8 @@ macro_rules! paths {
             fn of<T: Resource + utoipa::ToSchema>() -> (String, &'static [StatField], &'static [LiveField]) {
                 (<T as utoipa::ToSchema>::name().into_owned(), T::STATS, T::LIVE_FIELDS)
             }
-            [of::<Tenant>(), of::<Trunk>(), of::<ScheduledCall>(), $(of::<$type>()),*].into_iter()
+            let of_provider = [of::<Trunk>(), of::<Product>(), of::<Handset>()];
+            [of::<Tenant>(), of::<ScheduledCall>(), $(of::<$type>()),*].into_iter().chain(of_provider)
         }
     };
 }
@@ -286,7 +288,7 @@ pub(super) fn show<T: ResourceTable>(
 pub(super) async fn put<T: ResourceTable>(
     api: &Api,
     (tenant, key): (String, String),
-    JsonRequest { session, key: idempotency_key, body }: JsonRequest<Fields>,
+    JsonRequest { session, key: idempotency_key, mut body }: JsonRequest<Fields>,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
     let known = match owner(&session, &tenant) {
         // The tenant is being created.
@@ -298,12 +300,21 @@ pub(super) async fn put<T: ResourceTable>(
     {
         session.require_other_user(&key)?;
     }
-    let one: T = parse_body(body, key)?;
-    let existing = known.and_then(|(id, _)| session.view.find::<T>(id, one.key()));
-    let is_granted = T::is_operator_managed(one.key()) && existing.is_none();
+    if let Some((id, _)) = known.filter(|_| T::KIND == Kind::ResalePrice) {
+        resale::check_price_owner(&session, id)?;
+    }
+    let stored_key = T::normalize_key(&key);
+    let existing = known.and_then(|(id, _)| session.view.find::<T>(id, &stored_key));
+    let is_granted = T::is_operator_managed(&stored_key) && existing.is_none();
     let is_resold_did = is_granted && T::KIND == Kind::Number && session.identity.role == UserRole::Reseller;
     let resold_to = known.filter(|_| is_resold_did);
-    let released = resold_to.map(|(to, _)| resale::release_did(&session, to, one.key())).transpose()?;
+    let released = resold_to.map(|(to, _)| resale::release_did(&session, to, &key, &mut body)).transpose()?;
+    let one: T = parse_body(body, key)?;
+    if is_granted && T::KIND == Kind::Addon && !session.is_operator() {
+        return Err(Problem::forbidden(
+            "only the provider can add an add-on directly; place an order for it",
+        ));
+    }
     if T::IS_TENANT || (is_granted && released.is_none()) || one.needs_operator(existing) {
         session.require_operator()?;
     }
@@ -314,10 +325,20 @@ pub(super) async fn put<T: ResourceTable>(
         .and_then(|(id, _)| session.view.missing_paid_feature(id, &one))
         .filter(|_| session.require_operator().is_err())
     {
-        let why = format!("the {feature} step is not included in any of the tenant's plans");
-        return Err(Problem::invalid("steps", why));
+        let currency = session.tenant(&tenant)?.1.currency.as_str();
+        return Err(missing_feature(&session.view, currency, feature));
     }
     store(api, &session, idempotency_key, (tenant, one), released).await
+}
+
+/// The refusal of a step that the tenant has not paid for. It names an add-on that has the step, if one is on sale.
+fn missing_feature(state: &State, currency: &str, feature: &str) -> Problem {
+    let why = format!("the {feature} step is not included in any of the tenant's plans or add-ons");
+    let problem = Problem::invalid("steps", why);
+    match state.products_on_sale(currency).find(|one| one.features.iter().any(|sold| sold == feature)) {
+        Some(addon) => problem.append_detail(&format!("order the add-on {}", addon.label())),
+        None => problem,
+    }
 }
 
 /// Completes and commits a resource that the session may write. The change `before` is committed with it.
@@ -355,11 +376,22 @@ pub(super) async fn store<T: ResourceTable>(
 pub(super) async fn remove<T: ResourceTable>(
     api: &Api,
     (tenant, key): (String, String),
-    WriteRequest { session, key: idempotency_key }: WriteRequest,
+    WriteRequest { mut session, key: idempotency_key }: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
     // An earlier request with the same `Idempotency-Key` may already have deleted the tenant.
     if !T::IS_TENANT || session.require_operator().is_err() {
-        owner(&session, &tenant)?;
+        let (id, _) = owner(&session, &tenant)?;
+        if T::KIND == Kind::ResalePrice {
+            resale::check_price_owner(&session, id)?;
+        }
+    }
+    let is_sold = matches!(T::KIND, Kind::Number | Kind::Addon) && T::is_operator_managed(&key);
+    if is_sold && !session.is_operator() {
+        // On a stale view, a number that the provider has assigned since could still look ordered.
+        session.view = api.consistent_view().await?;
+        if !is_repeated(&session, idempotency_key.as_ref()) {
+            check_ordered::<T>(&session, &tenant, &key)?;
+        }
     }
     let known = session
         .view
@@ -370,7 +402,7 @@ pub(super) async fn remove<T: ResourceTable>(
     if known.is_some_and(|known| !is_visible(&session, known)) {
         return Err(Problem::not_found(format!("no {} {key}", T::NOUN)));
     }
-    if T::is_operator_managed(&T::normalize_key(&key))
+    if (T::is_operator_managed(&T::normalize_key(&key)) && !is_sold)
         || known.is_some_and(|known| known.needs_operator(None))
     {
         session.require_operator()?;
@@ -378,6 +410,17 @@ pub(super) async fn remove<T: ResourceTable>(
     let changes = vec![ConfigChange::remove::<T>(tenant, T::normalize_key(&key))];
     let done = configure(api, &session, idempotency_key, changes).await?;
     Ok(done.map(|position| NoContent { position }))
+}
+
+/// Fails with 403 unless the tenant ordered the DID or add-on, and may therefore give it up.
+fn check_ordered<T: ResourceTable>(session: &Session, tenant: &str, key: &str) -> Result<(), Problem> {
+    if find::<T>(session, tenant, key)?.is_ordered(&session.view, session.tenant(tenant)?.0) {
+        return Ok(());
+    }
+    Err(Problem::forbidden(format!(
+        "the provider has assigned this {}; ask your provider to remove it",
+        T::NOUN
+    )))
 }
 
 /// Parses a resource from a body. The key comes from the path. Read-only fields are dropped, so that a client can send

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
+use tandem_state::commerce::Standing;
 use tandem_state::config::{Forward, VOICEMAIL};
 use tandem_state::{CallerCounters, LedgerEntry, State, TenantId};
 use utoipa::ToSchema;
@@ -27,6 +28,12 @@ pub struct AccountView {
     pub spent_today: String,
     /// Spent this month. The cost of this month's calls, in the tenant's time zone. Example: `"18.45"`.
     pub spent_this_month: String,
+    /// Held by orders. Credit that pending orders have reserved for their set-up fees. Example: `"2.00"`.
+    #[serde(default)]
+    pub held: String,
+    /// Standing. Whether the tenant is active, restricted, suspended or terminated.
+    #[serde(default)]
+    pub standing: Standing,
 }
 
 impl AccountView {
@@ -43,6 +50,8 @@ impl AccountView {
             rate_deck: settings.rate_deck.clone(),
             spent_today: account.day.spent.to_string(),
             spent_this_month: account.month.spent.to_string(),
+            held: state.commerce.holds.get(&id).copied().unwrap_or_default().to_string(),
+            standing: state.standing(id),
         })
     }
 }
@@ -72,12 +81,14 @@ pub struct LedgerEntryView {
     /// Time. When the entry was posted.
     #[schema(format = DateTime)]
     pub time: String,
-    /// Kind. `opening`, `call`, `top_up`, `refund`, `adjustment` or `invoice`. Example: `"top_up"`.
+    /// Kind. `opening`, `call`, `top_up`, `refund`, `adjustment`, `invoice`, `order`, `tax`, `rounding`, `credit_note`
+    /// or `payment_reversal`. Example: `"top_up"`.
     pub kind: String,
     /// Amount. Positive for a credit, and negative for a charge. Example: `"25.00"`.
     pub amount: String,
     /// Contra account. The provider's account for the other side of the entry: `opening_balances`, `call_revenue`,
-    /// `payments`, `refunds`, `adjustments` or `plan_revenue`. Example: `"payments"`.
+    /// `payments`, `refunds`, `adjustments`, `plan_revenue`, `order_revenue`, `tax`, `rounding` or `credit_notes`.
+    /// Example: `"payments"`.
     #[serde(default)]
     pub contra_account: String,
     /// Balance. The balance after this entry. Example: `"31.55"`.

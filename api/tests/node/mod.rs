@@ -3,6 +3,8 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 pub mod cdrs;
+pub mod shop;
+pub mod suppliers;
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -23,6 +25,7 @@ pub struct Node {
     pub cluster: Cluster,
     pub operator: String,
     pub mailbox: Arc<Mailbox>,
+    pub suppliers: Arc<suppliers::FakeSuppliers>,
     address: SocketAddr,
     api: Api,
     _dir: TempDir,
@@ -110,8 +113,10 @@ impl Node {
         let prometheus = PrometheusBuilder::new().build_recorder().handle();
         let mailbox = Arc::new(Mailbox::default());
         let api = Api::new(cluster.clone(), Arc::new(NoSwitch), mailbox.clone(), prometheus, limits);
+        let suppliers = Arc::new(suppliers::FakeSuppliers::default());
+        let api = api.with_suppliers(suppliers.clone());
         tokio::spawn(tandem_api::serve(api.clone(), listener, None));
-        let mut node = Node { cluster, operator: String::new(), mailbox, address, api, _dir: dir };
+        let mut node = Node { cluster, operator: String::new(), mailbox, suppliers, address, api, _dir: dir };
         node.operator = node.token("", "admin").await;
         node
     }

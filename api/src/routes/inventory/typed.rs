@@ -1,0 +1,85 @@
+//! Reads numbers and prefixes as people type them.
+
+use tandem_state::config::DialRules;
+use tandem_state::{e164, without_national_prefix};
+
+use crate::problem::Problem;
+
+const DIGITS_MAX: usize = 15;
+
+fn without_separators(typed: &str) -> String {
+    typed.chars().filter(|letter| !letter.is_whitespace() && !"-()./".contains(*letter)).collect()
+}
+
+/// The digits of a search parameter.
+pub(crate) fn digits(parameter: &str, typed: &str) -> Result<String, Problem> {
+    let plain = without_separators(typed);
+    let digits = plain.strip_prefix('+').unwrap_or(&plain);
+    if digits.len() <= DIGITS_MAX && digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Ok(digits.to_owned());
+    }
+    Err(Problem::bad_parameter(
+        parameter,
+        format!("{parameter} must have up to {DIGITS_MAX} digits, and no letters"),
+    ))
+}
+
+/// The start of a number in E.164 form; `+` if nothing was typed. An unescaped `+` arrives in a query as a space.
+pub(crate) fn prefix(parameter: &str, typed: &str, rules: Option<&DialRules>) -> Result<String, Problem> {
+    let digits = digits(parameter, typed)?;
+    let has_plus = typed.contains('+') || (typed.starts_with(' ') && !digits.starts_with('0'));
+    let dialled =
+        rules.filter(|_| !has_plus && !digits.is_empty()).and_then(|rules| with_country(&digits, rules));
+    let prefix = format!("+{}", dialled.as_deref().unwrap_or(digits.strip_prefix("00").unwrap_or(&digits)));
+    if prefix.starts_with("+0") || prefix.len() > DIGITS_MAX + 1 {
+        let why = format!(
+            "{parameter} must start with a country code, such as +44, and have up to {DIGITS_MAX} digits"
+        );
+        return Err(Problem::bad_parameter(parameter, why));
+    }
+    Ok(without_national_prefix(&prefix).unwrap_or(prefix))
+}
+
+fn with_country(digits: &str, rules: &DialRules) -> Option<String> {
+    let after = |prefix: &str| digits.strip_prefix(prefix).filter(|_| !prefix.is_empty());
+    let bare = (rules.national.is_empty() && !digits.starts_with(&rules.country)).then_some(digits);
+    let national = after(&rules.national).or(bare).map(|rest| format!("{}{rest}", rules.country));
+    after(&rules.international).map(str::to_owned).or(national)
+}
+
+/// A whole number in E.164 form. Text that is not a number stays as it is, so that its refusal can quote it.
+pub(crate) fn number(typed: &str, rules: Option<&DialRules>) -> String {
+    e164(rules, &without_separators(typed)).unwrap_or_else(|| typed.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn rules(country: &str, national: &str) -> DialRules {
+        let (country, national) = (country.to_owned(), national.to_owned());
+        DialRules { country, national, international: "00".to_owned(), emergency: Vec::new() }
+    }
+
+    #[test]
+    fn a_prefix_can_be_typed_in_any_usual_form() {
+        for typed in ["+4420", " 4420", "4420", "+44 (0)20", "020", " 020", "0044 20"] {
+            assert_eq!(prefix("prefix", typed, Some(&rules("44", "0"))).unwrap(), "+4420", "{typed:?}");
+        }
+        assert_eq!(prefix("prefix", "212", Some(&rules("1", ""))).unwrap(), "+1212");
+        assert_eq!(prefix("prefix", "", Some(&rules("1", ""))).unwrap(), "+");
+        for typed in ["020", "London", "+1234567890123456"] {
+            assert_eq!(
+                prefix("prefix", typed, None).unwrap_err().field.as_deref(),
+                Some("prefix"),
+                "{typed}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_whole_number_is_normalised_or_left_for_its_refusal() {
+        assert_eq!(number("020 7946-0100", Some(&rules("44", "0"))), "+442079460100");
+        assert_eq!(number("7946 0100", Some(&rules("44", "0"))), "7946 0100");
+    }
+}

@@ -1,0 +1,114 @@
+"""Scenarios for orders, ports, payments and sign-up. The demo's sandbox plays the supplier, gateway and mail relay."""
+
+import hashlib
+import hmac
+import json
+import re
+import time
+
+import httpx
+from client import PATIENCE_S, Api, eventually
+from resources import ADDRESS, SANDBOX, TENANT
+
+TO = {"extension": "101"}
+PDF = b"%PDF-1.4\n"
+
+
+def orders(api: Api) -> None:
+    number = api.items("get_tenants_tenant_available_numbers", TENANT, prefix="+4420")[0]["number"]
+    assert api.items("get_tenants_tenant_number_requirements", TENANT, number="+493023125001")
+    order = api.call("post_tenants_tenant_orders", TENANT, body={"items": [{"number": number, "to": TO}]})["id"]
+    assert api.call("get_tenants_tenant_orders_id", TENANT, order)["state"] == "completed"
+    assert number in [item["number"] for item in api.items("get_tenants_tenant_subscriptions", TENANT)]
+    api.call("post_tenants_tenant_orders_id_cancel", TENANT, order, undo=True)
+    assert api.items("get_inventory", state="aging", prefix=number)
+    api.call("post_inventory_number_end_aging", number)
+
+
+def ports(api: Api) -> None:
+    """The supplier takes orders by e-mail, so only this scenario changes the port order."""
+    supplier = {"kind": "email", "email": "porting@carrier.example", "prefixes": ["+44113"]}
+    api.call("put_number_suppliers_key", "by-mail", body=supplier)
+    holder = api.example("PortHolder", address=ADDRESS)
+    form = {"numbers": ["+441134960001"], "to": TO, "holder": holder, "supplier": "by-mail"}
+    port = api.call("post_tenants_tenant_port_orders", TENANT, body=form)["id"]
+    api.call("put_tenants_tenant_port_orders_id", TENANT, port, body=form)
+    for kind in ["loa", "bill"]:
+        api.call("post_tenants_tenant_port_orders_id_documents", TENANT, port, body=PDF, kind=kind)
+    assert api.call("get_tenants_tenant_port_orders_id_documents_index", TENANT, port, 0).payload.read() == PDF
+    api.call("post_tenants_tenant_port_orders_id_comments", TENANT, port, body=api.example("PortCommentBody"))
+    api.call("post_tenants_tenant_port_orders_id_submit", TENANT, port)
+    api.call("post_tenants_tenant_port_orders_id_progress", TENANT, port, body=api.example("PortProgressBody", "numbers"))
+    assert api.call("get_tenants_tenant_port_orders_id", TENANT, port)["state"] == "scheduled"
+    api.call("post_tenants_tenant_port_orders_id_cancel", TENANT, port)
+
+
+def pay(api: Api, payment: str) -> None:
+    """Completes a payment on the fake gateway's Checkout page."""
+
+    def field(name: str) -> str:
+        return api.call("get_tenants_tenant_payments_id", TENANT, payment).get(name)
+
+    httpx.post(eventually("the checkout URL", lambda: field("checkout_url")) + "/pay", timeout=PATIENCE_S)
+    eventually("the payment", lambda: field("state") == "succeeded")
+
+
+def payments(api: Api) -> None:
+    paid = api.call("post_tenants_tenant_payments", TENANT, body={"amount": "25.00"})["id"]
+    pay(api, paid)
+    api.call("post_tenants_tenant_payments_id_refunds", TENANT, paid, body={"amount": "1.00", "reason": "Paid twice"})
+    unpaid = api.call("post_tenants_tenant_payments", TENANT, body={"amount": "25.00"})["id"]
+    api.call("post_tenants_tenant_payments_id_cancel", TENANT, unpaid)
+    api.call("post_tenants_tenant_bank_transfers", TENANT, body=api.example("BankTransferBody", "invoice"))
+
+
+def cards(api: Api) -> None:
+    pay(api, api.call("post_tenants_tenant_cards", TENANT, body={})["id"])
+    card = eventually("the card", lambda: api.call("get_tenants_tenant_payment_settings", TENANT)["cards"])[0]["id"]
+    api.call("put_tenants_tenant_payment_settings", TENANT, body={"auto_pay": False, "default_card": card})
+    api.call("delete_tenants_tenant_cards_id", TENANT, card)
+
+
+def webhook(api: Api) -> None:
+    """The signature covers the bytes that the generated client sends, which are compact JSON."""
+    event, now = {"type": "ping"}, int(time.time())
+    signed = f"{now}.{json.dumps(event, separators=(',', ':'))}".encode()
+    signature = f"t={now},v1={hmac.new(b'whsec_sandbox', signed, hashlib.sha256).hexdigest()}"
+    operation = "post_payment_gateways_name_webhook"
+    api.call(operation, "sandbox", client=api.client_with(), body=event, stripe_signature=signature)
+
+
+def invoices(api: Api) -> None:
+    number = api.items("get_tenants_tenant_invoices", TENANT)[0]["number"]
+    assert api.call("get_tenants_tenant_invoices_number_calls", TENANT, number)
+    details = api.example("BillingDetailsView", postal_address=ADDRESS)
+    api.call("put_tenants_tenant_billing_details", TENANT, body=details)
+    body = api.example("CreditNoteBody", amount="1.00")
+    api.call("post_tenants_tenant_invoices_number_credit_notes", TENANT, number, body=body)
+    assert "<Invoice" in api.call("get_tenants_tenant_invoices_number_ubl", TENANT, number)
+
+
+def sign_up(api: Api) -> str:
+    visitor, email = api.client_with(), "founder@newco.example"
+    plan = api.call("get_signup", client=visitor)["plans"][0]["name"]
+    number = api.items("get_signup_numbers", client=visitor)[0]["number"]
+    api.call("get_signup_quote", client=visitor, plan=plan, number=number)
+    request = api.example("SignupRequest", company="Newco", email=email, plan=plan, number=number, address=ADDRESS)
+    api.call("post_signup", client=visitor, body=request)
+    mails = httpx.get(f"{SANDBOX}/mail.json", timeout=PATIENCE_S).json()
+    token = re.findall(r"#confirm=(\S+)", next(mail["text"] for mail in mails if email in mail["to"]))[0]
+    assert api.call("post_signup_link", client=visitor, body={"token": token})["number"] == number
+    confirmation = api.example("SignupConfirmation", "number", token=token)
+    return api.call("post_signup_confirm", client=visitor, body=confirmation)["tenant"]
+
+
+def customer(api: Api) -> None:
+    """Takes a customer from its sign-up to its termination."""
+    tenant, reason = sign_up(api), api.example("StandingBody")
+    assert api.call("get_tenants_tenant_standing", tenant)["probation"]
+    assert not api.call("post_tenants_tenant_standing_lift_probation", tenant)["probation"]
+    api.call("post_tenants_tenant_standing_postpone_dunning", tenant, body={"until": "2099-01-15"})
+    api.call("post_tenants_tenant_standing_restrict", tenant, body=reason)
+    api.call("post_tenants_tenant_standing_suspend", tenant, body=reason)
+    assert api.call("post_tenants_tenant_standing_resume", tenant)["standing"] == "active"
+    assert api.call("post_tenants_tenant_standing_terminate", tenant, body=reason)["standing"] == "terminated"
