@@ -1,9 +1,20 @@
 //! Carries out card payments and refunds at gateways.
+//!
+//! Each step can be repeated at any point. Webhooks usually bring a result first; without them, polling does.
+
+mod charge;
+mod checkout;
+mod client;
+mod reversals;
+mod run;
 
 use tandem_cluster::Cluster;
-use tandem_state::State;
 use tandem_state::commerce::Work;
+use tandem_state::config::PaymentGateway;
+use tandem_state::{State, TenantId};
 
+use self::client::{Form, Stripe};
+use self::run::Run;
 use crate::outbox::{TaskError, Worker};
 
 #[derive(Default)]
@@ -11,13 +22,40 @@ pub(crate) struct Payments {}
 
 impl Worker for Payments {
     const NAME: &'static str = "payments";
-    const ADVICE: &'static str = "";
+    const ADVICE: &'static str =
+        "check the payment gateway's url and secret_key; its payments wait until it responds";
 
-    fn destination(&self, _view: &State, _work: &Work) -> Option<String> {
-        None
+    fn destination(&self, view: &State, work: &Work) -> Option<String> {
+        match work {
+            Work::Payment(tenant, id) => {
+                Some(view.payment(*tenant, *id).map(|one| one.gateway.clone()).unwrap_or_default())
+            }
+            Work::DetachCard(gateway, _) => Some(gateway.clone()),
+            _ => None,
+        }
     }
 
-    async fn perform(&self, _cluster: &Cluster, _work: &Work) -> Result<(), TaskError> {
-        Ok(())
+    async fn perform(&self, cluster: &Cluster, work: &Work) -> Result<(), TaskError> {
+        let view = cluster.view();
+        let name = self.destination(&view, work).unwrap_or_default();
+        let Some(stripe) = view.find::<PaymentGateway>(TenantId::PROVIDER, &name).cloned().map(Stripe) else {
+            let is_needed = view.is_outstanding(work);
+            return if is_needed {
+                Err(format!("the payment gateway {name} no longer exists").into())
+            } else {
+                Ok(())
+            };
+        };
+        match work {
+            Work::Payment(tenant, id) => {
+                let Some(payment) = view.payment(*tenant, *id).cloned() else { return Ok(()) };
+                Run { cluster, stripe, tenant: *tenant, payment }.advance().await
+            }
+            // A refusal means that the card is already gone.
+            Work::DetachCard(_, card) => {
+                stripe.act(&format!("payment_methods/{card}/detach"), &Form::new()).await.map(drop)
+            }
+            _ => Ok(()),
+        }
     }
 }

@@ -1,0 +1,121 @@
+//! Reads Stripe's objects as reports about a payment.
+
+use serde_json::Value;
+use tandem_state::billing::money::Money;
+use tandem_state::commerce::{Card, Dispute, GatewayReport, Payment, PaymentMethod, PaymentState, Refund};
+
+use super::amount::from_units;
+use super::{REFUND_KEY, text};
+
+const NEEDS_AUTHENTICATION: &str =
+    "The bank requires you to confirm this payment. Pay on the payment page, and save the card again.";
+const DECLINED: &str = "The card was declined.";
+
+/// An object is paid, but not with the payment's amount and currency.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct WrongAmount;
+
+/// The news in an object, or `None` while the payment goes on.
+pub type Reading = Result<Option<GatewayReport>, WrongAmount>;
+
+/// A report that a payment has failed, with the reason for the customer.
+pub fn failure(reason: &str) -> GatewayReport {
+    GatewayReport { failure: reason.to_owned(), ..ended(PaymentState::Failed) }
+}
+
+/// A report that a payment has reached a final state.
+pub fn ended(state: PaymentState) -> GatewayReport {
+    GatewayReport { state: Some(state), ..GatewayReport::default() }
+}
+
+/// An amount field of an object, if the object is in the payment's currency.
+pub(super) fn amount(payment: &Payment, object: &Value, field: &str) -> Option<Money> {
+    let is_ours = text(object, "/currency").eq_ignore_ascii_case(&payment.currency);
+    from_units(object.get(field)?.as_i64().filter(|_| is_ours)?, &payment.currency)
+}
+
+pub(super) fn paid(payment: &Payment, object: &Value, field: &str) -> Result<GatewayReport, WrongAmount> {
+    let is_right = amount(payment, object, field) == Some(payment.request.amount);
+    if is_right { Ok(ended(PaymentState::Succeeded)) } else { Err(WrongAmount) }
+}
+
+/// Reads a Checkout Session. A card set-up succeeds only together with its card, so this reports just its SetupIntent.
+pub fn read_session(payment: &Payment, session: &Value) -> Reading {
+    let is_setup = payment.request.method == PaymentMethod::CardSetup;
+    let (report, intent) = match (text(session, "/status"), text(session, "/payment_status")) {
+        ("complete", _) if is_setup => (GatewayReport::default(), text(session, "/setup_intent")),
+        (_, "paid") => (paid(payment, session, "amount_total")?, text(session, "/payment_intent")),
+        ("expired", _) => (ended(PaymentState::Cancelled), ""),
+        _ => return Ok(None),
+    };
+    Ok(Some(GatewayReport { session: text(session, "/id").to_owned(), intent: intent.to_owned(), ..report }))
+}
+
+/// Reads a PaymentIntent. On a Checkout page the customer can try again, so a declined attempt there ends nothing.
+pub fn read_intent(payment: &Payment, intent: &Value) -> Reading {
+    let is_off_session = payment.request.method == PaymentMethod::SavedCard;
+    let received = if intent.get("amount_received").is_some() { "amount_received" } else { "amount" };
+    let report = match text(intent, "/status") {
+        "succeeded" => paid(payment, intent, received)?,
+        "requires_action" if is_off_session => needs_customer(),
+        "requires_payment_method" if is_off_session => decline(intent),
+        "canceled" if is_off_session => failure("The payment was cancelled at the payment gateway."),
+        _ => return Ok(None),
+    };
+    Ok(Some(GatewayReport { intent: text(intent, "/id").to_owned(), ..report }))
+}
+
+fn needs_customer() -> GatewayReport {
+    GatewayReport { needs_customer: true, ..failure(NEEDS_AUTHENTICATION) }
+}
+
+/// The failure of a PaymentIntent's last attempt.
+pub fn decline(intent: &Value) -> GatewayReport {
+    let field = |name: &str| text(intent, &format!("/last_payment_error/{name}"));
+    match field("message") {
+        _ if [field("code"), field("decline_code")].contains(&"authentication_required") => needs_customer(),
+        "" => failure(DECLINED),
+        message => failure(message),
+    }
+}
+
+/// Reads a PaymentMethod. `None` unless it is a card that is attached to a customer.
+pub fn read_card(method: &Value) -> Option<Card> {
+    let number = |field: &str| u32::try_from(method.get("card")?.get(field)?.as_u64()?).ok();
+    method.get("customer")?.as_str()?;
+    Some(Card {
+        id: text(method, "/id").to_owned(),
+        brand: text(method, "/card/brand").to_lowercase(),
+        last4: text(method, "/card/last4").to_owned(),
+        expiry_month: number("exp_month")?,
+        expiry_year: number("exp_year")?,
+    })
+}
+
+/// Reads a Refund, which Tandem requested or which was made in Stripe's dashboard.
+pub fn read_refund(payment: &Payment, refund: &Value) -> Option<Refund> {
+    let (state, reason) = match text(refund, "/status") {
+        "succeeded" => (PaymentState::Succeeded, "/reason"),
+        "failed" | "canceled" => (PaymentState::Failed, "/failure_reason"),
+        _ => (PaymentState::Pending, "/reason"),
+    };
+    Some(Refund {
+        id: text(refund, &format!("/metadata/{REFUND_KEY}")).parse().unwrap_or(0),
+        reference: refund.get("id")?.as_str()?.to_owned(),
+        amount: amount(payment, refund, "amount")?,
+        state,
+        reason: text(refund, reason).replace('_', " "),
+    })
+}
+
+/// Reads a Dispute. `None` for an inquiry, which has withdrawn no money.
+pub fn read_dispute(payment: &Payment, dispute: &Value) -> Option<Dispute> {
+    let transactions = dispute.get("balance_transactions")?.as_array().filter(|all| !all.is_empty())?;
+    let is_credit = |one: &Value| one.get("amount").and_then(Value::as_i64).is_some_and(|amount| amount > 0);
+    withdrawal(payment, dispute, transactions.iter().any(is_credit))
+}
+
+pub(super) fn withdrawal(payment: &Payment, dispute: &Value, is_reinstated: bool) -> Option<Dispute> {
+    let reference = dispute.get("id")?.as_str()?.to_owned();
+    Some(Dispute { reference, amount: amount(payment, dispute, "amount")?, is_reinstated })
+}

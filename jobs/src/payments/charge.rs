@@ -1,0 +1,85 @@
+//! Charges a saved card while the customer is away.
+//!
+//! A PaymentIntent can be confirmed only once, and Tandem confirms only the one whose ID it has committed. So no card
+//! is charged twice, even if the gateway has forgotten an idempotency key.
+
+use serde_json::Value;
+use tandem_billing::stripe::{self, text};
+use tandem_state::commerce::{GatewayReport, PaymentState};
+
+use super::client::{Answer, Form, form};
+use super::run::{Run, Step, id_of};
+use crate::outbox::TaskError;
+
+impl Run<'_> {
+    pub(super) async fn charge(&mut self) -> Step {
+        if self.payment.intent.is_empty() {
+            self.create_intent().await?;
+        }
+        if self.payment.state != PaymentState::Pending {
+            return Ok(());
+        }
+        let path = format!("payment_intents/{}", self.payment.intent);
+        match self.fetch(&path).await? {
+            Some(intent) if is_unconfirmed(&intent) => self.confirm(&path).await,
+            Some(intent) => self.report_intent(&intent).await,
+            None => Ok(()),
+        }
+    }
+
+    async fn create_intent(&mut self) -> Step {
+        let Some(units) = self.units().await? else { return Ok(()) };
+        let card = self.stripe.get(&format!("payment_methods/{}", self.payment.request.card)).await?;
+        let customer = card.as_ref().map_or("", |card| text(card, "/customer"));
+        if customer.is_empty() {
+            return self.fail("The payment gateway no longer has this card. Save it again.").await;
+        }
+        let mut fields = form([
+            ("amount", &units),
+            ("currency", &self.payment.currency.to_lowercase()),
+            ("customer", customer),
+            ("payment_method", &self.payment.request.card),
+            ("payment_method_types[0]", "card"),
+        ]);
+        fields.extend(self.metadata("metadata"));
+        match self.stripe.create("payment_intents", &self.key("intent"), &fields).await? {
+            Ok(intent) => {
+                self.report(GatewayReport { intent: id_of(&intent)?, ..GatewayReport::default() }).await
+            }
+            Err(rejection) => self.fail_with(rejection).await,
+        }
+    }
+
+    async fn confirm(&mut self, path: &str) -> Step {
+        let rejection = match self.send_confirmation(path).await? {
+            Ok(intent) => return self.report_intent(&intent).await,
+            Err(rejection) => rejection,
+        };
+        // The refusal may only mean that an earlier confirmation has arrived after all.
+        let intent = self.stripe.get(path).await??;
+        if is_unconfirmed(&intent) {
+            self.fail_with(rejection).await
+        } else {
+            self.report_intent(&intent).await
+        }
+    }
+
+    async fn send_confirmation(&self, path: &str) -> Result<Answer, TaskError> {
+        let path = format!("{path}/confirm");
+        match self.stripe.act(&path, &form([("off_session", "true")])).await? {
+            // Some servers with Stripe's API, such as localstripe, do not know the parameter here.
+            Err(rejection) if rejection.message().contains("off_session") => {
+                self.stripe.act(&path, &Form::new()).await
+            }
+            answer => Ok(answer),
+        }
+    }
+
+    async fn report_intent(&mut self, intent: &Value) -> Step {
+        self.report_reading(stripe::read_intent(&self.payment, intent)).await
+    }
+}
+
+fn is_unconfirmed(intent: &Value) -> bool {
+    text(intent, "/status") == "requires_confirmation"
+}
