@@ -69,7 +69,8 @@ fn tenant(name: &str, currency: &str, balance: &str, settings: Value) -> Value {
     let (key, has_plan) = (currency.to_lowercase(), name != "free");
     let plans = Vec::from_iter(has_plan.then_some(&key));
     let account = json!({"balance": balance, "rate_deck": key, "plans": plans, "invoices": invoices});
-    json!({"name": name, "domain": format!("{name}.example"), "timezone": "UTC", "currency": currency, "account": account})
+    let domain = format!("{name}.example");
+    json!({"name": name, "domain": domain, "timezone": "UTC", "currency": currency, "account": account})
 }
 
 /// The plans are dear, because the tenants have them for ten minutes only.

@@ -37,9 +37,10 @@ pub(crate) async fn issue_credit_note(
     JsonRequest { mut session, key, body }: JsonRequest<CreditNoteBody>,
 ) -> Result<JsonResponse<InvoiceView>, Problem> {
     session.view = api.consistent_view().await?;
-    session.require_reseller(session.tenant(&tenant)?.0)?;
+    let (id, config) = session.tenant(&tenant)?;
+    session.require_reseller(id)?;
     let (invoice, document) = find(&api, &session, &tenant, &number).await?;
-    check(&invoice, &body)?;
+    check(&invoice, &config.currency, &body)?;
     for attempt in 0..ATTEMPTS {
         let command = prepare(&api, &session, (&invoice, &document), &body).await?;
         let committed =
@@ -56,12 +57,16 @@ pub(crate) async fn issue_credit_note(
 }
 
 /// The state machine checks the amount, because the answer depends on earlier credit notes.
-fn check(invoice: &Invoice, body: &CreditNoteBody) -> Result<(), Problem> {
+fn check(invoice: &Invoice, currency: &str, body: &CreditNoteBody) -> Result<(), Problem> {
     if !invoice.corrects.is_empty() {
         return Err(Problem::conflict(format!(
             "{} is a credit note, which cannot be credited",
             invoice.number
         )));
+    }
+    if invoice.currency != currency {
+        let detail = format!("the invoice is in {}, but the account is now in {currency}", invoice.currency);
+        return Err(Problem::conflict(detail));
     }
     if body.reason.trim().is_empty() || body.reason.len() > ACTION_MAX {
         return Err(Problem::invalid("reason", format!("the reason must have 1 to {ACTION_MAX} bytes")));
