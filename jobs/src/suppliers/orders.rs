@@ -154,7 +154,9 @@ impl<S: Supplier> Run<'_, S> {
             }
             Purchase::Bought => match self.api.owned(&item.request.line.number).await? {
                 Some(owned) => self.deliver(item, owned).await,
-                None => Ok(None),
+                // The account can list a number late. If it never does, cancelling the order frees the number.
+                None if item.is_wanted || !item.is_overdue => Ok(None),
+                None => Ok(Some(DeliveryReport::Failed(UNAVAILABLE.to_owned()))),
             },
             Purchase::Substituted(other) => {
                 if self.cluster.view().find_did(&other).is_none() {

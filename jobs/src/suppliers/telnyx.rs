@@ -114,7 +114,11 @@ impl Telnyx {
         if let Some(known) = listed.iter().find(|one| text(one, "/connection_name") == name) {
             return required(known, "/id");
         }
-        let inbound = json!({"ani_number_format": "+E.164", "dnis_number_format": "+e164", "default_routing_method": "round-robin"});
+        let inbound = json!({
+            "ani_number_format": "+E.164",
+            "dnis_number_format": "+e164",
+            "default_routing_method": "round-robin",
+        });
         let body = json!({"connection_name": name, "transport_protocol": transport.to_uppercase(), "inbound": inbound});
         required(&self.write(Method::POST, "/fqdn_connections", &body).await?, "/data/id")
     }
@@ -153,7 +157,11 @@ impl Supplier for Telnyx {
         self.reserve(request).await.unless_refused("reserve a number")?;
         let group = self.file_requirements(request).await?;
         let number = json!({"phone_number": request.line.number, "requirement_group_id": group});
-        let body = json!({"customer_reference": request.reference, "connection_id": connection, "phone_numbers": [number]});
+        let body = json!({
+            "customer_reference": request.reference,
+            "connection_id": connection,
+            "phone_numbers": [number],
+        });
         Ok(without_blanks(body))
     }
 

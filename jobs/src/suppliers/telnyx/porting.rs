@@ -59,7 +59,11 @@ impl Telnyx {
     }
 
     async fn upload(&self, port: &PortOrder, (document, bytes): &(PortDocument, Vec<u8>)) -> Result<String> {
-        let body = json!({"file": STANDARD.encode(bytes), "filename": document.name, "customer_reference": reference(port)});
+        let body = json!({
+            "file": STANDARD.encode(bytes),
+            "filename": document.name,
+            "customer_reference": reference(port),
+        });
         required(&self.write(Method::POST, "/documents", &body).await?, "/data/id")
     }
 

@@ -31,7 +31,10 @@ fn an_offer_has_its_locality_and_cost_and_takes_calls() {
     let mut row = json!({
         "phone_number": FIRST,
         "cost_information": {"currency": "USD", "monthly_cost": "0.80000"},
-        "region_information": [{"region_type": "state", "region_name": "ENG"}, {"region_type": "location", "region_name": "London"}],
+        "region_information": [
+            {"region_type": "state", "region_name": "ENG"},
+            {"region_type": "location", "region_name": "London"},
+        ],
     });
     let expected = NumberOffer {
         number: FIRST.into(),
@@ -126,8 +129,18 @@ fn a_submission_confirms_drafts_and_objections_but_no_duplicate() {
 
 #[test]
 fn a_port_order_carries_the_holder_the_documents_the_date_and_the_routing() {
-    let admin = json!({"entity_name": "Acme Ltd", "auth_person_name": "Ann Baker", "pin_passcode": "1234", "billing_phone_number": FIRST});
-    let location = json!({"street_address": "2 Main Street", "postal_code": "EC1A 1BB", "locality": "London", "country_code": "GB"});
+    let admin = json!({
+        "entity_name": "Acme Ltd",
+        "auth_person_name": "Ann Baker",
+        "pin_passcode": "1234",
+        "billing_phone_number": FIRST,
+    });
+    let location = json!({
+        "street_address": "2 Main Street",
+        "postal_code": "EC1A 1BB",
+        "locality": "London",
+        "country_code": "GB",
+    });
     let expected = json!({
         "end_user": {"admin": admin, "location": location},
         "documents": {"loa": "l", "invoice": "b"},
@@ -139,7 +152,13 @@ fn a_port_order_carries_the_holder_the_documents_the_date_and_the_routing() {
 
 #[test]
 fn an_authorised_port_out_is_scheduled() {
-    let row = json!({"id": "o", "status": "authorized", "foc_date": FOC.rfc3339(), "phone_numbers": [FIRST], "carrier_name": "New"});
+    let row = json!({
+        "id": "o",
+        "status": "authorized",
+        "foc_date": FOC.rfc3339(),
+        "phone_numbers": [FIRST],
+        "carrier_name": "New",
+    });
     let PortOut { remote, carrier } = porting::port_out(&row);
     let one = &remote.numbers[0];
     assert_eq!((remote.stage, carrier.as_str()), (Stage::Open, "New"));
