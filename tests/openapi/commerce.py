@@ -38,7 +38,8 @@ def ports(api: Api) -> None:
     assert api.call("get_tenants_tenant_port_orders_id_documents_index", TENANT, port, 0).payload.read() == PDF
     api.call("post_tenants_tenant_port_orders_id_comments", TENANT, port, body=api.example("PortCommentBody"))
     api.call("post_tenants_tenant_port_orders_id_submit", TENANT, port)
-    api.call("post_tenants_tenant_port_orders_id_progress", TENANT, port, body=api.example("PortProgressBody", "numbers"))
+    news = api.example("PortProgressBody", "numbers")
+    api.call("post_tenants_tenant_port_orders_id_progress", TENANT, port, body=news)
     assert api.call("get_tenants_tenant_port_orders_id", TENANT, port)["state"] == "scheduled"
     api.call("post_tenants_tenant_port_orders_id_cancel", TENANT, port)
 

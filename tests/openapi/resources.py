@@ -45,6 +45,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
     example = api.example
     flow = example("Callflow", "name")
     user = example("User", "email tenant password_hash totp queues")
+    did = example("Number", "number", emergency_address=ADDRESS)
     tenant = "example"
     return [
         ("rate_decks_key", ("carrier-a",), example("RateDeck", "name markup")),
@@ -66,7 +67,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_queues_key", (tenant, "support"), example("Queue", "name music")),
         ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name")),
         ("tenants_tenant_flows_key", (tenant, "front-desk"), flow),
-        ("tenants_tenant_numbers_key", (tenant, "+441134960100"), example("Number", "number", emergency_address=ADDRESS)),
+        ("tenants_tenant_numbers_key", (tenant, "+441134960100"), did),
         ("tenants_tenant_addons_key", (tenant, "ivr"), example("Addon", "product")),
         ("tenants_tenant_prices_key", (tenant, "uk-did"), example("ResalePrice", "name per_extension")),
         ("tenants_tenant_devices_key", (tenant, "00:15:65:aa:bb:cc"), example("Device", "mac")),

@@ -33,11 +33,14 @@ async fn a_released_number_ages_and_only_its_former_tenant_can_have_it_meanwhile
     shop.node.stop().await;
 }
 
-/// These searches would never end if a range were walked through.
+/// A search that walked through these 200 million numbers would exceed the request timeout.
 #[tokio::test(flavor = "multi_thread")]
 async fn large_ranges_are_searched_and_paged_without_being_expanded() {
     let shop = Shop::open().await;
-    let range = |name: &str, start: &str| json!({"name": name, "first": format!("{start}0000000"), "last": format!("{start}9999999")});
+    let range = |name: &str, start: &str| {
+        let (first, last) = (format!("{start}0000000"), format!("{start}9999999"));
+        json!({"name": name, "first": first, "last": last})
+    };
     let unpriced = (10..30).map(|area| range(&format!("fr-{area}"), &format!("+33{area}")));
     let ranges: Vec<_> = unpriced.chain([range("mobile", "+44700")]).collect();
     shop.node.apply(json!({"number_ranges": ranges})).await;

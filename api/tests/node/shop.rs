@@ -6,7 +6,7 @@ use super::{Node, Reply};
 
 const PASSWORD: &str = "a-long-one-please";
 
-/// `acme` is a direct customer, and `kiosk` a customer of the reseller `globex`. Each has GBP 100 and the extension 101.
+/// `acme` is a direct customer, and `kiosk` a customer of the reseller `globex`. Each has GBP 100 and extension 101.
 pub struct Shop {
     pub node: Node,
     pub operator: String,
@@ -33,7 +33,8 @@ fn catalogue() -> Value {
                 "monthly": "1.00", "porting": "10.00", "reseller_setup": "1.50", "reseller_monthly": "0.70"},
             {"name": "t54w", "kind": "hardware", "currency": "GBP", "setup": "3.00", "vendor": "yealink",
                 "model": "t54w"},
-            {"name": "ivr", "title": "IVR", "kind": "addon", "currency": "GBP", "monthly": "4.00", "features": ["menu"]},
+            {"name": "ivr", "title": "IVR", "kind": "addon", "currency": "GBP", "monthly": "4.00",
+                "features": ["menu"]},
             {"name": "retired", "kind": "addon", "currency": "GBP", "hidden": true},
         ],
     })
