@@ -49,9 +49,9 @@ impl Rejection {
     }
 }
 
-impl From<Rejection> for String {
-    fn from(rejection: Rejection) -> String {
-        format!("the gateway responded with {}: {}", rejection.status, rejection.message())
+impl From<Rejection> for TaskError {
+    fn from(rejection: Rejection) -> TaskError {
+        format!("the gateway responded with {}: {}", rejection.status, rejection.message()).into()
     }
 }
 

@@ -30,11 +30,12 @@ impl Run<'_> {
             PaymentState::Pending => self.check_out().await?,
             _ => {}
         }
-        self.save_card().await?;
+        // A card that cannot be read must not hold up a refund.
+        let saved = self.save_card().await;
         if self.payment.state == PaymentState::Succeeded && method != PaymentMethod::CardSetup {
             self.follow_reversals().await?;
         }
-        Ok(())
+        saved
     }
 
     pub(super) async fn report(&mut self, news: GatewayReport) -> Step {
