@@ -117,6 +117,12 @@ export const CAUSES: Record<string, Cause> = {
     "The account needs a top-up or a higher credit limit.",
     "account",
   ),
+  account_suspended: failure(
+    "Account suspended",
+    "The account was restricted, suspended or terminated, by staff or because of an overdue invoice.",
+    "Pay the overdue invoices, or ask the provider to resume the account.",
+    "account",
+  ),
   no_rate: failure(
     "No rate",
     "The customer's rate deck has no rate for this number.",

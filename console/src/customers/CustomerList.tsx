@@ -4,9 +4,10 @@ import { Button, Group } from "@mantine/core";
 import { Building2, Plus, ShieldCheck, Wallet } from "lucide-react";
 import { Link } from "wouter";
 import { type Schemas, useAll, useSession } from "../api";
-import { DataTable, Page, PageTabs, StatusBadge, formatMoney, formatNumber, tenantPath } from "../kit";
+import { DataTable, Page, PageTabs, StatusBadge, formatAmount, formatNumber, humanize, tenantPath } from "../kit";
 import { type Customer, balanceTone } from "./account";
 import { BLOCK_COLUMNS } from "./blocks";
+import { StandingBadge } from "./standing/StandingBadge";
 
 const newCustomer = (
   <Button component={Link} href="/customers/new" leftSection={<Plus size={16} />}>
@@ -17,12 +18,14 @@ const newCustomer = (
 function Status(props: { customer: Customer; account?: Schemas["AccountView"]; isBlocked: boolean }) {
   const { customer, account, isBlocked } = props;
   const tone = account && balanceTone(account, customer);
+  const standing = account?.standing ?? "active";
   return (
     <Group gap={4}>
+      {standing !== "active" && <StandingBadge standing={standing} />}
       {isBlocked && <StatusBadge tone="bad">Fraud block</StatusBadge>}
       {tone && <StatusBadge tone={tone}>{tone === "bad" ? "No credit" : "Low balance"}</StatusBadge>}
       {!customer.account && <StatusBadge>Not charged</StatusBadge>}
-      {account && !tone && !isBlocked && <StatusBadge tone="good">Active</StatusBadge>}
+      {account && !tone && !isBlocked && standing === "active" && <StatusBadge tone="good">Active</StatusBadge>}
     </Group>
   );
 }
@@ -32,7 +35,7 @@ function Customers() {
   const accounts = new Map(useAll("/v1/accounts").data?.map((account) => [account.tenant, account]));
   const blocked = new Set(useAll("/v1/blocks").data?.map((block) => block.tenant));
   const amount = (field: "balance" | "spent_this_month") => (customer: Customer) =>
-    formatMoney(accounts.get(customer.name ?? "")?.[field], customer.currency, 2);
+    formatAmount(accounts.get(customer.name ?? "")?.[field], customer.currency);
   const status = ({ name = "", ...customer }: Customer) => (
     <Status customer={customer} account={accounts.get(name)} isBlocked={blocked.has(name)} />
   );
@@ -86,6 +89,11 @@ const AMOUNTS = [
   ["Spent this month", "spent_this_month"],
 ] as const;
 
+const STANDINGS = ["active", "restricted", "suspended", "terminated"].map((value) => ({
+  value,
+  label: humanize(value),
+}));
+
 const Balances = () => (
   <DataTable
     id="balances"
@@ -93,16 +101,22 @@ const Balances = () => (
     label="Balances"
     search="Customer"
     defaultSort="balance"
+    filters={[{ field: "standing", label: "Standing", options: STANDINGS }]}
     rowKey={(account) => account.tenant}
     rowHref={(account) => tenantPath(account.tenant)}
     columns={[
       { header: "Customer", sort: "tenant", cell: (account) => account.tenant },
+      {
+        header: "Standing",
+        sort: "standing",
+        cell: (account) => <StandingBadge standing={account.standing ?? "active"} />,
+      },
       { header: "Rate deck", sort: "rate_deck", secondary: true, cell: (account) => account.rate_deck },
       ...AMOUNTS.map(([header, field]) => ({
         header,
         sort: field,
         align: "right" as const,
-        cell: (account: Schemas["BalanceView"]) => formatMoney(account[field], account.currency, 2),
+        cell: (account: Schemas["BalanceView"]) => formatAmount(account[field], account.currency),
       })),
     ]}
     empty={{

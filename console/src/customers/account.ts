@@ -1,6 +1,8 @@
 // Shared by the customer pages: rights, amounts, number classes, and what may be assigned to an account.
 
 import { type Schemas, isProvider, useGet, useSession } from "../api";
+import type { FormErrors } from "../kit";
+import { getPath } from "../kit/form/paths";
 
 export type Customer = Schemas["Tenant"];
 export type Plan = Schemas["Plan"];
@@ -16,6 +18,16 @@ export function amountError(amount: string | null | undefined, { signed = false 
   if (!amount || (signed ? /^-?\d+(\.\d{1,6})?$/ : /^\d+(\.\d{1,6})?$/).test(amount)) return false;
   return `Enter an amount such as ${signed ? "12.50 or -12.50" : "12.50"}, with a point before the decimals.`;
 }
+
+/** The errors of the optional amounts at these paths. */
+export const amountErrors = (values: object, ...paths: string[]): FormErrors =>
+  Object.fromEntries(paths.map((path) => [path, amountError(getPath(values, path) as string | undefined)]));
+
+export const nameError = (name = "") =>
+  !/^[a-z0-9-]{1,63}$/.test(name) && "Use up to 63 lower-case letters, digits and hyphens.";
+
+export const vatIdError = (id?: string) =>
+  !!id && !/^[A-Z]{2}[A-Za-z\d .+*-]{2,30}$/.test(id) && "Start with the country code in capitals, as in GB123456789.";
 
 export const CLASS_OPTIONS = [
   { value: "domestic", label: "Domestic" },

@@ -26,7 +26,7 @@ export default function AlertList() {
         empty={{
           icon: ShieldCheck,
           title: "No alerts",
-          description: "Outages, suspected toll fraud and low balances appear here.",
+          description: "Outages, suspected toll fraud, low balances and overdue invoices appear here.",
         }}
       />
     </Page>

@@ -1,4 +1,4 @@
-import { NO_VALUE, formatMoney } from "../kit";
+import { NO_VALUE, formatAmount } from "../kit";
 import classes from "./dashboard.module.css";
 import type { Money } from "./traffic";
 
@@ -9,7 +9,7 @@ export function Amounts({ amounts }: { amounts: Money }) {
   const className = known.length > 1 ? classes.oneOfSeveral : undefined;
   return known.sort().map((currency) => (
     <div key={currency} className={className}>
-      {formatMoney(amounts[currency], currency, 2)}
+      {formatAmount(amounts[currency], currency)}
     </div>
   ));
 }

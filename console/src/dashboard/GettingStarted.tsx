@@ -15,7 +15,7 @@ interface Step {
 }
 
 /** Whether a list has any item. A list that the role cannot read counts as filled. */
-function useHas(operation: Operation): boolean | undefined {
+export function useHas(operation: Operation): boolean | undefined {
   const enabled = useMay()(operation);
   const { data } = useUrl<ListPage<unknown>>(`${operation.slice("GET ".length)}?limit=1`, { enabled, live: false });
   return enabled ? data && data.items.length > 0 : true;

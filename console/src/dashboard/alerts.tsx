@@ -16,12 +16,18 @@ const TITLES: Record<Alert["kind"], string> = {
   fraud_block: "Suspected toll fraud",
   spend_limit: "Spend limit reached",
   low_balance: "Low balance",
+  task_failing: "Task failing",
+  invoice_overdue: "Invoice overdue",
+  port_action_required: "Port order needs action",
 };
 
 export const titleOf = ({ kind }: Alert) => TITLES[kind] ?? humanize(kind);
 export const keyOf = ({ kind, tenant, subject }: Alert) => `${kind}/${tenant}/${subject}`;
 
 export function causePath({ kind, tenant, subject }: Alert): string {
+  if (kind === "task_failing") return "/tasks";
+  if (tenant && kind === "invoice_overdue") return `${tenantPath(tenant)}?tab=invoices`;
+  if (tenant && kind === "port_action_required") return tenantPath(tenant, "port-orders", subject);
   if (tenant) return tenantPath(tenant);
   return kind.startsWith("trunk") ? trunkPath(subject) : "/cluster";
 }

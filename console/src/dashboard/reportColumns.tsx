@@ -1,6 +1,6 @@
 import { destinationOf } from "../carriers/destination";
 import { type Column, formatBytes, formatDate, formatDateTime, formatDuration } from "../kit";
-import { formatMoney, formatNumber, formatPercent } from "../kit";
+import { formatAmount, formatNumber, formatPercent } from "../kit";
 import { Amounts } from "./Amounts";
 import { startOf } from "./period";
 import { type Dimension, type TrafficRow, formatPdd, sum } from "./traffic";
@@ -25,7 +25,7 @@ export const reportColumns = (by: Dimension, isUsage: boolean): (Column<TrafficR
   !isUsage && figure("PDD", "pdd_ms", (row) => formatPdd(row.pdd_ms), true),
   figure("Minutes", "minutes", (row) => formatNumber(row.minutes, 0)),
   !isUsage && figure("Media", "media_bytes", (row) => formatBytes(row.media_bytes), true),
-  figure(isUsage ? "Charges" : "Revenue", "revenue", (row) => formatMoney(row.revenue, row.currency, 2)),
+  figure(isUsage ? "Charges" : "Revenue", "revenue", (row) => formatAmount(row.revenue, row.currency)),
   !isUsage && figure("Cost", "carrier_cost", (row) => <Amounts amounts={sum([row]).cost} />, true),
-  !isUsage && figure("Margin", "margin", (row) => formatMoney(row.margin, row.currency, 2)),
+  !isUsage && figure("Margin", "margin", (row) => formatAmount(row.margin, row.currency)),
 ];

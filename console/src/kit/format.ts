@@ -8,14 +8,28 @@ type Maybe<T> = T | null | undefined;
 const isMissing = (value: unknown): value is null | undefined | "" =>
   value === null || value === undefined || value === "";
 
+const currencyStyle = (currency: Maybe<string>) =>
+  currency && /^[a-z]{3}$/i.test(currency) ? { style: "currency" as const, currency } : undefined;
+
+/** The decimals of a currency: 2 for USD, 0 for JPY. */
+export function decimalsOf(currency: Maybe<string>): number {
+  const style = currencyStyle(currency);
+  return (style && new Intl.NumberFormat("en", style).resolvedOptions().maximumFractionDigits) ?? 2;
+}
+
 /** "$12.50". Amounts below 1 keep up to four decimals, because calls cost fractions of a cent. */
 export function formatMoney(amount: Maybe<string | number>, currency: Maybe<string>, maxDecimals?: number): string {
   if (isMissing(amount)) return NO_VALUE;
-  const maximumFractionDigits = maxDecimals ?? (Math.abs(Number(amount)) < 1 ? 4 : 2);
-  const digits = { minimumFractionDigits: Math.min(2, maximumFractionDigits), maximumFractionDigits };
-  const style = currency && /^[a-z]{3}$/i.test(currency) ? { style: "currency" as const, currency } : {};
-  return new Intl.NumberFormat(undefined, { ...style, ...digits }).format(Number(amount));
+  const decimals = decimalsOf(currency);
+  const maximumFractionDigits = maxDecimals ?? (Math.abs(Number(amount)) < 1 ? 4 : decimals);
+  const digits = { minimumFractionDigits: Math.min(decimals, maximumFractionDigits), maximumFractionDigits };
+  const value = Math.abs(Number(amount)) < 0.5 / 10 ** maximumFractionDigits ? 0 : Number(amount);
+  return new Intl.NumberFormat(undefined, { ...currencyStyle(currency), ...digits }).format(value);
 }
+
+/** A balance or a payable amount, rounded to the currency's minor unit: "$0.43", "¥80". */
+export const formatAmount = (amount: Maybe<string | number>, currency: Maybe<string>) =>
+  formatMoney(amount, currency, decimalsOf(currency));
 
 export const formatNumber = (value: Maybe<number | string>, maximumFractionDigits = 1) =>
   isMissing(value) ? NO_VALUE : Number(value).toLocaleString(undefined, { maximumFractionDigits });

@@ -24,10 +24,13 @@ export function isAllowed({ needs, when }: PageRoute, session: Session, tenant?:
 const GROUP_LABELS: Record<NavGroup, string> = {
   overview: "",
   customers: "Customers",
+  sales: "Sales",
+  numbers: "Numbers",
   carriers: "Carriers",
   pbx: "Phone system",
   desk: "Workspace",
   calls: "Calls",
+  billing: "Billing",
   system: "System",
 };
 

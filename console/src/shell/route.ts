@@ -4,7 +4,8 @@ import type { LucideIcon } from "lucide-react";
 import type { ComponentType } from "react";
 import type { Operation, Session } from "../api";
 
-export type NavGroup = "overview" | "customers" | "carriers" | "pbx" | "calls" | "desk" | "system";
+export type NavGroup =
+  "overview" | "customers" | "sales" | "numbers" | "carriers" | "pbx" | "desk" | "calls" | "billing" | "system";
 
 export interface PageRoute {
   /** A wouter pattern. A tenant's pages start with `/t/:tenant`. */

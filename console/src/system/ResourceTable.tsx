@@ -2,7 +2,17 @@ import { Button } from "@mantine/core";
 import { type LucideIcon, Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { ListPath } from "../api";
-import { type Column, ConfirmButton, FormDialog, type FormErrors, Page, Section, UrlTable, useForm } from "../kit";
+import {
+  type Column,
+  ConfirmButton,
+  FormDialog,
+  type FormErrors,
+  type FormState,
+  Page,
+  Section,
+  UrlTable,
+  useForm,
+} from "../kit";
 
 interface Props<Row, Values> {
   list: ListPath;
@@ -16,14 +26,16 @@ interface Props<Row, Values> {
   keyOf: (row: Row) => string | undefined;
   /** The values of a new item. A row is the values of an existing one. */
   blank: Values;
-  fields: (values: Values, isNew: boolean) => ReactNode;
+  fields: (values: Values, isNew: boolean, form: FormState<Values>) => ReactNode;
   validate?: (values: Values, saved?: Row) => FormErrors;
   save: (values: Values, isNew: boolean) => Promise<unknown>;
   remove: (key: string) => Promise<unknown>;
   /** The consequence of a deletion. */
   removal: string;
   /** What happens while the list is empty. */
-  absence: string;
+  absence: ReactNode;
+  /** Shown above the list. */
+  children?: ReactNode;
   /** For a resource that consists of its key. */
   isImmutable?: boolean;
   /** Makes the list a page of its own, and not a section. */
@@ -46,7 +58,7 @@ function Editor<Row extends Values, Values extends object>(
   const title = row ? `Edit ${noun} ${props.keyOf(row)}` : `Add ${noun}`;
   return (
     <FormDialog form={form} title={title} size="lg" onClose={onClose}>
-      {props.fields(form.values, !row)}
+      {props.fields(form.values, !row, form)}
     </FormDialog>
   );
 }
@@ -74,6 +86,7 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
   const Frame = props.isPage ? Page : Section;
   return (
     <Frame title={label} description={description} actions={add}>
+      {props.children}
       <UrlTable<Row>
         url={list}
         id={list.split("/").at(-1)}
@@ -81,7 +94,11 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
         columns={[...columns, { header: "", cell: remove }]}
         rowKey={keyOf}
         onRowClick={props.isImmutable ? undefined : (row) => setEditing({ row })}
-        empty={{ icon, title: `No ${noun}s yet`, description: props.absence }}
+        empty={{
+          icon,
+          title: `No ${label.replace(/^[A-Z][a-z]/, (start) => start.toLowerCase())} yet`,
+          description: props.absence,
+        }}
       />
       {editing && <Editor {...props} row={editing.row} onClose={() => setEditing(undefined)} />}
     </Frame>

@@ -2,6 +2,14 @@
 
 import { api, makeTenant, unique } from "./cluster.ts";
 
+/** Puts the ten numbers that start with `block` on sale, and orders the first. */
+async function sellNumber(tenant: string, block: string) {
+  const [first, last] = [`${block}0`, `${block}9`];
+  await api.put(`/v1/number-ranges/${tenant}`, { first, last, monthly_cost: "0.10", currency: "USD" });
+  await api.put(`/v1/products/${tenant}`, { currency: "USD", setup: "2.00", monthly: "1.00", prefixes: [block] });
+  await api.post(`/v1/tenants/${tenant}/orders`, { items: [{ number: first, to: { extension: "101" } }] });
+}
+
 export async function makeSampleTenant() {
   const name = unique("walk");
   const rates = [{ prefix: "+1", per_minute: "0.01" }];
@@ -23,5 +31,6 @@ export async function makeSampleTenant() {
     [`devices/001565${name.slice(-6)}`]: { vendor: "yealink", model: "t54w", extension: "101" },
   };
   for (const [path, body] of Object.entries(resources)) await api.put(`/v1/tenants/${tenant}/${path}`, body);
+  await sellNumber(tenant, `+1556${digits.slice(1)}`);
   return { tenant, reseller };
 }

@@ -1,9 +1,12 @@
 // The `account.invoices` of the surrounding form.
 
-import { Select, Textarea } from "@mantine/core";
+import { Divider, Select, Textarea } from "@mantine/core";
+import { useState } from "react";
 import { type Schemas, useAll, useMay } from "../../api";
-import { FieldRow, TextField, useField } from "../../kit";
-import { withAssigned } from "./PricingFields";
+import { FieldRow, type FormErrors, NumberField, SelectField, SwitchField, TextField, useField } from "../../kit";
+import { AddressFields } from "../../kit/form/AddressFields";
+import { vatIdError } from "../account";
+import { nameOptions, withAssigned } from "./PricingFields";
 
 /** A reseller may use only the issuers that the provider has given to one of its customers. */
 export function useIssuers(): string[] {
@@ -14,14 +17,23 @@ export function useIssuers(): string[] {
   return [...new Set(mayList ? issuers.map((one) => one.name) : inUse)].filter((name) => name !== undefined);
 }
 
-function AddressField() {
+export function invoiceErrors(settings?: Schemas["Billing"] | null): FormErrors {
+  const { tax_percent: tax = "0", vat_id: vatId, reverse_charge: isReversed, due_days: days } = settings ?? {};
+  return {
+    "account.invoices.tax_percent": !(/^\d+(\.\d{1,6})?$/.test(tax) && Number(tax) <= 100) && "Enter 0 to 100.",
+    "account.invoices.vat_id": vatIdError(vatId) || (isReversed && !vatId && "Reverse charge needs the VAT ID."),
+    "account.invoices.due_days": (days ?? 0) > 365 && "Enter up to 365 days.",
+  };
+}
+
+function AddressLines() {
   const { value, error, onChange } = useField<string[]>("account.invoices.address", { label: "Billing address" });
   return (
     <Textarea
       autosize
       minRows={3}
       label="Billing address"
-      description="The company's name and postal address, in up to 6 lines."
+      description="Invoices show these lines until you fill in the fields below, which e-invoices need."
       error={error}
       value={value?.join("\n") ?? ""}
       onBlur={() => value?.includes("") && onChange(value.filter(Boolean))}
@@ -30,7 +42,55 @@ function AddressField() {
   );
 }
 
-export function InvoiceFields() {
+const PRICING = [
+  { value: "gross", label: "Gross: prices include tax" },
+  { value: "net", label: "Net: invoices add tax" },
+];
+
+function Terms({ settings }: { settings: Schemas["Billing"] }) {
+  const mayList = useMay()("GET /v1/dunning-policies");
+  const policies = useAll("/v1/dunning-policies", { enabled: mayList, live: false }).data ?? [];
+  return (
+    <FieldRow>
+      <TextField name="account.invoices.tax_percent" label="Tax rate" placeholder="0" rightSection="%" />
+      <SelectField name="account.invoices.pricing" label="Pricing" placeholder={PRICING[0]?.label} options={PRICING} />
+      <NumberField name="account.invoices.due_days" label="Payment term in days" placeholder="14" />
+      {mayList && (
+        <SelectField
+          clearable
+          name="account.invoices.dunning"
+          label="Dunning policy"
+          placeholder={policies.some(({ name }) => name === "default") ? "The default policy" : "No dunning"}
+          options={withAssigned(nameOptions(policies), [settings.dunning])}
+        />
+      )}
+    </FieldRow>
+  );
+}
+
+function Recipient({ settings }: { settings: Schemas["Billing"] }) {
+  const [hasLines] = useState(Boolean(settings.address?.length) && !settings.postal_address);
+  return (
+    <>
+      <Divider label="Recipient" labelPosition="left" />
+      <TextField name="account.invoices.email" label="Send invoices to" type="email" placeholder="E-mail address" />
+      {hasLines && <AddressLines />}
+      <AddressFields name="account.invoices.postal_address" />
+      <FieldRow>
+        <TextField name="account.invoices.vat_id" label="VAT ID" />
+        <TextField name="account.invoices.buyer_reference" label="Buyer reference" placeholder="Cost centre or PO" />
+      </FieldRow>
+      <SwitchField
+        name="account.invoices.reverse_charge"
+        label="Reverse charge"
+        description="The customer owes the tax, so its invoices have none."
+      />
+    </>
+  );
+}
+
+/** A template is for customers that do not exist yet, so it has no recipient. */
+export function InvoiceFields({ isTemplate }: { isTemplate?: boolean }) {
   const { value, error, onChange } = useField<Schemas["Billing"]>("account.invoices", { label: "Invoice issuer" });
   const options = withAssigned([], [...new Set([...useIssuers(), value?.issuer])]);
   return (
@@ -49,13 +109,8 @@ export function InvoiceFields() {
         value={value?.issuer ?? null}
         onChange={(issuer) => onChange(issuer ? { ...value, issuer } : undefined)}
       />
-      {value && <AddressField />}
-      {value && (
-        <FieldRow>
-          <TextField name="account.invoices.email" label="Send invoices to" type="email" placeholder="E-mail address" />
-          <TextField name="account.invoices.tax_percent" label="Tax included in prices" rightSection="%" />
-        </FieldRow>
-      )}
+      {value && <Terms settings={value} />}
+      {value && !isTemplate && <Recipient settings={value} />}
     </>
   );
 }

@@ -3,9 +3,12 @@
 import { Button, SimpleGrid } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, isProvider, useGet, useSession, useTenant } from "../../api";
-import { Loaded, Page, PageTabs, Stat, StatGrid, TextLink, formatMoney, plural, tenantPath } from "../../kit";
+import { Loaded, Page, PageTabs, Stat, StatGrid, TextLink, formatAmount, plural, tenantPath } from "../../kit";
 import { InvoiceTable } from "../InvoiceTable";
 import { type Customer, balanceTone, useManages } from "../account";
+import { StandingBadge, useStanding } from "../standing/StandingBadge";
+import { StandingCard } from "../standing/StandingCard";
+import { StandingNotice } from "../standing/StandingNotice";
 import { ENTRY_KINDS, EntryDialog, type EntryKind } from "./EntryDialog";
 import { Ledger } from "./Ledger";
 import { Notices } from "./Notices";
@@ -33,7 +36,7 @@ function EntryButtons({ tenant, currency }: { tenant: string; currency: string }
 
 function Figures({ customer, account }: { customer: Customer; account?: Account }) {
   const { name = "", currency, calls, registrations } = customer;
-  const money = (amount?: string) => formatMoney(amount, currency, 2);
+  const money = (amount?: string) => formatAmount(amount, currency);
   const terms = [
     Number(account?.credit_limit) > 0 && `Credit limit ${money(account?.credit_limit)}`,
     Number(account?.reserved) > 0 && `${money(account?.reserved)} reserved for live calls`,
@@ -63,7 +66,7 @@ function WhyNoInvoice({ customer: { name = "", account, timezone } }: { customer
   const manages = useManages(name);
   if (account?.invoices) {
     const zone = timezone?.replaceAll("_", " ");
-    return `The first invoice is issued when this month has ended (${zone} time), if the month has calls or plan fees.`;
+    return `The first invoice is issued when this month has ended (${zone} time), if the month has charges.`;
   }
   if (!manages) return "Invoices are turned off for this account. Your provider can turn them on.";
   return (
@@ -76,6 +79,7 @@ function WhyNoInvoice({ customer: { name = "", account, timezone } }: { customer
 
 function Content({ customer, account }: { customer: Customer; account?: Account }) {
   const { name: tenant = "", currency = "" } = customer;
+  const [manages, standing] = [useManages(tenant), useStanding(tenant)];
   const overview = (
     <>
       <Usage customer={customer} />
@@ -83,12 +87,16 @@ function Content({ customer, account }: { customer: Customer; account?: Account 
         <PlanCard customer={customer} />
         <NumbersCard tenant={tenant} />
       </SimpleGrid>
+      {manages && standing && (
+        <StandingCard tenant={tenant} view={standing} isInvoiced={!!customer.account?.invoices} />
+      )}
     </>
   );
   const invoices = <InvoiceTable tenant={tenant} whyEmpty={<WhyNoInvoice customer={customer} />} />;
   return (
     <>
       <Figures customer={customer} account={account} />
+      {standing && <StandingNotice tenant={tenant} view={standing} />}
       <Notices customer={customer} account={account} />
       <PageTabs
         tabs={[
@@ -108,6 +116,7 @@ export default function CustomerPage() {
   const { domain, timezone, reseller, account: terms } = customer.data ?? {};
   const read = useGet("/v1/tenants/{tenant}/account", { path: { tenant }, enabled: Boolean(terms) });
   const account = terms ? read.data : undefined;
+  const standing = useStanding(tenant)?.standing ?? "active";
   const facts = [
     domain,
     timezone?.replaceAll("_", " "),
@@ -116,6 +125,7 @@ export default function CustomerPage() {
   return (
     <Page
       title={tenant}
+      badge={standing !== "active" && <StandingBadge standing={standing} />}
       description={facts.filter(Boolean).join(" · ")}
       breadcrumbs={isProvider(session) ? [{ label: "Customers", href: "/customers" }] : undefined}
       actions={manages && account && <EntryButtons tenant={tenant} currency={account.currency} />}

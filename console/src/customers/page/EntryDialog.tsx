@@ -2,7 +2,7 @@
 
 import { Text } from "@mantine/core";
 import { type Schemas, api, useGet } from "../../api";
-import { DescriptionList, FormDialog, MoneyField, TextField, formatMoney, toast, useForm } from "../../kit";
+import { DescriptionList, FormDialog, MoneyField, TextField, formatAmount, toast, useForm } from "../../kit";
 import { amountError } from "../account";
 
 export const ENTRY_KINDS = {
@@ -35,7 +35,7 @@ export function EntryDialog({ tenant, currency, entry, onClose }: Props) {
     validate: ({ amount }) => ({ amount: errorOf(amount) }),
     onSubmit: (body) => api.post("/v1/tenants/{tenant}/ledger", { path: { tenant }, body }),
     onSuccess: ({ balance }) => {
-      toast.success(`The balance of ${tenant} is ${formatMoney(balance, currency)}`);
+      toast.success(`The balance of ${tenant} is ${formatAmount(balance, currency)}`);
       onClose();
     },
   });
@@ -56,8 +56,8 @@ export function EntryDialog({ tenant, currency, entry, onClose }: Props) {
       />
       <DescriptionList
         items={[
-          { label: "Current balance", value: formatMoney(account?.balance, currency) },
-          { label: "New balance", value: formatMoney(after, currency) },
+          { label: "Current balance", value: formatAmount(account?.balance, currency) },
+          { label: "New balance", value: formatAmount(after, currency) },
         ]}
       />
     </FormDialog>

@@ -4,7 +4,7 @@ import { Button, Text } from "@mantine/core";
 import { ReceiptText } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, useSession } from "../../api";
-import { DataTable, TextLink, formatDateTime, formatMoney, humanize, tenantPath } from "../../kit";
+import { DataTable, TextLink, formatAmount, formatDateTime, formatMoney, humanize, tenantPath } from "../../kit";
 import { RerateDialog } from "./RerateDialog";
 
 type Entry = Schemas["LedgerEntryView"];
@@ -14,9 +14,18 @@ const KINDS = [
   { value: "call", label: "Call" },
   { value: "refund", label: "Refund" },
   { value: "adjustment", label: "Adjustment" },
-  { value: "invoice", label: "Monthly plan fees" },
+  { value: "invoice", label: "Monthly fees" },
+  { value: "order", label: "Order" },
+  { value: "tax", label: "Tax" },
+  { value: "rounding", label: "Rounding" },
+  { value: "credit_note", label: "Credit note" },
+  { value: "payment_reversal", label: "Payment reversal" },
   { value: "opening", label: "Opening credit" },
 ];
+
+/** Calls cost fractions of a cent, and the rounding of an invoice evens those out. */
+const amountOf = ({ kind, amount }: Entry, currency: string) =>
+  kind === "call" || kind === "rounding" ? formatMoney(amount, currency, 6) : formatAmount(amount, currency);
 
 function authorOf({ author }: Entry): string {
   const [, kind, name = ""] = /^(\w+):(.*)$/.exec(author) ?? [];
@@ -47,10 +56,10 @@ function RerateButton(props: { tenant: string; currency: string }) {
 
 export function Ledger({ tenant, currency }: { tenant: string; currency: string }) {
   const isOperator = useSession().role === "operator";
-  const amount = ({ amount }: Entry) => (
-    <Text span inherit c={Number(amount) > 0 ? "var(--tone-good)" : undefined}>
-      {Number(amount) > 0 && "+"}
-      {formatMoney(amount, currency, 6)}
+  const amount = (entry: Entry) => (
+    <Text span inherit c={Number(entry.amount) > 0 ? "var(--tone-good)" : undefined}>
+      {Number(entry.amount) > 0 && "+"}
+      {amountOf(entry, currency)}
     </Text>
   );
   return (
@@ -71,7 +80,7 @@ export function Ledger({ tenant, currency }: { tenant: string; currency: string 
         },
         { header: "By", secondary: true, cell: authorOf },
         { header: "Amount", align: "right", cell: amount },
-        { header: "Balance", align: "right", cell: (entry) => formatMoney(entry.balance, currency, 6) },
+        { header: "Balance", align: "right", cell: (entry) => formatAmount(entry.balance, currency) },
       ]}
       empty={{
         icon: ReceiptText,

@@ -11,6 +11,12 @@ import { BLOCK_COLUMNS } from "../blocks";
 const inWords = (warning: string, tenant: string) =>
   errorText(warning.replaceAll(`${tenant}/`, "").replace(/(?<=[a-z])[._](?=[a-z])(?!\S*@)/g, " "));
 
+function TopUpAdvice({ tenant }: { tenant: string }) {
+  const settings = useGet("/v1/tenants/{tenant}/payment-settings", { path: { tenant }, live: false }).data;
+  if (!settings?.available) return "Ask your provider for a top-up.";
+  return <TextLink href={tenantPath(tenant, "billing")}>Top up by card</TextLink>;
+}
+
 export function Notices({ customer, account }: { customer: Customer; account?: Schemas["AccountView"] }) {
   const tenant = customer.name ?? "";
   const manages = useManages(tenant);
@@ -23,7 +29,7 @@ export function Notices({ customer, account }: { customer: Customer; account?: S
       {tone && (
         <Alert color="yellow" role="status" icon={icon} title={tone === "bad" ? "No credit" : "Low balance"}>
           {tone === "bad" ? "Paid calls are refused." : "Paid calls stop when the credit runs out."}{" "}
-          {manages ? "Top up the account." : "Ask your provider for a top-up."}
+          {manages ? "Top up the account." : <TopUpAdvice tenant={tenant} />}
         </Alert>
       )}
       {!customer.dial_rules?.emergency?.length && (

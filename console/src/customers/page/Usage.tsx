@@ -4,7 +4,7 @@ import { SegmentedControl } from "@mantine/core";
 import { ChartColumn } from "lucide-react";
 import { useState } from "react";
 import { type RowOf, useAll } from "../../api";
-import { EmptyState, Loaded, Section, TimeChart, formatMoney, formatNumber, useNow } from "../../kit";
+import { EmptyState, Loaded, Section, TimeChart, formatAmount, formatNumber, useNow } from "../../kit";
 import type { Customer } from "../account";
 
 type Row = RowOf<"/v1/tenants/{tenant}/reports/traffic">;
@@ -32,7 +32,7 @@ export function Usage({ customer: { name = "", timezone, currency, account } }: 
     "Answered calls": (row) => row.answered,
     ...(account && { Charges: (row: Row) => (row.currency === currency ? Number(row.revenue ?? 0) : 0) }),
   };
-  const format = (value: number) => (shown === "Charges" ? formatMoney(value, currency, 2) : formatNumber(value));
+  const format = (value: number) => (shown === "Charges" ? formatAmount(value, currency) : formatNumber(value));
   const sumOf = (day: string) =>
     (report.data ?? []).reduce((sum, row) => sum + (row.key === day ? (measures[shown]?.(row) ?? 0) : 0), 0);
   const values = days.map(sumOf);

@@ -1,7 +1,8 @@
+import { Divider } from "@mantine/core";
 import { api } from "../../api";
 import { FieldRow, FormDialog, MoneyField, MultiSelectField, NumberField, PickerField, TextField } from "../../kit";
-import { useForm } from "../../kit";
-import { CLASS_OPTIONS, type Plan, amountError } from "../account";
+import { SwitchField, useForm } from "../../kit";
+import { CLASS_OPTIONS, type Plan, amountErrors, nameError } from "../account";
 
 /** The kinds of call-flow step. */
 export const FEATURES = Object.entries({
@@ -31,21 +32,24 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
   const isNew = plan.name === undefined;
   const form = useForm({
     initial: plan,
-    validate: ({ name = "", monthly }) => ({
-      name: isNew && !/^[a-z0-9-]{1,63}$/.test(name) && "Use up to 63 lower-case letters, digits and hyphens.",
-      monthly: amountError(monthly),
+    validate: (values) => ({
+      name: isNew && nameError(values.name),
+      ...amountErrors(values, "monthly", "per_extension", "reseller_monthly", "reseller_per_extension"),
     }),
     onSubmit: (body) => (isNew ? api.create : api.put)("/v1/plans/{key}", { path: { key: body.name ?? "" }, body }),
     success: "Plan saved",
     onSuccess: onClose,
   });
+  const { currency } = form.values;
   return (
     <FormDialog form={form} size="lg" title={isNew ? "Add plan" : `Plan ${plan.name}`} onClose={onClose}>
       <FieldRow>
         <TextField name="name" label="Name" placeholder="business" disabled={!isNew} required data-autofocus />
         <PickerField name="currency" kind="currency" label="Currency" required />
-        <MoneyField name="monthly" label="Monthly fee" currency={form.values.currency} required />
+        <MoneyField name="monthly" label="Monthly fee" currency={currency} required />
         <NumberField name="free_minutes" label="Free minutes per month" placeholder="None" />
+        <NumberField name="included_extensions" label="Included extensions" placeholder="None" />
+        <MoneyField name="per_extension" label="Price per further extension" currency={currency} />
       </FieldRow>
       <MultiSelectField name="free_classes" label="Free minutes apply to" options={CLASS_OPTIONS} />
       <MultiSelectField
@@ -54,6 +58,21 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
         description="Once any plan lists a feature, every customer without such a plan loses that feature."
         options={FEATURES}
       />
+      <Divider label="Shop" labelPosition="left" />
+      <SwitchField
+        name="public"
+        label="Customers can choose this plan"
+        description="The plan appears in the shop and on sign-up pages."
+      />
+      <FieldRow>
+        <TextField name="title" label="Title" placeholder={form.values.name} />
+        <TextField name="description" label="Description" placeholder="For teams of up to 20" />
+      </FieldRow>
+      <Divider label="A reseller pays you, for each customer" labelPosition="left" />
+      <FieldRow>
+        <MoneyField name="reseller_monthly" label="Wholesale per month" currency={currency} />
+        <MoneyField name="reseller_per_extension" label="Wholesale per further extension" currency={currency} />
+      </FieldRow>
     </FormDialog>
   );
 }

@@ -2,7 +2,8 @@ import { Button } from "@mantine/core";
 import { Package, Plus } from "lucide-react";
 import { useState } from "react";
 import { api, useGet, useMay } from "../../api";
-import { type Column, ConfirmButton, DataTable, Loaded, Page, SimpleTable } from "../../kit";
+import { SetupSteps } from "../../commerce/SetupSteps";
+import { type Column, ConfirmButton, DataTable, Loaded, Page, SimpleTable, StatusBadge } from "../../kit";
 import { formatMoney, formatNumber, humanize } from "../../kit";
 import { CLASS_OPTIONS, type Plan } from "../account";
 import { FEATURES, NEW_PLAN, PlanDialog } from "./PlanDialog";
@@ -10,9 +11,14 @@ import { FEATURES, NEW_PLAN, PlanDialog } from "./PlanDialog";
 const labels = (options: { value: string; label: string }[], values: string[] = []) =>
   values.map((value) => options.find((one) => one.value === value)?.label ?? humanize(value)).join(", ");
 
+function extensionPrice({ per_extension: price, included_extensions: included, currency }: Plan) {
+  return Number(price) > 0 ? formatMoney(price, currency) + (included ? ` after ${included}` : "") : "";
+}
+
 const COLUMNS: Column<Plan>[] = [
   { header: "Plan", sort: "name", cell: (plan) => plan.name },
   { header: "Monthly fee", sort: "monthly", align: "right", cell: (plan) => formatMoney(plan.monthly, plan.currency) },
+  { header: "Per extension", align: "right", secondary: true, cell: extensionPrice },
   {
     header: "Free minutes",
     sort: "free_minutes",
@@ -25,6 +31,7 @@ const COLUMNS: Column<Plan>[] = [
     cell: (plan) => (plan.free_minutes ? labels(CLASS_OPTIONS, plan.free_classes) : ""),
   },
   { header: "Paid features", secondary: true, cell: (plan) => labels(FEATURES, plan.features) },
+  { header: "Shop", secondary: true, cell: (plan) => plan.public && <StatusBadge tone="good">On sale</StatusBadge> },
 ];
 
 const DESCRIPTION = "A plan has a monthly fee, and can include free minutes and paid features.";
@@ -52,6 +59,7 @@ function ProviderPlans() {
   );
   return (
     <Page title="Plans" description={DESCRIPTION} actions={add}>
+      <SetupSteps />
       <DataTable
         list="/v1/plans"
         label="Plans"

@@ -6,9 +6,10 @@ import { FieldRow, Form, type FormErrors, Loaded, Page, PickerField, Section, Te
 import { useField, useForm } from "../../kit";
 import { type Customer, amountError, useManages } from "../account";
 import { dialRuleErrors } from "../fields/DialRuleFields";
+import { invoiceErrors } from "../fields/InvoiceFields";
 import { DeleteCustomer } from "./DeleteCustomer";
 import { AccountSection, DialRulesSection, FraudSection, InvoicesSection } from "./sections";
-import { LimitsSection, RecordingSection } from "./sections";
+import { LimitsSection, RecordingSection, fraudErrors } from "./sections";
 
 type Values = Customer & { isDomainConfirmed?: boolean };
 
@@ -16,12 +17,10 @@ function errorsOf({ account, dial_rules: rules, domain, isDomainConfirmed }: Val
   return {
     isDomainConfirmed: domain !== saved.domain && !isDomainConfirmed && "Confirm this, or restore the domain.",
     ...dialRuleErrors(rules),
+    ...invoiceErrors(account?.invoices),
     "account.credit_limit": amountError(account?.credit_limit),
     "account.warn_below": amountError(account?.warn_below, { signed: true }),
-    "account.spend_limits.daily": amountError(account?.spend_limits?.daily),
-    "account.spend_limits.monthly": amountError(account?.spend_limits?.monthly),
-    "account.spend_limits.extension_daily": amountError(account?.spend_limits?.extension_daily),
-    "account.guard.cost_per_hour": amountError(account?.guard?.cost_per_hour),
+    ...fraudErrors({ account }),
   };
 }
 

@@ -4,7 +4,7 @@ import { Select, Switch } from "@mantine/core";
 import { useSession } from "../../api";
 import { DurationField, FieldRow, type FormState, MoneyField, MultiSelectField, NumberField } from "../../kit";
 import { PickerField, Section, SelectField } from "../../kit";
-import { CLASS_OPTIONS, type Customer, DEFAULT_CLASSES, useOffers } from "../account";
+import { CLASS_OPTIONS, type Customer, DEFAULT_CLASSES, amountErrors, useOffers } from "../account";
 import { COUNTRIES } from "../countries";
 import { DialRuleFields, EmergencyWarning, rulesOf } from "../fields/DialRuleFields";
 import { InvoiceFields } from "../fields/InvoiceFields";
@@ -101,6 +101,15 @@ export const InvoicesSection = () => (
     <InvoiceFields />
   </Section>
 );
+
+const FRAUD_AMOUNTS = [
+  "spend_limits.daily",
+  "spend_limits.monthly",
+  "spend_limits.extension_daily",
+  "guard.cost_per_hour",
+];
+
+export const fraudErrors = (values: object) => amountErrors(values, ...FRAUD_AMOUNTS.map((path) => `account.${path}`));
 
 export function FraudSection({ currency }: { currency?: string }) {
   const limit = { currency, ...NO_LIMIT };

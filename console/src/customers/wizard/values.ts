@@ -3,6 +3,7 @@
 import { type FormErrors, toE164 } from "../../kit";
 import { type Customer, amountError } from "../account";
 import { dialRuleErrors } from "../fields/DialRuleFields";
+import { invoiceErrors } from "../fields/InvoiceFields";
 
 export interface NewExtension {
   number?: string;
@@ -51,6 +52,7 @@ export function errorsOfStep(step: number, answers: Answers): FormErrors {
   const checks = [
     () => ({ name: !/^[a-z0-9-]{1,63}$/.test(name) && "Use up to 63 lower-case letters, digits and hyphens." }),
     () => ({
+      ...invoiceErrors(account?.invoices),
       "account.balance": amountError(account?.balance),
       "account.credit_limit": amountError(account?.credit_limit),
     }),

@@ -1,24 +1,48 @@
 import { Textarea } from "@mantine/core";
 import { Building2 } from "lucide-react";
+import { useState } from "react";
 import { type Schemas, api } from "../../api";
-import { TextField, useField } from "../../kit";
+import { vatIdError } from "../../customers/account";
+import { LogoField } from "../../customers/brand/LogoField";
+import { FieldRow, TextField, useField } from "../../kit";
+import { AddressFields, addressLine } from "../../kit/form/AddressFields";
 import { ResourceTable } from "../ResourceTable";
 
 const PATH = "/v1/issuers/{key}";
 
-function AddressField() {
-  const props = { label: "Company name and address", required: true };
+function AddressLines() {
+  const props = { label: "Company name and address" };
   const { value = [], error, onChange } = useField<string[]>("address", props);
   return (
     <Textarea
       {...props}
-      description="Up to six lines."
+      description="Invoices show these lines until you fill in the fields below, which e-invoices need."
       autosize
-      minRows={4}
+      minRows={3}
       error={error}
       value={value.join("\n")}
       onChange={({ currentTarget }) => onChange(currentTarget.value ? currentTarget.value.split("\n") : [])}
     />
+  );
+}
+
+function Fields({ issuer, isNew }: { issuer: Schemas["Issuer"]; isNew: boolean }) {
+  const [hasLines] = useState(Boolean(issuer.address?.length) && !issuer.postal_address);
+  return (
+    <>
+      {isNew && <TextField name="name" label="Name" required placeholder="head-office" data-autofocus />}
+      {hasLines && <AddressLines />}
+      <AddressFields name="postal_address" required={!issuer.address?.length} />
+      <FieldRow>
+        <TextField name="vat_id" label="VAT ID" />
+        <TextField name="registration_number" label="Company registration number" />
+        <TextField name="iban" label="IBAN" />
+        <TextField name="bic" label="BIC" />
+      </FieldRow>
+      <TextField name="email" label="E-mail address for questions" type="email" />
+      <TextField name="foot" label="Footer" description="Further text at the bottom of each invoice." />
+      <LogoField medium="print" />
+    </>
   );
 }
 
@@ -33,8 +57,12 @@ export function Issuers() {
       keyOf={(issuer) => issuer.name}
       columns={[
         { header: "Name", sort: "name", cell: (issuer) => issuer.name },
-        { header: "Address", cell: (issuer) => issuer.address?.join(", ") },
-        { header: "Footer", secondary: true, cell: (issuer) => issuer.foot },
+        {
+          header: "Address",
+          cell: (one) => (one.postal_address ? addressLine(one.postal_address) : one.address?.join(", ")),
+        },
+        { header: "VAT ID", secondary: true, cell: (issuer) => issuer.vat_id },
+        { header: "IBAN", secondary: true, cell: (issuer) => issuer.iban },
       ]}
       blank={{}}
       save={(issuer, isNew) => {
@@ -44,13 +72,8 @@ export function Issuers() {
       remove={(key) => api.delete(PATH, { path: { key } })}
       absence="Add your company's address before you invoice a customer."
       removal="An issuer that a customer's account names cannot be deleted."
-      fields={(_, isNew) => (
-        <>
-          {isNew && <TextField name="name" label="Name" required placeholder="head-office" data-autofocus />}
-          <AddressField />
-          <TextField name="foot" label="Footer" description="For example, the tax number and the bank account." />
-        </>
-      )}
+      validate={(issuer) => ({ vat_id: vatIdError(issuer.vat_id) })}
+      fields={(issuer, isNew) => <Fields issuer={issuer} isNew={isNew} />}
     />
   );
 }

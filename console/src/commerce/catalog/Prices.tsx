@@ -1,0 +1,123 @@
+// A reseller's own prices for the provider's plans and products.
+
+import { Text } from "@mantine/core";
+import { Tags } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, api, isNotFound, useAll, useGet, useMay, useTenant } from "../../api";
+import { amountErrors } from "../../customers/account";
+import { FormDialog, Loaded, MoneyField, Page, SimpleTable, formatMoney, useForm } from "../../kit";
+import { type Fee, type Item, planItem, productItem } from "./priceItems";
+
+const PATH = "/v1/tenants/{tenant}/prices/{key}";
+
+function PriceDialog({ item, currency, onClose }: { item: Item; currency: string; onClose: () => void }) {
+  const path = { tenant: useTenant(), key: item.name };
+  const reset = () => api.delete(PATH, { path }).catch((error: unknown) => isNotFound(error) || Promise.reject(error));
+  const form = useForm({
+    initial: Object.fromEntries(item.fees.map(({ field, own }) => [field, own])),
+    validate: (values) => amountErrors(values, ...Object.keys(values)),
+    onSubmit: async (fees) => {
+      if (Object.values(fees).some(Boolean)) await api.put(PATH, { path, body: { ...fees, kind: item.kind } });
+      else if (item.fees.some(({ own }) => own)) await reset();
+    },
+    success: "Prices saved",
+    onSuccess: onClose,
+  });
+  return (
+    <FormDialog form={form} title={`Prices of ${item.title}`} onClose={onClose}>
+      <Text size="sm" c="dimmed">
+        An empty field means the list price. A new monthly fee applies from next month.
+      </Text>
+      {item.fees.map(({ field, label, list, cost }) => (
+        <MoneyField
+          key={field}
+          name={field}
+          label={label}
+          currency={currency}
+          placeholder={list}
+          description={`List price ${formatMoney(list, currency)}, wholesale price ${formatMoney(cost, currency)}`}
+        />
+      ))}
+    </FormDialog>
+  );
+}
+
+function FeeCell({ fee, currency }: { fee: Fee; currency: string }) {
+  const price = fee.own ?? fee.list;
+  const margin = Number(price) - Number(fee.cost);
+  return (
+    <div>
+      <Text span inherit fw={fee.own ? 600 : undefined}>
+        {formatMoney(price, currency)}
+      </Text>
+      <Text size="xs" c={margin < 0 ? "var(--tone-bad)" : "dimmed"}>
+        {margin < 0 ? "Loss" : "Margin"} {formatMoney(Math.abs(margin), currency)}
+      </Text>
+    </div>
+  );
+}
+
+function PriceTable({ items, currency }: { items: Item[]; currency: string }) {
+  const [open, setOpen] = useState<Item>();
+  const column = (header: string, field: Fee["field"]) => ({
+    header,
+    align: "right" as const,
+    cell: ({ fees }: Item) => {
+      const fee = fees.find((one) => one.field === field);
+      return fee && <FeeCell fee={fee} currency={currency} />;
+    },
+  });
+  return (
+    <>
+      <SimpleTable
+        label="Prices"
+        rows={items}
+        rowKey={(item) => `${item.kind}/${item.name}`}
+        onRowClick={setOpen}
+        columns={[
+          { header: "Item", cell: (item) => item.title },
+          { header: "Type", cell: (item) => item.type },
+          { header: "Prices", secondary: true, cell: ({ fees }) => (fees.some(({ own }) => own) ? "Own" : "List") },
+          column("Once", "setup"),
+          column("Monthly", "monthly"),
+          column("Per extension", "per_extension"),
+          column("Porting", "porting"),
+        ]}
+        empty={{
+          icon: Tags,
+          title: "Nothing to sell yet",
+          description: `The provider has no plan or product in ${currency}.`,
+        }}
+      />
+      {open && <PriceDialog item={open} currency={currency} onClose={() => setOpen(undefined)} />}
+    </>
+  );
+}
+
+function PriceList({ tenant, currency = "" }: { tenant: string; currency?: string }) {
+  const prices = useAll("/v1/tenants/{tenant}/prices", { path: { tenant } });
+  const offers = useGet("/v1/offers");
+  // An operator is offered the products of all currencies, and only their own list names the currency.
+  const foreign = useAll("/v1/products", { enabled: useMay()("GET /v1/products") })
+    .data?.filter((product) => product.currency !== currency)
+    .map((product) => product.name);
+  const table = ({ plans, products }: Schemas["OffersView"], own: Schemas["ResalePrice"][]) => {
+    const items = [
+      ...plans.filter((plan) => plan.currency === currency).map((plan) => planItem(plan, own)),
+      ...products.filter(({ name }) => !foreign?.includes(name)).map((product) => productItem(product, own)),
+    ];
+    return <PriceTable items={items} currency={currency} />;
+  };
+  return <Loaded query={offers}>{(offered) => <Loaded query={prices}>{(own) => table(offered, own)}</Loaded>}</Loaded>;
+}
+
+export default function Prices() {
+  const tenant = useTenant();
+  const reseller = useGet("/v1/tenants/{tenant}", { path: { tenant } });
+  const description = `The customers that ${tenant} resells to pay these prices. Select an item to change them.`;
+  return (
+    <Page title="Resale prices" description={description}>
+      <Loaded query={reseller}>{({ currency }) => <PriceList tenant={tenant} currency={currency} />}</Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,62 @@
+import { ArrowRightLeft, Boxes, CreditCard, Hash, Landmark, Send, ShoppingBag } from "lucide-react";
+import { ShoppingCart, Tags, Truck, UserPlus } from "lucide-react";
+import type { LucideIcon } from "lucide-react";
+import type { Operation } from "../api";
+import type { NavGroup, PageRoute } from "../shell/route";
+
+const page = (path: string, needs: Operation, load: PageRoute["load"]): PageRoute => ({ path, needs, load });
+const entry = (group: NavGroup, order: number, label: string, icon: LucideIcon) => ({
+  nav: { group, order, label, icon },
+});
+
+const prices = () => import("./catalog/Prices");
+const signupForm = () => import("./signup/SignupPageForm");
+
+export const routes: PageRoute[] = [
+  { ...page("/orders", "GET /v1/orders", () => import("./Orders")), ...entry("sales", 10, "Orders", ShoppingCart) },
+  {
+    ...page("/products", "GET /v1/products", () => import("./catalog/Products")),
+    ...entry("sales", 20, "Products", ShoppingBag),
+  },
+  {
+    ...page("/handsets", "GET /v1/handsets", () => import("./catalog/Handsets")),
+    ...entry("sales", 30, "Handsets", Boxes),
+  },
+  {
+    ...page("/prices", "GET /v1/tenants/{tenant}/prices", prices),
+    when: ({ role }) => role === "reseller",
+    ...entry("sales", 35, "Resale prices", Tags),
+  },
+  {
+    ...page("/signup-pages", "GET /v1/signup-pages", () => import("./signup/SignupPages")),
+    ...entry("sales", 40, "Sign-up pages", UserPlus),
+  },
+  page("/signup-pages/new", "PUT /v1/signup-pages/{key}", signupForm),
+  page("/signup-pages/:name/edit", "PUT /v1/signup-pages/{key}", signupForm),
+  {
+    ...page("/payments", "GET /v1/payments", () => import("./payments/Payments")),
+    ...entry("sales", 50, "Payments", CreditCard),
+  },
+  {
+    ...page("/payment-settings", "GET /v1/payment-gateways", () => import("./payments/PaymentSettings")),
+    ...entry("sales", 60, "Payment settings", Landmark),
+  },
+  {
+    ...page("/inventory", "GET /v1/inventory", () => import("./numbers/Inventory")),
+    ...entry("numbers", 10, "Inventory", Hash),
+  },
+  {
+    ...page("/port-orders", "GET /v1/port-orders", () => import("./numbers/PortOrders")),
+    ...entry("numbers", 20, "Port orders", ArrowRightLeft),
+  },
+  {
+    ...page("/number-suppliers", "GET /v1/number-suppliers", () => import("./numbers/Suppliers")),
+    ...entry("numbers", 30, "Suppliers", Truck),
+  },
+  { ...page("/tasks", "GET /v1/tasks", () => import("./Tasks")), ...entry("system", 15, "Outbox", Send) },
+  {
+    ...page("/t/:tenant/prices", "GET /v1/tenants/{tenant}/prices", prices),
+    when: ({ role, tenant: own }, tenant) => role === "operator" || tenant === own,
+    ...entry("billing", 90, "Resale prices", Tags),
+  },
+];

@@ -1,0 +1,131 @@
+// A customer's standing, and the actions of staff on it.
+
+import { Button, Group } from "@mantine/core";
+import { type ReactNode, useState } from "react";
+import { api, useSession } from "../../api";
+import { ConfirmButton, DescriptionList, Section, formatAmount, formatDate, humanize, plural } from "../../kit";
+import { StandingBadge, type StandingView } from "./StandingBadge";
+import { HOLDS, HoldDialog, PostponeDialog, postponeDunning } from "./dialogs";
+
+interface Props {
+  tenant: string;
+  view: StandingView;
+}
+
+const STEPS = {
+  remind: "A reminder was sent",
+  restrict: "Restricted for non-payment",
+  suspend: "Suspended for non-payment",
+};
+const SMALL = { size: "xs", variant: "default" } as const;
+
+const Line = ({ text, children }: { text: string; children: ReactNode }) => (
+  <Group justify="space-between" gap="xs">
+    {text}
+    {children}
+  </Group>
+);
+
+function HoldButtons({ tenant, view: { hold } }: Props) {
+  const [open, setOpen] = useState<keyof typeof HOLDS>();
+  const actions = (["restrict", "suspend", "terminate"] as const).filter(
+    (action) => hold?.standing !== "terminated" && HOLDS[action].done !== hold?.standing,
+  );
+  return (
+    <>
+      {hold && (
+        <ConfirmButton
+          size="xs"
+          danger={false}
+          title={`Resume ${tenant}?`}
+          message="Calls and orders work again, unless an overdue invoice restricts them."
+          success="Customer resumed"
+          onConfirm={() => api.post("/v1/tenants/{tenant}/standing/resume", { path: { tenant } })}
+        >
+          Resume
+        </ConfirmButton>
+      )}
+      {actions.map((action) => (
+        <Button
+          key={action}
+          {...SMALL}
+          c={action === "terminate" ? "var(--tone-bad)" : undefined}
+          onClick={() => setOpen(action)}
+        >
+          {HOLDS[action].verb}
+        </Button>
+      ))}
+      {open && <HoldDialog tenant={tenant} action={open} onClose={() => setOpen(undefined)} />}
+    </>
+  );
+}
+
+function Dunning({ tenant, view: { dunning, dunning_postponed_until: until } }: Props) {
+  const [isOpen, setOpen] = useState(false);
+  const step = dunning ? STEPS[dunning] : "No step has been taken";
+  return (
+    <Line text={until ? `Postponed until ${formatDate(until)}` : step}>
+      {until ? (
+        <ConfirmButton
+          size="xs"
+          danger={false}
+          title="End the postponement?"
+          message="The steps that are due for overdue invoices are taken at once."
+          success="Postponement ended"
+          onConfirm={() => postponeDunning(tenant, null)}
+        >
+          End postponement
+        </ConfirmButton>
+      ) : (
+        <Button {...SMALL} onClick={() => setOpen(true)}>
+          Postpone dunning
+        </Button>
+      )}
+      {isOpen && <PostponeDialog tenant={tenant} onClose={() => setOpen(false)} />}
+    </Line>
+  );
+}
+
+function Probation({ tenant, view: { probation } }: Props) {
+  if (!probation) return null;
+  const { until, daily_spend: cap, currency, numbers } = probation;
+  const limits = `domestic calls for ${formatAmount(cap, currency)} a day, and ${plural(numbers, "phone number")}`;
+  return (
+    <Line text={`Until ${until ? formatDate(until) : "you lift it"}: ${limits}`}>
+      <ConfirmButton
+        size="xs"
+        danger={false}
+        title={`Lift the probation of ${tenant}?`}
+        message="Only the limits in the account settings apply from then on. This cannot be undone."
+        success="Probation lifted"
+        onConfirm={() => api.post("/v1/tenants/{tenant}/standing/lift-probation", { path: { tenant } })}
+      >
+        Lift probation
+      </ConfirmButton>
+    </Line>
+  );
+}
+
+export function StandingCard({ isInvoiced, ...props }: Props & { isInvoiced: boolean }) {
+  const { standing, hold, dunning, probation, signed_up: signedUp } = props.view;
+  const isLocked = useSession().role !== "operator" && hold?.by_operator;
+  const holdText =
+    hold && `${humanize(hold.standing)} on ${formatDate(hold.since)}${hold.reason ? `: ${hold.reason}` : ""}`;
+  return (
+    <Section
+      title="Standing"
+      description={isLocked && "Your provider has set this standing, so only your provider can change it."}
+      actions={!isLocked && <HoldButtons {...props} />}
+    >
+      <DescriptionList
+        items={[
+          { label: "Status", value: <StandingBadge standing={standing} /> },
+          !!hold && { label: "Set by staff", value: holdText },
+          (isInvoiced || !!dunning) && { label: "Dunning", value: <Dunning {...props} /> },
+          !!probation && { label: "Probation", value: <Probation {...props} /> },
+          !!signedUp && { label: "Signed up", value: formatDate(signedUp) },
+        ]}
+      />
+    </Section>
+  );
+}

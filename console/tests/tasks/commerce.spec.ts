@@ -1,0 +1,57 @@
+import type { Locator, Page } from "@playwright/test";
+import { type Schemas, choose, expect, test, unique } from "../fixtures";
+
+const fill = (page: Page, name: string, text: string) => page.getByRole("textbox", { name, exact: true }).fill(text);
+const press = (scope: Page | Locator, name: string) => scope.getByRole("button", { name, exact: true }).click();
+
+test("an operator puts a range on sale", async ({ page, api, makeTenant, logIn }) => {
+  const [name, block] = [unique("london"), `+4420${String(Math.random()).slice(2, 8)}`];
+  await logIn("operator", { path: "/inventory?tab=ranges" });
+
+  await press(page, "Add range");
+  await fill(page, "Name", name);
+  await fill(page, "First number", `${block} 00`);
+  await fill(page, "Last number", `${block} 9`);
+  await press(page, "Save");
+  await expect(page.getByText("Use as many digits as the first number has.")).toBeVisible();
+  await fill(page, "Last number", `${block} 09`);
+  await press(page, "Save");
+  await expect(page.getByText("Range saved")).toBeVisible();
+
+  await page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: "Products" }).click();
+  await press(page, "Add product");
+  await fill(page, "Name", name);
+  await page.getByLabel("Prefixes", { exact: true }).first().fill(block);
+  await page.keyboard.press("Enter");
+  await choose(page, "Currency", "GBP");
+  await fill(page, "Monthly fee", "1,50");
+  await press(page, "Save");
+  await expect(page.getByText("Product saved")).toBeVisible();
+
+  const tenant = await makeTenant({ currency: "GBP" });
+  const url = `/v1/tenants/${tenant}/available-numbers?prefix=${encodeURIComponent(block)}`;
+  const { items } = await api.get<Schemas["AvailableNumbersView"]>(url);
+  expect(items).toHaveLength(10);
+  expect(items[0]).toMatchObject({ number: `${block}00`, product: name, monthly: "1.50" });
+});
+
+test("a reseller suspends and resumes its customer", async ({ page, api, makeTenant, logIn }) => {
+  const deck = unique("retail");
+  await api.put(`/v1/rate-decks/${deck}`, { currency: "USD", rates: [{ prefix: "+1", per_minute: "0.01" }] });
+  const account = { rate_deck: deck, balance: "25.00" };
+  const reseller = await makeTenant({ account });
+  const tenant = await makeTenant({ account, reseller });
+  const standing = () => api.get<Schemas["StandingView"]>(`/v1/tenants/${tenant}/standing`);
+  await logIn("reseller", { tenant: reseller, path: `/t/${tenant}` });
+
+  await press(page, "Suspend");
+  await fill(page, "Reason", "Contract under review");
+  await press(page.getByRole("dialog"), "Suspend");
+  await expect(page.getByText("The account is suspended")).toBeVisible();
+  expect(await standing()).toMatchObject({ standing: "suspended", hold: { reason: "Contract under review" } });
+
+  await press(page, "Resume");
+  await press(page.getByRole("dialog"), "Resume");
+  await expect(page.getByText("The account is suspended")).toBeHidden();
+  expect(await standing()).toMatchObject({ standing: "active" });
+});
