@@ -86,7 +86,7 @@ def invoices(api: Api) -> None:
     api.call("put_tenants_tenant_billing_details", TENANT, body=details)
     body = api.example("CreditNoteBody", amount="1.00")
     api.call("post_tenants_tenant_invoices_number_credit_notes", TENANT, number, body=body)
-    assert "<Invoice" in api.call("get_tenants_tenant_invoices_number_ubl", TENANT, number)
+    assert b"<Invoice" in api.call("get_tenants_tenant_invoices_number_ubl", TENANT, number).payload.read()
 
 
 def sign_up(api: Api) -> str:
