@@ -16,7 +16,13 @@ if (root) {
   createRoot(root).render(
     <StrictMode>
       <QueryClientProvider client={queryClient}>
-        {isSignup ? (<Suspense><Signup /></Suspense>) : <App />}
+        {isSignup ? (
+          <Suspense>
+            <Signup />
+          </Suspense>
+        ) : (
+          <App />
+        )}
       </QueryClientProvider>
     </StrictMode>,
   );

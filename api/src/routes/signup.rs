@@ -143,7 +143,7 @@ async fn send_link(
     let request = details::checked(view, page, request)?;
     admit(api, &[Quota::Searches(from)])?;
     Quote::new(view, page, &request.plan, &request.number)?;
-    numbers::source(api, view, &request.number).await?;
+    numbers::source(api, view, &request).await?;
     let quotas = [Quota::MailsFrom(from), Quota::MailsTo(request.email.clone())];
     admit(api, &quotas)?;
     send_mail(api, link::mail(api, view, page, request)?).await.map_err(|why| {
@@ -231,7 +231,7 @@ async fn create_account(
     admit(api, &[Quota::Confirmations(from)])?;
     request.number = body.number.unwrap_or(request.number);
     let total = Quote::new(&view, page, &request.plan, &request.number)?.total;
-    let offer = numbers::source(api, &view, &request.number).await?;
+    let offer = numbers::source(api, &view, &request).await?;
     let admin = account::admin(&request, body.password)?;
     let (tenant, payment) = NewAccount { page, request: &request, admin, offer, total }.create(api).await?;
     Ok((tenant, request.email, payment))

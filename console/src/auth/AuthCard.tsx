@@ -2,6 +2,7 @@ import { Card, Center, Stack, Text, Title } from "@mantine/core";
 import { useDocumentTitle } from "@mantine/hooks";
 import type { ReactNode } from "react";
 import { Brand } from "../shell/Brand";
+import { Theme } from "../shell/theme";
 import { useOffer } from "../signup/visitor";
 
 /** The layout of the pages before login. It shows the brand of the host's sign-up page. */
@@ -17,21 +18,23 @@ export function AuthCard({
   useDocumentTitle(title);
   const brand = useOffer().data?.brand;
   return (
-    <Center component="main" mih="100dvh" p="md">
-      <Stack w="100%" maw={400} gap="xl" align="center" pb={60}>
-        <Brand brand={brand} reloads />
-        <Card w="100%" padding="xl" shadow="sm">
-          <Stack>
-            <Title order={1}>{title}</Title>
-            {description && (
-              <Text size="sm" c="dimmed">
-                {description}
-              </Text>
-            )}
-            {children}
-          </Stack>
-        </Card>
-      </Stack>
-    </Center>
+    <Theme color={brand?.color}>
+      <Center component="main" mih="100dvh" p="md">
+        <Stack w="100%" maw={400} gap="xl" align="center" pb={60}>
+          <Brand brand={brand} reloads />
+          <Card w="100%" padding="xl" shadow="sm">
+            <Stack>
+              <Title order={1}>{title}</Title>
+              {description && (
+                <Text size="sm" c="dimmed">
+                  {description}
+                </Text>
+              )}
+              {children}
+            </Stack>
+          </Card>
+        </Stack>
+      </Center>
+    </Theme>
   );
 }

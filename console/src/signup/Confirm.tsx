@@ -54,7 +54,12 @@ function PasswordForm({ offer, token, request }: { offer: Offer; token: string; 
         <SecretField name="password" label="Password" description="Use at least 10 characters." required />
         {numberError && <Alert color="yellow">{numberError}</Alert>}
         {numberError && <NumberField key={numberError} offer={offer} />}
-        <Button type="submit" size="md" variant={lacksNumber ? "default" : "filled"} loading={form.isSubmitting || isLeaving}>
+        <Button
+          type="submit"
+          size="md"
+          variant={lacksNumber ? "default" : "filled"}
+          loading={form.isSubmitting || isLeaving}
+        >
           {isPaid ? "Continue to payment" : "Open my account"}
           {lacksNumber && " without a number"}
         </Button>
@@ -72,7 +77,10 @@ function Unusable({ error, retry }: { error: unknown; retry: () => void }) {
   const status = error instanceof ApiError ? error.status : 0;
   if (status === 409) {
     return (
-      <Frame title="This link was already used" description="Your account is open. You can also finish a payment there.">
+      <Frame
+        title="This link was already used"
+        description="Your account is open. You can also finish a payment there."
+      >
         <Button component="a" href={WELCOME_PATH}>
           Go to my account
         </Button>
@@ -89,7 +97,9 @@ function Unusable({ error, retry }: { error: unknown; retry: () => void }) {
     );
   }
   return (
-    <Frame title="Confirm your e-mail address">{error ? <ErrorAlert error={error} retry={retry} /> : <Loading />}</Frame>
+    <Frame title="Confirm your e-mail address">
+      {error ? <ErrorAlert error={error} retry={retry} /> : <Loading />}
+    </Frame>
   );
 }
 

@@ -13,7 +13,9 @@ function TermsField({ url }: { url: string }) {
       </Anchor>
     </>
   );
-  return <Checkbox {...{ label, error }} checked={value ?? false} onChange={(event) => onChange(event.target.checked)} />;
+  return (
+    <Checkbox {...{ label, error }} checked={value ?? false} onChange={(event) => onChange(event.target.checked)} />
+  );
 }
 
 export function DetailsFields({ offer }: { offer: Offer }) {

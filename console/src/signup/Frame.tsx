@@ -20,7 +20,11 @@ function Progress({ steps, step }: { steps: Step[]; step: Step }) {
   return (
     <ol className={classes.steps} aria-label="Steps">
       {steps.map((one, index) => (
-        <li key={one} aria-current={one === step ? "step" : undefined} data-reached={index <= steps.indexOf(step) || undefined}>
+        <li
+          key={one}
+          aria-current={one === step ? "step" : undefined}
+          data-reached={index <= steps.indexOf(step) || undefined}
+        >
           {one}
         </li>
       ))}
@@ -60,4 +64,9 @@ export function Frame({ title, description, progress, summary, children }: Props
 }
 
 /** The steps of a page. One without plans has no step for them. */
-export const stepsOf = (plans: unknown[]): Step[] => [...(plans.length > 0 ? ["Plan" as const] : []), "Number", "Details", "Confirm"];
+export const stepsOf = (plans: unknown[]): Step[] => [
+  ...(plans.length > 0 ? ["Plan" as const] : []),
+  "Number",
+  "Details",
+  "Confirm",
+];

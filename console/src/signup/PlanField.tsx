@@ -1,24 +1,20 @@
 import { Group, Radio, SimpleGrid, Text } from "@mantine/core";
 import { Check } from "lucide-react";
-import { formatAmount, humanize, plural, useField } from "../kit";
+import { formatAmount, plural, useField } from "../kit";
+import { featureLabel } from "../shop/features";
 import classes from "./signup.module.css";
 import type { Offer, Plan } from "./visitor";
-
-const FEATURE_LABELS: Record<string, string> = {
-  menu: "IVR menus",
-  conference: "Conferences",
-  queue: "Call queues",
-  record: "Call recording",
-};
 
 function benefits(plan: Plan, currency: string): string[] {
   const isPerExtension = Number(plan.per_extension) > 0;
   const further = plan.included_extensions > 0 ? "further " : "";
   return [
     isPerExtension && plan.included_extensions > 0 && `${plural(plan.included_extensions, "extension")} included`,
-    isPerExtension ? `${formatAmount(plan.per_extension, currency)} a month per ${further}extension` : "No fee per extension",
+    isPerExtension
+      ? `${formatAmount(plan.per_extension, currency)} a month per ${further}extension`
+      : "No fee per extension",
     plan.free_minutes > 0 && `${plural(plan.free_minutes, "free minute")} a month`,
-    ...plan.features.map((feature) => FEATURE_LABELS[feature] ?? humanize(feature)),
+    ...plan.features.map(featureLabel),
   ].filter((benefit) => benefit !== false);
 }
 

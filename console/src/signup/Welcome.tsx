@@ -5,7 +5,17 @@ import { CircleAlert, CreditCard, PhoneIncoming } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
 import { type Schemas, api, useGet, useSession, useTenant } from "../api";
-import { EmptyState, Loaded, Page, StatusBadge, formatAmount, formatDateTime, formatPhone, tenantPath, useAction } from "../kit";
+import {
+  EmptyState,
+  Loaded,
+  Page,
+  StatusBadge,
+  formatAmount,
+  formatDateTime,
+  formatPhone,
+  tenantPath,
+  useAction,
+} from "../kit";
 import { usePhone } from "../phone";
 import { WELCOME_PATH } from "./visitor";
 
@@ -16,8 +26,8 @@ const POLL_MS = 1_000;
 
 const NEXT_STEPS = [
   { page: "extensions", title: "Add your team", text: "Give each colleague an extension." },
-  { page: "port-orders/new", title: "Port your numbers", text: "Bring the numbers that you already have." },
-  { page: "shop", title: "Visit the shop", text: "Order handsets, numbers and add-ons." },
+  { page: "port-orders/new", title: "Port your numbers", text: "Bring your existing numbers." },
+  { page: "shop", title: "Visit the shop", text: "Order handsets and more numbers." },
 ];
 
 const numberOf = (order?: Order) => order?.items.find((item) => item.number)?.number;
@@ -35,7 +45,10 @@ const Waiting = ({ title, text }: { title: string; text: string }) => (
 /** Opens the payment's page again, or starts a new payment of the same amount if that page has closed. */
 async function resume(tenant: string, { state, checkout_url: url, amount }: Payment) {
   const body = { amount, save_card: true, return_url: location.origin + WELCOME_PATH };
-  const open = state === "pending" ? url : (await api.post("/v1/tenants/{tenant}/payments", { path: { tenant }, body })).checkout_url;
+  const open =
+    state === "pending"
+      ? url
+      : (await api.post("/v1/tenants/{tenant}/payments", { path: { tenant }, body })).checkout_url;
   if (open) location.assign(open);
 }
 
@@ -91,7 +104,14 @@ function Ready({ number }: { number?: string | null }) {
         Choose a number
       </Button>
     );
-    return <EmptyState icon={PhoneIncoming} title="Your account is ready" description="You need a number to receive calls." action={choose} />;
+    return (
+      <EmptyState
+        icon={PhoneIncoming}
+        title="Your account is ready"
+        description="You need a number to receive calls."
+        action={choose}
+      />
+    );
   }
   const isConnecting = phase === "connecting";
   return (
@@ -150,7 +170,9 @@ export default function Welcome() {
   return (
     <Page title={name ? `Welcome, ${name}` : "Welcome"} width="narrow">
       <Card>
-        <Loaded query={orders}>{() => <Loaded query={payments}>{() => <Progress {...{ order, payment }} />}</Loaded>}</Loaded>
+        <Loaded query={orders}>
+          {() => <Loaded query={payments}>{() => <Progress {...{ order, payment }} />}</Loaded>}
+        </Loaded>
       </Card>
       {isSettled && <NextSteps />}
     </Page>

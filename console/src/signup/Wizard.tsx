@@ -14,7 +14,10 @@ import { type Offer, type SignupRequest, ask } from "./visitor";
 const TEXTS = {
   Plan: { title: "Choose your plan", description: "You can change it at any time." },
   Number: { title: "Choose your number", description: "You can add more numbers later, or port the ones you have." },
-  Details: { title: "Enter your details", description: "You pay nothing until you have confirmed your e-mail address." },
+  Details: {
+    title: "Enter your details",
+    description: "You pay nothing until you have confirmed your e-mail address.",
+  },
 };
 
 /** The steps that show a field which the server can refuse later. */
@@ -63,14 +66,19 @@ export function Wizard({ offer }: { offer: Offer }) {
     }
   };
   const validate = (values: SignupRequest): FormErrors =>
-    step === "Details" ? detailErrors(offer, values) : { number: step === "Number" && !values.number && "Choose a number." };
+    step === "Details"
+      ? detailErrors(offer, values)
+      : { number: step === "Number" && !values.number && "Choose a number." };
   const form = useForm({ initial, validate, onSubmit: submit });
   const skipNumber = () => {
     form.set("number", undefined);
     go(1);
   };
 
-  const frame = { progress: { steps, step }, summary: <Summary offer={offer} plan={form.values.plan} number={form.values.number} /> };
+  const frame = {
+    progress: { steps, step },
+    summary: <Summary offer={offer} plan={form.values.plan} number={form.values.number} />,
+  };
   if (step === "Confirm") {
     const description = (
       <>

@@ -71,6 +71,7 @@ test("a company goes from /signup to a ringing phone", async ({ page, mails, cal
   await page.getByRole("radio", { name: /Team/ }).click();
   await press("Continue");
 
+  await page.getByLabel("Search numbers").fill("+44 20 7946 01");
   const offer = page.getByRole("radio", { name: /\+4420794601/ }).first();
   await offer.click();
   const [number = ""] = /\+\d{12}/.exec(await offer.innerText()) ?? [];

@@ -19,6 +19,24 @@ pub(super) const FIRST_EXTENSION: &str = "101";
 /// The longest part of a tenant's name that comes from the company's name.
 const SLUG_MAX: usize = 32;
 const SUFFIX_DIGITS: usize = 6;
+/// Each ASCII letter, followed by its accented forms.
+const ACCENTED: [&str; 15] = [
+    "aàáâãäåæăą",
+    "cçćč",
+    "dďđ",
+    "eèéêëęě",
+    "gğ",
+    "iìíîïı",
+    "lł",
+    "nñńň",
+    "oòóôõöøőœ",
+    "rř",
+    "sßśşšș",
+    "tťț",
+    "uùúûüůű",
+    "yýÿ",
+    "zźżž",
+];
 
 /// A confirmed sign-up that is ready to be committed.
 pub(super) struct NewAccount<'a> {
@@ -141,14 +159,21 @@ impl NewAccount<'_> {
 /// random one.
 fn slug(company: &str) -> String {
     let lower = company.to_lowercase();
-    let words =
-        lower.split(|c: char| !c.is_alphanumeric()).map(|word| word.replace(|c: char| !c.is_ascii(), ""));
+    let in_ascii = |word: &str| word.chars().filter_map(without_accent).collect::<String>();
+    let words = lower.split(|c: char| !c.is_alphanumeric()).map(in_ascii);
     let mut slug = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-");
     slug.truncate(SLUG_MAX);
     match slug.trim_end_matches('-') {
         slug if slug.len() < 3 || slug == "new" => with_suffix("customer"),
         slug => slug.to_owned(),
     }
+}
+
+/// `None` for a character that has no ASCII form.
+fn without_accent(c: char) -> Option<char> {
+    let plain =
+        ACCENTED.into_iter().find(|letters| letters.contains(c)).and_then(|letters| letters.chars().next());
+    if c.is_ascii() { Some(c) } else { plain }
 }
 
 fn with_suffix(name: &str) -> String {
@@ -163,6 +188,7 @@ mod tests {
     fn a_company_name_in_any_script_gives_a_valid_tenant_name() {
         assert_eq!(slug(" Baker & Sons, Ltd."), "baker-sons-ltd");
         assert_eq!(slug(&"abc ".repeat(30)), ["abc"; 8].join("-"));
+        assert_eq!(slug("Müller Télécom"), "muller-telecom");
         assert!(slug("株式会社").starts_with("customer-"));
     }
 }

@@ -17,6 +17,7 @@ use crate::routes::Shared;
 use crate::routes::inventory::available::{Buyer, NumberQuery};
 use crate::routes::inventory::suppliers::{offer_of, requirements_of};
 use crate::views::inventory::AvailableNumbersView;
+use crate::views::signup::SignupRequest;
 
 /// Search numbers for a sign-up
 ///
@@ -52,7 +53,12 @@ pub(super) fn taken(number: &str) -> Problem {
 }
 
 /// Checks that a number, if there is one, can be ordered now. Returns its supplier's offer, unless it is in stock.
-pub(super) async fn source(api: &Api, view: &State, number: &str) -> Result<Option<SupplierOffer>, Problem> {
+pub(super) async fn source(
+    api: &Api,
+    view: &State,
+    request: &SignupRequest,
+) -> Result<Option<SupplierOffer>, Problem> {
+    let number = request.number.as_str();
     if number.is_empty() || is_in_stock(view, number) {
         return Ok(None);
     }
@@ -66,6 +72,12 @@ pub(super) async fn source(api: &Api, view: &State, number: &str) -> Result<Opti
     if requirements.iter().any(|one| one.kind != "address") {
         let advice = "choose another number, or order it after signing up";
         return Err(Problem::invalid("number", format!("{number} needs regulatory details; {advice}")));
+    }
+    // A supplier would refuse the address only after the payment.
+    if request.address.postcode.trim().is_empty() {
+        let detail =
+            format!("{number} needs an address with a postcode; enter one, or choose another number");
+        return Err(Problem::invalid("address.postcode", detail));
     }
     Ok(Some(offer))
 }

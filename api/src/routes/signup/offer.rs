@@ -1,7 +1,7 @@
 //! A sign-up page's plans and prices, and the amount of the first payment.
 
 use tandem_state::billing::money::Money;
-use tandem_state::bounds::excerpt;
+use tandem_state::bounds::truncate;
 use tandem_state::commerce::Price;
 use tandem_state::config::{Brand, Plan, Pricing, SignupPage};
 use tandem_state::{State, TenantId};
@@ -114,8 +114,9 @@ fn number_price(view: &State, page: &SignupPage, number: &str) -> Result<Price, 
     if number.is_empty() {
         return Ok(Price::default());
     }
-    let not_sold =
-        || Problem::invalid("number", format!("{} is not on sale; choose another number", excerpt(number)));
+    let not_sold = || {
+        Problem::invalid("number", format!("{} is not on sale; choose another number", truncate(number, 64)))
+    };
     let product = view.number_product(&page.currency, number).ok_or_else(not_sold)?;
     Ok(view.retail_price(reseller(view, page), product))
 }
@@ -126,7 +127,7 @@ fn plan_fees(view: &State, page: &SignupPage, name: &str) -> Result<Money, Probl
     if chosen.is_none() && !name.is_empty() {
         return Err(Problem::invalid(
             "plan",
-            format!("{} is not on sale; choose another plan", excerpt(name)),
+            format!("{} is not on sale; choose another plan", truncate(name, 64)),
         ));
     }
     let fixed = page.account.plans.iter().filter_map(|name| view.find::<Plan>(TenantId::PROVIDER, name));
