@@ -139,7 +139,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Show or download an invoice
+    /// Show, download, credit or preview an invoice
     #[command(subcommand, after_help = "Example:\n  tandem invoice show 17 --pdf invoice.pdf")]
     Invoice(InvoiceCommand),
     #[command(flatten)]

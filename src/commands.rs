@@ -113,8 +113,15 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Invoices { tenant, remote } => {
             with_client(&remote, |client| invoices::list(client, tenant, remote.format()))
         }
-        Command::Invoice(InvoiceCommand::Show { number, pdf, remote }) => {
-            with_client(&remote, |client| invoices::one(client, number, pdf, remote.format()))
+        Command::Invoice(InvoiceCommand::Show { number, pdf, ubl, calls, remote }) => {
+            with_client(&remote, |client| invoices::one(client, number, [pdf, ubl, calls], remote.format()))
+        }
+        Command::Invoice(InvoiceCommand::Credit { number, amount, reason, remote }) => {
+            let body = tandem_api::views::CreditNoteBody { amount, reason };
+            with_client(&remote, |client| invoices::credit(client, number, body, remote.format()))
+        }
+        Command::Invoice(InvoiceCommand::Preview { tenant, pdf, remote }) => {
+            with_client(&remote, |client| invoices::preview(client, tenant, pdf, remote.format()))
         }
         Command::Explain(ExplainCommand::Call { tenant, from, to, remote }) => {
             with_client(&remote, async |client| {

@@ -332,6 +332,12 @@ const COMMERCE: &[Metric] = &[
         "tandem_tasks_failing",
         "Tasks at suppliers, gateways, redirect services or mail relays whose last run failed.",
     ),
+    counter(
+        "tandem_signups_total",
+        "Sign-up requests and confirmations. `result` is `requested` (an e-mail was sent), `created`, `refused`, \
+         `limited` or `failed`.",
+    )
+    .by(&["result"]),
     gauge("tandem_invoices_overdue", "Unpaid invoices that are past their due date."),
     gauge("tandem_tenants_restricted", "Tenants that are restricted, suspended or terminated."),
 ];
@@ -556,7 +562,7 @@ const ACTORS: &[Metric] = &[
         "tandem_job_tasks_total",
         "Finished tasks of a background job. `service` is `account-reviews`, `billing-periods`, `calendars`, \
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `invoices`, `mail`, `notices`, \
-         `number-suppliers`, `payments` or `redirect-services`; \
+         `number-suppliers`, `payments`, `port-outs` or `redirect-services`; \
          `result` is `ok` or `error`.",
     )
     .by(&["service", "result"]),

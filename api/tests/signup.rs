@@ -22,7 +22,7 @@ async fn with_catalogue() -> Node {
     let node = Node::start().await;
     node.apply(json!({
         "mail_relays": [{"name": "main", "server": "smtp://127.0.0.1:1", "from": "pbx@provider.example"}],
-        "rate_decks": [{"name": "retail", "currency": "GBP", "rates": [{"prefix": "+", "per_minute": "0.01"}]}],
+        "rate_decks": [{"name": "retail", "currency": "GBP", "rates": [{"prefix": "+4", "per_minute": "0.01"}]}],
         "issuers": [{"name": "provider", "address": ["Provider Ltd"]}],
         "plans": [{"name": "office", "currency": "GBP", "monthly": "10", "public": true},
             {"name": "special", "currency": "GBP", "monthly": "1"}],

@@ -134,11 +134,44 @@ pub(crate) struct ImportArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum InvoiceCommand {
-    /// Show an invoice's line items, or download its PDF
+    /// Show an invoice's line items, or download it
     #[command(after_help = "Example:\n  tandem invoice show 17 --pdf invoice.pdf")]
     Show {
         /// The invoice number, from `tandem invoices`
         number: String,
+        /// Write the PDF to this file
+        #[arg(long, value_name = "FILE")]
+        pdf: Option<PathBuf>,
+        /// Write the e-invoice (EN 16931 UBL) to this file
+        #[arg(long, value_name = "FILE")]
+        ubl: Option<PathBuf>,
+        /// Write the itemised calls as CSV to this file
+        #[arg(long, value_name = "FILE")]
+        calls: Option<PathBuf>,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Issue a credit note for a part or all of an invoice
+    #[command(
+        after_help = "Example:\n  tandem invoice credit 17 --amount 5.00 --reason 'outage on 3 December'"
+    )]
+    Credit {
+        /// The invoice number, from `tandem invoices`
+        number: String,
+        /// The amount including tax. The default is all that is not yet credited
+        #[arg(long)]
+        amount: Option<Money>,
+        /// The reason, which the credit note prints
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Show the invoice of a tenant's running month so far
+    #[command(after_help = "Example:\n  tandem invoice preview acme")]
+    Preview {
+        /// The tenant's name
+        tenant: String,
         /// Write the PDF to this file
         #[arg(long, value_name = "FILE")]
         pdf: Option<PathBuf>,

@@ -12,7 +12,7 @@ use crate::failure::usage;
 use crate::output;
 
 /// The pages in reading order: file name without extension, and Markdown.
-const PAGES: [(&str, &str); 13] = [
+const PAGES: [(&str, &str); 14] = [
     ("phones", include_str!("../../docs/guide/phones.md")),
     ("console", include_str!("../../docs/guide/console.md")),
     ("phone", include_str!("../../docs/guide/console/phone.md")),
@@ -21,6 +21,7 @@ const PAGES: [(&str, &str); 13] = [
     ("pbx", include_str!("../../docs/guide/console/pbx.md")),
     ("flows", include_str!("../../docs/guide/console/flows.md")),
     ("customers", include_str!("../../docs/guide/console/customers.md")),
+    ("shop", include_str!("../../docs/guide/console/shop.md")),
     ("calling-features", include_str!("../../docs/guide/calling-features.md")),
     ("feature-codes", include_str!("../../docs/reference/feature-codes.md")),
     ("call-flows", include_str!("../../docs/guide/call-flows.md")),

@@ -38,6 +38,7 @@ macro_rules! specs {
 specs! {
     calls: "calls" in start,
     carriers: "carriers" in start,
+    commerce: "commerce" in start,
     customers: "customers" in start_with_sample_data,
     dashboard: "dashboard" in start,
     desk: "desk" in start,
@@ -47,6 +48,7 @@ specs! {
     pbx_settings: "pbx" in start,
     pbx_files: "pbx-files" in start,
     phone: "phone" in start,
+    shop: "shop" in start,
     system: "system" in start,
 }
 

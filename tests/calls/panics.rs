@@ -116,7 +116,7 @@ fn panics_in_a_calls_actor_are_inaudible_and_the_call_can_still_be_held_and_ende
 
 #[test]
 fn each_background_service_is_restarted_after_a_panic_and_works_again() {
-    const SERVICES: [&str; 26] = [
+    const SERVICES: [&str; 27] = [
         "sip-receive",
         "media-events",
         "freeze-detection",
@@ -131,6 +131,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "account-reviews",
         "number-suppliers",
         "payments",
+        "port-outs",
         "redirect-services",
         "notices",
         "rate-decks",

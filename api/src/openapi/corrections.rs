@@ -121,7 +121,9 @@ fn describe_files(operation: &mut Value) {
         *content = Map::from_iter([(ANY_FILE.to_owned(), binary())]);
     }
     if let Some(Value::Object(content)) = operation.pointer_mut("/responses/200/content")
-        && content.keys().all(|media_type| BINARY.contains(&media_type.as_str()))
+        && content
+            .keys()
+            .all(|media_type| BINARY.contains(&media_type.as_str()) || media_type == "application/xml")
     {
         content.values_mut().for_each(|file| *file = binary());
         content.insert(ANY_FILE.to_owned(), binary());

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 const SCHEMAS: &str = "#/components/schemas/";
 /// The schemas of an export that contain a secret, directly or in a nested object.
-const WITH_SECRETS: [&str; 10] = [
+const WITH_SECRETS: [&str; 13] = [
     "Calendar",
     "CdrFeed",
     "ConfigFile",
@@ -13,6 +13,9 @@ const WITH_SECRETS: [&str; 10] = [
     "Extension",
     "Login",
     "MailRelay",
+    "NumberSupplier",
+    "PaymentGateway",
+    "RedirectService",
     "TenantFile",
     "Trunk",
     "User",

@@ -115,6 +115,7 @@ pub(crate) async fn apply(
     let ApplyPlan { lines, warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
     for changes in &parts {
         references::check_changes(&api, &session.view, changes).await?;
+        super::invoices::printable::check_changes(&session.view, changes).await?;
     }
     if options.dry_run || (parts.is_empty() && key.is_none()) {
         return Ok(session.respond(AppliedView { changes: lines, dry_run: options.dry_run, warnings }));
@@ -143,6 +144,7 @@ pub(crate) async fn apply(
         | Reply::Done
         | Reply::Bound(_)
         | Reply::Created(_)
+        | Reply::Placed(_)
         | Reply::Ended(_)
         | Reply::Entered(..) => lines,
     };

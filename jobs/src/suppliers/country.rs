@@ -1,6 +1,7 @@
 //! Maps numbers to ISO 3166-1 countries, by which suppliers organise their stock.
 
-/// Each entry is an E.164 prefix and its country. The longest prefix applies.
+/// Each entry is an E.164 prefix and its country. The longest prefix applies. The table is derived from the metadata of
+/// Google's libphonenumber (Apache License 2.0).
 const COUNTRIES: &str = "\
     +1US +7RU +20EG +27ZA +30GR +31NL +32BE +33FR +34ES +36HU +39IT +40RO +41CH +43AT +44GB +45DK +46SE \
     +47NO +48PL +49DE +51PE +52MX +53CU +54AR +55BR +56CL +57CO +58VE +60MY +61AU +62ID +63PH +64NZ +65SG \

@@ -65,7 +65,8 @@ plans:
 
 issuers:
   - name: provider-sample
-    address: ["Example Telecom Ltd (sample)", "1 Exchange Street", "London"]
+    postal_address: {name: "Example Telecom Ltd (sample)", street: "1 Exchange Street", city: London, country: GB}
+    vat_id: GB123456789
     foot: "Sample data. This invoice is not a request for payment."
 
 users:
@@ -87,7 +88,7 @@ tenants:
       plans: [business-sample]
       invoices:
         issuer: provider-sample
-        address: ["Acme Ltd (sample)", "2 Main Street", "London"]
+        postal_address: {name: "Acme Ltd (sample)", street: "2 Main Street", city: London, country: GB}
         tax_percent: "20"
     users:
       - email: alice@acme.example
@@ -148,7 +149,7 @@ tenants:
       plans: [business-sample]
       invoices:
         issuer: provider-sample
-        address: ["City Cabs (sample)", "8 Depot Road", "Manchester"]
+        postal_address: {name: "City Cabs (sample)", street: "8 Depot Road", city: Manchester, country: GB}
         tax_percent: "20"
     extensions:
       - {number: "201", name: "Dev Patel", password: "$PASSWORD"}
@@ -179,7 +180,7 @@ tenants:
       plans: [starter-sample]
       invoices:
         issuer: provider-sample
-        address: ["Harbour Dental (sample)", "5 Quay Lane", "Leeds"]
+        postal_address: {name: "Harbour Dental (sample)", street: "5 Quay Lane", city: Leeds, country: GB}
         tax_percent: "20"
     extensions:
       - {number: "301", name: "Reception", password: "$PASSWORD"}
@@ -203,7 +204,7 @@ tenants:
       rate_deck: wholesale-sample
       invoices:
         issuer: provider-sample
-        address: ["Bright Telecom (sample)", "3 Mill Yard", "Bristol"]
+        postal_address: {name: "Bright Telecom (sample)", street: "3 Mill Yard", city: Bristol, country: GB}
         tax_percent: "20"
 
   - name: oak-legal-sample
@@ -219,7 +220,7 @@ tenants:
       plans: [starter-sample]
       invoices:
         issuer: provider-sample
-        address: ["Oak Legal (sample)", "12 Court Row", "Bristol"]
+        postal_address: {name: "Oak Legal (sample)", street: "12 Court Row", city: Bristol, country: GB}
         tax_percent: "20"
     extensions:
       - {number: "401", name: "Claire Dunmore", password: "$PASSWORD"}

@@ -7,7 +7,8 @@ use utoipa::ToSchema;
 use crate::bounds::DISPLAY_NAME_MAX;
 use crate::config::ValidationError;
 
-/// A postal address. Each part has up to 128 bytes and no line breaks.
+/// A postal address. Each part has up to 128 bytes and no line breaks. Example: `{"name": "Acme Ltd", "street": "2 Main
+/// Street", "postcode": "EC1A 1BB", "city": "London", "country": "GB"}`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct PostalAddress {

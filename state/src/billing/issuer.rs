@@ -49,7 +49,7 @@ pub struct Issuer {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub email: String,
     /// Logo. A PNG or JPEG image of at most 48 KiB, as a Base64 data URL. Example:
-    /// `"data:image/png;base64,iVBORw0KGgo="`.
+    /// `"data:image/png;base64,iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGNgAAAAAgABSK+kcQAAAABJRU5ErkJggg=="`.
     #[n(10, since = 3)]
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub logo: String,

@@ -255,6 +255,7 @@ impl State {
             }
             TenantAction::IssueCreditNote { invoice, amount, reason, files } => {
                 self.issue_credit_note(step, invoice, (*amount, reason), files)?;
+                return Ok(files.number.parse().ok());
             }
         }
         Ok(None)

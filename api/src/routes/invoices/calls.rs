@@ -53,7 +53,7 @@ impl BilledCalls {
 /// invoice also has the calls of its customers, at the reseller's prices.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}/calls", tag = "money",
     params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
-    responses((status = 200, description = "The itemised calls", content_type = "text/csv")))]
+    responses((status = 200, description = "The itemised calls", body = String, content_type = "text/csv")))]
 pub(crate) async fn itemised_calls(
     api: Shared,
     session: Session,
