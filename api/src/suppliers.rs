@@ -12,10 +12,18 @@ pub type SupplierFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, String>> 
 /// Asks number suppliers from this node. Each request bounds its own time.
 pub trait Suppliers: Send + Sync {
     /// The numbers that a supplier offers.
-    fn search<'a>(&'a self, supplier: &'a NumberSupplier, search: &'a NumberSearch) -> SupplierFuture<'a, Vec<NumberOffer>>;
+    fn search<'a>(
+        &'a self,
+        supplier: &'a NumberSupplier,
+        search: &'a NumberSearch,
+    ) -> SupplierFuture<'a, Vec<NumberOffer>>;
 
     /// The information that the regulator of a number's country requires with an order.
-    fn requirements<'a>(&'a self, supplier: &'a NumberSupplier, number: &'a str) -> SupplierFuture<'a, Vec<Requirement>>;
+    fn requirements<'a>(
+        &'a self,
+        supplier: &'a NumberSupplier,
+        number: &'a str,
+    ) -> SupplierFuture<'a, Vec<Requirement>>;
 }
 
 /// The [`Suppliers`] of a node that reaches none.
@@ -23,7 +31,11 @@ pub trait Suppliers: Send + Sync {
 pub struct NoSuppliers;
 
 impl Suppliers for NoSuppliers {
-    fn search<'a>(&'a self, _: &'a NumberSupplier, _: &'a NumberSearch) -> SupplierFuture<'a, Vec<NumberOffer>> {
+    fn search<'a>(
+        &'a self,
+        _: &'a NumberSupplier,
+        _: &'a NumberSearch,
+    ) -> SupplierFuture<'a, Vec<NumberOffer>> {
         Box::pin(async { Err("this node does not reach suppliers".to_owned()) })
     }
 

@@ -31,7 +31,7 @@ struct Doubt {
     failure: Option<&'static str>,
 }
 
-/// The doubts by reference. A new leader starts them anew, and so waits longer than necessary.
+/// The doubts by reference. A new leader starts them again, and so waits longer than necessary.
 #[derive(Default)]
 pub(super) struct Doubts(Mutex<BTreeMap<String, Doubt>>);
 

@@ -82,7 +82,7 @@ pub struct HeldNumber {
 }
 
 impl State {
-    /// Whether a number is being given back to its supplier. Nobody can have it meanwhile.
+    /// Whether a number is being given back to its supplier. No tenant can have it meanwhile.
     pub(crate) fn is_releasing(&self, number: &str) -> bool {
         self.commerce.work.contains_key(&Work::Release(number.to_owned()))
     }

@@ -104,7 +104,7 @@ impl NewAccount<'_> {
         tenant
     }
 
-    /// Nobody learns the extension's SIP password. The browser phone has the session's credentials.
+    /// The extension's SIP password is never shown. The browser phone has the session's credentials.
     fn extension(&self, domain: &str) -> Result<Extension, Problem> {
         let mut extension = Extension {
             number: FIRST_EXTENSION.to_owned(),

@@ -70,7 +70,7 @@ pub(super) fn used() -> Problem {
 }
 
 /// The answer to a request: a link, or for a known address a note that it has an account. It quotes nothing that the
-/// visitor has typed, so that nobody can use it to send a message to a stranger.
+/// visitor has typed, so it cannot carry a message to a third party.
 pub(super) fn mail(
     api: &Api,
     view: &State,

@@ -103,7 +103,7 @@ impl State {
         } else if numbers != port.numbers.iter().map(|one| &one.number).collect() {
             return Err(invalid(
                 "numbers",
-                "cannot change after the submission; cancel the port order and start anew",
+                "cannot change after the submission; cancel the port order and create a new one",
             ));
         }
         for one in port.numbers.iter_mut().filter(|_| port.direction == PortDirection::In) {

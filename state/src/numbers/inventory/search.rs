@@ -95,7 +95,7 @@ impl State {
     /// The matching numbers in ascending order of their text.
     pub fn inventory<'a>(&'a self, query: InventoryQuery<'a>) -> impl Iterator<Item = InventoryEntry<'a>> {
         let is_wanted = move |state| query.state.is_none_or(|wanted| wanted == state);
-        let taken = self.taken_numbers(query.prefix.max(query.after));
+        let taken = self.taken_numbers(query.prefix.max(query.after), is_wanted(NumberState::InService));
         let taken = taken.take_while(move |(number, _)| {
             query.state != Some(NumberState::Available) && number.starts_with(query.prefix)
         });
@@ -134,7 +134,7 @@ impl State {
         let mut taken = None;
         let free = candidates.filter(move |candidate| {
             let taken = taken.get_or_insert_with(|| {
-                let taken = self.taken_numbers(&format!("+{candidate}"));
+                let taken = self.taken_numbers(&format!("+{candidate}"), true);
                 let taken = taken.take_while(|(number, _)| *number <= range.last.as_str());
                 taken
                     .filter(|(number, _)| number.len() == range.first.len())
@@ -147,11 +147,17 @@ impl State {
         free.map(|digits| format!("+{digits}")).filter(move |number| number.as_str() > query.after)
     }
 
-    /// The numbers from `from` on that are not available, in ascending order.
-    fn taken_numbers<'a>(&'a self, from: &str) -> impl Iterator<Item = (&'a str, NumberState)> + use<'a> {
+    /// The numbers from `from` on that are not available, in ascending order. Without `with_dids`, only those that
+    /// have a row.
+    fn taken_numbers<'a>(
+        &'a self,
+        from: &str,
+        with_dids: bool,
+    ) -> impl Iterator<Item = (&'a str, NumberState)> + use<'a> {
         let held = self.commerce.numbers.range((Bound::Included(from.to_owned()), Bound::Unbounded));
         let dids = self.index.claims.range((Kind::Number, from.to_owned())..);
-        let dids = dids.map(|(claim, _)| claim).take_while(|(kind, _)| *kind == Kind::Number);
+        let dids =
+            dids.map(|(claim, _)| claim).take_while(move |(kind, _)| with_dids && *kind == Kind::Number);
         let dids = dids.map(|(_, number)| (number.as_str(), NumberState::InService));
         merged(held.map(|(number, held)| (number.as_str(), held.state)), dids, |one, other| {
             one.0.cmp(other.0)
@@ -167,7 +173,7 @@ impl State {
             *sum = (sum.0.saturating_add(count), sum.1.plus(cost));
         };
         let mut taken: BTreeMap<&str, u64> = BTreeMap::new();
-        for entry in self.taken_numbers("").filter_map(|(number, _)| self.inventory_entry(number)) {
+        for entry in self.taken_numbers("", true).filter_map(|(number, _)| self.inventory_entry(number)) {
             add(entry.supplier(), entry.cost(), entry.state, 1);
             entry.range.into_iter().for_each(|range| *taken.entry(&range.name).or_default() += 1);
         }

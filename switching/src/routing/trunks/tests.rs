@@ -291,7 +291,11 @@ fn state_with_trunk(fields: &str) -> State {
     let text =
         format!(r#"{{"name":"world","proxy":"192.0.2.7","prefixes":["+"],"from":["192.0.2.7"],{fields}}}"#);
     let trunk: Trunk = serde_json::from_str(&text).unwrap();
-    let number = Number { number: "+442075866661".into(), to: NumberTarget::Extension("102".into()), ..Number::default() };
+    let number = Number {
+        number: "+442075866661".into(),
+        to: NumberTarget::Extension("102".into()),
+        ..Number::default()
+    };
     let changes = vec![ConfigChange::put("", trunk), ConfigChange::put("acme", number)];
     fixture::apply(&mut state, 2_000, Command::Configure { changes });
     state

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures a month's invoice run on a three-node demo, and the call set-up time before and during it.
 
-Example: billing/examples/month_run.py target/release 10000
+Example: bench/month_run.py target/release 10000
 
 The nodes' clocks are set so that the month ends LEAD_S seconds after the start. Each tenant has a plan and no calls.
 The result is one line of JSON. Each set-up time is the median of the p99 of several batches of calls.
