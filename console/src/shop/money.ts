@@ -1,12 +1,6 @@
-import { formatAmount } from "../kit";
+import { decimalsOf, formatAmount } from "../kit";
 
 type Amount = string | number | null | undefined;
-
-/** The number of decimals of a currency's minor unit. */
-export function decimalsOf(currency?: string | null): number {
-  if (!currency || !/^[a-z]{3}$/i.test(currency)) return 2;
-  return new Intl.NumberFormat("en", { style: "currency", currency }).resolvedOptions().maximumFractionDigits ?? 2;
-}
 
 export const isPositive = (amount: Amount) => Number(amount) > 0;
 

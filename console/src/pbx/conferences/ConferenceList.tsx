@@ -1,6 +1,7 @@
 import { Presentation } from "lucide-react";
 import { useTenant } from "../../api";
 import { DataTable, Page, tenantPath } from "../../kit";
+import { FeatureHint } from "../../shop/features";
 import { numbersOf, useNumbers } from "../routing/numbers";
 import { AddButton } from "../routing/RoutedPage";
 import { CONFERENCE } from "./conference";
@@ -14,6 +15,7 @@ export default function ConferenceList() {
       description="Conference rooms and paging groups."
       actions={<AddButton type={CONFERENCE} />}
     >
+      <FeatureHint feature="room" subject="Conferences" />
       <DataTable
         list="/v1/tenants/{tenant}/rooms"
         label="Conferences"

@@ -1,6 +1,7 @@
 import { Headset } from "lucide-react";
 import { useTenant } from "../../api";
 import { DataTable, Page, durationMs, formatDuration, tenantPath } from "../../kit";
+import { FeatureHint } from "../../shop/features";
 import { numbersOf, useNumbers } from "../routing/numbers";
 import { AddButton } from "../routing/RoutedPage";
 import { QUEUE, STRATEGIES } from "./queue";
@@ -14,6 +15,7 @@ export default function QueueList() {
       description="Callers wait in line for the next available agent."
       actions={<AddButton type={QUEUE} />}
     >
+      <FeatureHint feature="queue" subject="Queues" />
       <DataTable
         list="/v1/tenants/{tenant}/queues"
         label="Queues"

@@ -5,13 +5,14 @@ import {
   Loaded,
   MoneyField,
   SwitchField,
+  decimalsOf,
   formatAmount,
   tenantPath,
   useField,
   useForm,
   useNavigate,
 } from "../../kit";
-import { amountError, decimalsOf, isPositive } from "../money";
+import { amountError, isPositive } from "../money";
 import classes from "../shop.module.css";
 import { type Invoice, PAYMENT_SETTINGS, type Payment, type Settings, cardLabel, follow } from "./payment";
 

@@ -37,8 +37,8 @@ function CardActions({ card, settings: { cards, auto_top_up } }: { card: Card; s
 
 function Cards({ settings }: { settings: Settings }) {
   const [tenant, navigate, now] = [useTenant(), useNavigate(), useNow(60_000)];
-  const returnTo = tenantPath(tenant, "billing");
-  const body = { return_url: `${location.origin}${returnTo}?tab=methods` };
+  const returnTo = `${tenantPath(tenant, "billing")}?tab=methods`;
+  const body = { return_url: location.origin + returnTo };
   const adding = useAction(async () =>
     follow(await api.post("/v1/tenants/{tenant}/cards", { path: { tenant }, body }), returnTo, navigate),
   );

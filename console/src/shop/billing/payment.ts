@@ -19,5 +19,5 @@ export function openCheckout(url: string) {
 /** Goes to a new payment's Checkout page if it has one, and else to the page that shows its progress. */
 export function follow(payment: Payment, returnTo: string, navigate: (path: string) => void) {
   if (payment.checkout_url) openCheckout(payment.checkout_url);
-  else navigate(`${returnTo}?payment=${payment.id}`);
+  else navigate(`${returnTo}${returnTo.includes("?") ? "&" : "?"}payment=${payment.id}`);
 }

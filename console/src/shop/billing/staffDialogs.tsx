@@ -2,8 +2,8 @@
 
 import { Text } from "@mantine/core";
 import { type Schemas, api } from "../../api";
-import { FormDialog, MoneyField, TextField, formatAmount, useForm } from "../../kit";
-import { amountError, decimalsOf } from "../money";
+import { FormDialog, MoneyField, TextField, decimalsOf, formatAmount, useForm } from "../../kit";
+import { amountError } from "../money";
 import type { Invoice, Payment } from "./payment";
 
 interface TransferProps {

@@ -1,3 +1,4 @@
+import { Text } from "@mantine/core";
 import { type Schemas, api } from "../../api";
 import { FormDialog, MultiSelectField, SelectField, TextField, formatPhone, useForm } from "../../kit";
 import { PORT_STATES, stateOptions } from "../states";
@@ -33,6 +34,9 @@ export function ProgressDialog({ port, onClose }: { port: Port; onClose: () => v
   const states = stateOptions(PORT_STATES).filter(({ value }) => value !== "draft");
   return (
     <FormDialog form={form} title="Record progress" submitLabel="Record" onClose={onClose}>
+      {port.numbers.some(({ supplier_ref }) => supplier_ref) && (
+        <Text size="sm">The supplier reports on this order. Its next report replaces a status that is not final.</Text>
+      )}
       {open.length > 1 && (
         <MultiSelectField
           name="numbers"

@@ -30,14 +30,14 @@ interface NumbersProps {
 export function NumbersSection({ values, numbers, isIn, isFixed }: NumbersProps) {
   const valid = numbers.filter(isE164);
   const canRouteEach = isIn && valid.length > 1 && valid.length <= ROUTED_SINGLY_MAX;
-  const help = isFixed
-    ? "The numbers of a submitted order cannot change."
-    : valid.length > 0
-      ? `${plural(valid.length, "number")} recognised.`
-      : "Type or paste them, one per line.";
+  const help = valid.length > 0 ? `${plural(valid.length, "number")} recognised.` : "Type or paste them, one per line.";
   return (
     <Section title="1. Numbers" description={isIn && "They keep working at your current carrier until the cut-over."}>
-      <TextAreaField name="numbers" label="Numbers to port" description={help} disabled={isFixed} required />
+      {isFixed ? (
+        <Text size="sm">{numbers.map(formatPhone).join(", ")}</Text>
+      ) : (
+        <TextAreaField name="numbers" label="Numbers to port" description={help} required />
+      )}
       {isIn && <BoundDestination />}
       {canRouteEach && <SwitchField name="routesEach" label="Choose a destination for each number" />}
       {canRouteEach && values.routesEach && (
@@ -91,7 +91,7 @@ export function HolderSection() {
   return (
     <Section
       title="3. Account holder"
-      description="Copy the name and the service address exactly from your bill. The carrier rejects a port if they differ."
+      description="Copy the name and service address exactly from your bill, or the carrier objects."
     >
       <AddressFields name="holder.address" required />
       <FieldRow>

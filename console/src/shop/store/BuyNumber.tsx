@@ -1,9 +1,9 @@
-import { Text } from "@mantine/core";
+import { Button, Group, Text } from "@mantine/core";
 import { Hash } from "lucide-react";
 import { useState } from "react";
 import { ApiError, type Schemas, useGet, useSession, useTenant } from "../../api";
 import { EmptyState, ErrorAlert, Form, Loaded, Page, Section, TextField, TextLink } from "../../kit";
-import { formatPhone, tenantPath, useForm, useNavigate } from "../../kit";
+import { formatPhone, tenantPath, useForm, useNavigate, useUrlState } from "../../kit";
 import { BoundDestination } from "../../pbx/numbers/fields";
 import { PayDialog } from "../billing/PayDialog";
 import { PaymentResult } from "../billing/PaymentResult";
@@ -55,6 +55,7 @@ function Questions({ requirements }: { requirements: Requirement[] }) {
 function BuyForm({ catalog }: { catalog: Catalog }) {
   const [tenant, navigate] = [useTenant(), useNavigate()];
   const [topUp, setTopUp] = useState<number>();
+  const [search] = useUrlState("search");
   const billed = useGet("/v1/tenants/{tenant}/billing-details", { path: { tenant }, live: false }).data?.postal_address;
   const form = useForm<Values, Schemas["OrderView"]>({
     initial: { hasAddress: Boolean(billed), emergency_address: billed ?? undefined },
@@ -86,7 +87,7 @@ function BuyForm({ catalog }: { catalog: Catalog }) {
 
   return (
     <>
-      <Form form={form} submitLabel={offer && !asked.isLoading ? "Buy number" : false}>
+      <Form form={form} submitLabel={false}>
         <Section title="Number">
           <NumberSearch />
         </Section>
@@ -102,17 +103,27 @@ function BuyForm({ catalog }: { catalog: Catalog }) {
             <Questions requirements={requirements} />
             <Section title={`Your order: ${formatPhone(offer.number)}`} description={offer.title}>
               <Charges catalog={catalog} price={offer} onTopUp={setTopUp} />
-              <Text size="sm">
-                {offer.in_stock
-                  ? "The number works as soon as you buy it."
-                  : "The number needs an activation. If that fails, the order costs nothing."}
-              </Text>
+              <Group justify="space-between">
+                <Text size="sm">
+                  {offer.in_stock
+                    ? "The number works as soon as you buy it."
+                    : "The number needs an activation. If that fails, the order costs nothing."}
+                </Text>
+                <Button type="submit" loading={form.isSubmitting} disabled={asked.isLoading}>
+                  Buy number
+                </Button>
+              </Group>
             </Section>
           </>
         )}
       </Form>
       {topUp !== undefined && (
-        <PayDialog tenant={tenant} atLeast={topUp} returnTo={location.pathname} onClose={() => setTopUp(undefined)} />
+        <PayDialog
+          tenant={tenant}
+          atLeast={topUp}
+          returnTo={`${location.pathname}?${new URLSearchParams({ search })}`}
+          onClose={() => setTopUp(undefined)}
+        />
       )}
     </>
   );

@@ -3,10 +3,10 @@
 import { Button, Text } from "@mantine/core";
 import { useGet, useTenant } from "../../api";
 import { useManages } from "../../customers/account";
-import { DescriptionList, TextLink, formatAmount, tenantPath } from "../../kit";
+import { DescriptionList, TextLink, decimalsOf, formatAmount, tenantPath } from "../../kit";
 import { PAYMENT_SETTINGS } from "../billing/payment";
 import type { Catalog } from "../catalog";
-import { decimalsOf, isPositive } from "../money";
+import { isPositive } from "../money";
 import { Notice } from "../Notice";
 
 export interface Price {

@@ -89,13 +89,17 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
   const price = { setup: 0, monthly: Number(plan.monthly) + further * Number(per_extension) };
   const current = catalog.plans.find((one) => one.subscribed);
   const lost = current?.features.filter((feature) => !plan.features.includes(feature)).map(featureLabel) ?? [];
+  const isContracted = ({ kind, name: own, customer }: Schemas["SubscriptionView"]) =>
+    kind === "plan" && !customer && !catalog.plans.some((one) => one.name === own);
+  const kept = useSubscriptions().data?.items.filter(isContracted) ?? [];
   const note = [
     current ? `${title} replaces ${current.title} now.` : `${title} starts now.`,
+    ...kept.map((one) => `You also keep and pay for ${one.title}, which only your provider can end.`),
     isPositive(per_extension) && `The fee is for your ${plural(catalog.extensions, "extension")}.`,
     lost.length > 0 && `These features end, unless an add-on has them: ${lost.join(", ")}.`,
   ];
   const choice: Choice = { kind: "plan", name, title, price, note: note.filter(Boolean).join(" ") };
-  const perExtension = `${formatAmount(per_extension, catalog.currency)} for each ${included > 0 ? "further " : ""}extension`;
+  const each = included > 0 ? "each further extension" : "each extension";
   return (
     <OfferCard
       {...{ title, description }}
@@ -104,7 +108,7 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
       unit="a month"
       points={[
         included > 0 && `${plural(included, "extension")} included`,
-        isPositive(per_extension) && perExtension,
+        isPositive(per_extension) && `${formatAmount(per_extension, catalog.currency)} for ${each}`,
         freeMinutes(plan),
         ...plan.features.map(featureLabel),
       ]}
