@@ -50,9 +50,11 @@ function FeeCell({ fee, currency }: { fee: Fee; currency: string }) {
       <Text span inherit fw={fee.own ? 600 : undefined}>
         {formatMoney(price, currency)}
       </Text>
-      <Text size="xs" c={margin < 0 ? "var(--tone-bad)" : "dimmed"}>
-        {margin < 0 ? "Loss" : "Margin"} {formatMoney(Math.abs(margin), currency)}
-      </Text>
+      {margin !== 0 && (
+        <Text size="xs" c={margin < 0 ? "var(--tone-bad)" : "dimmed"}>
+          {margin < 0 ? "Loss" : "Margin"} {formatMoney(Math.abs(margin), currency)}
+        </Text>
+      )}
     </div>
   );
 }

@@ -56,7 +56,7 @@ function PriceFields({ product: { kind, currency, setup, monthly } }: { product:
         {kind === "number" && <MoneyField name="porting" label="Porting fee" currency={currency} />}
       </FieldRow>
       {kind === "addon" && <SwitchField name="per_extension" label="Charge the monthly fee for each extension" />}
-      <Divider label="A reseller pays you the list price, or else" labelPosition="left" />
+      <Divider label="Prices for resellers, if they differ" labelPosition="left" />
       <FieldRow>
         <MoneyField name="reseller_setup" label="Wholesale, once" currency={currency} placeholder={setup ?? "0.00"} />
         {!isOneTime && (

@@ -22,7 +22,7 @@ function Figures({ rows }: { rows: Row[] }) {
       <Stat label="Numbers held" value={formatNumber(total)} />
       <Stat label="In service" value={formatNumber(inService)} hint={share} />
       <Stat label="Monthly cost" value={costs("monthly_cost")} />
-      <Stat label="Idle cost" value={costs("idle_cost")} hint="Available and ageing numbers, per month" />
+      <Stat label="Idle cost" value={costs("idle_cost")} hint="Available and ageing numbers" />
     </StatGrid>
   );
 }
@@ -63,6 +63,7 @@ export function InventoryReport() {
         rowKey={(row) => `${row.supplier}/${row.currency}`}
         columns={[
           { header: "Supplier", sort: "supplier", cell: (row) => row.supplier ?? "Own numbers" },
+          { header: "Costs in", cell: (row) => row.currency ?? "No cost known" },
           { header: "Share", cell: shareOf },
           count("Numbers", "total"),
           count("In service", "in_service"),

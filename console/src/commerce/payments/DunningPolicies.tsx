@@ -2,7 +2,7 @@ import { ActionIcon, Button, Group } from "@mantine/core";
 import { BellRing, Plus, Trash2 } from "lucide-react";
 import { type Schemas, api, useAll } from "../../api";
 import { amountError, nameError } from "../../customers/account";
-import { type FormState, MoneyField, NumberField, SelectField, formatMoney } from "../../kit";
+import { type FormState, MoneyField, NumberField, SelectField, formatMoney, plural } from "../../kit";
 import { ResourceTable } from "../../system/ResourceTable";
 import { NameField, toOptions } from "../fields";
 
@@ -51,7 +51,7 @@ function Steps({ form }: { form: FormState<Policy> }) {
 const stepsOf = ({ steps = [] }: Policy) =>
   steps.map(({ after_days: days, action }, index) => (
     <div key={index}>
-      Day {days}: {ACTIONS[action]}
+      {plural(days, "day")} overdue: {ACTIONS[action]}
     </div>
   ));
 
@@ -72,7 +72,7 @@ export function DunningPolicies() {
       keyOf={(policy) => policy.name}
       columns={[
         { header: "Name", sort: "name", cell: (policy) => policy.name },
-        { header: "Steps after the due date", cell: stepsOf },
+        { header: "Steps", cell: stepsOf },
         { header: "Tolerance", align: "right", secondary: true, cell: (one) => formatMoney(one.tolerance, undefined) },
       ]}
       blank={{ name: hasDefault ? undefined : "default", steps: USUAL_STEPS }}

@@ -68,7 +68,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
         <TextField name="title" label="Title" placeholder={form.values.name} />
         <TextField name="description" label="Description" placeholder="For teams of up to 20" />
       </FieldRow>
-      <Divider label="A reseller pays you, for each customer" labelPosition="left" />
+      <Divider label="Prices for resellers, per customer" labelPosition="left" />
       <FieldRow>
         <MoneyField name="reseller_monthly" label="Wholesale per month" currency={currency} />
         <MoneyField name="reseller_per_extension" label="Wholesale per further extension" currency={currency} />

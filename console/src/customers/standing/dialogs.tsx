@@ -34,7 +34,7 @@ export function HoldDialog({ tenant, action, onClose }: Props & { action: keyof 
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`${verb} ${tenant}?`} submitLabel={verb} onClose={onClose}>
+    <FormDialog form={form} title={`${verb} ${tenant}?`} submitLabel={verb} danger={isFinal} onClose={onClose}>
       <Text size="sm">{effect}</Text>
       <TextField name="reason" label="Reason" description="The customer's administrators can read it." data-autofocus />
       {isFinal && <TextField name="confirmation" label="Type the customer's name to confirm" placeholder={tenant} />}

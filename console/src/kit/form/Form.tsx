@@ -27,13 +27,15 @@ interface FormProps {
   form: FormState;
   /** The submit button's label, or false if the page has its own buttons. */
   submitLabel?: string | false;
+  /** Whether submitting destroys something. */
+  danger?: boolean;
   onCancel?: () => void;
   /** Disables all fields, for a role that may only read. */
   readOnly?: boolean;
   children: ReactNode;
 }
 
-export function Form({ form, submitLabel = "Save", onCancel, readOnly, children }: FormProps) {
+export function Form({ form, submitLabel = "Save", danger, onCancel, readOnly, children }: FormProps) {
   const onSubmit = (event: FormEvent) => {
     event.preventDefault();
     // React bubbles the event from a dialog's form to the form that rendered the dialog.
@@ -69,7 +71,7 @@ export function Form({ form, submitLabel = "Save", onCancel, readOnly, children 
                   Cancel
                 </Button>
               )}
-              <Button type="submit" loading={form.isSubmitting}>
+              <Button type="submit" color={danger ? "red.9" : undefined} loading={form.isSubmitting}>
                 {submitLabel}
               </Button>
             </Group>
