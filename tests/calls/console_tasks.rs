@@ -49,6 +49,7 @@ specs! {
     pbx_files: "pbx-files" in start,
     phone: "phone" in start,
     shop: "shop" in start,
+    signup: "signup" in start_with_sample_data,
     system: "system" in start,
 }
 
