@@ -187,10 +187,10 @@ async fn a_snapshot_transfer_resumes_after_a_broken_connection() {
     world.restart_behind(lagging, &proxy).await;
     let position = world.node(writer).read_index().await.unwrap();
     assert!(world.node(lagging).wait_applied(position, Duration::from_secs(60)).await);
-    // A transfer that restarted from zero would never finish. The bytes have no upper bound, because heartbeats and
-    // repeated log entries add to them for as long as the transfer takes.
+    // A transfer that restarted from zero would never finish. Each break costs one chunk, and heartbeats add some
+    // bytes.
     let (bytes, breaks) = proxy.stats();
-    assert!(breaks >= 4 && bytes >= whole, "{breaks} breaks, {bytes} bytes, the snapshot has {whole}");
+    assert!(breaks >= 4 && bytes < 2 * whole, "{breaks} breaks, {bytes} bytes, the snapshot has {whole}");
     world.assert_equal().await;
     world.stop().await;
 }

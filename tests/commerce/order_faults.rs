@@ -57,12 +57,15 @@ struct Trial<'a> {
     protocol: &'a Protocol,
     customer: Customer<'a>,
     number: String,
+    /// The purchases of earlier trials. One of them may have released this number.
+    earlier_purchases: usize,
 }
 
 impl<'a> Trial<'a> {
     fn new(shop: &'a Shop, protocol: &'a Protocol) -> Self {
         let customer = shop.customer(1);
-        Self { shop, protocol, number: customer.find_number(protocol.prefix), customer }
+        let earlier_purchases = shop.sandbox.account(protocol.supplier).purchases.len();
+        Self { shop, protocol, number: customer.find_number(protocol.prefix), customer, earlier_purchases }
     }
 
     /// Places the order after injecting the faults, and returns its path.
@@ -112,7 +115,8 @@ impl<'a> Trial<'a> {
         shop.await_tasks(customer);
         customer.assert_paid(if is_sold { &[SETUP_FEE] } else { &[] });
         let account = shop.sandbox.account(self.protocol.supplier);
-        let purchases = account.purchases.iter().filter(|bought| *bought == number).count();
+        let purchases =
+            account.purchases.iter().skip(self.earlier_purchases).filter(|bought| *bought == number).count();
         assert_eq!(
             (purchases, account.number(number).is_some()),
             (usize::from(is_sold), is_sold),
@@ -151,6 +155,21 @@ fn one_number_is_bought_and_charged_when_the_leader_dies_before_the_supplier_ans
 
     let trial = Trial::new(&shop, &TWILIO);
     trial.customer.await_order(&trial.order(&[after(TWILIO.purchase, Effect::Drop)]), "completed");
+    trial.assert_reconciled(true);
+}
+
+#[test]
+fn an_order_waits_for_its_first_purchase_when_a_repeated_one_is_refused() {
+    let shop = Shop::open();
+    let trial = Trial::new(&shop, &TELNYX);
+    let cause = |event| shop.sandbox.cause(TELNYX.supplier, event).expect("the event fits");
+    cause(SupplierEvent::DelayOrder { number: trial.number.clone() });
+    let lookup = after(("GET", "/number_orders/"), Effect::Hold);
+    let order = trial.order(&[before(TELNYX.purchase, Effect::Repeat), lookup]);
+    trial.await_held(1);
+    cause(SupplierEvent::FulfilOrder { number: trial.number.clone() });
+    shop.sandbox.release();
+    trial.customer.await_order(&order, "completed");
     trial.assert_reconciled(true);
 }
 

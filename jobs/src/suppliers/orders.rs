@@ -128,7 +128,10 @@ impl<S: Supplier> Run<'_, S> {
             return Ok(Purchase::Failed(failure.unwrap_or(UNREACHABLE)));
         }
         match self.send(item).await {
-            Err(Error::Declined(reason)) => Ok(Purchase::Failed(reason)),
+            // A proxy may have sent the request twice, and the first one can still be pending.
+            Err(Error::Declined(reason)) => {
+                Ok(self.api.look_up(&item.request).await?.unwrap_or(Purchase::Failed(reason)))
+            }
             other => other,
         }
     }
