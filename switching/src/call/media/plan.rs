@@ -1,0 +1,176 @@
+//! Builds the call's media plan from the negotiated SDP: the ends, transcoding, packet times and music on hold.
+
+use super::*;
+
+impl Leg {
+    /// The media plan for this leg's media end.
+    pub(in crate::call) fn end_plan(&self) -> EndPlan {
+        let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
+        let mut plan = EndPlan::symmetric(self.media.end, None);
+        plan.sip_source = Some(self.flow.remote.ip());
+        plan.trusted_networks =
+            self.trunk_line.iter().flat_map(|line| &line.networks).map(Network::range).collect();
+        plan.former_host = self.media.rtp_host;
+        plan.outgoing_dtmf = self.outgoing_dtmf();
+        let Some(sdp) = remote else { return plan };
+        let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get(at)) else {
+            return EndPlan { may_send: false, may_receive: false, ..plan };
+        };
+        plan.carries = if line.is_fax() { MediaKind::Datagrams } else { MediaKind::Audio };
+        plan.ptime_ms = line.receive_ptime_ms();
+        let plan = self.with_remote_media(plan, &sdp, line);
+        if let Some(plan) = self.webrtc_plan(&plan) {
+            return plan;
+        }
+        let Some(ours) = self.media.key else { return plan };
+        let keys = line.crypto().and_then(|crypto| {
+            Some(Keys {
+                ours,
+                theirs: MasterKey(crypto.key),
+                suite: Suite::from_name(crypto.suite)?,
+                their_mki_len: crypto.mki_len,
+            })
+        });
+        match keys {
+            Some(keys) => EndPlan { srtp: Some(keys), ..plan },
+            // Never fall back to plain RTP when SRTP was negotiated.
+            None => EndPlan { may_send: false, may_receive: false, ..plan },
+        }
+    }
+
+    /// Sets the remote address and the direction in `plan` from an `m=` line of the peer's SDP.
+    pub(in crate::call) fn with_remote_media(&self, mut plan: EndPlan, sdp: &Sdp, line: &Media) -> EndPlan {
+        plan.sip_source = Some(self.flow.remote.ip());
+        let destination =
+            sdp.destination(line).and_then(|(host, port)| Some(SocketAddr::new(host.parse().ok()?, port)));
+        plan.remote = destination.filter(|remote| !is_null_address(remote.ip()));
+        plan.remote_rtcp = plan.remote.and_then(|rtp| Some(SocketAddr::new(rtp.ip(), line.rtcp_port()?)));
+        (plan.may_send, plan.may_receive) = match sdp.direction(line) {
+            Direction::SendRecv => (true, true),
+            Direction::SendOnly => (true, false),
+            Direction::RecvOnly => (false, true),
+            Direction::Inactive => (false, false),
+        };
+        plan.may_receive &= destination.is_some_and(|remote| !is_null_address(remote.ip()));
+        plan
+    }
+
+    /// The payload types of our SDP that the peer's SDP lists too. Where the peer has another number for a codec,
+    /// Tandem sends with that number and receives both (RFC 3264 section 5.1).
+    pub(in crate::call) fn payloads(&self) -> Vec<PayloadType> {
+        let read = |text: &Option<Arc<str>>| Sdp::parse(text.as_deref()?).ok();
+        let (local, remote) = (read(&self.media.local), read(&self.media.remote));
+        let theirs = remote.as_ref().and_then(Sdp::audio);
+        let mut payloads = Vec::new();
+        let line = local.as_ref().and_then(|local| local.audio_agreed_with(remote.as_ref()));
+        for codec in line.map(Media::codecs).unwrap_or_default() {
+            let number = theirs.map_or(Some(codec.payload_type), |theirs| theirs.payload_type_for(&codec));
+            let (Some(number), ours) = (number, payload(codec)) else { continue };
+            if number != ours.number {
+                payloads.push(PayloadType { number, ..ours.clone() });
+            }
+            payloads.push(PayloadType { is_receive_only: number != ours.number, ..ours });
+        }
+        payloads
+    }
+}
+
+impl Call {
+    /// The initial RTP sequence number for the call's streams at its current owner.
+    pub fn first_sequence(&self, now: Now) -> u16 {
+        stream::first_sequence(self.id.0, now.cluster.since_ms(self.start), self.epoch.0)
+    }
+
+    /// Emits the media plan for the current phase. It connects the caller to the winning leg, to the leg that sends
+    /// early media, or to Tandem itself.
+    pub(in crate::call) fn set_media(&mut self) {
+        if let Some(plan) = self.flow_media_plan() {
+            return self.emit(Effect::SetMedia(plan));
+        }
+        let peer_leg = match self.phase {
+            Phase::Dialling { .. } => self.early_media_leg,
+            Phase::Answering { winner } | Phase::Bridged { winner, .. } => Some(winner),
+            Phase::AnsweringLocally { .. } | Phase::InFlow { .. } | Phase::Ending { .. } | Phase::Over => {
+                None
+            }
+        };
+        let Some(callee) = self.callees.iter().find(|leg| Some(leg.id) == peer_leg) else { return };
+        let mut plan = MediaPlan::bridge(self.caller.end_plan(), callee.end_plan());
+        let held = self.caller.hold == Hold::Held || callee.hold == Hold::Held;
+        let is_bridged = matches!(self.phase, Phase::Bridged { .. });
+        for end in plan.ends.iter_mut().filter(|_| is_bridged) {
+            let leg = if end.end == callee.media.end { callee } else { &self.caller };
+            end.dtmf_payload_type = leg.may_use_feature_codes().then(|| leg.dtmf_payload_type()).flatten();
+            end.keepalive = leg.keepalive().filter(|_| end.may_receive);
+        }
+        plan.detect_media_timeout = is_bridged && !held;
+        if self.has_no_common_codec(callee) {
+            self.set_payloads(&mut plan, callee);
+            let (one, other) = (self.caller.media.end, callee.media.end);
+            let both = [(one, other), (other, one)].map(|(from, to)| ProcessorPlan::Transcoder { from, to });
+            plan.processors.extend(both);
+        } else if self.add_repacketizers(&mut plan, callee)
+            || callee.direction == LegDirection::In
+            || self.caller.is_link()
+            || callee.offers_own_codecs
+            || [&self.caller, callee].into_iter().any(Leg::has_renumbered_payload)
+        {
+            // Each leg has its own payload type numbers.
+            self.set_payloads(&mut plan, callee);
+        }
+        if is_bridged && plan.ends.iter().any(|end| !end.payloads.is_empty()) {
+            self.report_unmapped_dtmf(&mut plan, callee);
+        }
+        if is_bridged && self.caller.hold != callee.hold {
+            let waits = if callee.hold == Hold::Held { &self.caller } else { callee };
+            self.set_payloads(&mut plan, callee);
+            plan.play_to(waits.media.end, music_on_hold());
+        }
+        if let Some(monitoring) = self.monitoring.as_ref().filter(|_| is_bridged) {
+            self.set_payloads(&mut plan, callee);
+            self.add_monitoring_to(&mut plan, monitoring, [&self.caller, callee]);
+        }
+        if is_bridged && self.recorder.needs_audio() {
+            self.set_payloads(&mut plan, callee);
+            self.add_recording_to(&mut plan, callee.id);
+        }
+        self.plan_extra_streams(&mut plan, callee);
+        if matches!(self.phase, Phase::Dialling { .. }) && self.early_audio == early::EarlyAudio::OneWay {
+            plan.unlink(callee.media.end);
+            callee.media.extra_streams.iter().for_each(|stream| plan.unlink(stream.end));
+        }
+        self.emit(Effect::SetMedia(plan));
+    }
+
+    /// Makes the relay report the DTMF events that it cannot pass to the other leg, so that the call converts them.
+    pub(super) fn report_unmapped_dtmf(&self, plan: &mut MediaPlan, callee: &Leg) {
+        for end in &mut plan.ends {
+            let (leg, peer) =
+                if end.end == callee.media.end { (callee, &self.caller) } else { (&self.caller, callee) };
+            if leg.has_events_unknown_to(peer) {
+                end.dtmf_payload_type = leg.dtmf_payload_type();
+            }
+        }
+    }
+
+    /// Whether the caller and `callee` have no codec in common.
+    /// Regroups the audio for a party that asked for another packet time than its peer uses. Returns whether one did.
+    pub(super) fn add_repacketizers(&self, plan: &mut MediaPlan, callee: &Leg) -> bool {
+        const USUAL_MS: u16 = 20;
+        let has_any_length =
+            |leg: &&Leg| ["PCMA/", "PCMU/", "G722/"].iter().any(|codec| leg.media.codec.starts_with(codec));
+        let ([one, other], true) = (&plan.ends[..], [&self.caller, callee].iter().all(has_any_length)) else {
+            return false;
+        };
+        let differs = |(from, to): &(&EndPlan, &EndPlan)| {
+            to.ptime_ms
+                .is_some_and(|ms| (USUAL_MS..=60).contains(&ms) && ms != from.ptime_ms.unwrap_or(USUAL_MS))
+        };
+        let directions = [(one, other), (other, one)].into_iter().filter(differs);
+        let transcoders: Vec<_> =
+            directions.map(|(from, to)| ProcessorPlan::Transcoder { from: from.end, to: to.end }).collect();
+        let is_needed = !transcoders.is_empty();
+        plan.processors.extend(transcoders);
+        is_needed
+    }
+}
