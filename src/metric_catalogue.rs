@@ -86,6 +86,11 @@ const CALLS: &[Metric] = &[
         "tandem_flow_http_seconds",
         "Duration in seconds of a call flow's HTTP request (webhook), including requests that failed.",
     ),
+    counter(
+        "tandem_integration_exchanges_total",
+        "Exchanges with other systems, by the kind of resource that configures them, and `ok` or `error`.",
+    )
+    .by(&["kind", "result"]),
     counter("tandem_flow_http_failed_total", "HTTP requests (webhooks) of call flows that failed."),
     counter(
         "tandem_recordings_lost_seconds_total",

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 /// The workspace crates that each crate may depend on.
-const EDGES: [(&str, &[&str]); 19] = [
+const EDGES: [(&str, &[&str]); 20] = [
     ("tandem-sandbox", &[]),
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
@@ -25,9 +25,11 @@ const EDGES: [(&str, &[&str]); 19] = [
     ),
     ("tandem-transport", &["tandem-fair-slots", "tandem-sip", "tandem-media"]),
     ("tandem-cluster", &["tandem-fair-slots", "tandem-encoding", "tandem-state"]),
+    ("tandem-integrations", &["tandem-cluster", "tandem-media", "tandem-state", "tandem-transport"]),
     (
         "tandem-actors",
         &[
+            "tandem-integrations",
             "tandem-callflow",
             "tandem-fair-slots",
             "tandem-encoding",
@@ -49,10 +51,11 @@ const EDGES: [(&str, &[&str]); 19] = [
             "tandem-billing",
             "tandem-import",
             "tandem-cluster",
+            "tandem-integrations",
         ],
     ),
     // Background jobs do not depend on SIP.
-    ("tandem-jobs", &["tandem-billing", "tandem-cluster", "tandem-state", "tandem-transport"]),
+    ("tandem-jobs", &["tandem-billing", "tandem-cluster", "tandem-integrations", "tandem-state", "tandem-transport"]),
     // The WebRTC test phones use the media crate's encryption.
     ("tandem-phones", &["tandem-media"]),
     // The process-level chaos tests treat Tandem as a black box, as phones and operators do.

@@ -11,13 +11,13 @@ pub(crate) mod webhooks;
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
 
+use tandem_integrations::Outside;
 use tandem_state::{CallId, Cause};
 use tandem_switching::endpoint::{self, Abandoned};
 use tandem_switching::requests::task::WriteCdr;
 use tandem_switching::{Call, Machine, Now, call};
 use tandem_transport::rtp::SessionId;
 
-use crate::calls::webhooks::WebhookClient;
 use crate::environment::Environment;
 use crate::media::Media;
 use crate::node::LocalNode;
@@ -56,7 +56,7 @@ pub(crate) struct Calls {
     pub(crate) tasks: Arc<Tasks>,
     pub(crate) supervision: Arc<Supervision>,
     pub(crate) media: Media,
-    pub(crate) webhooks: WebhookClient,
+    pub(crate) outside: Outside,
     pub(crate) settings: call::Settings,
     pub(crate) registry: Arc<Registry<CallId, CallPorts>>,
     pub(crate) unnotified: UnnotifiedCalls,

@@ -12,6 +12,7 @@ use crate::commerce::Action;
 use crate::conferences::ConferenceChange;
 use crate::config::ConfigChange;
 use crate::ids::*;
+use crate::integrations::IntegrationAction;
 use crate::nodes::{DiskProgress, NodeRecord};
 use crate::queues::Absence;
 use crate::registrations::{AuthFailureReport, BindingKey, NewBinding, UnbindReason};
@@ -427,6 +428,9 @@ pub enum Command {
     /// Acts on orders, port orders, payments, invoices or a tenant's standing.
     #[n(35, since = 3)]
     Commerce(#[n(1)] Box<Action>),
+    /// Acts on an integration with another system.
+    #[n(36, since = 4)]
+    Integration(#[n(1)] Box<IntegrationAction>),
 }
 
 impl From<Action> for Command {
@@ -464,6 +468,7 @@ impl Command {
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Commerce(_)
+            | Command::Integration(_)
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }
@@ -506,6 +511,7 @@ impl Command {
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Commerce(_)
+            | Command::Integration(_)
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::OpenPeriods { .. }

@@ -23,6 +23,7 @@
 //! - [`messaging`]: voicemail, e-mail and instant messages
 //! - [`billing`]: rate decks, accounts, the ledger, invoices, fraud detection and CDR feeds
 //! - [`commerce`]: the catalogue, orders, porting, payments, dunning and sign-up
+//! - [`integrations`]: webhooks, CRMs, speech, push and single sign-on
 
 pub mod apply;
 pub mod archive;
@@ -39,6 +40,7 @@ pub mod event;
 #[cfg(test)]
 mod fixture;
 pub mod ids;
+pub mod integrations;
 pub mod invariants;
 pub mod messaging;
 pub mod nodes;

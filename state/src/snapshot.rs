@@ -104,6 +104,7 @@ tables! {
     27 commerce.payment_references,
     28 commerce.customers,
     29 commerce.work,
+    30 integrations.errors,
 }
 
 /// A resource table's number is this offset plus the number of its resource type.

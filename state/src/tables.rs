@@ -12,6 +12,7 @@ use crate::commerce::CommerceTables;
 use crate::conferences::ConferenceTables;
 use crate::config::{ConfigIndex, Resources};
 use crate::ids::ClusterTime;
+use crate::integrations::IntegrationTables;
 use crate::nodes::NodeTables;
 use crate::queues::QueueTables;
 use crate::recordings::RecordingTables;
@@ -22,7 +23,7 @@ use crate::trunks::TrunkTables;
 /// The state machine version of a new cluster.
 pub const FIRST_APPLY_VERSION: u16 = 1;
 /// The newest state machine version of this release. `#[n(…, since = …)]` marks the additions of each version.
-pub const NEWEST_APPLY_VERSION: u16 = 3;
+pub const NEWEST_APPLY_VERSION: u16 = 4;
 
 /// Everything that the cluster agrees on, as of one log position.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,6 +49,7 @@ pub struct State {
     pub recordings: RecordingTables,
     pub billing: BillingTables,
     pub commerce: CommerceTables,
+    pub integrations: IntegrationTables,
 }
 
 impl Default for State {
@@ -70,6 +72,7 @@ impl Default for State {
             recordings: RecordingTables::default(),
             billing: BillingTables::default(),
             commerce: CommerceTables::default(),
+            integrations: IntegrationTables::default(),
         }
     }
 }

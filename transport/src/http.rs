@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::{Client, Method, RequestBuilder, Url};
-use serde_json::Value;
 
 use crate::redirect::{self, Follow};
 
@@ -45,7 +44,6 @@ pub enum HttpClientError {
     CalendarTooLarge,
 }
 
-const RESPONSE_MAX: usize = 64 * 1024;
 const CALENDAR_MAX_MIB: usize = 32;
 
 impl SafeHttpClient {
@@ -61,11 +59,22 @@ impl SafeHttpClient {
         })
     }
 
-    /// Posts JSON and returns the JSON response, which must arrive within the time limit.
-    pub async fn post(&self, url: &str, body: &Value, timeout: Duration) -> Result<Value, HttpClientError> {
-        let request = self.post_client.post(self.allowed(url)?).json(body).timeout(timeout);
-        serde_json::from_slice(&read(request, RESPONSE_MAX).await?)
-            .map_err(|_| HttpClientError::InvalidResponse)
+    /// Starts a request. Only redirects that keep its method and body are followed.
+    pub fn request(&self, method: Method, url: &str) -> Result<RequestBuilder, HttpClientError> {
+        Ok(self.post_client.request(method, self.allowed(url)?))
+    }
+
+    /// Connects to the first allowed address of a host that accepts the connection.
+    pub async fn connect(&self, host: &str, port: u16) -> Result<tokio::net::TcpStream, HttpClientError> {
+        let failed = |error: std::io::Error| HttpClientError::Connection(error.to_string());
+        let found = tokio::net::lookup_host((host.trim_matches(['[', ']']), port)).await.map_err(failed)?;
+        let allowed: Vec<SocketAddr> = found.filter(|address| self.filter.allows(address.ip())).collect();
+        if allowed.is_empty() {
+            return Err(HttpClientError::PrivateAddress);
+        }
+        let stream = tokio::net::TcpStream::connect(allowed.as_slice()).await.map_err(failed)?;
+        stream.set_nodelay(true).map_err(failed)?;
+        Ok(stream)
     }
 
     /// Fetches a calendar, with HTTP Basic authentication if `auth` is set. With a `query`, sends a CalDAV REPORT (RFC
@@ -130,7 +139,7 @@ async fn read(request: RequestBuilder, len_max: usize) -> Result<Vec<u8>, HttpCl
 }
 
 /// Converts an error to its root cause, which does not include the URL.
-fn root_cause(error: &reqwest::Error) -> HttpClientError {
+pub fn root_cause(error: &reqwest::Error) -> HttpClientError {
     let mut cause: &dyn std::error::Error = error;
     while let Some(deeper) = cause.source() {
         cause = deeper;
@@ -218,7 +227,14 @@ fn is_public_v4(address: Ipv4Addr) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::Value;
+
     use super::*;
+
+    async fn post(web: &SafeHttpClient, url: &str, timeout: Duration) -> Result<Value, HttpClientError> {
+        let request = web.request(Method::POST, url)?.json(&Value::Null).timeout(timeout);
+        serde_json::from_slice(&read(request, 1024).await?).map_err(|_| HttpClientError::InvalidResponse)
+    }
 
     #[test]
     fn only_globally_routable_addresses_are_public() {
@@ -270,7 +286,7 @@ mod tests {
         let web = SafeHttpClient::new(Arc::new(|_| false)).unwrap();
         for host in ["localhost", "127.0.0.1", "[::ffff:127.0.0.1]", "2130706433", "0x7f.1"] {
             let url = format!("http://{host}:{port}/");
-            let result = web.post(&url, &Value::Null, Duration::from_secs(5)).await;
+            let result = post(&web, &url, Duration::from_secs(5)).await;
             assert!(
                 matches!(result, Err(HttpClientError::PrivateAddress)),
                 "{host} must be rejected as private"
@@ -308,7 +324,7 @@ mod tests {
         let (web, base) = (SafeHttpClient::new(Arc::new(|_| true)).unwrap(), redirecting_server("127.0.0.1"));
         for status in [301, 302, 303, 307, 308] {
             let url = format!("{base}/{status}/{base}/end");
-            match web.post(&url, &Value::Null, TIMEOUT).await {
+            match post(&web, &url, TIMEOUT).await {
                 Ok(method) => assert!(method == "POST" && status >= 307, "{status}: {method}"),
                 Err(error) => {
                     assert!(matches!(error, HttpClientError::Status(301..=303)), "{status}: {error}")
@@ -322,7 +338,7 @@ mod tests {
     async fn a_redirect_to_an_internal_address_is_not_followed() {
         let web = SafeHttpClient::new(Arc::new(|address| address == Ipv4Addr::LOCALHOST)).unwrap();
         let url = format!("{}/307/{}/end", redirecting_server("127.0.0.1"), redirecting_server("127.0.0.2"));
-        assert!(matches!(web.post(&url, &Value::Null, TIMEOUT).await, Err(HttpClientError::Status(307))));
+        assert!(matches!(post(&web, &url, TIMEOUT).await, Err(HttpClientError::Status(307))));
         assert!(matches!(web.calendar(&url, None, None, TIMEOUT).await, Err(HttpClientError::Status(307))));
     }
 

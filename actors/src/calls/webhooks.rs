@@ -1,12 +1,11 @@
 //! Webhooks: HTTP requests from call flows to customers' servers. Request and response bodies are never logged.
 
-use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use serde_json::{Map, Value, json};
 use tandem_callflow::{Span, WebhookReply, WebhookRequest};
-use tandem_cluster::Cluster;
+use tandem_integrations::{Method, Outside};
 use tandem_state::{CallId, Party, TenantId};
-use tandem_transport::http::{HttpClientError, SafeHttpClient};
 
 /// The call that a webhook is sent for.
 pub(crate) struct WebhookCall {
@@ -16,35 +15,16 @@ pub(crate) struct WebhookCall {
     pub(crate) to: Party,
 }
 
-pub(crate) struct WebhookClient {
-    cluster: Cluster,
-    /// Built on first use, because that loads the system's CA certificates.
-    web: OnceLock<SafeHttpClient>,
-}
-
-impl WebhookClient {
-    pub(crate) fn new(cluster: Cluster) -> WebhookClient {
-        WebhookClient { cluster, web: OnceLock::new() }
-    }
-
-    fn web(&self) -> Result<&SafeHttpClient, HttpClientError> {
-        if let Some(web) = self.web.get() {
-            return Ok(web);
-        }
-        let cluster = self.cluster.clone();
-        let web = SafeHttpClient::new(Arc::new(move |address| cluster.view().allows_inner_address(address)))?;
-        Ok(self.web.get_or_init(|| web))
-    }
-}
+const RESPONSE_BYTES_MAX: usize = 64 * 1024;
 
 /// Sends a webhook. Returns an empty answer on failure, which the call flow handles as the `failed` outcome.
 pub(crate) async fn send(
-    client: &WebhookClient,
+    outside: &Outside,
     call_info: WebhookCall,
     webhook: WebhookRequest,
 ) -> WebhookReply {
     let started = std::time::Instant::now();
-    let answer = post(client, &call_info, &webhook).await;
+    let answer = post(outside, &call_info, &webhook).await;
     metrics::histogram!("tandem_flow_http_seconds").record(started.elapsed().as_secs_f64());
     match answer {
         Ok(answer) => parse_response(answer),
@@ -59,16 +39,17 @@ pub(crate) async fn send(
 }
 
 async fn post(
-    client: &WebhookClient,
+    outside: &Outside,
     call_info: &WebhookCall,
     webhook: &WebhookRequest,
-) -> Result<Value, HttpClientError> {
+) -> Result<Value, String> {
     let values: Map<String, Value> =
         webhook.values.iter().map(|(name, value)| (name.to_owned(), value.into())).collect();
     let (call, from, to) = (call_info.call.to_string(), &call_info.from.number, &call_info.to.number);
     let body = json!({ "call": call, "from": from, "to": to, "values": values });
     let Span(timeout_ms) = webhook.timeout;
-    client.web()?.post(&webhook.url, &body, std::time::Duration::from_millis(timeout_ms)).await
+    let request = outside.request(call_info.tenant, Method::POST, &webhook.url)?.json(&body);
+    tandem_integrations::send(request, Duration::from_millis(timeout_ms), RESPONSE_BYTES_MAX).await?.success()?.json()
 }
 
 /// Parses a response such as `{"outcome": "passed", "values": {"mark": 87}}`.

@@ -24,7 +24,6 @@ use tokio::sync::{Mutex, mpsc};
 use super::Switch;
 use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
-use crate::calls::webhooks::WebhookClient;
 use crate::environment::Environment;
 use crate::follower::Followers;
 use crate::media::Media;
@@ -234,7 +233,7 @@ fn assemble(
         propagation: Default::default(),
     });
     let calls = Arc::new(Calls {
-        webhooks: WebhookClient::new(node.cluster.clone()),
+        outside: tandem_integrations::Outside::new(node.cluster.clone()),
         node,
         env,
         sockets,

@@ -6,6 +6,7 @@ use tandem_cluster::{MemberState, NodeStatus, Status};
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::{DunningAction, PortState};
 use tandem_state::config::{AccountSettings, Tenant, Trunk};
+use tandem_state::integrations::{Counterpart, CounterpartError};
 use tandem_state::{Account, DemotionReason, State, TenantId};
 
 use super::Shared;
@@ -42,6 +43,9 @@ pub(crate) async fn list(
         alerts.extend(view.tenant(*id).into_iter().flat_map(|tenant| of_account(tenant, account)));
         alerts.extend(of_business(view, *id));
     }
+    let failing = view.integrations.errors.iter();
+    let is_visible = |of: TenantId| session.is_operator() || (of != TenantId::PROVIDER && session.can_see_tenant(of));
+    alerts.extend(failing.filter(|(of, _)| is_visible(of.tenant)).map(|row| of_counterpart(view, row)));
     alerts.sort_by_key(|alert| (alert.severity, alert.kind));
     let after: u64 = page.after()?.unwrap_or_default();
     let following = (1_u64..).zip(alerts).filter(|(rank, _)| *rank > after);
@@ -119,6 +123,15 @@ fn of_tasks(view: &State) -> impl Iterator<Item = AlertView> {
             ..alert(AlertKind::TaskFailing, Warning, &system, message)
         }
     })
+}
+
+fn of_counterpart(view: &State, (counterpart, error): (&Counterpart, &CounterpartError)) -> AlertView {
+    let message = format!("The {} {} fails: {}", counterpart.kind.noun(), counterpart.key, error.text);
+    AlertView {
+        tenant: view.tenant(counterpart.tenant).map(|tenant| tenant.name.clone()),
+        since: Some(rfc3339(error.since)),
+        ..alert(AlertKind::IntegrationFailing, Warning, &counterpart.key, message)
+    }
 }
 
 /// The tenant's oldest overdue invoice, and its port orders that need a correction.

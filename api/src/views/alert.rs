@@ -19,6 +19,7 @@ pub enum AlertKind {
     TaskFailing,
     InvoiceOverdue,
     PortActionRequired,
+    IntegrationFailing,
 }
 
 /// How urgent an alert is: `critical` if calls fail or money is at risk now, and otherwise `warning`.

@@ -17,6 +17,7 @@ const TITLES: Record<Alert["kind"], string> = {
   spend_limit: "Spend limit reached",
   low_balance: "Low balance",
   task_failing: "Task failing",
+  integration_failing: "Integration failing",
   invoice_overdue: "Invoice overdue",
   port_action_required: "Port order needs action",
 };

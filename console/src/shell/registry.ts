@@ -31,6 +31,7 @@ const GROUP_LABELS: Record<NavGroup, string> = {
   desk: "Workspace",
   calls: "Calls",
   billing: "Billing",
+  integrations: "Integrations",
   system: "System",
 };
 

@@ -5,7 +5,7 @@ import type { ComponentType } from "react";
 import type { Operation, Session } from "../api";
 
 export type NavGroup =
-  "overview" | "customers" | "sales" | "numbers" | "carriers" | "pbx" | "desk" | "calls" | "billing" | "system";
+  "overview" | "customers" | "sales" | "numbers" | "carriers" | "pbx" | "desk" | "calls" | "billing" | "integrations" | "system";
 
 export interface PageRoute {
   /** A wouter pattern. A tenant's pages start with `/t/:tenant`. */

@@ -214,6 +214,7 @@ impl State {
             self.open_account(step, id);
             self.sync_plan_subscriptions(step, id);
         }
+        self.follow_integration(id, T::KIND, submitted.key());
         if T::KIND == Kind::CdrFeed {
             self.sync_feed_positions();
         }
@@ -251,6 +252,7 @@ impl State {
         if self.take_resource::<T>(id, key).is_some_and(|former| former.ends_registrations(None)) {
             self.drop_bindings(step, id, Some(key));
         }
+        self.follow_integration(id, T::KIND, key);
         match T::KIND {
             Kind::CdrFeed => self.sync_feed_positions(),
             Kind::Trunk => self.remove_trunk_health(key),
@@ -295,6 +297,7 @@ impl State {
         self.drop_bindings(step, id, None);
         self.release_holdings(step, id);
         self.remove_all_of(id);
+        self.remove_integrations(id);
         self.queues.agents = self
             .queues
             .agents

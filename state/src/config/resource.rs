@@ -403,7 +403,11 @@ pub trait ResourceTable: Resource + Into<AnyResource> {
 
 /// The state machine version from which a cluster accepts the resource type with this number.
 const fn introduced_in(number: u32) -> u16 {
-    if number <= 26 { 1 } else { 3 }
+    match number {
+        ..=26 => 1,
+        27..=40 => 3,
+        _ => 4,
+    }
 }
 
 macro_rules! list {

@@ -12,3 +12,4 @@ mod properties;
 mod sample_commerce;
 mod sample_log;
 mod sample_log_v3;
+mod sample_log_v4;
