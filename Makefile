@@ -49,12 +49,6 @@ deb: build ## the Debian package, into target/debian
 test: ## format, lints, unit, simulation, end to end with SIPp and baresip; the seconds of each
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
-	@deploy/install/tools.sh
-	@deploy/install/phones.sh
-	@deploy/install/browser.sh
-	@deploy/install/chaos.sh
-	@deploy/install/lint.sh
-	@console/build.sh
 	@tests/run all
 
 test-fast: ## the tests that need no external programs
