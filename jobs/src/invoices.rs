@@ -11,14 +11,14 @@ use tandem_cluster::Cluster;
 use tandem_state::billing::{InvoiceFiles, MonthBill};
 use tandem_state::commerce::Action;
 use tandem_state::{ClosedMonth, ClusterTime, Command, FileHash, State, TenantId};
-use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
 
 /// The months in one command. Calls wait while it is applied.
-const BATCH: usize = 32;
-/// The invoices whose files are stored at once.
-const STORING_MAX: usize = 4;
+const BATCH: usize = 4;
+/// The least time for a batch while calls are up, which leaves the disks and cores to them: 10,000 months take 4 minutes.
+const BATCH_PACE: Duration = Duration::from_millis(96);
 /// The state machine version that has rounded invoices.
 const ROUNDING_VERSION: u16 = 3;
 
@@ -38,8 +38,12 @@ impl Job for Invoicing {
     async fn run(&self, (): &(), _: u32) -> Result<(), String> {
         let due: Vec<Month> =
             due_months(&self.0.view()).map(|(tenant, month)| (tenant, month.clone())).collect();
-        let mut result = Ok(());
+        let (mut result, mut next_batch) = (Ok(()), Instant::now());
         for batch in due.chunks(BATCH) {
+            if !self.0.view().calls.active.is_empty() {
+                tokio::time::sleep_until(next_batch).await;
+            }
+            next_batch = Instant::now() + BATCH_PACE;
             result = result.and(invoice_batch(&self.0, batch.to_vec()).await);
             if !self.0.is_leader() {
                 break;
@@ -94,7 +98,10 @@ async fn invoice_batch(cluster: &Cluster, batch: Vec<Month>) -> Result<(), Strin
 async fn issue(cluster: &Cluster, months: Vec<SummedMonth>) -> Result<(), String> {
     let view = cluster.view();
     let drafts = blocking(move || draft(&view, &months)).await?.ok_or("cannot render the PDF")?;
-    let bills = store_all(cluster, drafts).await?;
+    let mut bills = Vec::new();
+    for draft in drafts {
+        bills.push(store_draft(cluster, draft).await?);
+    }
     crate::commit(cluster, Command::from(Action::BillMonths(bills))).await
 }
 
@@ -117,21 +124,6 @@ fn draft(view: &State, months: &[SummedMonth]) -> Option<Vec<Draft>> {
         drafts.push(Draft { bill, invoice: Some(invoice) });
     }
     Some(drafts)
-}
-
-/// Stores the drafts' files, and returns the bills in the same order.
-async fn store_all(cluster: &Cluster, drafts: Vec<Draft>) -> Result<Vec<MonthBill>, String> {
-    let (mut waiting, mut storing, mut stored) = (drafts.into_iter().enumerate(), JoinSet::new(), Vec::new());
-    loop {
-        for (nth, draft) in waiting.by_ref().take(STORING_MAX - storing.len()) {
-            let cluster = cluster.clone();
-            storing.spawn(async move { store_draft(&cluster, draft).await.map(|bill| (nth, bill)) });
-        }
-        let Some(done) = storing.join_next().await else { break };
-        stored.push(done.map_err(|error| error.to_string())??);
-    }
-    stored.sort_by_key(|(nth, _)| *nth);
-    Ok(stored.into_iter().map(|(_, bill)| bill).collect())
 }
 
 async fn store_draft(cluster: &Cluster, Draft { bill, invoice }: Draft) -> Result<MonthBill, String> {

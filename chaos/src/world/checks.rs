@@ -72,5 +72,6 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::Invoice { .. } => "Invoice",
         Command::AdvanceFeed { .. } => "FeedRead",
         Command::Commerce(_) => "Commerce",
+        Command::Integration(_) => "Integration",
     }
 }

@@ -32,6 +32,10 @@ pub struct InstantMessage {
     /// Body. The content of the message, up to 2,048 bytes. Example: `"Running late"`.
     #[n(6)]
     pub body: String,
+    /// Relayed. Whether `from` is a chat group or an outside number, and not an extension.
+    #[n(7, since = 4)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub relayed: bool,
 }
 
 impl Resource for InstantMessage {
@@ -56,8 +60,9 @@ impl Resource for InstantMessage {
 
     fn refers_to(&self) -> Vec<Reference> {
         let extension = |number: &String| Reference { kind: Kind::Extension, key: number.clone() };
-        let mut both = vec![extension(&self.from), extension(&self.to)];
-        both.dedup();
-        both
+        if self.relayed || self.from == self.to {
+            return vec![extension(&self.to)];
+        }
+        vec![extension(&self.from), extension(&self.to)]
     }
 }

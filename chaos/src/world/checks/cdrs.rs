@@ -76,6 +76,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::Invoice { .. }
             | Command::AdvanceFeed { .. }
             | Command::Commerce(_)
+            | Command::Integration(_)
             | Command::UseClusterKey { .. } => {}
         }
     }

@@ -51,9 +51,13 @@ pub struct InventoryQuery<'a> {
 /// The number of numbers in each state and their monthly cost, by supplier and currency.
 pub type InventoryTotals = BTreeMap<(String, String), BTreeMap<NumberState, (u64, Money)>>;
 
+type Taken<'a> = (&'a str, NumberState);
+
 impl InventoryQuery<'_> {
-    fn matches(&self, number: &str) -> bool {
-        number > self.after && number.starts_with(self.prefix) && number.contains(self.contains)
+    /// The matching rows of a table that is read from the first possible match on.
+    fn select<'a, T>(self, rows: impl Iterator<Item = (&'a str, T)>) -> impl Iterator<Item = (&'a str, T)> {
+        let rows = rows.take_while(move |(number, _)| number.starts_with(self.prefix));
+        rows.filter(move |(number, _)| has_digits(number, self.contains) && *number > self.after)
     }
 
     /// The first number of a range from `from` on that matches. It jumps over numbers that cannot match.
@@ -66,6 +70,12 @@ impl InventoryQuery<'_> {
             next_with_digits(next, length, self.prefix.trim_start_matches('+'), 0) == Some(next);
         (is_in_prefix && next <= digits(&range.last)).then_some(next)
     }
+}
+
+/// Like `str::contains`, whose set-up costs more than the search in so short a text.
+fn has_digits(number: &str, part: &str) -> bool {
+    let Some((first, rest)) = part.as_bytes().split_first() else { return true };
+    number.as_bytes().windows(part.len()).any(|window| window.first() == Some(first) && window.ends_with(rest))
 }
 
 /// The lowest number of `length` digits from `from` on that has the digits `part` at the position `at`.
@@ -95,11 +105,12 @@ impl State {
     /// The matching numbers in ascending order of their text.
     pub fn inventory<'a>(&'a self, query: InventoryQuery<'a>) -> impl Iterator<Item = InventoryEntry<'a>> {
         let is_wanted = move |state| query.state.is_none_or(|wanted| wanted == state);
-        let taken = self.taken_numbers(query.prefix.max(query.after), is_wanted(NumberState::InService));
-        let taken = taken.take_while(move |(number, _)| {
-            query.state != Some(NumberState::Available) && number.starts_with(query.prefix)
-        });
-        let taken = taken.filter(move |(number, state)| is_wanted(*state) && query.matches(number));
+        let (held, dids) = self.taken_rows(query.prefix.max(query.after));
+        // Each table is filtered before the merge, which then has few rows to compare.
+        let held = query.select(held.take_while(move |_| query.state != Some(NumberState::Available)));
+        let dids = query.select(dids.take_while(move |_| is_wanted(NumberState::InService)));
+        let taken = merged(held, dids, |one, other| one.0.cmp(other.0));
+        let taken = taken.filter(move |(_, state)| is_wanted(*state));
         let ranges = self.number_ranges().filter(move |_| is_wanted(NumberState::Available));
         let free = self.free_numbers(ranges.collect(), query);
         let numbers = merged(taken.map(|(number, _)| number.to_owned()), free, |one, other| one.cmp(other));
@@ -134,7 +145,7 @@ impl State {
         let mut taken = None;
         let free = candidates.filter(move |candidate| {
             let taken = taken.get_or_insert_with(|| {
-                let taken = self.taken_numbers(&format!("+{candidate}"), true);
+                let taken = self.taken_numbers(&format!("+{candidate}"));
                 let taken = taken.take_while(|(number, _)| *number <= range.last.as_str());
                 taken
                     .filter(|(number, _)| number.len() == range.first.len())
@@ -147,21 +158,22 @@ impl State {
         free.map(|digits| format!("+{digits}")).filter(move |number| number.as_str() > query.after)
     }
 
-    /// The numbers from `from` on that are not available, in ascending order. Without `with_dids`, only those that
-    /// have a row.
-    fn taken_numbers<'a>(
+    /// The numbers from `from` on that are not available, in ascending order.
+    fn taken_numbers<'a>(&'a self, from: &str) -> impl Iterator<Item = Taken<'a>> + use<'a> {
+        let (held, dids) = self.taken_rows(from);
+        merged(held, dids, |one, other| one.0.cmp(other.0))
+    }
+
+    /// The numbers from `from` on that have a row, and those that are DIDs.
+    fn taken_rows<'a>(
         &'a self,
         from: &str,
-        with_dids: bool,
-    ) -> impl Iterator<Item = (&'a str, NumberState)> + use<'a> {
+    ) -> (impl Iterator<Item = Taken<'a>> + use<'a>, impl Iterator<Item = Taken<'a>> + use<'a>) {
         let held = self.commerce.numbers.range((Bound::Included(from.to_owned()), Bound::Unbounded));
         let dids = self.index.claims.range((Kind::Number, from.to_owned())..);
-        let dids =
-            dids.map(|(claim, _)| claim).take_while(move |(kind, _)| with_dids && *kind == Kind::Number);
+        let dids = dids.map(|(claim, _)| claim).take_while(|(kind, _)| *kind == Kind::Number);
         let dids = dids.map(|(_, number)| (number.as_str(), NumberState::InService));
-        merged(held.map(|(number, held)| (number.as_str(), held.state)), dids, |one, other| {
-            one.0.cmp(other.0)
-        })
+        (held.map(|(number, held)| (number.as_str(), held.state)), dids)
     }
 
     /// Counts the whole inventory.
@@ -173,7 +185,7 @@ impl State {
             *sum = (sum.0.saturating_add(count), sum.1.plus(cost));
         };
         let mut taken: BTreeMap<&str, u64> = BTreeMap::new();
-        for entry in self.taken_numbers("", true).filter_map(|(number, _)| self.inventory_entry(number)) {
+        for entry in self.taken_numbers("").filter_map(|(number, _)| self.inventory_entry(number)) {
             add(entry.supplier(), entry.cost(), entry.state, 1);
             entry.range.into_iter().for_each(|range| *taken.entry(&range.name).or_default() += 1);
         }
