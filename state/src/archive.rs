@@ -1,5 +1,5 @@
-//! The archive: append-only streams of CDRs, events, audit records and ledger entries. The state keeps only each
-//! stream's record count and hash chain.
+//! The archive: append-only streams of CDRs, events, audit records, ledger entries and chat messages. The state
+//! keeps only each stream's record count and hash chain.
 
 pub(crate) mod audit;
 pub(crate) mod publish;
@@ -8,6 +8,7 @@ use sha2::{Digest, Sha256};
 use tandem_encoding::{Record, encode};
 
 use crate::ids::*;
+use crate::messaging::chat::ChatRecord;
 
 /// A stream of the archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
@@ -24,6 +25,9 @@ pub enum Stream {
     /// Changes to account balances ([`crate::LedgerEntry`]).
     #[n(4, since = 2)]
     Ledger,
+    /// Chat messages and SMS ([`ChatRecord`]).
+    #[n(5, since = 4)]
+    Chat,
 }
 
 /// One record of an archive stream.
@@ -70,6 +74,9 @@ pub enum ArchivePayload {
     /// In [`Stream::Ledger`].
     #[n(4, since = 2)]
     Entry(#[n(1)] Box<crate::LedgerEntry>),
+    /// In [`Stream::Chat`].
+    #[n(5, since = 4)]
+    Chat(#[n(1)] Box<ChatRecord>),
 }
 
 /// The head of a stream, kept in the replicated state.

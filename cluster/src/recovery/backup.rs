@@ -51,7 +51,7 @@ pub struct BackupHead {
     /// The cluster time at that position.
     #[n(3)]
     pub time: ClusterTime,
-    /// The numbers of CDRs, events, audit records and ledger entries.
+    /// The numbers of CDRs, events, audit records, ledger entries and chat records. An older backup has fewer.
     #[n(4)]
     pub records: Vec<u64>,
 }

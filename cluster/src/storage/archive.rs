@@ -1,4 +1,4 @@
-//! The archive: CDRs, events, audit records and ledger entries, append-only on every node.
+//! The archive: CDRs, events, audit records, ledger entries and chat messages, append-only on every node.
 //!
 //! `apply` passes records to [`store::ArchiveStore`]. They collect in a [`queue`], and the [`writer`] thread writes
 //! them to one segment store per stream and then to the [`index`]. Reads use the index and verify each record's
@@ -7,6 +7,7 @@
 //! [`catalog`].
 
 mod catalog;
+mod chat;
 pub(crate) mod index;
 mod queue;
 mod rebuild;

@@ -18,6 +18,7 @@ impl State {
             let (stream, payload) = match effect {
                 Publication::Cdr(cdr) => (Stream::Cdrs, ArchivePayload::Cdr(cdr)),
                 Publication::LedgerEntry(entry) => (Stream::Ledger, ArchivePayload::Entry(entry)),
+                Publication::Chat(record) => (Stream::Chat, ArchivePayload::Chat(record)),
                 Publication::Audit(action) => {
                     let record = AuditRecord { at: self.time, principal: principal.clone(), action };
                     (Stream::Audit, ArchivePayload::Audit(record))
@@ -27,6 +28,7 @@ impl State {
                     let id = EventId { position: self.position, index };
                     let event = Event { id, at: self.time, tenant, kind };
                     applied.events.push(event.clone());
+                    self.queue_for_webhooks(&event);
                     (Stream::Events, ArchivePayload::Event(Box::new(event)))
                 }
             };
@@ -37,6 +39,9 @@ impl State {
     /// Gives a record the next sequence number of its stream, and advances the hash chain.
     fn append(&mut self, stream: Stream, payload: ArchivePayload) -> Archived {
         let head = self.streams.get(&stream).copied().unwrap_or_default();
+        if let ArchivePayload::Cdr(cdr) = &payload {
+            self.queue_for_crms(cdr, head.count);
+        }
         let record = ArchiveRecord { stream, seq: head.count, position: self.position, payload };
         let archived = Archived::from(record);
         self.streams.insert(stream, head.after(&archived.bytes));

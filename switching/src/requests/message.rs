@@ -56,6 +56,7 @@ fn text_of(ctx: &NodeContext<'_>, user: &User, request: &Message) -> Result<Inst
         time: ctx.now.cluster,
         kind: request.header(Header::ContentType).unwrap_or("text/plain").to_owned(),
         body: body.to_owned(),
+        relayed: false,
     })
 }
 

@@ -1,6 +1,7 @@
 //! The interface of the archive's index. An index holds only derived data, and can be rebuilt from the segments.
 
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
+use tandem_state::messaging::chat::{ChatRecord, MessageId};
 use tandem_state::{CallId, ClusterTime, EventId, TenantId};
 
 use super::ArchiveError;
@@ -31,6 +32,12 @@ pub(crate) enum IndexKey {
         tenant: TenantId,
         number: u64,
     },
+    ChatMessage {
+        id: MessageId,
+        /// The tenant, if the message is an SMS.
+        sms_of: Option<TenantId>,
+    },
+    ChatUpdate(MessageId),
 }
 
 impl From<&ArchiveRecord> for IndexKey {
@@ -42,6 +49,12 @@ impl From<&ArchiveRecord> for IndexKey {
             ArchivePayload::Event(event) => IndexKey::Event(event.id),
             ArchivePayload::Audit(_) => IndexKey::Audit,
             ArchivePayload::Entry(entry) => IndexKey::Entry { tenant: entry.tenant, number: entry.number },
+            ArchivePayload::Chat(chat) => match &**chat {
+                ChatRecord::Message(message) => {
+                    IndexKey::ChatMessage { id: message.id, sms_of: message.sms.as_ref().map(|_| message.tenant) }
+                }
+                ChatRecord::Update(update) => IndexKey::ChatUpdate(update.id),
+            },
         }
     }
 }
@@ -76,6 +89,12 @@ pub(crate) trait Index: Send + Sync {
     fn cdrs_of_call(&self, call: CallId) -> Result<Vec<u64>, ArchiveError>;
     /// Sequence numbers of an account's ledger entries below entry number `before`, newest first.
     fn ledger(&self, tenant: TenantId, before: u64, limit: usize) -> Result<Vec<u64>, ArchiveError>;
+    /// The sequence number of a chat message.
+    fn chat_message(&self, id: MessageId) -> Result<Option<u64>, ArchiveError>;
+    /// The sequence number of a chat message's latest update.
+    fn chat_update(&self, id: MessageId) -> Result<Option<u64>, ArchiveError>;
+    /// Sequence numbers of a tenant's SMS below `before`, newest first.
+    fn sms(&self, tenant: TenantId, before: u64, limit: usize) -> Result<Vec<u64>, ArchiveError>;
     /// The events after an id, oldest first.
     fn events_after(&self, after: Option<EventId>, limit: usize)
     -> Result<Vec<(EventId, u64)>, ArchiveError>;

@@ -6,7 +6,8 @@ use super::ArchiveError;
 use crate::version::read_stored;
 
 /// The streams, in the order of [`PerStream`] arrays.
-pub(crate) const STREAMS: [Stream; 4] = [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger];
+pub(crate) const STREAMS: [Stream; 5] =
+    [Stream::Cdrs, Stream::Events, Stream::Audit, Stream::Ledger, Stream::Chat];
 
 /// One value for each stream.
 pub(crate) type PerStream<T> = [T; STREAMS.len()];
@@ -18,6 +19,7 @@ pub(crate) fn ordinal(stream: Stream) -> usize {
         Stream::Events => 1,
         Stream::Audit => 2,
         Stream::Ledger => 3,
+        Stream::Chat => 4,
     }
 }
 
@@ -28,6 +30,7 @@ pub(crate) fn directory(stream: Stream) -> &'static str {
         Stream::Events => "events",
         Stream::Audit => "audit",
         Stream::Ledger => "ledger",
+        Stream::Chat => "chat",
     }
 }
 

@@ -1,8 +1,9 @@
 //! The index in sled. Its flushes do not survive a power loss, so it is rebuilt whenever it is behind or corrupt.
 //!
 //! Keys: `L stream seq` -> location; `T tenant start seq`, `A start seq` (CDRs by time); `C call attempt seq`; `G
-//! tenant entry` -> seq (the ledger); `E position index` -> seq; `N stream` -> next number. Numbers are big endian, so
-//! that keys sort numerically. The [`catalog`](super::catalog) adds rows of its own.
+//! tenant entry` -> seq (the ledger); `E position index` -> seq; `M thread number`, `U thread number` -> seq (a chat
+//! message, its latest update); `S tenant seq` (SMS); `N stream` -> next number. Numbers are big endian, so that keys
+//! sort numerically. The [`catalog`](super::catalog) adds rows of its own.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -11,6 +12,7 @@ use std::time::Duration;
 
 use tandem_encoding::encode;
 use tandem_state::archive::Stream;
+use tandem_state::messaging::chat::MessageId;
 use tandem_state::{CallId, ClusterTime, EventId, TenantId};
 
 use super::ArchiveError;
@@ -194,6 +196,13 @@ impl Index for SledIndex {
                 IndexKey::Entry { tenant, number } => {
                     batch.insert(join(b'G', &[&tenant.0.to_be_bytes(), &seq(number)]), &seq(record.seq));
                 }
+                IndexKey::ChatMessage { id, sms_of } => {
+                    batch.insert(message_key(b'M', id), &seq(record.seq));
+                    if let Some(tenant) = sms_of {
+                        batch.insert(sms_key(tenant, record.seq), &[]);
+                    }
+                }
+                IndexKey::ChatUpdate(id) => batch.insert(message_key(b'U', id), &seq(record.seq)),
             }
         }
         catch_panic(|| self.db.apply_batch(batch))
@@ -235,6 +244,22 @@ impl Index for SledIndex {
         let mut found = Vec::new();
         for row in self.db.range(key(0)..key(before)).rev().take(limit) {
             found.extend(number(&row.map_err(storage_error)?.1, 0));
+        }
+        Ok(found)
+    }
+
+    fn chat_message(&self, id: MessageId) -> Result<Option<u64>, ArchiveError> {
+        self.get_u64(&message_key(b'M', id))
+    }
+
+    fn chat_update(&self, id: MessageId) -> Result<Option<u64>, ArchiveError> {
+        self.get_u64(&message_key(b'U', id))
+    }
+
+    fn sms(&self, tenant: TenantId, before: u64, limit: usize) -> Result<Vec<u64>, ArchiveError> {
+        let mut found = Vec::new();
+        for row in self.db.range(sms_key(tenant, 0)..sms_key(tenant, before)).rev().take(limit) {
+            found.extend(number(&row.map_err(storage_error)?.0, 1 + 4));
         }
         Ok(found)
     }
@@ -287,6 +312,14 @@ fn location_key(stream: Stream, number: u64) -> Vec<u8> {
 
 fn next_key(stream: Stream) -> Vec<u8> {
     join(b'N', &[&[stream_byte(stream)]])
+}
+
+fn message_key(kind: u8, id: MessageId) -> Vec<u8> {
+    join(kind, &[&seq(id.thread), &seq(id.number)])
+}
+
+fn sms_key(tenant: TenantId, number: u64) -> Vec<u8> {
+    join(b'S', &[&tenant.0.to_be_bytes(), &seq(number)])
 }
 
 fn event_key(id: EventId) -> Vec<u8> {

@@ -167,12 +167,13 @@ impl ArchiveStore {
     }
 
     fn head_mut(&mut self, stream: Stream) -> &mut StreamHead {
-        let [cdrs, events, audit, ledger] = &mut self.heads;
+        let [cdrs, events, audit, ledger, chat] = &mut self.heads;
         match stream {
             Stream::Cdrs => cdrs,
             Stream::Events => events,
             Stream::Audit => audit,
             Stream::Ledger => ledger,
+            Stream::Chat => chat,
         }
     }
 

@@ -1,0 +1,180 @@
+//! The chat's commands and events.
+
+use tandem_encoding::Record;
+
+use super::{
+    ConversationKey, MESSAGES_PER_MINUTE_MAX, NewMessage, PhoneBody, RATE_LIMIT, RateWindow, TEXT_BYTES_MAX,
+};
+use crate::apply::ApplyStep;
+use crate::bounds::{check_len, check_non_blank_len, excerpt};
+use crate::command::Command;
+use crate::config::InstantMessage;
+use crate::event::EventKind;
+use crate::ids::TenantId;
+use crate::integrations::IntegrationAction;
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+const RATE_WINDOW_MS: u64 = 60_000;
+
+/// A command about the chat.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum ChatAction {
+    /// Sends an extension's message. The reply has the message's number.
+    #[n(1)]
+    Send(#[n(1)] SendChat),
+    /// Marks the messages up to `number` as read. The read position never moves back.
+    #[n(2)]
+    Read {
+        #[n(1)]
+        tenant: TenantId,
+        #[n(2)]
+        extension: String,
+        #[n(3)]
+        conversation: ConversationKey,
+        #[n(4)]
+        number: u64,
+    },
+    /// Removes an [`InstantMessage`] that a phone has accepted. Unlike a configuration change, it is not audited.
+    #[n(3)]
+    Delivered(#[n(1)] TenantId, #[n(2)] String),
+    /// Queues a typing or disposition notification for an extension's phones. It is no part of a conversation.
+    #[n(4)]
+    Relay(#[n(1)] TenantId, #[n(2)] InstantMessage),
+}
+
+/// A message from an extension.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct SendChat {
+    #[n(1)]
+    pub tenant: TenantId,
+    #[n(2)]
+    pub from: String,
+    #[n(3)]
+    pub conversation: ConversationKey,
+    #[n(4)]
+    pub text: String,
+    /// The body of the phone's SIP MESSAGE, if it is not plain text.
+    #[n(5)]
+    pub original: Option<PhoneBody>,
+}
+
+impl From<ChatAction> for Command {
+    fn from(action: ChatAction) -> Command {
+        IntegrationAction::Chat(action).into()
+    }
+}
+
+/// A change in a conversation. It never has a message's text, because the tenant's administrators see events.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct ChatEvent {
+    #[n(1)]
+    pub kind: ChatEventKind,
+    #[n(2)]
+    pub conversation: ConversationKey,
+    /// The number of the message.
+    #[n(3)]
+    pub number: u64,
+    /// The sender or reader, if that is an extension.
+    #[n(4)]
+    pub extension: String,
+}
+
+/// The type of a [`ChatEvent`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub enum ChatEventKind {
+    #[n(1)]
+    Message,
+    #[n(2)]
+    Read,
+    /// The delivery state of an SMS changed.
+    #[n(3)]
+    Updated,
+}
+
+impl ChatEventKind {
+    /// The name that subscribers see.
+    pub fn name(self) -> &'static str {
+        match self {
+            ChatEventKind::Message => "chat.message",
+            ChatEventKind::Read => "chat.read",
+            ChatEventKind::Updated => "chat.updated",
+        }
+    }
+}
+
+impl ApplyStep<'_> {
+    pub(super) fn chat_event(&mut self, tenant: TenantId, event: ChatEvent) {
+        self.event(Some(tenant), EventKind::Chat(Box::new(event)));
+    }
+}
+
+impl State {
+    pub(crate) fn chat_action(&mut self, step: &mut ApplyStep<'_>, action: &ChatAction) -> Outcome {
+        match action {
+            ChatAction::Send(send) => return self.send_chat(step, send),
+            ChatAction::Read { tenant, extension, conversation, number } => {
+                self.mark_read(step, *tenant, extension, conversation, *number);
+            }
+            ChatAction::Delivered(tenant, id) => drop(self.take_resource::<InstantMessage>(*tenant, id)),
+            ChatAction::Relay(tenant, text) => self.relay_to_phones(*tenant, text)?,
+        }
+        Ok(Reply::Done)
+    }
+
+    fn send_chat(&mut self, step: &mut ApplyStep<'_>, send: &SendChat) -> Outcome {
+        let SendChat { tenant, from, conversation, text, original } = send;
+        self.check_chat_sender(step, *tenant, from, conversation, text)?;
+        if let Some(PhoneBody { content_type, body }) = original {
+            check_len("content_type", content_type, 128)?;
+            check_len("body", body, TEXT_BYTES_MAX)?;
+        }
+        let id = if let ConversationKey::Sms { did, remote } = conversation {
+            self.send_by_sms(step, *tenant, from, did, remote, text)?
+        } else {
+            let original = original.as_ref();
+            self.post_chat(step, NewMessage { tenant: *tenant, conversation, from, text, sms: None, original })?
+        };
+        Ok(Reply::Placed(id.number))
+    }
+
+    /// Checks that an extension may send this text to a conversation now, and counts it against its rate limit.
+    pub(crate) fn check_chat_sender(
+        &mut self,
+        step: &ApplyStep<'_>,
+        tenant: TenantId,
+        extension: &str,
+        conversation: &ConversationKey,
+        text: &str,
+    ) -> Result<(), Refusal> {
+        if !self.is_chat_member(tenant, extension, conversation) {
+            return Err(Refusal::NoSuch(format!("conversation {}", excerpt(&conversation.to_string()))));
+        }
+        check_non_blank_len("text", text, TEXT_BYTES_MAX)?;
+        let row = (tenant, extension.to_owned());
+        let window = self.chat.senders.get(&row).filter(|window| step.now.since_ms(window.since) < RATE_WINDOW_MS);
+        let window = window.copied().unwrap_or(RateWindow { since: step.now, messages: 0 });
+        if window.messages >= MESSAGES_PER_MINUTE_MAX {
+            return Err(Refusal::LimitReached { name: RATE_LIMIT.to_owned(), limit: MESSAGES_PER_MINUTE_MAX });
+        }
+        self.chat.senders.insert(row, RateWindow { messages: window.messages + 1, ..window });
+        Ok(())
+    }
+
+    fn mark_read(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        extension: &str,
+        key: &ConversationKey,
+        number: u64,
+    ) {
+        let number = number.min(self.conversation(tenant, key).map_or(0, |known| known.messages));
+        let row = (tenant, extension.to_owned(), key.clone());
+        if let Some(membership) = self.chat.memberships.get_mut(&row).filter(|known| known.read < number) {
+            membership.read = number;
+            let (_, extension, conversation) = row;
+            step.chat_event(tenant, ChatEvent { kind: ChatEventKind::Read, conversation, number, extension });
+        }
+    }
+}

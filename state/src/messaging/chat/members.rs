@@ -1,0 +1,111 @@
+//! The members of conversations, and the removal of rows whose extension, group, DID or tenant is gone.
+
+use super::{ChatGroup, Conversation, ConversationKey, Membership};
+use crate::config::{Kind, Reference};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+impl State {
+    pub fn conversation(&self, tenant: TenantId, key: &ConversationKey) -> Option<&Conversation> {
+        self.chat.conversations.get(&(tenant, key.clone()))
+    }
+
+    /// The extensions that receive a conversation's next message. There are none if it cannot have messages.
+    pub fn chat_members(&self, tenant: TenantId, key: &ConversationKey) -> Vec<String> {
+        let exists = |number: &str| self.extension(tenant, number).is_some();
+        match key {
+            ConversationKey::Direct(one, other) if one > other || !exists(one) || !exists(other) => Vec::new(),
+            ConversationKey::Direct(one, other) if one == other => vec![one.clone()],
+            ConversationKey::Direct(one, other) => vec![one.clone(), other.clone()],
+            ConversationKey::Group(name) => {
+                self.find::<ChatGroup>(tenant, name).map(|group| group.members.clone()).unwrap_or_default()
+            }
+            ConversationKey::Sms { did, .. } => {
+                self.did_members(tenant, did).into_iter().filter(|number| exists(number)).collect()
+            }
+        }
+    }
+
+    /// Whether an extension can write to a conversation.
+    pub fn is_chat_member(&self, tenant: TenantId, extension: &str, key: &ConversationKey) -> bool {
+        self.chat_members(tenant, key).iter().any(|member| member == extension)
+    }
+
+    /// A conversation in which an extension can read messages. A direct one outlasts the other extension.
+    pub fn readable_conversation(
+        &self,
+        tenant: TenantId,
+        extension: &str,
+        key: &ConversationKey,
+    ) -> Option<(&Conversation, Membership)> {
+        let membership = self.chat.memberships.get(&(tenant, extension.to_owned(), key.clone()))?;
+        let is_member = matches!(key, ConversationKey::Direct(..)) || self.is_chat_member(tenant, extension, key);
+        self.conversation(tenant, key).filter(|_| is_member).map(|conversation| (conversation, *membership))
+    }
+
+    /// The conversations in which an extension has received messages. See also [`State::readable_conversation`].
+    pub fn conversations_of<'a>(
+        &'a self,
+        tenant: TenantId,
+        extension: &'a str,
+    ) -> impl Iterator<Item = &'a ConversationKey> {
+        let rows = self.chat.memberships.range((tenant, extension.to_owned(), ConversationKey::FIRST)..);
+        rows.take_while(move |((of, member, _), _)| *of == tenant && member == extension).map(|((.., key), _)| key)
+    }
+
+    pub(super) fn tenant_conversations(
+        &self,
+        tenant: TenantId,
+    ) -> impl Iterator<Item = (&ConversationKey, &Conversation)> {
+        let rows = self.chat.conversations.range((tenant, ConversationKey::FIRST)..);
+        rows.take_while(move |((of, _), _)| *of == tenant).map(|((_, key), conversation)| (key, conversation))
+    }
+
+    /// Removes the rows of an extension, a group or a DID that no longer exists.
+    pub(crate) fn follow_chat(&mut self, tenant: TenantId, kind: Kind, key: &str) {
+        let is_party = matches!(kind, Kind::Extension | Kind::ChatGroup | Kind::Number);
+        if !is_party || self.has(tenant, &Reference { kind, key: key.to_owned() }) {
+            return;
+        }
+        match kind {
+            Kind::Extension => self.leave_conversations(tenant, key),
+            Kind::ChatGroup => self.close_conversation(tenant, &ConversationKey::Group(key.to_owned())),
+            _ => self.close_conversations(tenant, |of| matches!(of, ConversationKey::Sms { did, .. } if did == key)),
+        }
+    }
+
+    pub(crate) fn remove_chat(&mut self, tenant: TenantId) {
+        self.close_conversations(tenant, |_| true);
+        let rows = self.chat.senders.range((tenant, String::new())..).map(|(row, _)| row.clone());
+        for row in rows.take_while(|(of, _)| *of == tenant).collect::<Vec<_>>() {
+            self.chat.senders.remove(&row);
+        }
+    }
+
+    fn leave_conversations(&mut self, tenant: TenantId, extension: &str) {
+        self.chat.senders.remove(&(tenant, extension.to_owned()));
+        for key in self.conversations_of(tenant, extension).cloned().collect::<Vec<_>>() {
+            self.chat.memberships.remove(&(tenant, extension.to_owned(), key.clone()));
+            let row = (tenant, key);
+            let Some(conversation) = self.chat.conversations.get_mut(&row) else { continue };
+            conversation.members.retain(|member| member != extension);
+            if conversation.members.is_empty() {
+                self.chat.conversations.remove(&row);
+            }
+        }
+    }
+
+    fn close_conversations(&mut self, tenant: TenantId, is_closed: impl Fn(&ConversationKey) -> bool) {
+        let keys = self.tenant_conversations(tenant).map(|(key, _)| key).filter(|key| is_closed(key));
+        for key in keys.cloned().collect::<Vec<_>>() {
+            self.close_conversation(tenant, &key);
+        }
+    }
+
+    pub(super) fn close_conversation(&mut self, tenant: TenantId, key: &ConversationKey) {
+        let closed = self.chat.conversations.remove(&(tenant, key.clone()));
+        for member in closed.into_iter().flat_map(|conversation| conversation.members) {
+            self.chat.memberships.remove(&(tenant, member, key.clone()));
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Queues chat messages for the members' phones, which receive them as SIP MESSAGE.
+
+use tandem_encoding::Record;
+
+use super::{ConversationKey, NewMessage};
+use crate::bounds::{INSTANT_MESSAGE_BYTES_MAX, INSTANT_MESSAGES_MAX, excerpt, invalid, truncate};
+use crate::config::{InstantMessage, Kind, Reference, Resource as _};
+use crate::ids::{ClusterTime, TenantId};
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+/// The messages that wait for one extension's phones. Older ones are then only in the chat.
+const WAITING_MAX: usize = 100;
+const PLAIN_TEXT: &str = "text/plain";
+
+/// The body of a SIP MESSAGE.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct PhoneBody {
+    #[n(1)]
+    pub content_type: String,
+    #[n(2)]
+    pub body: String,
+}
+
+impl State {
+    /// The messages that no phone of an extension has accepted yet, oldest first.
+    pub fn waiting_for_phones(&self, tenant: TenantId, number: &str) -> Vec<&InstantMessage> {
+        let own = Reference { kind: Kind::Extension, key: number.to_owned() };
+        let texts = self.referring_to(tenant, &own).filter(|by| by.kind == Kind::InstantMessage);
+        let texts = texts.filter_map(|by| self.find::<InstantMessage>(tenant, &by.key));
+        texts.filter(|text| text.to == number).collect()
+    }
+
+    /// `seq` is the message's sequence number in the archive, which makes the IDs unique.
+    pub(super) fn queue_for_phones(&mut self, new: &NewMessage<'_>, members: &[String], seq: u64, now: ClusterTime) {
+        let Some((from, PhoneBody { content_type, body })) = self.phone_form(new) else { return };
+        let is_direct = matches!(new.conversation, ConversationKey::Direct(..));
+        let is_to_self = is_direct && members.len() == 1;
+        for (index, to) in members.iter().enumerate().filter(|(_, to)| is_to_self || *to != new.from) {
+            let text = InstantMessage {
+                id: format!("{:012x}{seq:012x}{index:04x}", now.0),
+                from: from.clone(),
+                to: to.clone(),
+                time: now,
+                kind: content_type.clone(),
+                body: truncate(&body, INSTANT_MESSAGE_BYTES_MAX).to_owned(),
+                relayed: !is_direct,
+            };
+            self.queue_text(new.tenant, text);
+        }
+    }
+
+    /// The sender that phones see and reply to, and the body. Phones get no copy of an outbound SMS.
+    fn phone_form(&self, new: &NewMessage<'_>) -> Option<(String, PhoneBody)> {
+        let plain = |body: String| PhoneBody { content_type: PLAIN_TEXT.to_owned(), body };
+        match new.conversation {
+            ConversationKey::Direct(..) => {
+                Some((new.from.to_owned(), new.original.cloned().unwrap_or_else(|| plain(new.text.to_owned()))))
+            }
+            ConversationKey::Group(name) => {
+                let sender = self.extension(new.tenant, new.from).map(|sender| sender.name.as_str());
+                let sender = sender.filter(|name| !name.is_empty()).unwrap_or(new.from);
+                Some((name.clone(), plain(format!("{sender}: {}", new.text))))
+            }
+            ConversationKey::Sms { remote, .. } => {
+                new.is_inbound().then(|| (sip_user(remote), plain(new.text.to_owned())))
+            }
+        }
+    }
+
+    /// Queues a notification, unless that would displace a message.
+    pub(super) fn relay_to_phones(&mut self, tenant: TenantId, text: &InstantMessage) -> Result<(), Refusal> {
+        text.check().map_err(|error| invalid(error.field, error.why))?;
+        if let Some(missing) = text.refers_to().iter().find(|party| !self.has(tenant, party)) {
+            return Err(Refusal::NoExtension(excerpt(&missing.key)));
+        }
+        if self.waiting_for_phones(tenant, &text.to).len() < WAITING_MAX {
+            self.queue_text(tenant, text.clone());
+        }
+        Ok(())
+    }
+
+    fn queue_text(&mut self, tenant: TenantId, text: InstantMessage) {
+        let waiting = self.waiting_for_phones(tenant, &text.to);
+        let displaced = waiting.first().filter(|_| waiting.len() >= WAITING_MAX).map(|oldest| oldest.id.clone());
+        if let Some(id) = displaced {
+            self.take_resource::<InstantMessage>(tenant, &id);
+        }
+        if self.config.texts.len() < INSTANT_MESSAGES_MAX {
+            self.put_resource(tenant, text);
+        }
+    }
+}
+
+/// An SMS sender as the user part of a SIP URI. An alphanumeric sender can have any characters.
+fn sip_user(remote: &str) -> String {
+    remote.chars().map(|c| if c.is_ascii_alphanumeric() || c == '+' { c } else { '-' }).collect()
+}
