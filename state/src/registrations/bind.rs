@@ -124,7 +124,7 @@ fn is_moved(former: &NewBinding, now: &NewBinding) -> bool {
     former.contact != now.contact || former.flow != now.flow || former.path != now.path
 }
 
-fn check_binding(requested: &NewBinding) -> Result<(), Refusal> {
+pub(crate) fn check_binding(requested: &NewBinding) -> Result<(), Refusal> {
     match &requested.key {
         BindingKey::Instance(instance, _) => check_non_blank_len("binding.key", instance, CALL_ID_MAX)?,
         BindingKey::Contact(uri) => check_non_blank_len("binding.key", uri, URI_MAX)?,

@@ -19,6 +19,16 @@ pub enum BindingKey {
     Contact(#[n(1)] String),
 }
 
+impl BindingKey {
+    /// Whether the keys are equal, or name two flows of one instance.
+    pub fn is_same_phone(&self, other: &BindingKey) -> bool {
+        match (self, other) {
+            (BindingKey::Instance(one, _), BindingKey::Instance(other, _)) => one == other,
+            _ => self == other,
+        }
+    }
+}
+
 /// A SIP transport.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record, Serialize)]
 #[serde(rename_all = "lowercase")]

@@ -1,11 +1,11 @@
-//! Calendar-based do not disturb (DND), from iCalendar or CalDAV.
+//! Calendar-based do not disturb (DND), from iCalendar, CalDAV or Microsoft Graph.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::URI_MAX;
-use crate::config::{Login, ValidationError, credentials};
+use crate::config::{Login, ValidationError, check_email, credentials};
 
 /// An extension's calendar. While it shows a busy event, Tandem treats the extension as in do not disturb (DND). Tandem
 /// reads the calendar every five minutes.
@@ -14,7 +14,7 @@ use crate::config::{Login, ValidationError, credentials};
 pub struct Calendar {
     /// Calendar URL. The `http://` or `https://` address of an iCalendar file (RFC 5545) or a CalDAV calendar (RFC
     /// 4791). A `webcal://` address is stored as `https://`. A private address must be in the provider's
-    /// `inner_networks`.
+    /// `inner_networks`. Omit it for a `mailbox`.
     /// Example: `"https://calendar.example.com/ann/meetings/"`.
     #[n(1)]
     pub url: String,
@@ -31,17 +31,16 @@ pub struct Calendar {
     #[n(4, since = 3)]
     #[serde(skip)]
     pub error: String,
+    /// Microsoft mailbox. In place of `url`: the address of an Outlook or Exchange Online mailbox, which Tandem reads
+    /// with the tenant's Microsoft app. Example: `"ann@example.com"`.
+    #[n(5, since = 4)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub mailbox: String,
 }
 
 impl Calendar {
     pub(crate) fn check(&self) -> Result<(), ValidationError> {
-        let is_web = self.url.starts_with("http://") || self.url.starts_with("https://");
-        if !is_web || self.url.len() > URI_MAX || self.url.contains(char::is_whitespace) {
-            return Err(ValidationError::new(
-                "calendar",
-                "has a `url` that is no http:// or https:// address",
-            ));
-        }
+        self.check_source()?;
         if self.except.len() > 100 || self.except.iter().any(|number| number.is_empty() || number.len() > 20)
         {
             return Err(ValidationError::new(
@@ -50,6 +49,23 @@ impl Calendar {
             ));
         }
         self.auth.as_ref().map_or(Ok(()), Login::check)
+    }
+
+    fn check_source(&self) -> Result<(), ValidationError> {
+        let is_web = self.url.starts_with("http://") || self.url.starts_with("https://");
+        let is_url = is_web && self.url.len() <= URI_MAX && !self.url.contains(char::is_whitespace);
+        let why = match self.mailbox.is_empty() {
+            true if is_url => return Ok(()),
+            true => "has a `url` that is no http:// or https:// address",
+            false if self.url.is_empty() && self.auth.is_none() => return check_email("calendar", &self.mailbox),
+            false => "has a `mailbox`, so it takes no `url` and no `auth`",
+        };
+        Err(ValidationError::new("calendar", why))
+    }
+
+    /// The URL or the mailbox.
+    pub(crate) fn source(&self) -> &str {
+        if self.mailbox.is_empty() { &self.url } else { &self.mailbox }
     }
 
     pub(crate) fn complete(&mut self, former: Option<&Calendar>) {
@@ -62,7 +78,7 @@ impl Calendar {
         let server = |url: &str| url.splitn(4, '/').take(3).collect::<Vec<_>>().join("/");
         let same = former.filter(|former| server(&former.url) == server(&self.url));
         credentials::complete(&mut self.auth, same.and_then(|former| former.auth.as_ref()));
-        let unchanged = same.filter(|former| former.url == self.url && former.auth == self.auth);
+        let unchanged = same.filter(|former| former.source() == self.source() && former.auth == self.auth);
         self.error = unchanged.map(|former| former.error.clone()).unwrap_or_default();
     }
 
@@ -87,6 +103,14 @@ mod tests {
         let calendar = completed("webcal://calendar.example/ann.ics", None);
         assert_eq!(calendar.url, "https://calendar.example/ann.ics");
         assert!(calendar.check().is_ok());
+    }
+
+    #[test]
+    fn a_mailbox_stands_in_place_of_the_url() {
+        let outlook = Calendar { mailbox: "ann@example.com".to_owned(), ..Calendar::default() };
+        assert!(outlook.check().is_ok());
+        assert!(Calendar { url: "https://calendar.example".to_owned(), ..outlook.clone() }.check().is_err());
+        assert!(Calendar { mailbox: "ann".to_owned(), ..outlook }.check().is_err());
     }
 
     #[test]

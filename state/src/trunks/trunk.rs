@@ -4,10 +4,12 @@
 mod dialect;
 mod network;
 mod proxy;
+mod teams;
 
 pub use dialect::{Dialect, DialledIn, FromUser, IdentityHeader, NumberFormat, TrunkPreset};
 pub use network::Network;
 pub use proxy::Proxy;
+pub use teams::DirectRouting;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -175,6 +177,10 @@ pub struct Trunk {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub early_media: Option<Span>,
+    /// Microsoft Teams. For the preset `teams`: the SBC name, and the tenant whose users are in Teams.
+    #[n(29, since = 4)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub teams: Option<Box<DirectRouting>>,
 }
 
 const BACKUP_PROXIES_MAX: usize = 7;
@@ -326,6 +332,7 @@ impl Resource for Trunk {
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(plain) {
             return Err(ValidationError::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
         }
+        self.check_teams()?;
         Proxy::parse("proxy", &self.proxy)?;
         if self.backup_proxies.len() > BACKUP_PROXIES_MAX {
             return Err(ValidationError::new(
@@ -365,6 +372,7 @@ impl Resource for Trunk {
         _edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         credentials::complete(&mut self.auth, former.and_then(|former| former.auth.as_ref()));
+        self.complete_teams();
         Ok(())
     }
 

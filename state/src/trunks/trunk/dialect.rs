@@ -14,6 +14,7 @@ use super::{Trunk, ValidationError};
 /// - `national`: numbers are written as they are dialled in the trunk's `country`.
 /// - `account_pai`: `From` has the account's user name, and `P-Asserted-Identity` has the caller ID.
 /// - `account_ppi`: `From` has the account's user name, and `P-Preferred-Identity` has the caller ID.
+/// - `teams`: Microsoft Teams Direct Routing. It sets the proxies, source addresses, SRTP and pings, and needs `teams`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TrunkPreset {
@@ -29,6 +30,8 @@ pub enum TrunkPreset {
     AccountPai,
     #[n(6)]
     AccountPpi,
+    #[n(7, since = 4)]
+    Teams,
 }
 
 /// How a carrier writes a number. The examples are for +442079460000 on a trunk with `country: "44"`.
@@ -108,7 +111,7 @@ impl TrunkPreset {
         let all = |format| Dialect { called: Some(format), caller: format, inbound: Some(format), ..usual };
         let account = |identity_header| Dialect { from_user: FromUser::Username, identity_header, ..usual };
         match self {
-            TrunkPreset::E164 => usual,
+            TrunkPreset::E164 | TrunkPreset::Teams => usual,
             TrunkPreset::Digits => all(NumberFormat::Digits),
             TrunkPreset::International => all(NumberFormat::International),
             TrunkPreset::National => all(NumberFormat::National),

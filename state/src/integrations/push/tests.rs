@@ -1,0 +1,101 @@
+use super::*;
+use crate::config::{ConfigChange, Extension, Resource, Secret};
+use crate::fixture::*;
+
+const ACME: TenantId = TenantId(1);
+
+struct Cluster {
+    state: State,
+    seq: u64,
+}
+
+impl Cluster {
+    fn new() -> Cluster {
+        let mut cluster = Cluster { state: started(), seq: 100 };
+        cluster.state.apply_version = 4;
+        let service = PushService { name: "web".into(), private_key: Secret("key".into()), ..Default::default() };
+        cluster.run(configure(vec![ConfigChange::put("", service)])).unwrap();
+        cluster
+    }
+
+    fn run(&mut self, command: Command) -> Outcome {
+        self.seq += 1;
+        run(&mut self.state, propose(1, self.seq, command)).outcomes.remove(0)
+    }
+
+    /// Commits both commands of a REGISTER of extension 101.
+    fn register(&mut self, contact: &str, token: &str) {
+        let Command::Bind { node_epoch, binding, replaces } = bind("101", 1) else { panic!("not a Bind") };
+        let binding = NewBinding { key: BindingKey::Contact(contact.into()), ..binding };
+        self.run(PushAction::Register(binding.clone(), address(token)).into()).unwrap();
+        self.run(Command::Bind { node_epoch, binding, replaces }).unwrap();
+    }
+
+    fn tokens(&self) -> Vec<&str> {
+        self.state.push_bindings_of(ACME, "101").map(|one| one.address.token.as_str()).collect()
+    }
+}
+
+fn address(token: &str) -> PushAddress {
+    PushAddress { service: "web".into(), token: token.into(), keys: String::new() }
+}
+
+#[test]
+fn a_push_binding_outlives_its_binding_until_it_expires_itself() {
+    let mut cluster = Cluster::new();
+    cluster.register("sip:a", "one");
+    cluster.state.take_binding(&(ACME, "101".into(), BindingKey::Contact("sip:a".into()))).unwrap();
+    assert_eq!(cluster.tokens(), ["one"]);
+    assert!(cluster.state.reachable_since(ACME, "101").is_some());
+    cluster.state.time = cluster.state.time.plus_ms(PUSH_BINDING_MS);
+    assert_eq!(cluster.state.reachable_since(ACME, "101"), None);
+}
+
+#[test]
+fn a_token_with_a_new_contact_replaces_its_former_bindings() {
+    let mut cluster = Cluster::new();
+    cluster.register("sip:a", "one");
+    cluster.register("sip:b", "one");
+    let keys: Vec<_> = cluster.state.bindings_of(ACME, "101").map(|one| one.spec.key.clone()).collect();
+    assert_eq!((cluster.tokens(), keys), (vec!["one"], vec![BindingKey::Contact("sip:b".into())]));
+}
+
+#[test]
+fn the_oldest_push_binding_makes_room_for_a_new_one() {
+    let mut cluster = Cluster::new();
+    (0..=PUSH_BINDINGS_PER_EXTENSION_MAX).for_each(|n| cluster.register(&format!("sip:{n}"), &n.to_string()));
+    assert_eq!(cluster.tokens().len(), PUSH_BINDINGS_PER_EXTENSION_MAX);
+    assert!(!cluster.tokens().contains(&"0"));
+}
+
+#[test]
+fn a_dead_token_a_new_password_and_a_removed_service_each_remove_push_bindings() {
+    let mut cluster = Cluster::new();
+    cluster.register("sip:a", "one");
+    cluster.register("sip:b", "two");
+    cluster.run(PushAction::Forget(ACME, "101".into(), address("one")).into()).unwrap();
+    assert_eq!(cluster.tokens(), ["two"]);
+    let mut changed: Extension = extension("101");
+    changed.secret.md5 = "f".repeat(32);
+    cluster.run(configure(vec![ConfigChange::put("acme", changed)])).unwrap();
+    assert!(cluster.tokens().is_empty());
+    cluster.register("sip:c", "three");
+    let remove = ConfigChange::Remove { tenant: String::new(), kind: Kind::PushService, key: "web".into() };
+    cluster.run(configure(vec![remove])).unwrap();
+    assert!(cluster.tokens().is_empty());
+}
+
+#[test]
+fn each_kind_of_service_names_its_missing_field() {
+    for (fields, missing) in [
+        (r#""kind":"apns""#, "app"),
+        (r#""kind":"apns","app":"a.b","team_id":"T""#, "key_id"),
+        (r#""kind":"fcm","app":"a/../b""#, "app"),
+        (r#""kind":"fcm","app":"p""#, "email"),
+        (r#""kind":"fcm","app":"p","email":"a@b""#, "private_key"),
+        (r#""wait":"1s""#, "wait"),
+    ] {
+        let service: PushService = serde_json::from_str(&format!(r#"{{"name":"a",{fields}}}"#)).unwrap();
+        assert_eq!(service.check().map_err(|unfit| unfit.field), Err(missing), "{fields}");
+    }
+}
