@@ -8,11 +8,14 @@ const ANY_FILE: &str = "application/octet-stream";
 const BINARY: [&str; 5] = [ANY_FILE, "application/pdf", "audio/wav", "image/jpeg", "image/png"];
 
 /// The key field of each resource. If a body omits the key, the path gives it.
-const KEYS: [(&str, &str); 28] = [
+const KEYS: &[(&str, &str)] = &[
     ("Addon", "product"),
     ("Appointment", "id"),
     ("Callflow", "name"),
     ("CdrFeed", "name"),
+    ("Contact", "id"),
+    ("Crm", "name"),
+    ("CrmTemplate", "name"),
     ("Device", "mac"),
     ("DunningPolicy", "name"),
     ("ExchangeRate", "name"),
@@ -52,7 +55,7 @@ const FURTHER_MEDIA_TYPES: [(&str, &str); 7] = [
 
 pub(super) fn apply(document: &mut Value) {
     // A generated client sends defaults, and an empty key differs from the path.
-    for (schema, key) in KEYS {
+    for &(schema, key) in KEYS {
         remove(document, &format!("{schema}/properties/{key}"), "default");
     }
     if let Some(Value::Object(schemas)) = document.pointer_mut("/components/schemas") {
@@ -148,7 +151,7 @@ mod tests {
 
     #[test]
     fn no_key_has_a_default() {
-        for (schema, key) in KEYS {
+        for &(schema, key) in KEYS {
             let field = &published()["components"]["schemas"][schema]["properties"][key];
             assert!(field.is_object() && field.get("default").is_none(), "{schema}.{key}");
         }

@@ -5,10 +5,11 @@ use serde_json::Value;
 
 const SCHEMAS: &str = "#/components/schemas/";
 /// The schemas of an export that contain a secret, directly or in a nested object.
-const WITH_SECRETS: [&str; 13] = [
+const WITH_SECRETS: &[&str] = &[
     "Calendar",
     "CdrFeed",
     "ConfigFile",
+    "Crm",
     "Device",
     "Extension",
     "Login",
@@ -25,7 +26,7 @@ const NEVER_STORED: &str = "Clear";
 
 pub(super) fn describe(document: &mut Value) {
     if let Some(Value::Object(schemas)) = document.pointer_mut("/components/schemas") {
-        for name in WITH_SECRETS {
+        for &name in WITH_SECRETS {
             let copy = schemas.get(name).map(|schema| exported(name, schema.clone()));
             schemas.extend(copy.map(|copy| (format!("Exported{name}"), copy)));
         }
@@ -55,7 +56,7 @@ fn reveal(value: &mut Value) {
             if target == Some(NEVER_STORED) {
                 return;
             }
-            if let Some(name) = WITH_SECRETS.into_iter().find(|name| Some(*name) == target) {
+            if let Some(name) = WITH_SECRETS.iter().copied().find(|name| Some(*name) == target) {
                 schema.insert("$ref".to_owned(), format!("{SCHEMAS}Exported{name}").into());
             }
             schema.shift_remove("writeOnly");

@@ -1,208 +1,32 @@
 //! Generic CRUD routes for configuration resources. Each resource type of [`tandem_state::config`] gets the same list,
 //! get, put and delete operations.
 
+mod table;
+
 use std::ops::Bound;
 
 use serde_json::{Map, Value};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::*;
 use tandem_state::{State, TenantId};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use super::Shared;
 use super::commerce::is_repeated;
 use crate::api::Api;
 use crate::caller_id;
 use crate::change::{JsonRequest, WriteRequest, schema_mismatch};
 use crate::config_edge::HostEnv;
-use crate::freshness::ReadConsistency;
 use crate::media_file::references;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
 use crate::resale;
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::warnings::{Warned, configure};
 
+pub(crate) use table::{add_to, read_only_fields};
+
 /// A resource's fields as a request body gives them.
 type Fields = Map<String, Value>;
-
-macro_rules! paths {
-    ($($number:tt $list:ident $type:ident,)*) => {
-        $(
-            mod $list {
-                use super::*;
-
-                #[utoipa::path(get, path = concat!("/v1/tenants/{tenant}/", stringify!($list)),
-                    tag = stringify!($list), summary = concat!("List the ", stringify!($list), " of a tenant"),
-                    params(("tenant" = String, Path), PageQuery, ReadConsistency),
-                    responses((status = 200, body = List<$type>)))]
-                pub(super) async fn list(
-                    session: Session,
-                    Path(tenant): Path<String>,
-                    Query(page): Query<PageQuery>,
-                ) -> Result<JsonResponse<List<Value>>, Problem> {
-                    super::list::<$type>(&session, &tenant, &page)
-                }
-
-                #[utoipa::path(get, path = concat!("/v1/tenants/{tenant}/", stringify!($list), "/{key}"),
-                    tag = stringify!($list), summary = concat!("Get one of the ", stringify!($list), " of a tenant"),
-                    params(("tenant" = String, Path), ("key" = String, Path), ReadConsistency),
-                    responses((status = 200, body = $type)))]
-                pub(super) async fn show(
-                    session: Session,
-                    Path((tenant, key)): Path<(String, String)>,
-                ) -> Result<JsonResponse<Value>, Problem> {
-                    super::show::<$type>(&session, &tenant, &key)
-                }
-
-                #[utoipa::path(put, path = concat!("/v1/tenants/{tenant}/", stringify!($list), "/{key}"),
-                    tag = stringify!($list),
-                        summary = concat!("Create or replace one of the ", stringify!($list), " of a tenant"),
-                    description = "The body may omit the key, which is in the path. Read-only fields are ignored.",
-                    params(("tenant" = String, Path), ("key" = String, Path)), request_body = $type,
-                    responses((status = 200, body = $type)))]
-                pub(super) async fn put(
-                    api: Shared,
-                    Path(path): Path<(String, String)>,
-                    change: JsonRequest<Fields>,
-                ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-                    super::put::<$type>(&api, path, change).await
-                }
-
-                #[utoipa::path(delete, path = concat!("/v1/tenants/{tenant}/", stringify!($list), "/{key}"),
-                    tag = stringify!($list), summary = concat!("Delete one of the ", stringify!($list), " of a tenant"),
-                    description = "Fails while another resource refers to it.",
-                    params(("tenant" = String, Path), ("key" = String, Path)),
-                    responses((status = 204, description = "The resource is deleted")))]
-                pub(super) async fn remove(
-                    api: Shared,
-                    Path(path): Path<(String, String)>,
-                    order: WriteRequest,
-                ) -> Result<Warned<NoContent>, Problem> {
-                    super::remove::<$type>(&api, path, order).await
-                }
-            }
-        )*
-
-        /// Adds the routes of all tenant resource types.
-        fn add_of_tenants(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
-            router$(
-                .routes(routes!($list::list))
-                .routes(routes!($list::show, $list::put, $list::remove))
-            )*
-        }
-
-        /// The read-only fields of each resource type, by schema name: counters and live state.
-        pub(crate) fn read_only_fields() -> impl Iterator<Item = (String, &'static [StatField], &'static [LiveField])> {
-            fn of<T: Resource + utoipa::ToSchema>() -> (String, &'static [StatField], &'static [LiveField]) {
-                (<T as utoipa::ToSchema>::name().into_owned(), T::STATS, T::LIVE_FIELDS)
-            }
-            let of_provider = [of::<Trunk>(), of::<Product>(), of::<Handset>()];
-            [of::<Tenant>(), of::<ScheduledCall>(), $(of::<$type>()),*].into_iter().chain(of_provider)
-        }
-    };
-}
-
-tandem_state::for_each_tenant_resource!(paths);
-
-/// Replaces underscores in a path with dashes at compile time: `rate_decks` is served at `/v1/rate-decks`.
-macro_rules! dashed {
-    ($path:expr) => {{
-        const BYTES: [u8; $path.len()] = with_dashes($path);
-        match std::str::from_utf8(&BYTES) {
-            Ok(path) => path,
-            Err(_) => $path,
-        }
-    }};
-}
-
-#[expect(clippy::indexing_slicing, reason = "evaluated at compile time, so a bad index fails the build")]
-const fn with_dashes<const N: usize>(path: &str) -> [u8; N] {
-    let (mut bytes, mut at) = ([0; N], 0);
-    while at < N {
-        bytes[at] = if path.as_bytes()[at] == b'_' { b'-' } else { path.as_bytes()[at] };
-        at += 1;
-    }
-    bytes
-}
-
-macro_rules! paths_of_provider {
-    ($($number:tt $list:ident $type:ident,)*) => {
-        $(
-            mod $list {
-                use super::*;
-
-                const LIST: &str = dashed!(concat!("/v1/", stringify!($list)));
-                const ONE: &str = dashed!(concat!("/v1/", stringify!($list), "/{key}"));
-
-                #[utoipa::path(get, path = LIST, tag = stringify!($list),
-                    summary = concat!("List the ", stringify!($list), " of the provider"),
-                        params(PageQuery, ReadConsistency),
-                    responses((status = 200, body = List<$type>)))]
-                pub(super) async fn list(
-                    session: Session,
-                    Query(page): Query<PageQuery>,
-                ) -> Result<JsonResponse<List<Value>>, Problem> {
-                    super::list::<$type>(&session, PROVIDER, &page)
-                }
-
-                #[utoipa::path(get, path = ONE, tag = stringify!($list),
-                    summary = concat!("Get one of the ", stringify!($list), " of the provider"),
-                    params(("key" = String, Path), ReadConsistency), responses((status = 200, body = $type)))]
-                pub(super) async fn show(
-                    session: Session,
-                    Path(key): Path<String>,
-                ) -> Result<JsonResponse<Value>, Problem> {
-                    super::show::<$type>(&session, PROVIDER, &key)
-                }
-
-                #[utoipa::path(put, path = ONE, tag = stringify!($list),
-                    summary = concat!("Create or replace one of the ", stringify!($list), " of the provider"),
-                    description = "The body may omit the key, which is in the path. Read-only fields are ignored.",
-                    params(("key" = String, Path)), request_body = $type, responses((status = 200, body = $type)))]
-                pub(super) async fn put(
-                    api: Shared,
-                    Path(key): Path<String>,
-                    change: JsonRequest<Fields>,
-                ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-                    super::put::<$type>(&api, (PROVIDER.to_owned(), key), change).await
-                }
-
-                #[utoipa::path(delete, path = ONE, tag = stringify!($list),
-                    summary = concat!("Delete one of the ", stringify!($list), " of the provider"),
-                    description = "Fails while another resource refers to it.", params(("key" = String, Path)),
-                    responses((status = 204, description = "The resource is deleted")))]
-                pub(super) async fn remove(
-                    api: Shared,
-                    Path(key): Path<String>,
-                    order: WriteRequest,
-                ) -> Result<Warned<NoContent>, Problem> {
-                    super::remove::<$type>(&api, (PROVIDER.to_owned(), key), order).await
-                }
-            }
-        )*
-
-        /// Adds the routes of all resource types.
-        pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
-            add_of_tenants(router)$(
-                .routes(routes!($list::list))
-                .routes(routes!($list::show, $list::put, $list::remove))
-            )*
-        }
-    };
-}
-
-/// A separate module, because `users` is both a tenant and a provider resource.
-mod of_provider {
-    use super::*;
-
-    tandem_state::for_each_provider_resource!(paths_of_provider);
-}
-
-pub(crate) use of_provider::add_to;
 
 /// The tenant name that stands for the provider's own resources.
 const PROVIDER: &str = "";
