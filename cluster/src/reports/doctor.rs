@@ -108,6 +108,7 @@ impl Node {
         found.push(self.reconciliation.finding());
         found.push(carriers(&view));
         found.extend(calendars(&view));
+        found.extend(integrations(&view));
         found.extend(self.warnings.all());
         found.extend(self.shared.refused().map(|why| {
             let todo = "the node retries automatically: see deploy/runbooks/node-lost.md, step 4";
@@ -256,8 +257,8 @@ fn carriers(view: &State) -> Finding {
     Finding::bad("carriers", Level::Warning, all.join(", "), todo)
 }
 
-/// The most unreadable calendars that a finding names.
-const CALENDARS_NAMED_MAX: usize = 5;
+/// The most calendars or other systems that a finding names.
+const NAMED_MAX: usize = 5;
 
 /// Lists the extensions whose calendars cannot be read, if there are any.
 fn calendars(view: &State) -> Option<Finding> {
@@ -267,10 +268,22 @@ fn calendars(view: &State) -> Option<Finding> {
     });
     let mut all: Vec<String> = failures.collect();
     let count = all.len();
-    all.truncate(CALENDARS_NAMED_MAX);
+    all.truncate(NAMED_MAX);
     let todo = "correct each extension's `calendar`, or add the server's network to `inner_networks`";
     let what = format!("{count} cannot be read: {}", all.join(", "));
     (count > 0).then(|| Finding::bad("calendars", Level::Warning, what, todo))
+}
+
+/// Lists the other systems whose last exchange failed, if there are any. The provider's own come first.
+fn integrations(view: &State) -> Option<Finding> {
+    let errors = &view.integrations.errors;
+    let named = errors.iter().take(NAMED_MAX).map(|(of, error)| {
+        let tenant = view.tenant(of.tenant).map(|tenant| format!("{}/", tenant.name)).unwrap_or_default();
+        format!("{} {tenant}{} ({})", of.kind.noun(), of.key, error.text)
+    });
+    let what = format!("{} failing: {}", errors.len(), named.collect::<Vec<_>>().join(", "));
+    let todo = "check the other system and its settings; the console's alerts list them all";
+    (!errors.is_empty()).then(|| Finding::bad("integrations", Level::Warning, what, todo))
 }
 
 /// The certificate is renewed automatically when a third of its lifetime, 30 days, is left.
