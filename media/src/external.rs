@@ -1,8 +1,9 @@
-//! The interface through which an external program, such as the fax process, exchanges media with one end of a session.
+//! The interfaces through which the fax process and audio streams exchange media with one end of a session.
 
 use std::fmt::Debug;
 use std::sync::Arc;
 
+use crate::band::Band;
 use crate::processor::FRAME;
 
 /// 20 ms at 8 kHz.
@@ -43,3 +44,39 @@ impl PartialEq for ExternalLink {
 }
 
 impl Eq for ExternalLink {}
+
+/// A track of an audio stream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Direction {
+    /// The audio from the party.
+    Inbound,
+    /// The audio that the party hears.
+    Outbound,
+}
+
+/// The server's side of an audio stream. Media workers call these methods, so they must not block or allocate.
+pub trait StreamMedia: Debug + Send + Sync {
+    /// The band of all frames.
+    fn band(&self) -> Band;
+
+    /// Whether the server sends audio too.
+    fn is_duplex(&self) -> bool;
+
+    /// Delivers 20 ms of a track.
+    fn deliver(&self, direction: Direction, frame: &[i16]);
+
+    /// Overwrites a frame of silence with the next 20 ms to play, if the server has sent any.
+    fn next_frame(&self, frame: &mut [i16]);
+}
+
+/// A shared handle to a [`StreamMedia`]. Clones compare equal.
+#[derive(Debug, Clone)]
+pub struct StreamLink(pub Arc<dyn StreamMedia>);
+
+impl PartialEq for StreamLink {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::addr_eq(Arc::as_ptr(&self.0), Arc::as_ptr(&other.0))
+    }
+}
+
+impl Eq for StreamLink {}

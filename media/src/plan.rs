@@ -4,11 +4,15 @@
 //! another. A two-party call has two ends and two links. A [processor](ProcessorPlan) generates or consumes audio
 //! inside the session, and names the ends that it works on.
 
+mod streams;
+
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use crate::audio::Audio;
 use crate::external::{ExternalLink, T38};
+
+pub use streams::StreamPlan;
 
 /// The index of an end in its session, assigned from 0 when its ports are opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -180,6 +184,8 @@ pub enum ProcessorPlan {
         /// If set, T.38 datagrams replace audio.
         t38: Option<T38>,
     },
+    /// Exchanges a party's audio with a voice agent or a listener.
+    Stream(StreamPlan),
     /// Records the audio from one remote party.
     Recorder {
         /// The end to record.

@@ -9,6 +9,7 @@ mod jitter_buffer;
 mod participant;
 mod player;
 mod recorder;
+mod stream;
 mod transcoder;
 
 pub(crate) use dtmf::{event_code, event_digit};
@@ -120,6 +121,14 @@ pub(crate) trait Processor: Debug + Send {
         false
     }
 
+    /// Whether this processor needs the audio that the session generates for this end.
+    fn follows_audio_to(&self, _end: EndId) -> bool {
+        false
+    }
+
+    /// Handles 20 ms of that audio.
+    fn on_frame(&mut self, _frame: &Pcm) {}
+
     /// Called when the processor is removed from the plan.
     fn finish(&mut self, _events: &mut VecDeque<Event>) {}
 }
@@ -139,6 +148,7 @@ pub(crate) fn new(plan: &ProcessorPlan) -> Box<dyn Processor> {
         ProcessorPlan::External { end, link, t38 } => {
             Box::new(external::ExternalProcessor::new(*end, link.clone(), *t38))
         }
+        ProcessorPlan::Stream(plan) => Box::new(stream::StreamProcessor::new(plan.clone())),
         ProcessorPlan::Recorder { of, recording } => Box::new(recorder::Recorder::new(*of, *recording)),
     }
 }

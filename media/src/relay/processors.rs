@@ -55,6 +55,7 @@ impl Relay {
                 at += 1;
                 continue;
             };
+            self.show_frame(frame.to, || frame.samples);
             let Some(end) = self.end_mut(frame.to) else { continue };
             let written = end.write_frame(now_us, (PROCESSORS, frame.number), out, |end, codec, buffer| {
                 Some(end.encode(codec, &frame.samples, buffer))
@@ -101,6 +102,7 @@ impl Relay {
             let own_mix = participant.individual_mix(mixer);
             let (id, band) = (participant.end, participant.band());
             self.record_conference_mix(own_mix.as_ref(), mixer, band);
+            self.show_frame(id, || own_mix.unwrap_or_else(|| mixer.full_mix(band, false)));
             let end = usize::try_from(id.0).ok().and_then(|at| self.ends.get_mut(at));
             let Some(end) = end else { continue };
             let written =
@@ -113,6 +115,12 @@ impl Relay {
             }
         }
         None
+    }
+
+    /// Passes generated audio to the processors that follow the audio of its end.
+    fn show_frame(&mut self, to: EndId, frame: impl Fn() -> Pcm) {
+        let followers = self.processors.iter_mut().filter(|processor| processor.follows_audio_to(to));
+        followers.for_each(|processor| processor.on_frame(&frame()));
     }
 
     /// Passes the mix that a participant hears to the call recorders that need it.
