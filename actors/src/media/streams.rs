@@ -1,0 +1,90 @@
+//! Connects the audio streams that the replicated state lists for this node's calls. Each stream has a task, which
+//! outlives a restart of the call's actor.
+
+mod task;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use tandem_integrations::streams::Wire;
+use tandem_media::external::StreamLink;
+use tandem_media::plan::MediaPlan;
+use tandem_state::CallId;
+use tandem_switching::call::Input;
+use tokio::sync::{mpsc, oneshot};
+
+use self::task::StreamTask;
+use crate::calls::Calls;
+
+/// The DTMF digits that may wait for a bot.
+const DIGITS_MAX: usize = 32;
+
+/// The connected streams of one call, by number. `None` once the call has left this node.
+pub(crate) struct CallStreams(Mutex<Option<BTreeMap<u32, Connected>>>);
+
+struct Connected {
+    link: StreamLink,
+    digits: mpsc::Sender<char>,
+    /// Dropping this stops the task.
+    _running: oneshot::Sender<()>,
+}
+
+impl Default for CallStreams {
+    fn default() -> CallStreams {
+        CallStreams(Mutex::new(Some(BTreeMap::new())))
+    }
+}
+
+impl CallStreams {
+    /// Puts the streams into a media plan. The newest bot is the one that the caller hears.
+    pub(crate) fn attach_to(&self, plan: &mut MediaPlan) {
+        let links: Vec<StreamLink> =
+            self.lock().iter().flat_map(BTreeMap::values).rev().map(|one| one.link.clone()).collect();
+        plan.attach_streams(&links);
+    }
+
+    /// Passes the caller's DTMF to the bot. Listeners get none, because it may be a PIN.
+    pub(crate) fn send_digit(&self, digit: char) {
+        for bot in self.lock().iter().flat_map(BTreeMap::values).filter(|one| one.link.0.is_duplex()) {
+            // A bot that is this far behind fails soon.
+            let _ = bot.digits.try_send(digit);
+        }
+    }
+
+    /// Stops all streams for good.
+    pub(crate) fn close(&self) {
+        *self.lock() = None;
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<BTreeMap<u32, Connected>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Starts and stops the tasks of a call's streams to match the replicated state.
+pub(crate) fn sync(calls: &Arc<Calls>, id: CallId) {
+    let Some(member) = calls.registry.get(&id) else { return };
+    let mut guard = member.ports.streams.lock();
+    let (Some(connected), view) = (guard.as_mut(), calls.node.cluster.view()) else { return };
+    let call = view.calls.active.get(&id);
+    if call.is_some_and(|call| call.owner != calls.node.id) {
+        return;
+    }
+    let wanted = || view.streams_of(id).filter(|(_, stream)| stream.is_running());
+    if wanted().map(|(key, _)| key.number).eq(connected.keys().copied()) {
+        return;
+    }
+    connected.retain(|number, _| wanted().any(|(key, _)| key.number == *number));
+    for ((key, stream), call) in wanted().filter_map(|row| Some((row, call?))) {
+        connected.entry(key.number).or_insert_with(|| {
+            let wire = Arc::new(Wire::new(&stream.settings));
+            let ((digits, received), (_running, stopped)) = (mpsc::channel(DIGITS_MAX), oneshot::channel());
+            let (calls, slot) = (Arc::clone(calls), Arc::clone(&member.slot));
+            let task = StreamTask { calls, slot, key, stream: stream.clone(), tenant: call.tenant, epoch: call.epoch };
+            let opening = task.opening(&view, call);
+            tokio::spawn(task.run(opening, Arc::clone(&wire), received, stopped));
+            Connected { link: StreamLink(wire), digits, _running }
+        });
+    }
+    member.slot.answer(Input::Streamed(!connected.is_empty()));
+}

@@ -1,0 +1,91 @@
+//! Twilio's request for hanging up, which bots that were written for Twilio send when they are done.
+
+use axum::body::Body;
+use axum::http::{HeaderMap, header};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde::Serialize;
+use subtle::ConstantTimeEq;
+use tandem_state::config::StreamToken;
+use tandem_state::integrations::streams::{StreamCause, StreamKey};
+use tandem_state::{CallId, Principal, State, TenantId};
+use utoipa::ToSchema;
+
+use crate::change::read_body;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::routes::Shared;
+
+const BODY_BYTES_MAX: usize = 4_096;
+/// Many bots hang up when their WebSocket breaks. After a takeover, that request must not end the resumed stream.
+const RESUME_GUARD_MS: u64 = 10_000;
+
+/// The call that a bot has hung up.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct TwilioCallView {
+    /// Call ID. The `callSid` of the stream. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
+    sid: String,
+    /// Tenant. The `accountSid` of the stream. Example: `"acme"`.
+    account_sid: String,
+    /// Status. Always `completed`. Example: `"completed"`.
+    status: String,
+}
+
+/// Hang up as a Twilio bot
+///
+/// Takes the form `Status=completed`, with HTTP Basic authentication whose password is the secret of a stream token.
+/// The call must be at a `stream` step that names this token, which then ends with `hangup`. So a bot cannot end a call
+/// that it has transferred. Fails with 409 in the first 10 seconds after the stream moved to another node.
+#[utoipa::path(post, path = "/2010-04-01/Accounts/{tenant}/Calls/{file}", tag = "calls", security(()),
+    params(("tenant" = String, Path),
+        ("file" = String, Path, description = "The call's ID, followed by `.json`.",
+            example = "5f0c1d2e3a4b49c8a7d6e5f403122130.json")),
+    request_body(content = String, content_type = "application/x-www-form-urlencoded",
+        description = "The form.", example = "Status=completed"),
+    responses((status = 200, body = TwilioCallView)))]
+pub(super) async fn update_call(
+    api: Shared,
+    Path((account_sid, file)): Path<(String, String)>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<JsonResponse<TwilioCallView>, Problem> {
+    let body = read_body(body, BODY_BYTES_MAX).await?;
+    let tokens = authenticate(&api.cluster.view(), &account_sid, &headers);
+    let (tenant, tokens) = tokens.ok_or_else(|| {
+        Problem::unauthorized("send the tenant's name and a stream token's secret by HTTP Basic authentication")
+    })?;
+    if !body.split(|octet| *octet == b'&').any(|field| field == b"Status=completed") {
+        return Err(Problem::invalid("Status", "must be `completed`; the routes under /v1 control calls otherwise"));
+    }
+    let sid = file.strip_suffix(".json").unwrap_or(&file).to_owned();
+    let view = api.consistent_view().await?;
+    let command = super::stop_command(find_bot(&view, tenant, &sid, &tokens)?, StreamCause::Hangup);
+    let committed = api.cluster.propose(Principal::Node(api.cluster.node_id()), None, command).await?;
+    committed.outcome?;
+    Ok(JsonResponse::ok(committed.position, TwilioCallView { sid, account_sid, status: "completed".to_owned() }))
+}
+
+/// The tenant, and the names of its stream tokens that have the request's password.
+fn authenticate(view: &State, tenant: &str, headers: &HeaderMap) -> Option<(TenantId, Vec<String>)> {
+    let encoded = headers.get(header::AUTHORIZATION)?.to_str().ok()?.strip_prefix("Basic ")?;
+    let login = String::from_utf8(STANDARD.decode(encoded).ok()?).ok()?;
+    let ((_, password), (tenant, _)) = login.split_once(':').zip(view.tenant_by_name(tenant))?;
+    let matches = |token: &&StreamToken| bool::from(token.secret.0.as_bytes().ct_eq(password.as_bytes()));
+    let names: Vec<String> = view.all_of::<StreamToken>(tenant).filter(matches).map(|one| one.name.clone()).collect();
+    (!names.is_empty()).then_some((tenant, names))
+}
+
+fn find_bot(view: &State, tenant: TenantId, id: &str, tokens: &[String]) -> Result<StreamKey, Problem> {
+    let call = id.parse().ok().and_then(|id: CallId| view.calls.active.get(&id));
+    let bot = call.filter(|call| call.tenant == tenant).and_then(|call| {
+        let mut bots = view.streams_of(call.id).filter(|(_, one)| one.is_running() && !one.settings.listen_only);
+        bots.find(|(_, stream)| tokens.contains(&stream.settings.token)).map(|bot| (call, bot))
+    });
+    let (call, (key, stream)) = bot.ok_or_else(|| Problem::not_found("no such call is connected to this bot"))?;
+    let is_recent = stream.resumed.is_some_and(|at| view.time.since_ms(at) < RESUME_GUARD_MS);
+    if is_recent || stream.epoch != call.epoch {
+        return Err(Problem::conflict("the stream has just moved to another node; close its WebSocket to end it"));
+    }
+    Ok(key)
+}
