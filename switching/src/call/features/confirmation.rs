@@ -57,11 +57,14 @@ impl Call {
         let until_ms = now.steady_ms.saturating_add(CONFIRM_TIMEOUT_MS);
         let Some(leg) = self.leg_mut(id) else { return };
         leg.confirmation = AnswerConfirmation::PendingUntil(until_ms);
-        let number = leg.party.number.clone();
+        let (number, is_handover) = (leg.party.number.clone(), leg.control.is_handover_target);
         if leg.media.remote.is_none() {
             return self.fail_confirmation(now, id, Cause::MediaNotAcceptable);
         }
         self.answer_unconfirmed_attempt(now, &number);
+        if is_handover {
+            return self.on_handover_answered(now, id, until_ms);
+        }
         // The other targets keep ringing until the callee has decided.
         if let Phase::Dialling { ring_until_ms, .. } = &mut self.phase {
             *ring_until_ms = (*ring_until_ms).max(until_ms);
@@ -78,6 +81,9 @@ impl Call {
 
     /// Handles DTMF during confirmation: 1 accepts the call, any other digit declines it.
     pub(in crate::call) fn on_confirmation_dtmf(&mut self, now: Now, id: LegId, digit: char) {
+        if self.is_handing_over() {
+            return self.on_handover_dtmf(now, id, digit);
+        }
         if digit != '1' {
             return self.fail_confirmation(now, id, Cause::Declined);
         }
@@ -90,6 +96,9 @@ impl Call {
         self.release_leg(now, id, cause);
         let Some(leg) = self.leg_mut(id) else { return };
         leg.failed = Some(cause);
+        if leg.control.is_handover_target {
+            return;
+        }
         if refusal::weight(cause) >= refusal::weight(self.best_cause) {
             self.best_cause = cause;
         }
@@ -116,7 +125,9 @@ impl Call {
         let ends: Vec<EndPlan> =
             confirming.map(|leg| EndPlan { payloads: leg.payloads(), ..leg.end_plan() }).collect();
         let prompts = ["call-from", CALLER_NAME_SOURCE, "accept-call"];
-        let segments = prompts.map(|name| AudioSegment { name: name.to_owned(), samples: None }).to_vec();
+        // A handover has no caller to name.
+        let prompts = prompts.into_iter().skip(if self.is_handing_over() { 2 } else { 0 });
+        let segments = prompts.map(|name| AudioSegment { name: name.to_owned(), samples: None }).collect();
         let clip = Clip { id: CLIP, segments, repeats: true };
         let nodes = ends.iter().flat_map(|end| {
             [

@@ -119,6 +119,7 @@ impl Call {
             }
             return self.release_leg(now, id, Cause::MediaNotAcceptable);
         }
+        self.inherit_controls(id, former);
         self.phase = Phase::Answering { winner: id };
         self.leg_mut(former).into_iter().for_each(|leg| leg.refresh = TargetRefresh::Done);
         self.release_callees(now, Some(id), Cause::NormalClearing);

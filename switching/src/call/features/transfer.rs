@@ -4,6 +4,8 @@
 //! The transferee becomes the caller and hears ringback. The transferor stays until the target answers, and is
 //! reconnected if the transfer fails. A transferor that has hung up by then is recalled.
 
+mod by_api;
+
 use tandem_callflow::Event;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -12,6 +14,7 @@ use tandem_sip::sdp::{Direction, Media, Sdp, relay};
 use tandem_sip::status::reason_phrase;
 use tandem_sip::transaction::ServerKey;
 use tandem_sip::uri::{Uri, unescape};
+use tandem_state::calls::{MoveKind, MoveOutcome};
 use tandem_state::{Cause, LegId, LegRecord, Party};
 
 use crate::call::failover::retarget::{SignallingPath, TargetRefresh};
@@ -40,6 +43,10 @@ pub(in crate::call) struct Transfer {
     /// Semi-attended transfer: the number to dial if the consultation call cannot be joined. Some phones cancel that
     /// call as they send the REFER.
     fallback: Option<String>,
+    /// The party that pays for the transfer, if the transferor is an outside party or a call flow.
+    payer: Option<Party>,
+    /// The call flow that the transferee has left, and returns to if the transfer fails.
+    origin: Option<Box<FlowPosition>>,
 }
 
 impl Transfer {
@@ -52,7 +59,18 @@ impl Transfer {
             consultation_tag: String::new(),
             is_recall: false,
             fallback: None,
+            payer: None,
+            origin: None,
         }
+    }
+
+    fn paid_by(self, payer: Party) -> Transfer {
+        Transfer { payer: Some(payer).filter(|payer| payer.number != self.transferor.number), ..self }
+    }
+
+    /// The party whose permissions, limits and credit apply to the call to the target.
+    pub(in crate::call) fn payer(&self) -> &Party {
+        self.payer.as_ref().unwrap_or(&self.transferor)
     }
 
     /// A transfer in which the caller replaces `leg` in another call. If it fails, the caller's own call ends.
@@ -82,6 +100,8 @@ impl Transfer {
 const TRANSFER_CODE: &str = "*2";
 /// The DTMF code that starts or pauses call recording.
 const RECORDING_CODE: &str = "*1";
+/// The DTMF code that moves the call between an extension's phones and its mobile.
+const HANDOVER_CODE: &str = "*40";
 /// The inter-digit timeout of a code.
 const INTER_DIGIT_TIMEOUT_MS: u64 = 5_000;
 /// The most digits of a transfer target.
@@ -92,6 +112,7 @@ enum InCallCode {
     /// Transfers the other party to this number.
     Transfer(String),
     ToggleRecording,
+    Handover,
 }
 
 /// Collects a connected party's DTMF digits until they form a feature code.
@@ -114,15 +135,16 @@ impl DtmfCollector {
             return number.map(|number| InCallCode::Transfer(number.to_owned()));
         }
         self.digits.push(key);
-        if self.digits == RECORDING_CODE {
+        let code = match self.digits.as_str() {
+            RECORDING_CODE => Some(InCallCode::ToggleRecording),
+            HANDOVER_CODE => Some(InCallCode::Handover),
+            _ => None,
+        };
+        let is_code = self.digits.starts_with(TRANSFER_CODE) || HANDOVER_CODE.starts_with(&self.digits);
+        if code.is_some() || !is_code || self.digits.len() > TRANSFER_CODE.len() + NUMBER_MAX {
             self.digits.clear();
-            return Some(InCallCode::ToggleRecording);
         }
-        let is_code = self.digits.starts_with(TRANSFER_CODE) || TRANSFER_CODE.starts_with(&self.digits);
-        if !is_code || self.digits.len() > TRANSFER_CODE.len() + NUMBER_MAX {
-            self.digits.clear();
-        }
-        None
+        code
     }
 }
 
@@ -162,8 +184,8 @@ impl Call {
         self.start_transfer(now, id, winner, position);
     }
 
-    fn is_unsettled(&self) -> bool {
-        self.is_negotiating() || self.is_moving() || self.creation != Creation::Created
+    pub(super) fn is_unsettled(&self) -> bool {
+        self.is_negotiating() || self.is_moving() || self.is_handing_over() || self.creation != Creation::Created
     }
 
     /// Handles DTMF from a connected party.
@@ -172,6 +194,7 @@ impl Call {
         let number = match leg.dtmf.push_digit(now, digit) {
             Some(InCallCode::Transfer(number)) => number,
             Some(InCallCode::ToggleRecording) => return self.toggle_recording(id),
+            Some(InCallCode::Handover) => return self.on_handover_code(now, id),
             None => return,
         };
         let transferor = leg.party.clone();
@@ -189,6 +212,7 @@ impl Call {
             self.swap_with_caller(winner);
         }
         self.transfer_to_flow(now, position, domain);
+        self.end_transferee_hold();
     }
 
     /// Sends the answered caller into the call flow at `position`.
@@ -196,7 +220,7 @@ impl Call {
         let caller_identity = self.caller.identity(&domain);
         // A successor recalls the transferor by this, after the transferor's leg is gone.
         let position = match self.transfer.as_ref().filter(|transfer| !transfer.is_by_supervisor()) {
-            Some(transfer) => position.paid_by(Some(&transfer.transferor)),
+            Some(transfer) => position.paid_by(Some(transfer.payer())),
             None => position,
         };
         self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) };
@@ -243,19 +267,21 @@ impl Call {
             let by = transfer.transferor_leg;
             self.notify_transfer_status("200 OK", true);
             self.transfer = None;
+            self.caller.settle_move(MoveKind::Transfer, MoveOutcome::Done);
             self.release_leg(now, by, Cause::NormalClearing);
             // The transferor's BLF is lit until its leg has left the replicated state.
             match &mut self.flow_state {
                 Some(running) => running.needs_checkpoint = true,
                 None => return self.checkpoint(None),
             }
-            self.take_caller_off_hold(now);
+            self.take_off_hold(now, self.caller.id);
         }
     }
 
-    /// Lets a caller that the transferor had put on hold send audio and DTMF to a call flow.
-    fn take_caller_off_hold(&mut self, now: Now) {
-        let Some(mut sdp) = self.caller.media.local.as_deref().and_then(|text| Sdp::parse(text).ok()) else {
+    /// Lets a party send audio and DTMF again after the phone that had put it on hold has left the call.
+    pub(super) fn take_off_hold(&mut self, now: Now, id: LegId) {
+        let Some(leg) = self.leg_mut(id) else { return };
+        let Some(mut sdp) = leg.media.local.as_deref().and_then(|text| Sdp::parse(text).ok()) else {
             return;
         };
         let is_held = |line: &Media| matches!(sdp.direction(line), Direction::SendOnly | Direction::Inactive);
@@ -263,9 +289,9 @@ impl Call {
             return;
         };
         sdp.media.get_mut(at).into_iter().for_each(|line| line.set_direction(Direction::SendRecv));
-        self.caller.set_local_sdp(sdp);
-        self.caller.reinvite_is_optional = true;
-        self.caller.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        leg.set_local_sdp(sdp);
+        leg.reinvite_is_optional = true;
+        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
         self.send_due_refreshes(now);
     }
 
@@ -276,7 +302,11 @@ impl Call {
         }
         let status = refusal::response_for_direction(self.direction, cause).status;
         self.notify_transfer_status(&format!("{status} {}", reason_phrase(status)), true);
-        let Some(transfer) = self.transfer.take() else { return };
+        let Some(mut transfer) = self.transfer.take() else { return };
+        self.caller.settle_move(MoveKind::Transfer, MoveOutcome::Failed(cause));
+        if let Some(origin) = transfer.origin.take() {
+            return self.restart_flow_at(now, *origin);
+        }
         let by = transfer.transferor_leg;
         if self.leg_mut(by).is_some_and(|leg| leg.stage == Stage::Confirmed) {
             self.flow_state = None;
@@ -285,7 +315,9 @@ impl Call {
             self.set_media();
             return self.checkpoint(None);
         }
-        let position = FlowPosition::transfer(&transfer.transferor.number).filter(|_| !transfer.is_recall);
+        // An outside party is not recalled at another party's expense.
+        let may_recall = !transfer.is_recall && transfer.payer.is_none();
+        let position = FlowPosition::transfer(&transfer.transferor.number).filter(|_| may_recall);
         let domain = self.flow_state.take().map(|running| running.domain());
         let (Some(position), Some(domain)) = (position, domain) else { return self.finish(now, cause) };
         self.transfer = Some(Transfer { replaces: None, is_recall: true, ..transfer });
@@ -311,9 +343,13 @@ impl Call {
         let Some(position) = position.filter(|position| position.only_dials()) else { return };
         let present = ringing_legs.iter().find(|(leg, _)| leg.answered.is_some());
         let present = present.map(|(leg, _)| Transfer::by(leg.id, leg.party.clone()));
+        let present = present.map(|transfer| match &position.payer {
+            Some(payer) => transfer.paid_by(payer.clone()),
+            None => transfer,
+        });
         let gone = || {
             let transferor = position.payer.clone()?;
-            let is_recall = transferor.number == position.progress.step();
+            let is_recall = [position.progress.step(), &self.caller.party.number].contains(&transferor.number.as_str());
             Some(Transfer { is_recall, ..Transfer::by(LegId(0), transferor) })
         };
         self.transfer = present.or_else(gone);

@@ -10,7 +10,7 @@ use crate::call::leg::Leg;
 use crate::call::{Call, Phase};
 
 /// The digits that a plan repeats, in case that the relay has not seen the plans before it.
-const LATEST_MAX: usize = 16;
+const LATEST_MAX: usize = tandem_state::calls::DTMF_DIGITS_MAX;
 
 /// The digits that Tandem has generated for a leg.
 #[derive(Debug, Clone, Default)]
@@ -63,6 +63,14 @@ impl Call {
             (false, _) => {}
             (true, to) if peer.takes_dtmf_in_media() => self.send_dtmf_in_media(to, digit),
             (true, to) => self.send_dtmf_by_info(to, digit),
+        }
+    }
+
+    /// Sends digits to a leg by the method that it supports.
+    pub(in crate::call) fn send_dtmf(&mut self, id: LegId, digits: &str) {
+        let is_in_media = self.find_leg(id).is_some_and(Leg::takes_dtmf_in_media);
+        for digit in digits.chars() {
+            if is_in_media { self.send_dtmf_in_media(id, digit) } else { self.send_dtmf_by_info(id, digit) }
         }
     }
 

@@ -84,7 +84,8 @@ impl Call {
     /// Emits the media plan for the current phase. It connects the caller to the winning leg, to the leg that sends
     /// early media, or to Tandem itself.
     pub(in crate::call) fn set_media(&mut self) {
-        if let Some(plan) = self.flow_media_plan() {
+        if let Some(mut plan) = self.flow_media_plan() {
+            self.apply_controls(&mut plan);
             return self.emit(Effect::SetMedia(plan));
         }
         let peer_leg = match self.phase {
@@ -113,6 +114,7 @@ impl Call {
             || callee.direction == LegDirection::In
             || self.caller.is_link()
             || callee.offers_own_codecs
+            || self.has_handed_over_leg(callee)
             || [&self.caller, callee].into_iter().any(Leg::has_renumbered_payload)
         {
             // Each leg has its own payload type numbers.
@@ -134,12 +136,27 @@ impl Call {
             self.set_payloads(&mut plan, callee);
             self.add_recording_to(&mut plan, callee.id);
         }
+        if let Some(streams) = self.stream_processor().filter(|_| is_bridged) {
+            self.set_payloads(&mut plan, callee);
+            plan.processors.push(streams);
+        }
         self.plan_extra_streams(&mut plan, callee);
         if matches!(self.phase, Phase::Dialling { .. }) && self.early_audio == early::EarlyAudio::OneWay {
             plan.unlink(callee.media.end);
             callee.media.extra_streams.iter().for_each(|stream| plan.unlink(stream.end));
         }
+        if self.is_handing_over() {
+            let (ends, processors) = self.confirmation_plans();
+            plan.ends.extend(ends);
+            plan.processors.extend(processors);
+        }
+        self.apply_controls(&mut plan);
         self.emit(Effect::SetMedia(plan));
+    }
+
+    /// Whether one of the two legs joined by a handover, without an offer/answer exchange with the other.
+    pub(super) fn has_handed_over_leg(&self, callee: &Leg) -> bool {
+        self.caller.control.is_handed_over || callee.control.is_handed_over
     }
 
     /// Makes the relay report the DTMF events that it cannot pass to the other leg, so that the call converts them.
@@ -153,7 +170,6 @@ impl Call {
         }
     }
 
-    /// Whether the caller and `callee` have no codec in common.
     /// Regroups the audio for a party that asked for another packet time than its peer uses. Returns whether one did.
     pub(super) fn add_repacketizers(&self, plan: &mut MediaPlan, callee: &Leg) -> bool {
         const USUAL_MS: u16 = 20;

@@ -1,0 +1,156 @@
+//! Call control: the API holds, mutes or transfers a party, plays it a prompt or sends it DTMF.
+//!
+//! Hold and mute change only the media plan, so they need no SIP and work alike with every phone and carrier. Their
+//! state is in each leg's [`LegControl`], which checkpoints replicate.
+
+mod plan;
+
+use tandem_sip::sdp::own;
+use tandem_state::bounds::ATTEMPTS_MAX;
+use tandem_state::calls::{
+    ControlAction, ControlOrder, ControlRefusal, LegControl, MoveKind, MoveOutcome, PartyMove, Playback,
+};
+use tandem_state::{CallEvent, LegId};
+
+use super::mobile::MobileHandover;
+use crate::call::leg::Leg;
+use crate::call::{Call, Phase};
+use crate::machine::Now;
+
+/// The state of call control that is not replicated.
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct Control {
+    pub(super) handover: Option<Box<MobileHandover>>,
+    /// The number of playbacks that began at this node.
+    playbacks: u32,
+    /// The number of the last playback of each bridged leg.
+    last_playbacks: Vec<(LegId, u32)>,
+}
+
+/// Playbacks have clip IDs from here upwards. Call flows count theirs from 1.
+const FIRST_CLIP: u32 = 1 << 31;
+
+impl Call {
+    /// Tells whether the call takes this order now.
+    pub fn check_control(&self, order: &ControlOrder) -> Result<(), ControlRefusal> {
+        let is_answering = matches!(self.phase, Phase::Answering { .. } | Phase::AnsweringLocally { .. });
+        require(!self.is_frozen() && !is_answering, ControlRefusal::Unsettled)?;
+        require(self.is_answered(), ControlRefusal::NotAnswered)?;
+        let parties = || self.bridged_legs().filter(|leg| order.legs.contains(&leg.id) && !leg.is_over());
+        require(parties().count() == order.legs.len(), ControlRefusal::PartyGone)?;
+        require(!self.is_faxing() && self.caller.t38().is_none(), ControlRefusal::Fax)?;
+        match (&order.action, parties().next()) {
+            (ControlAction::Play(Some(_)), _) => {
+                require(parties().all(Leg::has_own_codec), ControlRefusal::RelayedCodec)
+            }
+            (ControlAction::Transfer { .. }, _) => self.check_move(),
+            (ControlAction::ToMobile(_), Some(leg)) => {
+                require(!leg.control.is_mobile(), ControlRefusal::AtMobile)?;
+                self.check_handover()
+            }
+            (ControlAction::ToPhones, Some(leg)) => {
+                require(leg.control.is_mobile(), ControlRefusal::NotAtMobile)?;
+                self.check_handover()
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn check_move(&self) -> Result<(), ControlRefusal> {
+        require(self.transfer.is_none() && !self.is_handing_over(), ControlRefusal::MoveInProgress)?;
+        require(!self.is_unsettled(), ControlRefusal::Unsettled)?;
+        require(self.next_attempt() < ATTEMPTS_MAX, ControlRefusal::TooManyAttempts)
+    }
+
+    fn check_handover(&self) -> Result<(), ControlRefusal> {
+        self.check_move()?;
+        require(self.winner().is_some(), ControlRefusal::InFlow)?;
+        require(self.bridged_legs().all(Leg::has_own_codec), ControlRefusal::RelayedCodec)
+    }
+
+    /// Carries out an order, unless the call has changed so that it does not take it any more.
+    pub(in crate::call) fn on_control(&mut self, now: Now, order: ControlOrder) {
+        let Some(first) = order.legs.first().copied().filter(|_| self.check_control(&order).is_ok()) else {
+            return;
+        };
+        let legs = &order.legs;
+        match order.action {
+            ControlAction::Hold(on) => self.change_controls(legs, |control| control.is_on_hold = on),
+            ControlAction::Mute(on) => self.change_controls(legs, |control| control.is_muted = on),
+            ControlAction::Play(playback) => self.play_to_parties(legs, playback.as_ref()),
+            ControlAction::Dtmf(digits) => legs.iter().for_each(|id| self.send_dtmf(*id, &digits)),
+            ControlAction::Transfer { to, domain } => self.transfer_party(now, first, &to, domain),
+            ControlAction::ToMobile(number) => self.start_handover(now, first, Some(number)),
+            ControlAction::ToPhones => self.start_handover(now, first, None),
+        }
+    }
+
+    /// The caller, and its peer if it has one.
+    pub(in crate::call) fn bridged_legs(&self) -> impl Iterator<Item = &Leg> {
+        std::iter::once(&self.caller).chain(self.winner())
+    }
+
+    /// Changes the control of these legs, and applies and replicates the result.
+    pub(super) fn change_controls(&mut self, legs: &[LegId], change: impl Fn(&mut LegControl)) {
+        let was_held = self.is_held();
+        for id in legs {
+            self.leg_mut(*id).into_iter().for_each(|leg| change(&mut leg.control));
+        }
+        let event = if was_held { CallEvent::Resumed } else { CallEvent::Held };
+        self.set_media();
+        self.checkpoint((was_held != self.is_held()).then_some(event));
+    }
+
+    fn play_to_parties(&mut self, legs: &[LegId], playback: Option<&Playback>) {
+        let bridged: Vec<LegId> = self.bridged_legs().map(|leg| leg.id).collect();
+        let control = &mut self.control;
+        control.last_playbacks.retain(|(id, _)| bridged.contains(id) && !legs.contains(id));
+        for id in legs {
+            control.playbacks = control.playbacks.wrapping_add(1);
+            control.last_playbacks.push((*id, control.playbacks));
+        }
+        self.change_controls(legs, |control| control.playback = playback.cloned());
+    }
+
+    /// The clip ID of a leg's playback. The two parties have different ones, also after a takeover.
+    fn playback_clip(&self, leg: &Leg) -> u32 {
+        let last = self.control.last_playbacks.iter().find(|(id, _)| *id == leg.id);
+        let by_role = u32::from(leg.id == self.caller.id);
+        FIRST_CLIP.saturating_add(last.map_or(by_role, |(_, number)| number.saturating_add(1)))
+    }
+
+    /// Reconnects the party whose playback has ended. False if the clip was another one.
+    pub(in crate::call) fn on_playback_ended(&mut self, clip: u32) -> bool {
+        let is_playing = |leg: &&Leg| leg.control.playback.is_some() && self.playback_clip(leg) == clip;
+        let Some(id) = self.bridged_legs().find(is_playing).map(|leg| leg.id) else { return false };
+        if self.is_replicated() {
+            self.change_controls(&[id], |control| control.playback = None);
+        }
+        true
+    }
+}
+
+fn require(condition: bool, refusal: ControlRefusal) -> Result<(), ControlRefusal> {
+    if condition { Ok(()) } else { Err(refusal) }
+}
+
+impl Leg {
+    /// Whether Tandem can encode and decode the leg's audio.
+    fn has_own_codec(&self) -> bool {
+        self.negotiated_codec().is_some_and(|codec| own::is_supported(&codec))
+    }
+
+    /// Notes that a transfer or handover of the party begins.
+    pub(super) fn begin_move(&mut self, kind: MoveKind, to: &str) {
+        let count = self.control.moves().saturating_add(1);
+        self.control.last_move = Some(PartyMove { count, kind, to: to.to_owned(), outcome: MoveOutcome::Pending });
+    }
+
+    /// Notes the outcome of the party's pending move of this kind, if it has one.
+    pub(super) fn settle_move(&mut self, kind: MoveKind, outcome: MoveOutcome) {
+        let is_pending = |moved: &&mut PartyMove| moved.kind == kind && moved.outcome == MoveOutcome::Pending;
+        if let Some(moved) = self.control.last_move.as_mut().filter(is_pending) {
+            moved.outcome = outcome;
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! The end of a handover: the new leg replaces the former one, which is then hung up.
+
+use tandem_state::calls::{LegControl, MoveKind, MoveOutcome};
+use tandem_state::{Attempt, AttemptEnd, Cause, LegId, LegRecord};
+
+use super::HandoverStage;
+use crate::call::failover::retarget::{SignallingPath, TargetRefresh};
+use crate::call::features::confirmation::AnswerConfirmation;
+use crate::call::leg::{Hold, Leg};
+use crate::call::{Call, CheckpointState, Phase};
+use crate::machine::Now;
+
+impl Call {
+    /// Bridges the leg that has taken the call, once no relayed request is pending on the former one.
+    pub(super) fn switch_when_ready(&mut self, now: Now) {
+        let is_idle = self.exchange.is_none() && self.deferred_offer.is_none() && self.infos.is_empty();
+        let Some(handover) = &mut self.control.handover else { return };
+        let HandoverStage::Accepted { leg, at_ms } = handover.stage else { return };
+        if !self.callees.iter().any(|target| target.id == leg && target.awaits_confirmation()) {
+            return handover.stage = HandoverStage::Ringing;
+        }
+        if at_ms.is_some_and(|at_ms| now.steady_ms < at_ms) {
+            return;
+        }
+        handover.stage = if is_idle { HandoverStage::Committing } else { HandoverStage::Accepted { leg, at_ms: None } };
+        let (former, is_to_mobile) = (handover.former, handover.mobile.is_some());
+        if is_idle {
+            self.take_over_party(leg, former, is_to_mobile);
+            self.replace_in_bridge(now, leg, former);
+        }
+    }
+
+    /// Gives the leg `id` the extension's identity and controls.
+    fn take_over_party(&mut self, id: LegId, former: LegId, is_to_mobile: bool) {
+        let Some(former) = self.leg_mut(former) else { return };
+        former.refresh = TargetRefresh::Done;
+        let (party, is_private, control) = (former.party.clone(), former.is_private, former.control.clone());
+        let Some(leg) = self.leg_mut(id) else { return };
+        let dialled = std::mem::replace(&mut leg.party, party).number;
+        let mobile = if is_to_mobile { dialled } else { String::new() };
+        leg.control = LegControl { mobile, is_handed_over: true, ..control };
+        (leg.is_private, leg.confirmation) = (is_private, AnswerConfirmation::NotRequired);
+        leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
+        leg.store_negotiated_codec();
+    }
+
+    fn replace_in_bridge(&mut self, now: Now, id: LegId, former: LegId) {
+        let was_held = self.is_held();
+        match &mut self.phase {
+            Phase::Bridged { winner, .. } if *winner == former => *winner = id,
+            _ => self.swap_with_caller(id),
+        }
+        self.recorder.replace_peer(former, id);
+        self.release_handover_targets(now, Cause::AnsweredElsewhere);
+        self.update_hold();
+        // The former phone may have put the other party on hold.
+        let peer = self.peer_of(id).and_then(|peer| self.find_leg(peer));
+        if let Some(peer) = peer.filter(|peer| peer.hold != Hold::Held).map(|peer| peer.id) {
+            self.take_off_hold(now, peer);
+        }
+        self.set_media();
+        self.checkpoint((was_held && !self.is_held()).then_some(tandem_state::CallEvent::Resumed));
+    }
+
+    /// Whether the extension has left this leg, which waits for its BYE.
+    pub(in crate::call) fn is_left_by_handover(&self, id: LegId) -> bool {
+        let handover = self.control.handover.as_ref();
+        handover.is_some_and(|handover| handover.former == id && handover.stage == HandoverStage::Committing)
+    }
+
+    /// Hangs up the former leg once the switch is committed. Until then a successor would continue the call with it.
+    pub(super) fn release_former_leg(&mut self, now: Now) {
+        let is_committed = self.checkpoint_state == CheckpointState::Idle;
+        let Some(handover) = self.control.handover.take_if(|_| is_committed) else { return };
+        self.release_leg(now, handover.former, Cause::NormalClearing);
+        if self.is_answered() {
+            self.end_attempts_of_left_mobiles(now);
+            self.checkpoint(None);
+        }
+    }
+
+    /// The phone on leg `id` has pulled the call from leg `former` with its own INVITE.
+    pub(in crate::call) fn inherit_controls(&mut self, id: LegId, former: LegId) {
+        let Some((party, control)) = self.find_leg(former).map(|leg| (leg.party.clone(), leg.control.clone())) else {
+            return;
+        };
+        let Some(leg) = self.leg_mut(id).filter(|leg| leg.party.number == party.number) else { return };
+        let was_mobile = control.is_mobile();
+        leg.control = LegControl { mobile: String::new(), ..control };
+        leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
+        if was_mobile {
+            leg.begin_move(MoveKind::Handover, &party.number);
+            leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
+        }
+    }
+
+    /// Stops billing the mobiles whose legs have ended while the call continues.
+    pub(super) fn end_attempts_of_left_mobiles(&mut self, now: Now) {
+        let left = self.callees.iter_mut().filter(|leg| leg.control.is_mobile() && leg.is_over());
+        let numbers: Vec<String> = left.map(|leg| std::mem::take(&mut leg.control.mobile)).collect();
+        for number in &numbers {
+            self.end_mobile_attempt(now, number, Cause::NormalClearing);
+        }
+        if !numbers.is_empty() && self.is_answered() {
+            self.checkpoint(None);
+        }
+    }
+
+    fn end_mobile_attempt(&mut self, now: Now, number: &str, cause: Cause) {
+        for attempt in self.attempts_mut().filter(|attempt| attempt.by.is_some() && attempt.to.number == number) {
+            attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
+        }
+    }
+
+    /// Cleans up after a takeover: a handover that was still ringing fails, and a leg that was left is hung up.
+    pub(in crate::call) fn resume_handover(&mut self, now: Now, others: &[(LegRecord, SignallingPath)]) {
+        let has_moved = |leg: &Leg| leg.control.last_move.as_ref().is_some_and(|one| one.kind == MoveKind::Handover);
+        if self.winner().is_none() || !self.bridged_legs().any(|leg| has_moved(leg) || leg.control.is_mobile()) {
+            return;
+        }
+        let moves = self.bridged_legs().filter_map(|leg| leg.control.last_move.clone());
+        let ringing = moves.filter(|one| one.kind == MoveKind::Handover && one.outcome == MoveOutcome::Pending);
+        let left = others.iter().filter_map(|(leg, _)| leg.mobile().map(str::to_owned));
+        for number in ringing.map(|one| one.to).chain(left).collect::<Vec<_>>() {
+            self.end_mobile_attempt(now, &number, Cause::NodeLost);
+        }
+        for leg in std::iter::once(&mut self.caller).chain(&mut self.callees) {
+            leg.settle_move(MoveKind::Handover, MoveOutcome::Failed(Cause::NodeLost));
+        }
+        self.cancel_previous_legs(others.to_vec());
+        self.restore_conversation_attempt();
+    }
+
+    /// A successor takes the last answered attempt for the conversation's, but a mobile's attempt may end before it.
+    fn restore_conversation_attempt(&mut self) {
+        let is_mobiles = self.bridged_legs().any(|leg| leg.control.mobile == self.attempt.to.number);
+        let is_replaced = is_mobiles || self.attempt.end.is_some();
+        let is_up = |attempt: &&mut Attempt| attempt.answer.is_some() && attempt.end.is_none();
+        if let Some(conversation) = self.other_attempts.iter_mut().rev().find(is_up).filter(|_| is_replaced) {
+            std::mem::swap(&mut self.attempt, conversation);
+        }
+    }
+}
+
+impl Leg {
+    /// The number at which the party was reached. An extension's leg at its mobile has the mobile's.
+    pub(in crate::call) fn reached_number(&self) -> &str {
+        if self.control.is_mobile() { &self.control.mobile } else { &self.party.number }
+    }
+}

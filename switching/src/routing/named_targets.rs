@@ -1,0 +1,32 @@
+//! The transfer targets that name a queue, a call flow, a conference room or a mailbox, which need not have a number.
+
+use tandem_state::calls::{FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
+use tandem_state::config::{Conference, Queue};
+use tandem_state::{Cause, Party, State, TenantId};
+
+use super::targets::Destination;
+use crate::call::FlowPosition;
+
+/// The destination of a target such as `queue:support`. `None` if the target is a number.
+pub(super) fn destination(view: &State, tenant: TenantId, target: &str) -> Option<Destination> {
+    let (prefix, name) = target.split_at_checked(target.find(':')? + 1)?;
+    let position = match prefix {
+        QUEUE_TARGET => view.find::<Queue>(tenant, name).and_then(|_| FlowPosition::queue(name)),
+        ROOM_TARGET => view.find::<Conference>(tenant, name).and_then(|_| FlowPosition::conference(name)),
+        VOICEMAIL_TARGET => view.extension(tenant, name).and_then(|_| FlowPosition::voicemail(name)),
+        FLOW_TARGET => flow(view, tenant, name),
+        _ => return None,
+    };
+    // The number of a mailbox is its feature code, so that its attempt is not taken for the extension's.
+    let number = if prefix == VOICEMAIL_TARGET { format!("*99{name}") } else { name.to_owned() };
+    let to = Party { number, name: String::new() };
+    Some(match position.map(|position| position.within_plans(view, tenant)) {
+        Some(Some(position)) => Destination::new(to, Vec::new(), Some(position)),
+        Some(None) => Destination::failed(to, Cause::Forbidden),
+        None => Destination::failed(to, Cause::UnknownNumber),
+    })
+}
+
+fn flow(view: &State, tenant: TenantId, name: &str) -> Option<FlowPosition> {
+    FlowPosition::first(view.callflow(tenant, name)?, &view.tenant(tenant)?.timezone)
+}
