@@ -11,7 +11,7 @@ use tandem_state::{ClosedMonth, NumberClass, PlanSubscription, State, TenantId};
 use utoipa::ToSchema;
 
 use super::amount::{Amount, trimmed};
-use super::{CallTotals, day};
+use super::{CallTotals, SmsTotals, day};
 
 /// A group of phone numbers up to this size is listed in its line.
 const LISTED_NUMBERS_MAX: usize = 20;
@@ -26,6 +26,7 @@ pub enum LineKind {
     Number,
     Addon,
     Calls,
+    Sms,
     OneTime,
     Correction,
 }
@@ -83,7 +84,7 @@ impl MonthLines<'_> {
         let corrections = corrections.into_iter().filter(|(_, cost)| *cost != 0);
         let corrections = corrections
             .map(|(text, cost)| Line::new(LineKind::Correction, text.to_owned(), String::new(), Money(cost)));
-        plans.chain(self.fees()).chain(usage).chain(one_time).chain(corrections).collect()
+        plans.chain(self.fees()).chain(usage).chain(sms(calls.sms)).chain(one_time).chain(corrections).collect()
     }
 
     /// The first and last day of a subscription in this month.
@@ -156,6 +157,16 @@ fn average_units(fee: &Fee) -> Money {
     Money(i64::try_from(hundredths * 10_000).unwrap_or(i64::MAX))
 }
 
+/// A message that failed in the month after it was sent is refunded on the later invoice.
+fn sms(SmsTotals { charged, refunded, cost }: SmsTotals) -> Option<Line> {
+    let detail = match refunded {
+        0 => String::new(),
+        _ => format!("{charged} sent, {refunded} failed and refunded"),
+    };
+    let quantity = charged.abs_diff(refunded).max(1).to_string();
+    (cost != 0).then(|| Line { quantity, ..Line::new(LineKind::Sms, "SMS".to_owned(), detail, Money(cost)) })
+}
+
 fn usage(class: NumberClass, (calls, seconds, cost): (u64, u64, i64)) -> Line {
     let description = match class {
         NumberClass::Domestic => "Domestic calls",
@@ -165,6 +176,7 @@ fn usage(class: NumberClass, (calls, seconds, cost): (u64, u64, i64)) -> Line {
         NumberClass::Satellite => "Calls to satellite networks",
         NumberClass::HighRisk => "Calls to high-risk destinations",
         NumberClass::Inbound => "Inbound calls",
+        NumberClass::Stream => "Audio streams",
     };
     let detail = format!("{}:{:02} minutes", seconds / 60, seconds % 60);
     Line {

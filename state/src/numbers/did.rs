@@ -33,7 +33,33 @@ pub struct Number {
     #[n(4, since = 3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub emergency_address: Option<PostalAddress>,
+    /// SMS. Lets the DID send and receive SMS. If omitted, an existing number keeps its setting.
+    #[n(5, since = 4)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sms: Option<NumberSms>,
 }
+
+/// The SMS service of a DID. Programs use it with an API token, and the listed extensions in the chat and on their
+/// phones.
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct NumberSms {
+    /// Enabled. `false` turns SMS off and removes this setting.
+    #[n(1)]
+    #[serde(skip_serializing_if = "Clone::clone")]
+    pub enabled: bool,
+    /// Extensions. Up to 100 extensions that read and send the DID's SMS. Example: `["101", "102"]`.
+    #[n(2)]
+    pub extensions: Vec<String>,
+}
+
+impl Default for NumberSms {
+    fn default() -> NumberSms {
+        NumberSms { enabled: true, extensions: Vec::new() }
+    }
+}
+
+const SMS_EXTENSIONS_MAX: usize = 100;
 
 /// The destination of a number, in the same tenant. It is an object with exactly one of the following keys.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -81,6 +107,12 @@ impl Resource for Number {
         if is_internal && self.product.is_some() {
             return Err(ValidationError::new("product", "applies only to DIDs"));
         }
+        if is_internal && self.sms.is_some() {
+            return Err(ValidationError::new("sms", "applies only to DIDs"));
+        }
+        if self.sms.as_ref().is_some_and(|sms| sms.extensions.len() > SMS_EXTENSIONS_MAX) {
+            return Err(ValidationError::new("sms", format!("has more than {SMS_EXTENSIONS_MAX} extensions")));
+        }
         self.emergency_address.as_ref().map_or(Ok(()), |address| address.check("emergency_address"))?;
         if self.to == NumberTarget::default() {
             Err(ValidationError::new("to", "is missing"))
@@ -106,7 +138,11 @@ impl Resource for Number {
             NumberTarget::Room(room) => (Kind::Conference, room),
         };
         let product = Reference::unless_empty(Kind::Product, self.product.as_deref().unwrap_or_default());
-        std::iter::once(Reference { kind, key: key.clone() }).chain(product).collect()
+        let target = Reference { kind, key: key.clone() };
+        let readers = self.sms.iter().flat_map(|sms| &sms.extensions);
+        let readers = readers.map(|key| Reference { kind: Kind::Extension, key: key.clone() });
+        let readers = readers.filter(|reader| *reader != target);
+        std::iter::once(target.clone()).chain(product).chain(readers).collect()
     }
 
     fn needs_operator(&self, former: Option<&Number>) -> bool {
@@ -124,6 +160,11 @@ impl Resource for Number {
         let address = self.emergency_address.take().or_else(|| former?.emergency_address.clone());
         self.product = product.filter(|name| !name.is_empty());
         self.emergency_address = address.filter(|address| *address != PostalAddress::default());
+        self.sms = self.sms.take().or_else(|| former?.sms.clone()).filter(|sms| sms.enabled);
+        if let Some(sms) = &mut self.sms {
+            sms.extensions.sort();
+            sms.extensions.dedup();
+        }
         Ok(())
     }
 

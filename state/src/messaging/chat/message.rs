@@ -68,9 +68,12 @@ pub struct SmsDetails {
     pub price: Option<Money>,
     #[n(3)]
     pub state: DeliveryState,
-    /// The reason for [`DeliveryState::Failed`].
+    /// The reason for [`DeliveryState::Failed`] or [`DeliveryState::Unknown`].
     #[n(4)]
     pub error: String,
+    /// The charges that this record caused, by payer; negative for a refund. Reconciliation sums them.
+    #[n(5)]
+    pub bookings: Vec<(TenantId, Money)>,
 }
 
 /// The progress of an SMS.
@@ -91,6 +94,9 @@ pub enum DeliveryState {
     /// The message is inbound.
     #[n(5)]
     Received,
+    /// The gateway's response was lost. The message is not sent again.
+    #[n(6)]
+    Unknown,
 }
 
 /// A message to add to a conversation.

@@ -1,0 +1,79 @@
+//! Ends the waits of SMS: for a gateway, for a receipt, and for the rest of an inbound message.
+
+use imbl::OrdMap;
+
+use super::{FragmentKey, SmsGateway, Stage};
+use crate::apply::ApplyStep;
+use crate::bounds::DAY_MS;
+use crate::ids::{ClusterTime, TenantId};
+use crate::messaging::chat::MessageId;
+use crate::tables::State;
+
+const QUEUED_MS: u64 = 4 * 3_600_000;
+const RECEIPT_MS: u64 = 3 * DAY_MS;
+const FRAGMENT_MS: u64 = 600_000;
+const SEEN_MS: u64 = 3_600_000;
+const EARLY_RECEIPT_MS: u64 = 600_000;
+/// The rows of each table that one command ends.
+const BATCH_MAX: usize = 1_000;
+
+impl State {
+    /// Whether [`SmsAction::Expire`](super::SmsAction::Expire) would change something. Scans the SMS tables.
+    pub fn has_expired_sms(&self) -> bool {
+        let (tables, now) = (&self.integrations.sms, self.time);
+        self.expired_messages().next().is_some()
+            || self.expired_fragments().next().is_some()
+            || tables.seen.values().any(|(at, _)| now.since_ms(*at) >= SEEN_MS)
+            || tables.early_receipts.values().any(|(at, _)| now.since_ms(*at) >= EARLY_RECEIPT_MS)
+    }
+
+    fn expired_messages(&self) -> impl Iterator<Item = MessageId> {
+        let expired = self.integrations.sms.outbound.iter().filter(|(_, sms)| {
+            let wait_ms = if sms.stage == Stage::Queued { QUEUED_MS } else { RECEIPT_MS };
+            self.time.since_ms(sms.created) >= wait_ms || !self.has_sms_gateway(&sms.gateway)
+        });
+        expired.map(|(id, _)| *id)
+    }
+
+    fn has_sms_gateway(&self, name: &str) -> bool {
+        self.find::<SmsGateway>(TenantId::PROVIDER, name).is_some()
+    }
+
+    fn expired_fragments(&self) -> impl Iterator<Item = &FragmentKey> {
+        let all = self.integrations.sms.fragments.iter();
+        all.filter(|(_, fragments)| self.time.since_ms(fragments.since) >= FRAGMENT_MS).map(|(key, _)| key)
+    }
+
+    pub(super) fn expire_sms(&mut self, step: &mut ApplyStep<'_>) {
+        for id in self.expired_messages().take(BATCH_MAX).collect::<Vec<_>>() {
+            self.expire_message(step, id);
+        }
+        for key in self.expired_fragments().take(BATCH_MAX).cloned().collect::<Vec<_>>() {
+            // The parts are dropped if the tenant has no room for another conversation.
+            let _ = self.flush_fragments(step, &key);
+        }
+        forget_old(&mut self.integrations.sms.seen, step.now, SEEN_MS);
+        forget_old(&mut self.integrations.sms.early_receipts, step.now, EARLY_RECEIPT_MS);
+    }
+
+    /// A message without a receipt keeps its last state.
+    fn expire_message(&mut self, step: &mut ApplyStep<'_>, id: MessageId) {
+        let Some(sms) = self.outbound_sms(id) else { return };
+        match sms.stage {
+            Stage::Queued if self.has_sms_gateway(&sms.gateway) => {
+                self.fail_sms(step, id, &sms, "the gateway did not accept the message within 4 hours");
+            }
+            Stage::Queued => self.fail_sms(step, id, &sms, "the gateway was removed"),
+            Stage::Sending => self.lose_sms(step, id, sms, "the gateway's response was lost"),
+            Stage::Sent | Stage::Unknown => {}
+        }
+        self.integrations.sms.take(id);
+    }
+}
+
+fn forget_old<T: Clone>(table: &mut OrdMap<(String, String), (ClusterTime, T)>, now: ClusterTime, kept_ms: u64) {
+    let old = table.iter().filter(|(_, (at, _))| now.since_ms(*at) >= kept_ms);
+    for key in old.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+        table.remove(&key);
+    }
+}

@@ -1,0 +1,163 @@
+//! Receives inbound messages: drops repetitions, and reassembles concatenated messages.
+
+use std::collections::BTreeMap;
+
+use tandem_encoding::Record;
+
+use super::segments::Segments;
+use super::{FragmentKey, Fragments, ROWS_MAX, SmsEvent};
+use crate::apply::ApplyStep;
+use crate::bounds::{PARTY_NUMBER_MAX, check_len, check_non_blank_len, invalid, truncate};
+use crate::commerce::Standing;
+use crate::event::EventKind;
+use crate::ids::{ClusterTime, TenantId};
+use crate::messaging::chat::{ConversationKey, DeliveryState, NewMessage, SmsDetails};
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+/// A longer inbound text is cut off.
+const TEXT_BYTES_MAX: usize = 16_384;
+/// The code units of one part of a concatenated message.
+const PART_UNITS_MAX: usize = 1_024;
+/// The incomplete messages of all tenants, and of one DID.
+const INCOMPLETE_MAX: u32 = 10_000;
+const INCOMPLETE_PER_DID_MAX: usize = 100;
+/// An SMSC repeats an unacknowledged part within this time.
+const REDELIVERY_MS: u64 = 120_000;
+/// Stands for the parts that never arrived.
+const GAP: &str = "[…]";
+
+/// An inbound message, or one of its parts.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct InboundSms {
+    #[n(1)]
+    pub gateway: String,
+    #[n(2)]
+    pub did: String,
+    /// A number in E.164 form, a short code, or an alphanumeric sender.
+    #[n(3)]
+    pub remote: String,
+    /// UTF-16 code units.
+    #[n(4)]
+    pub text: Vec<u16>,
+    #[n(5)]
+    pub concatenation: Option<Concatenation>,
+    /// The gateway's ID of the message. SMPP has none, so there it is a hash of the PDU.
+    #[n(6)]
+    pub fingerprint: String,
+    /// Identifies the SMPP session. It is 0 if the fingerprint is an ID.
+    #[n(7)]
+    pub session: u64,
+}
+
+/// A part's place in its message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub struct Concatenation {
+    #[n(1)]
+    pub reference: u16,
+    #[n(2)]
+    pub total: u8,
+    /// From 1.
+    #[n(3)]
+    pub number: u8,
+}
+
+impl State {
+    /// The tenant that receives a DID's SMS now.
+    pub(super) fn sms_recipient(&self, did: &str) -> Option<TenantId> {
+        let (tenant, number) = self.find_did(did)?;
+        (number.sms.is_some() && self.customer(tenant).standing() < Standing::Suspended).then_some(tenant)
+    }
+
+    pub(super) fn receive_sms(&mut self, step: &mut ApplyStep<'_>, sms: &InboundSms) -> Result<(), Refusal> {
+        check_non_blank_len("from", &sms.remote, PARTY_NUMBER_MAX)?;
+        check_len("fingerprint", &sms.fingerprint, 128)?;
+        let tenant = self.sms_recipient(&sms.did).ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
+        if self.is_repeated(sms, step.now) {
+            return Ok(());
+        }
+        // 3GPP TS 23.040 has the receiver ignore a header with impossible numbers.
+        match sms.concatenation.filter(|part| part.total > 1 && (1..=part.total).contains(&part.number)) {
+            Some(part) => self.add_fragment(step, tenant, sms, part),
+            None => {
+                let text = String::from_utf16_lossy(&sms.text);
+                let parts = Segments::of(truncate(&text, TEXT_BYTES_MAX)).count().max(1);
+                self.post_inbound_sms(step, tenant, (&sms.did, &sms.remote), &text, parts)
+            }
+        }
+    }
+
+    /// Notes an arrival, and tells whether it repeats an earlier one. Within one SMPP session, equal PDUs are separate
+    /// messages: a person can write "yes" twice. In the next session, the SMSC repeats one whose response was lost.
+    fn is_repeated(&mut self, sms: &InboundSms, now: ClusterTime) -> bool {
+        let (seen, key) = (&mut self.integrations.sms.seen, (sms.gateway.clone(), sms.fingerprint.clone()));
+        let earlier = seen.get(&key).copied();
+        if earlier.is_some() || seen.len() < ROWS_MAX {
+            seen.insert(key, (now, sms.session));
+        }
+        earlier.is_some_and(|(at, session)| {
+            sms.session == 0 || (session != sms.session && now.since_ms(at) < REDELIVERY_MS)
+        })
+    }
+
+    fn add_fragment(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        sms: &InboundSms,
+        Concatenation { reference, total, number }: Concatenation,
+    ) -> Result<(), Refusal> {
+        if sms.text.len() > PART_UNITS_MAX {
+            return Err(invalid("text", "is too long for a part"));
+        }
+        let key = FragmentKey { did: sms.did.clone(), remote: sms.remote.clone(), reference, total };
+        let known = self.integrations.sms.fragments.get(&key);
+        // Another text in the same place means that the sender has reused the reference.
+        if known.and_then(|known| known.parts.get(&number)).is_some_and(|text| *text != sms.text) {
+            self.flush_fragments(step, &key)?;
+        }
+        self.check_room_for(&key)?;
+        let new = || Fragments { tenant, since: step.now, parts: BTreeMap::new() };
+        let fragments = self.integrations.sms.fragments.entry(key.clone()).or_insert_with(new);
+        fragments.parts.insert(number, sms.text.clone());
+        if fragments.parts.len() == usize::from(total) { self.flush_fragments(step, &key) } else { Ok(()) }
+    }
+
+    fn check_room_for(&self, key: &FragmentKey) -> Result<(), Refusal> {
+        let table = &self.integrations.sms.fragments;
+        let first = FragmentKey { did: key.did.clone(), remote: String::new(), reference: 0, total: 0 };
+        let of_did = table.range(first..).take_while(|(other, _)| other.did == key.did).count();
+        if table.contains_key(key) || (of_did < INCOMPLETE_PER_DID_MAX && table.len() < INCOMPLETE_MAX as usize) {
+            return Ok(());
+        }
+        Err(Refusal::LimitReached { name: "incomplete SMS".to_owned(), limit: INCOMPLETE_MAX })
+    }
+
+    /// Delivers the parts that have arrived, unless the DID has changed hands.
+    pub(super) fn flush_fragments(&mut self, step: &mut ApplyStep<'_>, key: &FragmentKey) -> Result<(), Refusal> {
+        let fragments = self.integrations.sms.fragments.remove(key);
+        let Some(fragments) = fragments.filter(|one| self.sms_recipient(&key.did) == Some(one.tenant)) else {
+            return Ok(());
+        };
+        let part = |number| fragments.parts.get(&number).cloned().unwrap_or_else(|| GAP.encode_utf16().collect());
+        let text = String::from_utf16_lossy(&(1..=key.total).flat_map(part).collect::<Vec<u16>>());
+        self.post_inbound_sms(step, fragments.tenant, (&key.did, &key.remote), &text, key.total.into())
+    }
+
+    pub(super) fn post_inbound_sms(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        (did, remote): (&str, &str),
+        text: &str,
+        parts: u32,
+    ) -> Result<(), Refusal> {
+        let (conversation, text) = (&ConversationKey::sms(did, remote), truncate(text, TEXT_BYTES_MAX));
+        let details = SmsDetails { parts, state: DeliveryState::Received, ..SmsDetails::default() };
+        let sms = Some(details.clone());
+        let id = self.post_chat(step, NewMessage { tenant, conversation, from: "", text, sms, original: None })?;
+        let event = SmsEvent { id, did: did.to_owned(), remote: remote.to_owned(), text: text.to_owned(), details };
+        step.event(Some(tenant), EventKind::Sms(Box::new(event)));
+        Ok(())
+    }
+}

@@ -1,0 +1,116 @@
+//! Rates SMS by part and destination prefix, and books their charges and refunds.
+
+use serde::{Deserialize, Serialize};
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use super::OutboundSms;
+use crate::apply::ApplyStep;
+use crate::billing::money::Money;
+use crate::billing::{EntryKind, WHOLE_TENANT};
+use crate::bounds::{RATES_MAX, excerpt, invalid};
+use crate::config::{Rate, RateDeck, ValidationError, check_e164};
+use crate::ids::TenantId;
+use crate::messaging::chat::MessageId;
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+/// The price of SMS to the numbers with one prefix.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SmsRate {
+    /// Prefix. The start of the E.164 numbers that the price applies to, or `+` for all. Example: `"+447"`.
+    #[n(1)]
+    pub prefix: String,
+    /// Price per part. The price of each part of a message, with up to six decimal places. Example: `"0.04"`.
+    #[n(2)]
+    #[schema(value_type = String)]
+    pub per_part: Money,
+}
+
+/// Validates a deck's SMS rates, which are sorted by prefix.
+pub(crate) fn check_sms_rates(rates: &[SmsRate]) -> Result<(), ValidationError> {
+    let error = |why: String| Err(ValidationError::new("sms", why));
+    if rates.len() > RATES_MAX {
+        return error(format!("has more than {RATES_MAX} prices"));
+    }
+    let mut previous = "";
+    for SmsRate { prefix, per_part } in rates {
+        if prefix != "+" && check_e164("sms", prefix).is_err() {
+            return error(format!("has {:?}, which is not a prefix such as +44", excerpt(prefix)));
+        }
+        if *per_part < Money(0) {
+            return error(format!("has a price below zero for {prefix}"));
+        }
+        if std::mem::replace(&mut previous, prefix) >= prefix.as_str() {
+            return error(format!("has {prefix} twice"));
+        }
+    }
+    Ok(())
+}
+
+/// The length of the longest matching prefix, and its price.
+fn best_rate(deck: &RateDeck, number: &str) -> Option<(usize, Money)> {
+    let matching = deck.sms.iter().flatten().filter(|rate| number.starts_with(&rate.prefix));
+    matching.map(|rate| (rate.prefix.len(), rate.per_part)).max()
+}
+
+impl State {
+    /// A deck's price for one part. As for calls, the deck's own rate beats a marked-up one with an equally long prefix.
+    pub fn sms_price(&self, deck: &str, number: &str) -> Option<Money> {
+        let deck = self.find::<RateDeck>(TenantId::PROVIDER, deck)?;
+        let marked_up = deck.markup.as_ref().and_then(|markup| {
+            let (length, per_minute) = best_rate(self.find(TenantId::PROVIDER, &markup.on)?, number)?;
+            Some((length, markup.applied(Rate { per_minute, ..Rate::default() }).per_minute))
+        });
+        let both = marked_up.into_iter().chain(best_rate(deck, number));
+        both.max_by_key(|(length, _)| *length).map(|(_, price)| price)
+    }
+
+    /// The amounts that the tenant and its reseller owe for a message, if their credit and spend limits allow them.
+    pub(super) fn sms_charges(&self, sms: &OutboundSms) -> Result<Vec<(TenantId, Money)>, Refusal> {
+        let mut charges = Vec::new();
+        for payer in std::iter::once(sms.tenant).chain(self.reseller(sms.tenant)) {
+            let Some(terms) = self.tenant(payer).and_then(|config| config.account.as_deref()) else { continue };
+            let unpriced = || invalid("to", "has no SMS price in the account's rate deck; ask your provider");
+            let each = self.sms_price(&terms.rate_deck, &sms.remote).ok_or_else(unpriced)?;
+            let cost = Money(each.0.saturating_mul(sms.parts.into()));
+            self.check_spending(payer, terms, sms.spender(payer), cost)?;
+            charges.push((payer, cost));
+        }
+        Ok(charges)
+    }
+
+    pub(super) fn charge_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: &OutboundSms) {
+        let parts = if sms.parts == 1 { "1 part".to_owned() } else { format!("{} parts", sms.parts) };
+        let reason = format!("SMS {}-{}, {parts}", id.thread, id.number);
+        for &(payer, cost) in &sms.charges {
+            self.count_spending(payer, sms.spender(payer), cost, sms.created);
+            self.book(step, payer, EntryKind::Sms, cost.negated(), &reason);
+        }
+    }
+
+    /// Refunds a failed message. Returns the negative charges.
+    pub(super) fn refund_sms(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        id: MessageId,
+        sms: &OutboundSms,
+    ) -> Vec<(TenantId, Money)> {
+        let reason = format!("SMS {}-{} failed", id.thread, id.number);
+        let paid = sms.charges.iter().filter(|(payer, _)| self.billing.accounts.contains_key(payer));
+        let refunds: Vec<(TenantId, Money)> = paid.map(|(payer, cost)| (*payer, cost.negated())).collect();
+        for &(payer, cost) in &refunds {
+            self.count_spending(payer, sms.spender(payer), cost, sms.created);
+            self.book(step, payer, EntryKind::Sms, cost.negated(), &reason);
+        }
+        refunds
+    }
+}
+
+impl OutboundSms {
+    /// The number whose daily spend limit applies to a payer's charge.
+    fn spender(&self, payer: TenantId) -> &str {
+        if payer == self.tenant { &self.extension } else { WHOLE_TENANT }
+    }
+}

@@ -1,0 +1,188 @@
+//! Follows an outbound message from its claim to its final state.
+
+use tandem_encoding::Record;
+
+use super::{FIRST_ID, OutboundSms, ROWS_MAX, Stage, Submission};
+use crate::apply::ApplyStep;
+use crate::bounds::truncate;
+use crate::messaging::chat::{ConversationKey, DeliveryState, MessageId, SmsDetails};
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+const REFERENCE_BYTES_MAX: usize = 128;
+const ERROR_BYTES_MAX: usize = 200;
+
+/// A step of the node that sends a message.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum Progress {
+    /// The node is about to send a queued message. It may do so only if this step succeeds.
+    #[n(1)]
+    Claimed,
+    /// The gateway has accepted the next submission.
+    #[n(2)]
+    Accepted {
+        #[n(1)]
+        reference: String,
+        #[n(2)]
+        is_last: bool,
+    },
+    /// The gateway has certainly not accepted the next submission, which can be tried again.
+    #[n(3)]
+    Deferred,
+    /// The gateway has refused the message for good, for this reason.
+    #[n(4)]
+    Refused(#[n(1)] String),
+    /// The gateway may or may not have accepted the next submission, for this reason.
+    #[n(5)]
+    Lost(#[n(1)] String),
+}
+
+/// A gateway's report about a submission.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Receipt {
+    #[n(1)]
+    pub gateway: String,
+    #[n(2)]
+    pub reference: String,
+    /// The message and its recipient, if a webhook names them. They identify a message whose reference was lost.
+    #[n(3)]
+    pub message: Option<(MessageId, String)>,
+    #[n(4)]
+    pub result: ReceiptResult,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum ReceiptResult {
+    /// The gateway has the message.
+    #[n(1)]
+    Pending,
+    #[n(2)]
+    Delivered,
+    #[n(3)]
+    Failed(#[n(1)] String),
+}
+
+impl State {
+    pub(super) fn report_sms(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        id: MessageId,
+        claim: u64,
+        progress: &Progress,
+    ) -> Result<(), Refusal> {
+        let is_allowed = |sms: &OutboundSms| match progress {
+            Progress::Claimed => sms.stage == Stage::Queued,
+            Progress::Lost(_) => sms.claim == claim && sms.stage == Stage::Sending,
+            // A former leader can still learn the outcome after its successor has given the message up.
+            _ => sms.claim == claim && matches!(sms.stage, Stage::Sending | Stage::Unknown),
+        };
+        let sms = self.outbound_sms(id).filter(is_allowed);
+        let sms = sms.ok_or_else(|| Refusal::Conflict("the SMS is not in the expected state".to_owned()))?;
+        match progress {
+            Progress::Claimed => self.integrations.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms }),
+            Progress::Accepted { reference, is_last } => self.accept_submission(step, id, sms, reference, *is_last),
+            Progress::Deferred => {
+                if sms.stage == Stage::Unknown {
+                    self.publish_sms(step, id, &sms, sms.details(DeliveryState::Queued, ""));
+                }
+                self.integrations.sms.put(id, OutboundSms { stage: Stage::Queued, ..sms });
+            }
+            Progress::Refused(why) => self.fail_sms(step, id, &sms, why),
+            Progress::Lost(why) => self.lose_sms(step, id, sms, why),
+        }
+        Ok(())
+    }
+
+    pub(super) fn outbound_sms(&self, id: MessageId) -> Option<OutboundSms> {
+        self.integrations.sms.outbound.get(&id).map(|sms| OutboundSms::clone(sms))
+    }
+
+    fn accept_submission(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        id: MessageId,
+        mut sms: OutboundSms,
+        reference: &str,
+        is_last: bool,
+    ) {
+        let reference = truncate(reference, REFERENCE_BYTES_MAX);
+        sms.accepted.push(Submission { reference: reference.to_owned(), is_delivered: false });
+        let is_sent = is_last || sms.accepted.len() >= sms.parts as usize;
+        if is_sent {
+            (sms.stage, sms.text) = (Stage::Sent, String::new());
+            self.publish_sms(step, id, &sms, sms.details(DeliveryState::Sent, ""));
+        }
+        let tables = &mut self.integrations.sms;
+        let early = tables.early_receipts.remove(&(sms.gateway.clone(), reference.to_owned()));
+        tables.put(id, sms);
+        if let Some((_, result)) = early {
+            self.settle_submission(step, id, reference, &result);
+        }
+        // A full table keeps no further message for its receipts.
+        if is_sent && self.integrations.sms.outbound.len() > ROWS_MAX {
+            self.integrations.sms.take(id);
+        }
+    }
+
+    pub(super) fn take_receipt(&mut self, step: &mut ApplyStep<'_>, receipt: &Receipt) {
+        let (gateway, reference) = (&receipt.gateway, truncate(&receipt.reference, REFERENCE_BYTES_MAX));
+        if let Some((id, remote)) = &receipt.message
+            && let Some(sms) = self.outbound_sms(*id)
+            && matches!(sms.stage, Stage::Sending | Stage::Unknown)
+            && (&sms.gateway, &sms.remote) == (gateway, remote)
+        {
+            self.accept_submission(step, *id, sms, reference, true);
+        }
+        let tables = &mut self.integrations.sms;
+        let next = tables.references.range((gateway.clone(), reference.to_owned(), FIRST_ID)..).next();
+        let known = next.filter(|((of, known, _), ())| of == gateway && known == reference);
+        match known.map(|((.., id), ())| *id) {
+            Some(id) => self.settle_submission(step, id, reference, &receipt.result),
+            None if receipt.result == ReceiptResult::Pending || tables.early_receipts.len() >= ROWS_MAX => {}
+            None => {
+                let result = match &receipt.result {
+                    ReceiptResult::Failed(why) => ReceiptResult::Failed(truncate(why, ERROR_BYTES_MAX).to_owned()),
+                    other => other.clone(),
+                };
+                tables.early_receipts.insert((gateway.clone(), reference.to_owned()), (step.now, result));
+            }
+        }
+    }
+
+    /// A message is delivered when all its parts are, and fails with any of them.
+    fn settle_submission(&mut self, step: &mut ApplyStep<'_>, id: MessageId, reference: &str, result: &ReceiptResult) {
+        let Some(mut sms) = self.outbound_sms(id) else { return };
+        match result {
+            ReceiptResult::Pending => {}
+            ReceiptResult::Failed(why) => self.fail_sms(step, id, &sms, why),
+            ReceiptResult::Delivered => {
+                let same = sms.accepted.iter_mut().filter(|one| one.reference == reference);
+                same.for_each(|one| one.is_delivered = true);
+                if sms.stage == Stage::Sent && sms.accepted.iter().all(|one| one.is_delivered) {
+                    self.integrations.sms.take(id);
+                    self.publish_sms(step, id, &sms, sms.details(DeliveryState::Delivered, ""));
+                } else {
+                    self.integrations.sms.put(id, sms);
+                }
+            }
+        }
+    }
+
+    pub(super) fn fail_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: &OutboundSms, why: &str) {
+        self.integrations.sms.take(id);
+        let bookings = self.refund_sms(step, id, sms);
+        let details = sms.details(DeliveryState::Failed, truncate(why, ERROR_BYTES_MAX));
+        self.publish_sms(step, id, sms, SmsDetails { bookings, ..details });
+    }
+
+    pub(super) fn lose_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: OutboundSms, why: &str) {
+        self.publish_sms(step, id, &sms, sms.details(DeliveryState::Unknown, truncate(why, ERROR_BYTES_MAX)));
+        self.integrations.sms.put(id, OutboundSms { stage: Stage::Unknown, ..sms });
+    }
+
+    /// Archives and announces a new state. The tenant's event does not show its reseller's price.
+    fn publish_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: &OutboundSms, details: SmsDetails) {
+        sms.announce(step, id, SmsDetails { bookings: Vec::new(), ..details.clone() });
+        self.update_sms(step, sms.tenant, &ConversationKey::sms(&sms.did, &sms.remote), id, details);
+    }
+}

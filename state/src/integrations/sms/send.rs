@@ -1,0 +1,176 @@
+//! Accepts an outbound message: checks its sender, limits and price, and queues it or delivers it within the cluster.
+
+use super::segments::Segments;
+use super::{OutboundSms, PARTS_MAX, PROBATION_PARTS_PER_DAY, QUEUED_PER_TENANT_MAX, ROWS_MAX, SmsEvent, Stage};
+use crate::apply::ApplyStep;
+use crate::bounds::{DAY_MS, invalid};
+use crate::commerce::Standing;
+use crate::config::{Number, RateDeck, check_e164};
+use crate::event::EventKind;
+use crate::ids::TenantId;
+use crate::messaging::chat::{ConversationKey, DeliveryState, MessageId, NewMessage, SmsDetails};
+use crate::numbers::class::NumberClass;
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+impl State {
+    /// The extensions that read and send a DID's SMS.
+    pub fn sms_members(&self, tenant: TenantId, did: &str) -> Vec<String> {
+        let settings = self.find::<Number>(tenant, did).and_then(|number| number.sms.as_ref());
+        settings.map(|sms| sms.extensions.clone()).unwrap_or_default()
+    }
+
+    /// The DIDs from which an extension can send, in order of their numbers.
+    pub fn sms_numbers_of(&self, tenant: TenantId, extension: &str) -> Vec<String> {
+        let is_listed = |did: &&Number| did.sms.iter().flat_map(|sms| &sms.extensions).any(|one| one == extension);
+        self.all_of::<Number>(tenant).filter(is_listed).map(|did| did.number.clone()).collect()
+    }
+
+    /// Charges and queues a message. `extension` is empty for a program. A refusal may leave changes to undo.
+    pub(crate) fn send_sms(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        extension: &str,
+        did: &str,
+        remote: &str,
+        text: &str,
+    ) -> Result<MessageId, Refusal> {
+        let mut sms = OutboundSms {
+            tenant,
+            did: did.to_owned(),
+            remote: remote.to_owned(),
+            extension: extension.to_owned(),
+            text: text.to_owned(),
+            parts: count_parts(text)?,
+            gateway: String::new(),
+            created: step.now,
+            charges: Vec::new(),
+            stage: Stage::Queued,
+            claim: 0,
+            accepted: Vec::new(),
+        };
+        self.check_sms_sender(&sms)?;
+        let recipient = self.find_hosted_did(remote).map(|(recipient, _)| recipient);
+        if recipient != Some(tenant) {
+            self.check_sms_destination(&sms)?;
+            sms.charges = self.sms_charges(&sms)?;
+            self.count_sms_parts(&sms)?;
+        }
+        match recipient {
+            Some(_) => self.deliver_sms_here(step, &sms),
+            None => self.queue_sms(step, sms),
+        }
+    }
+
+    fn check_sms_sender(&self, sms: &OutboundSms) -> Result<(), Refusal> {
+        let own = self.find_hosted_did(&sms.did).filter(|(tenant, _)| *tenant == sms.tenant);
+        let (_, number) = own.ok_or_else(|| invalid("from", "is not one of the tenant's DIDs"))?;
+        let settings = number.sms.as_ref();
+        let settings = settings.ok_or_else(|| invalid("from", "has no SMS; turn it on in the number's settings"))?;
+        if !sms.extension.is_empty() && !settings.extensions.contains(&sms.extension) {
+            return Err(invalid("from", format!("does not list extension {} for SMS", sms.extension)));
+        }
+        if check_e164("to", &sms.remote).is_err() || sms.remote.len() < "+1234567".len() {
+            return Err(invalid("to", "must be a complete phone number, such as +447700900123"));
+        }
+        if sms.remote == sms.did {
+            return Err(invalid("to", "is the sender's own number"));
+        }
+        Ok(())
+    }
+
+    /// Applies the rules of outbound calls: standing, fraud blocks, number classes and probation.
+    fn check_sms_destination(&self, sms: &OutboundSms) -> Result<(), Refusal> {
+        if self.standing(sms.tenant) != Standing::Active {
+            return Err(Refusal::Suspended);
+        }
+        if self.fraud_block(sms.tenant, &sms.extension).is_some() {
+            return Err(Refusal::ExtensionBlocked(sms.extension.clone()));
+        }
+        let config = self.known_tenant(sms.tenant)?;
+        let Some(terms) = config.account.as_deref() else { return Ok(()) };
+        let rate = self.find::<RateDeck>(TenantId::PROVIDER, &terms.rate_deck).and_then(|deck| deck.rate(&sms.remote));
+        let class = NumberClass::of(&sms.remote, rate, config.dial_rules.as_ref().map_or("", |rules| &rules.country));
+        if !terms.allow.contains(&class) {
+            return Err(invalid("to", format!("is a number of the class {class}, which the account does not allow")));
+        }
+        if self.probation_bars(sms.tenant, class, &sms.remote) {
+            return Err(invalid("to", "is abroad, and a new account can send only within its country"));
+        }
+        Ok(())
+    }
+
+    /// Counts a message towards the tenant's daily limit.
+    fn count_sms_parts(&mut self, sms: &OutboundSms) -> Result<(), Refusal> {
+        let probation = self.customer(sms.tenant).probation.map(|_| PROBATION_PARTS_PER_DAY);
+        let limit = self.known_tenant(sms.tenant)?.limits.sms_per_day.into_iter().chain(probation).min();
+        let today = sms.created.0 / DAY_MS;
+        let known = self.integrations.sms.daily_parts.get(&sms.tenant).filter(|(day, _)| *day == today);
+        let parts = known.map_or(0, |(_, parts)| *parts).saturating_add(sms.parts);
+        if let Some(limit) = limit.filter(|limit| parts > *limit) {
+            return Err(Refusal::LimitReached { name: "SMS parts per day".to_owned(), limit });
+        }
+        self.integrations.sms.daily_parts.insert(sms.tenant, (today, parts));
+        Ok(())
+    }
+
+    fn deliver_sms_here(&mut self, step: &mut ApplyStep<'_>, sms: &OutboundSms) -> Result<MessageId, Refusal> {
+        let recipient = self.sms_recipient(&sms.remote).ok_or_else(|| invalid("to", "cannot receive SMS"))?;
+        let id = self.record_sms(step, sms, DeliveryState::Delivered)?;
+        let posted = self.post_inbound_sms(step, recipient, (&sms.remote, &sms.did), &sms.text, sms.parts);
+        posted.map(|()| id).map_err(|_| invalid("to", "cannot receive SMS at present"))
+    }
+
+    fn queue_sms(&mut self, step: &mut ApplyStep<'_>, mut sms: OutboundSms) -> Result<MessageId, Refusal> {
+        let gateway = self.sms_gateway_for(&sms.did, &sms.remote);
+        let unreachable = || invalid("to", "is reached by no SMS gateway from this DID; ask your provider");
+        sms.gateway = gateway.ok_or_else(unreachable)?.name.clone();
+        let tables = &self.integrations.sms;
+        let own = tables.queued(&sms.gateway, sms.tenant).take_while(|(tenant, _)| *tenant == sms.tenant);
+        if own.count() >= QUEUED_PER_TENANT_MAX as usize || tables.queue.len() >= ROWS_MAX {
+            return Err(Refusal::LimitReached { name: "queued SMS".to_owned(), limit: QUEUED_PER_TENANT_MAX });
+        }
+        let id = self.record_sms(step, &sms, DeliveryState::Queued)?;
+        self.integrations.sms.put(id, sms);
+        Ok(id)
+    }
+
+    /// Archives, charges and announces a new outbound message.
+    fn record_sms(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        sms: &OutboundSms,
+        state: DeliveryState,
+    ) -> Result<MessageId, Refusal> {
+        let message = NewMessage {
+            tenant: sms.tenant,
+            conversation: &ConversationKey::sms(&sms.did, &sms.remote),
+            from: &sms.extension,
+            text: &sms.text,
+            sms: Some(SmsDetails { bookings: sms.charges.clone(), ..sms.details(state, "") }),
+            original: None,
+        };
+        let id = self.post_chat(step, message)?;
+        self.charge_sms(step, id, sms);
+        sms.announce(step, id, sms.details(state, ""));
+        Ok(id)
+    }
+}
+
+impl OutboundSms {
+    pub(super) fn announce(&self, step: &mut ApplyStep<'_>, id: MessageId, details: SmsDetails) {
+        let event = SmsEvent { id, did: self.did.clone(), remote: self.remote.clone(), text: String::new(), details };
+        step.event(Some(self.tenant), EventKind::Sms(Box::new(event)));
+    }
+}
+
+fn count_parts(text: &str) -> Result<u32, Refusal> {
+    if text.trim().is_empty() {
+        return Err(invalid("text", "is empty"));
+    }
+    // A part holds at most 160 characters of four bytes, so a longer text need not be encoded.
+    let parts = (text.len() <= PARTS_MAX as usize * 640).then(|| Segments::of(text).count());
+    let why = "needs more than 10 parts: shorten it to 1,530 characters, or to 670 with emoji or non-Latin letters";
+    parts.filter(|parts| *parts <= PARTS_MAX).ok_or_else(|| invalid("text", why))
+}
