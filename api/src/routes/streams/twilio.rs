@@ -21,6 +21,21 @@ const BODY_BYTES_MAX: usize = 4_096;
 /// Many bots hang up when their WebSocket breaks. After a takeover, that request must not end the resumed stream.
 const RESUME_GUARD_MS: u64 = 10_000;
 
+/// The form that hangs up a call.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct TwilioCallForm {
+    /// Status. Must be `completed`. Example: `"completed"`.
+    #[serde(rename = "Status")]
+    status: String,
+}
+
+impl TwilioCallForm {
+    fn parse(body: &[u8]) -> TwilioCallForm {
+        let form = String::from_utf8_lossy(body);
+        TwilioCallForm { status: form.split('&').find_map(|field| field.strip_prefix("Status=")).unwrap_or("").to_owned() }
+    }
+}
+
 /// The call that a bot has hung up.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct TwilioCallView {
@@ -41,8 +56,7 @@ pub(super) struct TwilioCallView {
     params(("tenant" = String, Path),
         ("file" = String, Path, description = "The call's ID, followed by `.json`.",
             example = "5f0c1d2e3a4b49c8a7d6e5f403122130.json")),
-    request_body(content = String, content_type = "application/x-www-form-urlencoded",
-        description = "The form.", example = "Status=completed"),
+    request_body(content = TwilioCallForm, content_type = "application/x-www-form-urlencoded"),
     responses((status = 200, body = TwilioCallView)))]
 pub(super) async fn update_call(
     api: Shared,
@@ -55,7 +69,8 @@ pub(super) async fn update_call(
     let (tenant, tokens) = tokens.ok_or_else(|| {
         Problem::unauthorized("send the tenant's name and a stream token's secret by HTTP Basic authentication")
     })?;
-    if !body.split(|octet| *octet == b'&').any(|field| field == b"Status=completed") {
+    let TwilioCallForm { status } = TwilioCallForm::parse(&body);
+    if status != "completed" {
         return Err(Problem::invalid("Status", "must be `completed`; the routes under /v1 control calls otherwise"));
     }
     let sid = file.strip_suffix(".json").unwrap_or(&file).to_owned();
@@ -63,7 +78,7 @@ pub(super) async fn update_call(
     let command = super::stop_command(find_bot(&view, tenant, &sid, &tokens)?, StreamCause::Hangup);
     let committed = api.cluster.propose(Principal::Node(api.cluster.node_id()), None, command).await?;
     committed.outcome?;
-    Ok(JsonResponse::ok(committed.position, TwilioCallView { sid, account_sid, status: "completed".to_owned() }))
+    Ok(JsonResponse::ok(committed.position, TwilioCallView { sid, account_sid, status }))
 }
 
 /// The tenant, and the names of its stream tokens that have the request's password.

@@ -67,7 +67,7 @@ impl State {
         }
         step.effects.push(Publication::Audit(format!("stream call {id} to {}", settings.host())));
         let key = self.open_stream(id, settings, Position::default())?;
-        self.start_stream(step, key)?;
+        self.start_stream(step, key).map_err(|refusal| Refusal::PaymentRequired(credit_error(&refusal).into()))?;
         Ok(Reply::Placed(key.number.into()))
     }
 
@@ -144,12 +144,7 @@ impl State {
 
     /// Ends a stream that the account cannot pay for, and tells its call flow why.
     pub(super) fn refuse_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey, refusal: &Refusal) {
-        let error = match refusal {
-            // The limit may be a reseller's or the provider's, which the tenant does not see.
-            Refusal::SpendLimit(_) => "a spend limit does not allow the stream",
-            Refusal::Suspended => "the account is restricted or suspended",
-            _ => "the account has no credit for the stream",
-        };
+        let error = credit_error(refusal);
         let tenant = self.calls.active.get(&key.call).map(|call| call.tenant);
         if let Some((tenant, stream)) = tenant.zip(self.integrations.streams.get(&key).cloned()) {
             self.note_error(&Counterpart::of::<Callflow>(tenant, &stream.flow), error, step.now);
@@ -196,5 +191,14 @@ impl State {
             Some(kind) => Err(ValidationError::new("features", format!("can have {kind:?} once all nodes are upgraded"))),
             None => Ok(()),
         }
+    }
+}
+
+fn credit_error(refusal: &Refusal) -> &'static str {
+    match refusal {
+        // The limit may be a reseller's or the provider's, which the tenant does not see.
+        Refusal::SpendLimit(_) => "a spend limit does not allow the stream",
+        Refusal::Suspended => "the account is restricted or suspended",
+        _ => "the account has no credit for the stream",
     }
 }
