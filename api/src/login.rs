@@ -142,6 +142,8 @@ pub(crate) enum ThrottleKey {
     Recipient(String),
     /// The invitations from one tenant.
     Sender(TenantId),
+    /// The single sign-ons from one network. An identity provider's outage must not delay password logins.
+    SingleSignOn(IpAddr),
 }
 
 impl ThrottleKey {
@@ -178,9 +180,10 @@ impl ThrottleKey {
             ThrottleKey::NetworkAndAccount(..)
             | ThrottleKey::TrustedBrowser(_)
             | ThrottleKey::Recipient(_) => FREE_FAILURES,
-            ThrottleKey::Network(_) | ThrottleKey::Account(_) | ThrottleKey::Sender(_) => {
-                FREE_FAILURES_SHARED
-            }
+            ThrottleKey::Network(_)
+            | ThrottleKey::Account(_)
+            | ThrottleKey::Sender(_)
+            | ThrottleKey::SingleSignOn(_) => FREE_FAILURES_SHARED,
         }
     }
 }

@@ -156,8 +156,7 @@ fn sign(feed: &CdrFeed, body: &str) -> (String, String) {
 /// The `webhook-signature` of Standard Webhooks. A secret of the form `whsec_BASE64` stands for the decoded key.
 fn standard_signature(secret: &str, id: &str, time: &str, body: &str) -> String {
     let decoded = secret.strip_prefix("whsec_").and_then(|encoded| STANDARD.decode(encoded).ok());
-    let key = hmac::Key::new(hmac::HMAC_SHA256, decoded.as_deref().unwrap_or(secret.as_bytes()));
-    format!("v1,{}", STANDARD.encode(hmac::sign(&key, format!("{id}.{time}.{body}").as_bytes())))
+    tandem_integrations::webhook::signature(decoded.as_deref().unwrap_or(secret.as_bytes()), id, time, body)
 }
 
 #[cfg(test)]

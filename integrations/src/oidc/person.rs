@@ -1,0 +1,102 @@
+//! The person who has logged in, and whether the e-mail address in the claims can be trusted.
+
+use serde_json::Value;
+use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
+use tandem_state::config::IdentityProvider;
+
+use super::text;
+
+/// The person that an ID token describes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Person {
+    pub subject: String,
+    pub name: String,
+    /// The verified address in lower case, or the reason why there is none. Only the first login needs it.
+    pub email: Result<String, String>,
+}
+
+impl Person {
+    pub(super) fn of(claims: &Value, provider: &IdentityProvider) -> Person {
+        let name: String = text(claims, "name").chars().filter(|c| !c.is_control()).collect();
+        Person {
+            subject: text(claims, "sub").to_owned(),
+            name: truncate(&name, DISPLAY_NAME_MAX).to_owned(),
+            email: verified_email(claims, provider),
+        }
+    }
+}
+
+/// Some servers send booleans as strings or numbers.
+fn flag(claims: &Value, name: &str) -> Option<bool> {
+    let value = claims.get(name).filter(|value| !value.is_null())?;
+    Some(*value == true || *value == "true" || *value == "1" || *value == 1)
+}
+
+/// Entra ID sends no `email_verified`. Its optional claim `xms_edov` says that the domain's owner has verified the
+/// address. A guest, whose `idp` is another directory, has an address that somebody else controls.
+fn verified_email(claims: &Value, provider: &IdentityProvider) -> Result<String, String> {
+    let stated = flag(claims, "email_verified").or_else(|| flag(claims, "xms_edov"));
+    let email = match text(claims, "email") {
+        "" if stated.is_none() && provider.trust_email => text(claims, "preferred_username"),
+        email => email,
+    };
+    // Unicode case folding would map some other addresses to an ASCII one.
+    let email = email.to_ascii_lowercase();
+    if !email.contains('@') {
+        return Err("the identity provider sent no e-mail address; ask your administrator to release it".to_owned());
+    }
+    let is_guest = claims.get("tid").is_some() && !["", text(claims, "iss")].contains(&text(claims, "idp"));
+    if stated.unwrap_or(provider.trust_email && provider.lists_domain_of(&email) && !is_guest) {
+        return Ok(email);
+    }
+    Err("the identity provider has not verified your e-mail address; ask your administrator".to_owned())
+}
+
+/// Takes the address and the name from the UserInfo response, which must be about the same subject.
+pub(super) fn add_user_info(claims: &mut Value, info: &Value) -> Result<(), String> {
+    if text(info, "sub") != text(claims, "sub") {
+        return Err("the user's details are about another subject than the ID token".to_owned());
+    }
+    let found = ["email", "email_verified", "name"].map(|name| Some((name.to_owned(), info.get(name)?.clone())));
+    if let Some(claims) = claims.as_object_mut() {
+        claims.extend(found.into_iter().flatten());
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_address_counts_if_it_is_verified_or_in_a_trusted_directory() {
+        let ann = "Ann@acme.example";
+        let cases = [
+            (json!({"email": ann, "email_verified": true}), [true, true]),
+            (json!({"email": ann, "email_verified": "true"}), [true, true]),
+            (json!({"email": ann, "xms_edov": true}), [true, true]),
+            (json!({"email": ann}), [false, true]),
+            (json!({"preferred_username": ann}), [false, true]),
+            (json!({"email": ann, "email_verified": false}), [false, false]),
+            (json!({"email": ann, "xms_edov": false}), [false, false]),
+            (json!({"email": ann, "tid": "1", "iss": "a", "idp": "b"}), [false, false]),
+            (json!({"email": "ann@globex.example"}), [false, false]),
+            (json!({"preferred_username": ann, "email_verified": true}), [false, false]),
+        ];
+        for (claims, expected) in cases {
+            let accepts = |trust_email| {
+                let domains = vec!["acme.example".to_owned()];
+                let provider = IdentityProvider { trust_email, domains, ..IdentityProvider::default() };
+                verified_email(&claims, &provider).is_ok_and(|email| email == "ann@acme.example")
+            };
+            assert_eq!([false, true].map(accepts), expected, "{claims}");
+        }
+    }
+
+    #[test]
+    fn details_about_another_subject_are_refused() {
+        assert!(add_user_info(&mut json!({"sub": "1"}), &json!({"sub": "2", "email": "a@b"})).is_err());
+    }
+}

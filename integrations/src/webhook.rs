@@ -1,0 +1,151 @@
+//! Signs and posts one message as Standard Webhooks (standardwebhooks.com) specifies.
+
+use std::time::{Duration, Instant};
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
+use jiff::Timestamp;
+use jiff::fmt::rfc2822::DateTimeParser;
+use reqwest::{Method, StatusCode};
+use ring::hmac;
+use serde_json::{Value, json};
+use tandem_state::config::Webhook;
+use tandem_state::integrations::Counterpart;
+use tandem_state::integrations::webhook::{Delivery, DeliveryState};
+use tandem_state::{ClusterTime, EventId, TenantId};
+use tandem_transport::http;
+
+use crate::Outside;
+
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// A response is read up to this size, so that its connection can be used again. Only its status counts.
+const RESPONSE_BYTES_MAX: usize = 64 * 1024;
+/// The receivers' libraries accept a key without padding.
+const KEY_BASE64: GeneralPurpose = GeneralPurpose::new(
+    &base64::alphabet::STANDARD,
+    GeneralPurposeConfig::new()
+        .with_decode_padding_mode(DecodePaddingMode::Indifferent)
+        .with_decode_allow_trailing_bits(true),
+);
+
+/// One value of `webhook-signature`.
+pub fn signature(key: &[u8], id: &str, time: &str, body: &str) -> String {
+    let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), format!("{id}.{time}.{body}").as_bytes());
+    format!("v1,{}", STANDARD.encode(tag))
+}
+
+/// A secret of the form `whsec_BASE64` stands for the decoded key.
+fn key_of(secret: &str) -> Vec<u8> {
+    let encoded = secret.strip_prefix("whsec_").map(|encoded| encoded.trim_end_matches('='));
+    encoded.and_then(|encoded| KEY_BASE64.decode(encoded).ok()).unwrap_or_else(|| secret.as_bytes().to_vec())
+}
+
+/// An event for a webhook.
+#[derive(Debug, Clone)]
+pub struct Message {
+    /// `None` for a test event.
+    pub event: Option<EventId>,
+    pub name: &'static str,
+    pub at: ClusterTime,
+    pub data: Value,
+}
+
+impl Message {
+    /// The `webhook-id`, which is the same in each try and replay. It must not contain a dot.
+    fn id(&self) -> String {
+        match self.event {
+            Some(EventId { position, index }) => format!("evt_{position}_{index}"),
+            None => format!("test_{}", Timestamp::now().as_microsecond()),
+        }
+    }
+}
+
+/// The result of one request.
+#[derive(Debug, Clone)]
+pub struct Attempt {
+    /// The entry for the delivery log, as a first try.
+    pub delivery: Delivery,
+    pub retry_after: Option<Duration>,
+}
+
+/// Posts a message, and reports the result as the webhook's last error.
+pub async fn post(outside: &Outside, owner: TenantId, webhook: &Webhook, message: &Message) -> Attempt {
+    let (began, at) = (Instant::now(), outside.cluster().view().time);
+    let (status, retry_after, error) = match exchange(outside, owner, webhook, message).await {
+        Ok((status, retry_after)) => (Some(status.as_u16()), retry_after, status_error(status)),
+        Err(error) => (None, None, Some(error)),
+    };
+    outside.report(Counterpart::of::<Webhook>(owner, &webhook.name), error.as_deref());
+    let delivery = Delivery {
+        event: message.event,
+        name: message.name.to_owned(),
+        at,
+        state: if error.is_some() { DeliveryState::Failed } else { DeliveryState::Delivered },
+        status,
+        tries: 1,
+        error: error.unwrap_or_default(),
+        duration_ms: u32::try_from(began.elapsed().as_millis()).unwrap_or(u32::MAX),
+        is_replay: false,
+    };
+    Attempt { delivery, retry_after }
+}
+
+fn status_error(status: StatusCode) -> Option<String> {
+    let advice = if status.is_redirection() { "; correct the webhook's URL" } else { "" };
+    (!status.is_success()).then(|| format!("the server responded with {status}{advice}"))
+}
+
+async fn exchange(
+    outside: &Outside,
+    owner: TenantId,
+    webhook: &Webhook,
+    message: &Message,
+) -> Result<(StatusCode, Option<Duration>), String> {
+    let body = json!({"type": message.name, "timestamp": message.at.rfc3339(), "data": message.data}).to_string();
+    let (id, time) = (message.id(), Timestamp::now().as_second().to_string());
+    let secrets = webhook.secrets(outside.cluster().view().time);
+    let signatures: Vec<String> = secrets.map(|secret| signature(&key_of(secret), &id, &time, &body)).collect();
+    let request = (outside.request(owner, Method::POST, &webhook.url)?.timeout(TIMEOUT))
+        .header("content-type", "application/json")
+        .header("user-agent", "Tandem")
+        .header("webhook-id", id)
+        .header("webhook-timestamp", time)
+        .header("webhook-signature", signatures.join(" "));
+    let mut response = request.body(body).send().await.map_err(|error| http::root_cause(&error).to_string())?;
+    let asked = response.headers().get("retry-after").and_then(|value| value.to_str().ok());
+    let retry_after = asked.and_then(|text| parse_retry_after(text, Timestamp::now()));
+    let mut read = 0;
+    while read < RESPONSE_BYTES_MAX
+        && let Ok(Some(chunk)) = response.chunk().await
+    {
+        read += chunk.len();
+    }
+    Ok((response.status(), retry_after))
+}
+
+/// `Retry-After` has seconds or a date (RFC 9110 section 10.2.3).
+fn parse_retry_after(text: &str, now: Timestamp) -> Option<Duration> {
+    let until_date = || DateTimeParser::new().parse_timestamp(text).ok()?.duration_since(now).try_into().ok();
+    text.trim().parse().ok().map(Duration::from_secs).or_else(until_date)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_is_plain_or_base64_with_or_without_padding() {
+        for secret in ["0123456789abcdef", "whsec_MDEyMzQ1Njc4OWFiY2RlZg==", "whsec_MDEyMzQ1Njc4OWFiY2RlZg"] {
+            assert_eq!(key_of(secret), b"0123456789abcdef");
+        }
+    }
+
+    #[test]
+    fn retry_after_has_seconds_or_a_future_date() {
+        let now = "2026-12-24T10:00:00Z".parse().unwrap();
+        let texts = ["7", "Thu, 24 Dec 2026 10:02:00 GMT", "Thu, 24 Dec 2026 09:00:00 GMT", "soon"];
+        let seconds = texts.map(|text| parse_retry_after(text, now).map(|wait| wait.as_secs()));
+        assert_eq!(seconds, [Some(7), Some(120), None, None]);
+    }
+}

@@ -1,0 +1,52 @@
+//! Webhooks when the leader dies.
+
+use serde_json::{Value, json};
+
+use crate::support::demo::Demo;
+use crate::support::eventually;
+use crate::support::webhook_receiver::{PATIENCE, WebhookReceiver};
+use crate::webhooks::{SECRET, touch};
+
+const EVENTS: usize = 300;
+
+/// The IDs of the accepted requests, without repeats, in the order of their first arrival.
+fn accepted(receiver: &WebhookReceiver) -> Vec<Value> {
+    let mut ids = Vec::new();
+    for request in receiver.received("/in").iter().filter(|request| request["status"] == 200) {
+        assert_eq!(request["signers"], json!([SECRET]));
+        if !ids.contains(&request["body"]["data"]["id"]) {
+            ids.push(request["body"]["data"]["id"].clone());
+        }
+    }
+    ids
+}
+
+#[test]
+fn a_new_leader_delivers_the_rest_of_a_backlog_in_order() {
+    let demo = Demo::start();
+    let receiver = WebhookReceiver::start(&demo);
+    receiver.try_secrets(&[SECRET]);
+    receiver.respond_with(429);
+    let webhook = json!({"name": "crm", "url": receiver.url("/in"), "secret": SECRET});
+    demo.apply(&json!({"tenants": [{"name": "hooked", "domain": "hooked.example", "webhooks": [webhook]}]}));
+    let leader = eventually(PATIENCE, "a leader", || demo.leader(1));
+    let other = leader % 3 + 1;
+    demo.await_applied();
+    let stream = demo.all_events(other);
+    (0..EVENTS).for_each(|room| touch(&demo, other, "hooked", room));
+    let expected = eventually(PATIENCE, "the tenant's events", || {
+        let own = stream.received().into_iter().filter(|event| event["tenant"] == "hooked");
+        Some(own.map(|event| event["id"].clone()).collect::<Vec<_>>()).filter(|ids| ids.len() == EVENTS + 1)
+    });
+    eventually(PATIENCE, "the first failure", || {
+        demo.items(other, "/v1/tenants/hooked/webhooks/crm/deliveries").pop()
+    });
+    receiver.respond_with(200);
+    assert_eq!(demo.request(other, "POST", "/v1/tenants/hooked/webhooks/crm/retry", "").unwrap().0, 204);
+    receiver.await_requests("/in", 20);
+    demo.kill(leader);
+    assert_eq!(eventually(PATIENCE, "all events", || Some(accepted(&receiver)).filter(|ids| ids.len() > EVENTS)), expected);
+    eventually(PATIENCE, "an empty backlog", || {
+        demo.items(other, "/v1/tenants/hooked/webhooks").pop().filter(|webhook| webhook["pending_events"] == 0)
+    });
+}
