@@ -15,7 +15,6 @@ import sys
 from pathlib import Path
 
 import numpy as np
-import onnxruntime
 
 HERE = Path(__file__).parent
 RATE = 16_000
@@ -129,19 +128,21 @@ def mu_law(sound):
     return (~(sign | (segment << 4) | mantissa) & 0xFF).astype(np.uint8).tobytes()
 
 
-def write(path, sound):
+def wav(sound, rate):
     data = mu_law(sound)
     data += b"\xff" * (len(data) % 2)
     fmt = b"fmt " + (18).to_bytes(4, "little") + (7).to_bytes(2, "little") + (1).to_bytes(2, "little")
-    fmt += RATE.to_bytes(4, "little") * 2 + (1).to_bytes(2, "little") + (8).to_bytes(2, "little") + bytes(2)
+    fmt += rate.to_bytes(4, "little") * 2 + (1).to_bytes(2, "little") + (8).to_bytes(2, "little") + bytes(2)
     fact = b"fact" + (4).to_bytes(4, "little") + len(data).to_bytes(4, "little")
     chunks = b"WAVE" + fmt + fact + b"data" + len(data).to_bytes(4, "little") + data
-    path.write_bytes(b"RIFF" + len(chunks).to_bytes(4, "little") + chunks)
+    return b"RIFF" + len(chunks).to_bytes(4, "little") + chunks
 
 
 def main():
     if len(sys.argv) < 3:
         sys.exit(__doc__)
+    import onnxruntime  # Only here, so that make_translations.py does not need it.
+
     model = onnxruntime.InferenceSession(sys.argv[1], providers=["CPUExecutionProvider"])
     voice = np.fromfile(sys.argv[2], dtype=np.float32).reshape(-1, 256)
     (HERE / "en").mkdir(exist_ok=True)
@@ -151,7 +152,7 @@ def main():
             continue
         pause_s = WORD_PAUSE_S if name.startswith("say-") else PAUSE_S
         sound = TONES[name]() if name in TONES else trimmed(resample(speak(model, voice, text)), pause_s)
-        write(HERE / "en" / f"{name}.wav", sound)
+        (HERE / "en" / f"{name}.wav").write_bytes(wav(sound, RATE))
         print(f"{name}: {len(sound) / RATE:.1f} s")
 
 

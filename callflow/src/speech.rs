@@ -1,6 +1,14 @@
 //! Speaks variables such as numbers, dates and amounts by concatenating prompts, following the grammar of a language.
 
 mod english;
+mod french;
+mod german;
+mod grammar;
+mod language;
+mod sentence;
+mod spanish;
+#[cfg(test)]
+mod translations;
 
 use std::fmt;
 
@@ -9,6 +17,9 @@ use tandem_encoding::Record;
 
 use crate::prompt::Prompt;
 use crate::variables::{Variables, is_name};
+
+pub use language::Language;
+pub use sentence::{Sentence, Utterance};
 
 /// A sequence of prompt names and variables, such as `the-answer-is {mark:number}`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
@@ -78,10 +89,10 @@ impl Text {
     }
 
     /// The prompts to play, or `None` if a variable is unset.
-    pub(crate) fn render(&self, values: &Variables) -> Option<Vec<Prompt>> {
+    pub(crate) fn render(&self, values: &Variables, language: Language) -> Option<Vec<Prompt>> {
         let rendered = self.parts.iter().map(|part| match part {
             Part::Prompt(prompt) => Some(vec![prompt.clone()]),
-            Part::Variable(name, format) => Some(speak(*format, values.get(name)?.trim())),
+            Part::Variable(name, format) => Some(speak(language, *format, values.get(name)?.trim())),
         });
         rendered.collect::<Option<Vec<Vec<Prompt>>>>().map(|rendered| rendered.concat())
     }
@@ -89,15 +100,9 @@ impl Text {
 
 /// The announcement of a caller's queue position and estimated wait.
 pub(crate) fn queue_position(position: u32, minutes: Option<u32>) -> Vec<Prompt> {
-    let announce = |prompt, number: u32| {
-        let number = speak(SayFormat::Number, &number.to_string());
-        [Prompt::built_in(prompt)].into_iter().chain(number)
-    };
-    let position = if position <= 1 {
-        vec![Prompt::built_in("queue-next")]
-    } else {
-        announce("queue-place", position).collect()
-    };
+    let announce = |prompt, number: u32| vec![Prompt::built_in(prompt), placeholder("number", &number.to_string())];
+    let position =
+        if position <= 1 { vec![Prompt::built_in("queue-next")] } else { announce("queue-place", position) };
     position
         .into_iter()
         .chain(minutes.into_iter().flat_map(|minutes| announce("queue-minutes", minutes)))
@@ -106,18 +111,38 @@ pub(crate) fn queue_position(position: u32, minutes: Option<u32>) -> Vec<Prompt>
 
 /// The confirmation of a wake-up call.
 pub(crate) fn wake_up_confirmation(time: &str) -> Vec<Prompt> {
-    [Prompt::built_in("wake-up-at")].into_iter().chain(speak(SayFormat::Time, time)).collect()
+    vec![Prompt::built_in("wake-up-at"), placeholder("time", time)]
 }
 
-fn speak(format: SayFormat, value: &str) -> Vec<Prompt> {
+/// Stands for a value until [`localize`] speaks it, because steps do not know the language. No real prompt has a space
+/// in its name.
+fn placeholder(format: &str, value: &str) -> Prompt {
+    Prompt::built_in(&format!("{format} {value}"))
+}
+
+/// Replaces the placeholders among a step's prompts with the words of a language.
+pub(crate) fn localize(prompts: Vec<Prompt>, language: Language) -> Vec<Prompt> {
+    let spoken = |prompt: &Prompt| {
+        let (format, value) = prompt.name().split_once(' ')?;
+        Some(speak(language, format_named(format)?, value))
+    };
+    prompts.into_iter().flat_map(|prompt| spoken(&prompt).unwrap_or_else(|| vec![prompt])).collect()
+}
+
+fn format_named(name: &str) -> Option<SayFormat> {
+    FORMATS.into_iter().find(|(known, _)| *known == name).map(|(_, format)| format)
+}
+
+fn speak(language: Language, format: SayFormat, value: &str) -> Vec<Prompt> {
+    let grammar = language.grammar();
     let words = match format {
         SayFormat::Characters => None,
-        SayFormat::Number => english::number(value),
-        SayFormat::Date => english::date(value),
-        SayFormat::Time => english::time(value),
-        SayFormat::Amount => english::amount(value),
+        SayFormat::Number => grammar.number(value),
+        SayFormat::Date => grammar.date(value),
+        SayFormat::Time => grammar.time(value),
+        SayFormat::Amount => grammar.amount(value),
     };
-    let words = words.unwrap_or_else(|| english::characters(value));
+    let words = words.unwrap_or_else(|| grammar::characters(value));
     words.iter().map(|word| Prompt::built_in(&format!("say-{word}"))).collect()
 }
 
@@ -142,8 +167,8 @@ fn part(word: &str) -> Result<Part, String> {
     };
     let value = value.strip_suffix('}').ok_or_else(why)?;
     let (name, format) = value.split_once(':').unwrap_or((value, "characters"));
-    let format = FORMATS.into_iter().find(|(known, _)| *known == format).filter(|_| is_name(name));
-    format.map(|(_, format)| Part::Variable(name.to_owned(), format)).ok_or_else(why)
+    let format = format_named(format).filter(|_| is_name(name));
+    format.map(|format| Part::Variable(name.to_owned(), format)).ok_or_else(why)
 }
 
 impl From<Text> for String {
@@ -177,10 +202,10 @@ mod tests {
         assert_eq!(text.variables().collect::<Vec<_>>(), ["mark", "grade"]);
         let values =
             [("mark", "42"), ("grade", "B+")].map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let rendered = text.render(&values.into_iter().collect()).unwrap();
+        let rendered = text.render(&values.into_iter().collect(), Language::ENGLISH).unwrap();
         let names: Vec<&str> = rendered.iter().map(Prompt::name).collect();
         assert_eq!(names, ["the-answer-is", "say-40", "say-2", "say-b"]);
-        assert_eq!(text.render(&Variables::default()), None);
+        assert_eq!(text.render(&Variables::default(), Language::ENGLISH), None);
         for invalid in ["{mark", "{Mark}", "{}", "{mark:roman}", "{mark:}"] {
             assert!(Text::try_from(invalid.to_owned()).is_err(), "{invalid}");
         }
