@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::support::demo::Demo;
 use crate::support::eventually;
 use crate::support::webhook_receiver::{PATIENCE, WebhookReceiver};
-use crate::webhooks::{SECRET, touch};
+use crate::event_webhooks::{SECRET, touch};
 
 const EVENTS: usize = 300;
 
