@@ -4,7 +4,7 @@ import { Alert, Button, Group } from "@mantine/core";
 import { Plus, Workflow } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, useMay, useTenant } from "../api";
-import { DataTable, NO_VALUE, Page, plural, tenantPath, TextLink } from "../kit";
+import { DataTable, NO_VALUE, Page, plural, StatusBadge, tenantPath, TextLink } from "../kit";
 import { KindIcon } from "./editor/KindIcon";
 import { listDrafts } from "./editor/storage";
 import { NewFlowDialog } from "./list/NewFlowDialog";
@@ -25,6 +25,15 @@ function Steps({ flow }: { flow: Schemas["Callflow"] }) {
           <KindIcon kind={kind} size={24} />
         </Group>
       ))}
+    </Group>
+  );
+}
+
+function Name({ flow }: { flow: Schemas["Callflow"] }) {
+  return (
+    <Group gap="xs" component="span">
+      {flow.name}
+      {Boolean(flow.last_error) && <StatusBadge tone="bad">Stream failed</StatusBadge>}
     </Group>
   );
 }
@@ -72,7 +81,7 @@ export default function FlowList() {
         rowKey={({ name = "" }) => name}
         rowHref={({ name }) => tenantPath(tenant, "flows", name)}
         columns={[
-          { header: "Name", sort: "name", cell: ({ name }) => name },
+          { header: "Name", sort: "name", cell: (flow) => <Name flow={flow} /> },
           { header: "Numbers", cell: ({ name = "" }) => numbers.get(name)?.join(", ") ?? NO_VALUE },
           { header: "Steps", secondary: true, cell: (flow) => <Steps flow={flow} /> },
         ]}

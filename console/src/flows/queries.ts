@@ -7,6 +7,7 @@ import { formatPhone } from "../kit";
 import { type Flow, fromStored } from "./model/flow";
 
 export const FLOW = "/v1/tenants/{tenant}/flows/{key}";
+export const STREAM_TOKENS = "/v1/tenants/{tenant}/stream-tokens";
 export const SAVE = `PUT ${FLOW}` as const;
 
 /** Returns null if the tenant has no such flow. */

@@ -1,4 +1,4 @@
-import { Workflow } from "lucide-react";
+import { KeyRound, Workflow } from "lucide-react";
 import type { PageRoute } from "../shell/route";
 
 export const routes: PageRoute[] = [
@@ -9,4 +9,10 @@ export const routes: PageRoute[] = [
     nav: { group: "pbx", label: "Call flows", icon: Workflow, order: 25 },
   },
   { path: "/t/:tenant/flows/:name", needs: "GET /v1/tenants/{tenant}/flows/{key}", load: () => import("./FlowPage") },
+  {
+    path: "/t/:tenant/stream-tokens",
+    needs: "GET /v1/tenants/{tenant}/stream-tokens",
+    load: () => import("./StreamTokens"),
+    nav: { group: "integrations", label: "Stream tokens", icon: KeyRound, order: 60 },
+  },
 ];

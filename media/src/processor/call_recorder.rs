@@ -46,8 +46,13 @@ impl CallRecorder {
 }
 
 impl Processor for CallRecorder {
+    /// The recording continues when a handover replaces one of its ends.
     fn update(&mut self, plan: &ProcessorPlan) -> bool {
-        *plan == ProcessorPlan::CallRecorder { of: self.of, recording: self.recording }
+        match plan {
+            ProcessorPlan::CallRecorder { of, recording } if *recording == self.recording => self.of = *of,
+            _ => return false,
+        }
+        true
     }
 
     fn on_packet(&mut self, packet: DecodedPacket<'_>, _: &mut VecDeque<Event>) {

@@ -1,9 +1,11 @@
 // The panel for the whole flow: its first step, its problems, and the numbers that lead to it.
 
-import { Divider, Group, Select, Text } from "@mantine/core";
-import { useMay } from "../../api";
+import { Alert, Divider, Group, Select, Text } from "@mantine/core";
+import { useGet, useMay } from "../../api";
 import { StatusBadge, tenantPath, TextLink } from "../../kit";
 import { orderedSteps } from "../model/flow";
+import { sentence } from "../model/refusal";
+import { FLOW } from "../queries";
 import { Panel } from "./Panel";
 import { ProblemList } from "./ProblemList";
 import { useEditor } from "./useEditor";
@@ -11,8 +13,15 @@ import { useEditor } from "./useEditor";
 export function Overview({ numbers }: { numbers: string[] }) {
   const { tenant, flow, base, problems, actions, isReadOnly } = useEditor();
   const mayRoute = useMay()("PUT /v1/tenants/{tenant}/numbers/{key}");
+  const saved = useGet(FLOW, { path: { tenant, key: flow.name }, enabled: Boolean(base) });
+  const lastError = saved.data?.last_error;
   return (
     <Panel title="Overview">
+      {typeof lastError === "string" && (
+        <Alert color="red" p="xs" role="status" title="The last stream failed">
+          {sentence(lastError)}
+        </Alert>
+      )}
       <Text size="sm" c="dimmed">
         {isReadOnly
           ? "Select a step to see its settings. Only an administrator can change the call flow."

@@ -48,8 +48,10 @@ function Transcript({ visits }: { visits: Visit[] }) {
 }
 
 function webhookOutcomes(flow: Flow) {
-  const outcomes = Object.values(flow.steps).flatMap((step) => (step.http ? outcomesOf(step) : []));
-  return [...new Map(outcomes.map(({ key, label }) => [key, { value: key, label }])).values()];
+  const outcomes = Object.values(flow.steps).flatMap((step) => (step.http || step.stream ? outcomesOf(step) : []));
+  // A simulated bot never transfers.
+  const possible = outcomes.filter(({ key, isCustom }) => isCustom || key !== "no_answer");
+  return [...new Map(possible.map(({ key, label }) => [key, { value: key, label }])).values()];
 }
 
 interface SimulationProps {
@@ -65,6 +67,7 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
   const [error, setError] = useState<unknown>();
   const [isRunning, setRunning] = useState(false);
   const [errors, replies] = [errorsOf(problems), webhookOutcomes(flow)];
+  const hasBot = Object.values(flow.steps).some((step) => step.stream);
   const keysError = /[^0-9*#A-D]/.test(script.keys ?? "") ? "Use digits, * and #." : undefined;
   const change = (changed: Script) => onScript({ ...script, ...changed });
   const run = async (event: FormEvent) => {
@@ -108,9 +111,9 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
         />
         {replies.length > 0 && (
           <Select
-            label="Webhooks reply"
+            label={hasBot ? "Bots and webhooks end with" : "Webhooks reply"}
             description="The simulation sends no request."
-            placeholder="First connected outcome"
+            placeholder={hasBot ? "Success" : "First connected outcome"}
             data={replies}
             value={script.server ?? null}
             onChange={(server) => change({ server })}

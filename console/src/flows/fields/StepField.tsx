@@ -6,9 +6,11 @@ import { GreetingField } from "../../pbx/greetings/GreetingField";
 import { useEditor } from "../editor/useEditor";
 import { variablesOf } from "../model/catalogue";
 import { describeValue } from "../model/changes";
-import { type Field, list, text, type Value } from "../model/kind";
+import { type Field, list, pairs, text, type Value } from "../model/kind";
 import { HolidaysField } from "./HolidaysField";
+import { ParametersField } from "./ParametersField";
 import { SpeechField } from "./SpeechField";
+import { StreamTokenField } from "./StreamTokenField";
 
 interface StepFieldProps {
   field: Field;
@@ -46,6 +48,10 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
       const data = [...new Set([...variablesOf(flow), ...list(value)])];
       return <MultiSelect {...multiple} data={data} nothingFoundMessage="No step sets a variable yet" />;
     }
+    case "parameters":
+      return <ParametersField {...shared} value={pairs(value)} onChange={onChange} />;
+    case "streamToken":
+      return <StreamTokenField {...single} tenant={tenant} />;
     case "tags":
       return <TagsInput {...multiple} placeholder={field.placeholder} />;
     case "text":
@@ -72,7 +78,7 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
       );
     case "choice": {
       const data = Object.entries(field.options).map(([option, label]) => ({ value: option, label }));
-      return <Select {...single} data={data} allowDeselect={false} />;
+      return <Select {...single} value={text(value ?? field.fallback)} data={data} allowDeselect={false} />;
     }
     case "switch":
       return <Switch {...shared} checked={value === true} onChange={() => onChange(value ? undefined : true)} />;

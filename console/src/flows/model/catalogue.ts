@@ -7,16 +7,17 @@ import { dial, follow, queue, room, transfer } from "./kinds/connect";
 import { mailbox, set, supervise } from "./kinds/features";
 import { collect, hold, menu, play, say } from "./kinds/input";
 import { fax, hangup, http, schedule, voicemail } from "./kinds/routing";
+import { stream } from "./kinds/stream";
 
 /** The type check fails here when the API gains a kind of step. */
 export const KINDS: Record<KindKey, Kind> = {
   ...{ menu, play, collect, say, hold, schedule, http, hangup, dial },
-  ...{ queue, transfer, follow, room, voicemail, fax, mailbox, set, supervise },
+  ...{ queue, transfer, follow, room, voicemail, fax, mailbox, set, supervise, stream },
 };
 
 export const GROUPS = [
   { label: "Routing", color: "orange", kinds: [schedule, menu, http, hangup] },
-  { label: "Connect", color: "teal", kinds: [dial, queue, transfer, follow, room] },
+  { label: "Connect", color: "teal", kinds: [dial, queue, transfer, follow, room, stream] },
   { label: "Audio and input", color: "blue", kinds: [play, hold, collect, say] },
   { label: "Messages", color: "grape", kinds: [voicemail, fax] },
   { label: "Feature codes", color: "gray", kinds: [mailbox, set, supervise] },

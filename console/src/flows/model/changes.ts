@@ -4,7 +4,7 @@ import { fieldsOf, kindOf, valuesOf } from "./catalogue";
 import { describeDuration } from "./duration";
 import { type Flow, isSame, orderedSteps, own, type Step } from "./flow";
 import { describeHoliday } from "./hours";
-import { type Field, isEmpty, list, text, type Value } from "./kind";
+import { type Field, isEmpty, list, pairs, text, type Value } from "./kind";
 import { outcomesOf } from "./outcomes";
 import { describeSpeech } from "./speech";
 
@@ -29,7 +29,8 @@ export function describeValue(field: Field, given: Value): string | undefined {
   if (field.type === "choice") return own(field.options, text(value));
   if (field.type === "speech") return describeSpeech(text(value));
   if (field.type === "holidays") return list(value).map(describeHoliday).join("; ");
-  return [value].flat().join(", ");
+  if (field.type === "parameters") return Object.entries(pairs(value)).map((pair) => pair.join(": ")).join(", ");
+  return Array.isArray(value) ? value.join(", ") : String(value);
 }
 
 /** A step's settings and transitions, by label. */

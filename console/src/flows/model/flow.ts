@@ -6,7 +6,7 @@ export type StoredFlow = Schemas["Callflow"];
 export type Step = Schemas["Step"];
 
 /** In the editor, `then` maps an outcome to "" while a menu choice or webhook outcome has no next step yet. */
-export type Flow = Required<StoredFlow>;
+export type Flow = Required<Pick<StoredFlow, "name" | "start" | "steps">>;
 
 export const STEPS_MAX = 200;
 
@@ -19,8 +19,8 @@ export function without<T>(record: Record<string, T>, key: string): Record<strin
   return Object.fromEntries(Object.entries(record).filter(([other]) => other !== key));
 }
 
-export function fromStored(stored: StoredFlow): Flow {
-  return { name: "", start: "", steps: {}, ...stored };
+export function fromStored({ name = "", start = "", steps = {} }: StoredFlow): Flow {
+  return { name, start, steps };
 }
 
 /** Compares JSON values regardless of the order of their keys. */

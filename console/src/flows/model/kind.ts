@@ -4,14 +4,15 @@ import type { LucideIcon } from "lucide-react";
 import type { Step } from "./flow";
 
 export type KindKey = Exclude<keyof Step, "then">;
-export type Value = string | number | boolean | string[] | null | undefined;
+export type Pairs = Record<string, string>;
+export type Value = string | number | boolean | string[] | Pairs | null | undefined;
 
 /** A step's settings as flat form values. */
 export type Values = Record<string, Value>;
 
 export type Control =
   | { type: "greeting" | "extension" | "extensions" | "queue" | "conference" | "switch" | "time" }
-  | { type: "hours" | "holidays" | "speech" | "variables" }
+  | { type: "hours" | "holidays" | "speech" | "variables" | "parameters" | "streamToken" }
   | { type: "text" | "tags"; pattern?: RegExp; hint?: string; placeholder?: string }
   | { type: "integer"; min: number; max: number }
   | { type: "duration"; min: string; max: string }
@@ -51,6 +52,8 @@ export interface Kind {
   fields: Field[];
   /** The fixed outcomes, each with its label. */
   outcomes: Record<string, string>;
+  /** The fixed outcomes that cannot occur with these settings. */
+  impossible?: (values: Values) => string[];
   /** For an outcome without a next step, the outcome whose next step applies. */
   fallbacks?: Record<string, string>;
   custom?: CustomOutcomes;
@@ -63,7 +66,9 @@ export interface Kind {
 
 export const text = (value: Value): string => (typeof value === "string" ? value : "");
 export const list = (value: Value): string[] => (Array.isArray(value) ? value : []);
-export const isEmpty = (value: Value): boolean => (Array.isArray(value) ? value.length === 0 : (value ?? "") === "");
+export const pairs = (value: Value): Pairs => (value && typeof value === "object" && !Array.isArray(value) ? value : {});
+export const isEmpty = (value: Value): boolean =>
+  value && typeof value === "object" ? Object.keys(value).length === 0 : (value ?? "") === "";
 
 export const DONE = { done: "Done" };
 export const DONE_OR_FAILED = { done: "Done", failed: "Failed" };

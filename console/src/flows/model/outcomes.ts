@@ -1,6 +1,6 @@
 // A step's outcomes, and the edits that connect them to next steps.
 
-import { kindOf } from "./catalogue";
+import { kindOf, valuesOf } from "./catalogue";
 import { type Flow, mapSteps, own, putStep, type Step, without, withThen } from "./flow";
 
 export interface Outcome {
@@ -26,7 +26,9 @@ export function outcomesOf(step: Step): Outcome[] {
   const kind = kindOf(step);
   const fixed = Object.keys(kind.outcomes);
   const custom = Object.keys(step.then ?? {}).filter((key) => !fixed.includes(key));
-  return [...custom.sort(byKey), ...fixed].map((key) => ({
+  const impossible = kind.impossible?.(valuesOf(step)) ?? [];
+  const shown = fixed.filter((key) => !impossible.includes(key) || own(step.then, key));
+  return [...custom.sort(byKey), ...shown].map((key) => ({
     key,
     label: outcomeLabel(step, key),
     next: own(step.then, key) ?? "",

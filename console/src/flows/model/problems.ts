@@ -54,6 +54,9 @@ function combinedProblems(step: Step): FlowProblem[] {
   if (step.collect && (step.collect.least ?? 1) > (step.collect.most ?? 20)) {
     return [{ field: "least", message: "The minimum must not exceed the maximum." }];
   }
+  const impossible = kindOf(step).impossible?.(valuesOf(step)) ?? [];
+  const stale = impossible.filter((outcome) => own(step.then, outcome));
+  if (stale.length > 0) return stale.map((outcome) => ({ outcome, message: "Disconnect this outcome: it cannot occur." }));
   if (!step.menu) return [];
   const lengths = outcomesOf(step).flatMap(({ isCustom, key }) => (isCustom ? [key.length] : []));
   if (lengths.length === 0) return [{ message: "Add at least one choice to the menu." }];

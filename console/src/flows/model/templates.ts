@@ -52,5 +52,14 @@ export const TEMPLATES: Template[] = [
       sorry: { play: { prompt: "not-available" } },
     },
   },
+  {
+    label: "Voice agent",
+    help: "A bot answers, and a ring group takes the call if the bot fails.",
+    start: "agent",
+    steps: {
+      agent: { stream: {}, then: { failed: "ring-group" } },
+      "ring-group": { dial: { ring: "20s" } },
+    },
+  },
   { label: "Blank", help: "An empty canvas.", start: "", steps: {} },
 ];

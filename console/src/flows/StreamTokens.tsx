@@ -1,0 +1,76 @@
+// The secrets that the tenant shares with its voice agents.
+
+import { Button } from "@mantine/core";
+import { KeyRound } from "lucide-react";
+import { useState } from "react";
+import { api, randomHex, type Schemas, useAll, useTenant } from "../api";
+import { nameError } from "../customers/account";
+import { CopyField, type FormState, NO_VALUE, SecretField, TextField } from "../kit";
+import { ResourceTable } from "../system/ResourceTable";
+import { STREAM_TOKENS } from "./queries";
+
+type Token = Schemas["StreamToken"];
+
+const PATH = `${STREAM_TOKENS}/{key}` as const;
+const HELP = "Set it as the Twilio auth token of your bot. Tandem does not show it again after you save.";
+
+function Fields({ form, isNew }: { form: FormState<Token>; isNew: boolean }) {
+  const [generated, setGenerated] = useState<string>();
+  const generate = () => {
+    const secret = randomHex(16);
+    setGenerated(secret);
+    form.set("secret", secret);
+  };
+  return (
+    <>
+      {isNew && <TextField name="name" label="Name" placeholder="Such as support-bot" required />}
+      {generated ? (
+        <CopyField label="Secret" value={generated} description={HELP} />
+      ) : (
+        <>
+          <SecretField
+            name="secret"
+            label="Secret"
+            required={isNew}
+            description={isNew ? HELP : "Leave it empty to keep the present secret."}
+          />
+          <Button variant="default" size="xs" w="fit-content" onClick={generate}>
+            Generate a secret
+          </Button>
+        </>
+      )}
+    </>
+  );
+}
+
+const secretError = (secret?: string) =>
+  !!secret && !/^[!-~]{16,128}$/.test(secret) && "Use 16 to 128 characters without spaces.";
+
+export default function StreamTokens() {
+  const tenant = useTenant();
+  const { data: flows = [] } = useAll("/v1/tenants/{tenant}/flows", { path: { tenant } });
+  const usersOf = ({ name }: Token) =>
+    flows.filter(({ steps = {} }) => Object.values(steps).some((step) => step.stream?.token === name));
+  return (
+    <ResourceTable<Token>
+      isPage
+      list={STREAM_TOKENS}
+      label="Stream tokens"
+      noun="stream token"
+      description="A token lets a voice agent check that a stream comes from this phone system, and hang up its calls."
+      icon={KeyRound}
+      keyOf={(token) => token.name}
+      columns={[
+        { header: "Name", sort: "name", cell: (token) => token.name },
+        { header: "Call flows", cell: (token) => usersOf(token).map(({ name }) => name).join(", ") || NO_VALUE },
+      ]}
+      blank={{}}
+      validate={(token, saved) => ({ name: !saved && nameError(token.name), secret: secretError(token.secret) })}
+      save={(body, isNew) => (isNew ? api.create : api.put)(PATH, { path: { tenant, key: body.name ?? "" }, body })}
+      remove={(key) => api.delete(PATH, { path: { tenant, key } })}
+      absence="Add one, and choose it in the “Voice agent” step of a call flow. Streams without a token are not signed."
+      removal="Bots that use its secret can no longer hang up. A token that a call flow uses cannot be deleted."
+      fields={(_, isNew, form) => <Fields form={form} isNew={isNew} />}
+    />
+  );
+}
