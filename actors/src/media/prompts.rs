@@ -4,21 +4,24 @@ use std::collections::HashMap;
 use std::hash::Hash;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use tandem_callflow::prompt;
+use tandem_callflow::{Language, prompt};
 use tandem_cluster::Cluster;
+use tandem_integrations::speech::prompt_sets::{self, Sound};
 use tandem_media::audio::Audio;
 use tandem_media::plan::MediaPlan;
 use tandem_state::config::{Object, VoicemailMessage};
 use tandem_state::{FileHash, State, TenantId};
 use tandem_switching::call::{CALLER_NAME_SOURCE, VOICEMAIL_SOURCE_PREFIX};
 
+use super::speech::is_speech;
+
 /// The source of a prompt.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) enum PromptSource {
-    /// A built-in prompt, by name.
-    BuiltIn(String),
-    /// A tenant's file.
-    Tenant(FileHash),
+    /// A built-in prompt, by language and name.
+    BuiltIn(Language, String),
+    /// A file of a tenant or of the provider.
+    File(FileHash),
 }
 
 /// The decoded samples of recently played prompts.
@@ -46,18 +49,27 @@ impl PromptCache {
         tenant: TenantId,
     ) -> Vec<PromptSource> {
         let mut to_load = Vec::new();
-        for clip in plan.segments_mut().filter(|clip| clip.name != CALLER_NAME_SOURCE) {
+        for clip in plan.segments_mut().filter(|clip| clip.name != CALLER_NAME_SOURCE && !is_speech(&clip.name)) {
             let message = clip
                 .name
                 .strip_prefix(VOICEMAIL_SOURCE_PREFIX)
                 .and_then(|id| state.find::<VoicemailMessage>(tenant, id));
             let own = message.map(|message| message.sound);
             let own = own.or_else(|| Some(state.find::<Object>(tenant, &clip.name)?.hash));
-            let file = own.map_or_else(|| PromptSource::BuiltIn(clip.name.clone()), PromptSource::Tenant);
+            let file = own.map_or_else(|| built_in(state, tenant, &clip.name), PromptSource::File);
             clip.samples = self.cached(&file);
             to_load.extend(Some(file).filter(|_| clip.samples.is_none()));
         }
         to_load
+    }
+
+    /// The samples of a stored file.
+    pub(crate) async fn file(&self, hash: FileHash) -> Option<Audio> {
+        let file = PromptSource::File(hash);
+        if self.cached(&file).is_none() {
+            load(self, vec![file.clone()]).await;
+        }
+        self.cached(&file)
     }
 
     fn cached(&self, file: &PromptSource) -> Option<Audio> {
@@ -76,9 +88,17 @@ impl PromptCache {
     }
 }
 
-/// Loads the built-in prompts before any call needs them.
+/// A built-in prompt in the tenant's language.
+fn built_in(state: &State, tenant: TenantId, name: &str) -> PromptSource {
+    match prompt_sets::sound(state, state.language_of(tenant), name) {
+        Sound::Uploaded(hash) => PromptSource::File(hash),
+        Sound::Shipped(language) => PromptSource::BuiltIn(language, name.to_owned()),
+    }
+}
+
+/// Loads the English prompts before any call needs them.
 pub(crate) async fn preload(cache: Arc<PromptCache>) {
-    let shipped = prompt::all_shipped().map(|(name, _)| PromptSource::BuiltIn(name.to_owned()));
+    let shipped = prompt::all_shipped().map(|(name, _)| PromptSource::BuiltIn(Language::ENGLISH, name.to_owned()));
     load(&cache, shipped.collect()).await;
 }
 
@@ -90,11 +110,11 @@ pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
             continue;
         }
         let decoded = match &file {
-            PromptSource::BuiltIn(name) => {
-                let bytes = prompt::shipped(name);
-                tokio::task::spawn_blocking(move || Audio::from_wav(bytes?).ok())
+            PromptSource::BuiltIn(language, name) => {
+                let (language, name) = (*language, name.clone());
+                tokio::task::spawn_blocking(move || Audio::from_wav(&prompt_sets::shipped(language, &name)?).ok())
             }
-            PromptSource::Tenant(hash) => {
+            PromptSource::File(hash) => {
                 let bytes = cache.cluster.file(*hash).await.unwrap_or_else(|error| {
                     tracing::error!(%hash, %error, "cannot read an audio file");
                     None

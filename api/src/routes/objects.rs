@@ -6,6 +6,7 @@ use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use tandem_state::config::{ConfigChange, Object};
+use tandem_state::command::IdempotencyKey;
 use tandem_state::{Command, FileHash};
 
 use super::{Shared, blocking, resources};
@@ -70,6 +71,19 @@ pub(crate) async fn put(
     if is_document(&bytes) {
         document::check(&bytes).await.map_err(refusal)?;
     }
+    store(&api, &session, key, (tenant, name), bytes, String::new()).await
+}
+
+/// Stores a checked file as an object. `text` is empty unless text-to-speech made the file.
+pub(super) async fn store(
+    api: &Api,
+    session: &Session,
+    key: Option<IdempotencyKey>,
+    (tenant, name): (String, String),
+    bytes: Vec<u8>,
+    text: String,
+) -> Result<JsonResponse<ObjectView>, Problem> {
+    let (id, _) = session.tenant(&tenant)?;
     let length = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
     if !session.view.has_storage(id, length) {
         return Err(Problem::conflict(
@@ -79,13 +93,13 @@ pub(crate) async fn put(
     let hash = api.cluster.store_file(bytes).await?;
     let existing = session.view.find::<Object>(id, &name).filter(|existing| existing.hash == hash);
     let created = existing.map_or(session.view.time, |existing| existing.created);
-    let object = Object { name, hash, bytes: length, created };
+    let object = Object { name, hash, bytes: length, created, text };
     let changes = vec![ConfigChange::put(tenant, object.clone())];
-    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    let done = execute(api, session, key, Command::Configure { changes }).await?;
     Ok(JsonResponse::ok(done.position, ObjectView::from(&object)))
 }
 
-fn refusal(error: FileError) -> Problem {
+pub(super) fn refusal(error: FileError) -> Problem {
     match error {
         FileError::TooLarge | FileError::DocumentTooLarge => Problem::too_large(error.to_string()),
         _ => Problem::invalid("body", error.to_string()),

@@ -38,7 +38,8 @@ pub(crate) async fn list(
     Path(tenant): Path<String>,
     Query(page): Query<PageQuery>,
 ) -> Result<JsonResponse<List<RecordingView>>, Problem> {
-    resources::list_as::<Recording, RecordingView>(&session, &tenant, &page)
+    let (id, _) = session.tenant(&tenant)?;
+    resources::list_with(&session, id, &page, |one: &Recording| RecordingView::of(&session.view, id, one))
 }
 
 /// Get a recording's details
@@ -49,7 +50,8 @@ pub(crate) async fn show(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<JsonResponse<RecordingView>, Problem> {
-    Ok(session.respond(resources::find::<Recording>(&session, &tenant, &id)?.into()))
+    let recording = resources::find::<Recording>(&session, &tenant, &id)?;
+    Ok(session.respond(RecordingView::of(&session.view, session.tenant(&tenant)?.0, recording)))
 }
 
 /// Download a recording
@@ -71,7 +73,7 @@ pub(crate) async fn audio(
 
 /// Delete a recording
 ///
-/// Deletes the recording and its audio.
+/// Deletes the recording, its audio and its transcript.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/recordings/{id}", tag = "recordings",
     params(("tenant" = String, Path), ("id" = String, Path)),
     responses((status = 204, description = "The recording is deleted")))]

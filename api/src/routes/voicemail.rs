@@ -37,7 +37,8 @@ pub(crate) async fn list(
     Path(tenant): Path<String>,
     Query(page): Query<PageQuery>,
 ) -> Result<JsonResponse<List<VoicemailView>>, Problem> {
-    resources::list_as::<VoicemailMessage, VoicemailView>(&session, &tenant, &page)
+    let (id, _) = session.tenant(&tenant)?;
+    resources::list_with(&session, id, &page, |one: &VoicemailMessage| VoicemailView::of(&session.view, id, one))
 }
 
 /// Get a voicemail message's details
@@ -48,7 +49,8 @@ pub(crate) async fn show(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<JsonResponse<VoicemailView>, Problem> {
-    Ok(session.respond(resources::find::<VoicemailMessage>(&session, &tenant, &id)?.into()))
+    let message = resources::find::<VoicemailMessage>(&session, &tenant, &id)?;
+    Ok(session.respond(VoicemailView::of(&session.view, session.tenant(&tenant)?.0, message)))
 }
 
 /// Download a voicemail message
@@ -79,14 +81,15 @@ pub(crate) async fn put(
         return Err(Problem::invalid("heard", "heard must be true"));
     }
     let message = VoicemailMessage { heard: true, ..message };
-    let changes = vec![ConfigChange::put(tenant, message.clone())];
+    let view = VoicemailView::of(&session.view, session.tenant(&tenant)?.0, &message);
+    let changes = vec![ConfigChange::put(tenant, message)];
     let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(JsonResponse::ok(done.position, VoicemailView::from(&message)))
+    Ok(JsonResponse::ok(done.position, view))
 }
 
 /// Delete a voicemail message
 ///
-/// Deletes the message and its audio or fax.
+/// Deletes the message with its audio or fax, and its transcript.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/messages/{id}", tag = "messages",
     params(("tenant" = String, Path), ("id" = String, Path)),
     responses((status = 204, description = "The message is deleted")))]

@@ -19,6 +19,9 @@ pub struct ObjectView {
     /// Uploaded. When this content was uploaded.
     #[schema(format = DateTime)]
     pub created: String,
+    /// Text. The text from which text-to-speech made the audio. Empty for an upload. Example: `"Welcome to Acme."`.
+    #[serde(default)]
+    pub text: String,
 }
 
 impl From<&Object> for ObjectView {
@@ -28,6 +31,7 @@ impl From<&Object> for ObjectView {
             bytes: object.bytes,
             hash: object.hash.to_string(),
             created: rfc3339(object.created),
+            text: object.text.clone(),
         }
     }
 }

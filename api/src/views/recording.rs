@@ -2,8 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Recording;
+use tandem_state::integrations::speech::{AudioKey, AudioKind};
+use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
+use super::transcript::TranscriptSummaryView;
 use crate::time::rfc3339;
 
 /// A call recording, or one part of it. All parts of a conversation have the same `interaction`.
@@ -25,6 +28,8 @@ pub struct RecordingView {
     pub legs: Vec<RecordedLegView>,
     /// Queue. The queue that connected the call. Empty if there was none. Example: `"support"`.
     pub queue: String,
+    /// Transcript. The state of the transcript. `null` if there is none, and the tenant cannot request one.
+    pub transcript: Option<TranscriptSummaryView>,
 }
 
 /// A party in a recording.
@@ -38,8 +43,8 @@ pub struct RecordedLegView {
     pub name: String,
 }
 
-impl From<&Recording> for RecordingView {
-    fn from(recording: &Recording) -> RecordingView {
+impl RecordingView {
+    pub(crate) fn of(state: &State, tenant: TenantId, recording: &Recording) -> RecordingView {
         let legs = recording.parties.iter().zip(["left", "right"]).map(|(party, channel)| RecordedLegView {
             channel: channel.to_owned(),
             number: party.number.clone(),
@@ -53,6 +58,7 @@ impl From<&Recording> for RecordingView {
             duration_s: recording.seconds,
             legs: legs.collect(),
             queue: recording.queue.clone(),
+            transcript: TranscriptSummaryView::of(state, &AudioKey::new(tenant, AudioKind::Recording, &recording.id)),
         }
     }
 }

@@ -2,8 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::VoicemailMessage;
+use tandem_state::integrations::speech::{AudioKey, AudioKind};
+use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
+use super::transcript::TranscriptSummaryView;
 use crate::time::rfc3339;
 
 /// A voicemail message or a received fax.
@@ -32,10 +35,12 @@ pub struct VoicemailView {
     pub pages: u32,
     /// Call ID. The call in which the message was left. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
     pub call: String,
+    /// Transcript. The state of the transcript. `null` if there is none, and the tenant cannot request one.
+    pub transcript: Option<TranscriptSummaryView>,
 }
 
-impl From<&VoicemailMessage> for VoicemailView {
-    fn from(message: &VoicemailMessage) -> VoicemailView {
+impl VoicemailView {
+    pub(crate) fn of(state: &State, tenant: TenantId, message: &VoicemailMessage) -> VoicemailView {
         VoicemailView {
             id: message.id.clone(),
             extension: message.extension.clone(),
@@ -47,6 +52,7 @@ impl From<&VoicemailMessage> for VoicemailView {
             gaps: message.gaps,
             pages: message.pages,
             call: message.call.to_string(),
+            transcript: TranscriptSummaryView::of(state, &AudioKey::new(tenant, AudioKind::Voicemail, &message.id)),
         }
     }
 }

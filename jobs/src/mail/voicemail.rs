@@ -2,7 +2,10 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use tandem_cluster::Cluster;
+use tandem_integrations::speech::{plain_text, read_segments};
 use tandem_state::config::VoicemailMessage;
+use tandem_state::integrations::speech::{AudioKey, AudioKind};
 use tandem_state::{State, TenantId};
 
 /// The content of a voicemail or fax notification.
@@ -59,4 +62,17 @@ pub(super) fn compose(state: &State, tenant: TenantId, message: &VoicemailMessag
         ),
         file: format!("message-{}.wav", at.strftime("%Y-%m-%d-%H%M")),
     })
+}
+
+/// The paragraph with a message's transcript. It is empty if there is none, or if nobody speaks.
+pub(super) async fn transcript(cluster: &Cluster, state: &State, tenant: TenantId, message: &str) -> String {
+    let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
+    let known = state.integrations.transcripts.get(&key).filter(|transcript| !transcript.text.is_empty());
+    let Some(transcript) = known else { return String::new() };
+    let text = match read_segments(cluster, transcript).await {
+        Ok(segments) if segments.is_empty() => transcript.text.clone(),
+        Ok(segments) => plain_text(&segments),
+        Err(_) => format!("{}…", transcript.text),
+    };
+    format!("\nAutomatic transcript:\n{text}\n")
 }

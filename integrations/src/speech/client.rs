@@ -1,0 +1,161 @@
+//! The two requests of the audio API: `/audio/speech` and `/audio/transcriptions`.
+
+use std::time::Duration;
+
+use reqwest::{Method, RequestBuilder};
+use serde_json::json;
+use tandem_media::audio::{self, Audio};
+use tandem_media::g711::Law;
+use tandem_state::config::SpeechService;
+use tandem_state::integrations::Counterpart;
+use tandem_state::integrations::speech::Language;
+use tandem_state::{State, TenantId};
+
+use crate::{Outside, Response, send};
+
+/// The time limit of one request.
+const TIMEOUT: Duration = Duration::from_secs(90);
+/// Over five minutes of speech at 24 kHz.
+const AUDIO_BYTES_MAX: usize = 16 << 20;
+const JSON_BYTES_MAX: usize = 1 << 20;
+/// Far more than anybody says in one turn.
+const TEXT_CHARACTERS_MAX: usize = 4_000;
+/// Long enough not to occur in audio.
+const BOUNDARY: &str = "tandem-7f3a9c51e8d24b06a1c5d97e40b8f263";
+
+/// A failed request. The text never quotes the server, whose errors can repeat the input or the API key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SpeechError {
+    pub text: String,
+    /// The server refused this input, so a retry is useless.
+    pub is_final: bool,
+}
+
+impl From<String> for SpeechError {
+    fn from(text: String) -> SpeechError {
+        SpeechError { text, is_final: false }
+    }
+}
+
+/// A speech service, as one tenant uses it. Each request reports its result to that tenant.
+#[derive(Clone)]
+pub struct SpeechClient {
+    outside: Outside,
+    tenant: TenantId,
+    pub service: SpeechService,
+    voice: String,
+    /// `None` lets the server detect the language.
+    language: Option<Language>,
+}
+
+impl SpeechClient {
+    /// `None` if the tenant has not opted in.
+    pub fn of_tenant(outside: &Outside, state: &State, tenant: TenantId) -> Option<SpeechClient> {
+        let (settings, service) = state.speech_of(tenant)?;
+        let (voice, language) = (settings.voice_at(service).to_owned(), state.tenant(tenant)?.language);
+        Some(SpeechClient { tenant, voice, language, ..SpeechClient::of_provider(outside, service) })
+    }
+
+    pub fn of_provider(outside: &Outside, service: &SpeechService) -> SpeechClient {
+        let (outside, voice) = (outside.clone(), service.voice.clone());
+        SpeechClient { outside, tenant: TenantId::PROVIDER, service: service.clone(), voice, language: None }
+    }
+
+    /// A name for the audio of a text. It changes with the server, the model and the voice.
+    pub fn fingerprint(&self, text: &str) -> String {
+        let digest = ring::digest::digest(&ring::digest::SHA256, self.service.cache_key(&self.voice, text).as_bytes());
+        digest.as_ref().iter().take(16).map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
+    }
+
+    pub fn report(&self, error: Option<&str>) {
+        self.outside.report(Counterpart::of::<SpeechService>(self.tenant, &self.service.name), error);
+    }
+
+    /// Speaks a text. Returns a WAV file that calls can play.
+    pub async fn speak(&self, text: &str) -> Result<Vec<u8>, SpeechError> {
+        self.reported("text-to-speech", self.request_speech(text).await)
+    }
+
+    /// Transcribes a WAV file.
+    pub async fn transcribe(&self, wav: &[u8]) -> Result<String, SpeechError> {
+        self.reported("transcription", self.request_transcript(wav).await)
+    }
+
+    fn reported<T>(&self, task: &str, result: Result<T, SpeechError>) -> Result<T, SpeechError> {
+        let result = result.map_err(|error| SpeechError { text: format!("{task} failed: {}", error.text), ..error });
+        self.report(result.as_ref().err().map(|error| error.text.as_str()));
+        result
+    }
+
+    async fn request_speech(&self, text: &str) -> Result<Vec<u8>, SpeechError> {
+        let model = &self.service.speech_model;
+        let body = json!({"model": model, "voice": self.voice, "input": text, "response_format": "wav"});
+        let response = accepted(send(self.post("speech")?.json(&body), TIMEOUT, AUDIO_BYTES_MAX).await?)?;
+        let converted = tokio::task::spawn_blocking(move || to_prompt(&response.body)).await;
+        converted.ok().flatten().ok_or_else(|| "the response is not a WAV file with audio".to_owned().into())
+    }
+
+    async fn request_transcript(&self, wav: &[u8]) -> Result<String, SpeechError> {
+        let request = self.post("transcriptions")?.body(form(&self.service.transcription_model, self.language, wav));
+        let request = request.header("content-type", format!("multipart/form-data; boundary={BOUNDARY}"));
+        let json = accepted(send(request, TIMEOUT, JSON_BYTES_MAX).await?)?.json()?;
+        let text = json.get("text").and_then(|text| text.as_str());
+        text.map(cleaned).ok_or_else(|| "the response has no text".to_owned().into())
+    }
+
+    fn post(&self, path: &str) -> Result<RequestBuilder, String> {
+        let url = format!("{}/audio/{path}", self.service.url.trim_end_matches('/'));
+        let (request, key) = (self.outside.request(TenantId::PROVIDER, Method::POST, &url)?, &self.service.api_key.0);
+        Ok(if key.is_empty() { request } else { request.bearer_auth(key) })
+    }
+}
+
+fn accepted(response: Response) -> Result<Response, SpeechError> {
+    let (advice, is_final) = match response.status.as_u16() {
+        401 | 403 => ("; check the API key", false),
+        404 => ("; check the URL and the model", false),
+        400 | 413 | 415 | 422 => ("; check the model, the voice and the language", true),
+        _ => ("", false),
+    };
+    response.success().map_err(|error| SpeechError { text: error + advice, is_final })
+}
+
+fn form(model: &str, language: Option<Language>, wav: &[u8]) -> Vec<u8> {
+    let head = |name: &str| format!("--{BOUNDARY}\r\nContent-Disposition: form-data; name=\"{name}\"");
+    let field = |name: &str, value: &str| format!("{}\r\n\r\n{value}\r\n", head(name));
+    let mut text = field("model", model) + &field("response_format", "json");
+    text.extend(language.map(|language| field("language", &language.code())));
+    text += &format!("{}; filename=\"audio.wav\"\r\nContent-Type: audio/wav\r\n\r\n", head("file"));
+    [text.as_bytes(), wav, format!("\r\n--{BOUNDARY}--\r\n").as_bytes()].concat()
+}
+
+/// Converts a server's WAV file to mu-law at 8 or 16 kHz.
+fn to_prompt(wav: &[u8]) -> Option<Vec<u8>> {
+    let Audio { band, samples } = Audio::from_wav(wav).ok()?;
+    let octets: Vec<u8> = samples.iter().map(|sample| Law::Mu.encode(*sample)).collect();
+    Some(audio::encode_wav(&octets, band, 1))
+}
+
+/// Makes a text one line of limited length, without the marker that whisper.cpp writes for silence.
+fn cleaned(text: &str) -> String {
+    let words = text.split(|one: char| one.is_whitespace() || one.is_control());
+    let words: Vec<&str> = words.filter(|word| !word.is_empty() && *word != "[BLANK_AUDIO]").collect();
+    words.join(" ").chars().take(TEXT_CHARACTERS_MAX).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_servers_text_becomes_one_bounded_line() {
+        assert_eq!(cleaned(" Call\r\nme\0back. [BLANK_AUDIO]\n"), "Call me back.");
+        assert_eq!(cleaned(&"é".repeat(5_000)).chars().count(), TEXT_CHARACTERS_MAX);
+    }
+
+    #[test]
+    fn garbage_is_no_prompt() {
+        assert_eq!(to_prompt(b"<html>Bad gateway</html>"), None);
+        assert_eq!(to_prompt(&audio::encode_wav(&[], tandem_media::band::Band::Narrow, 1)), None);
+    }
+}

@@ -1,0 +1,153 @@
+//! Transcribes the voicemail and recordings in the replicated queue. A new leader starts an unfinished file again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tandem_cluster::Cluster;
+use tandem_integrations::Outside;
+use tandem_integrations::speech::{Channels, Segment, SpeechClient, SpeechError, Turn, plain_text};
+use tandem_state::integrations::IntegrationAction;
+use tandem_state::integrations::speech::{AudioKey, AudioKind, SpeechAction, Transcript};
+use tandem_state::{ClusterTime, FileHash};
+
+use crate::runner::{Failure, Job};
+
+/// With the back-off, this many tries take about an hour.
+const TRIES_MAX: u32 = 12;
+/// The tasks that run at once for one service and one kind of audio.
+const LANE_MAX: usize = 2;
+/// The files of one tenant and kind that are considered in a round.
+const TENANT_TASKS_MAX: usize = 4;
+
+/// One file. Tasks sort by their time in the queue.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Task {
+    since: ClusterTime,
+    audio: AudioKey,
+    sound: FileHash,
+    service: String,
+}
+
+pub(crate) struct Transcripts {
+    cluster: Cluster,
+    outside: Outside,
+    /// The turns that each task has finished, so that a retry does not send them again.
+    progress: Mutex<BTreeMap<Task, Vec<Segment>>>,
+}
+
+impl Job for Transcripts {
+    type Key = Task;
+    const NAME: &'static str = "transcripts";
+    const INTERVAL: Duration = Duration::from_secs(1);
+    const RETRY: Duration = Duration::from_secs(5);
+    const RETRY_MAX: Duration = Duration::from_secs(600);
+    const CONCURRENCY: usize = 16;
+
+    fn keys(&self) -> Vec<Task> {
+        let view = self.cluster.view();
+        let (mut tasks, mut counts) = (BTreeSet::new(), BTreeMap::new());
+        for (audio, pending) in &view.integrations.pending_transcripts {
+            let count = counts.entry((audio.tenant, audio.kind)).or_insert(0_usize);
+            *count += 1;
+            if *count <= TENANT_TASKS_MAX
+                && let Some((sound, (_, service))) = view.audio_of(audio).zip(view.speech_of(audio.tenant))
+            {
+                tasks.insert(Task { since: pending.since, audio: audio.clone(), sound, service: service.name.clone() });
+            }
+        }
+        self.progress().retain(|task, _| tasks.contains(task));
+        tasks.into_iter().collect()
+    }
+
+    /// A slow service delays no other, recordings delay no voicemail, and a tenant gets one place in a lane.
+    fn may_start<'a>(task: &Task, running: impl Iterator<Item = &'a Task>) -> bool {
+        let lane = running.filter(|other| other.service == task.service && other.audio.kind == task.audio.kind);
+        let lane: Vec<&Task> = lane.collect();
+        lane.len() < LANE_MAX && lane.iter().all(|other| other.audio.tenant != task.audio.tenant)
+    }
+
+    async fn run(&self, task: &Task, failures: u32) -> Result<(), String> {
+        let transcript = match self.transcribe(task).await {
+            Ok(Some(segments)) => self.store(task, &segments).await?,
+            Ok(None) => return Ok(()),
+            Err(error) if error.is_final || failures + 1 >= TRIES_MAX => {
+                Transcript { sound: task.sound, error: error.text, ..Transcript::default() }
+            }
+            Err(error) => return Err(error.text),
+        };
+        let result = if transcript.error.is_empty() { "ok" } else { "error" };
+        let finish = IntegrationAction::Speech(SpeechAction::Finish(task.audio.clone(), transcript));
+        crate::commit(&self.cluster, finish.into()).await?;
+        metrics::counter!("tandem_transcripts_total", "result" => result).increment(1);
+        Ok(())
+    }
+
+    fn log_failure(&self, task: &Task, failure: &Failure, is_repeat: bool) {
+        if !is_repeat {
+            let AudioKey { tenant, id, .. } = &task.audio;
+            tracing::warn!(%tenant, id, why = failure.error, "cannot transcribe a file; will retry");
+        }
+    }
+
+    fn stand_by(&self) {
+        self.progress().clear();
+    }
+}
+
+impl Transcripts {
+    pub(crate) fn new(cluster: &Cluster) -> Transcripts {
+        Transcripts { cluster: cluster.clone(), outside: Outside::new(cluster.clone()), progress: Mutex::default() }
+    }
+
+    fn progress(&self) -> MutexGuard<'_, BTreeMap<Task, Vec<Segment>>> {
+        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns `None` if the task was withdrawn.
+    async fn transcribe(&self, task: &Task) -> Result<Option<Vec<Segment>>, SpeechError> {
+        let (channels, turns) = self.read(task.sound).await?;
+        let mut segments = self.progress().get(task).cloned().unwrap_or_default();
+        for turn in turns.into_iter().skip(segments.len()) {
+            let Some(client) = self.client(task) else { return Ok(None) };
+            match client.transcribe(&channels.wav(turn)).await {
+                Ok(text) => segments.push(turn.with_text(text)),
+                Err(error) => {
+                    self.progress().insert(task.clone(), segments);
+                    return Err(error);
+                }
+            }
+        }
+        segments.retain(|segment| !segment.text.is_empty());
+        Ok(Some(segments))
+    }
+
+    /// Checked before each request: no audio leaves after it was deleted, or after the tenant has opted out.
+    fn client(&self, task: &Task) -> Option<SpeechClient> {
+        let view = self.cluster.view();
+        let is_due = self.cluster.is_leader() && view.integrations.pending_transcripts.contains_key(&task.audio);
+        let client = SpeechClient::of_tenant(&self.outside, &view, task.audio.tenant);
+        client.filter(|client| is_due && client.service.name == task.service)
+    }
+
+    async fn read(&self, sound: FileHash) -> Result<(Channels, Vec<Turn>), SpeechError> {
+        let file = self.cluster.file(sound).await.map_err(|error| error.to_string())?;
+        let file = file.ok_or_else(|| "no reachable node has the audio".to_owned())?;
+        let split = move || Channels::of(file).map(|channels| (channels.turns(), channels));
+        let split = tokio::task::spawn_blocking(split).await.ok().flatten();
+        let unreadable = || SpeechError { text: "the audio file has an unknown format".to_owned(), is_final: true };
+        split.map(|(turns, channels)| (channels, turns)).ok_or_else(unreadable)
+    }
+
+    /// A short voicemail's text fits into the state. Every other transcript is a file.
+    async fn store(&self, task: &Task, segments: &[Segment]) -> Result<Transcript, String> {
+        let whole = plain_text(segments);
+        let text = if task.audio.kind == AudioKind::Voicemail { Transcript::stored(&whole) } else { "" };
+        let mut transcript = Transcript { sound: task.sound, text: text.to_owned(), ..Transcript::default() };
+        if text.len() < whole.len() {
+            let json = serde_json::to_vec(segments).map_err(|error| error.to_string())?;
+            transcript.file = Some(self.cluster.store_file(json).await.map_err(|error| error.to_string())?);
+        }
+        Ok(transcript)
+    }
+}
