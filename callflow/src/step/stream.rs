@@ -34,15 +34,15 @@ pub struct StepState {
     /// The step needs its stream.
     #[n(1)]
     pub is_streaming: bool,
-    #[n(2)]
-    is_connected: bool,
     /// The number that rings after the bot's transfer.
-    #[n(3)]
+    #[n(2)]
     transfer_to: String,
 }
 
 /// Ends a step that hears nothing of its stream. It exceeds the timeout for connecting.
 const START_TIMEOUT: Span = Span::seconds(8);
+/// Replaces that timer for good.
+const NEVER: Span = Span(u64::MAX);
 
 impl Kind for Stream {
     type StepState = StepState;
@@ -75,7 +75,7 @@ impl Kind for Stream {
             Event::Unanswered(_) => end("no_answer"),
             _ if !state.is_streaming => Vec::new(),
             Event::Digit(digit) if !self.listen_only => vec![Action::StreamDigit(digit)],
-            Event::TimerExpired if !state.is_connected => end("failed"),
+            Event::TimerExpired => end("failed"),
             Event::Stream(update) => self.follow(state, update),
             _ => Vec::new(),
         }
@@ -91,7 +91,7 @@ impl Stream {
         if self.listen_only && state.is_streaming {
             return end("done");
         }
-        (state.is_streaming, state.is_connected) = (true, false);
+        state.is_streaming = true;
         vec![Action::Checkpoint, Action::SetTimer(START_TIMEOUT), Action::Stream(Box::new(self.clone()))]
     }
 
@@ -101,10 +101,7 @@ impl Stream {
             StreamUpdate::Forked if self.listen_only => end("done"),
             StreamUpdate::Forked => Vec::new(),
             _ if self.listen_only => Vec::new(),
-            StreamUpdate::Connected => {
-                state.is_connected = true;
-                Vec::new()
-            }
+            StreamUpdate::Connected => vec![Action::SetTimer(NEVER)],
             StreamUpdate::Closed => end("done"),
             StreamUpdate::HungUp => end("hangup"),
             StreamUpdate::Transfer(to) => {
@@ -172,8 +169,7 @@ mod tests {
     fn only_a_stream_that_never_connects_times_out() {
         let connected = Event::Stream(StreamUpdate::Connected);
         assert_eq!(after(&bot(), &[Event::TimerExpired]), end("failed"));
-        assert_eq!(after(&bot(), &[connected.clone(), Event::TimerExpired]), []);
-        assert_eq!(after(&bot(), &[connected, Event::Started, Event::TimerExpired]), end("failed"));
+        assert_eq!(after(&bot(), &[connected]), [Action::SetTimer(NEVER)]);
     }
 
     #[test]

@@ -4,13 +4,37 @@
 use tandem_callflow::StepState;
 use tandem_media::plan::ProcessorPlan;
 
-use crate::call::{Call, Phase, ResolvedTarget};
+use crate::call::{Call, Input, Phase, ResolvedTarget};
 use crate::machine::Now;
 
+/// A call's knowledge of its streams.
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct Streams {
+    /// The node has connected at least one.
+    is_any_connected: bool,
+    /// The bot's last input, while the answer is not complete.
+    deferred: Option<Box<Input>>,
+}
+
 impl Call {
+    /// Handles an input of the `stream` step. The entry that answers the call also starts the stream, so an input can
+    /// overtake the outcome of the answer. It then waits for the caller's ACK.
+    pub(in crate::call) fn on_bot_input(&mut self, now: Now, input: Input) {
+        match input {
+            _ if matches!(self.phase, Phase::AnsweringLocally { .. }) => self.streams.deferred = Some(Box::new(input)),
+            Input::BotTransfer(target) => self.on_bot_transfer(now, *target),
+            Input::FlowEvent(event) => self.run_step(now, event),
+            _ => {}
+        }
+    }
+
+    pub(in crate::call) fn resume_bot_input(&mut self, now: Now) {
+        self.streams.deferred.take().into_iter().for_each(|input| self.on_bot_input(now, *input));
+    }
+
     /// The set of connected streams has changed.
     pub(in crate::call) fn on_streams_changed(&mut self, is_streamed: bool) {
-        self.is_streamed = is_streamed;
+        self.streams.is_any_connected = is_streamed;
         if self.is_answered() {
             self.set_media();
         }
@@ -19,11 +43,11 @@ impl Call {
     /// The processor that stands for the caller's streams. A bot is heard only once the caller's media is established.
     pub(in crate::call) fn stream_processor(&self) -> Option<ProcessorPlan> {
         let may_play = self.flow_state.as_ref().is_some_and(|running| running.has_media);
-        self.is_streamed.then(|| ProcessorPlan::stream(self.caller.media.end, may_play))
+        self.streams.is_any_connected.then(|| ProcessorPlan::stream(self.caller.media.end, may_play))
     }
 
     /// Sends the caller from the bot into a queue, unless the flow has left the step meanwhile.
-    pub(in crate::call) fn on_bot_transfer(&mut self, now: Now, target: ResolvedTarget) {
+    fn on_bot_transfer(&mut self, now: Now, target: ResolvedTarget) {
         let state = self.flow_state.as_ref().map(|running| running.position.progress.step_state());
         let is_at_bot = matches!(state, Some(StepState::Stream(state)) if state.is_streaming);
         if is_at_bot && matches!(self.phase, Phase::InFlow { .. } | Phase::Dialling { .. }) {
