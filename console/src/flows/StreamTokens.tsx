@@ -62,7 +62,13 @@ export default function StreamTokens() {
       keyOf={(token) => token.name}
       columns={[
         { header: "Name", sort: "name", cell: (token) => token.name },
-        { header: "Call flows", cell: (token) => usersOf(token).map(({ name }) => name).join(", ") || NO_VALUE },
+        {
+          header: "Call flows",
+          cell: (token) =>
+            usersOf(token)
+              .map(({ name }) => name)
+              .join(", ") || NO_VALUE,
+        },
       ]}
       blank={{}}
       validate={(token, saved) => ({ name: !saved && nameError(token.name), secret: secretError(token.secret) })}

@@ -13,7 +13,10 @@ test("adds a stream token, and signs a voice agent's streams with it", async ({ 
   await expect(page.getByRole("cell", { name: "support-bot" })).toBeVisible();
 
   await page.goto(`/t/${tenant}/flows/desk`);
-  await page.getByRole("group", { name: /^Step agent:/ }).getByText("agent", { exact: true }).click();
+  await page
+    .getByRole("group", { name: /^Step agent:/ })
+    .getByText("agent", { exact: true })
+    .click();
   await choose(page, "Stream token", "support-bot");
   await page.getByRole("textbox", { name: "Name of a new parameter" }).fill("language");
   await button("Add").click();

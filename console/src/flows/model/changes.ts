@@ -29,7 +29,10 @@ export function describeValue(field: Field, given: Value): string | undefined {
   if (field.type === "choice") return own(field.options, text(value));
   if (field.type === "speech") return describeSpeech(text(value));
   if (field.type === "holidays") return list(value).map(describeHoliday).join("; ");
-  if (field.type === "parameters") return Object.entries(pairs(value)).map((pair) => pair.join(": ")).join(", ");
+  if (field.type === "parameters")
+    return Object.entries(pairs(value))
+      .map((pair) => pair.join(": "))
+      .join(", ");
   return Array.isArray(value) ? value.join(", ") : String(value);
 }
 

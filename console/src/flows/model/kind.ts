@@ -66,7 +66,8 @@ export interface Kind {
 
 export const text = (value: Value): string => (typeof value === "string" ? value : "");
 export const list = (value: Value): string[] => (Array.isArray(value) ? value : []);
-export const pairs = (value: Value): Pairs => (value && typeof value === "object" && !Array.isArray(value) ? value : {});
+export const pairs = (value: Value): Pairs =>
+  value && typeof value === "object" && !Array.isArray(value) ? value : {};
 export const isEmpty = (value: Value): boolean =>
   value && typeof value === "object" ? Object.keys(value).length === 0 : (value ?? "") === "";
 

@@ -56,7 +56,8 @@ function combinedProblems(step: Step): FlowProblem[] {
   }
   const impossible = kindOf(step).impossible?.(valuesOf(step)) ?? [];
   const stale = impossible.filter((outcome) => own(step.then, outcome));
-  if (stale.length > 0) return stale.map((outcome) => ({ outcome, message: "Disconnect this outcome: it cannot occur." }));
+  if (stale.length > 0)
+    return stale.map((outcome) => ({ outcome, message: "Disconnect this outcome: it cannot occur." }));
   if (!step.menu) return [];
   const lengths = outcomesOf(step).flatMap(({ isCustom, key }) => (isCustom ? [key.length] : []));
   if (lengths.length === 0) return [{ message: "Add at least one choice to the menu." }];
