@@ -1,7 +1,7 @@
 //! `tandem calls`, `tandem call show`, `tandem call hangup`.
 
 use tandem_api::List;
-use tandem_api::views::CallView;
+use tandem_api::views::{CallView, LegView};
 
 use crate::cli::Format;
 use crate::client::{Client, segment};
@@ -42,7 +42,7 @@ pub(super) async fn hangup(client: Client, id: String) -> anyhow::Result<()> {
     print(&format!("hanging up {id}\n"))
 }
 
-fn format_call(call: &CallView) -> String {
+pub(super) fn format_call(call: &CallView) -> String {
     let answer = call.answer.as_deref().unwrap_or("not yet");
     let head = [
         format!("call    {}", call.id),
@@ -57,8 +57,20 @@ fn format_call(call: &CallView) -> String {
     let rows = call.legs.iter().map(|leg| {
         let (direction, party, transport) = (leg.direction.clone(), leg.party.clone(), leg.transport.clone());
         let (remote, codec, held) = (leg.remote.clone(), leg.codec.clone(), yes_no(leg.held).to_owned());
-        [leg.id.clone(), direction, party, transport, remote, codec, held]
+        [leg.id.clone(), direction, party, transport, remote, codec, held, format_control(leg)]
     });
-    let legs = table(["LEG", "DIRECTION", "PARTY", "TRANSPORT", "REMOTE", "CODEC", "HELD"], rows);
+    let legs = table(["LEG", "DIRECTION", "PARTY", "TRANSPORT", "REMOTE", "CODEC", "HELD", "CONTROL"], rows);
     head.join("\n") + "\n\n" + &legs
+}
+
+/// The effects of call control on a leg, or `-`.
+fn format_control(leg: &LegView) -> String {
+    let moved = leg.last_move.as_ref().map(|moved| match &moved.cause {
+        Some(cause) => format!("{} {} ({cause})", moved.kind, moved.state),
+        None => format!("{} {}", moved.kind, moved.state),
+    });
+    let flags = [(leg.on_hold, "on hold"), (leg.muted, "muted"), (leg.at_mobile, "at the mobile")];
+    let flags = flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, text)| text.to_owned());
+    let parts: Vec<String> = flags.chain(leg.playing.as_ref().map(|name| format!("hears {name}"))).chain(moved).collect();
+    if parts.is_empty() { "-".to_owned() } else { parts.join(", ") }
 }

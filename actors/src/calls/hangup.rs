@@ -42,10 +42,7 @@ pub(crate) async fn hang_up_on_owner(
     match response.map(|bytes| decode::<CallPeerResponse>(&bytes)) {
         Ok(Some(CallPeerResponse::Done)) => Ok(()),
         Ok(Some(CallPeerResponse::NotFound)) => Err(CallHangupError::NotFound),
-        Ok(
-            Some(CallPeerResponse::Refused | CallPeerResponse::PhoneStatus(_) | CallPeerResponse::Trace(_))
-            | None,
-        ) => Err(CallHangupError::Refused),
+        Ok(_) => Err(CallHangupError::Refused),
         Err(PeerError::NoNode) => Err(CallHangupError::NotFound),
         Err(error) => Err(CallHangupError::Unreachable(error.to_string())),
     }

@@ -1,6 +1,7 @@
 //! JSON types for active calls and their legs.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::calls::{MoveKind, MoveOutcome, PartyMove};
 use tandem_state::{Call, LegRecord, State};
 use utoipa::ToSchema;
 
@@ -51,6 +52,23 @@ pub struct CallView {
     pub epoch: u64,
     /// Legs. The call's SIP dialogs.
     pub legs: Vec<LegView>,
+    /// Recording. The call is being recorded.
+    #[serde(default)]
+    pub recording: bool,
+}
+
+/// A call that a request has originated.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OriginatedCallView {
+    /// Interaction. Identifies the call in events, CDRs and the list of active calls, also if another node has to place
+    /// it again. Example: `"0a1b2c3d4e5f40718293a4b5c6d7e8f9"`.
+    pub interaction: String,
+    /// Scheduled call. The ID of the scheduled call that places it. Deleting that stops the ringing. Example:
+    /// `"call-0a1b2c3d4e5f40718293a4b5c6d7e8f9"`.
+    pub appointment: String,
+    /// Call ID. `null` if the call has already ended, or still waits for the extension's earlier ones. Example:
+    /// `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
+    pub call: Option<String>,
 }
 
 /// One leg of a call: a SIP dialog with a phone or a carrier.
@@ -70,11 +88,49 @@ pub struct LegView {
     pub codec: String,
     /// On hold. The remote party has put the call on hold.
     pub held: bool,
+    /// Connected. The party talks to the other party or to a call flow, so call control can act on it.
+    #[serde(default)]
+    pub connected: bool,
+    /// Held by call control. The party hears music on hold until `resume`.
+    #[serde(default)]
+    pub on_hold: bool,
+    /// Muted. Call control has muted the party.
+    #[serde(default)]
+    pub muted: bool,
+    /// Prompt. The prompt that call control plays to the party, or `null`. Example: `"please-hold"`.
+    #[serde(default)]
+    pub playing: Option<String>,
+    /// Has a mobile. The party is an extension with a mobile number, so it can be handed over.
+    #[serde(default)]
+    pub has_mobile: bool,
+    /// At the mobile. A handover has moved the extension to its mobile.
+    #[serde(default)]
+    pub at_mobile: bool,
+    /// Last move. The party's last handover, or its last transfer by call control. `null` if there was none.
+    #[serde(default)]
+    pub last_move: Option<MoveView>,
+}
+
+/// A transfer or handover of one party.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct MoveView {
+    /// Kind. `transfer` or `handover`. Example: `"transfer"`.
+    pub kind: String,
+    /// Target. The number that a transfer dials, or a name after `queue:`, `flow:`, `room:` or `voicemail:`. `null` for
+    /// a handover. Example: `"queue:support"`.
+    pub target: Option<String>,
+    /// State. `ringing`, `done` or `failed`. Example: `"failed"`.
+    pub state: String,
+    /// Cause. Why the move failed, as in a CDR. `null` otherwise. Example: `"busy"`.
+    pub cause: Option<String>,
 }
 
 impl CallView {
     pub(crate) fn of(state: &State, call: &Call) -> CallView {
         let (from, to) = state.present_parties(call);
+        let legs = call.legs.iter().filter_map(|id| state.calls.legs.get(id));
+        // The other party may be a user, who must not learn the number of a mobile that rings for a handover.
+        let legs = legs.filter(|leg| !leg.control().is_handover_target);
         CallView {
             id: call.id.to_string(),
             tenant: tenant_name(state, call.tenant),
@@ -88,13 +144,16 @@ impl CallView {
             answer: call.answer.map(rfc3339),
             node: node_name(state, call.owner),
             epoch: call.epoch.0,
-            legs: call.legs.iter().filter_map(|id| state.calls.legs.get(id)).map(LegView::of).collect(),
+            legs: legs.map(|leg| LegView::of(state, call, leg)).collect(),
+            recording: call.recording.as_ref().is_some_and(|status| status.since.is_some()),
         }
     }
 }
 
 impl LegView {
-    fn of(leg: &LegRecord) -> LegView {
+    fn of(state: &State, call: &Call, leg: &LegRecord) -> LegView {
+        let control = leg.control();
+        let extension = state.extension(call.tenant, &leg.party.number).filter(|_| leg.is_own_party());
         LegView {
             id: leg.id.to_string(),
             direction: variant_name(leg.direction),
@@ -103,6 +162,25 @@ impl LegView {
             remote: leg.flow.remote.to_string(),
             codec: leg.media.codec.clone(),
             held: leg.held,
+            connected: call.bridge.contains_key(&leg.id),
+            on_hold: control.is_on_hold,
+            muted: control.is_muted,
+            has_mobile: extension.is_some_and(|extension| !extension.mobile.is_empty()),
+            at_mobile: control.is_mobile(),
+            playing: control.playback.map(|playback| playback.prompt),
+            last_move: control.last_move.map(MoveView::of),
         }
+    }
+}
+
+impl MoveView {
+    fn of(moved: PartyMove) -> MoveView {
+        let (state, cause) = match moved.outcome {
+            MoveOutcome::Pending => ("ringing", None),
+            MoveOutcome::Done => ("done", None),
+            MoveOutcome::Failed(cause) => ("failed", Some(variant_name(cause))),
+        };
+        let target = (moved.kind == MoveKind::Transfer).then_some(moved.to);
+        MoveView { kind: variant_name(moved.kind), target, state: state.to_owned(), cause }
     }
 }

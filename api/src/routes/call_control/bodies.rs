@@ -1,0 +1,168 @@
+//! The request bodies of call control, and their checks.
+
+use axum::body::HttpBody;
+use axum::extract::{FromRequest, Request};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use tandem_state::calls::{DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
+use tandem_state::config::{Callflow, Conference, Extension, Queue, ResourceTable};
+use tandem_state::{State, TenantId};
+use utoipa::ToSchema;
+
+use crate::api::Api;
+use crate::change::{JsonRequest, WriteRequest};
+use crate::problem::Problem;
+use crate::session::Session;
+
+/// The most characters of a dialled number.
+const NUMBER_MAX: usize = 32;
+
+/// An authenticated request whose JSON body may be omitted.
+pub(super) struct OptionalJson<T>(pub(super) Session, pub(super) T);
+
+impl<T: DeserializeOwned + Default> FromRequest<Api> for OptionalJson<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
+        if request.body().is_end_stream() {
+            let WriteRequest { session, .. } = WriteRequest::from_request(request, api).await?;
+            return Ok(OptionalJson(session, T::default()));
+        }
+        let JsonRequest { session, body, .. } = JsonRequest::<T>::from_request(request, api).await?;
+        Ok(OptionalJson(session, body))
+    }
+}
+
+/// The party of a call that an action applies to.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = CallPartyRequest)]
+pub(super) struct PartyBody {
+    /// Party. The number or the leg ID of a connected party. If omitted, the operation's default party applies.
+    /// Example: `"101"`.
+    pub(super) party: Option<String>,
+}
+
+/// A prompt to play into a call.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = CallPlayRequest)]
+pub(super) struct PlayBody {
+    /// Prompt. The name of a built-in prompt, or of an audio file of the tenant. Example: `"please-hold"`.
+    pub(super) prompt: String,
+    /// Loop. The prompt repeats until it is stopped.
+    #[serde(default, rename = "loop")]
+    pub(super) repeats: bool,
+    /// Party. The number or the leg ID of the party that hears the prompt. If omitted, all parties hear it.
+    /// Example: `"101"`.
+    pub(super) party: Option<String>,
+}
+
+/// DTMF digits to send to a party.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = CallDtmfRequest)]
+pub(super) struct DtmfBody {
+    /// Digits. 1 to 16 of `0` to `9`, `*`, `#` and `A` to `D`. Example: `"1234#"`.
+    digits: String,
+    /// Party. The number or the leg ID of the party that gets the digits. Example: `"102"`.
+    pub(super) party: Option<String>,
+}
+
+/// A blind transfer. Give exactly one of `to`, `queue`, `flow`, `room` and `voicemail`.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = CallTransferRequest)]
+pub(super) struct TransferBody {
+    /// Number. An extension, or a number as an extension would dial it. Example: `"103"`.
+    pub(super) to: Option<String>,
+    /// Queue. The name of a queue. Example: `"support"`.
+    pub(super) queue: Option<String>,
+    /// Call flow. The name of a call flow. Example: `"main-menu"`.
+    pub(super) flow: Option<String>,
+    /// Conference room. The name of a conference room. Example: `"board"`.
+    pub(super) room: Option<String>,
+    /// Voicemail. The extension for which the party leaves a message. Example: `"103"`.
+    pub(super) voicemail: Option<String>,
+    /// Party. The number or the leg ID of the party that is transferred. Example: `"102"`.
+    pub(super) party: Option<String>,
+}
+
+/// A handover between an extension's phones and its mobile.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = CallHandoverRequest)]
+pub(super) struct HandoverBody {
+    /// Target. `mobile` or `phones`. If omitted, the call moves to where it is not.
+    pub(super) to: Option<HandoverTarget>,
+    /// Party. The number or the leg ID of the extension whose side of the call moves. Example: `"101"`.
+    pub(super) party: Option<String>,
+}
+
+/// The target of a handover: the extension's `mobile` number, or its registered `phones`.
+#[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum HandoverTarget {
+    Mobile,
+    Phones,
+}
+
+impl DtmfBody {
+    pub(super) fn checked_digits(&self) -> Result<String, Problem> {
+        let is_digit = |digit: char| "0123456789*#ABCD".contains(digit);
+        if (1..=DTMF_DIGITS_MAX).contains(&self.digits.len()) && self.digits.chars().all(is_digit) {
+            return Ok(self.digits.clone());
+        }
+        Err(Problem::invalid("digits", format!("give 1 to {DTMF_DIGITS_MAX} of 0-9, *, # and A-D")))
+    }
+}
+
+impl TransferBody {
+    /// The target as a call dials it: a number, or a resource's name after its prefix.
+    pub(super) fn target(&self, view: &State, tenant: TenantId) -> Result<String, Problem> {
+        let given = [
+            self.to.as_deref().map(|number| dialled(view, tenant, "to", number)),
+            named::<Queue>(view, tenant, ("queue", QUEUE_TARGET), self.queue.as_deref()),
+            named::<Callflow>(view, tenant, ("flow", FLOW_TARGET), self.flow.as_deref()),
+            named::<Conference>(view, tenant, ("room", ROOM_TARGET), self.room.as_deref()),
+            named::<Extension>(view, tenant, ("voicemail", VOICEMAIL_TARGET), self.voicemail.as_deref()),
+        ];
+        only_one(given, "give exactly one of `to`, `queue`, `flow`, `room` and `voicemail`")
+    }
+}
+
+/// The only target that a body gives.
+pub(super) fn only_one<T>(
+    given: impl IntoIterator<Item = Option<Result<T, Problem>>>,
+    advice: &str,
+) -> Result<T, Problem> {
+    let mut given = given.into_iter().flatten();
+    match (given.next(), given.next()) {
+        (Some(target), None) => target,
+        _ => Err(Problem::invalid("to", advice)),
+    }
+}
+
+/// Checks a number that a program asks Tandem to dial.
+pub(super) fn dialled(view: &State, tenant: TenantId, field: &str, number: &str) -> Result<String, Problem> {
+    let keys = number.strip_prefix('+').unwrap_or(number);
+    let is_key = |key: char| key.is_ascii_digit() || key == '*' || key == '#';
+    if !(1..=NUMBER_MAX).contains(&keys.len()) || !keys.chars().all(is_key) {
+        return Err(Problem::invalid(field, "give a number without spaces, such as 102 or +442079460000"));
+    }
+    if view.is_emergency(tenant, number) {
+        return Err(Problem::invalid(field, "an emergency number can be dialled only from a phone"));
+    }
+    Ok(number.to_owned())
+}
+
+/// Checks that the resource exists, if the body names one, and returns its name after `prefix`.
+pub(super) fn named<T: ResourceTable>(
+    view: &State,
+    tenant: TenantId,
+    (field, prefix): (&str, &str),
+    name: Option<&str>,
+) -> Option<Result<String, Problem>> {
+    let found = view.find::<T>(tenant, name?).map(|found| format!("{prefix}{}", found.key()));
+    Some(found.ok_or_else(|| Problem::invalid(field, format!("the tenant has no such {}", T::NOUN))))
+}

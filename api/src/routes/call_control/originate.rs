@@ -1,0 +1,116 @@
+//! Originates a call at once, as a scheduled call whose interaction ID the response names.
+
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use serde::Deserialize;
+use tandem_state::command::IdempotencyKey;
+use tandem_state::config::{
+    Callflow, Conference, ConfigChange, Queue, ResourceEnv, ScheduledCall, ScheduledTarget, UserRole,
+};
+use tandem_state::{Command, InteractionId, State, TenantId};
+use utoipa::ToSchema;
+
+use super::bodies::{dialled, named, only_one};
+use super::order::{require_support, wait_for};
+use crate::change::{JsonRequest, execute};
+use crate::config_edge::HostEnv;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::routes::Shared;
+use crate::session::Session;
+use crate::views::OriginatedCallView;
+
+/// How long the response waits for the call to begin. Due calls are dispatched once a second.
+const START_WAIT: Duration = Duration::from_secs(5);
+
+/// A call to originate. Give exactly one of `to`, `queue`, `flow` and `room`.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = OriginateRequest)]
+pub(super) struct OriginateBody {
+    /// First party. The extension or number that Tandem calls first. Example: `"101"`.
+    from: String,
+    /// Number. The extension or number that the first party is connected to on answer. Example: `"+442079460000"`.
+    to: Option<String>,
+    /// Queue. The queue that the first party joins on answer. Example: `"support"`.
+    queue: Option<String>,
+    /// Call flow. The call flow that the first party enters on answer. Example: `"main-menu"`.
+    flow: Option<String>,
+    /// Conference room. The conference room that the first party joins on answer. Example: `"board"`.
+    room: Option<String>,
+    /// Calling extension. The extension that places the call and pays for it. It is required if `from` is no extension.
+    /// Example: `"101"`.
+    by: Option<String>,
+}
+
+/// Originate a call
+///
+/// Tandem calls `from` and, on answer, connects it to the destination (click-to-call). The response comes when the call
+/// has begun. Its `interaction` is in the call's events and CDRs. Users and supervisors can originate calls only for
+/// their own extension.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/calls", tag = "calls",
+    params(("tenant" = String, Path)), request_body = OriginateBody,
+    responses((status = 202, body = OriginatedCallView)))]
+pub(super) async fn originate(
+    api: Shared,
+    Path(name): Path<String>,
+    JsonRequest { session, key, body }: JsonRequest<OriginateBody>,
+) -> Result<JsonResponse<OriginatedCallView>, Problem> {
+    let (tenant, _) = session.tenant(&name)?;
+    require_support(&session.view)?;
+    let interaction = new_interaction(&session, tenant, key.as_ref())?;
+    let scheduled = body.scheduled_call(&session, tenant, interaction)?;
+    let appointment = scheduled.id.clone();
+    let changes = vec![ConfigChange::put(name, scheduled)];
+    let position = execute(&api, &session, key, Command::Configure { changes }).await?.position;
+    metrics::counter!("tandem_call_control_total", "action" => "originate", "outcome" => "accepted").increment(1);
+    let started = |view: &State| view.find::<ScheduledCall>(tenant, &appointment).map(|one| one.call);
+    let view = wait_for(&api, START_WAIT, |view| view.position >= position && started(view) != Some(None)).await;
+    let call = view.as_deref().and_then(started).flatten().map(|call| call.to_string());
+    let position = view.map_or(position, |view| view.position);
+    let body = OriginatedCallView { interaction: interaction.to_string(), appointment, call };
+    Ok(JsonResponse { status: StatusCode::ACCEPTED, position, body })
+}
+
+/// A request that is repeated with its idempotency key gets the same interaction.
+fn new_interaction(session: &Session, tenant: TenantId, key: Option<&IdempotencyKey>) -> Result<InteractionId, Problem> {
+    let digits = match key {
+        Some(key) => HostEnv.derive_secret(&format!("{tenant} {} {} {:?}", session.token_id, key.key, key.body_hash)),
+        None => HostEnv.generate_secret(),
+    };
+    digits.parse().map_err(|_| Problem::internal())
+}
+
+impl OriginateBody {
+    fn scheduled_call(&self, session: &Session, tenant: TenantId, interaction: InteractionId) -> Result<ScheduledCall, Problem> {
+        let view = &session.view;
+        let calls = dialled(view, tenant, "from", &self.from)?;
+        let by = self.by.clone().unwrap_or_else(|| calls.clone());
+        if session.identity.role < UserRole::TenantAdmin && by != session.identity.extension {
+            return Err(Problem::forbidden("`by`, or `from` if `by` is omitted, must be your own extension"));
+        }
+        if view.extension(tenant, &by).is_none() {
+            return Err(match self.by {
+                Some(_) => Problem::invalid("by", "the tenant has no such extension"),
+                None => Problem::invalid("from", "is no extension, so name the extension that pays in `by`"),
+            });
+        }
+        let (id, to) = (format!("call-{interaction}"), self.destination(view, tenant)?);
+        Ok(ScheduledCall { id, calls, at: view.time, to, by, interaction: Some(interaction), ..ScheduledCall::default() })
+    }
+
+    fn destination(&self, view: &State, tenant: TenantId) -> Result<ScheduledTarget, Problem> {
+        let as_target = |name: Option<Result<String, Problem>>, target: fn(String) -> ScheduledTarget| {
+            name.map(|name| name.map(target))
+        };
+        let given = [
+            as_target(self.to.as_deref().map(|to| dialled(view, tenant, "to", to)), ScheduledTarget::Number),
+            as_target(named::<Queue>(view, tenant, ("queue", ""), self.queue.as_deref()), ScheduledTarget::Queue),
+            as_target(named::<Callflow>(view, tenant, ("flow", ""), self.flow.as_deref()), ScheduledTarget::Flow),
+            as_target(named::<Conference>(view, tenant, ("room", ""), self.room.as_deref()), ScheduledTarget::Room),
+        ];
+        only_one(given, "give exactly one of `to`, `queue`, `flow` and `room`")
+    }
+}
