@@ -50,6 +50,8 @@
     {%- endfor -%}
     save={{ zone.dst.save_s // 3600 }}:{{ zone.dst.save_s % 3600 // 60 }}:0</Daylight_Saving_Time_Rule>
   {% endif %}
+  <XML_Directory_Service_Name>Phone book</XML_Directory_Service_Name>
+  <XML_Directory_Service_URL>{{ url }}{{ mac }}/phonebook.xml</XML_Directory_Service_URL>
   <Provision_Enable>Yes</Provision_Enable>
   <Profile_Rule>{{ url }}$MA.xml</Profile_Rule>
   <DHCP_Option_To_Use/>

@@ -43,6 +43,11 @@
     <P64>customize</P64>
     <P246>{{ zone.posix }}</P246>
     <P143>0</P143>
+    {# The phone book: HTTP (1) or HTTPS (3), the folder of phonebook.xml, hourly, and the user's own entries stay. #}
+    <P330>{{ 3 if url is startingwith("https") else 1 }}</P330>
+    <P331>{{ url | replace("https://", "") | replace("http://", "") }}{{ mac }}</P331>
+    <P332>60</P332>
+    <P333>0</P333>
     {# Provisioning: HTTP (1) or HTTPS (2), the path, daily, not overridden by DHCP, and no challenge to NOTIFY. #}
     <P212>{{ 2 if url is startingwith("https") else 1 }}</P212>
     <P237>{{ url[:-1] | replace("https://", "") | replace("http://", "") }}</P237>

@@ -1,5 +1,6 @@
 //! Auto-provisioning of desk phones: identifies and authenticates a phone, and records its fetch.
 
+pub(super) mod phone_book;
 mod template;
 mod time_zone;
 pub(super) mod variables;

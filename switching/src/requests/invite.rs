@@ -126,6 +126,13 @@ impl RequestHandler {
                 trunks::inbound_parties(ctx.view, &tandem_state::config::Trunk::default(), &request.message);
             return self.on_inbound_call(ctx, request, call, None);
         }
+        let teams = routing::teams::addressed(ctx.view, &request.flow, &request.message);
+        if let Some((_, teams)) = teams {
+            return match routing::teams::caller(ctx.view, teams, &request.message) {
+                Some(user) => self.on_extension_call(ctx, user, request),
+                None => self.answer(request, Answer::of(403).stateless()),
+            };
+        }
         if let Some(InboundCall { trunk_line, call }) =
             trunks::identify_inbound(ctx.view, request.flow.remote.ip(), &request.message)
         {
@@ -140,13 +147,22 @@ impl RequestHandler {
             Some(user) => Some((user, request)),
             None => self.admit(ctx, request),
         };
-        let Some((user, request)) = admitted else { return };
+        admitted.into_iter().for_each(|(user, request)| self.on_extension_call(ctx, user, request));
+    }
+
+    /// Handles the INVITE of an authenticated phone, PBX or Teams user.
+    fn on_extension_call(&mut self, ctx: &NodeContext<'_>, user: User, request: Request) {
         if request.message.header(Header::Replaces).is_some() {
             return self.on_replaces(ctx, user, request);
         }
         let Some(mut dialled) = dialled(&request.message) else {
             return self.answer(request, Answer::of(484));
         };
+        let domain = user.domain.clone();
+        if routing::teams::line_of(ctx.view, user.tenant, &request.flow).is_some() {
+            let number = routing::teams::dialled(ctx.view, user.tenant, &dialled.number).to_owned();
+            dialled = Dialled { number: number.into(), host: &domain };
+        }
         let user = match feature_codes::parse(&dialled.number) {
             // The hot-desking code acts on the phone's own extension, not on its guest.
             Some(FeatureCode::HotDesk(_)) => user,
@@ -246,9 +262,12 @@ impl RequestHandler {
         call: Option<(User, String)>,
         mut trunk_line: Option<Arc<TrunkLine>>,
     ) {
-        let Some((user, called)) = call else {
+        let Some((mut user, called)) = call else {
             return self.answer(request, Answer::of(404).stateless());
         };
+        if let Some(contact) = ctx.view.contact_with_number(user.tenant, &user.party.number) {
+            contact.display_name().clone_into(&mut user.party.name);
+        }
         let trunk = trunk_line
             .as_ref()
             .and_then(|trunk_line| ctx.view.find::<Trunk>(TenantId::PROVIDER, &trunk_line.trunk));
@@ -402,6 +421,7 @@ impl RequestHandler {
             return None;
         };
         Some(Pickup {
+            teams: routing::teams::line_of(ctx.view, user.tenant, &request.flow),
             leg: ctx.generate_leg_id(),
             party: user.party,
             sent_by: routing::sent_by(ctx.view, &request.flow),
@@ -445,6 +465,7 @@ impl RequestHandler {
             invite: request.message.clone(),
             key: request.key.clone(),
             flow: request.flow.clone(),
+            teams: routing::teams::line_of(ctx.view, user.tenant, &request.flow),
             trunk_line,
             leg,
             media: *towards_caller,

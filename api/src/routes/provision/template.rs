@@ -30,6 +30,10 @@ impl Template {
         })
     }
 
+    pub(super) fn named(vendor: &str, name: &str) -> Option<Template> {
+        Template::all().find(|template| template.vendor == vendor && template.name == name)
+    }
+
     /// The normalised MAC address in a requested file name, if the name has this template's form.
     pub(super) fn mac_in(self, file: &str) -> Option<String> {
         let (before, after) = self.name.split_once(MAC)?;

@@ -67,7 +67,6 @@ impl<'a> DeviceVariables<'a> {
         let (tenant, extension) = (view.tenant(owner)?, view.extension(owner, device.extension.as_deref()?)?);
         let nodes = nodes_for(view, &device.mac);
         let first = *nodes.first()?;
-        let published = nodes.iter().copied().find(|node| node.public_provisioning_url().is_some());
         let (transport, _) = listener(first);
         let now = i64::try_from(view.time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         let (side_keys, line_keys) = blf_keys(view, owner, device);
@@ -82,12 +81,19 @@ impl<'a> DeviceVariables<'a> {
             transport,
             servers: nodes.iter().copied().filter(|node| listener(node).0 == transport).map(server).collect(),
             node_count: nodes.len(),
-            url: published.unwrap_or(first).provisioning_url(&device.secret.0),
+            url: permanent_url(view, device)?,
             side_keys,
             line_keys,
             zone: ZoneRule::of(&tenant.timezone, now.unwrap_or(Timestamp::UNIX_EPOCH)),
         })
     }
+}
+
+/// The phone's permanent provisioning URL, with a trailing slash.
+pub(super) fn permanent_url(view: &State, device: &Device) -> Option<String> {
+    let nodes = nodes_for(view, &device.mac);
+    let published = nodes.iter().find(|node| node.public_provisioning_url().is_some());
+    Some(published.or(nodes.first())?.provisioning_url(&device.secret.0))
 }
 
 /// Deals the device's extensions out to the model's side keys, and then to its line keys.

@@ -1,0 +1,147 @@
+//! Reads and writes phone books: tables as Outlook, Google Contacts and Thunderbird export them, and vCards.
+//!
+//! Address books are untidy, so a bad entry does not fail an import. It is left out, and a note names it.
+
+mod columns;
+mod merge;
+mod vcard;
+mod write;
+
+use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
+use tandem_state::config::{Contact, check_email};
+use tandem_state::integrations::crm::{ContactNumber, NUMBERS_PER_CONTACT_MAX, PhoneLabel};
+
+use crate::errors::{Examples, ImportError, excerpt};
+use crate::table::decode_text;
+
+pub use merge::{Merged, merge};
+pub use write::{to_csv, to_vcards};
+
+/// The usable entries of a file.
+#[derive(Debug, Default)]
+pub struct ContactList {
+    /// The contacts, without IDs.
+    pub contacts: Vec<Contact>,
+    /// The number of entries that were left out.
+    pub skipped: usize,
+    /// Messages about all that was left out.
+    pub notes: Vec<String>,
+}
+
+/// An entry as the file has it.
+#[derive(Debug, Default)]
+struct Entry {
+    name: String,
+    company: String,
+    email: String,
+    numbers: Vec<(PhoneLabel, String)>,
+}
+
+/// Reads a CSV, XLSX or vCard file.
+pub fn read(bytes: &[u8]) -> Result<ContactList, ImportError> {
+    let text = decode_text(bytes).ok().filter(|text| vcard::is_vcard(text));
+    let (entries, notes) = match text {
+        Some(text) => (vcard::read(&text), Vec::new()),
+        None => columns::read(bytes)?,
+    };
+    let (mut omissions, count) = (Omissions::default(), entries.len());
+    let contacts: Vec<Contact> = entries.into_iter().filter_map(|entry| omissions.contact(entry)).collect();
+    let notes: Vec<String> = notes.into_iter().chain(omissions.notes()).collect();
+    if contacts.is_empty() {
+        let why = "the file has no contact with a name and a phone number".to_owned();
+        return Err(ImportError([why].into_iter().chain(notes).collect()));
+    }
+    Ok(ContactList { skipped: count - contacts.len(), contacts, notes })
+}
+
+/// The parts of a file that the phone book cannot take.
+#[derive(Default)]
+struct Omissions {
+    nameless: Examples,
+    numberless: Examples,
+    bad_numbers: Examples,
+    extensions: Examples,
+    surplus: Examples,
+    bad_emails: Examples,
+}
+
+impl Omissions {
+    fn contact(&mut self, entry: Entry) -> Option<Contact> {
+        let mut contact = Contact { name: line(&entry.name), company: line(&entry.company), ..Contact::default() };
+        // A company's vCard repeats the company as its name.
+        if contact.name == contact.company {
+            contact.name.clear();
+        }
+        let name = contact.display_name().to_owned();
+        if name.is_empty() {
+            self.nameless.add(|| entry.numbers.first().map_or("an empty entry", |(_, one)| excerpt(one)).to_owned());
+            return None;
+        }
+        for (label, written) in &entry.numbers {
+            let number = self.number(&name, written).filter(|one| contact.numbers.iter().all(|has| has.number != *one));
+            contact.numbers.extend(number.map(|number| ContactNumber { number, label: *label }));
+        }
+        if contact.numbers.is_empty() {
+            self.numberless.add(|| name);
+            return None;
+        }
+        if contact.numbers.len() > NUMBERS_PER_CONTACT_MAX {
+            contact.numbers.truncate(NUMBERS_PER_CONTACT_MAX);
+            self.surplus.add(|| name.clone());
+        }
+        match entry.email.is_empty() || check_email("email", &entry.email).is_ok() {
+            true => contact.email = entry.email,
+            false => self.bad_emails.add(|| name),
+        }
+        Some(contact)
+    }
+
+    fn number(&mut self, name: &str, written: &str) -> Option<String> {
+        let lower = written.to_lowercase();
+        let end = ["ext", "x", ",", ";"].iter().filter_map(|mark| lower.find(mark)).min().unwrap_or(lower.len());
+        // A spreadsheet that took a number for an amount writes it as 4,42E+11.
+        let is_amount = lower.contains("e+");
+        let number = ContactNumber::plain(lower.get(..end).unwrap_or_default());
+        let example = || format!("{name} ({})", excerpt(written));
+        if is_amount || !ContactNumber::is_valid(&number) {
+            self.bad_numbers.add(example);
+            return None;
+        }
+        if end < lower.len() {
+            self.extensions.add(example);
+        }
+        Some(number)
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let all = [
+            ("entries without a name or a company are skipped", &self.nameless),
+            ("contacts without a phone number are skipped", &self.numberless),
+            ("numbers that cannot be dialled are left out", &self.bad_numbers),
+            ("the extension after a number is left out", &self.extensions),
+            ("only the first ten numbers of a contact are kept", &self.surplus),
+            ("invalid e-mail addresses are left out", &self.bad_emails),
+        ];
+        all.iter().filter(|(_, examples)| examples.count > 0).map(|(what, which)| format!("{what}: {which}")).collect()
+    }
+}
+
+fn line(text: &str) -> String {
+    let words: Vec<&str> = text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty()).collect();
+    truncate(&words.join(" "), DISPLAY_NAME_MAX).trim_end().to_owned()
+}
+
+/// The label that a column's header, or a vCard's types, describe. The text is in lower case.
+fn label_of(text: &str) -> PhoneLabel {
+    let labels: [(&[&str], PhoneLabel); 4] = [
+        (&["fax", "télécopie"], PhoneLabel::Fax),
+        (&["mobil", "móvil", "cell", "iphone", "handy", "portable"], PhoneLabel::Mobile),
+        (&["home", "privat", "domicile", "particular"], PhoneLabel::Home),
+        (&["other", "pager", "weitere", "autre", "otro"], PhoneLabel::Other),
+    ];
+    let found = labels.into_iter().find(|(words, _)| words.iter().any(|word| text.contains(word)));
+    found.map_or(PhoneLabel::Work, |(_, label)| label)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,104 @@
+//! Reads contacts from a table. The headers tell the columns' meaning, in English, German, French or Spanish.
+
+use tandem_state::integrations::crm::PhoneLabel;
+
+use super::{Entry, label_of};
+use crate::mapping::Mapping;
+use crate::table::{Reader, Row, SAMPLE_ROWS, Table};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Column {
+    Name,
+    First,
+    Middle,
+    Last,
+    Company,
+    Email,
+    Phone(PhoneLabel),
+    /// Google's `Phone 1 - Label`, which describes the next column.
+    PhoneType,
+    Other,
+}
+
+const HEADERS: [(Column, &[&str]); 6] = [
+    (Column::Name, &["name", "fullname", "displayname", "contact", "contactname", "anzeigename", "nomcomplet"]),
+    (Column::First, &["firstname", "givenname", "first", "forename", "vorname", "prénom", "nombre"]),
+    (Column::Middle, &["middlename", "additionalname", "weiterevornamen"]),
+    (Column::Last, &["lastname", "familyname", "surname", "last", "nachname", "nom", "apellidos", "apellido"]),
+    (
+        Column::Company,
+        &[
+            "company", "companyname", "organization", "organisation", "organizationname", "accountname", "firma",
+            "société", "empresa", "organización", "compañía",
+        ],
+    ),
+    (
+        Column::Email,
+        &["email", "emailaddress", "emailvalue", "primaryemail", "mail", "emailadresse", "adressedemessagerie"],
+    ),
+];
+/// Headers that contain one of these are numbers.
+const PHONE_PARTS: [&str; 9] =
+    ["phone", "telefon", "teléfono", "tél", "mobil", "móvil", "fax", "pager", "rufnummer"];
+const PHONE_HEADERS: [&str; 8] = ["number", "nummer", "numéro", "tel", "cell", "handy", "work", "home"];
+
+fn column(header: &str) -> Column {
+    let key: String = header.to_lowercase().chars().filter(|c| c.is_alphabetic()).collect();
+    let is_phone = PHONE_PARTS.iter().any(|part| key.contains(part)) || PHONE_HEADERS.contains(&key.as_str());
+    match HEADERS.iter().find(|(_, names)| names.contains(&key.as_str())) {
+        Some((column, _)) => *column,
+        None if !is_phone || key.contains("phonetic") => Column::Other,
+        None if key.ends_with("type") || key.ends_with("label") => Column::PhoneType,
+        None => Column::Phone(label_of(&key)),
+    }
+}
+
+/// The index of the header row, and its columns.
+fn header(table: &Table) -> Option<(usize, Vec<Column>)> {
+    let is_name = |one: &Column| matches!(one, Column::Name | Column::First | Column::Last | Column::Company);
+    let rows = table.rows().take(SAMPLE_ROWS).map(|row| row.cells().map(column).collect::<Vec<_>>());
+    rows.enumerate().find(|(_, all)| all.iter().any(is_name) && all.iter().any(|one| matches!(one, Column::Phone(_))))
+}
+
+/// The entries of a table, and notes on the sheets that were not read.
+pub(super) fn read(bytes: &[u8]) -> Result<(Vec<Entry>, Vec<String>), String> {
+    let fit = |table: &Table| header(table).map_or(0, |(_, all)| all.iter().filter(|one| **one != Column::Other).count());
+    let table = Reader::read(bytes, &Mapping::default(), &fit)?;
+    let missing = "the file is no vCard file, and has no header row with a name and a phone number; \
+        start it with a row such as Name,Company,Phone,Mobile";
+    let (at, columns) = header(&table).ok_or(missing)?;
+    let entries = table.rows().skip(at + 1).map(|row| entry(&columns, row)).collect();
+    Ok((entries, table.notes))
+}
+
+fn entry(columns: &[Column], row: Row<'_>) -> Entry {
+    let cells = || columns.iter().copied().zip(row.cells().map(unescaped));
+    let first = |wanted| cells().find(|(column, text)| *column == wanted && !text.is_empty()).map_or("", |(_, text)| text);
+    let (whole, given) = (first(Column::Name), first(Column::First));
+    // Beside a first name, `Name` may be the last name.
+    let name = match whole {
+        "" => format!("{given} {} {}", first(Column::Middle), first(Column::Last)),
+        _ if !whole.contains(given) && !columns.contains(&Column::Last) => format!("{given} {whole}"),
+        _ => whole.to_owned(),
+    };
+    let mut numbers = Vec::new();
+    let mut stated = None;
+    for (column, text) in cells() {
+        if let Column::Phone(label) = column {
+            numbers.extend(values(text).map(|number| (stated.unwrap_or(label), number.to_owned())));
+        }
+        stated = (column == Column::PhoneType).then(|| label_of(&text.to_lowercase()));
+    }
+    let email = values(first(Column::Email)).next().unwrap_or_default().to_owned();
+    Entry { name, company: first(Column::Company).to_owned(), email, numbers }
+}
+
+/// Google puts several values into one cell.
+fn values(cell: &str) -> impl Iterator<Item = &str> {
+    cell.split(":::").flat_map(str::lines).map(str::trim).filter(|value| !value.is_empty())
+}
+
+/// Removes the apostrophe that keeps a spreadsheet from reading a cell as a formula or an amount.
+fn unescaped(cell: &str) -> &str {
+    cell.strip_prefix('\'').filter(|rest| rest.starts_with(['=', '+', '-', '@', '0'])).unwrap_or(cell)
+}

@@ -1,0 +1,95 @@
+//! Reads vCards of the versions 2.1 (Android, Outlook), 3.0 (RFC 2426; Apple, Google) and 4.0 (RFC 6350).
+
+use encoding_rs::{Encoding, UTF_8};
+
+use super::{Entry, label_of};
+
+const QUOTED_PRINTABLE: &str = "quoted-printable";
+
+pub(super) fn is_vcard(text: &str) -> bool {
+    text.trim_start().get(..11).is_some_and(|start| start.eq_ignore_ascii_case("BEGIN:VCARD"))
+}
+
+pub(super) fn read(text: &str) -> Vec<Entry> {
+    let mut entries: Vec<Entry> = Vec::new();
+    for line in unfolded(text) {
+        let Some((head, value)) = line.split_once(':') else { continue };
+        let head = head.to_lowercase();
+        let (name, parameters) = head.split_once(';').unwrap_or((&head, ""));
+        // Apple groups properties, as in `item1.TEL`.
+        match (name.rsplit('.').next().unwrap_or(name).trim_start_matches('\u{feff}'), entries.last_mut()) {
+            ("begin", _) => entries.push(Entry::default()),
+            (name @ ("fn" | "n" | "org" | "email" | "tel"), Some(entry)) => {
+                set(entry, name, parameters, &decoded(value, parameters));
+            }
+            _ => {}
+        }
+    }
+    entries
+}
+
+fn set(entry: &mut Entry, name: &str, parameters: &str, value: &str) {
+    let parts = components(value);
+    let part = |at: usize| parts.get(at).map_or("", |part| part.trim());
+    match name {
+        "fn" if !value.trim().is_empty() => entry.name = parts.join(";"),
+        "n" if entry.name.is_empty() => entry.name = format!("{} {} {}", part(1), part(2), part(0)),
+        "org" => part(0).clone_into(&mut entry.company),
+        "email" if entry.email.is_empty() => part(0).clone_into(&mut entry.email),
+        "tel" if !part(0).is_empty() => {
+            let number = parts.join(";").trim().trim_start_matches("tel:").to_owned();
+            entry.numbers.push((label_of(parameters), number));
+        }
+        _ => {}
+    }
+}
+
+/// Joins folded lines, and the lines that quoted-printable breaks with `=`.
+fn unfolded(text: &str) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    let mut is_quoted = false;
+    for line in text.split(['\r', '\n']).filter(|line| !line.is_empty()) {
+        match (lines.last_mut(), line.strip_prefix([' ', '\t'])) {
+            (Some(last), _) if is_quoted && last.ends_with('=') && !line.eq_ignore_ascii_case("END:VCARD") => {
+                last.pop();
+                last.push_str(line);
+            }
+            (Some(last), Some(rest)) => last.push_str(rest),
+            _ => {
+                is_quoted = line.split(':').next().is_some_and(|head| head.to_lowercase().contains(QUOTED_PRINTABLE));
+                lines.push(line.to_owned());
+            }
+        }
+    }
+    lines
+}
+
+fn decoded(value: &str, parameters: &str) -> String {
+    if !parameters.contains(QUOTED_PRINTABLE) {
+        return value.to_owned();
+    }
+    let mut pieces = value.split('=');
+    let mut bytes = pieces.next().unwrap_or_default().as_bytes().to_vec();
+    for piece in pieces {
+        let escape = piece.split_at_checked(2).and_then(|(hex, rest)| Some((u8::from_str_radix(hex, 16).ok()?, rest)));
+        bytes.extend(escape.map(|(byte, _)| byte));
+        bytes.extend(escape.map_or(piece, |(_, rest)| rest).bytes());
+    }
+    let charset = parameters.split(';').find_map(|parameter| parameter.strip_prefix("charset="));
+    let encoding = charset.and_then(|label| Encoding::for_label(label.as_bytes())).unwrap_or(UTF_8);
+    encoding.decode(&bytes).0.into_owned()
+}
+
+/// Splits a value at its semicolons, and resolves its backslashes.
+fn components(value: &str) -> Vec<String> {
+    let (mut parts, mut part, mut chars) = (Vec::new(), String::new(), value.chars());
+    while let Some(c) = chars.next() {
+        match c {
+            '\\' => part.extend(chars.next().map(|c| if c.eq_ignore_ascii_case(&'n') { ' ' } else { c })),
+            ';' => parts.push(std::mem::take(&mut part)),
+            c => part.push(c),
+        }
+    }
+    parts.push(part);
+    parts
+}

@@ -1,0 +1,34 @@
+//! The CRM commands of the sample log.
+
+use tandem_state::integrations::crm::{CallStage, CrmAction};
+use tandem_state::*;
+
+const ACME: TenantId = TenantId(1);
+
+pub(crate) fn missed_call(id: u128) -> Command {
+    let party = |number: &str| Party { number: number.into(), name: String::new() };
+    let refused = RefusedCall {
+        id: CallId(id),
+        tenant: ACME,
+        direction: CallDirection::Inbound,
+        from: party("+4930123"),
+        to: party("101"),
+        start: ClusterTime(2_000),
+        cause: Cause::Busy,
+        answer: None,
+        end: None,
+    };
+    Command::RefuseCall { node_epoch: NodeEpoch(1), refused }
+}
+
+pub(crate) fn announced(id: u128) -> Command {
+    CrmAction::Announced { tenant: ACME, crm: "sales".into(), call: CallId(id), stage: CallStage::Started }.into()
+}
+
+pub(crate) fn logged(id: u128) -> Command {
+    CrmAction::Logged { tenant: ACME, crm: "sales".into(), next: 1, call: Some(CallId(id)) }.into()
+}
+
+pub(crate) fn named(id: u128) -> Command {
+    CrmAction::NameCaller(CallId(id), "Dana".into()).into()
+}
