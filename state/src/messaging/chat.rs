@@ -10,7 +10,6 @@ mod members;
 mod message;
 mod phones;
 mod post;
-mod sms;
 #[cfg(test)]
 mod tests;
 
@@ -22,6 +21,7 @@ use tandem_encoding::Record;
 use crate::config::{check_e164, check_name};
 use crate::ids::{ClusterTime, TenantId};
 
+pub(crate) use action::is_chat;
 pub use action::{ChatAction, ChatEvent, ChatEventKind, SendChat};
 pub use group::ChatGroup;
 pub use message::{ChatMessage, ChatRecord, DeliveryState, MessageId, NewMessage, SmsDetails, SmsUpdate};

@@ -1,24 +1,31 @@
 //! Delivers stored instant messages to phones with SIP MESSAGE (RFC 3428).
 
-use std::collections::BTreeSet;
-
 use imbl::ordmap::DiffItem;
 use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_state::config::{InstantMessage, Kind, Reference, Rows};
-use tandem_state::{Binding, State, TenantId};
+use tandem_sip::name_addr::NameAddr;
+use tandem_state::config::{InstantMessage, Rows};
+use tandem_state::{Binding, ClusterTime, State, TenantId};
 
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
+use crate::presence::message_body::{Content, is_cpim};
 use crate::routing;
 
-/// The extensions that have new messages.
-pub fn recipients(before: &Rows<InstantMessage>, now: &Rows<InstantMessage>) -> BTreeSet<(TenantId, String)> {
+/// The state machine version from which instant messages are chat.
+pub const CHAT_SINCE: u16 = 4;
+/// An undelivered message is kept for a week.
+const RETENTION_MS: u64 = 7 * 24 * 3_600_000;
+/// A typing notification is outdated after a minute.
+const TYPING_RETENTION_MS: u64 = 60_000;
+
+/// The messages that were added, oldest first.
+pub fn added(before: &Rows<InstantMessage>, now: &Rows<InstantMessage>) -> Vec<(TenantId, InstantMessage)> {
     let new = before.diff(now).filter_map(|item| match item {
-        DiffItem::Add((tenant, _), text) => Some((*tenant, text.to.clone())),
+        DiffItem::Add((tenant, _), text) => Some((*tenant, InstantMessage::clone(text))),
         DiffItem::Remove(..) | DiffItem::Update { .. } => None,
     });
     new.collect()
@@ -26,13 +33,34 @@ pub fn recipients(before: &Rows<InstantMessage>, now: &Rows<InstantMessage>) -> 
 
 /// An extension's undelivered messages, oldest first.
 pub fn undelivered<'a>(state: &'a State, tenant: TenantId, number: &str) -> Vec<&'a InstantMessage> {
-    let own = Reference { kind: Kind::Extension, key: number.to_owned() };
-    let texts = state.referring_to(tenant, &own).filter(|by| by.kind == Kind::InstantMessage);
-    let texts = texts.filter_map(|by| state.find::<InstantMessage>(tenant, &by.key));
-    texts.filter(|text| text.to == number).collect()
+    state.waiting_for_phones(tenant, number)
 }
 
-/// Builds the MESSAGE for a phone. The From tag is the message ID, so the response identifies the message.
+pub fn is_expired(text: &InstantMessage, now: ClusterTime) -> bool {
+    let age_ms = now.since_ms(text.time);
+    age_ms > RETENTION_MS || (age_ms > TYPING_RETENTION_MS && Content::of(&text.kind, &text.body) == Content::Typing)
+}
+
+/// The stored message that a response concerns.
+pub fn answered(state: &State, response: &Message) -> Option<(TenantId, String)> {
+    let from = NameAddr::parse(response.header(Header::From)?).ok()?;
+    let (_, domain) = response.header(Header::CallId)?.rsplit_once('@')?;
+    let (tenant, _) = state.tenant_by_domain(domain)?;
+    Some((tenant, state.find::<InstantMessage>(tenant, from.tag()?)?.id.clone()))
+}
+
+/// The content type and body for a phone. Most phones refuse CPIM, so only Linphone receives chat text in it.
+fn body_for<'a>(text: &'a InstantMessage, user_agent: &str) -> (&'a str, &'a str) {
+    match Content::of(&text.kind, &text.body) {
+        Content::Text(plain) if is_cpim(&text.kind) && !user_agent.to_ascii_lowercase().contains("linphone") => {
+            ("text/plain", plain)
+        }
+        _ => (&text.kind, &text.body),
+    }
+}
+
+/// Builds the MESSAGE for a phone. The From tag is the message ID and the Call-ID ends with the tenant's domain,
+/// so the response identifies the message.
 pub fn build_message(
     ctx: &NodeContext<'_>,
     text: &InstantMessage,
@@ -50,11 +78,36 @@ pub fn build_message(
     );
     let request = spec.path.iter().fold(request, |request, hop| request.header(Header::Route, hop));
     let from = format!("<sip:{}@{domain}>;tag={}", text.from, text.id);
+    let (content_type, body) = body_for(text, &spec.user_agent);
     request
         .max_forwards(70)
         .dialog_headers(&from, &format!("<sip:{}@{domain}>", text.to), &format!("{dialog}@{domain}"), 1)
         .header(Header::UserAgent, product)
-        .body(&text.kind, text.body.clone().into_bytes())
+        .body(content_type, body.as_bytes().to_vec())
         .build()
         .ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn text(kind: &str, body: &str) -> InstantMessage {
+        InstantMessage { kind: kind.into(), body: body.into(), ..InstantMessage::default() }
+    }
+
+    #[test]
+    fn only_linphone_receives_cpim() {
+        let cpim = text("message/cpim", "From: <sip:101@acme.example>\r\n\r\nContent-Type: text/plain\r\n\r\nHi");
+        assert_eq!(body_for(&cpim, "baresip v1.0.0"), ("text/plain", "Hi"));
+        assert_eq!(body_for(&cpim, "LinphoneAndroid/5.2"), (cpim.kind.as_str(), cpim.body.as_str()));
+    }
+
+    #[test]
+    fn a_typing_notification_expires_long_before_a_message() {
+        let an_hour = ClusterTime(3_600_000);
+        assert!(is_expired(&text("application/im-iscomposing+xml", ""), an_hour));
+        assert!(!is_expired(&text("text/plain", "Hi"), an_hour));
+        assert!(is_expired(&text("text/plain", "Hi"), ClusterTime(RETENTION_MS + 1)));
+    }
 }

@@ -67,3 +67,84 @@ impl Archive {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+    use std::sync::Arc;
+
+    use tandem_state::ClusterTime;
+    use tandem_state::archive::{ArchiveRecord, Archived};
+    use tandem_state::messaging::chat::{ConversationKey, DeliveryState, SmsDetails, SmsUpdate};
+
+    use super::*;
+    use crate::storage::archive::store::ArchiveStore;
+    use crate::storage::disk::system;
+
+    const ACME: TenantId = TenantId(1);
+
+    fn sms(state: DeliveryState) -> SmsDetails {
+        SmsDetails { state, ..SmsDetails::default() }
+    }
+
+    fn message(thread: u64, number: u64, sms: Option<SmsDetails>) -> ChatRecord {
+        ChatRecord::Message(ChatMessage {
+            id: MessageId { thread, number },
+            tenant: ACME,
+            conversation: ConversationKey::Group(format!("group{thread}")),
+            at: ClusterTime(number),
+            from: "101".into(),
+            from_name: String::new(),
+            text: format!("{thread}/{number}"),
+            sms,
+        })
+    }
+
+    fn open(dir: &Path) -> ArchiveStore {
+        ArchiveStore::open(&system(), &Arc::default(), dir, 64 * 1024).unwrap()
+    }
+
+    /// Writes two interleaved conversations. The second is by SMS, and its first message is delivered.
+    async fn fill(dir: &Path) {
+        let update = |state| ChatRecord::Update(SmsUpdate { id: MessageId { thread: 1, number: 1 }, sms: sms(state) });
+        let queued = || Some(sms(DeliveryState::Queued));
+        let records = [
+            message(0, 1, None),
+            message(1, 1, queued()),
+            message(0, 2, None),
+            update(DeliveryState::Sent),
+            message(1, 2, queued()),
+            update(DeliveryState::Delivered),
+            message(0, 3, None),
+        ];
+        let archived = |(seq, record): (u64, ChatRecord)| {
+            let payload = ArchivePayload::Chat(Box::new(record));
+            Archived::from(ArchiveRecord { stream: Stream::Chat, seq, position: seq + 1, payload })
+        };
+        let mut store = open(dir);
+        store.append(&(0..).zip(records).map(archived).collect::<Vec<_>>()).unwrap();
+        store.sync_handle().close().await;
+    }
+
+    fn texts(messages: &[ChatMessage]) -> Vec<&str> {
+        messages.iter().map(|message| message.text.as_str()).collect()
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn history_is_read_by_conversation_from_a_rebuilt_index() {
+        let dir = tempfile::tempdir().unwrap();
+        fill(dir.path()).await;
+        std::fs::remove_dir_all(dir.path().join("index")).unwrap();
+        let store = open(dir.path());
+        let archive = store.reader();
+        assert_eq!(texts(&archive.chat_messages(0, 1..=3, 2).unwrap()), ["0/3", "0/2"]);
+        assert_eq!(texts(&archive.chat_messages(0, 1..=1, 10).unwrap()), ["0/1"]);
+        let first = archive.sms_messages(ACME, None, 1).unwrap();
+        let second = archive.sms_messages(ACME, first.next_cursor.as_deref(), 1).unwrap();
+        assert_eq!((texts(&first.items), texts(&second.items)), (vec!["1/2"], vec!["1/1"]));
+        assert_eq!((&second.items[0].sms, second.next_cursor), (&Some(sms(DeliveryState::Delivered)), None));
+        assert_eq!(archive.sms_messages(TenantId(2), None, 1).unwrap().items, []);
+        assert_eq!(archive.shared.verify().unwrap().map(|head| head.count), [0, 0, 0, 0, 7]);
+        store.sync_handle().close().await;
+    }
+}

@@ -65,6 +65,10 @@ impl From<ChatAction> for Command {
     }
 }
 
+pub(crate) fn is_chat(command: &Command) -> bool {
+    matches!(command, Command::Integration(action) if matches!(**action, IntegrationAction::Chat(_)))
+}
+
 /// A change in a conversation. It never has a message's text, because the tenant's administrators see events.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ChatEvent {
@@ -110,6 +114,14 @@ impl ApplyStep<'_> {
 }
 
 impl State {
+    /// Whether an event concerns an extension's chat. Other members' read positions do not.
+    pub fn is_own_chat_event(&self, tenant: TenantId, extension: &str, event: &EventKind) -> bool {
+        let EventKind::Chat(event) = event else { return false };
+        let readable = self.readable_conversation(tenant, extension, &event.conversation);
+        readable.is_some_and(|(_, membership)| event.number > membership.joined_after)
+            && (event.kind != ChatEventKind::Read || event.extension == extension)
+    }
+
     pub(crate) fn chat_action(&mut self, step: &mut ApplyStep<'_>, action: &ChatAction) -> Outcome {
         match action {
             ChatAction::Send(send) => return self.send_chat(step, send),
@@ -130,7 +142,7 @@ impl State {
             check_len("body", body, TEXT_BYTES_MAX)?;
         }
         let id = if let ConversationKey::Sms { did, remote } = conversation {
-            self.send_by_sms(step, *tenant, from, did, remote, text)?
+            self.send_sms(step, *tenant, from, did, remote, text)?
         } else {
             let original = original.as_ref();
             self.post_chat(step, NewMessage { tenant: *tenant, conversation, from, text, sms: None, original })?

@@ -20,9 +20,7 @@ impl State {
             ConversationKey::Group(name) => {
                 self.find::<ChatGroup>(tenant, name).map(|group| group.members.clone()).unwrap_or_default()
             }
-            ConversationKey::Sms { did, .. } => {
-                self.did_members(tenant, did).into_iter().filter(|number| exists(number)).collect()
-            }
+            ConversationKey::Sms { did, .. } => self.sms_members(tenant, did),
         }
     }
 

@@ -1,0 +1,61 @@
+import { MessagesSquare } from "lucide-react";
+import { type ListPath, type Schemas, api, apiUrl, useTenant } from "../api";
+import { MultiPickerField, TextField } from "../kit";
+import { NAME_HELP, nameError, toName } from "../pbx/names";
+import { useExtensionLabel } from "../pbx/useExtensionLabel";
+import { ResourceTable } from "../system/ResourceTable";
+
+type Group = Schemas["ChatGroup"];
+
+const PATH = "/v1/tenants/{tenant}/chat-groups/{key}";
+
+const groupNameError = (name?: string) => nameError(name) || (!/^[a-z]/i.test(toName(name)) && "Start with a letter.");
+
+function Fields({ isNew }: { isNew: boolean }) {
+  return (
+    <>
+      {isNew && (
+        <TextField name="name" label="Name" description={`Phones write to the group by this name. ${NAME_HELP}`} required />
+      )}
+      <TextField name="title" label="Title" description="The chat shows it in place of the name." />
+      <MultiPickerField
+        name="members"
+        kind="extension"
+        label="Members"
+        description="A new member sees the messages that are sent from now on."
+      />
+    </>
+  );
+}
+
+export default function ChatGroups() {
+  const tenant = useTenant();
+  const labelOf = useExtensionLabel();
+  const save = (group: Group, isNew: boolean) => {
+    const name = toName(group.name);
+    return (isNew ? api.create : api.put)(PATH, { path: { tenant, key: name }, body: { ...group, name } });
+  };
+  return (
+    <ResourceTable<Group>
+      isPage
+      list={apiUrl("/v1/tenants/{tenant}/chat-groups", { path: { tenant } }) as ListPath}
+      label="Chat groups"
+      noun="chat group"
+      description="Conversations for a team. Only a group's members read its messages."
+      icon={MessagesSquare}
+      keyOf={(group) => group.name}
+      columns={[
+        { header: "Name", sort: "name", cell: ({ name }) => name },
+        { header: "Title", secondary: true, cell: ({ title }) => title },
+        { header: "Members", cell: ({ members = [] }) => members.map((member) => labelOf(member)).join(", ") },
+      ]}
+      blank={{}}
+      validate={(group, saved) => ({ name: !saved && groupNameError(group.name) })}
+      save={save}
+      remove={(key) => api.delete(PATH, { path: { tenant, key } })}
+      absence="Colleagues can already chat in pairs. Add a group for a team."
+      removal="Its members can no longer read its messages, even if you add a group of the same name."
+      fields={(_, isNew) => <Fields isNew={isNew} />}
+    />
+  );
+}

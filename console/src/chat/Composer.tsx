@@ -1,0 +1,83 @@
+import { ActionIcon, Textarea } from "@mantine/core";
+import { useMutation } from "@tanstack/react-query";
+import { SendHorizontal } from "lucide-react";
+import { type KeyboardEvent, useEffect, useState } from "react";
+import { ApiError, errorText, useTenant } from "../api";
+import { plural } from "../kit";
+import classes from "./chat.module.css";
+import type { Conversation } from "./model";
+import { sendMessage } from "./queries";
+import { SMS_PARTS_MAX, smsSize } from "./smsParts";
+
+const TEXT_BYTES_MAX = 2048;
+
+/** The unsent text of each conversation. */
+const drafts = new Map<string, string>();
+
+function smsCounter(text: string) {
+  const { parts, left, isUnicode } = smsSize(text);
+  const counter = `${plural(parts, "SMS part")} · ${plural(left, "character")} left`;
+  return isUnicode ? `${counter} · Special characters shorten each part` : counter;
+}
+
+function sizeError(text: string, isSms: boolean) {
+  if (isSms && smsSize(text).parts > SMS_PARTS_MAX) return `An SMS can have ${SMS_PARTS_MAX} parts. Shorten the text.`;
+  return new Blob([text]).size > TEXT_BYTES_MAX && "The message is too long. Send it in several pieces.";
+}
+
+function sendError(error: Error) {
+  const isOfNumber = error instanceof ApiError && error.field === "to";
+  return isOfNumber ? "This number cannot receive an SMS. Check it, and include the area code." : errorText(error);
+}
+
+export function Composer({ conversation, onSent }: { conversation: Conversation; onSent: (id: string) => void }) {
+  const tenant = useTenant();
+  const draft = `${tenant}/${conversation.id}`;
+  const [text, setText] = useState(drafts.get(draft) ?? "");
+  useEffect(() => void drafts.set(draft, text), [draft, text]);
+  const isSms = conversation.kind === "sms";
+  const tooLong = sizeError(text, isSms);
+  const { mutate, error } = useMutation({
+    mutationFn: (message: string) => sendMessage(tenant, conversation.id, message),
+    // Messages that share a scope are sent one after the other, in order.
+    scope: { id: draft },
+    onSuccess: (sent) => onSent(sent.conversation),
+    onError: (_, message) => {
+      const restore = (typed = "") => (typed ? `${message}\n${typed}` : message);
+      drafts.set(draft, restore(drafts.get(draft)));
+      setText(restore);
+    },
+  });
+  const maySend = text.trim() !== "" && !tooLong;
+  const send = () => {
+    if (!maySend) return;
+    mutate(text.trim());
+    setText("");
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key !== "Enter" || event.shiftKey || event.nativeEvent.isComposing) return;
+    event.preventDefault();
+    send();
+  };
+  return (
+    <div className={classes.composer}>
+      <Textarea
+        flex={1}
+        aria-label="Message"
+        placeholder={isSms ? "Write an SMS" : "Write a message"}
+        autosize
+        autoFocus={matchMedia("(pointer: fine)").matches}
+        maxRows={6}
+        value={text}
+        onChange={(event) => setText(event.currentTarget.value)}
+        onKeyDown={onKeyDown}
+        description={isSms && smsCounter(text)}
+        error={tooLong || (error && sendError(error))}
+        inputWrapperOrder={["input", "description", "error"]}
+      />
+      <ActionIcon size={36} aria-label="Send" disabled={!maySend} onClick={send}>
+        <SendHorizontal size={18} />
+      </ActionIcon>
+    </div>
+  );
+}

@@ -1,0 +1,43 @@
+import { expect, test } from "../fixtures.ts";
+
+test("two users chat live, and see their unread counts", async ({ page: ann, browser, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const ben = await browser.newPage();
+  await logIn("user", { tenant, extension: "101", path: `/t/${tenant}/chat` });
+  await logIn("user", { tenant, extension: "102", page: ben });
+
+  await ann.getByRole("button", { name: /Ben/ }).click();
+  await ann.getByRole("textbox", { name: "Message" }).fill("Lunch at one?");
+  await ann.keyboard.press("Enter");
+  await expect(ann.getByRole("log")).toContainText("Lunch at one?");
+
+  await ben.getByRole("link", { name: "Chat 1 new" }).click();
+  await ben.getByRole("button", { name: /Ann.*Lunch at one/ }).click();
+  await expect(ben.getByText("1 new")).toHaveCount(0);
+  await ben.getByRole("textbox", { name: "Message" }).fill("x".repeat(2049));
+  await expect(ben.getByText("The message is too long.")).toBeVisible();
+  await ben.getByRole("textbox", { name: "Message" }).fill("Gladly");
+  await ben.getByRole("button", { name: "Send" }).click();
+  await expect(ann.getByRole("log")).toContainText("Gladly");
+  await ben.close();
+});
+
+test("an administrator adds a group and writes to it", async ({ page, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant, extension: "101", path: `/t/${tenant}/chat-groups` });
+  await page.getByRole("button", { name: "Add chat group" }).click();
+  await page.getByRole("textbox", { name: "Name" }).fill("sales");
+  await page.getByRole("combobox", { name: "Members" }).click();
+  await page.getByRole("option", { name: /Ann/ }).click();
+  await page.getByRole("option", { name: /Ben/ }).click();
+  await page.getByRole("textbox", { name: "Title" }).fill("Sales team");
+  await page.getByRole("button", { name: "Save" }).click();
+  await expect(page.getByText("Chat group saved")).toBeVisible();
+
+  await page.getByRole("link", { name: "Chat", exact: true }).click();
+  await page.getByRole("button", { name: /Sales team/ }).click();
+  await expect(page.getByText("Ann, Ben")).toBeVisible();
+  await page.getByRole("textbox", { name: "Message" }).fill("Welcome");
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("log")).toContainText("Welcome");
+});
