@@ -25,7 +25,7 @@ const TASKS_MAX: usize = 1_024;
 const RETRIES_MAX: usize = 512;
 
 /// Renders an event as the API shows it.
-pub type RenderEvent = fn(&State, &Event) -> Value;
+pub(crate) type RenderEvent = fn(&State, &Event) -> Value;
 
 /// A webhook's owner and name.
 type Name = (TenantId, String);

@@ -351,6 +351,10 @@ fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Prob
             uri: format!("sip:{}@{}", extension.number, tenant.domain),
             username: token.id.clone(),
             password: secret.clone(),
+            push_key: view
+                .all_of::<tandem_state::config::PushService>(tandem_state::TenantId::PROVIDER)
+                .map(|service| service.public_key.clone())
+                .find(|key| !key.is_empty()),
         }),
         sip_proxies: nodes.iter().map(|node| super::provision::variables::sip_address(node)).collect(),
         nodes: nodes.into_iter().map(|node| node.api_url.clone()).collect(),

@@ -5,6 +5,7 @@ import { logIn } from "../api/session";
 import { Form, SecretField, TextField, useForm } from "../kit";
 import { useOffer } from "../signup/visitor";
 import { AuthCard } from "./AuthCard";
+import { SsoButtons } from "./SsoButtons";
 
 const TextButton = ({ onClick, children }: { onClick: () => void; children: string }) => (
   <Anchor component="button" type="button" size="sm" onClick={onClick}>
@@ -111,6 +112,7 @@ export default function Login({ notice, started, onLogin }: Props) {
         </Button>
       </Form>
       <TextButton onClick={() => setForgotten(true)}>Forgot your password?</TextButton>
+      <SsoButtons />
       <SignupLink />
     </AuthCard>
   );

@@ -1,0 +1,31 @@
+import { Button, Center, Loader } from "@mantine/core";
+import { useEffect, useState } from "react";
+import { ErrorAlert } from "../kit";
+import { AuthCard } from "./AuthCard";
+import { finishSso } from "./sso";
+
+// This runs once for each page load, outside React, because an authorization code works only once.
+const failure = finishSso().catch((error: unknown) => error);
+
+/** The page to which the identity provider sends the browser back. */
+export default function SsoCallback() {
+  const [error, setError] = useState<unknown>();
+  useEffect(() => void failure.then(setError), []);
+  if (!error) {
+    return (
+      <AuthCard title="Logging in">
+        <Center>
+          <Loader role="status" aria-label="Logging in" />
+        </Center>
+      </AuthCard>
+    );
+  }
+  return (
+    <AuthCard title="Single sign-on failed">
+      <ErrorAlert error={error} />
+      <Button component="a" href="/">
+        Back to login
+      </Button>
+    </AuthCard>
+  );
+}

@@ -1,0 +1,125 @@
+import { Alert, Button, Code } from "@mantine/core";
+import { CircleAlert, Users } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, request, useUrl } from "../api";
+import { ConfirmButton, CopyField, DescriptionList, Loaded, Page, ROLE_LABELS, Section, UrlTable } from "../kit";
+import { toast, useAction, useNavigate, useParam } from "../kit";
+import { sentence } from "../webhooks/save";
+import { Url } from "../webhooks/WebhookList";
+import { type Provider, ProviderDialog, RedirectUri, useProviders } from "./provider";
+import { ProviderBadge, domainsText } from "./ProviderList";
+
+function Settings({ url, provider }: { url: string; provider: Provider }) {
+  const [isEditing, setEditing] = useState(false);
+  const [{ tenant, page }, navigate] = [useProviders(), useNavigate()];
+  const { name = "", default_role: role } = provider;
+  const actions = (
+    <>
+      <Button variant="default" onClick={() => setEditing(true)}>
+        Edit
+      </Button>
+      <ConfirmButton
+        title={`Delete identity provider ${name}?`}
+        message="Its users stay, and need a password or a login link from then on."
+        success="Identity provider deleted"
+        onConfirm={() => request("DELETE", url).then(() => navigate(page))}
+      >
+        Delete
+      </ConfirmButton>
+    </>
+  );
+  return (
+    <Section title="Settings" actions={actions}>
+      <DescriptionList
+        items={[
+          { label: "Issuer URL", value: <Url url={provider.issuer} /> },
+          { label: "Client ID", value: <Code>{provider.client_id}</Code> },
+          { label: "E-mail domains", value: domainsText(provider) },
+          { label: "Role of new users", value: role ? ROLE_LABELS[role] : "No users are created" },
+          { label: "Addresses", value: provider.trust_email ? "Trusted in these domains" : "Must be verified" },
+          { label: "Password login", value: provider.disable_passwords ? "Off" : "On" },
+        ]}
+      />
+      <RedirectUri tenant={tenant} name={name} />
+      {tenant && (
+        <CopyField
+          label="Login page"
+          description="Give this link to your users. It shows your login button at once."
+          value={`${location.origin}/?sso=${tenant}`}
+        />
+      )}
+      {isEditing && (
+        <ProviderDialog saved={provider} onSaved={() => setEditing(false)} onClose={() => setEditing(false)} />
+      )}
+    </Section>
+  );
+}
+
+function LinkedUsers({ url }: { url: string }) {
+  const unlink = ({ email }: Schemas["IdentityLinkView"]) => (
+    <ConfirmButton
+      size="xs"
+      title={`Unlink ${email}?`}
+      message="The user stays. The next person who logs in with this verified address is linked to the user."
+      success="User unlinked"
+      onConfirm={() => request("DELETE", `${url}/links/${encodeURIComponent(email)}`)}
+    >
+      Unlink
+    </ConfirmButton>
+  );
+  return (
+    <Section title="Linked users" description="The first login links a user to one account at the identity provider.">
+      <UrlTable<Schemas["IdentityLinkView"]>
+        url={`${url}/links`}
+        label="Linked users"
+        search="E-mail address"
+        csv={false}
+        rowKey={({ email }) => email}
+        columns={[
+          { header: "E-mail address", cell: ({ email }) => email },
+          { header: "", cell: unlink },
+        ]}
+        empty={{ icon: Users, title: "Nobody has logged in yet" }}
+      />
+    </Section>
+  );
+}
+
+export default function ProviderPage() {
+  const name = useParam("name");
+  const { page, urlOf } = useProviders();
+  const url = urlOf(name);
+  const query = useUrl<Provider>(url);
+  const test = useAction(() => request<Schemas["IdentityProviderTestView"]>("POST", `${url}/test`), {
+    onSuccess: ({ error }) =>
+      error ? toast.warning(sentence(error)) : toast.success("The issuer responds. Log in to test the client secret."),
+  });
+  const testButton = (
+    <Button loading={test.isPending} onClick={() => test.run()}>
+      Test connection
+    </Button>
+  );
+  return (
+    <Page
+      title={query.data?.label || name}
+      width="narrow"
+      breadcrumbs={[{ label: "Single sign-on", href: page }]}
+      badge={query.data && <ProviderBadge provider={query.data} />}
+      actions={query.data && testButton}
+    >
+      <Loaded query={query}>
+        {(provider) => (
+          <>
+            {Boolean(provider.last_error) && (
+              <Alert color="red" icon={<CircleAlert size={18} />} title="The last login or test failed">
+                {sentence(provider.last_error)}
+              </Alert>
+            )}
+            <Settings url={url} provider={provider} />
+            <LinkedUsers url={url} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

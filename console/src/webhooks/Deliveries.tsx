@@ -1,0 +1,122 @@
+import { Button, Code, Text } from "@mantine/core";
+import { Send } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, request } from "../api";
+import { ConfirmButton, FormDialog, Section, StatusBadge, TextField, type Tone, UrlTable } from "../kit";
+import { formatDateTime, formatNumber, useAction, useForm } from "../kit";
+import { sentence } from "./save";
+
+type Delivery = Schemas["WebhookDeliveryView"];
+
+const STATES: Record<Delivery["state"], [string, Tone]> = {
+  delivered: ["Delivered", "good"],
+  retrying: ["Retrying", "warning"],
+  skipped: ["Skipped", "neutral"],
+  failed: ["Failed", "bad"],
+};
+
+function ReplayDialog({ url, onClose }: { url: string; onClose: () => void }) {
+  const form = useForm({
+    initial: { since: "" },
+    validate: ({ since }) => ({ since: !(new Date(since) <= new Date()) && "Choose a date and time in the past." }),
+    onSubmit: ({ since }) => request("POST", `${url}/replay`, { since: new Date(since).toISOString() }),
+    success: "Replay started",
+    onSuccess: onClose,
+  });
+  return (
+    <FormDialog form={form} title="Replay events" submitLabel="Replay" onClose={onClose}>
+      <TextField
+        name="since"
+        label="Since"
+        type="datetime-local"
+        required
+        description="Tandem sends all matching events since this time again, in order. New events go first."
+        data-autofocus
+      />
+    </FormDialog>
+  );
+}
+
+function RowAction({ url, delivery: { event, state } }: { url: string; delivery: Delivery }) {
+  const replay = useAction(() => request("POST", `${url}/replay`, { event }), { success: "Replay started" });
+  if (!event) return null;
+  if (state !== "retrying") {
+    return (
+      <Button size="xs" variant="default" loading={replay.isPending} onClick={() => replay.run()}>
+        Replay
+      </Button>
+    );
+  }
+  return (
+    <ConfirmButton
+      size="xs"
+      title="Skip this event?"
+      message="Tandem stops retrying it, and continues with the next event. You can replay it later."
+      success="Event skipped"
+      onConfirm={() => request("POST", `${url}/skip`, { event })}
+    >
+      Skip
+    </ConfirmButton>
+  );
+}
+
+const Event = ({ delivery: { type, replay, at } }: { delivery: Delivery }) => (
+  <>
+    <Code>{type}</Code>
+    <Text size="xs" c="dimmed">
+      {formatDateTime(at)}
+      {replay && ", replay"}
+    </Text>
+  </>
+);
+
+export function Deliveries({ url, hasPending }: { url: string; hasPending: boolean }) {
+  const [isReplaying, setReplaying] = useState(false);
+  const actions = (
+    <>
+      {hasPending && (
+        <ConfirmButton
+          title="Skip all pending events?"
+          message="Tandem also ends all replays, and continues with the next new event. You can replay the skipped events later."
+          success="Pending events skipped"
+          onConfirm={() => request("POST", `${url}/skip`, { all: true })}
+        >
+          Skip all
+        </ConfirmButton>
+      )}
+      <Button variant="default" onClick={() => setReplaying(true)}>
+        Replay events
+      </Button>
+    </>
+  );
+  return (
+    <Section title="Deliveries" description="The last 50 deliveries, newest first." actions={actions}>
+      <UrlTable<Delivery>
+        url={`${url}/deliveries`}
+        label="Deliveries"
+        every={3_000}
+        search={false}
+        csv={false}
+        pageSize={100}
+        rowKey={({ event, at, state, replay, duration_ms }) => `${event} ${at} ${state} ${replay} ${duration_ms}`}
+        columns={[
+          { header: "Event", cell: (delivery) => <Event delivery={delivery} /> },
+          {
+            header: "Status",
+            cell: ({ state }) => <StatusBadge tone={STATES[state][1]}>{STATES[state][0]}</StatusBadge>,
+          },
+          {
+            header: "Response",
+            secondary: true,
+            cell: ({ error, status }) => (error ? sentence(error) : `HTTP ${status}`),
+          },
+          { header: "Tries", align: "right", secondary: true, cell: ({ tries }) => formatNumber(tries) },
+          { header: "Duration", align: "right", secondary: true, cell: (one) => `${formatNumber(one.duration_ms)} ms` },
+          { header: "", cell: (delivery) => <RowAction url={url} delivery={delivery} /> },
+        ]}
+        empty={{ icon: Send, title: "No deliveries yet", description: "Send a test event to try your receiver." }}
+      />
+      {isReplaying && <ReplayDialog url={url} onClose={() => setReplaying(false)} />}
+    </Section>
+  );
+}

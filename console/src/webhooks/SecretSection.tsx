@@ -1,0 +1,65 @@
+import { Button, Text } from "@mantine/core";
+import { useState } from "react";
+import { type Schemas, request } from "../api";
+import { CopyField, FormDialog, Section, SelectField, formatDateTime, useAction, useForm } from "../kit";
+
+type Secret = Schemas["WebhookSecretView"];
+
+const OVERLAPS = [
+  { value: "0", label: "At once" },
+  { value: "3600", label: "In 1 hour" },
+  { value: "86400", label: "In 24 hours" },
+  { value: "604800", label: "In 7 days" },
+];
+
+function RotateDialog({ url, onDone }: { url: string; onDone: (secret?: string) => void }) {
+  const form = useForm({
+    initial: { overlap: "86400" },
+    onSubmit: ({ overlap }) => request<Secret>("POST", url, { overlap_s: Number(overlap) }),
+    success: "Secret rotated",
+    onSuccess: ({ secret }) => onDone(secret),
+  });
+  return (
+    <FormDialog form={form} title="Rotate the signing secret?" submitLabel="Rotate" onClose={() => onDone()}>
+      <SelectField
+        name="overlap"
+        label="The present secret expires"
+        description="Until then, each request has a signature of either secret, so you can update your receiver without losing a request."
+        options={OVERLAPS}
+        required
+      />
+    </FormDialog>
+  );
+}
+
+export function SecretSection({ url, overlapEnd }: { url: string; overlapEnd?: string | null }) {
+  const [secret, setSecret] = useState<string>();
+  const [isRotating, setRotating] = useState(false);
+  const reveal = useAction(() => request<Secret>("GET", `${url}/secret`), {
+    onSuccess: (revealed) => setSecret(revealed.secret),
+  });
+  const rotated = (next?: string) => {
+    setSecret(next ?? secret);
+    setRotating(false);
+  };
+  return (
+    <Section
+      title="Signing secret"
+      description="Your receiver verifies each request with this secret and a Standard Webhooks library."
+      actions={
+        <>
+          <Button variant="default" loading={reveal.isPending} onClick={() => (secret ? setSecret("") : reveal.run())}>
+            {secret ? "Hide" : "Reveal"}
+          </Button>
+          <Button variant="default" onClick={() => setRotating(true)}>
+            Rotate
+          </Button>
+        </>
+      }
+    >
+      {secret && <CopyField label="Secret" value={secret} />}
+      {overlapEnd && <Text size="sm">The previous secret also signs until {formatDateTime(overlapEnd)}.</Text>}
+      {isRotating && <RotateDialog url={`${url}/secret`} onDone={rotated} />}
+    </Section>
+  );
+}

@@ -1,0 +1,94 @@
+import { Button } from "@mantine/core";
+import { useState } from "react";
+import { type Schemas, request, useUrl } from "../api";
+import { ConfirmButton, DescriptionList, Loaded, Page, Section, formatNumber, toast } from "../kit";
+import { useAction, useNavigate, useParam } from "../kit";
+import { Deliveries } from "./Deliveries";
+import { Failure } from "./Failure";
+import { useOwnedList } from "./owner";
+import { sentence } from "./save";
+import { SecretSection } from "./SecretSection";
+import { type Webhook, WebhookBadge, WebhookDialog } from "./webhook";
+import { EventNames, Url } from "./WebhookList";
+
+type Status = Schemas["WebhookStatusView"];
+
+function Actions({ url, webhook }: { url: string; webhook: Webhook }) {
+  const test = useAction(() => request<Schemas["WebhookDeliveryView"]>("POST", `${url}/test`), {
+    onSuccess: ({ error }) =>
+      error ? toast.warning(`The test event failed. ${sentence(error)}`) : toast.success("Test event delivered"),
+  });
+  const pause = useAction((paused: boolean) => request("PUT", url, { ...webhook, paused }));
+  return (
+    <>
+      <Button variant="default" loading={pause.isPending} onClick={() => pause.run(!webhook.paused)}>
+        {webhook.paused ? "Resume" : "Pause"}
+      </Button>
+      <Button loading={test.isPending} onClick={() => test.run()}>
+        Send test event
+      </Button>
+    </>
+  );
+}
+
+function Settings({ url, webhook, status }: { url: string; webhook: Webhook; status?: Status }) {
+  const [isEditing, setEditing] = useState(false);
+  const [{ page }, navigate] = [useOwnedList("webhooks"), useNavigate()];
+  const actions = (
+    <>
+      <Button variant="default" onClick={() => setEditing(true)}>
+        Edit
+      </Button>
+      <ConfirmButton
+        title={`Delete webhook ${webhook.name}?`}
+        message="Its pending events are not delivered, and its secret and delivery log are deleted."
+        success="Webhook deleted"
+        onConfirm={() => request("DELETE", url).then(() => navigate(page))}
+      >
+        Delete
+      </ConfirmButton>
+    </>
+  );
+  return (
+    <Section title="Endpoint" actions={actions}>
+      <DescriptionList
+        items={[
+          { label: "URL", value: <Url url={webhook.url} /> },
+          { label: "Events", value: <EventNames events={webhook.events} /> },
+          { label: "Pending events", value: status && formatNumber(status.pending_events) },
+          !!status?.pending_replays && { label: "Pending replays", value: formatNumber(status.pending_replays) },
+        ]}
+      />
+      {isEditing && (
+        <WebhookDialog webhook={webhook} onSaved={() => setEditing(false)} onClose={() => setEditing(false)} />
+      )}
+    </Section>
+  );
+}
+
+export default function WebhookPage() {
+  const name = useParam("name");
+  const { page, urlOf } = useOwnedList("webhooks");
+  const url = urlOf(name);
+  const query = useUrl<Webhook>(url, { every: 3_000 });
+  const status = useUrl<Status>(`${url}/status`, { every: 3_000, enabled: Boolean(query.data) }).data;
+  return (
+    <Page
+      title={name}
+      breadcrumbs={[{ label: "Webhooks", href: page }]}
+      badge={query.data && <WebhookBadge webhook={query.data} />}
+      actions={query.data && <Actions url={url} webhook={query.data} />}
+    >
+      <Loaded query={query}>
+        {(webhook) => (
+          <>
+            <Failure url={url} webhook={webhook} nextTry={status?.next_try_at} />
+            <Settings url={url} webhook={webhook} status={status} />
+            <SecretSection url={url} overlapEnd={status?.previous_secret_expires_at} />
+            <Deliveries url={url} hasPending={Boolean(status?.pending_events || status?.pending_replays)} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

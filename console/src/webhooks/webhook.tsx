@@ -1,0 +1,88 @@
+// The status badge and the form of a webhook.
+
+import { MultiSelect } from "@mantine/core";
+import { type Schemas, useGet } from "../api";
+import { NameField } from "../commerce/fields";
+import { nameError } from "../customers/account";
+import { FormDialog, StatusBadge, TextField, useField, useForm } from "../kit";
+import { useOwnedList } from "./owner";
+import { saveResource } from "./save";
+
+export type Webhook = Schemas["Webhook"];
+
+export function WebhookBadge({ webhook }: { webhook: Webhook }) {
+  if (webhook.paused) return <StatusBadge>Paused</StatusBadge>;
+  return webhook.last_error ? (
+    <StatusBadge tone="bad">Failing</StatusBadge>
+  ) : (
+    <StatusBadge tone="good">Active</StatusBadge>
+  );
+}
+
+/** The events by their first word, each group with its pattern. Other patterns that the webhook has stay on offer. */
+function eventOptions(names: string[], chosen: string[]) {
+  const subjects = [...new Set(names.map((name) => name.split(".")[0] ?? ""))];
+  const groups = subjects.map((subject) => ({
+    group: subject.replace(/^./, (first) => first.toUpperCase()),
+    items: [`${subject}.*`, ...names.filter((name) => name.startsWith(`${subject}.`))],
+  }));
+  const others = [...new Set(chosen)].filter((pattern) => !groups.some(({ items }) => items.includes(pattern)));
+  const calls = groups.filter(({ group }) => group === "Call");
+  return [...calls, ...groups.filter((group) => !calls.includes(group)), { group: "Other patterns", items: others }];
+}
+
+function EventsField() {
+  const { value = [], ...field } = useField<string[]>("events", { label: "Events" });
+  const names = useGet("/v1/event-types", { live: false }).data?.names ?? [];
+  return (
+    <MultiSelect
+      label="Events"
+      description="A name that ends in * stands for all events of its group. Choose none to get all events."
+      placeholder={value.length === 0 ? "All events" : undefined}
+      searchable
+      nothingFoundMessage="No event has this name"
+      data={eventOptions(names, value)}
+      value={value}
+      {...field}
+    />
+  );
+}
+
+interface DialogProps {
+  /** The webhook to edit. Without it, the dialog adds one. */
+  webhook?: Webhook;
+  onSaved: (name: string) => void;
+  onClose: () => void;
+}
+
+export function WebhookDialog({ webhook, onSaved, onClose }: DialogProps) {
+  const { urlOf } = useOwnedList("webhooks");
+  const form = useForm<Webhook>({
+    initial: webhook ?? {},
+    validate: ({ name, url = "" }) => ({
+      name: !webhook && nameError(name),
+      url: !/^https?:\/\/\S+$/.test(url) && "Enter a URL that starts with https:// or http://.",
+    }),
+    onSubmit: (body) => saveResource(urlOf(body.name), body, !webhook),
+    success: "Webhook saved",
+    onSuccess: (_, { name = "" }) => onSaved(name),
+  });
+  return (
+    <FormDialog
+      form={form}
+      title={webhook ? `Edit webhook ${webhook.name}` : "Add webhook"}
+      size="lg"
+      onClose={onClose}
+    >
+      {!webhook && <NameField example="crm" />}
+      <TextField
+        name="url"
+        label="URL"
+        required
+        placeholder="https://crm.example.com/events"
+        description="Tandem posts each event to this URL, and retries until the response has a 2xx status."
+      />
+      <EventsField />
+    </FormDialog>
+  );
+}
