@@ -4,7 +4,7 @@
 //!
 //! | Path | Fake |
 //! |---|---|
-//! | `/telnyx/v2`, `/twilio` | number suppliers |
+//! | `/telnyx/v2`, `/twilio` | number suppliers and SMS gateways |
 //! | `/yealink`, `/grandstream` | redirect services |
 //! | `/stripe` | the payment gateway |
 //! | `/mail`, `/mail.json` | the mails that the SMTP sink received |
@@ -18,6 +18,7 @@ pub mod grandstream;
 mod mail;
 mod pages;
 pub mod redirect;
+pub mod sms;
 pub mod stripe;
 pub mod supplier;
 pub mod telnyx;

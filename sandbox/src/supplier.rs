@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 pub use self::port::{Port, PortComment, PortOut, PortStatus};
 pub(crate) use self::port::{is_portable, losing_carrier};
 pub(crate) use self::stock::{Block, REGULATED_COUNTRY, country_of};
+use crate::sms::SentSms;
 use crate::wire::uuid;
 
 /// A fake number supplier. Each sells its own numbers from the ranges that are reserved for fiction:
@@ -65,6 +66,8 @@ pub struct SupplierAccount {
     pub connections: Vec<SipConnection>,
     pub ports: Vec<Port>,
     pub port_outs: Vec<PortOut>,
+    /// The SMS that the provider has sent, oldest first.
+    pub messages: Vec<SentSms>,
     #[serde(skip)]
     sold_elsewhere: BTreeSet<String>,
     #[serde(skip)]

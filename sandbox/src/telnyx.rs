@@ -10,8 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 
 use self::orders::Order;
+use crate::sms::{SentSms, UNSUBSCRIBED};
 use crate::supplier::{Block, SupplierAccount};
-use crate::wire::{Call, Outcome, Reply, first_missing, random_id};
+use crate::wire::{Call, Outcome, Reply, first_missing, random_id, text, uuid};
 
 pub const API_KEY: &str = "KEY-sandbox";
 
@@ -51,6 +52,7 @@ impl Telnyx {
             ("GET", ["requirements"]) => requirements::list(call),
             (_, ["requirement_groups", rest @ ..]) => self.answer_groups(method, rest, body),
             ("GET", ["comments"]) => page(call, Vec::new()),
+            ("POST", ["messages"]) => self.send_sms(&body),
             ("POST", ["addresses"]) => self.add_address(body),
             ("POST", ["documents"]) => self.add_document(call, &body),
             ("POST", ["fqdn_connections"]) => self.add_connection(&body),
@@ -63,8 +65,20 @@ impl Telnyx {
         }
     }
 
+    fn send_sms(&mut self, body: &Value) -> Outcome {
+        require(body, &["/from", "/to", "/text"])?;
+        let [from, to, text, webhook_url] = ["/from", "/to", "/text", "/webhook_url"].map(|at| text(body, at).to_owned());
+        if to == UNSUBSCRIBED {
+            return Err(error(400, "40300", "Blocked due to STOP message", "The recipient has unsubscribed."));
+        }
+        let sms = SentSms { id: uuid(), from, to, text, webhook_url };
+        let reply = json!({"id": sms.id, "record_type": "message", "to": [{"phone_number": sms.to, "status": "queued"}]});
+        self.account.messages.push(sms);
+        data(200, reply)
+    }
+
     fn record(&self, record_type: &str, id: &str) -> Option<&Value> {
-        self.records.get(id).filter(|record| crate::wire::text(record, "/record_type") == record_type)
+        self.records.get(id).filter(|record| text(record, "/record_type") == record_type)
     }
 
     /// Stores a record, and returns it with its ID and type.

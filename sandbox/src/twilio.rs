@@ -1,4 +1,4 @@
-//! A fake of the Twilio APIs for numbers, pricing, trunking and porting. Their four hosts share one base URL here.
+//! A fake of the Twilio APIs for numbers, pricing, trunking, porting and SMS. Their four hosts share one base URL here.
 
 mod numbers;
 mod porting;
@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
+use crate::sms::{SentSms, UNSUBSCRIBED};
 use crate::supplier::{Block, SipConnection, SupplierAccount};
 use crate::wire::{Call, Outcome, Pairs, Reply, random_id};
 
@@ -34,6 +35,7 @@ impl Twilio {
             return Err(error(401, 20003, "Authenticate"));
         }
         match (call.method.as_str(), call.segments().as_slice()) {
+            ("POST", ["2010-04-01", "Accounts", ACCOUNT_SID, "Messages.json"]) => self.send_sms(&call.form()),
             (_, ["2010-04-01", "Accounts", ACCOUNT_SID, rest @ ..]) => self.answer_numbers(call, rest),
             (_, ["v1", "Porting", rest @ ..]) => self.answer_porting(call, rest),
             ("GET", ["v1", "PhoneNumbers", "Countries", country]) => prices(country),
@@ -54,6 +56,17 @@ impl Twilio {
             (_, ["v1", "Trunks", id, "OriginationUrls"]) => self.answer_origination_urls(call, id),
             _ => Err(not_found()),
         }
+    }
+
+    fn send_sms(&mut self, form: &Pairs) -> Outcome {
+        require(form, &["From", "To", "Body"])?;
+        let [from, to, text, webhook_url] = ["From", "To", "Body", "StatusCallback"].map(|name| form.get(name).to_owned());
+        if to == UNSUBSCRIBED {
+            return Err(error(400, 21610, "The recipient has unsubscribed."));
+        }
+        let id = sid("SM");
+        self.account.messages.push(SentSms { id: id.clone(), from, to, text, webhook_url });
+        Ok((201, json!({"sid": id, "account_sid": ACCOUNT_SID, "status": "queued"})))
     }
 
     fn add_record(&mut self, kind: &str) -> String {

@@ -159,7 +159,7 @@ impl SmsGateway {
     /// The URL for an HTTP gateway's webhooks.
     pub fn webhook_url(&self) -> Option<String> {
         let base = self.public_url.trim_end_matches('/');
-        (self.kind != SmsGatewayKind::Smpp).then(|| format!("{base}/v1/sms_gateways/{}/webhook", self.name))
+        (self.kind != SmsGatewayKind::Smpp).then(|| format!("{base}/v1/sms-gateways/{}/webhook", self.name))
     }
 
     /// The Ed25519 key of Telnyx's webhooks.

@@ -1,0 +1,101 @@
+//! Sends a message through the API of Telnyx or Twilio. Both split it themselves, and neither has an idempotency key.
+
+use std::time::Duration;
+
+use reqwest::{Method, RequestBuilder};
+use serde_json::json;
+use tandem_state::TenantId;
+use tandem_state::config::SmsGatewayKind;
+use tandem_state::integrations::sms::OutboundSms;
+use tandem_state::messaging::chat::MessageId;
+use tandem_transport::http::root_cause;
+
+use super::{Carrier, Submitted, text};
+use crate::Response;
+
+const TIMEOUT: Duration = Duration::from_secs(15);
+const RESPONSE_BYTES_MAX: usize = 64 * 1024;
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
+
+pub(super) async fn submit(carrier: &Carrier, id: MessageId, sms: &OutboundSms) -> Submitted {
+    let request = match request(carrier, id, sms) {
+        Ok(request) => request,
+        Err(why) => return Submitted::Unavailable(why),
+    };
+    let mut response = match request.timeout(TIMEOUT).send().await {
+        Ok(response) => response,
+        Err(error) if error.is_connect() || error.is_builder() => {
+            return Submitted::Unavailable(format!("cannot connect to the gateway: {}", root_cause(&error)));
+        }
+        Err(error) => return Submitted::Lost(format!("the gateway did not respond: {}", root_cause(&error))),
+    };
+    let mut body = Vec::new();
+    while body.len() < RESPONSE_BYTES_MAX
+        && let Ok(Some(chunk)) = response.chunk().await
+    {
+        body.extend_from_slice(&chunk);
+    }
+    interpret(&Response { status: response.status(), headers: response.headers().clone(), body })
+}
+
+/// The status webhook's URL names the message, so that a webhook can make up for a lost response.
+fn request(Carrier { outside, gateway }: &Carrier, id: MessageId, sms: &OutboundSms) -> Result<RequestBuilder, String> {
+    let callback = format!("{}?sms={}-{}", gateway.webhook_url().unwrap_or_default(), id.thread, id.number);
+    let post = |public: &str, path: &str| {
+        let base = if gateway.url.is_empty() { public } else { gateway.url.trim_end_matches('/') };
+        outside.request(TenantId::PROVIDER, Method::POST, &format!("{base}{path}"))
+    };
+    if gateway.kind == SmsGatewayKind::Telnyx {
+        let body = json!({"from": sms.did, "to": sms.remote, "text": sms.text, "type": "SMS", "webhook_url": callback});
+        return Ok(post("https://api.telnyx.com/v2", "/messages")?.bearer_auth(&gateway.secret.0).json(&body));
+    }
+    let path = format!("/2010-04-01/Accounts/{}/Messages.json", gateway.account);
+    let form = [("From", &sms.did), ("To", &sms.remote), ("Body", &sms.text), ("StatusCallback", &callback)];
+    Ok(post("https://api.twilio.com", &path)?.basic_auth(&gateway.account, Some(&gateway.secret.0)).form(&form))
+}
+
+/// Of the server errors, only 503 says that the request was not carried out.
+fn interpret(response: &Response) -> Submitted {
+    let body = response.json().unwrap_or_default();
+    let first = |pointers: &[&str]| pointers.iter().map(|pointer| text(&body, pointer)).find(|one| !one.is_empty());
+    let status = format!("the gateway responded with {}", response.status);
+    match response.status.as_u16() {
+        200..=299 => match first(&["/data/id", "/sid"]) {
+            Some(reference) => Submitted::Accepted(reference.to_owned()),
+            None => Submitted::Lost("the gateway's response has no message ID".to_owned()),
+        },
+        429 => {
+            let second = Duration::from_secs(1);
+            Submitted::Throttled(response.retry_after().unwrap_or(second).clamp(second, RETRY_AFTER_MAX))
+        }
+        401 => Submitted::Unavailable("the gateway rejects the provider's credentials".to_owned()),
+        503 => Submitted::Unavailable(status),
+        500.. => Submitted::Lost(status),
+        _ => Submitted::Refused(first(&["/errors/0/detail", "/errors/0/title", "/message"]).map_or(status, Into::into)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use reqwest::StatusCode;
+
+    use super::*;
+
+    fn outcome(status: u16, body: &str) -> Submitted {
+        let status = StatusCode::from_u16(status).unwrap();
+        interpret(&Response { status, headers: Default::default(), body: body.into() })
+    }
+
+    #[test]
+    fn only_a_response_that_denies_the_submission_allows_another() {
+        assert_eq!(outcome(201, r#"{"sid": "SM1"}"#), Submitted::Accepted("SM1".into()));
+        assert_eq!(outcome(400, r#"{"message": "Unsubscribed"}"#), Submitted::Refused("Unsubscribed".into()));
+        assert_eq!(outcome(429, ""), Submitted::Throttled(Duration::from_secs(1)));
+        for status in [401, 503] {
+            assert!(matches!(outcome(status, ""), Submitted::Unavailable(_)), "{status}");
+        }
+        for status in [200, 500, 502, 504] {
+            assert!(matches!(outcome(status, "<html>"), Submitted::Lost(_)), "{status}");
+        }
+    }
+}
