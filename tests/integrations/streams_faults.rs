@@ -77,11 +77,11 @@ fn a_bot_that_dies_hangs_or_is_down_sends_the_caller_to_the_fallback() {
 fn a_wss_bot_needs_a_certificate_that_the_node_trusts() {
     let (net, trusted) = (subnet(), scratch("stream-ca").join("ca.pem"));
     let hosts: Vec<String> = (1..=254).map(|host| format!("127.0.{net}.{host}")).collect();
-    let [known, stranger] = [(); 2].map(|()| rcgen::generate_simple_self_signed(hosts.clone()).expect("a certificate"));
+    let [known, untrusted] = [(); 2].map(|()| rcgen::generate_simple_self_signed(hosts.clone()).expect("a certificate"));
     std::fs::write(&trusted, known.cert.pem()).expect("the CA file");
     let demo = Demo::start_new_with_env(net, &vec![format!("SSL_CERT_FILE={}", trusted.display())]);
     let mut desk = Phone::registered(&demo, &demo.account(), 1);
-    let [known, stranger] = [known, stranger].map(|made| {
+    let [known, untrusted] = [known, untrusted].map(|made| {
         let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der()).into();
         let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
         let config = config.with_safe_default_protocol_versions().expect("versions").with_no_client_auth();
@@ -90,7 +90,7 @@ fn a_wss_bot_needs_a_certificate_that_the_node_trusts() {
             StreamOwned::new(ServerConnection::new(Arc::clone(&config)).expect("a session"), tcp)
         })
     });
-    configure(&demo, &stranger.url, &desk.account.number);
+    configure(&demo, &untrusted.url, &desk.account.number);
     expect_at_desk(&mut FlowCall::begin(&demo, "700"), &mut desk);
     await_last_error(&demo, "TLS failed");
 
