@@ -1,15 +1,43 @@
+import { Button, Group } from "@mantine/core";
 import { PhoneCall } from "lucide-react";
+import { useState } from "react";
 import { useSession } from "../api";
-import { DataTable, Page, formatTime } from "../kit";
+import { DataTable, Page, StatusBadge, formatTime } from "../kit";
+import { OriginateDialog } from "./control/dialogs";
 import { CustomerLink, Party } from "./display";
-import { CallState, Elapsed, HangUpButton } from "./liveCall";
+import { CallState, Elapsed, HangUpButton, type LiveCall } from "./liveCall";
 import { scopedPath, useScope } from "./scope";
+
+const States = ({ call }: { call: LiveCall }) => (
+  <Group gap={6}>
+    <CallState call={call} />
+    {call.legs.some((leg) => leg.muted) && <StatusBadge tone="warning">Muted</StatusBadge>}
+    {call.legs.some((leg) => leg.at_mobile) && <StatusBadge tone="info">On a mobile</StatusBadge>}
+    {call.recording && <StatusBadge tone="neutral">Recording</StatusBadge>}
+  </Group>
+);
+
+/** Users and supervisors place calls only from an extension of their own. */
+function OriginateButton({ tenant }: { tenant: string }) {
+  const [{ role, extension }, [isOpen, setOpen]] = [useSession(), useState(false)];
+  if (!extension && (role === "user" || role === "supervisor")) return null;
+  return (
+    <>
+      <Button onClick={() => setOpen(true)}>Place a call</Button>
+      {isOpen && <OriginateDialog tenant={tenant} onClose={() => setOpen(false)} />}
+    </>
+  );
+}
 
 export default function LiveCalls() {
   const tenant = useScope();
   const isOperator = useSession().role === "operator";
   return (
-    <Page title="Live calls" description="The calls that are ringing or connected right now.">
+    <Page
+      title="Live calls"
+      description="The calls that are ringing or connected right now. Open a call to hold, mute or transfer its parties."
+      actions={tenant && <OriginateButton tenant={tenant} />}
+    >
       <DataTable
         list={tenant ? "/v1/tenants/{tenant}/calls" : "/v1/calls"}
         label="Live calls"
@@ -24,7 +52,7 @@ export default function LiveCalls() {
           !tenant && { header: "Customer", sort: "tenant", cell: (call) => <CustomerLink tenant={call.tenant} /> },
           { header: "From", sort: "from", cell: (call) => <Party number={call.from} /> },
           { header: "To", sort: "to", cell: (call) => <Party number={call.to} /> },
-          { header: "State", sort: "state", cell: (call) => <CallState call={call} /> },
+          { header: "State", sort: "state", cell: (call) => <States call={call} /> },
           { header: "Duration", align: "right", cell: (call) => <Elapsed call={call} /> },
           isOperator && { header: "Node", sort: "node", secondary: true, cell: (call) => call.node },
           { header: "", cell: (call) => <HangUpButton call={call} size="xs" /> },

@@ -1,6 +1,9 @@
-// The legs of a call that has not ended.
+// A call that has not ended: its parties with their controls, and its legs.
 
+import { Group, SimpleGrid } from "@mantine/core";
 import { Section, SimpleTable, formatTime } from "../../kit";
+import { PartyCard } from "../control/PartyCard";
+import { RecordButton } from "../control/RecordButton";
 import { Party } from "../display";
 import { Elapsed, HangUpButton, type LiveCall } from "../liveCall";
 
@@ -11,8 +14,24 @@ export function ActiveCall({ call }: { call: LiveCall }) {
       {formatTime(call.start)} and runs on node {call.node}.
     </>
   );
+  const parties = call.legs
+    .filter((leg) => leg.connected)
+    .toSorted((a, b) => Number(b.party === call.from) - Number(a.party === call.from));
+  const actions = (
+    <Group gap="xs">
+      <RecordButton call={call} />
+      <HangUpButton call={call} />
+    </Group>
+  );
   return (
-    <Section title="This call is active" description={description} actions={<HangUpButton call={call} />}>
+    <Section title="This call is active" description={description} actions={actions}>
+      {parties.length > 0 && (
+        <SimpleGrid cols={{ base: 1, md: parties.length }}>
+          {parties.map((leg) => (
+            <PartyCard key={leg.party} call={call} leg={leg} />
+          ))}
+        </SimpleGrid>
+      )}
       <SimpleTable
         label="Call legs"
         rows={call.legs}

@@ -49,6 +49,8 @@ function useCall(tenant: string | undefined, id: string) {
   const calls = useGet(tenant ? "/v1/tenants/{tenant}/calls" : "/v1/calls", {
     path,
     query: { filter: `id:${id}` },
+    // Users get no events, and a party may join without one.
+    every: cdrs.data?.length ? undefined : 2_000,
     enabled: Boolean(tenant) || may("GET /v1/calls"),
   });
   const attempts = cdrs.data?.toSorted((a, b) => a.attempt - b.attempt) ?? [];

@@ -1,0 +1,50 @@
+// The destination of a transfer or of a new call: a number, or one of the tenant's resources.
+
+import { useMay } from "../../api";
+import { FieldRow, PickerField, SelectField, TextField, useField } from "../../kit";
+import { normalizeNumber } from "../../phone/state";
+
+const KINDS = {
+  extension: { label: "Extension", picker: "extension", needs: "GET /v1/tenants/{tenant}/extensions" },
+  number: { label: "Phone number", picker: undefined, needs: "GET /v1/tenants/{tenant}/calls" },
+  queue: { label: "Queue", picker: "queue", needs: "GET /v1/tenants/{tenant}/queues" },
+  flow: { label: "Call flow", picker: "flow", needs: "GET /v1/tenants/{tenant}/flows" },
+  room: { label: "Conference room", picker: "conference", needs: "GET /v1/tenants/{tenant}/rooms" },
+  voicemail: { label: "Voicemail", picker: "extension", needs: "GET /v1/tenants/{tenant}/extensions" },
+} as const;
+
+type Kind = keyof typeof KINDS;
+
+/** Each kind has a field of its own, named as in the API, so that the server's errors land there. */
+export type DestinationValues = { kind: Kind } & Partial<Record<Exclude<Kind, "number"> | "to", string>>;
+
+export function destinationOf(values: DestinationValues) {
+  if (values.kind === "number") return { to: normalizeNumber(values.to ?? "") };
+  return values.kind === "extension" ? { to: values.extension } : { [values.kind]: values[values.kind] };
+}
+
+export function DestinationFields({ tenant, hasVoicemail }: { tenant: string; hasVoicemail?: boolean }) {
+  const may = useMay();
+  const { value: kind = "extension" } = useField<Kind>("kind");
+  const { label, picker } = KINDS[kind];
+  const options = Object.entries(KINDS)
+    .filter(([value, { needs }]) => may(needs) && (hasVoicemail || value !== "voicemail"))
+    .map(([value, option]) => ({ value, label: option.label }));
+  return (
+    <FieldRow>
+      <SelectField name="kind" label="Destination" options={options} required />
+      {picker ? (
+        <PickerField
+          key={kind}
+          name={kind}
+          kind={picker}
+          tenant={tenant}
+          label={kind === "voicemail" ? "Mailbox" : label}
+          required
+        />
+      ) : (
+        <TextField name="to" type="tel" label={label} placeholder="+44 20 7946 0000" required />
+      )}
+    </FieldRow>
+  );
+}

@@ -1,0 +1,27 @@
+import { Button } from "@mantine/core";
+import { Circle, Pause } from "lucide-react";
+import { ApiError, api, useMay } from "../../api";
+import { useAction } from "../../kit";
+import { CALL, type LiveCall, pathOf } from "./actions";
+
+/** Starts or pauses the recording of a call between two parties. */
+export function RecordButton({ call }: { call: LiveCall }) {
+  const may = useMay();
+  const record = useAction(async (recording: boolean) => {
+    const after = await api.put(`${CALL}/recording`, { path: pathOf(call), body: { recording } });
+    if (recording && !after.recording)
+      throw new ApiError(409, "The recording did not start, because a quota is used up.");
+  });
+  if (!may(`PUT ${CALL}/recording`) || call.legs.filter((leg) => leg.connected).length < 2) return null;
+  const Icon = call.recording ? Pause : Circle;
+  return (
+    <Button
+      variant="default"
+      leftSection={<Icon size={16} />}
+      aria-busy={record.isPending}
+      onClick={() => record.run(!call.recording)}
+    >
+      {call.recording ? "Pause recording" : "Record"}
+    </Button>
+  );
+}
