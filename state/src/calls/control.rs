@@ -21,7 +21,7 @@ pub struct LegControl {
     /// Tandem holds the party, who hears music.
     #[n(1)]
     pub is_on_hold: bool,
-    /// Nobody hears the party.
+    /// The party is not heard.
     #[n(2)]
     pub is_muted: bool,
     /// The prompt that the party hears in place of the call.

@@ -33,7 +33,7 @@ impl Call {
     /// Gives the leg `id` the extension's identity and controls.
     fn take_over_party(&mut self, id: LegId, former: LegId, is_to_mobile: bool) {
         let Some(former) = self.leg_mut(former) else { return };
-        former.refresh = TargetRefresh::Done;
+        (former.refresh, former.pending_ping) = (TargetRefresh::Done, None);
         let (party, is_private, control) = (former.party.clone(), former.is_private, former.control.clone());
         let Some(leg) = self.leg_mut(id) else { return };
         let dialled = std::mem::replace(&mut leg.party, party).number;
@@ -86,8 +86,8 @@ impl Call {
         };
         let Some(leg) = self.leg_mut(id).filter(|leg| leg.party.number == party.number) else { return };
         let was_mobile = control.is_mobile();
-        leg.control = LegControl { mobile: String::new(), ..control };
-        leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
+        let last_move = control.last_move.filter(|_| was_mobile);
+        leg.control = LegControl { mobile: String::new(), last_move, ..control };
         if was_mobile {
             leg.begin_move(MoveKind::Handover, &party.number);
             leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
@@ -114,14 +114,17 @@ impl Call {
 
     /// Cleans up after a takeover: a handover that was still ringing fails, and a leg that was left is hung up.
     pub(in crate::call) fn resume_handover(&mut self, now: Now, others: &[(LegRecord, SignallingPath)]) {
+        // A transferor's leg may be at a mobile too.
+        for number in others.iter().filter_map(|(leg, _)| leg.mobile()) {
+            self.end_mobile_attempt(now, number, Cause::NodeLost);
+        }
         let has_moved = |leg: &Leg| leg.control.last_move.as_ref().is_some_and(|one| one.kind == MoveKind::Handover);
         if self.winner().is_none() || !self.bridged_legs().any(|leg| has_moved(leg) || leg.control.is_mobile()) {
             return;
         }
         let moves = self.bridged_legs().filter_map(|leg| leg.control.last_move.clone());
         let ringing = moves.filter(|one| one.kind == MoveKind::Handover && one.outcome == MoveOutcome::Pending);
-        let left = others.iter().filter_map(|(leg, _)| leg.mobile().map(str::to_owned));
-        for number in ringing.map(|one| one.to).chain(left).collect::<Vec<_>>() {
+        for number in ringing.map(|one| one.to).collect::<Vec<_>>() {
             self.end_mobile_attempt(now, &number, Cause::NodeLost);
         }
         for leg in std::iter::once(&mut self.caller).chain(&mut self.callees) {
