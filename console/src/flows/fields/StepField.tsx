@@ -3,6 +3,7 @@
 import { MultiSelect, NumberInput, Select, Switch, TagsInput, TextInput } from "@mantine/core";
 import { DurationInput, HoursInput, MultiPicker, Picker } from "../../kit";
 import { GreetingField } from "../../pbx/greetings/GreetingField";
+import { SentenceField } from "../../speech/SentenceField";
 import { useEditor } from "../editor/useEditor";
 import { variablesOf } from "../model/catalogue";
 import { describeValue } from "../model/changes";
@@ -42,6 +43,8 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
       return <HoursInput {...multiple} />;
     case "holidays":
       return <HolidaysField {...multiple} />;
+    case "sentence":
+      return <SentenceField {...single} tenant={tenant} variables={variablesOf(flow)} />;
     case "speech":
       return <SpeechField {...single} tenant={tenant} variables={variablesOf(flow)} />;
     case "variables": {

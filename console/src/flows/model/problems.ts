@@ -42,6 +42,10 @@ function fieldError(field: Field, value: Value, variables: string[]): string | u
       return list(value).map(hoursError).find(Boolean);
     case "variables":
       return unsetVariable(list(value), variables);
+    case "sentence": {
+      const used = [...text(value).matchAll(/\{([^{}:]+)[:}]/g)].map(([, name = ""]) => name);
+      return unsetVariable(used, variables);
+    }
     case "speech": {
       const used = parseSpeech(text(value)).flatMap((part) => ("variable" in part ? [part.variable] : []));
       return unsetVariable(used, variables);
@@ -51,6 +55,9 @@ function fieldError(field: Field, value: Value, variables: string[]): string | u
 
 /** The rules that involve more than one field. */
 function combinedProblems(step: Step): FlowProblem[] {
+  if (step.say && !step.say.text && !step.say.speak?.trim()) {
+    return [{ field: "text", message: "Add a prompt or a variable." }];
+  }
   if (step.collect && (step.collect.least ?? 1) > (step.collect.most ?? 20)) {
     return [{ field: "least", message: "The minimum must not exceed the maximum." }];
   }

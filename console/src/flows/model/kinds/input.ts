@@ -83,12 +83,20 @@ export const say: Kind = {
   key: "say",
   label: "Say a value",
   name: "say",
-  help: "Speaks a sequence of recorded prompts and variables, such as a number from a webhook.",
+  help: "Speaks a text, or recorded prompts, with variables such as a number from a webhook.",
   icon: Speech,
   initial: { say: {} },
-  fields: [{ key: "text", label: "What to say", type: "speech", required: "Add a prompt or a variable." }],
+  fields: [
+    { key: "text", label: "What to say", type: "speech" },
+    {
+      key: "speak",
+      label: "Text to speech",
+      type: "sentence",
+      help: "Replaces the prompts above, which then play only if the speech service fails.",
+    },
+  ],
   outcomes: DONE_OR_FAILED,
-  summary: (values) => describeSpeech(text(values.text)),
+  summary: (values) => text(values.speak) || describeSpeech(text(values.text)),
 };
 
 export const hold: Kind = {
