@@ -4,11 +4,22 @@ import { Group } from "@mantine/core";
 import { type Schemas, api, apiUrl, download, useMay } from "../api";
 import { AudioPlayer, type Column, ConfirmButton, formatDateTime, formatDuration } from "../kit";
 import { DownloadButton } from "../customers/DownloadButton";
+import { Transcript } from "../speech/Transcript";
 import { partyText } from "./display";
 
 type Recording = Schemas["RecordingView"];
 
 const partiesOf = ({ legs }: Recording) => legs.map(({ number, name }) => partyText(number, name)).join(" and ");
+
+function Parties({ tenant, recording }: { tenant: string; recording: Recording }) {
+  const [parties, path] = [partiesOf(recording), { tenant, id: recording.id }];
+  return (
+    <>
+      {parties}
+      <Transcript list="recordings" path={path} label={`recording of ${parties}`} summary={recording.transcript} />
+    </>
+  );
+}
 
 function Actions({ tenant, recording }: { tenant: string; recording: Recording }) {
   const may = useMay();
@@ -39,7 +50,7 @@ function Actions({ tenant, recording }: { tenant: string; recording: Recording }
 
 export const recordingColumns = (tenant: string): Column<Recording>[] => [
   { header: "Time", sort: "start", cell: (one) => formatDateTime(one.start) },
-  { header: "Parties", cell: partiesOf },
+  { header: "Parties", cell: (one) => <Parties tenant={tenant} recording={one} /> },
   { header: "Queue", sort: "queue", secondary: true, cell: (one) => one.queue },
   { header: "Length", sort: "duration_s", align: "right", cell: (one) => formatDuration(one.duration_s) },
   { header: "", cell: (one) => <Actions tenant={tenant} recording={one} /> },

@@ -4,6 +4,7 @@ import type { ReactElement } from "react";
 import { useSession, useTenant } from "../../api";
 import { AudioPlayer, DataTable, Page, StatusBadge, TextLink, tenantPath, useAction, useUrlState } from "../../kit";
 import { formatDateTime, formatDuration, formatPhone, plural } from "../../kit";
+import { Transcript } from "../../speech/Transcript";
 import { useTenantPhone } from "../useTenantPhone";
 import { type Message, contentUrl, describe, downloadMessage, isFax, markHeard, senderOf } from "./message";
 import { MessageActions } from "./MessageActions";
@@ -18,6 +19,7 @@ const MAILBOXES = [
 ];
 
 function Sender({ message }: { message: Message }): ReactElement {
+  const path = { tenant: useTenant(), id: message.id };
   return (
     <>
       <Group gap="0 8px">
@@ -32,6 +34,7 @@ function Sender({ message }: { message: Message }): ReactElement {
           {formatPhone(message.from)}
         </Text>
       )}
+      <Transcript list="messages" path={path} label={describe(message)} summary={message.transcript} />
     </>
   );
 }

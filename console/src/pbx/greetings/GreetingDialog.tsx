@@ -1,17 +1,19 @@
-// Uploads or records a greeting.
+// Uploads or records a greeting, or makes it from text.
 
 import { Button, FileInput, Group, Input, SegmentedControl, Text } from "@mantine/core";
-import { Mic, Square, Upload } from "lucide-react";
+import { Mic, Play, Square, Upload } from "lucide-react";
 import { useCallback, useState } from "react";
 import { ApiError, api, fetchAll, apiUrl, type Schemas } from "../../api";
-import { FormDialog, TextField, formatDuration, useField, useForm } from "../../kit";
+import { FormDialog, TextAreaField, TextField, formatDuration, useAction, useField, useForm } from "../../kit";
+import { previewSpeech, slowRequest, useSpeech } from "../../speech/shared";
 import { NAME_HELP, isDocument, nameError, toName } from "../names";
 import { useRecorder } from "./useRecorder";
 
 const AUDIO_FILES = "audio/*,.wav,.mp3,.m4a,.ogg,.flac";
 const FILE_HELP = "WAV, MP3, M4A, OGG or FLAC, up to 15 minutes.";
+const [UPLOAD, RECORD, TEXT] = ["Upload a file", "Record", "Text to speech"];
 
-function Preview({ audio }: { audio: Blob }) {
+function Preview({ audio, autoPlay }: { audio: Blob; autoPlay?: boolean }) {
   const attach = useCallback(
     (element: HTMLAudioElement) => {
       const url = URL.createObjectURL(audio);
@@ -20,7 +22,7 @@ function Preview({ audio }: { audio: Blob }) {
     },
     [audio],
   );
-  return <audio ref={attach} controls aria-label="Preview" style={{ width: "100%" }} />;
+  return <audio ref={attach} controls autoPlay={autoPlay} aria-label="Preview" style={{ width: "100%" }} />;
 }
 
 function Recorder({ error, onRecorded }: { error?: string; onRecorded: (wav: Blob) => void }) {
@@ -43,13 +45,38 @@ function Recorder({ error, onRecorded }: { error?: string; onRecorded: (wav: Blo
   );
 }
 
-function Source({ allowPdf, onChange }: { allowPdf?: boolean; onChange: (audio?: Blob) => void }) {
-  const { value: audio, error } = useField<Blob>("body", { label: "The file" });
-  const [source, setSource] = useState("Upload a file");
+function SpokenText({ tenant, text = "" }: { tenant: string; text?: string }) {
+  const preview = useAction(() => previewSpeech(tenant, text));
   return (
     <>
-      <SegmentedControl aria-label="Source" data={["Upload a file", "Record"]} value={source} onChange={setSource} />
-      {source === "Record" ? (
+      <TextAreaField name="text" label="Text" placeholder="Thank you for calling. Please leave a message." />
+      <Group>
+        <Button
+          variant="default"
+          leftSection={<Play size={15} />}
+          disabled={!text.trim()}
+          loading={preview.isPending}
+          onClick={() => preview.run()}
+        >
+          Listen
+        </Button>
+      </Group>
+      {preview.data && <Preview audio={preview.data} autoPlay />}
+    </>
+  );
+}
+
+interface SourceProps {
+  source: string;
+  allowPdf?: boolean;
+  onChange: (audio?: Blob) => void;
+}
+
+function Source({ source, allowPdf, onChange }: SourceProps) {
+  const { value: audio, error } = useField<Blob>("body", { label: "The file" });
+  return (
+    <>
+      {source === RECORD ? (
         <Recorder error={error} onRecorded={onChange} />
       ) : (
         <FileInput
@@ -88,18 +115,31 @@ interface Props {
   tenant: string;
   /** The greeting whose audio is replaced. */
   replaces?: string;
+  /** The text from which that greeting was made. */
+  text?: string;
   allowPdf?: boolean;
   onClose: () => void;
   onSaved?: (name: string) => void;
 }
 
-export default function GreetingDialog({ tenant, replaces, allowPdf, onClose, onSaved }: Props) {
-  const form = useForm<{ name?: string; body?: Blob }, Schemas["ObjectView"]>({
-    initial: { name: replaces },
-    validate: ({ name, body }) => ({ body: !body && "Choose a file or make a recording.", name: nameError(name) }),
+export default function GreetingDialog({ tenant, replaces, text, allowPdf, onClose, onSaved }: Props) {
+  const sources = useSpeech(tenant).speaks ? [UPLOAD, RECORD, TEXT] : [UPLOAD, RECORD];
+  const [chosen, setSource] = useState(text ? TEXT : UPLOAD);
+  const source = sources.includes(chosen) ? chosen : UPLOAD;
+  const form = useForm<{ name?: string; body?: Blob; text?: string }, Schemas["ObjectView"]>({
+    initial: { name: replaces, text },
+    validate: (values) => ({
+      body: source !== TEXT && !values.body && "Choose a file or make a recording.",
+      text: source === TEXT && !values.text?.trim() && "Enter the text to speak.",
+      name: nameError(values.name),
+    }),
     onSubmit: async (values) => {
       const name = toName(values.name);
       if (!replaces) await refuseExisting(tenant, name);
+      if (source === TEXT) {
+        const url = apiUrl("/v1/tenants/{tenant}/objects/{name}/text", { path: { tenant, name } });
+        return slowRequest<Schemas["ObjectView"]>("PUT", url, { text: values.text });
+      }
       const body = new Blob([values.body ?? ""], { type: "application/octet-stream" });
       return api.put("/v1/tenants/{tenant}/objects/{name}", { path: { tenant, name }, body });
     },
@@ -120,7 +160,12 @@ export default function GreetingDialog({ tenant, replaces, allowPdf, onClose, on
       submitLabel="Save greeting"
       onClose={onClose}
     >
-      <Source allowPdf={allowPdf} onChange={choose} />
+      <SegmentedControl aria-label="Source" data={sources} value={source} onChange={setSource} />
+      {source === TEXT ? (
+        <SpokenText tenant={tenant} text={form.values.text} />
+      ) : (
+        <Source source={source} allowPdf={allowPdf} onChange={choose} />
+      )}
       {!replaces && <TextField name="name" label="Name" description={NAME_HELP} required />}
     </FormDialog>
   );

@@ -3,8 +3,9 @@ import { Play, Plus, Square } from "lucide-react";
 import { type ReactNode, Suspense, lazy, useEffect, useState } from "react";
 import { apiUrl, fetchBlob, useAll, useMay } from "../../api";
 import { useAction } from "../../kit";
+import { isCachedSpeech, promptUrl, useSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
-import { BUILT_IN, builtInUrl } from "./builtIn";
+import { BUILT_IN } from "./builtIn";
 
 const GreetingDialog = lazy(() => import("./GreetingDialog"));
 
@@ -62,12 +63,15 @@ export function GreetingField({ tenant, value, onChange, ...input }: Props) {
   const files = useAll("/v1/tenants/{tenant}/objects", { path: { tenant }, live: false });
   const [isAdding, setAdding] = useState(false);
   const mayAdd = useMay()("PUT /v1/tenants/{tenant}/objects/{name}") && !input.disabled;
-  const uploaded = (files.data ?? []).map(({ name }) => name).filter((name) => !isDocument(name));
+  const uploaded = (files.data ?? [])
+    .map(({ name }) => name)
+    .filter((name) => !isDocument(name) && !isCachedSpeech(name));
   const name = value ?? "";
-  const builtIn = builtInUrl(name);
-  const download = async () =>
-    URL.createObjectURL(await fetchBlob(apiUrl("/v1/tenants/{tenant}/objects/{name}", { path: { tenant, name } })));
-  const source = uploaded.includes(name) ? download : builtIn ? async () => builtIn : undefined;
+  const { language } = useSpeech(tenant);
+  const url = uploaded.includes(name)
+    ? apiUrl("/v1/tenants/{tenant}/objects/{name}", { path: { tenant, name } })
+    : promptUrl(language, name);
+  const source = name ? async () => URL.createObjectURL(await fetchBlob(url)) : undefined;
   const withButtons = (select: ReactNode) => (
     <Group gap={6} wrap="nowrap" align="flex-end">
       <div style={{ flex: 1, minWidth: 0 }}>{select}</div>

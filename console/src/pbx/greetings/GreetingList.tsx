@@ -1,13 +1,27 @@
-import { Button, Group } from "@mantine/core";
+import { Button, Group, Text } from "@mantine/core";
 import { Music, Plus } from "lucide-react";
 import { useState } from "react";
-import { api, apiUrl, download, useMay, useTenant } from "../../api";
+import { type Schemas, api, apiUrl, download, useMay, useTenant } from "../../api";
 import { AudioPlayer, ConfirmButton, DataTable, Page, formatBytes, formatDateTime, useAction } from "../../kit";
+import { isCachedSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
 import { explainInUse } from "../refusal";
 import GreetingDialog from "./GreetingDialog";
 
 const FILE = "/v1/tenants/{tenant}/objects/{name}";
+
+function Name({ file: { name, text } }: { file: Schemas["ObjectView"] }) {
+  return (
+    <>
+      {isCachedSpeech(name) ? "Spoken by a call flow" : name}
+      {text && (
+        <Text size="xs" c="dimmed" maw={420} lineClamp={2}>
+          {text}
+        </Text>
+      )}
+    </>
+  );
+}
 
 function Actions({ name, onReplace }: { name: string; onReplace?: () => void }) {
   const path = { tenant: useTenant(), name };
@@ -21,12 +35,14 @@ function Actions({ name, onReplace }: { name: string; onReplace?: () => void }) 
       </Button>
       {onReplace && (
         <>
-          <Button size="xs" variant="default" onClick={onReplace}>
-            Replace
-          </Button>
+          {!isCachedSpeech(name) && (
+            <Button size="xs" variant="default" onClick={onReplace}>
+              Replace
+            </Button>
+          )}
           <ConfirmButton
             size="xs"
-            title={`Delete ${name}?`}
+            title={isCachedSpeech(name) ? "Delete this audio? The next call creates it again." : `Delete ${name}?`}
             success="File deleted"
             onConfirm={() => api.delete(FILE, { path }).catch(explainInUse)}
           >
@@ -41,7 +57,7 @@ function Actions({ name, onReplace }: { name: string; onReplace?: () => void }) 
 export default function GreetingList() {
   const tenant = useTenant();
   const mayEdit = useMay()(`PUT ${FILE}`);
-  const [dialog, setDialog] = useState<{ replaces?: string }>();
+  const [dialog, setDialog] = useState<{ replaces?: string; text?: string }>();
   const add = mayEdit && (
     <Button leftSection={<Plus size={16} />} onClick={() => setDialog({})}>
       Add greeting
@@ -60,13 +76,13 @@ export default function GreetingList() {
         search="Name"
         csv={["name", "bytes", "created"]}
         columns={[
-          { header: "Name", sort: "name", cell: ({ name }) => name },
+          { header: "Name", sort: "name", cell: (file) => <Name file={file} /> },
           { header: "Size", sort: "bytes", secondary: true, cell: ({ bytes }) => formatBytes(bytes) },
           { header: "Uploaded", sort: "created", secondary: true, cell: ({ created }) => formatDateTime(created) },
           {
             header: "",
-            cell: ({ name }) => (
-              <Actions name={name} onReplace={mayEdit ? () => setDialog({ replaces: name }) : undefined} />
+            cell: ({ name, text }) => (
+              <Actions name={name} onReplace={mayEdit ? () => setDialog({ replaces: name, text }) : undefined} />
             ),
           },
         ]}

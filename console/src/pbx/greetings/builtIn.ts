@@ -17,16 +17,3 @@ export const BUILT_IN = [
   { name: "ringing", label: "Ringback tone" },
   { name: "beep", label: "Beep" },
 ];
-
-// The API serves only uploaded audio, so the console carries these files. A build without the folder has no preview.
-const FILES = import.meta.glob<string>(
-  [
-    "../../../../prompts/en/{welcome,leave-a-message,not-available,please-hold,one-moment,call-recorded,goodbye}.wav",
-    "../../../../prompts/en/{enter-number,enter-pin,invalid-choice,invalid-entry,the-answer-is,hold-music}.wav",
-  ],
-  { query: "?url&no-inline", import: "default", eager: true },
-);
-
-export function builtInUrl(name: string): string | undefined {
-  return FILES[`../../../../prompts/en/${name}.wav`];
-}

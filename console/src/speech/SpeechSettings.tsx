@@ -1,0 +1,121 @@
+// A tenant's language, and its use of a speech service.
+
+import { Alert, Group, Text } from "@mantine/core";
+import { CircleAlert } from "lucide-react";
+import { api, useGet, useMay, useTenant } from "../api";
+import { AudioPlayer, Form, Loaded, Page, Section, SelectField, SwitchField, TextField, TextLink } from "../kit";
+import { useForm } from "../kit";
+import { sentence } from "../webhooks/save";
+import { type Speech, languageName, promptUrl } from "./shared";
+
+const PATH = "/v1/tenants/{tenant}/speech";
+const CONSENT = "Tandem sends audio and texts only to the service that you select here.";
+
+function NoServices() {
+  const may = useMay();
+  return (
+    <Text size="sm" c="dimmed">
+      {may("GET /v1/speech-services") ? (
+        <>
+          There is no speech service yet. Add one under <TextLink href="/speech-services">Speech services</TextLink>.
+        </>
+      ) : (
+        "Your provider offers no speech service."
+      )}
+    </Text>
+  );
+}
+
+function ServiceFields({ services, selected }: { services: Speech["services"]; selected?: string }) {
+  const service = services.find(({ name }) => name === selected);
+  return (
+    <>
+      <SelectField
+        name="speech.service"
+        label="Speech service"
+        placeholder="Off"
+        clearable
+        options={services.map(({ name }) => ({ value: name, label: name }))}
+      />
+      {service?.transcribes && (
+        <>
+          <SwitchField
+            name="speech.voicemail"
+            label="Transcribe voicemail"
+            description="The text of each new message appears in the inbox and in its e-mail."
+          />
+          <SwitchField
+            name="speech.recordings"
+            label="Transcribe call recordings"
+            description="Everybody who may play a recording can read its transcript."
+          />
+        </>
+      )}
+      {service?.speaks && (
+        <TextField
+          name="speech.voice"
+          label="Voice"
+          placeholder={service.voice}
+          description="The name of one of the service's voices, for greetings and call flows."
+        />
+      )}
+    </>
+  );
+}
+
+function Settings({ tenant, saved }: { tenant: string; saved: Speech }) {
+  const may = useMay();
+  const form = useForm<Pick<Speech, "language" | "speech">>({
+    initial: { language: saved.language, speech: { ...saved.speech, service: saved.speech.service || undefined } },
+    onSubmit: ({ language, speech }) =>
+      api.put(PATH, { path: { tenant }, body: { language, speech: speech?.service ? speech : {} } }),
+    success: "Speech settings saved",
+  });
+  const { language, speech } = form.values;
+  const languages = [...new Set([...saved.languages, saved.language])];
+  return (
+    <Form form={form} submitLabel="Save" readOnly={!may(`PUT ${PATH}`)}>
+      <Section
+        title="Built-in prompts"
+        description="Callers hear prompts, numbers, dates and amounts in this language."
+      >
+        <SelectField
+          name="language"
+          label="Language"
+          options={languages.map((value) => ({ value, label: languageName(value) }))}
+        />
+        <Group>
+          <AudioPlayer url={promptUrl(language, "leave-a-message")} label={`a sample in ${languageName(language)}`} />
+        </Group>
+      </Section>
+      <Section title="Transcripts and text-to-speech" description={CONSENT}>
+        {saved.services.length ? (
+          <ServiceFields services={saved.services} selected={speech?.service} />
+        ) : (
+          <NoServices />
+        )}
+      </Section>
+    </Form>
+  );
+}
+
+export default function SpeechSettings() {
+  const tenant = useTenant();
+  const query = useGet(PATH, { path: { tenant } });
+  return (
+    <Page title="Language and speech" width="narrow">
+      <Loaded query={query}>
+        {(saved) => (
+          <>
+            {saved.last_error && (
+              <Alert color="red" icon={<CircleAlert size={18} />} title="The last request to the speech service failed">
+                {sentence(saved.last_error)}
+              </Alert>
+            )}
+            <Settings tenant={tenant} saved={saved} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
