@@ -1,0 +1,17 @@
+import { MessageSquare } from "lucide-react";
+import type { PageRoute } from "../shell/route";
+
+export const routes: PageRoute[] = [
+  {
+    path: "/sms-gateways",
+    needs: "GET /v1/sms-gateways",
+    load: () => import("./Gateways"),
+    nav: { group: "carriers", label: "SMS gateways", icon: MessageSquare, order: 60 },
+  },
+  {
+    path: "/t/:tenant/sms",
+    needs: "GET /v1/tenants/{tenant}/sms",
+    load: () => import("./SmsLog"),
+    nav: { group: "calls", label: "SMS", icon: MessageSquare, order: 60 },
+  },
+];
