@@ -1,5 +1,7 @@
 //! SMS by SMPP, with npm `smpp` as the SMSC.
 
+#![expect(clippy::indexing_slicing, clippy::unwrap_used, reason = "the steps of a test fail by panicking")]
+
 use serde_json::json;
 
 use crate::support::demo::{Account, Demo};

@@ -1,5 +1,7 @@
 //! SMS when the leader dies or a gateway fails, and through the sandbox's Telnyx and Twilio.
 
+#![expect(clippy::indexing_slicing, clippy::unwrap_used, reason = "the steps of a test fail by panicking")]
+
 use serde_json::json;
 use tandem_sandbox::sms::{SentSms, UNSUBSCRIBED, Webhook, telnyx_public_key};
 use tandem_sandbox::supplier::Supplier;
