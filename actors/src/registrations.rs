@@ -5,6 +5,7 @@ pub(crate) mod options_pings;
 pub(crate) mod phone_status;
 pub(crate) mod ports;
 pub(crate) mod propagation;
+pub(crate) mod push;
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

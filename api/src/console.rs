@@ -85,6 +85,8 @@ fn file_response(name: &str, plain: &File, headers: &HeaderMap) -> Response {
         Some("js") => "text/javascript; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
         Some("svg") => "image/svg+xml",
+        Some("png") => "image/png",
+        Some("webmanifest") => "application/manifest+json",
         Some("wav") => "audio/wav",
         _ => "application/octet-stream",
     };

@@ -1,5 +1,5 @@
-//! Calendar-based do not disturb (DND). The leader fetches each extension's calendar (iCalendar or CalDAV), and commits
-//! until when the extension is busy, and why its calendar cannot be read.
+//! Calendar-based do not disturb (DND). The leader fetches each extension's calendar (iCalendar, CalDAV or
+//! Microsoft Graph), and commits until when the extension is busy, and why its calendar cannot be read.
 
 mod icalendar;
 
@@ -8,8 +8,10 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::Outside;
+use tandem_integrations::graph::{Graph, Mailbox};
 use tandem_state::bounds::truncate;
-use tandem_state::config::{Calendar, ConfigChange};
+use tandem_state::config::{Calendar, ConfigChange, MicrosoftApp};
 use tandem_state::{ClusterTime, Command, State, TenantId};
 use tandem_transport::http::{HttpClientError, SafeHttpClient};
 
@@ -32,17 +34,24 @@ pub(crate) struct Source {
     number: String,
     url: String,
     auth: Option<(String, String)>,
+    mailbox: String,
+    /// For a mailbox: the settings of the tenant's Microsoft app.
+    app: Option<[String; 5]>,
 }
 
 impl Source {
-    fn new(tenant: TenantId, number: &str, calendar: &Calendar) -> Source {
+    fn new(view: &State, tenant: TenantId, number: &str, calendar: &Calendar) -> Source {
         let auth = calendar.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
-        Source { tenant, number: number.to_owned(), url: calendar.url.clone(), auth }
+        let (url, mailbox) = (calendar.url.clone(), calendar.mailbox.clone());
+        let app = view.all_of::<MicrosoftApp>(tenant).next().filter(|_| !mailbox.is_empty()).map(|app| {
+            [&app.login_url, &app.graph_url, &app.directory_id, &app.client_id, &app.client_secret.0].map(String::clone)
+        });
+        Source { tenant, number: number.to_owned(), url, auth, mailbox, app }
     }
 
     fn is_configured(&self, view: &State) -> bool {
         let calendar = view.extension(self.tenant, &self.number).and_then(|one| one.calendar.as_deref());
-        calendar.is_some_and(|calendar| Source::new(self.tenant, &self.number, calendar) == *self)
+        calendar.is_some_and(|calendar| Source::new(view, self.tenant, &self.number, calendar) == *self)
     }
 
     fn owner(&self, view: &State) -> Option<Owner> {
@@ -92,12 +101,14 @@ impl Fetched {
 pub(crate) struct Calendars {
     cluster: Cluster,
     http: OnceLock<SafeHttpClient>,
+    graph: Graph,
     fetched: Mutex<BTreeMap<Source, Fetched>>,
 }
 
 impl Calendars {
     pub(crate) fn new(cluster: Cluster) -> Arc<Calendars> {
-        Arc::new(Calendars { cluster, http: OnceLock::new(), fetched: Mutex::default() })
+        let graph = Graph::new(Outside::new(cluster.clone()));
+        Arc::new(Calendars { cluster, graph, http: OnceLock::new(), fetched: Mutex::default() })
     }
 
     fn http(&self) -> Result<&SafeHttpClient, HttpClientError> {
@@ -124,10 +135,22 @@ impl Calendars {
     /// Fetches and parses a calendar. The error is for the calendar's owner.
     async fn read(&self, source: &Source, owner: Owner) -> Result<Vec<BusyInterval>, String> {
         let now = self.cluster.now();
-        let text = fetch(self.http().map_err(explain)?, source, now).await.map_err(explain)?;
         let window = (now, now.plus_ms(LOOKAHEAD_MS));
+        if !source.mailbox.is_empty() {
+            return self.read_mailbox(source, window).await;
+        }
+        let text = fetch(self.http().map_err(explain)?, source, now).await.map_err(explain)?;
         let parsed = tokio::task::spawn_blocking(move || icalendar::busy_times(&text, &owner, window));
         parsed.await.map_err(|_| "the calendar file is malformed".to_owned())?
+    }
+
+    async fn read_mailbox(&self, source: &Source, window: BusyInterval) -> Result<Vec<BusyInterval>, String> {
+        let app = self.cluster.view().all_of::<MicrosoftApp>(source.tenant).next().cloned();
+        let app = app.ok_or("the tenant has no Microsoft app; an administrator must connect Microsoft 365 first")?;
+        let mailbox = Mailbox { tenant: source.tenant, app: &app, address: &source.mailbox };
+        let mut busy = self.graph.busy_periods(&mailbox, window).await?;
+        busy.sort_unstable();
+        Ok(busy)
     }
 }
 
@@ -165,7 +188,7 @@ impl Job for Fetch {
         let extensions = view.config.extensions.iter();
         extensions
             .filter_map(|((tenant, number), one)| {
-                Some(Source::new(*tenant, number, one.calendar.as_deref()?))
+                Some(Source::new(&view, *tenant, number, one.calendar.as_deref()?))
             })
             .collect()
     }

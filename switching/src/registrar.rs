@@ -2,6 +2,7 @@
 
 pub mod nat_keepalive;
 mod outbound;
+pub(crate) mod push;
 pub mod registration;
 
 use tandem_sip::header::Header;
@@ -78,6 +79,8 @@ pub enum Change {
     Bind { id: BindingId, expires_s: u32, command: Box<Command> },
     /// Removes the binding through the Raft log.
     Unbind { id: BindingId, command: Box<Command> },
+    /// Changes the binding's push binding through the Raft log.
+    Push { id: BindingId, command: Box<Command> },
 }
 
 /// The origin of a REGISTER.
@@ -104,10 +107,8 @@ pub fn plan(
     }
     let bound: Vec<&Binding> = state.bindings_of(source.user.tenant, &source.user.party.number).collect();
     match request.contacts() {
-        Contacts::Star => remove_all(&bound, source, request),
-        Contacts::List(contacts) => {
-            changes(&bound, now, limits, source, request, &contacts, login(state, source.user, request))
-        }
+        Contacts::Star => remove_all(state, &bound, source, request),
+        Contacts::List(contacts) => changes(state, &bound, now, limits, source, request, &contacts),
     }
 }
 
@@ -159,24 +160,25 @@ fn refused(status: u16) -> Plan {
 }
 
 /// `Contact: *` must be the only contact, and needs `Expires: 0` (section 10.2.2).
-fn remove_all(bound: &[&Binding], source: &Source<'_>, request: &Message) -> Plan {
+fn remove_all(state: &State, bound: &[&Binding], source: &Source<'_>, request: &Message) -> Plan {
     if request.expires() != Some(0) || request.values(Header::Contact).count() != 1 {
         return refused(400);
     }
     if bound.iter().any(|binding| out_of_order(binding, request)) {
         return refused(500);
     }
-    Plan::Changes(bound.iter().map(|binding| unbind(binding, source)).collect())
+    let sleeping = state.push_bindings_of(source.user.tenant, &source.user.party.number).map(push::removal);
+    Plan::Changes(sleeping.chain(bound.iter().map(|binding| unbind(binding, source))).collect())
 }
 
 fn changes(
+    state: &State,
     bound: &[&Binding],
     now: Now,
     limits: &RegistrarLimits,
     source: &Source<'_>,
     request: &Message,
     contacts: &[NameAddr<'_>],
-    login: Login<'_>,
 ) -> Plan {
     if request.values(Header::Contact).count() != contacts.len() {
         return refused(400);
@@ -184,6 +186,7 @@ fn changes(
     if let Some(refusal) = outbound::refusal(request, contacts) {
         return refusal;
     }
+    let login = login(state, source.user, request);
     let mut planned = Vec::with_capacity(contacts.len());
     // A duplicate contact is one binding; the first occurrence counts.
     let mut seen = Vec::with_capacity(contacts.len());
@@ -201,6 +204,7 @@ fn changes(
             return refused(500);
         }
         if requested_s == 0 {
+            planned.extend(push::unregister(state, source.user, &key, contact.uri));
             planned.extend(existing.map(|binding| unbind(binding, source)));
             continue;
         }
@@ -209,6 +213,11 @@ fn changes(
         }
         let granted = requested_s.min(limits.expires_max_s);
         let spec = new_binding(now, source, request, contact, key, granted, login);
+        // The push binding comes first, so that a waiting call recognises the phone by the time that it is bound.
+        match push::requested_address(state, contact.uri) {
+            Ok(address) => planned.extend(push::update(state, now, &spec, address)),
+            Err(status) => return refused(status),
+        }
         planned.push(bind(existing, now, source, spec, granted));
     }
     if planned.iter().filter(|change| change.adds() > 0).count() > limits.contacts_max {
@@ -252,7 +261,10 @@ pub(crate) fn evict(
 impl Change {
     fn id(&self) -> &BindingId {
         match self {
-            Change::Refresh { id, .. } | Change::Bind { id, .. } | Change::Unbind { id, .. } => id,
+            Change::Refresh { id, .. }
+            | Change::Bind { id, .. }
+            | Change::Unbind { id, .. }
+            | Change::Push { id, .. } => id,
         }
     }
 
@@ -263,7 +275,7 @@ impl Change {
                 Command::Bind { replaces: None, .. } => 1,
                 _ => 0,
             },
-            Change::Refresh { .. } => 0,
+            Change::Refresh { .. } | Change::Push { .. } => 0,
             Change::Unbind { .. } => -1,
         }
     }
@@ -288,7 +300,7 @@ fn new_binding(
         tenant: source.user.tenant,
         number: source.user.party.number.clone(),
         key,
-        contact: contact.uri.to_owned(),
+        contact: push::without_parameters(contact.uri),
         flow: request_flow(source.flow, request, contact.uri),
         path: request.values(Header::Path).map(str::to_owned).collect(),
         call_id: request.call_id().to_owned(),

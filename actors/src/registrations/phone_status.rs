@@ -60,6 +60,7 @@ async fn node_statuses(env: &Environment, node: NodeId, ids: Vec<BindingId>) -> 
             CallPeerResponse::Done
             | CallPeerResponse::NotFound
             | CallPeerResponse::Refused
+            | CallPeerResponse::ControlRefused(_)
             | CallPeerResponse::Trace(_),
         )
         | None => Vec::new(),

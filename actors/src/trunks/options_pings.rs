@@ -3,12 +3,15 @@
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tandem_callflow::Span;
+use tandem_integrations::Outside;
 use tandem_state::TenantId;
 use tandem_state::config::Trunk;
+use tandem_state::integrations::Counterpart;
 use tandem_switching::endpoint::Input;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::routing::trunks;
@@ -18,8 +21,16 @@ use crate::sip::client::Client;
 pub(crate) struct TrunkPings {
     client: Client,
     /// The OPTIONS requests without a response.
-    open: Mutex<HashMap<DialogId, SocketAddr>>,
+    open: Mutex<HashMap<DialogId, OpenPing>>,
 }
+
+struct OpenPing {
+    address: SocketAddr,
+    /// The lowest status that any address of the trunk has given in this round.
+    best_status: Arc<AtomicU16>,
+}
+
+const NO_RESPONSE: u16 = u16::MAX;
 
 /// The interval between scans for trunks that are due for a ping.
 const SCAN_INTERVAL: Duration = Duration::from_secs(1);
@@ -31,14 +42,15 @@ impl TrunkPings {
         TrunkPings { client, open: Mutex::default() }
     }
 
-    fn with<T>(&self, act: impl FnOnce(&mut HashMap<DialogId, SocketAddr>) -> T) -> T {
+    fn with<T>(&self, act: impl FnOnce(&mut HashMap<DialogId, OpenPing>) -> T) -> T {
         act(&mut self.open.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Handles the response to a ping. Any status code shows that the address is reachable.
-    pub(crate) fn on_response(&self, dialog: DialogId) {
-        if let Some(address) = self.with(|open| open.remove(&dialog)) {
-            self.client.env.hops.mark_reachable(address);
+    pub(crate) fn on_response(&self, dialog: DialogId, status: Option<u16>) {
+        if let Some(ping) = self.with(|open| open.remove(&dialog)) {
+            self.client.env.hops.mark_reachable(ping.address);
+            ping.best_status.fetch_min(status.unwrap_or(NO_RESPONSE), Ordering::Relaxed);
         }
     }
 }
@@ -57,7 +69,8 @@ pub(crate) async fn serve(pings: Arc<TrunkPings>) {
                 trunks::unavailable_reason(&pings.client.env.context(&view), trunk)?
             ))
         };
-        let faults = trunks.iter().filter(|trunk| !trunk.prefixes.is_empty()).filter_map(describe_fault);
+        let takes_calls = |trunk: &&&Trunk| !trunk.prefixes.is_empty() || trunk.teams.is_some();
+        let faults = trunks.iter().filter(takes_calls).filter_map(describe_fault);
         pings.client.node.cluster.warn(
             "ways to carriers",
             faults,
@@ -78,9 +91,10 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
     let view = pings.client.node.cluster.view();
     let ctx = pings.client.env.context(&view);
     let Some(lease_epoch) = ctx.lease.epoch else { return };
+    let best_status = Arc::new(AtomicU16::new(NO_RESPONSE));
     for (dialog, message, flow) in trunks::pings(&ctx, trunk, &pings.client.product) {
         let address = flow.remote;
-        pings.with(|open| open.insert(dialog, address));
+        pings.with(|open| open.insert(dialog, OpenPing { address, best_status: Arc::clone(&best_status) }));
         pings.client.endpoints.send(Input::Request { message, flow, under: lease_epoch });
         let pings = Arc::clone(pings);
         tokio::spawn(async move {
@@ -90,4 +104,19 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
             }
         });
     }
+    let cluster = &pings.client.node.cluster;
+    if trunk.teams.is_some() && cluster.is_leader() {
+        tokio::spawn(report_teams(Outside::new(cluster.clone()), trunk.name.clone(), best_status));
+    }
+}
+
+/// Teams carries no calls for an SBC whose pings it refuses, so the trunk shows that as its last error.
+async fn report_teams(outside: Outside, trunk: String, best_status: Arc<AtomicU16>) {
+    tokio::time::sleep(PING_TIMEOUT).await;
+    let error = match best_status.load(Ordering::Relaxed) {
+        ..300 => None,
+        NO_RESPONSE => Some("no Teams host responds to OPTIONS; check DNS, the firewall and the certificates".to_owned()),
+        status => Some(format!("Teams responds to OPTIONS with {status}; check the SBC name in the Teams admin center")),
+    };
+    outside.report(Counterpart::of::<Trunk>(TenantId::PROVIDER, &trunk), error.as_deref());
 }

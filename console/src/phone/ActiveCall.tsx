@@ -3,6 +3,7 @@ import { type LucideIcon, Mic, MicOff, Pause, Phone, PhoneForwarded, PhoneOff, P
 import { type ReactElement, useState } from "react";
 import { startCallDrag } from "./drag";
 import { Keypad } from "./Keypad";
+import { MoveToMobile } from "./MoveToMobile";
 import classes from "./phone.module.css";
 import { type CallState, type PhoneState, partyLabel } from "./state";
 import { CALL_COLOR, HANG_UP_COLOR } from "./status";
@@ -96,6 +97,7 @@ export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call
       )}
       <Party call={active} isDraggable={isConnected && !consultation} />
       {isConnected && <Controls call={active} canTransfer={!consultation} />}
+      {isConnected && !consultation && <MoveToMobile />}
       {consultation ? (
         <>
           <Button leftSection={<PhoneForwarded size={16} />} onClick={() => send({ type: "completeTransfer" })}>

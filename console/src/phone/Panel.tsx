@@ -9,6 +9,7 @@ import type { SipAccount } from "./engine/phone";
 import { History } from "./History";
 import { isDtmfKey } from "./Keypad";
 import classes from "./phone.module.css";
+import { PushSwitch } from "./PushSwitch";
 import { send, usePhoneState } from "./store";
 
 export const PANEL_ID = "softphone";
@@ -20,6 +21,7 @@ function IdlePhone({ account }: { account: SipAccount }): ReactElement {
       <CallPull extension={account.extension} />
       <SegmentedControl aria-label="View" size="xs" data={["Keypad", "History"]} value={view} onChange={setView} />
       {view === "Keypad" ? <Dialer uri={account.uri} /> : <History uri={account.uri} />}
+      {account.push_key && <PushSwitch account={account} />}
     </>
   );
 }

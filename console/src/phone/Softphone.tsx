@@ -12,12 +12,12 @@ import { setPanelOpen, usePhoneState } from "./store";
 export default function Softphone({ account, nodes }: { account: SipAccount; nodes: string[] }): ReactElement {
   const state = usePhoneState();
   const button = useRef<HTMLButtonElement>(null);
-  const { extension, uri, username, password } = account;
+  const { extension, uri, username, password, push_key } = account;
   // Stopping the phone ends its call, so an equal session in a new object must not restart it.
   const nodeList = nodes.join(" ");
   useEffect(
-    () => startPhone({ extension, uri, username, password }, nodeList.split(" ")),
-    [extension, uri, username, password, nodeList],
+    () => startPhone({ extension, uri, username, password, push_key }, nodeList.split(" ")),
+    [extension, uri, username, password, push_key, nodeList],
   );
   const open = (): void => {
     setPanelOpen(true);

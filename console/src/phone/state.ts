@@ -46,7 +46,7 @@ export type Command =
   | { type: "dial" | "transfer" | "consult"; number: string }
   | { type: "dtmf"; digit: string }
   | { type: "hold" | "mute"; on: boolean }
-  | { type: "answer" | "hangUp" | "completeTransfer" | "cancelTransfer" | "applyDevices" | "dismiss" };
+  | { type: "answer" | "hangUp" | "completeTransfer" | "cancelTransfer" | "applyDevices" | "applyPush" | "dismiss" };
 
 export const INITIAL_STATE: PhoneState = { isRegistered: false };
 

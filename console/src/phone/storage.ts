@@ -36,6 +36,8 @@ export const lastPacketAt = entry("lastPacketAt");
 /** Device IDs. An empty ID selects the system's default. */
 export const microphoneId = entry("microphone");
 export const speakerId = entry("speaker");
+/** The Web Push subscription, as JSON. */
+export const savedPush = entry("push");
 export const lastDialled = (uri: string): ReturnType<typeof entry> => entry(`lastDialled.${uri}`);
 
 const isSavedCall = (value: Partial<SavedCall> | null): boolean =>

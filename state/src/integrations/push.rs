@@ -63,7 +63,7 @@ pub struct PushBinding {
 pub enum PushAction {
     /// Adds or renews a push binding. The `Bind` of the same REGISTER follows.
     #[n(1)]
-    Register(#[n(1)] NewBinding, #[n(2)] PushAddress),
+    Register(#[n(1)] Box<NewBinding>, #[n(2)] PushAddress),
     /// Removes the push binding with this key, after the phone has unregistered or has switched notifications off.
     #[n(2)]
     Unregister(#[n(1)] TenantId, #[n(2)] String, #[n(3)] BindingKey),

@@ -35,6 +35,10 @@ fn apply_change(state: &mut State, at: u64, change: Change) -> &'static str {
             apply(state, at, *command);
             "unbind"
         }
+        Change::Push { command, .. } => {
+            apply(state, at, *command);
+            "push"
+        }
     }
 }
 

@@ -3,12 +3,12 @@
 
 use tandem_sip::header::Header;
 
-use super::register_task::{Granted, RegisterTask, accepted, granted, may_be_outdated};
+use super::register_task::{Granted, RegisterTask, accepted, granted, may_be_outdated, with_capabilities};
 use super::{Output, RequestHandler};
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::metric::Count;
-use crate::registrar::{self, Change, Plan, Source};
+use crate::registrar::{self, Change, Plan, Source, push};
 use crate::requests::register_pacing::PacerDecision;
 use crate::requests::response::Answer;
 
@@ -35,6 +35,10 @@ impl RequestHandler {
             Plan::Changes(changes) => changes,
             Plan::Unsupported { tags } => {
                 return self.answer(request, Answer::of(420).with(Header::Unsupported, tags));
+            }
+            Plan::Refused { status: status @ push::UNSUPPORTED_SERVICE, .. } => {
+                let offered = push::capabilities(ctx.view, |_| true);
+                return self.answer(request, with_capabilities(Answer::of(status), offered));
             }
             Plan::Refused { status, min_expires_s } => {
                 let min = min_expires_s.map(|seconds| seconds.to_string());

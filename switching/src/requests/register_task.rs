@@ -10,7 +10,7 @@ use tandem_state::{Binding, ClusterTime, Command, Outcome, PhoneStatus, Refusal}
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::registrar::registration::BindingId;
-use crate::registrar::{self, Change, Plan, RegistrarLimits, Source};
+use crate::registrar::{self, Change, Plan, RegistrarLimits, Source, push};
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 use crate::requests::task::{Input, Output, RequestTask};
@@ -27,7 +27,7 @@ pub(super) fn granted(changes: &[Change]) -> Vec<Granted> {
         Change::Refresh { id, expires_s } | Change::Bind { id, expires_s, .. } => {
             Some((id.clone(), *expires_s))
         }
-        Change::Unbind { .. } => None,
+        Change::Unbind { .. } | Change::Push { .. } => None,
     };
     changes.iter().filter_map(granted).collect()
 }
@@ -52,7 +52,12 @@ pub(super) fn accepted(ctx: &NodeContext<'_>, user: &User, request: &Request, gr
     let contacts = registrar::contact_values(&bindings, now).into_iter();
     let answer = contacts.fold(Answer::of(200), |answer, contact| answer.with(Header::Contact, contact));
     let more = registrar::accepted_headers(&request.message, &request.flow).into_iter();
-    more.fold(answer, |answer, (name, value)| answer.with(name, value))
+    let answer = more.fold(answer, |answer, (name, value)| answer.with(name, value));
+    with_capabilities(answer, push::accepted_capabilities(ctx.view, &request.message))
+}
+
+pub(super) fn with_capabilities(answer: Answer, values: Vec<String>) -> Answer {
+    values.into_iter().fold(answer, |answer, value| answer.with(push::FEATURE_CAPS, value))
 }
 
 #[derive(Debug)]
@@ -130,7 +135,7 @@ impl RegisterTask {
                 Change::Refresh { id, expires_s } => {
                     self.outputs.push_back(Output::Refreshed(id.clone(), *expires_s));
                 }
-                Change::Bind { command, .. } | Change::Unbind { command, .. } => {
+                Change::Bind { command, .. } | Change::Unbind { command, .. } | Change::Push { command, .. } => {
                     self.outputs.push_back(Output::Propose(command.clone()));
                     self.proposed = Some(change);
                     return;

@@ -11,7 +11,7 @@ use super::{TARGETS_MAX, Target, ThisNode};
 use crate::call::SignallingPath;
 use crate::context::NodeContext;
 use crate::features::linked_calls;
-use crate::routing::pbx;
+use crate::routing::{pbx, push, teams};
 
 /// An extension's phones, by descending `q` and then newest registration first. The flows of one instance form one
 /// target. A PBX gets `called` in the Request-URI.
@@ -28,7 +28,10 @@ pub(super) fn targets_of(
     });
     match extension.pbx.as_deref() {
         Some(pbx) => pbx::targets(state, here, (tenant, extension, pbx), called, phones),
-        None => phones,
+        None => {
+            phones.extend(teams::target(state, here, tenant, extension));
+            phones
+        }
     }
 }
 
@@ -51,10 +54,15 @@ fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) ->
         let same_phone = phones.iter_mut().find(|phone| is_same(phone));
         match same_phone {
             Some((_, phone)) => phone.fallbacks.push(target),
-            None => phones.push((instance, target)),
+            None => phones.push((instance, Target { push: push::of_binding(state, binding), ..target })),
         }
     }
-    phones.into_iter().take(TARGETS_MAX).map(|(_, phone)| phone).collect()
+    let mut phones: Vec<Target> = phones.into_iter().map(|(_, phone)| phone).collect();
+    for desk in state.ringing_extensions(tenant, number) {
+        push::add_sleeping(state, here, tenant, desk, &mut phones);
+    }
+    phones.truncate(TARGETS_MAX);
+    phones
 }
 
 /// Two bindings with the same remote socket are one phone that registered twice, unless they are behind a proxy.
@@ -71,7 +79,7 @@ fn instance_of(key: &BindingKey) -> Option<&str> {
 }
 
 /// `None` if the phone's connection was on a node that is down. The phone is unreachable until it reconnects.
-fn target(state: &State, here: &ThisNode, binding: &Binding) -> Option<Target> {
+pub(super) fn target(state: &State, here: &ThisNode, binding: &Binding) -> Option<Target> {
     let flow = match state.is_down(state.holder_of(&binding.spec.flow)) {
         false => binding.spec.flow.clone(),
         true => substitute_flow(here, &binding.spec.flow)?,

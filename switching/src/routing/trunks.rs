@@ -29,6 +29,7 @@ use crate::endpoint::transport::to_sip;
 use crate::routing::caller_id::{self, Caller};
 use crate::routing::feature_codes::{self, FeatureCode};
 use crate::routing::numbering_plan::NumberingPlan;
+use crate::routing::teams::TeamsLine;
 use crate::routing::{self, NoRoute, Route, TARGETS_MAX, Target, on_net, rating};
 
 /// A resolved address of a trunk's proxy.
@@ -250,7 +251,9 @@ fn transport_parameter(transport: Transport) -> String {
 pub fn pings(ctx: &NodeContext<'_>, trunk: &Trunk, product: &str) -> Vec<(DialogId, Message, Flow)> {
     let ping = |(proxy, hop): (Proxy<'_>, Hop)| {
         let (flow, dialog) = (flow(ctx, hop, proxy.host)?, DialogId::from(ctx.generate_leg_id()));
-        let (sent_by, uri) = (routing::sent_by(ctx.view, &flow), format!("sip:{}", proxy.uri_host()));
+        let teams_name = TeamsLine::of(trunk).map(|line| line.sent_by(&flow));
+        let sent_by = teams_name.unwrap_or_else(|| routing::sent_by(ctx.view, &flow));
+        let uri = format!("sip:{}", proxy.uri_host());
         let message = RequestBuilder::new(Method::Options, &uri)
             .via(to_sip(flow.transport).name(), &sent_by, &dialog.branch(1, ""))
             .max_forwards(70)
@@ -268,7 +271,7 @@ pub fn pings(ctx: &NodeContext<'_>, trunk: &Trunk, product: &str) -> Vec<(Dialog
 }
 
 /// The addresses of all of a trunk's proxies, in order.
-fn hops<'a>(ctx: &NodeContext<'_>, trunk: &'a Trunk) -> Vec<(Proxy<'a>, Hop)> {
+pub(super) fn hops<'a>(ctx: &NodeContext<'_>, trunk: &'a Trunk) -> Vec<(Proxy<'a>, Hop)> {
     trunk.proxies().flat_map(|proxy| resolved(ctx, &proxy).into_iter().map(move |hop| (proxy, hop))).collect()
 }
 
@@ -284,7 +287,7 @@ fn resolved(ctx: &NodeContext<'_>, proxy: &Proxy<'_>) -> Vec<Hop> {
 pub(super) const SECURE_PORT: u16 = 5061;
 
 /// The flow to a trunk address. With TLS, the carrier's certificate must be valid for `host`.
-fn flow(ctx: &NodeContext<'_>, hop: Hop, host: &str) -> Option<Flow> {
+pub(super) fn flow(ctx: &NodeContext<'_>, hop: Hop, host: &str) -> Option<Flow> {
     if hop.transport != Transport::Udp {
         let name = Some(host).filter(|_| hop.transport == Transport::Tls);
         return ctx.local.connect(hop.address, name);

@@ -4,6 +4,7 @@ import { TRUNKS, trunkPath } from "../paths";
 import { AdvancedSection, FormatSection, QualitySection } from "./advancedSections";
 import { type Trunk, toBody, validate } from "./model";
 import { AuthenticationSection, ConnectionSection, MediaSection, PresetSection, RoutingSection } from "./sections";
+import { TeamsSection } from "./teams";
 
 function TrunkForm({ name, saved }: { name: string; saved: Trunk }) {
   const navigate = useNavigate();
@@ -16,6 +17,14 @@ function TrunkForm({ name, saved }: { name: string; saved: Trunk }) {
     success: "Trunk saved",
     onSuccess: close,
   });
+  if (form.values.preset === "teams") {
+    return (
+      <Form form={form} onCancel={close}>
+        <TeamsSection />
+        {saved.preset !== "teams" && <PresetSection />}
+      </Form>
+    );
+  }
   return (
     <Form form={form} onCancel={close}>
       <ConnectionSection />

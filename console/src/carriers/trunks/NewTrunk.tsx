@@ -4,6 +4,7 @@ import { tidyName } from "../checks";
 import { TRUNKS, trunkPath } from "../paths";
 import { type Trunk, toBody, validate } from "./model";
 import { AuthenticationSection, ConnectionSection, MediaSection, PresetSection, RoutingSection } from "./sections";
+import { TeamsSection } from "./teams";
 
 const DEFAULTS: Trunk = { options_ping: "30s" };
 
@@ -15,7 +16,7 @@ export default function NewTrunk() {
     validate,
     onSubmit: (trunk) => {
       const name = tidyName(trunk.name);
-      return api.create("/v1/trunks/{key}", { path: { key: name }, body: toBody({ ...trunk, name }) });
+      return api.create("/v1/trunks/{key}", { path: { key: name }, body: toBody({ ...trunk, name }, true) });
     },
     success: "Trunk added",
     onSuccess: (trunk) => navigate(trunkPath(trunk.name)),
@@ -24,10 +25,16 @@ export default function NewTrunk() {
     <Page title="Add trunk" breadcrumbs={[TRUNKS]} width="narrow">
       <Form form={form} submitLabel="Add trunk" onCancel={() => navigate(TRUNKS.href)}>
         <PresetSection />
-        <ConnectionSection isNew />
-        <AuthenticationSection />
-        <RoutingSection />
-        <MediaSection />
+        {form.values.preset === "teams" ? (
+          <TeamsSection isNew />
+        ) : (
+          <>
+            <ConnectionSection isNew />
+            <AuthenticationSection />
+            <RoutingSection />
+            <MediaSection />
+          </>
+        )}
       </Form>
     </Page>
   );

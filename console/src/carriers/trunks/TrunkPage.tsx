@@ -10,6 +10,7 @@ import type { Trunk } from "./model";
 import { PRESETS } from "./presets";
 import { HealthBadge, RegistrationBadge, STATUS_POLL_MS } from "./status";
 import { authentication, channelUse, figure, formatMos, outboundPrefixes } from "./status";
+import { TeamsDetails } from "./teams";
 import { RecentCalls, TrunkTraffic } from "./TrunkTraffic";
 
 function Problems({ trunk }: { trunk: Trunk }) {
@@ -89,17 +90,21 @@ export default function TrunkPage() {
   return (
     <Page title={name} description={query.data?.proxy} breadcrumbs={[TRUNKS]} badge={badge} actions={actions}>
       <Loaded query={query}>
-        {(trunk) => (
-          <>
-            <Problems trunk={trunk} />
-            <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
-              <Health trunk={trunk} />
-              <Settings trunk={trunk} />
-            </SimpleGrid>
-            <TrunkTraffic name={name} />
-            <RecentCalls name={name} />
-          </>
-        )}
+        {(trunk) =>
+          trunk.teams ? (
+            <TeamsDetails trunk={trunk} />
+          ) : (
+            <>
+              <Problems trunk={trunk} />
+              <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
+                <Health trunk={trunk} />
+                <Settings trunk={trunk} />
+              </SimpleGrid>
+              <TrunkTraffic name={name} />
+              <RecentCalls name={name} />
+            </>
+          )
+        }
       </Loaded>
     </Page>
   );

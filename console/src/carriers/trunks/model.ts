@@ -14,11 +14,13 @@ function badPrefix(prefixes: string[] = []) {
 /** `saved` is the stored trunk, whose password stays as long as the user name does. */
 export function validate(trunk: Trunk, saved?: Trunk): FormErrors {
   const { auth, preset, called_format, caller_format, inbound_format } = trunk;
+  const nameError = badName(trunk.name) || (!saved && tidyName(trunk.name) === "new" && "Choose another name.");
+  if (preset === "teams") return { name: nameError };
   const needsUser = auth?.password || auth?.register || (trunk.from_user ?? preset ?? "").match(/^(username|account)/);
   const needsPassword = auth?.username && auth.username !== saved?.auth?.username;
   const isNational = [preset, called_format, caller_format, inbound_format].includes("national");
   return {
-    name: badName(trunk.name) || (!saved && tidyName(trunk.name) === "new" && "Choose another name."),
+    name: nameError,
     "auth.username": !!needsUser && !auth?.username && "These settings need a user name.",
     "auth.password": !!needsPassword && !auth?.password && "Enter the password for this user name.",
     prefixes: badPrefix(trunk.prefixes),
@@ -28,7 +30,15 @@ export function validate(trunk: Trunk, saved?: Trunk): FormErrors {
 }
 
 /** Leaves out the groups of settings that the user has emptied. */
-export function toBody(trunk: Trunk): Trunk {
+export function toBody(trunk: Trunk, isNew = false): Trunk {
+  const { name, preset, teams, proxy, backup_proxies, from, options_ping } = trunk;
+  // The server fills in Microsoft's values for a new trunk.
+  if (preset === "teams") return { name, preset, teams, ...(!isNew && { proxy, backup_proxies, from, options_ping }) };
   const hasHours = trunk.hours?.open?.length || trunk.hours?.holidays?.length;
-  return { ...trunk, auth: trunk.auth?.username ? trunk.auth : undefined, hours: hasHours ? trunk.hours : undefined };
+  return {
+    ...trunk,
+    teams: undefined,
+    auth: trunk.auth?.username ? trunk.auth : undefined,
+    hours: hasHours ? trunk.hours : undefined,
+  };
 }

@@ -21,6 +21,11 @@ export const PRESETS: Record<Schemas["TrunkPreset"], { label: string; descriptio
     description: "Sends the user name in From, and the caller ID in P-Preferred-Identity.",
     example: "+442079460123",
   },
+  teams: {
+    label: "Microsoft Teams",
+    description: "Direct Routing for the Teams users of one customer.",
+    example: "+442079460123",
+  },
 };
 
 export const NUMBER_FORMATS = (["e164", "digits", "international", "national"] as const).map((value) => ({

@@ -1,23 +1,26 @@
 // The sections of the trunk form that every trunk needs.
 
 import { FieldRow, NumberField, PickerField, SecretField, Section } from "../../kit";
-import { SwitchField, TagsField, TextField } from "../../kit";
+import { SwitchField, TagsField, TextField, useField } from "../../kit";
 import { NameField, PrefixesField } from "../fields";
 import { PresetCards } from "./PresetCards";
 import { CODECS } from "./presets";
 
 export function PresetSection() {
+  const isTeams = useField<string>("preset").value === "teams";
   return (
     <Section title="Carrier type" description="Choose the preset that is closest to the carrier's specification.">
       <PresetCards />
-      <FieldRow>
-        <PickerField
-          name="country"
-          kind="country"
-          label="Carrier's country"
-          description="Needed if the carrier uses national numbers or an international prefix."
-        />
-      </FieldRow>
+      {!isTeams && (
+        <FieldRow>
+          <PickerField
+            name="country"
+            kind="country"
+            label="Carrier's country"
+            description="Needed if the carrier uses national numbers or an international prefix."
+          />
+        </FieldRow>
+      )}
     </Section>
   );
 }

@@ -13,6 +13,8 @@ export function RegistrationBadge({ trunk }: { trunk: Trunk }) {
 }
 
 export function HealthBadge({ trunk }: { trunk: Trunk }) {
+  if (trunk.last_error) return <StatusBadge tone="bad">Failing</StatusBadge>;
+  if (trunk.teams) return <StatusBadge tone="info">Microsoft Teams</StatusBadge>;
   if (trunk.demoted) return <StatusBadge tone="bad">Demoted</StatusBadge>;
   if (typeof trunk.accepted_percent !== "number") return <StatusBadge>No recent calls</StatusBadge>;
   if (trunk.accepted_percent < 50) return <StatusBadge tone="warning">Refusing calls</StatusBadge>;
@@ -29,5 +31,5 @@ export const formatMos = (mosX100?: number | null) => (mosX100 ? (mosX100 / 100)
 
 export const authentication = ({ auth }: Trunk) => (auth ? "Password" : "IP address");
 
-export const outboundPrefixes = ({ prefixes = [] }: Trunk) =>
-  prefixes.includes("+") ? "All numbers" : prefixes.join(", ") || "None";
+export const outboundPrefixes = ({ prefixes = [], teams }: Trunk) =>
+  teams ? `Users of ${teams.tenant}` : prefixes.includes("+") ? "All numbers" : prefixes.join(", ") || "None";

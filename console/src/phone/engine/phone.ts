@@ -4,6 +4,7 @@ import { UA } from "jssip";
 import type { RTCSession } from "jssip/lib/RTCSession";
 import type { IncomingRTCSessionEvent, OutgoingRTCSessionEvent } from "jssip/lib/UA";
 import { type Schemas, leaveNode } from "../../api";
+import { closeCallNotifications, pushParameters, renewSubscription } from "../push";
 import { type CallState, type Command, type PhoneState, normalizeNumber } from "../state";
 import { callLog, instanceId, lastDialled, lastPacketAt, savedCalls } from "../storage";
 import { Call, type CallEvents, newCallState } from "./call";
@@ -44,6 +45,7 @@ export class Phone {
     private readonly onState: (state: PhoneState) => void,
   ) {
     this.socket = new FailoverSocket(nodes);
+    this.socket.contactParameters = pushParameters(account);
     this.agent = new UA({
       sockets: this.socket,
       uri: account.uri,
@@ -90,6 +92,8 @@ export class Phone {
     if (command.type === "mute") active?.setMuted(command.on);
     if (command.type === "dtmf") active?.sendDtmf(command.digit);
     if (command.type === "applyDevices") this.applyDevices();
+    if (command.type === "applyPush") this.applyPush();
+    if (command.type === "answer" || command.type === "hangUp") void closeCallNotifications();
     this.publish();
   }
 
@@ -108,6 +112,7 @@ export class Phone {
         return call;
       });
     }
+    if (!this.hasRecovered) void renewSubscription(this.account).then(() => this.applyPush());
     this.hasRecovered = true;
     this.publish();
   }
@@ -115,6 +120,8 @@ export class Phone {
   private onRegistrationFailed(status = 0): void {
     // Repeating a refused login would get the user's address banned.
     if ([401, 403, 407].includes(status)) return this.report(LOGIN_REFUSED);
+    // The provider has switched Web Push off.
+    if (status === 555) this.socket.contactParameters = "";
     clearTimeout(this.registerRetry);
     this.registerRetry = setTimeout(() => this.agent.register(), REGISTER_RETRY_MS);
   }
@@ -163,7 +170,15 @@ export class Phone {
     }
   }
 
+  private applyPush(): void {
+    const parameters = pushParameters(this.account);
+    if (parameters === this.socket.contactParameters) return;
+    this.socket.contactParameters = parameters;
+    this.agent.register();
+  }
+
   private onEnded(ended: Call, error?: string): void {
+    void closeCallNotifications();
     // A call that could not be recovered may have ended long ago.
     const endedAt = ended.isRecovering ? Number(lastPacketAt.get()) : Date.now();
     if (!ended.wasAnsweredElsewhere) callLog.add(this.account.uri, ended.state, endedAt);

@@ -15,6 +15,8 @@ const SIP_SILENCE_MS = 8_000;
 /** The CRLF keep-alive and its response (RFC 5626 section 4.4.1). */
 const PING = "\r\n\r\n";
 const PONG = "\r\n";
+/** A REGISTER up to the end of its Contact URI. */
+const REGISTER_CONTACT = /^REGISTER .*?\r\nContact: <[^>]*/s;
 
 /** Identifies the transaction of a BYE or a REGISTER, from its request or its response. */
 function transactionOf(message: string): string | undefined {
@@ -40,6 +42,8 @@ export class FailoverSocket implements Socket {
   onReachable: (isReachable: boolean) => void = () => {};
   /** Enables the keep-alives that detect a frozen node quickly. */
   isInCall = false;
+  /** URI parameters for the Contact of each REGISTER. JsSIP can add only header parameters. */
+  contactParameters = "";
 
   private active?: { socket: WebSocket; node: string };
   /** A connection that is being opened. It replaces `active` only if that is still closed or silent by then. */
@@ -76,7 +80,7 @@ export class FailoverSocket implements Socket {
   }
 
   send(message: string | ArrayBufferLike | Blob | ArrayBufferView): boolean {
-    const text = String(message);
+    const text = String(message).replace(REGISTER_CONTACT, (start) => start + this.contactParameters);
     const transaction = /^(BYE|REGISTER) /.test(text) && transactionOf(text);
     if (transaction) this.unanswered.set(transaction, text);
     if (!this.isConnected()) return Boolean(transaction);

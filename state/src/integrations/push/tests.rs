@@ -27,7 +27,7 @@ impl Cluster {
     fn register(&mut self, contact: &str, token: &str) {
         let Command::Bind { node_epoch, binding, replaces } = bind("101", 1) else { panic!("not a Bind") };
         let binding = NewBinding { key: BindingKey::Contact(contact.into()), ..binding };
-        self.run(PushAction::Register(binding.clone(), address(token)).into()).unwrap();
+        self.run(PushAction::Register(Box::new(binding.clone()), address(token)).into()).unwrap();
         self.run(Command::Bind { node_epoch, binding, replaces }).unwrap();
     }
 

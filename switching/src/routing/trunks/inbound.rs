@@ -30,7 +30,8 @@ pub struct InboundCall {
 
 /// Identifies the trunk and DID of an inbound INVITE. `None` if `source` is not a trunk's address.
 pub fn identify_inbound(view: &State, source: IpAddr, invite: &Message) -> Option<InboundCall> {
-    let trunks = || view.all_of::<Trunk>(TenantId::PROVIDER).filter(|trunk| trunk.allows_source(source));
+    let is_carrier_at_source = |trunk: &&Trunk| trunk.teams.is_none() && trunk.allows_source(source);
+    let trunks = || view.all_of::<Trunk>(TenantId::PROVIDER).filter(is_carrier_at_source);
     let did = |trunk| called_did(view, trunk, invite).map(|(_, did)| did.number.as_str());
     // Trunks that share an address are distinguished by the user name that Tandem registered with, or else by the DID.
     let by_did = || {

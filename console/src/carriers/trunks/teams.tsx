@@ -1,0 +1,66 @@
+// The form and the details of a trunk to Microsoft Teams, which has none of a carrier's settings.
+
+import { Alert } from "@mantine/core";
+import { Info, TriangleAlert } from "lucide-react";
+import { DescriptionList, FieldRow, PickerField, Section, TagsField, TextField, TextLink, tenantPath } from "../../kit";
+import { sentence } from "../../webhooks/save";
+import { NameField } from "../fields";
+import type { Trunk } from "./model";
+
+export function TeamsSection({ isNew }: { isNew?: boolean }) {
+  return (
+    <Section title="Microsoft Teams" description="Tandem sets Microsoft's hosts and addresses, TLS, SRTP and pings.">
+      <Alert role="note" icon={<Info size={18} />}>
+        Tandem is not a certified SBC, so Microsoft gives no support for this connection.
+      </Alert>
+      <FieldRow>
+        {isNew && (
+          <NameField label="Name" required placeholder="teams-acme" description="Shown in the list of trunks." />
+        )}
+        <PickerField
+          name="teams.tenant"
+          kind="tenant"
+          label="Customer"
+          required
+          description="Pays for its Teams users' calls."
+        />
+      </FieldRow>
+      <TextField
+        name="teams.fqdn"
+        label="SBC name"
+        required
+        placeholder="acme.sbc.example.com"
+        description="The FQDN in the customer's Teams admin center. It must resolve to the nodes, and their certificate must cover it."
+      />
+      {!isNew && (
+        <>
+          <TextField name="proxy" label="SIP proxy" required />
+          <TagsField name="backup_proxies" label="Backup proxies" description="Tried in order if the proxy fails." />
+          <TagsField name="from" label="Source addresses" description="The networks from which Microsoft sends SIP." />
+        </>
+      )}
+    </Section>
+  );
+}
+
+export function TeamsDetails({ trunk: { teams, proxy, backup_proxies = [], from, last_error } }: { trunk: Trunk }) {
+  const tenant = teams?.tenant ?? "";
+  const hosts = [proxy, ...backup_proxies].map((address) => address?.replace(/^sips?:|;.*$/g, ""));
+  return (
+    <Section title="Microsoft Teams" description="The calls of Teams users are in the customer's call records.">
+      {Boolean(last_error) && (
+        <Alert color="red" icon={<TriangleAlert size={18} />} title="Teams does not accept this trunk">
+          {sentence(last_error)}
+        </Alert>
+      )}
+      <DescriptionList
+        items={[
+          { label: "Customer", value: <TextLink href={tenantPath(tenant, "microsoft")}>{tenant}</TextLink> },
+          { label: "SBC name", value: teams?.fqdn },
+          { label: "Hosts", value: hosts.join(", ") },
+          { label: "Source addresses", value: from?.join(", ") },
+        ]}
+      />
+    </Section>
+  );
+}

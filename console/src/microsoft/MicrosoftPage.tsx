@@ -1,0 +1,17 @@
+import { useAll, useTenant } from "../api";
+import { Loaded, Page } from "../kit";
+import { OutlookApp } from "./OutlookApp";
+import { People } from "./People";
+
+export default function MicrosoftPage() {
+  const apps = useAll("/v1/tenants/{tenant}/microsoft-apps", { path: { tenant: useTenant() } });
+  return (
+    <Page
+      title="Microsoft 365"
+      description="Outlook calendars set do not disturb, and Teams users make and take the calls of their extensions."
+    >
+      <Loaded query={apps}>{([app]) => <OutlookApp app={app} />}</Loaded>
+      <People />
+    </Page>
+  );
+}

@@ -1,0 +1,88 @@
+// Each extension's Outlook mailbox and Teams number.
+
+import { Alert } from "@mantine/core";
+import { Users } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, api, useGet, useTenant } from "../api";
+import { DataTable, FormDialog, Section, TextField, formatPhone, useForm } from "../kit";
+import { toNumber } from "../pbx/names";
+import { sentence } from "../webhooks/save";
+
+type Extension = Schemas["Extension"];
+
+const PATH = "/v1/tenants/{tenant}/extensions/{key}";
+
+/** A mailbox takes the place of a calendar URL. Without a mailbox, such a URL stays. */
+function toBody({ calendar, teams_number, ...rest }: Extension): Extension {
+  const { mailbox, except, url } = calendar ?? {};
+  const kept = url ? calendar : undefined;
+  return { ...rest, teams_number: toNumber(teams_number), calendar: mailbox ? { mailbox, except } : kept };
+}
+
+function PersonDialog({ extension, onClose }: { extension: Extension; onClose: () => void }) {
+  const path = { tenant: useTenant(), key: extension.number ?? "" };
+  const error = useGet(PATH, { path }).data?.calendar_error;
+  const form = useForm({
+    initial: extension,
+    onSubmit: (values) => api.put(PATH, { path, body: toBody(values) }),
+    success: "Extension saved",
+    onSuccess: onClose,
+  });
+  return (
+    <FormDialog form={form} title={`Extension ${extension.number} in Microsoft 365`} onClose={onClose}>
+      {Boolean(error) && (
+        <Alert color="yellow" title="The calendar cannot be read">
+          {sentence(error)}
+        </Alert>
+      )}
+      <TextField
+        name="calendar.mailbox"
+        type="email"
+        label="Outlook mailbox"
+        description={
+          extension.calendar?.url ? "Replaces the extension's calendar address." : "Its meetings set do not disturb."
+        }
+        placeholder="None"
+        data-autofocus
+      />
+      <TextField
+        name="teams_number"
+        type="tel"
+        label="Teams number"
+        description="The user's phone number in Teams, with its country code."
+        placeholder="None"
+      />
+    </FormDialog>
+  );
+}
+
+export function People() {
+  const [editing, setEditing] = useState<Extension>();
+  return (
+    <Section
+      title="People"
+      description="Select an extension to set its mailbox or its Teams number. Calls in Teams need a trunk from your provider."
+    >
+      <DataTable
+        list="/v1/tenants/{tenant}/extensions"
+        label="People"
+        search="Name or number"
+        csv={false}
+        rowKey={({ number }) => number}
+        onRowClick={setEditing}
+        columns={[
+          { header: "Extension", sort: "number", cell: ({ number }) => number },
+          { header: "Name", sort: "name", secondary: true, cell: ({ name }) => name },
+          { header: "Outlook mailbox", cell: ({ calendar }) => calendar?.mailbox },
+          { header: "Teams number", cell: ({ teams_number }) => teams_number && formatPhone(teams_number) },
+        ]}
+        empty={{
+          icon: Users,
+          title: "No extensions yet",
+          description: "Each Teams or Outlook user needs an extension.",
+        }}
+      />
+      {editing && <PersonDialog extension={editing} onClose={() => setEditing(undefined)} />}
+    </Section>
+  );
+}

@@ -1,0 +1,211 @@
+//! Reads the busy times of Outlook and Exchange Online calendars through Microsoft Graph.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use reqwest::{Method, Url};
+use serde_json::Value;
+use tandem_state::config::MicrosoftApp;
+use tandem_state::integrations::Counterpart;
+use tandem_state::{ClusterTime, TenantId};
+
+use crate::access_token::{AccessToken, TokenCache, error_code};
+use crate::{Outside, Response};
+
+const LOGIN_URL: &str = "https://login.microsoftonline.com";
+const GRAPH_URL: &str = "https://graph.microsoft.com";
+const TIMEOUT: Duration = Duration::from_secs(20);
+const RESPONSE_BYTES_MAX: usize = 1024 * 1024;
+const PAGES_MAX: usize = 20;
+/// The pause after a 429 without `Retry-After`, and the longest pause.
+const PAUSE: Duration = Duration::from_secs(60);
+const PAUSE_MAX: Duration = Duration::from_secs(3_600);
+const THROTTLED: &str = "Microsoft Graph limits the requests; Tandem tries again later";
+
+/// The start and the end of a period.
+pub type Period = (ClusterTime, ClusterTime);
+
+/// A mailbox, with the app that may read it.
+pub struct Mailbox<'a> {
+    pub tenant: TenantId,
+    pub app: &'a MicrosoftApp,
+    pub address: &'a str,
+}
+
+impl Mailbox<'_> {
+    fn graph_url(&self) -> &str {
+        if self.app.graph_url.is_empty() { GRAPH_URL } else { self.app.graph_url.trim_end_matches('/') }
+    }
+
+    fn account(&self) -> [&str; 5] {
+        let app = self.app;
+        [&app.login_url, &app.graph_url, &app.directory_id, &app.client_id, &app.client_secret.0]
+    }
+
+    /// The first page of the events in a window. Graph expands series itself. Subjects and attendees are not requested.
+    fn calendar_view(&self, (from, until): Period) -> Result<Url, String> {
+        let invalid = || "the app's `graph_url` is invalid".to_owned();
+        let mut url = Url::parse(self.graph_url()).map_err(|_| invalid())?;
+        let path = ["v1.0", "users", self.address, "calendarView"];
+        url.path_segments_mut().map_err(|()| invalid())?.pop_if_empty().extend(path);
+        let (from, until) = (from.rfc3339(), until.rfc3339());
+        url.query_pairs_mut()
+            .extend_pairs([("startDateTime", from.as_str()), ("endDateTime", until.as_str())])
+            .extend_pairs([("$select", "start,end,showAs,isCancelled"), ("$top", "100")]);
+        Ok(url)
+    }
+}
+
+/// A client of Microsoft Graph for all tenants.
+pub struct Graph {
+    outside: Outside,
+    tokens: TokenCache,
+    /// The tenants that Graph has asked to pause, and until when.
+    paused: Mutex<BTreeMap<TenantId, Instant>>,
+}
+
+impl Graph {
+    pub fn new(outside: Outside) -> Graph {
+        Graph { outside, tokens: TokenCache::default(), paused: Mutex::default() }
+    }
+
+    /// The periods within `window` in which the mailbox's owner is busy or out of office. The error is for that owner.
+    pub async fn busy_periods(&self, mailbox: &Mailbox<'_>, window: Period) -> Result<Vec<Period>, String> {
+        let mut url = mailbox.calendar_view(window)?;
+        let mut periods = Vec::new();
+        for _ in 0..PAGES_MAX {
+            let page = self.page(mailbox, &url).await?;
+            periods.extend(busy_periods_of(&page)?);
+            let Some(next) = page.get("@odata.nextLink").and_then(Value::as_str) else { return Ok(periods) };
+            // The access token must not go to another server.
+            let next = Url::parse(next).ok().filter(|next| next.origin() == url.origin());
+            url = next.ok_or("Microsoft Graph names a next page at another server")?;
+        }
+        Err(format!("the calendar has more than {PAGES_MAX} pages of events in one day"))
+    }
+
+    async fn page(&self, mailbox: &Mailbox<'_>, url: &Url) -> Result<Value, String> {
+        if self.paused().contains_key(&mailbox.tenant) {
+            return Err(THROTTLED.to_owned());
+        }
+        let response = self.get(mailbox, url).await;
+        let app = Counterpart::of::<MicrosoftApp>(mailbox.tenant, &mailbox.app.name);
+        self.outside.report(app, response.as_ref().err().map(String::as_str));
+        let response = response?;
+        match response.status.as_u16() {
+            200 => response.json(),
+            403 => Err(failure(&response, "grant the app Calendars.Read for this mailbox, with admin consent")),
+            _ => Err(failure(&response, "check the mailbox's address")),
+        }
+    }
+
+    /// An error concerns the app. A response with 200, 400, 403 or 404 concerns the mailbox.
+    async fn get(&self, mailbox: &Mailbox<'_>, url: &Url) -> Result<Response, String> {
+        let token = self.tokens.get(&mailbox.account(), self.log_in(mailbox)).await?;
+        let request = self.outside.request(mailbox.tenant, Method::GET, url.as_str())?.bearer_auth(token);
+        let response = self.send(mailbox, request.header("Prefer", "outlook.timezone=\"UTC\"")).await?;
+        match response.status.as_u16() {
+            200 | 400 | 403 | 404 => Ok(response),
+            401 => {
+                self.tokens.forget(&mailbox.account()).await;
+                Err(failure(&response, "grant the app Calendars.Read, with admin consent"))
+            }
+            _ => Err(failure(&response, "Tandem tries again later")),
+        }
+    }
+
+    /// The client credentials grant (RFC 6749 section 4.4).
+    async fn log_in(&self, mailbox: &Mailbox<'_>) -> Result<AccessToken, String> {
+        let app = mailbox.app;
+        let login_url = if app.login_url.is_empty() { LOGIN_URL } else { app.login_url.trim_end_matches('/') };
+        let url = format!("{login_url}/{}/oauth2/v2.0/token", app.directory_id);
+        let scope = format!("{}/.default", mailbox.graph_url());
+        let form = [
+            ("grant_type", "client_credentials"),
+            ("client_id", app.client_id.as_str()),
+            ("client_secret", app.client_secret.0.as_str()),
+            ("scope", scope.as_str()),
+        ];
+        let request = self.outside.request(mailbox.tenant, Method::POST, &url)?.form(&form);
+        AccessToken::from_response(self.send(mailbox, request).await?)
+            .map_err(|error| format!("{error}; check the Microsoft app's IDs, and whether its secret has expired"))
+    }
+
+    /// Sends a request. After a 429, the tenant's requests pause for as long as `Retry-After` says.
+    async fn send(&self, mailbox: &Mailbox<'_>, request: reqwest::RequestBuilder) -> Result<Response, String> {
+        let response = crate::send(request, TIMEOUT, RESPONSE_BYTES_MAX).await;
+        let response = response.map_err(|error| format!("cannot reach Microsoft: {error}"))?;
+        let pause = match response.status.as_u16() {
+            429 => response.retry_after().or(Some(PAUSE)),
+            503 => response.retry_after(),
+            _ => None,
+        };
+        let Some(pause) = pause else { return Ok(response) };
+        self.paused().insert(mailbox.tenant, Instant::now() + pause.min(PAUSE_MAX));
+        Err(THROTTLED.to_owned())
+    }
+
+    /// The pauses that have not ended.
+    fn paused(&self) -> MutexGuard<'_, BTreeMap<TenantId, Instant>> {
+        let mut paused = self.paused.lock().unwrap_or_else(PoisonError::into_inner);
+        paused.retain(|_, until| *until > Instant::now());
+        paused
+    }
+}
+
+fn failure(response: &Response, advice: &str) -> String {
+    let body = response.json().unwrap_or_default();
+    let code = error_code(body.pointer("/error/code").and_then(Value::as_str).unwrap_or_default());
+    format!("Microsoft Graph responded with {}{code}; {advice}", response.status)
+}
+
+fn busy_periods_of(page: &Value) -> Result<Vec<Period>, String> {
+    let malformed = || "Microsoft Graph sent a malformed list of events".to_owned();
+    let is_busy = |event: &&Value| {
+        let shown = event.get("showAs").and_then(Value::as_str);
+        matches!(shown, Some("busy" | "oof")) && event.get("isCancelled") != Some(&Value::Bool(true))
+    };
+    let events = page.get("value").and_then(Value::as_array).ok_or_else(malformed)?;
+    let period = |event: &Value| time(event, "/start/dateTime").zip(time(event, "/end/dateTime"));
+    events.iter().filter(is_busy).map(|event| period(event).ok_or_else(malformed)).collect()
+}
+
+/// Graph writes UTC without an offset.
+fn time(event: &Value, field: &str) -> Option<ClusterTime> {
+    let instant: jiff::Timestamp = format!("{}Z", event.pointer(field)?.as_str()?.trim_end_matches('Z')).parse().ok()?;
+    Some(ClusterTime(u64::try_from(instant.as_millisecond()).unwrap_or_default()))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn event(shown: &str, is_cancelled: bool) -> Value {
+        let at = |time: &str| json!({"dateTime": format!("1970-01-01T{time}.0000000"), "timeZone": "UTC"});
+        json!({"showAs": shown, "isCancelled": is_cancelled, "start": at("00:00:01"), "end": at("00:01:00")})
+    }
+
+    #[test]
+    fn only_busy_and_out_of_office_events_that_take_place_count() {
+        let shown = ["busy", "oof", "free", "tentative", "workingElsewhere"].map(|shown| event(shown, false));
+        let page = json!({"value": shown.into_iter().chain([event("busy", true)]).collect::<Vec<_>>()});
+        assert_eq!(busy_periods_of(&page), Ok(vec![(ClusterTime(1_000), ClusterTime(60_000)); 2]));
+    }
+
+    #[test]
+    fn garbage_is_an_error_and_not_a_free_day() {
+        for page in [json!([]), json!({"value": 7}), json!({"value": [{"showAs": "busy", "start": "soon"}]})] {
+            assert!(busy_periods_of(&page).is_err(), "{page}");
+        }
+    }
+
+    #[test]
+    fn a_mailbox_cannot_leave_its_path() {
+        let mailbox = Mailbox { tenant: TenantId(1), app: &MicrosoftApp::default(), address: "../a?b#@example.com" };
+        let url = mailbox.calendar_view((ClusterTime(0), ClusterTime(1))).unwrap();
+        assert_eq!(url.path(), "/v1.0/users/..%2Fa%3Fb%23@example.com/calendarView");
+    }
+}

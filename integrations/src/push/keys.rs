@@ -1,0 +1,88 @@
+//! The private keys of push services, and the JSON Web Tokens (RFC 7519) that they sign.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use ring::rand::SystemRandom;
+use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _, RSA_PKCS1_SHA256, RsaKeyPair};
+use serde_json::Value;
+use tandem_state::config::{PushKeys, PushKind, Secret};
+
+const NO_RANDOMNESS: &str = "the system gives no random numbers";
+
+/// Validates a service's private key. For Web Push, generates it if it is empty, and derives the public key.
+pub fn prepare_keys(kind: PushKind, private_key: &Secret) -> Result<PushKeys, String> {
+    let key = if private_key.is_none() && kind == PushKind::Webpush { generate()? } else { private_key.clone() };
+    let public_key = match kind {
+        PushKind::Webpush => URL_SAFE_NO_PAD.encode(p256(&key)?.public_key()),
+        PushKind::Apns => p256(&key).map(|_| String::new())?,
+        PushKind::Fcm => rsa(&key).map(|_| String::new())?,
+    };
+    Ok((key, public_key))
+}
+
+fn generate() -> Result<Secret, String> {
+    let der = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &SystemRandom::new());
+    let text = STANDARD.encode(der.map_err(|_| NO_RANDOMNESS)?);
+    let lines: Vec<_> = text.as_bytes().chunks(64).map(String::from_utf8_lossy).collect();
+    Ok(Secret(format!("-----BEGIN PRIVATE KEY-----\n{}\n-----END PRIVATE KEY-----\n", lines.join("\n"))))
+}
+
+/// Decodes PEM. A key that was pasted from a JSON file may have `\n` in place of its line breaks.
+fn der(pem: &Secret) -> Vec<u8> {
+    let body = pem.0.split("-----").nth(2).unwrap_or_default().replace("\\n", "");
+    STANDARD.decode(body.split_whitespace().collect::<String>()).unwrap_or_default()
+}
+
+fn p256(pem: &Secret) -> Result<EcdsaKeyPair, String> {
+    EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &der(pem), &SystemRandom::new())
+        .map_err(|_| "must be a P-256 key that starts with -----BEGIN PRIVATE KEY-----, as in a .p8 file".to_owned())
+}
+
+fn rsa(pem: &Secret) -> Result<RsaKeyPair, String> {
+    RsaKeyPair::from_pkcs8(&der(pem)).map_err(|_| {
+        "must be the RSA key of the service account, which starts with -----BEGIN PRIVATE KEY-----".to_owned()
+    })
+}
+
+fn signing_input(header: &Value, claims: &Value) -> String {
+    [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".")
+}
+
+pub(super) fn es256(key: &Secret, header: &Value, claims: &Value) -> Result<String, String> {
+    let input = signing_input(header, claims);
+    let signature = p256(key)?.sign(&SystemRandom::new(), input.as_bytes()).map_err(|_| NO_RANDOMNESS)?;
+    Ok(format!("{input}.{}", URL_SAFE_NO_PAD.encode(signature)))
+}
+
+pub(super) fn rs256(key: &Secret, header: &Value, claims: &Value) -> Result<String, String> {
+    let (input, key) = (signing_input(header, claims), rsa(key)?);
+    let mut signature = vec![0; key.public().modulus_len()];
+    key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), input.as_bytes(), &mut signature).map_err(|_| NO_RANDOMNESS)?;
+    Ok(format!("{input}.{}", URL_SAFE_NO_PAD.encode(signature)))
+}
+
+#[cfg(test)]
+mod tests {
+    use ring::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_generated_key_is_kept_and_signs_tokens_that_its_public_key_verifies() {
+        let (private, public) = prepare_keys(PushKind::Webpush, &Secret::default()).unwrap();
+        assert_eq!(prepare_keys(PushKind::Webpush, &private).unwrap().1, public);
+        let token = es256(&private, &json!({"alg": "ES256"}), &json!({"iss": "a"})).unwrap();
+        let (input, signature) = token.rsplit_once('.').unwrap();
+        let verifier = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, URL_SAFE_NO_PAD.decode(public).unwrap());
+        assert!(verifier.verify(input.as_bytes(), &URL_SAFE_NO_PAD.decode(signature).unwrap()).is_ok());
+    }
+
+    #[test]
+    fn a_key_of_the_wrong_type_is_refused_and_escaped_line_breaks_are_accepted() {
+        let key = generate().unwrap();
+        assert!(prepare_keys(PushKind::Apns, &Secret(key.0.replace('\n', "\\n"))).is_ok());
+        assert!(prepare_keys(PushKind::Fcm, &key).is_err());
+        assert!(prepare_keys(PushKind::Apns, &Secret("key".into())).is_err());
+    }
+}
