@@ -1,0 +1,76 @@
+import { Button, SimpleGrid, Text } from "@mantine/core";
+import { Contact, Plus } from "lucide-react";
+import { useState } from "react";
+import { useAll, useTenant } from "../../api";
+import { Loaded, NO_VALUE, Page, Section, SimpleTable, TextLink, tenantPath } from "../../kit";
+import { ConnectDialog } from "./ConnectDialog";
+import { type Crm, CrmStatus, type Offer, sentence, useOffers } from "./crm";
+
+const usesOf = ({ lookup, log_calls }: Crm) =>
+  [lookup && "Caller lookup", log_calls && "Call logging"].filter(Boolean).join(", ") || NO_VALUE;
+
+function Connections({ tenant, crms, offers }: { tenant: string; crms: Crm[]; offers: Offer[] }) {
+  const offerOf = (crm: Crm) => offers.find(({ name }) => name === crm.template);
+  const link = (crm: Crm) => (
+    <>
+      <TextLink href={tenantPath(tenant, "crms", crm.name)}>{offerOf(crm)?.title ?? crm.name}</TextLink>
+      <Text size="xs" c="dimmed" style={{ overflowWrap: "anywhere" }}>
+        {crm.url || offerOf(crm)?.url}
+      </Text>
+    </>
+  );
+  return (
+    <SimpleTable<Crm>
+      rows={crms}
+      label="Connected CRMs"
+      rowKey={(crm) => crm.name}
+      columns={[
+        { header: "CRM", cell: link },
+        { header: "Used for", secondary: true, cell: usesOf },
+        { header: "Status", cell: (crm) => <CrmStatus crm={crm} /> },
+        {
+          header: "Last error",
+          secondary: true,
+          cell: ({ last_error }) => (last_error ? sentence(String(last_error)) : NO_VALUE),
+        },
+      ]}
+      empty={{ icon: Contact, title: "No CRM is connected yet", description: "Choose yours below." }}
+    />
+  );
+}
+
+export default function CrmList() {
+  const tenant = useTenant();
+  const crms = useAll("/v1/tenants/{tenant}/crms", { path: { tenant } });
+  const offers = useOffers(tenant);
+  const [chosen, setChosen] = useState<Offer>();
+  return (
+    <Page title="CRMs" description="A connected CRM names your callers, pops up their records and logs each call.">
+      <Loaded query={crms}>{(rows) => <Connections tenant={tenant} crms={rows} offers={offers.data ?? []} />}</Loaded>
+      <Section title="Connect a CRM" description="If yours is missing, ask your provider to add a template for it.">
+        <Loaded query={offers}>
+          {(all) => (
+            <SimpleGrid cols={{ base: 2, sm: 4 }}>
+              {all.map((offer) => (
+                <Button
+                  key={offer.name}
+                  variant="default"
+                  size="md"
+                  fz="sm"
+                  leftSection={<Plus size={16} />}
+                  aria-label={`Connect ${offer.title}`}
+                  onClick={() => setChosen(offer)}
+                >
+                  {offer.title}
+                </Button>
+              ))}
+            </SimpleGrid>
+          )}
+        </Loaded>
+      </Section>
+      {chosen && (
+        <ConnectDialog tenant={tenant} offer={chosen} existing={crms.data ?? []} onClose={() => setChosen(undefined)} />
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,85 @@
+import { Alert } from "@mantine/core";
+import { CircleAlert } from "lucide-react";
+import { api, useGet, useTenant } from "../../api";
+import {
+  ConfirmButton,
+  CopyField,
+  Form,
+  Loaded,
+  Page,
+  Section,
+  tenantPath,
+  useForm,
+  useNavigate,
+  useParam,
+} from "../../kit";
+import { dialLink } from "../calling/links";
+import { AccessFields, CRM, type Crm, CrmStatus, type Offer, UseFields, crmErrors, sentence, useOffers } from "./crm";
+import { TestLookup } from "./TestLookup";
+
+function Settings({ tenant, crm, offer }: { tenant: string; crm: Crm; offer: Offer }) {
+  const key = crm.name ?? "";
+  const form = useForm<Crm>({
+    initial: crm,
+    draft: `crm/${tenant}/${key}`,
+    validate: crmErrors,
+    onSubmit: (body) => api.put(CRM, { path: { tenant, key }, body }),
+    success: "Settings saved",
+  });
+  return (
+    <Form form={form}>
+      <Section title="Access">
+        <AccessFields offer={offer} needsSecrets={(form.values.url ?? "") !== (crm.url ?? "")} />
+      </Section>
+      <Section title="Use">
+        <UseFields offer={offer} />
+      </Section>
+    </Form>
+  );
+}
+
+export default function CrmPage() {
+  const [tenant, key, navigate] = [useTenant(), useParam("name"), useNavigate()];
+  const crm = useGet(CRM, { path: { tenant, key } });
+  const offer = useOffers(tenant).data?.find(({ name }) => name === crm.data?.template);
+  const title = offer?.title ?? "CRM";
+  const disconnect = (
+    <ConfirmButton
+      title={`Disconnect ${title}?`}
+      message="Tandem forgets the credentials, and the calls that still wait to be logged. The CRM keeps its data."
+      success={`${title} disconnected`}
+      onConfirm={() => api.delete(CRM, { path: { tenant, key } }).then(() => navigate(tenantPath(tenant, "crms")))}
+    >
+      Disconnect
+    </ConfirmButton>
+  );
+  return (
+    <Page
+      title={title}
+      width="narrow"
+      breadcrumbs={[{ label: "CRMs", href: tenantPath(tenant, "crms") }]}
+      badge={crm.data && <CrmStatus crm={crm.data} />}
+      actions={crm.data && disconnect}
+    >
+      <Loaded query={crm}>
+        {(saved) => (
+          <>
+            {saved.last_error && (
+              <Alert color="red" icon={<CircleAlert size={18} />} title="The last exchange failed">
+                {sentence(String(saved.last_error))} Calls ring as usual.
+              </Alert>
+            )}
+            {offer?.has_lookup && <TestLookup tenant={tenant} name={key} />}
+            {offer && <Settings tenant={tenant} crm={saved} offer={offer} />}
+            <Section
+              title="Click to call"
+              description="Use this address in a link field, with the CRM's placeholder for the number."
+            >
+              <CopyField label="Link" value={dialLink("NUMBER")} />
+            </Section>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

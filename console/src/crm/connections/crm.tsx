@@ -1,0 +1,81 @@
+// The types, the fields and the status of a CRM connection.
+
+import { Alert, Text } from "@mantine/core";
+import { Info } from "lucide-react";
+import { type Schemas, useAll } from "../../api";
+import { type FormErrors, SecretField, StatusBadge, SwitchField, TextField } from "../../kit";
+
+export type Crm = Schemas["Crm"];
+export type Offer = Schemas["CrmOffer"];
+
+export const CRM = "/v1/tenants/{tenant}/crms/{key}";
+
+export const useOffers = (tenant: string) =>
+  useAll("/v1/tenants/{tenant}/crm-catalog", { path: { tenant }, live: false });
+
+export const sentence = (text: string) => `${text.charAt(0).toUpperCase()}${text.slice(1).replaceAll("`", "")}.`;
+
+export const crmErrors = ({ url }: Crm): FormErrors => ({
+  url:
+    Boolean(url) && !/^https?:\/\/[^\s/?#@]+[^\s?#]*$/.test(url ?? "") && "Enter an address that starts with https://.",
+});
+
+export function CrmStatus({ crm }: { crm: Crm }) {
+  if (!crm.lookup && !crm.log_calls) return <StatusBadge tone="neutral">Off</StatusBadge>;
+  return crm.last_error ? <StatusBadge tone="bad">Failing</StatusBadge> : <StatusBadge tone="good">On</StatusBadge>;
+}
+
+/** The address and the credentials that a template asks for. The server drops stored secrets when the URL changes. */
+export function AccessFields({ offer, needsSecrets }: { offer: Offer; needsSecrets: boolean }) {
+  return (
+    <>
+      {offer.help && (
+        <Alert role="note" icon={<Info size={18} />}>
+          <Text size="sm">{offer.help}</Text>
+        </Alert>
+      )}
+      <TextField
+        name="url"
+        label="URL"
+        required={!offer.url}
+        placeholder={offer.url || "https://crm.example.com"}
+        description={offer.url ? "Set it only for another server." : "The address at which you open the CRM."}
+      />
+      {offer.parameters.map(({ name, label = "", help, secret, optional }) =>
+        secret ? (
+          <SecretField
+            key={name}
+            name={`secrets.${name}`}
+            label={label}
+            description={help}
+            required={needsSecrets && !optional}
+            placeholder={needsSecrets ? undefined : "Unchanged"}
+          />
+        ) : (
+          <TextField key={name} name={`parameters.${name}`} label={label} description={help} required={!optional} />
+        ),
+      )}
+    </>
+  );
+}
+
+export function UseFields({ offer }: { offer: Offer }) {
+  return (
+    <>
+      {offer.has_lookup && (
+        <SwitchField
+          name="lookup"
+          label="Look up callers"
+          description="Phones show the caller's name, and the console pops up the record."
+        />
+      )}
+      {offer.has_log && (
+        <SwitchField
+          name="log_calls"
+          label="Log calls"
+          description="Each inbound and outbound call goes to the CRM. Switching this off drops the calls that still wait."
+        />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,93 @@
+import { ActionIcon, Box, Button, Group } from "@mantine/core";
+import { Plus, X } from "lucide-react";
+import { useState } from "react";
+import { api, randomHex } from "../../api";
+import { ConfirmButton, FieldRow, FormDialog, type FormErrors, SelectField, TextField, useForm } from "../../kit";
+import { CONTACT, type Contact, LABELS, nameOf } from "./contact";
+
+const NUMBERS_MAX = 10;
+const BLANK: Contact = { numbers: [{ label: "work" }] };
+const OPTIONS = Object.entries(LABELS).map(([value, label]) => ({ value, label }));
+
+function errorsOf(contact: Contact): FormErrors {
+  const numbers = (contact.numbers ?? []).map(({ number }, index) => [
+    `numbers.${index}.number`,
+    Boolean(number) &&
+      !/^\+?[\d*#]+$/.test(number?.replace(/[\s()./\p{Cf}\p{Pd}]/gu, "") ?? "") &&
+      "Enter a phone number.",
+  ]);
+  return { name: !nameOf(contact).trim() && "Enter a name or a company.", ...Object.fromEntries(numbers) };
+}
+
+export function ContactDialog(props: { tenant: string; contact?: Contact; onClose: () => void }) {
+  const { tenant, contact, onClose } = props;
+  const [key] = useState(() => contact?.id ?? randomHex(8));
+  const form = useForm<Contact>({
+    initial: contact ?? BLANK,
+    validate: errorsOf,
+    onSubmit: (body) => api.put(CONTACT, { path: { tenant, key }, body }),
+    success: "Contact saved",
+    onSuccess: onClose,
+  });
+  const { numbers = [] } = form.values;
+  const without = (index: number) => numbers.filter((_, other) => other !== index);
+  return (
+    <FormDialog form={form} title={contact ? nameOf(contact) : "Add contact"} size="lg" onClose={onClose}>
+      <FieldRow>
+        <TextField name="name" label="Name" data-autofocus />
+        <TextField name="company" label="Company" />
+      </FieldRow>
+      {numbers.map((_, index) => (
+        <Group key={index} align="flex-start" gap="xs" wrap="nowrap">
+          <TextField
+            name={`numbers.${index}.number`}
+            label={index === 0 ? "Phone number" : `Phone number ${index + 1}`}
+            type="tel"
+            placeholder="+44 20 7946 0321"
+            required
+            flex={1}
+          />
+          <Box w={110}>
+            <SelectField name={`numbers.${index}.label`} label="Kind" options={OPTIONS} />
+          </Box>
+          {numbers.length > 1 && (
+            <ActionIcon
+              variant="subtle"
+              color="gray"
+              mt={29}
+              aria-label={`Remove number ${index + 1}`}
+              onClick={() => form.set("numbers", without(index))}
+            >
+              <X size={16} />
+            </ActionIcon>
+          )}
+        </Group>
+      ))}
+      <Group>
+        <Button
+          variant="default"
+          size="xs"
+          leftSection={<Plus size={14} />}
+          disabled={numbers.length >= NUMBERS_MAX}
+          onClick={() => form.set("numbers", [...numbers, { label: "mobile" }])}
+        >
+          Add a number
+        </Button>
+      </Group>
+      <TextField name="email" label="E-mail address" type="email" />
+      {contact && (
+        <Group>
+          <ConfirmButton
+            size="xs"
+            title={`Delete ${nameOf(contact)}?`}
+            message="The contact disappears from all phones."
+            success="Contact deleted"
+            onConfirm={() => api.delete(CONTACT, { path: { tenant, key } }).then(onClose)}
+          >
+            Delete contact
+          </ConfirmButton>
+        </Group>
+      )}
+    </FormDialog>
+  );
+}

@@ -1,0 +1,100 @@
+import { Button, Group, Menu, Stack, Text } from "@mantine/core";
+import { BookUser, Download, Plus, Upload } from "lucide-react";
+import { useState } from "react";
+import { apiUrl, download, useMay, useTenant } from "../../api";
+import { useTenantPhone } from "../../desk/useTenantPhone";
+import { DataTable, NO_VALUE, Page, TextLink, formatPhone, useAction } from "../../kit";
+import { dialPath } from "../calling/links";
+import { type Contact, LABELS, nameOf } from "./contact";
+import { ContactDialog } from "./ContactDialog";
+import { ImportDialog } from "./ImportDialog";
+
+function Numbers({ contact, mayCall }: { contact: Contact; mayCall: boolean }) {
+  return (
+    <Stack gap={2}>
+      {contact.numbers?.map(({ number = "", label = "work" }) => (
+        <span key={number + label} className="no-wrap">
+          {mayCall && label !== "fax" ? (
+            <TextLink href={dialPath(number)}>{formatPhone(number)}</TextLink>
+          ) : (
+            formatPhone(number)
+          )}{" "}
+          <Text span size="xs" c="dimmed">
+            {LABELS[label]}
+          </Text>
+        </span>
+      ))}
+    </Stack>
+  );
+}
+
+function ExportMenu({ tenant }: { tenant: string }) {
+  const save = useAction((format: "csv" | "vcard") => {
+    const url = apiUrl("/v1/tenants/{tenant}/phone-book", { path: { tenant }, query: { format } });
+    return download(url, `${tenant}-phone-book.${format === "csv" ? "csv" : "vcf"}`);
+  });
+  return (
+    <Menu position="bottom-end">
+      <Menu.Target>
+        <Button variant="default" leftSection={<Download size={16} />} loading={save.isPending}>
+          Export
+        </Button>
+      </Menu.Target>
+      <Menu.Dropdown>
+        <Menu.Item onClick={() => save.run("csv")}>CSV, for spreadsheets and Outlook</Menu.Item>
+        <Menu.Item onClick={() => save.run("vcard")}>vCard, for mobiles</Menu.Item>
+      </Menu.Dropdown>
+    </Menu>
+  );
+}
+
+export default function PhoneBookPage() {
+  const tenant = useTenant();
+  const mayEdit = useMay()("PUT /v1/tenants/{tenant}/contacts/{key}");
+  const mayCall = useTenantPhone(tenant) !== undefined;
+  const [dialog, setDialog] = useState<"import" | { contact?: Contact }>();
+  const close = () => setDialog(undefined);
+  const actions = (
+    <Group gap="xs">
+      <Button variant="default" leftSection={<Upload size={16} />} onClick={() => setDialog("import")}>
+        Import
+      </Button>
+      <ExportMenu tenant={tenant} />
+      <Button leftSection={<Plus size={16} />} onClick={() => setDialog({})}>
+        Add contact
+      </Button>
+    </Group>
+  );
+  return (
+    <Page
+      title="Phone book"
+      description="Shared by all desk phones and softphones. Incoming calls show these names."
+      actions={mayEdit && actions}
+    >
+      <DataTable
+        list="/v1/tenants/{tenant}/contacts"
+        label="Contacts"
+        rowKey={(contact) => contact.id}
+        search="Name, company or number"
+        defaultSort="name"
+        csv={false}
+        onRowClick={mayEdit ? (contact) => setDialog({ contact }) : undefined}
+        columns={[
+          { header: "Name", sort: "name", cell: nameOf },
+          { header: "Company", sort: "company", secondary: true, cell: ({ company }) => company || NO_VALUE },
+          { header: "Numbers", cell: (contact) => <Numbers contact={contact} mayCall={mayCall} /> },
+          { header: "E-mail address", secondary: true, cell: ({ email }) => email || NO_VALUE },
+        ]}
+        empty={{
+          icon: BookUser,
+          title: "No contacts yet",
+          description: mayEdit
+            ? "Add customers and suppliers, or import them from Outlook, Google Contacts or a mobile."
+            : "Your administrator can add customers and suppliers here.",
+        }}
+      />
+      {dialog === "import" && <ImportDialog tenant={tenant} onClose={close} />}
+      {typeof dialog === "object" && <ContactDialog tenant={tenant} contact={dialog.contact} onClose={close} />}
+    </Page>
+  );
+}
