@@ -210,6 +210,7 @@ impl Call {
     }
 
     fn watch_handover_targets(&mut self, now: Now) {
+        self.expire_push_waits(now);
         self.fail_unresponsive_targets(now);
         self.expire_confirmations(now);
         let targets = || self.callees.iter().filter(|leg| leg.control.is_handover_target);
