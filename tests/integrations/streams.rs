@@ -130,7 +130,8 @@ pub(crate) fn expect_at_desk(caller: &mut FlowCall, desk: &mut Phone) {
     desk.answer(&mut taken, 200, "OK");
     desk.await_ack(&taken);
     caller.phone.hang_up(&mut caller.call);
-    desk.await_bye(&taken);
+    let bye = desk.await_request("BYE");
+    desk.reply(&bye, 200, "OK");
 }
 
 pub(crate) fn await_last_error(demo: &Demo, part: &str) {

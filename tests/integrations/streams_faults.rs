@@ -30,6 +30,7 @@ fn a_bot_and_a_listener_resume_within_two_seconds_of_their_nodes_death() {
 
     let killed = Instant::now();
     demo.kill(1);
+    caller.phone.set_server(demo.sip(2));
     caller.voice.redirect(&caller.phone.accept_takeover_reinvite(&caller.call));
     let (after, listening) = (bot.next_session(), listener.next_session());
     for session in [&after, &listening] {
