@@ -23,9 +23,16 @@ async fn office() -> Node {
     node
 }
 
-async fn token_of(node: &Node, extension: &str, role: &str) -> String {
-    let body = json!({"tenant": "acme", "role": role, "extension": extension});
+async fn token_of(node: &Node, extension: &str) -> String {
+    let body = json!({"tenant": "acme", "role": "user", "extension": extension});
     node.send("POST", "/v1/tokens", &node.operator, body).await.field("token")
+}
+
+/// The session of an administrator who has this extension.
+async fn administrator(node: &Node, extension: &str) -> String {
+    let user = json!({"role": "tenant_admin", "extension": extension, "password": "a-long-one-please"});
+    node.send("PUT", "/v1/tenants/acme/users/cy@acme.example", &node.operator, user).await;
+    node.log_in("cy@acme.example", "a-long-one-please").await.field("token")
 }
 
 async fn get(node: &Node, token: &str, path: &str) -> Reply {
@@ -43,7 +50,7 @@ async fn history(node: &Node, token: &str, query: &str) -> Reply {
 #[tokio::test(flavor = "multi_thread")]
 async fn messages_are_counted_listed_paged_and_searched() {
     let node = office().await;
-    let (ann, ben) = (token_of(&node, "101", "user").await, token_of(&node, "102", "user").await);
+    let (ann, ben) = (token_of(&node, "101").await, token_of(&node, "102").await);
     for text in ["One", "Two", "Three"] {
         assert_eq!(say(&node, &ann, "direct:102:101", text).await.field("conversation"), PAIR);
     }
@@ -60,7 +67,7 @@ async fn messages_are_counted_listed_paged_and_searched() {
     assert_eq!(get(&node, &ben, "/people").await.column("presence"), ["offline", "offline", "do_not_disturb"]);
     for bad in [String::new(), "x".repeat(2_049)] {
         let refused = say(&node, &ann, PAIR, &bad).await;
-        assert_eq!((refused.status, refused.field("field").as_str()), (422, "text"));
+        assert_eq!((refused.status, &refused.body["field"]), (422, &json!("text")));
     }
     node.stop().await;
 }
@@ -68,7 +75,7 @@ async fn messages_are_counted_listed_paged_and_searched() {
 #[tokio::test(flavor = "multi_thread")]
 async fn nobody_but_the_members_sees_a_conversation() {
     let node = office().await;
-    let (ann, cy) = (token_of(&node, "101", "user").await, token_of(&node, "103", "tenant_admin").await);
+    let (ann, cy) = (token_of(&node, "101").await, administrator(&node, "103").await);
     let mut own_events = node.stream(&format!("{CHAT}/events"), &cy, None).await;
     let mut all_events = node.stream("/v1/tenants/acme/events", &cy, None).await;
     assert_eq!(say(&node, &ann, PAIR, "A secret").await.status, 201);
@@ -79,7 +86,10 @@ async fn nobody_but_the_members_sees_a_conversation() {
         assert!(!get(&node, outsider, "/conversations").await.text.contains("secret"));
     }
     assert_eq!(own_events.next().await.unwrap().data["conversation"], "group:sales");
-    let event = all_events.next().await.unwrap().data;
+    let mut event = Value::Null;
+    while event["event"] != "chat.message" {
+        event = all_events.next().await.unwrap().data;
+    }
     assert!(event["conversation"] == PAIR && !event.to_string().contains("secret"), "{event}");
     assert!(!node.get("/v1/audit").await.text.contains("A secret"));
     node.stop().await;
@@ -88,12 +98,12 @@ async fn nobody_but_the_members_sees_a_conversation() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_extension_that_is_created_again_starts_without_history() {
     let node = office().await;
-    let (ann, path) = (token_of(&node, "101", "user").await, "/v1/tenants/acme/extensions/102");
+    let (ann, path) = (token_of(&node, "101").await, "/v1/tenants/acme/extensions/102");
     say(&node, &ann, PAIR, "For Ben").await;
     assert_eq!(node.request("DELETE", path, &node.operator, None, &[]).await.status, 204);
     assert_eq!(say(&node, &ann, PAIR, "Are you there?").await.status, 404);
     assert_eq!(node.send("PUT", path, &node.operator, json!({"password": "very-secret"})).await.status, 200);
-    let dan = token_of(&node, "102", "user").await;
+    let dan = token_of(&node, "102").await;
     assert_eq!(history(&node, &dan, "").await.body["items"], json!([]));
     say(&node, &ann, PAIR, "For Dan").await;
     assert_eq!(history(&node, &dan, "").await.column("text"), ["For Dan"]);

@@ -18,22 +18,17 @@ const SCAN_INTERVAL: Duration = Duration::from_secs(60);
 /// The maximum number of messages that one Raft log entry removes.
 const REMOVED_MAX: usize = 500;
 
-/// Delivers the messages that were just committed.
-pub(crate) fn on_texts_changed(
-    client: &Client,
-    view: &State,
-    before: &Rows<InstantMessage>,
-    now: &Rows<InstantMessage>,
-) {
-    for (tenant, text) in instant_message::added(before, now) {
-        send(client, view, tenant, &text);
+/// Sends the messages whose turn has come.
+pub(crate) fn on_texts_changed(client: &Client, view: &State, before: &Rows<InstantMessage>) {
+    for (tenant, text) in instant_message::due(view, before) {
+        send(client, view, tenant, text);
     }
 }
 
-/// Sends all of an extension's pending messages.
+/// Sends an extension's oldest pending message. Its removal starts the next.
 pub(crate) fn deliver(client: &Client, view: &State, tenant: TenantId, number: &str) {
-    for pending in instant_message::undelivered(view, tenant, number) {
-        send(client, view, tenant, pending);
+    if let Some(oldest) = instant_message::undelivered(view, tenant, number).first() {
+        send(client, view, tenant, oldest);
     }
 }
 
@@ -51,13 +46,13 @@ fn send(client: &Client, view: &State, tenant: TenantId, text: &InstantMessage) 
     }
 }
 
-/// Handles the response to a MESSAGE. The message is deleted once any phone accepts it, or reports that it does not
-/// support it (405, 415, 501).
+/// Handles the response to a MESSAGE. The message is deleted once any phone accepts it, or refuses it for good,
+/// because it would block the following ones.
 pub(crate) fn on_response(client: &Client, response: &Message) {
     let result = match response.status() {
         None | Some(..200) => return,
         Some(200..=299) => "accepted",
-        Some(405 | 415 | 501) => "unsupported",
+        Some(400 | 403 | 405 | 406 | 413 | 415 | 488 | 501 | 513 | 603 | 606) => "unsupported",
         Some(_) => "failed",
     };
     metrics::counter!("tandem_chat_phone_deliveries_total", "result" => result).increment(1);

@@ -12,7 +12,9 @@ export function ChatAvatar({ kind, title, presence }: Pick<Conversation, "kind" 
   return (
     <span className={classes.avatar}>
       <span aria-hidden>{(kind === "direct" && initials(title)) || <Icon size={18} display="block" />}</span>
-      {presence && <span className={classes.lamp} data-presence={presence} role="img" aria-label={label} title={label} />}
+      {presence && (
+        <span className={classes.lamp} data-presence={presence} role="img" aria-label={label} title={label} />
+      )}
     </span>
   );
 }

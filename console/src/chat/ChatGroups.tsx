@@ -15,7 +15,12 @@ function Fields({ isNew }: { isNew: boolean }) {
   return (
     <>
       {isNew && (
-        <TextField name="name" label="Name" description={`Phones write to the group by this name. ${NAME_HELP}`} required />
+        <TextField
+          name="name"
+          label="Name"
+          description={`Phones write to the group by this name. ${NAME_HELP}`}
+          required
+        />
       )}
       <TextField name="title" label="Title" description="The chat shows it in place of the name." />
       <MultiPickerField

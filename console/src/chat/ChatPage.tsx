@@ -30,7 +30,7 @@ export default function ChatPage() {
   const { data: people, error } = usePeople();
   const conversation = useConversation(selected, own, people ?? []);
   const newSms = numbers.length > 0 && (
-    <Button leftSection={<Smartphone size={16} />} onClick={() => setNewSms(true)}>
+    <Button visibleFrom={conversation && "md"} leftSection={<Smartphone size={16} />} onClick={() => setNewSms(true)}>
       New SMS
     </Button>
   );

@@ -25,10 +25,8 @@ function sizeError(text: string, isSms: boolean) {
   return new Blob([text]).size > TEXT_BYTES_MAX && "The message is too long. Send it in several pieces.";
 }
 
-function sendError(error: Error) {
-  const isOfNumber = error instanceof ApiError && error.field === "to";
-  return isOfNumber ? "This number cannot receive an SMS. Check it, and include the area code." : errorText(error);
-}
+const sendError = (error: Error) =>
+  errorText(error, error instanceof ApiError && error.field === "to" ? "This number" : undefined);
 
 export function Composer({ conversation, onSent }: { conversation: Conversation; onSent: (id: string) => void }) {
   const tenant = useTenant();

@@ -5,7 +5,16 @@ import { useState } from "react";
 import { Loaded } from "../kit";
 import classes from "./chat.module.css";
 import { ChatAvatar } from "./ChatAvatar";
-import { type Conversation, PRESENCE_LABELS, type Person, directId, isOwn, timeOrDayOf, titleOf, unstarted } from "./model";
+import {
+  type Conversation,
+  PRESENCE_LABELS,
+  type Person,
+  directId,
+  isOwn,
+  timeOrDayOf,
+  titleOf,
+  unstarted,
+} from "./model";
 import { useConversations } from "./queries";
 
 export const PAGE_SIZE = 100;

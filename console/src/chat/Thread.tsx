@@ -41,7 +41,13 @@ export function Thread({ conversation, own, people, onOpen }: Props) {
   return (
     <section className={classes.thread} aria-label={`Conversation with ${titleOf(conversation)}`}>
       <div className={classes.header}>
-        <ActionIcon hiddenFrom="md" variant="subtle" size={32} aria-label="All conversations" onClick={() => onOpen(null)}>
+        <ActionIcon
+          hiddenFrom="md"
+          variant="subtle"
+          size={32}
+          aria-label="All conversations"
+          onClick={() => onOpen(null)}
+        >
           <ArrowLeft size={18} />
         </ActionIcon>
         <ChatAvatar kind={kind} title={title} presence={person?.presence} />

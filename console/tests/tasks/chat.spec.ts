@@ -41,3 +41,23 @@ test("an administrator adds a group and writes to it", async ({ page, makeTenant
   await page.keyboard.press("Enter");
   await expect(page.getByRole("log")).toContainText("Welcome");
 });
+
+test("a user sends an SMS, and sees its parts and its delivery", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const prefix = `+44770${String(Date.now()).slice(-6)}`;
+  const [from, to] = [`${prefix}1`, `${prefix}2`];
+  for (const [did, extension] of Object.entries({ [from]: "101", [to]: "102" })) {
+    await api.put(`/v1/tenants/${tenant}/numbers/${did}`, { to: { extension }, sms: { extensions: [extension] } });
+  }
+  await logIn("user", { tenant, extension: "101", path: `/t/${tenant}/chat` });
+  await page.getByRole("button", { name: "New SMS" }).click();
+  await page.getByRole("textbox", { name: "To" }).fill(to);
+  await page.getByRole("button", { name: "Write message" }).click();
+  const message = page.getByRole("textbox", { name: "Message" });
+  await message.fill("€".repeat(80));
+  await expect(page.getByText("1 SMS part · 0 characters left")).toBeVisible();
+  await message.fill("ж".repeat(71));
+  await expect(page.getByText("2 SMS parts · 63 characters left")).toBeVisible();
+  await page.getByRole("button", { name: "Send" }).click();
+  await expect(page.getByRole("log")).toContainText(/2 parts.*Delivered/);
+});

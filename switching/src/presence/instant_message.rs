@@ -1,5 +1,7 @@
 //! Delivers stored instant messages to phones with SIP MESSAGE (RFC 3428).
 
+use std::collections::BTreeMap;
+
 use imbl::ordmap::DiffItem;
 use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
@@ -17,18 +19,32 @@ use crate::routing;
 
 /// The state machine version from which instant messages are chat.
 pub const CHAT_SINCE: u16 = 4;
+/// The longest time for which a MESSAGE waits for its response (Timer F).
+const TRANSACTION_MS: u64 = 32_000;
 /// An undelivered message is kept for a week.
 const RETENTION_MS: u64 = 7 * 24 * 3_600_000;
 /// A typing notification is outdated after a minute.
 const TYPING_RETENTION_MS: u64 = 60_000;
 
-/// The messages that were added, oldest first.
-pub fn added(before: &Rows<InstantMessage>, now: &Rows<InstantMessage>) -> Vec<(TenantId, InstantMessage)> {
-    let new = before.diff(now).filter_map(|item| match item {
-        DiffItem::Add((tenant, _), text) => Some((*tenant, InstantMessage::clone(text))),
-        DiffItem::Remove(..) | DiffItem::Update { .. } => None,
-    });
-    new.collect()
+/// The messages to send after a change. An extension's phones get one at a time, so that they arrive in order (RFC 3428
+/// section 8). The oldest is sent when it is new, when its predecessor is gone, or again when another queues behind it
+/// after its transaction has ended.
+pub fn due<'a>(state: &'a State, before: &Rows<InstantMessage>) -> Vec<(TenantId, &'a InstantMessage)> {
+    let mut has_advanced: BTreeMap<(TenantId, String), bool> = BTreeMap::new();
+    for item in before.diff(&state.config.texts) {
+        let (tenant, to, is_removed) = match item {
+            DiffItem::Add((tenant, _), text) => (*tenant, text.to.clone(), false),
+            DiffItem::Remove((tenant, _), text) => (*tenant, text.to.clone(), true),
+            DiffItem::Update { .. } => continue,
+        };
+        *has_advanced.entry((tenant, to)).or_default() |= is_removed;
+    }
+    let oldest_if_due = |((tenant, to), has_advanced): ((TenantId, String), bool)| {
+        let oldest = *state.waiting_for_phones(tenant, &to).first()?;
+        let is_new = !before.contains_key(&(tenant, oldest.id.clone()));
+        (has_advanced || is_new || state.time.since_ms(oldest.time) > TRANSACTION_MS).then_some((tenant, oldest))
+    };
+    has_advanced.into_iter().filter_map(oldest_if_due).collect()
 }
 
 /// An extension's undelivered messages, oldest first.
@@ -90,10 +106,33 @@ pub fn build_message(
 
 #[cfg(test)]
 mod tests {
+    use tandem_state::Command;
+    use tandem_state::config::ConfigChange;
+
     use super::*;
+    use crate::fixture;
 
     fn text(kind: &str, body: &str) -> InstantMessage {
         InstantMessage { kind: kind.into(), body: body.into(), ..InstantMessage::default() }
+    }
+
+    #[test]
+    fn an_extensions_messages_are_sent_one_at_a_time() {
+        let mut state = fixture::state();
+        let mut step = |stamp, change| {
+            let before = state.config.texts.clone();
+            fixture::apply(&mut state, stamp, Command::Configure { changes: vec![change] });
+            due(&state, &before).into_iter().map(|(_, text)| text.id.clone()).collect::<Vec<_>>().concat()
+        };
+        let put = |id: &str| {
+            let (id, from, to) = (id.into(), "101".into(), "102".into());
+            let time = ClusterTime(2_000);
+            ConfigChange::put("acme", InstantMessage { id, from, to, time, ..InstantMessage::default() })
+        };
+        assert_eq!(step(2_000, put("a")), "a");
+        assert_eq!(step(2_000, put("b")), "");
+        assert_eq!(step(2_000, ConfigChange::remove::<InstantMessage>("acme", "a")), "b");
+        assert_eq!(step(2_001 + TRANSACTION_MS, put("c")), "b");
     }
 
     #[test]
