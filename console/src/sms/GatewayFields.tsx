@@ -78,12 +78,23 @@ function RoutingFields() {
       <Divider label="Routing and pace" labelPosition="left" />
       <FieldRow>
         <TagsField name="senders" label="Sender prefixes" placeholder="+447" description="If empty, all DIDs." />
-        <TagsField name="prefixes" label="Destination prefixes" placeholder="+44" description="If empty, all numbers." />
+        <TagsField
+          name="prefixes"
+          label="Destination prefixes"
+          placeholder="+44"
+          description="If empty, all numbers."
+        />
         <NumberField name="per_second" label="Submissions per second" min={1} max={1000} />
         <NumberField name="window" label="Unanswered submissions at once" min={1} max={100} />
       </FieldRow>
       {suppliers.length > 0 && (
-        <SelectField name="supplier" label="Only for DIDs from" placeholder="Any supplier" options={suppliers} clearable />
+        <SelectField
+          name="supplier"
+          label="Only for DIDs from"
+          placeholder="Any supplier"
+          options={suppliers}
+          clearable
+        />
       )}
     </>
   );
@@ -93,7 +104,8 @@ export function GatewayFields({ form, isNew }: { form: FormState<Gateway>; isNew
   const gateway = form.values;
   const { name, senders, prefixes, supplier, per_second, window, enquire_link_s, receipt_ids } = gateway;
   const common = { name, senders, prefixes, supplier, per_second, window, enquire_link_s, receipt_ids };
-  const setKind = (kind: string) => form.set("", { ...common, kind, ...(kind !== "smpp" && { public_url: location.origin }) });
+  const setKind = (kind: string) =>
+    form.set("", { ...common, kind, ...(kind !== "smpp" && { public_url: location.origin }) });
   const Connection = gateway.kind === "smpp" ? SmppFields : HttpFields;
   return (
     <>

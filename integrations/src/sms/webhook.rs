@@ -14,7 +14,7 @@ use super::text;
 
 /// The largest difference between the time of Telnyx's signature and the node's.
 const TOLERANCE_S: u64 = 300;
-/// Stands for the pictures and other files of an MMS.
+/// Stands for the files of an MMS.
 const ATTACHMENT: &str = "[attachment]";
 
 /// A request to a gateway's webhook URL.

@@ -31,11 +31,13 @@ function submit(session, pdu) {
   if (fate === "3" && record.throttled++ === 0) {
     return session.send(pdu.response({ command_status: smpp.ESME_RTHROTTLED }));
   }
-  const id = 0xabc + record.submissions.push({ from, to, coding, text: body.message, header: [...(body.udh?.[0] ?? [])] });
+  const header = [...(body.udh?.[0] ?? [])];
+  const id = 0xabc + record.submissions.push({ from, to, coding, text: body.message, header });
   if (fate === "4") return;
   const [hex, addresses] = [id.toString(16).toUpperCase(), { source_addr: to, destination_addr: from }];
+  const text = `id:${String(id).padStart(10, "0")} stat:DELIVRD err:000`;
   // A receipt can overtake the response.
-  if (fate !== "2") sendReceipt({ ...addresses, short_message: `id:${String(id).padStart(10, "0")} stat:DELIVRD err:000` });
+  if (fate !== "2") sendReceipt({ ...addresses, short_message: text });
   session.send(pdu.response({ message_id: hex }));
   if (fate === "2") sendReceipt({ ...addresses, receipted_message_id: hex, message_state: 5 });
 }

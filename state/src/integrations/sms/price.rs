@@ -56,7 +56,7 @@ fn best_rate(deck: &RateDeck, number: &str) -> Option<(usize, Money)> {
 }
 
 impl State {
-    /// A deck's price for one part. As for calls, the deck's own rate beats a marked-up one with an equally long prefix.
+    /// A deck's price for one part. As for calls, its own rate beats a marked-up one with an equally long prefix.
     pub fn sms_price(&self, deck: &str, number: &str) -> Option<Money> {
         let deck = self.find::<RateDeck>(TenantId::PROVIDER, deck)?;
         let marked_up = deck.markup.as_ref().and_then(|markup| {
