@@ -58,7 +58,11 @@ export default function SmsLog() {
         search="Number or text"
         filters={[{ field: "state", label: "State", options: STATE_OPTIONS }]}
         columns={[
-          { header: "Time", secondary: true, cell: (sms) => formatDateTime(sms.at) },
+          {
+            header: "Time",
+            secondary: true,
+            cell: (sms) => <span style={{ whiteSpace: "nowrap" }}>{formatDateTime(sms.at)}</span>,
+          },
           { header: "From", cell: (sms) => formatPhone(sms.from) },
           { header: "To", cell: (sms) => formatPhone(sms.to) },
           { header: "Message", cell: (sms) => <Message text={sms.text} /> },

@@ -5,6 +5,7 @@ use super::*;
 use crate::archive::ArchivePayload;
 use crate::command::Command;
 use crate::commerce::Probation;
+use crate::commerce::dunning::DunningAction;
 use crate::config::*;
 use crate::event::EventKind;
 use crate::fixture::*;
@@ -250,9 +251,18 @@ fn credit_limits_caps_and_probation_apply() {
 }
 
 #[test]
+fn a_restricted_tenant_receives_but_cannot_send() {
+    let mut world = World::new();
+    world.state.commerce.customers.entry(ACME).or_default().dunning.action = Some(DunningAction::Restrict);
+    assert_eq!(world.send_as("", MOBILE, "hi"), Err(Refusal::Suspended));
+    world.receive(1, &units("hello"), None);
+    assert_eq!(world.texts(), ["hello"]);
+}
+
+#[test]
 fn a_hosted_did_needs_no_gateway() {
     let mut world = World::new();
-    world.run(configure(globex())).unwrap();
+    world.run(configure(vec![ConfigChange::tenant(tenant("globex")), put_extension("globex", "101")])).unwrap();
     world.did("globex", "+442079460200");
     world.did("acme", "+442079460101");
     world.send_as("101", "+442079460101", "own").unwrap();
