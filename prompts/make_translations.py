@@ -37,7 +37,9 @@ def main() -> None:
             for line in (HERE / f"{language}.txt").read_text(encoding="utf-8").splitlines():
                 name, _, text = line.partition(": ")
                 # A ZipInfo has a fixed date, so the same texts give the same archive.
-                archive.writestr(zipfile.ZipInfo(f"{name}.wav"), prompt(VOICES[language], name, text), zipfile.ZIP_DEFLATED)
+                archive.writestr(
+                    zipfile.ZipInfo(f"{name}.wav"), prompt(VOICES[language], name, text), zipfile.ZIP_DEFLATED
+                )
 
 
 if __name__ == "__main__":

@@ -90,9 +90,9 @@ async fn a_transcript_has_the_access_rights_of_its_audio() {
         let key = AudioKey::new(node.tenant_id("acme"), kind, "a");
         let finish = SpeechAction::Finish(key, Transcript { file, ..Transcript::default() });
         commit(&node, IntegrationAction::Speech(finish).into()).await;
-        for stranger in &tokens[..2] {
-            assert_eq!(status(&node, "GET", &path, stranger).await, 404);
-            assert_eq!(status(&node, "POST", &path, stranger).await / 100, 4);
+        for other in &tokens[..2] {
+            assert_eq!(status(&node, "GET", &path, other).await, 404);
+            assert_eq!(status(&node, "POST", &path, other).await / 100, 4);
         }
         assert_eq!(node.request("GET", &path, &tokens[2], None, &[]).await.body["text"], "Call me.");
         assert_eq!(node.request("POST", &path, &node.operator, None, &[]).await.body["status"], "done");

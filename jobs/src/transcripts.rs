@@ -25,7 +25,7 @@ const TENANT_TASKS_MAX: usize = 4;
 pub(crate) struct Task {
     since: ClusterTime,
     audio: AudioKey,
-    sound: FileHash,
+    file: FileHash,
     service: String,
 }
 
@@ -51,9 +51,9 @@ impl Job for Transcripts {
             let count = counts.entry((audio.tenant, audio.kind)).or_insert(0_usize);
             *count += 1;
             if *count <= TENANT_TASKS_MAX
-                && let Some((sound, (_, service))) = view.audio_of(audio).zip(view.speech_of(audio.tenant))
+                && let Some((file, (_, service))) = view.audio_of(audio).zip(view.speech_of(audio.tenant))
             {
-                tasks.insert(Task { since: pending.since, audio: audio.clone(), sound, service: service.name.clone() });
+                tasks.insert(Task { since: pending.since, audio: audio.clone(), file, service: service.name.clone() });
             }
         }
         self.progress().retain(|task, _| tasks.contains(task));
@@ -72,7 +72,7 @@ impl Job for Transcripts {
             Ok(Some(segments)) => self.store(task, &segments).await?,
             Ok(None) => return Ok(()),
             Err(error) if error.is_final || failures + 1 >= TRIES_MAX => {
-                Transcript { sound: task.sound, error: error.text, ..Transcript::default() }
+                Transcript { sound: task.file, error: error.text, ..Transcript::default() }
             }
             Err(error) => return Err(error.text),
         };
@@ -106,7 +106,7 @@ impl Transcripts {
 
     /// Returns `None` if the task was withdrawn.
     async fn transcribe(&self, task: &Task) -> Result<Option<Vec<Segment>>, SpeechError> {
-        let (channels, turns) = self.read(task.sound).await?;
+        let (channels, turns) = self.read(task.file).await?;
         let mut segments = self.progress().get(task).cloned().unwrap_or_default();
         for turn in turns.into_iter().skip(segments.len()) {
             let Some(client) = self.client(task) else { return Ok(None) };
@@ -130,8 +130,8 @@ impl Transcripts {
         client.filter(|client| is_due && client.service.name == task.service)
     }
 
-    async fn read(&self, sound: FileHash) -> Result<(Channels, Vec<Turn>), SpeechError> {
-        let file = self.cluster.file(sound).await.map_err(|error| error.to_string())?;
+    async fn read(&self, hash: FileHash) -> Result<(Channels, Vec<Turn>), SpeechError> {
+        let file = self.cluster.file(hash).await.map_err(|error| error.to_string())?;
         let file = file.ok_or_else(|| "no reachable node has the audio".to_owned())?;
         let split = move || Channels::of(file).map(|channels| (channels.turns(), channels));
         let split = tokio::task::spawn_blocking(split).await.ok().flatten();
@@ -143,7 +143,7 @@ impl Transcripts {
     async fn store(&self, task: &Task, segments: &[Segment]) -> Result<Transcript, String> {
         let whole = plain_text(segments);
         let text = if task.audio.kind == AudioKind::Voicemail { Transcript::stored(&whole) } else { "" };
-        let mut transcript = Transcript { sound: task.sound, text: text.to_owned(), ..Transcript::default() };
+        let mut transcript = Transcript { sound: task.file, text: text.to_owned(), ..Transcript::default() };
         if text.len() < whole.len() {
             let json = serde_json::to_vec(segments).map_err(|error| error.to_string())?;
             transcript.file = Some(self.cluster.store_file(json).await.map_err(|error| error.to_string())?);

@@ -34,7 +34,7 @@ fn a_flow_speaks_without_storing_variables_and_the_voicemail_arrives_as_text() {
     let heard = eventually(SOON * 3, "both texts and the beep", || {
         let heard = caller.received_audio()?;
         let part = |chunk: &[i16]| crate::support::tone::Recording { rate: heard.rate, samples: chunk.to_vec() };
-        let has = |hertz: f64| heard.samples.chunks_exact(800).any(|chunk| part(chunk).energy_share(hertz) > 0.8);
+        let has = |hertz: f64| heard.samples.chunks_exact(1_000).any(|chunk| part(chunk).energy_share(hertz) > 0.8);
         (has(900.0) && has(1_700.0) && has(1_000.0)).then(|| heard.seconds())
     });
     hang_up_after(&caller, heard + 4.0);

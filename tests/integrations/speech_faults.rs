@@ -20,6 +20,17 @@ fn call(demo: &Demo, node: u8, method: &str, path: &str, body: &Value) -> Value 
     serde_json::from_str(&text).unwrap_or_default()
 }
 
+/// Like `call`, for a request that waits for a real model.
+#[track_caller]
+fn call_patiently(demo: &Demo, method: &str, path: &str, body: &Value) -> Value {
+    let (url, token) = (format!("http://{}:8080{path}", demo.sip(1).ip()), demo.token());
+    let mut curl = std::process::Command::new("curl");
+    curl.args(["--silent", "--noproxy", "*", "--max-time", "200", "-X", method, &url]);
+    curl.args(["-H", &format!("Authorization: Bearer {token}"), "-H", "Content-Type: application/json"]);
+    let output = curl.args(["--data", &body.to_string()]).output().expect("curl");
+    serde_json::from_slice(&output.stdout).expect("a JSON response")
+}
+
 fn download(demo: &Demo, path: &str) -> Recording {
     let file = scratch("speech-download").join("audio.wav");
     std::fs::write(&file, demo.download(1, path)).expect("a file");
@@ -55,11 +66,11 @@ fn whisper_transcribes_a_voicemail_that_piper_has_spoken() {
     let (desk, a) = (demo.account(), demo.account());
     server.serve(&demo, (&desk, &mails), &json!({"start": {"voicemail": {"of": desk.number, "greeting": "beep"}}}));
     call(&demo, 1, "PUT", "/v1/tenants/acme/speech", &json!({"language": "en"}));
-    let test = call(&demo, 1, "POST", "/v1/speech-services/local/test", &Value::Null);
+    let test = call_patiently(&demo, "POST", "/v1/speech-services/local/test", &json!({}));
     assert!(test["transcript"].as_str().is_some_and(|text| text.contains("message")), "{test}");
 
     let text = json!({"text": "Good morning. Please call me back about the meeting tomorrow."});
-    assert_eq!(call(&demo, 1, "PUT", "/v1/tenants/acme/objects/words/text", &text)["text"], text["text"]);
+    assert_eq!(call_patiently(&demo, "PUT", "/v1/tenants/acme/objects/words/text", &text)["text"], text["text"]);
     let caller = phone(&demo, &a, 1, 500.0);
     caller.replace_audio(&repeated(&download(&demo, "/v1/tenants/acme/objects/words")));
     caller.command("dial", &format!("sip:600@{}", a.domain));

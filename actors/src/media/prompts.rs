@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tandem_callflow::{Language, prompt};
 use tandem_cluster::Cluster;
-use tandem_integrations::speech::prompt_sets::{self, Sound};
+use tandem_integrations::speech::prompt_sets::{self, PromptAudio};
 use tandem_media::audio::Audio;
 use tandem_media::plan::MediaPlan;
 use tandem_state::config::{Object, VoicemailMessage};
@@ -90,9 +90,9 @@ impl PromptCache {
 
 /// A built-in prompt in the tenant's language.
 fn built_in(state: &State, tenant: TenantId, name: &str) -> PromptSource {
-    match prompt_sets::sound(state, state.language_of(tenant), name) {
-        Sound::Uploaded(hash) => PromptSource::File(hash),
-        Sound::Shipped(language) => PromptSource::BuiltIn(language, name.to_owned()),
+    match prompt_sets::audio(state, state.language_of(tenant), name) {
+        PromptAudio::Uploaded(hash) => PromptSource::File(hash),
+        PromptAudio::Shipped(language) => PromptSource::BuiltIn(language, name.to_owned()),
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use tandem_integrations::speech::prompt_sets::{self, Sound};
+use tandem_integrations::speech::prompt_sets::{self, PromptAudio};
 use tandem_state::config::{ConfigChange, SystemPrompt};
 use tandem_state::integrations::speech::Language;
 use tandem_state::command::IdempotencyKey;
@@ -28,7 +28,7 @@ use crate::views::speech::{PromptSetView, PromptUploadView, languages};
 const AUDIO_BYTES_MAX: usize = 128 << 20;
 
 /// WAV files by the name of their prompt.
-type Sounds = BTreeMap<String, Vec<u8>>;
+type WavFiles = BTreeMap<String, Vec<u8>>;
 
 pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
     router.routes(routes!(list)).routes(routes!(show, put, remove)).routes(routes!(audio, put_one, remove_one))
@@ -70,8 +70,8 @@ async fn put(
 ) -> Result<JsonResponse<PromptUploadView>, Problem> {
     let (Upload { session, key, bytes, _permit }, language) = (upload.0, parse(language)?);
     let read = blocking(move || read_set(language, &bytes)).await?;
-    let (sounds, ignored) = read.map_err(|why| Problem::invalid("body", why))?;
-    store(&api, &session, key, language, sounds, ignored).await
+    let (wavs, ignored) = read.map_err(|why| Problem::invalid("body", why))?;
+    store(&api, &session, key, language, wavs, ignored).await
 }
 
 /// Delete a prompt set
@@ -99,9 +99,9 @@ async fn audio(
     session: Session,
     Path((language, name)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    match prompt_sets::sound(&session.view, parse(language)?, &name) {
-        Sound::Uploaded(hash) => objects::file(&api, hash).await,
-        Sound::Shipped(language) => {
+    match prompt_sets::audio(&session.view, parse(language)?, &name) {
+        PromptAudio::Uploaded(hash) => objects::file(&api, hash).await,
+        PromptAudio::Shipped(language) => {
             let wav = prompt_sets::shipped(language, &name).ok_or_else(|| no_prompt(&name))?;
             Ok(([(header::CONTENT_TYPE, "audio/wav")], wav.into_owned()).into_response())
         }
@@ -159,23 +159,23 @@ fn playable(file: Vec<u8>) -> Result<Vec<u8>, String> {
 }
 
 /// The prompts of an archive, and the names of its other files.
-fn read_set(language: Language, archive: &[u8]) -> Result<(Sounds, Vec<String>), String> {
+fn read_set(language: Language, archive: &[u8]) -> Result<(WavFiles, Vec<String>), String> {
     let files = prompt_sets::unpack(archive)?.into_iter();
     let (known, others): (Vec<_>, Vec<_>) = files.partition(|file| prompt_sets::has_name(language, &file.prompt()));
-    let mut sounds = Sounds::new();
+    let mut wavs = WavFiles::new();
     for file in known {
         let (prompt, name) = (file.prompt(), file.name);
-        if sounds.insert(prompt.clone(), playable(file.bytes).map_err(|why| format!("{name}: {why}"))?).is_some() {
+        if wavs.insert(prompt.clone(), playable(file.bytes).map_err(|why| format!("{name}: {why}"))?).is_some() {
             return Err(format!("the archive has several files for the prompt {prompt}; keep one"));
         }
-        if sounds.values().map(Vec::len).sum::<usize>() > AUDIO_BYTES_MAX {
+        if wavs.values().map(Vec::len).sum::<usize>() > AUDIO_BYTES_MAX {
             return Err("the audio exceeds the limit of 128 MiB; upload it in several archives".to_owned());
         }
     }
-    if sounds.is_empty() {
+    if wavs.is_empty() {
         return Err("the archive has no file that is named after a prompt, such as goodbye.wav".to_owned());
     }
-    Ok((sounds, others.into_iter().map(|file| file.name).collect()))
+    Ok((wavs, others.into_iter().map(|file| file.name).collect()))
 }
 
 async fn store(
@@ -183,11 +183,11 @@ async fn store(
     session: &Session,
     key: Option<IdempotencyKey>,
     language: Language,
-    sounds: Sounds,
+    wavs: WavFiles,
     ignored: Vec<String>,
 ) -> Result<JsonResponse<PromptUploadView>, Problem> {
     let (mut changes, mut stored) = (Vec::new(), Vec::new());
-    for (name, wav) in sounds {
+    for (name, wav) in wavs {
         let hash = api.cluster.store_file(wav).await?;
         changes.push(ConfigChange::put("", SystemPrompt { name: SystemPrompt::name_of(language, &name), hash }));
         stored.push(name);

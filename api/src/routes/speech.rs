@@ -3,7 +3,7 @@
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
-use tandem_integrations::speech::{SpeechClient, prompt_sets};
+use tandem_integrations::speech::{Channels, SpeechClient, prompt_sets};
 use tandem_media::audio::decode_wav;
 use tandem_state::config::{ConfigChange, Object, Resource, SpeechService, SpeechSettings, Tenant};
 use tandem_state::integrations::speech::Language;
@@ -164,11 +164,16 @@ async fn try_service(
         }
     }
     if service.transcribes() {
-        let prompt = prompt_sets::shipped(Language::ENGLISH, "leave-a-message").unwrap_or_default();
-        match client.transcribe(&prompt).await {
+        match client.transcribe(&sample_turn().unwrap_or_default()).await {
             Ok(text) => result.transcript = Some(text),
             Err(error) => result.errors.push(error.text),
         }
     }
     Ok(session.respond(result))
+}
+
+/// A built-in prompt, in the format in which voicemail goes to the service.
+fn sample_turn() -> Option<Vec<u8>> {
+    let prompt = Channels::of(prompt_sets::shipped(Language::ENGLISH, "leave-a-message")?.into_owned())?;
+    Some(prompt.wav(*prompt.turns().first()?))
 }

@@ -1,4 +1,4 @@
-//! Transcripts of voicemail and recordings. Whoever may hear the audio may read its transcript.
+//! Transcripts of voicemail and recordings. A transcript has the access rights of its audio.
 
 use axum::http::StatusCode;
 use tandem_integrations::speech::{plain_text, read_segments};

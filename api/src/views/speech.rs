@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use tandem_integrations::speech::prompt_sets::{Sound, own_sound};
+use tandem_integrations::speech::prompt_sets::{PromptAudio, own_audio};
 use tandem_state::config::{SpeechService, SpeechSettings, SystemPrompt, Tenant};
 use tandem_state::integrations::Counterpart;
 use tandem_state::integrations::speech::Language;
@@ -57,7 +57,7 @@ pub struct SpeechTestView {
 pub struct PromptSetView {
     /// Language. The ISO 639-1 code. Example: `"es"`.
     pub language: String,
-    /// Built in. Tandem has its own sounds and grammar for the language.
+    /// Built in. Tandem has its own prompts and grammar for the language.
     pub built_in: bool,
     /// Prompts. Every prompt of the language.
     pub prompts: Vec<SystemPromptView>,
@@ -127,8 +127,8 @@ impl PromptSetView {
     pub(crate) fn of(state: &State, language: Language) -> PromptSetView {
         let tones = ["beep", "ringing", "hold-music"].map(|name| (name, ""));
         let prompt = |(name, text): (&str, &str)| {
-            let source = match own_sound(state, language, name) {
-                Some(Sound::Uploaded(_)) => SystemPromptSource::Uploaded,
+            let source = match own_audio(state, language, name) {
+                Some(PromptAudio::Uploaded(_)) => SystemPromptSource::Uploaded,
                 None if !text.is_empty() => SystemPromptSource::Missing,
                 _ => SystemPromptSource::Shipped,
             };

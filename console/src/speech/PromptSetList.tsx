@@ -42,7 +42,6 @@ function AddLanguage({ onClose }: { onClose: () => void }) {
         label="Language"
         description="Customers can select it once you have uploaded a prompt."
         options={options}
-        searchable
         required
       />
     </FormDialog>

@@ -67,8 +67,14 @@ function Settings({ tenant, saved }: { tenant: string; saved: Speech }) {
   const may = useMay();
   const form = useForm<Pick<Speech, "language" | "speech">>({
     initial: { language: saved.language, speech: { ...saved.speech, service: saved.speech.service || undefined } },
-    onSubmit: ({ language, speech }) =>
-      api.put(PATH, { path: { tenant }, body: { language, speech: speech?.service ? speech : {} } }),
+    onSubmit: (values) => {
+      // The speech service detects the language of a tenant that has never selected one.
+      const language = values.language === saved.language ? undefined : values.language;
+      return api.put(PATH, {
+        path: { tenant },
+        body: { language, speech: values.speech?.service ? values.speech : {} },
+      });
+    },
     success: "Speech settings saved",
   });
   const { language, speech } = form.values;

@@ -27,11 +27,15 @@ test("adds a speech service, opts in, and makes a greeting from text", async ({ 
   await click(page, "Save");
   await page.getByRole("row", { name: service }).getByRole("button", { name: "Test" }).click();
   await expect(page.getByText("transcribed as “Hello.”")).toBeVisible();
+  await page.getByRole("row", { name: service }).getByRole("button", { name: "Edit" }).click();
+  await fill(page, "Text-to-speech model", "piper");
+  await click(page, "Save");
+  await expect(page.getByRole("row", { name: service })).toContainText("piper");
 
   await page.goto(`/t/${tenant}/speech`);
   await choose(page, "Language", "Spanish");
   await choose(page, "Speech service", service);
-  await page.getByText("Transcribe voicemail").click();
+  await page.getByRole("switch", { name: "Transcribe voicemail" }).check();
   await click(page, "Save");
   await expect(page.getByText("Speech settings saved")).toBeVisible();
   expect(await api.get<Schemas["TenantSpeechView"]>(`/v1/tenants/${tenant}/speech`)).toMatchObject({

@@ -1,4 +1,4 @@
-//! The sounds of the built-in prompts in each language. A prompt set is a ZIP archive with one audio file for each
+//! The audio of the built-in prompts in each language. A prompt set is a ZIP archive with one audio file for each
 //! prompt, whether it ships with Tandem or the provider uploads it.
 
 use std::borrow::Cow;
@@ -18,7 +18,7 @@ static GERMAN: &[u8] = include_bytes!("../../../prompts/de.zip");
 
 /// The origin of a built-in prompt's audio.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Sound {
+pub enum PromptAudio {
     /// The provider's recording.
     Uploaded(FileHash),
     /// Tandem's recording in this language.
@@ -26,15 +26,15 @@ pub enum Sound {
 }
 
 /// The audio of a prompt in a language, or `None` if the language lacks it.
-pub fn own_sound(state: &State, language: Language, name: &str) -> Option<Sound> {
+pub fn own_audio(state: &State, language: Language, name: &str) -> Option<PromptAudio> {
     let is_shipped = || language == Language::ENGLISH || (language.is_built_in() && language.text_of(name).is_some());
-    state.system_prompt(language, name).map(Sound::Uploaded).or_else(|| is_shipped().then_some(Sound::Shipped(language)))
+    state.system_prompt(language, name).map(PromptAudio::Uploaded).or_else(|| is_shipped().then_some(PromptAudio::Shipped(language)))
 }
 
 /// The audio that a call plays for a prompt. A missing prompt falls back to English.
-pub fn sound(state: &State, language: Language, name: &str) -> Sound {
-    let own = own_sound(state, language, name).or_else(|| own_sound(state, Language::ENGLISH, name));
-    own.unwrap_or(Sound::Shipped(Language::ENGLISH))
+pub fn audio(state: &State, language: Language, name: &str) -> PromptAudio {
+    let own = own_audio(state, language, name).or_else(|| own_audio(state, Language::ENGLISH, name));
+    own.unwrap_or(PromptAudio::Shipped(Language::ENGLISH))
 }
 
 /// Whether a prompt set of this language can have a prompt of this name. Tones and music belong to every set.
@@ -115,9 +115,9 @@ mod tests {
     #[test]
     fn a_missing_prompt_falls_back_to_english() {
         let (state, italian) = (State::default(), Language::try_from("it".to_owned()).unwrap());
-        assert_eq!(sound(&state, Language::GERMAN, "goodbye"), Sound::Shipped(Language::GERMAN));
-        assert_eq!(sound(&state, Language::GERMAN, "beep"), Sound::Shipped(Language::ENGLISH));
-        assert_eq!(sound(&state, italian, "goodbye"), Sound::Shipped(Language::ENGLISH));
+        assert_eq!(audio(&state, Language::GERMAN, "goodbye"), PromptAudio::Shipped(Language::GERMAN));
+        assert_eq!(audio(&state, Language::GERMAN, "beep"), PromptAudio::Shipped(Language::ENGLISH));
+        assert_eq!(audio(&state, italian, "goodbye"), PromptAudio::Shipped(Language::ENGLISH));
         assert!(has_name(italian, "hold-music") && !has_name(italian, "say-uhr"));
     }
 }

@@ -1,4 +1,4 @@
-//! Splits a voicemail message or a recording into turns: the stretches in which one channel has sound.
+//! Splits a voicemail message or a recording into turns: the stretches in which one channel is active.
 //!
 //! Each turn is one request. That gives speakers and times with any server, keeps each request small, and withholds
 //! silence, for which speech models invent text.
@@ -8,13 +8,13 @@ use tandem_media::g711::Law;
 use super::Segment;
 
 const FRAME_MS: usize = 20;
-/// The mean amplitude from which a frame has sound: -50 dBov.
+/// The mean amplitude from which a frame is active: -50 dBov.
 const LEVEL_MIN: usize = 100;
 /// A pause ends a turn after this many frames if the other party speaks in it, and always after `PAUSE_MAX`.
 const PAUSE_MIN: usize = 40;
 const PAUSE_MAX: usize = 250;
-/// A turn with fewer frames of sound is a click.
-const SOUND_MIN: usize = 8;
+/// A turn with fewer active frames is a click.
+const ACTIVE_MIN: usize = 8;
 /// The frames before and after a turn that are sent with it.
 const MARGIN: usize = 10;
 /// A turn is cut after at most a minute, at the quietest of its last `CUT_WINDOW` frames.
@@ -100,22 +100,22 @@ impl Channels {
     }
 }
 
-fn sounding(levels: &[usize], start: usize, end: usize) -> usize {
+fn active_frames(levels: &[usize], start: usize, end: usize) -> usize {
     levels.get(start..end).unwrap_or_default().iter().filter(|level| **level >= LEVEL_MIN).count()
 }
 
-/// The start and end of each stretch of sound, with its margins.
+/// The start and end of each stretch of activity, with its margins.
 fn stretches(own: &[usize], other: &[usize]) -> Vec<(usize, usize)> {
     let mut found: Vec<(usize, usize)> = Vec::new();
     for (at, _) in own.iter().enumerate().filter(|(_, level)| **level >= LEVEL_MIN) {
         let continues =
-            |end: usize| at - end < PAUSE_MIN || (at - end < PAUSE_MAX && sounding(other, end, at) < SOUND_MIN);
+            |end: usize| at - end < PAUSE_MIN || (at - end < PAUSE_MAX && active_frames(other, end, at) < ACTIVE_MIN);
         match found.last_mut().filter(|(_, end)| continues(*end)) {
             Some((_, end)) => *end = at + 1,
             None => found.push((at, at + 1)),
         }
     }
-    found.retain(|(start, end)| sounding(own, *start, *end) >= SOUND_MIN);
+    found.retain(|(start, end)| active_frames(own, *start, *end) >= ACTIVE_MIN);
     found.into_iter().map(|(start, end)| (start.saturating_sub(MARGIN), own.len().min(end + MARGIN))).collect()
 }
 
@@ -139,7 +139,7 @@ mod tests {
 
     use super::*;
 
-    /// A recording with one character for each second: `l` and `r` for a channel with sound, `b` for both.
+    /// A recording with one character for each second: `l` and `r` for an active channel, `b` for both.
     fn recording(seconds: &str) -> Channels {
         let octet = |is_loud: bool| Law::Mu.encode(if is_loud { 4_000 } else { 0 });
         let second = |who: char| [octet("lb".contains(who)), octet("rb".contains(who))].repeat(8_000);

@@ -83,7 +83,9 @@ class Weights:
 
 def convert_whisper(folder: Path) -> None:
     """Writes Whisper in the format of faster-whisper. The stock converter would need PyTorch."""
-    config, generation = (json.loads(whisper_file(f"{name}.json").read_text()) for name in ("config", "generation_config"))
+    config, generation = (
+        json.loads(whisper_file(f"{name}.json").read_text()) for name in ("config", "generation_config")
+    )
     sizes = (config[f"{stack}_{size}"] for stack in ("encoder", "decoder") for size in ("layers", "attention_heads"))
     spec, weights = WhisperSpec(*sizes), Weights()
     for name in ("encoder", "decoder"):

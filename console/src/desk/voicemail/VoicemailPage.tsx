@@ -86,7 +86,7 @@ export default function VoicemailPage(): ReactElement {
         list="/v1/tenants/{tenant}/messages"
         label="Messages"
         rowKey={({ id }) => id}
-        search="Name or number"
+        search="Name, number or text"
         defaultSort="-time"
         query={showsOwn ? { filter: `extension:${extension}` } : undefined}
         filters={[{ field: "heard", label: "Status", options: STATUS_OPTIONS }]}
