@@ -149,7 +149,7 @@ fn garbage_takes_the_failed_branch(demo: &Demo, bot: &Bot, desk: &mut Phone) {
 }
 
 fn transfer_to_a_queue(demo: &Demo, bot: &Bot, desk: &mut Phone) {
-    let events = demo.events(1);
+    let events = demo.all_events(1);
     let (mut caller, session) = (FlowCall::begin(demo, "700"), bot.next_session());
     session.send(&json!({"event": "transfer", "transfer": {"queue": "sales"}}));
     expect_at_desk(&mut caller, desk);

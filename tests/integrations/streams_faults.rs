@@ -129,7 +129,7 @@ fn pipecat_echoes_the_caller_transfers_and_hangs_up() {
     caller.phone.send_dtmf(&mut caller.call, '0');
     expect_at_desk(&mut caller, &mut desk);
 
-    let (events, mut caller) = (demo.events(1), FlowCall::begin(&demo, "700"));
+    let (events, mut caller) = (demo.all_events(1), FlowCall::begin(&demo, "700"));
     caller.voice.await_hearing(FlowCall::OCTET);
     caller.phone.send_dtmf(&mut caller.call, '#');
     caller.await_bye();
