@@ -64,7 +64,7 @@ async fn a_providers_template_is_validated_and_offered_without_its_requests() {
     let offers = node.get("/v1/tenants/acme/crm-catalog").await;
     assert_eq!((offers.column("name").len(), offers.text.contains("/private")), (9, false));
     node.apply(json!({"tenants": [{"name": "acme", "crms": [{"name": "a", "template": "desk", "url": "https://desk.invalid"}]}]})).await;
-    assert_eq!(node.request("DELETE", "/v1/crm-templates/desk", &node.operator, None, &[]).await.status, 409);
+    assert_eq!(node.request("DELETE", "/v1/crm-templates/desk", &node.operator, None, &[]).await.status, 422);
     node.stop().await;
 }
 

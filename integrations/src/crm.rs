@@ -91,7 +91,7 @@ fn value<'a>(variables: &'a Variables, name: &str) -> &'a str {
     variables.get(name).map_or("", String::as_str)
 }
 
-/// Turns a stranger's text into one line that a phone can show.
+/// Turns untrusted text into one line that a phone can show.
 fn display_line(text: &str, bytes_max: usize) -> String {
     let is_gap = |c: char| {
         c.is_whitespace() || c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')

@@ -21,6 +21,8 @@ use crate::runner::{self, Job};
 const BATCH_MAX: usize = 1_000;
 /// A call that the CRM has not taken after this time is dropped.
 const KEPT_MS: u64 = 7 * DAY_MS;
+/// A voicemail is committed after its call has ended. A call that may have left one waits this long.
+const VOICEMAIL_WAIT_MS: u64 = 3_000;
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
 
 type Key = (TenantId, String);
@@ -159,7 +161,7 @@ impl Run<'_> {
             let call = own.and_then(|_| CallFacts::of_cdrs(&cluster.view(), cdrs));
             next += cdrs.len() as u64;
             let Some(call) = call else { continue };
-            if !self.may_send() {
+            if !self.may_send() || self.awaits_voicemail(&call, cdrs) {
                 return Ok(());
             }
             self.log(&call).await?;
@@ -170,6 +172,11 @@ impl Run<'_> {
             }
         }
         if next > committed { self.advance(next, None).await } else { Ok(()) }
+    }
+
+    fn awaits_voicemail(&self, call: &CallFacts, cdrs: &[Cdr]) -> bool {
+        let is_recent = |cdr: &Cdr| self.outside.cluster().now().since_ms(cdr.end) < VOICEMAIL_WAIT_MS;
+        call.answer.is_none() && cdrs.iter().any(|cdr| cdr.answer.is_some() && is_recent(cdr))
     }
 
     async fn log(&self, call: &CallFacts) -> Result<(), String> {

@@ -33,7 +33,7 @@ impl Office {
             "agent": {"dial": {"to": [agent.account.number]}},
         });
         let config = json!({
-            "inner_networks": [{"network": format!("{}/32", demo.host())}],
+            "inner_networks": [{"network": format!("127.0.{}.0/24", demo.host().octets()[2])}],
             "tenants": [{
                 "name": "acme",
                 "extensions": [{"number": agent.account.number, "email": "agent@acme.example"}],

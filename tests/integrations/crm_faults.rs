@@ -68,12 +68,12 @@ impl Tryton {
         output.stdout
     }
 
-    fn serve(&self, demo: &Demo) -> ChildGuard {
+    fn serve(&self, address: &str) -> ChildGuard {
         let log = std::fs::File::create(self.data.join("log")).expect("a log");
-        let (data, address) = (self.data.display().to_string(), format!("{}:{}", demo.host(), Tryton::PORT));
-        let arguments = [self.script.as_str(), &data, "serve", &address];
+        let data = self.data.display().to_string();
+        let arguments = [self.script.as_str(), &data, "serve", address];
         let guard = ChildGuard::start(&self.python, &arguments, log.try_clone().expect("a log").into(), log.into());
-        eventually(12 * SOON, "Tryton listens", || TcpStream::connect(&address).ok());
+        eventually(12 * SOON, "Tryton listens", || TcpStream::connect(address).ok());
         guard
     }
 
@@ -88,8 +88,9 @@ impl Tryton {
 #[test]
 fn tryton_names_callers_and_gets_each_call_once_across_its_outage_and_a_new_leader() {
     let (tryton, demo) = (Tryton::install(), Demo::start());
-    let (mut office, server) = (Office::open(&demo), tryton.serve(&demo));
-    let url = format!("http://{}:{}", demo.host(), Tryton::PORT);
+    let address = format!("{}:{}", demo.host(), Tryton::PORT);
+    let (mut office, server) = (Office::open(&demo), tryton.serve(&address));
+    let url = format!("http://{address}");
     let crm = |key: &str| {
         json!([{"name": "erp", "template": "tryton", "url": url, "parameters": {"database": "crm"}, "secrets": {"key": key}}])
     };
@@ -120,7 +121,7 @@ fn tryton_names_callers_and_gets_each_call_once_across_its_outage_and_a_new_lead
     await_error(&demo, 1, Some("calls wait to be logged"));
     demo.cdr(&office.desk.account, DANA);
     let survivor = kill_leader(&demo);
-    let _server = tryton.serve(&demo);
+    let _server = tryton.serve(&address);
     let notes = tryton.await_notes(3);
     await_error(&demo, survivor, None);
     let outcomes: Vec<Vec<&str>> = notes.iter().skip(1).map(|note| note.lines().skip(1).take(2).collect()).collect();

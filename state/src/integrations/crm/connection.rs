@@ -84,6 +84,7 @@ impl Resource for Crm {
     const NOUN: &'static str = "CRM";
     const KEY: &'static str = "name";
     const SECRETS: &'static [&'static str] = &["secrets"];
+    const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;
     const MAX: usize = 100_000;
