@@ -55,6 +55,7 @@ export default function StreamTokens() {
     <ResourceTable<Token>
       isPage
       list={STREAM_TOKENS}
+      tenant={tenant}
       label="Stream tokens"
       noun="stream token"
       description="A token lets a voice agent check that a stream comes from this phone system, and hang up its calls."
