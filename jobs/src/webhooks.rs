@@ -9,7 +9,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 use serde_json::Value;
-use tandem_cluster::FeedItem;
+use tandem_cluster::{Cluster, FeedItem};
 use tandem_integrations::Outside;
 use tandem_state::config::Webhook;
 use tandem_state::{Event, State, TenantId};
@@ -50,7 +50,7 @@ impl Job for Webhooks {
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut dispatcher =
             Dispatcher { job: self, tasks: JoinSet::new(), running: HashMap::new(), busy: BTreeSet::new() };
-        while cluster.is_leader() && self.has_work() {
+        while leads(cluster) && self.has_work() {
             tokio::select! {
                 item = feed.next() => match item {
                     Ok(FeedItem::Applied { events, .. }) => dispatcher.follow(&events),
@@ -72,6 +72,11 @@ impl Job for Webhooks {
     fn stand_by(&self) {
         metrics::gauge!("tandem_webhook_pending_events").set(0.0);
     }
+}
+
+/// A former leader that was frozen or cut off does not know its successor yet, and would repeat old events.
+fn leads(cluster: &Cluster) -> bool {
+    cluster.is_leader() && cluster.has_quorum()
 }
 
 impl Webhooks {

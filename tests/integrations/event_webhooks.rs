@@ -16,6 +16,13 @@ pub(crate) fn touch(demo: &Demo, node: u8, tenant: &str, room: usize) {
     assert_eq!(status, 200, "{text}");
 }
 
+/// Drops repeats by their `webhook-id`, as a receiver does. A change of leader can cause them at any time.
+fn first_arrivals(mut requests: Vec<Value>) -> Vec<Value> {
+    let mut seen = std::collections::BTreeSet::new();
+    requests.retain(|request| seen.insert(request["id"].to_string()));
+    requests
+}
+
 /// The webhook `crm` of the tenant `hooked`, which subscribes to `tenant.changed`.
 struct Hooked<'a> {
     demo: &'a Demo,
@@ -66,7 +73,7 @@ impl Hooked<'_> {
 
     /// Returns the ID of the skipped event.
     fn a_failing_event_holds_later_ones_until_it_is_skipped(&self) -> Value {
-        let before = self.drained().len();
+        let before = first_arrivals(self.drained()).len();
         self.receiver.respond_with(429);
         (1..=2).for_each(|room| touch(self.demo, 1, "hooked", room));
         let failing = |tries: u32| {
@@ -79,29 +86,30 @@ impl Hooked<'_> {
         self.send("POST", "/retry", &Value::Null, 204);
         assert_eq!(failing(2)["status"], 429);
         eventually(PATIENCE, "the last error", || self.get("")["last_error"].as_str()?.contains("429").then_some(()));
+        assert_eq!(first_arrivals(self.receiver.received("/in")).len(), before + 1);
         self.receiver.respond_with(200);
         self.send("POST", "/skip", &json!({"event": event}), 204);
-        let sent: Vec<Value> = self.drained()[before..].iter().map(|one| one["body"]["data"]["id"].clone()).collect();
-        assert!(sent.len() == 3 && sent[0] == event && sent[1] == event && sent[2] != event, "{sent:?}");
+        let sent = first_arrivals(self.drained()).split_off(before);
+        assert!(sent.len() == 2 && sent[0]["body"]["data"]["id"] == event && sent[1]["status"] == 200, "{sent:?}");
         event
     }
 
     fn a_replay_repeats_ids(&self, event: &Value) {
         let before = self.drained();
-        let [.., skipped, _, last] = &before[..] else { panic!("{before:?}") };
+        let [.., skipped, last] = &first_arrivals(before.clone())[..] else { panic!("{before:?}") };
         self.send("POST", "/replay", &json!({"event": event}), 204);
         self.send("POST", "/replay", &json!({"since": last["body"]["timestamp"]}), 204);
         let ids: Vec<Value> = self.drained()[before.len()..].iter().map(|one| one["id"].clone()).collect();
-        assert_eq!((ids.first(), ids.last()), (Some(&skipped["id"]), Some(&last["id"])));
+        assert!(ids.contains(&skipped["id"]) && ids.contains(&last["id"]), "{ids:?}");
     }
 
     fn a_pause_keeps_events(&self) {
-        let before = self.drained().len();
+        let before = first_arrivals(self.drained()).len();
         self.configure(true);
         touch(self.demo, 1, "hooked", 3);
         assert_eq!(self.get("")["pending_events"], 1);
         self.configure(false);
-        assert_eq!(self.drained().len(), before + 1);
+        assert_eq!(first_arrivals(self.drained()).len(), before + 1);
     }
 }
 
@@ -122,7 +130,8 @@ fn events_arrive_signed_and_in_order_and_can_be_skipped_and_replayed() {
         events.last().is_some_and(|last| last["event"] == "call.ended").then_some(events)
     });
     for path in ["/calls", "/all"] {
-        for (request, event) in receiver.await_requests(path, expected.len()).iter().zip(&expected) {
+        let arrived = || Some(first_arrivals(receiver.received(path))).filter(|all| all.len() == expected.len());
+        for (request, event) in eventually(PATIENCE, "the call's webhooks", arrived).iter().zip(&expected) {
             assert_eq!(request["body"], json!({"type": event["event"], "timestamp": event["at"], "data": event}));
             assert_eq!(request["signers"], json!([SECRET]));
         }

@@ -98,7 +98,7 @@ impl Sender {
     /// False after a pause, a skip or a change of leader, and for a replay when new events have arrived.
     fn is_current(&self, view: &State, progress: &Progress) -> bool {
         let due = due_backlog(view, self.owner, &self.name).map(|(range, backlog)| (range, backlog.after));
-        self.outside.cluster().is_leader() && due == Some((progress.range, progress.from))
+        super::leads(self.outside.cluster()) && due == Some((progress.range, progress.from))
     }
 }
 

@@ -124,6 +124,7 @@ impl Resource for IdentityProvider {
     const PROVIDER_OWNED: bool = true;
     const TENANT_OWNED: bool = true;
     const IS_NAMED_WITH_TENANT: bool = true;
+    const COMPLETES_SECRETS: bool = true;
     const MAX: usize = PROVIDERS_MAX;
 
     fn key(&self) -> &str {
