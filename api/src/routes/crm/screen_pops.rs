@@ -79,7 +79,10 @@ fn pop(view: &State, call: &Call, extension: &str) -> Option<ScreenPop> {
     Some(ScreenPop {
         call: call.id.to_string(),
         is_inbound: facts.as_ref().is_none_or(|facts| facts.is_inbound),
-        is_answered: if own.direction == LegDirection::Out { own.answered.is_some() } else { call.answer.is_some() },
+        is_answered: match &facts {
+            Some(outbound) if !outbound.is_inbound => outbound.answer.is_some(),
+            _ => own.direction == LegDirection::In || own.answered.is_some(),
+        },
         number: remote.number.clone(),
         name: remote.name.clone(),
         record: None,

@@ -213,7 +213,7 @@ mod tests {
 
     #[test]
     fn a_caller_is_found_by_any_spelling_until_the_contact_changes() {
-        let (mut state, acme) = (started(), TenantId(1));
+        let (mut state, acme) = (State { apply_version: 4, ..started() }, TenantId(1));
         let rules = serde_json::from_str(r#"{"country": "44", "international": "00", "national": "0"}"#).unwrap();
         let tenant = Tenant { dial_rules: Some(rules), ..state.tenant(acme).unwrap().clone() };
         let put = |numbers: &[&str]| {

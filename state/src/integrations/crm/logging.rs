@@ -131,7 +131,7 @@ mod tests {
             (missed_call(5), Some((4, 5))),
             (put(Crm { log_calls: false, ..crm }), None),
         ];
-        let mut state = started();
+        let mut state = State { apply_version: 4, ..started() };
         for ((command, expected), seq) in script.into_iter().zip(90..) {
             run(&mut state, propose(1, seq, command));
             let cursor = state.integrations.crm.cursors.values().next();
