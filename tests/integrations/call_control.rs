@@ -16,7 +16,7 @@ pub(crate) const MOBILE: &str = "+447700900102";
 
 /// Extension 102 has a mobile, and its calls are recorded.
 pub(crate) fn config() -> Value {
-    let menu = json!({"menu": {"prompt": "welcome", "timeout": "60s"}});
+    let menu = json!({"menu": {"prompt": "welcome", "timeout": "60s"}, "then": {"1": "menu"}});
     json!({
         "rate_decks": [deck("retail", "+4", "0.10", "60/60")],
         "tenants": [{

@@ -19,8 +19,8 @@ const States = ({ call }: { call: LiveCall }) => (
 
 /** Users and supervisors place calls only from an extension of their own. */
 function OriginateButton({ tenant }: { tenant: string }) {
-  const [{ role, extension }, [isOpen, setOpen]] = [useSession(), useState(false)];
-  if (!extension && (role === "user" || role === "supervisor")) return null;
+  const [{ role, phone }, [isOpen, setOpen]] = [useSession(), useState(false)];
+  if (!phone && (role === "user" || role === "supervisor")) return null;
   return (
     <>
       <Button onClick={() => setOpen(true)}>Place a call</Button>
@@ -50,7 +50,7 @@ export default function LiveCalls() {
         columns={[
           { header: "Started", sort: "start", cell: (call) => formatTime(call.start) },
           !tenant && { header: "Customer", sort: "tenant", cell: (call) => <CustomerLink tenant={call.tenant} /> },
-          { header: "From", sort: "from", cell: (call) => <Party number={call.from} /> },
+          { header: "From", sort: "from", cell: (call) => <Party number={call.from} name={call.from_name} /> },
           { header: "To", sort: "to", cell: (call) => <Party number={call.to} /> },
           { header: "State", sort: "state", cell: (call) => <States call={call} /> },
           { header: "Duration", align: "right", cell: (call) => <Elapsed call={call} /> },

@@ -10,7 +10,8 @@ const POLL_MS = 2_000;
 
 /** The extension's side of its only connected call, if it has a mobile number. */
 function useOwnSide(): PartyProps | undefined {
-  const { tenant, extension } = useSession();
+  const { tenant, phone } = useSession();
+  const extension = phone?.extension;
   const path = { tenant: tenant ?? "" };
   const hasMobile = Boolean(
     useGet("/v1/tenants/{tenant}/reach/{extension}", { path: { ...path, extension: extension ?? "" } }).data?.mobile,

@@ -38,7 +38,8 @@ export function failureOf({ last_move: move }: Leg): string | undefined {
 
 /** A user mutes and moves only its own side, and holds and transfers only the other one. */
 export function usePartyRights({ call, leg }: PartyProps) {
-  const { role, extension } = useSession();
+  const { role, phone } = useSession();
+  const extension = phone?.extension;
   const isOwn = leg.party === extension;
   const connected = call.legs.filter((one) => one.connected);
   const isInCall = connected.some((one) => one.party === extension);

@@ -66,9 +66,9 @@ export function DtmfDialog({ call, leg, onClose }: PartyDialogProps) {
 }
 
 export function OriginateDialog({ tenant, onClose }: { tenant: string; onClose: () => void }) {
-  const [{ role, extension }, [, navigate]] = [useSession(), useLocation()];
+  const [{ role, phone }, [, navigate]] = [useSession(), useLocation()];
   const isAdmin = role !== "user" && role !== "supervisor";
-  const initial: DestinationValues & { from?: string } = { kind: "number", from: extension || undefined };
+  const initial: DestinationValues & { from?: string } = { kind: "number", from: phone?.extension };
   const form = useForm({
     initial,
     onSubmit: (values) =>

@@ -206,7 +206,9 @@ impl Call {
             Some((HandoverStage::Resolving, _)) => {}
             Some(_) => self.watch_handover_targets(now),
         }
-        self.end_attempts_of_left_mobiles(now);
+        if self.end_attempts_of_left_mobiles(now) && self.is_answered() {
+            self.checkpoint(None);
+        }
     }
 
     fn watch_handover_targets(&mut self, now: Now) {

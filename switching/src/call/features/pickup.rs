@@ -34,6 +34,8 @@ pub struct Pickup {
     pub media: (EndId, SocketAddr),
     /// The leg of a connected call that this one replaces.
     pub replaces_leg: Option<LegId>,
+    /// Set if the INVITE comes from Microsoft Teams.
+    pub teams: Option<std::sync::Arc<crate::routing::teams::TeamsLine>>,
 }
 
 impl Pickup {
@@ -123,6 +125,7 @@ impl Call {
         self.phase = Phase::Answering { winner: id };
         self.leg_mut(former).into_iter().for_each(|leg| leg.refresh = TargetRefresh::Done);
         self.release_callees(now, Some(id), Cause::NormalClearing);
+        self.end_attempts_of_left_mobiles(now);
         self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
         self.complete_pickup();
     }
@@ -217,12 +220,13 @@ impl Leg {
 
 /// Builds the new leg. Returns `None` if the INVITE cannot form a dialog.
 fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
-    let Pickup { leg: id, party, invite, key, flow, sent_by, media: (end, here), .. } = pickup;
+    let Pickup { leg: id, party, invite, key, flow, sent_by, media: (end, here), teams, .. } = pickup;
     let mut dialog = Dialog::uas(&invite, &id.to_string()).ok()?;
     dialog.local_cseq = CSEQ_BLOCK;
     let flow = request_flow(&flow, &invite, &dialog.remote_target);
     let mut leg = leg(id, LegDirection::In, party, flow, sent_by, dialog, leg_media(id, end, here));
     leg.media.remote = messages::sdp_body(&invite);
+    leg.set_teams(teams);
     leg.is_private = caller_id::requests_privacy(&invite);
     leg.connected.read_allow(&invite);
     leg.enable_srtp_if_offered(&settings.secret);

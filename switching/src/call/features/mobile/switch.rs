@@ -94,16 +94,14 @@ impl Call {
         }
     }
 
-    /// Stops billing the mobiles whose legs have ended while the call continues.
-    pub(super) fn end_attempts_of_left_mobiles(&mut self, now: Now) {
+    /// Stops billing the mobiles whose legs have ended while the call continues. Returns whether there were any.
+    pub(in crate::call) fn end_attempts_of_left_mobiles(&mut self, now: Now) -> bool {
         let left = self.callees.iter_mut().filter(|leg| leg.control.is_mobile() && leg.is_over());
         let numbers: Vec<String> = left.map(|leg| std::mem::take(&mut leg.control.mobile)).collect();
         for number in &numbers {
             self.end_mobile_attempt(now, number, Cause::NormalClearing);
         }
-        if !numbers.is_empty() && self.is_answered() {
-            self.checkpoint(None);
-        }
+        !numbers.is_empty()
     }
 
     fn end_mobile_attempt(&mut self, now: Now, number: &str, cause: Cause) {
