@@ -55,12 +55,13 @@ fn a_ring_group_and_a_queue_wake_a_sleeping_phone_and_an_unanswered_push_takes_t
         }
         assert_eq!(push.await_message(&subscription, number)["caller"], a.number.as_str());
         let mut mobile = wake_up(&demo, &b, 3, &subscription.parameters);
-        let mut woken = answer_next_call(&mut mobile);
+        let woken = answer_next_call(&mut mobile);
         if dialled == "701" {
             ann.expect(&mut call, 200);
         }
-        mobile.hang_up(&mut woken);
-        ann.await_bye(&call);
+        // A queue would take an agent's immediate BYE for a dropped call.
+        ann.hang_up(&mut call);
+        mobile.await_bye(&woken);
         fall_asleep(&demo, mobile);
     }
 

@@ -122,10 +122,10 @@ fn a_teams_user_calls_extensions_and_the_pstn_at_the_tenants_cost() {
     let (mut carrier, mut ben) = (add_carrier(&demo, config), Phone::registered(&demo, &demo.account(), 2));
     let connection = teams.connect(&demo, 1);
     let send = |message: &Message| connection.send(message.clone()).expect("an open connection");
-    let (ping, stranger) = (request("OPTIONS", "teams", "sbc"), request("INVITE", "+15550100", "+49301234"));
-    [&ping, &stranger].into_iter().for_each(send);
+    let (ping, unknown) = (request("OPTIONS", "teams", "sbc"), request("INVITE", "+15550100", "+49301234"));
+    [&ping, &unknown].into_iter().for_each(send);
     assert_is_for_teams(&teams.response_to(&ping));
-    assert_eq!(teams.response_to(&stranger).status(), Some(403));
+    assert_eq!(teams.response_to(&unknown).status(), Some(403));
 
     let offer = teams.sdp(&["1 AES_CM_128_HMAC_SHA1_32", &format!("2 {SUITE}")]);
     let short = format!("+{}", ben.account.number);

@@ -1,6 +1,6 @@
 import { ActionIcon, Alert, CloseButton, Group, Paper, SegmentedControl, Stack, Text } from "@mantine/core";
 import { Headphones } from "lucide-react";
-import { type KeyboardEvent, type ReactElement, useState } from "react";
+import { type KeyboardEvent, type ReactElement, Suspense, lazy, useState } from "react";
 import { ActiveCall } from "./ActiveCall";
 import { CallPull } from "./CallPull";
 import { Devices } from "./Devices";
@@ -12,15 +12,24 @@ import classes from "./phone.module.css";
 import { PushSwitch } from "./PushSwitch";
 import { send, usePhoneState } from "./store";
 
+const PhoneBookSearch = lazy(() => import("../crm/phoneBook/PhoneBookSearch"));
+
 export const PANEL_ID = "softphone";
+const VIEWS = ["Keypad", "Contacts", "History"];
 
 function IdlePhone({ account }: { account: SipAccount }): ReactElement {
   const [view, setView] = useState("Keypad");
   return (
     <>
       <CallPull extension={account.extension} />
-      <SegmentedControl aria-label="View" size="xs" data={["Keypad", "History"]} value={view} onChange={setView} />
-      {view === "Keypad" ? <Dialer uri={account.uri} /> : <History uri={account.uri} />}
+      <SegmentedControl aria-label="View" size="xs" data={VIEWS} value={view} onChange={setView} />
+      {view === "Keypad" && <Dialer uri={account.uri} />}
+      {view === "Contacts" && (
+        <Suspense>
+          <PhoneBookSearch onChoose={(number) => send({ type: "dial", number })} />
+        </Suspense>
+      )}
+      {view === "History" && <History uri={account.uri} />}
       {account.push_key && <PushSwitch account={account} />}
     </>
   );

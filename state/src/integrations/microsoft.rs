@@ -46,6 +46,7 @@ impl Resource for MicrosoftApp {
     const NOUN: &'static str = "Microsoft app";
     const KEY: &'static str = "name";
     const SECRETS: &'static [&'static str] = &["client_secret"];
+    const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;
     const MAX: usize = 100_000;

@@ -126,6 +126,7 @@ impl Resource for PushService {
     const NOUN: &'static str = "push service";
     const KEY: &'static str = "name";
     const SECRETS: &'static [&'static str] = &["private_key"];
+    const COMPLETES_SECRETS: bool = true;
     const STATS: &'static [StatField] = &[StatField {
         name: "phones",
         description: "Phones. The number of phones that the service can wake. Example: `12`.",
