@@ -12,7 +12,7 @@ import { STREAM_TOKENS } from "./queries";
 type Token = Schemas["StreamToken"];
 
 const PATH = `${STREAM_TOKENS}/{key}` as const;
-const HELP = "Set it as the Twilio auth token of your bot. Tandem does not show it again after you save.";
+const HELP = "Set it as the Twilio auth token of your bot. It is not shown again after you save.";
 
 function Fields({ form, isNew }: { form: FormState<Token>; isNew: boolean }) {
   const [generated, setGenerated] = useState<string>();
