@@ -24,7 +24,7 @@ function eventOptions(names: string[], chosen: string[]) {
   const subjects = [...new Set(names.map((name) => name.split(".")[0] ?? ""))];
   const groups = subjects.map((subject) => ({
     group: subject.replace(/^./, (first) => first.toUpperCase()),
-    items: [`${subject}.*`, ...names.filter((name) => name.startsWith(`${subject}.`))],
+    items: [`${subject}.*`, ...new Set(names.filter((name) => name.startsWith(`${subject}.`)))],
   }));
   const others = [...new Set(chosen)].filter((pattern) => !groups.some(({ items }) => items.includes(pattern)));
   const calls = groups.filter(({ group }) => group === "Call");

@@ -29,7 +29,7 @@ test("adds a webhook, tests it, skips a failing event and rotates the secret", a
   const button = (name: string) => page.getByRole("button", { name, exact: true });
   const dialog = page.getByRole("dialog");
   await button("Add webhook").click();
-  await dialog.getByRole("textbox", { name: "Name" }).fill("crm");
+  await dialog.getByRole("textbox", { name: "Name", exact: true }).fill("crm");
   await dialog.getByRole("textbox", { name: "URL" }).fill(`http://127.0.0.1:${port}/in`);
   await choose(page, "Events", "tenant.*");
   await dialog.getByRole("heading").click();
