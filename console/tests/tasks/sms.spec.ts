@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { expect, test, unique } from "../fixtures.ts";
 
 test("an operator adds a gateway, sees its error, and prices SMS", async ({ page, api, logIn }) => {
@@ -11,11 +13,13 @@ test("an operator adds a gateway, sees its error, and prices SMS", async ({ page
   await page.getByRole("textbox", { name: "Password" }).fill("secret");
   await page.getByRole("button", { name: "Save" }).click();
   await expect(page.getByText("Enter smpp:// or smpps://")).toBeVisible();
-  // The console's own server is no SMSC.
-  await page.getByRole("textbox", { name: "SMSC" }).fill(`smpp://${new URL(page.url()).host}`);
+  const server = createServer((socket) => socket.on("error", () => socket.destroy()).write("This is no SMSC."));
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  await page.getByRole("textbox", { name: "SMSC" }).fill(`smpp://127.0.0.1:${(server.address() as AddressInfo).port}`);
   await page.getByRole("button", { name: "Save" }).click();
-  await expect(page.getByRole("row", { name })).toContainText("Failing", { timeout: 30_000 });
+  await expect(page.getByRole("row", { name })).toContainText("does not speak SMPP", { timeout: 30_000 });
   await api.delete(`/v1/sms-gateways/${name}`);
+  server.close();
 
   await page.goto(new URL(`/rate-decks/${name}`, page.url()).href);
   await page.getByRole("tab", { name: "SMS prices" }).click();
@@ -34,7 +38,7 @@ test("an administrator turns SMS on for a DID, and sends one", async ({ page, ap
   await api.put(`/v1/tenants/${tenant}/numbers/${own}`, { to: { extension: "101" } });
   await api.put(`/v1/tenants/${tenant}/numbers/${other}`, { to: { extension: "102" }, sms: {} });
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/numbers/${encodeURIComponent(own)}` });
-  await page.getByText("Send and receive SMS").click();
+  await page.getByRole("switch", { name: "Send and receive SMS" }).check();
   await page.getByRole("button", { name: "Save" }).click();
   await expect(page.getByText("Number saved")).toBeVisible();
 

@@ -198,6 +198,7 @@ impl Resource for SmsGateway {
     const NOUN: &'static str = "SMS gateway";
     const KEY: &'static str = "name";
     const SECRETS: &'static [&'static str] = &["secret"];
+    const COMPLETES_SECRETS: bool = true;
     const STATS: &'static [StatField] = &[StatField {
         name: "queued",
         description: "Queued messages. The messages that the gateway has not accepted yet. Example: `0`.",
