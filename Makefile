@@ -89,7 +89,7 @@ bench: ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into docs/inte
 	@deploy/install/browser.sh
 	@console/build.sh
 	$(CARGO) build --release -p tandem -p tandem-phones --bins
-	$(CARGO) build --release -p tandem-phones -p tandem-cluster -p tandem-media --features tandem-phones/bench --example etcd_commits --example commits --example failover --example storage --example sessions
+	$(CARGO) build --release -p tandem-phones -p tandem-cluster -p tandem-media --features tandem-phones/bench --example etcd_commits --example commits --example failover --example storage --example sessions --example streams
 	$(CARGO) build --release -p tandem-api --example reports
 	@bench/run.sh
 

@@ -2,7 +2,7 @@
 # Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
 # docs/internals/benchmarks.md.
 #
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls relay browser media commits failover binary avalanche storage reports"  a part
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls relay browser media streams commits failover binary avalanche storage reports"  a part
 #
 # Everything runs on 127.0.0.x: Kamailio and rtpengine .20, etcd .31 to .33, phones .41; Tandem's nodes on 127.0.40.1 to .3.
 # Only processes started here are ended.
@@ -12,7 +12,7 @@ export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=$target/release
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register calls relay browser media commits failover binary avalanche storage reports}
+only=${BENCH_ONLY:-register calls relay browser media streams commits failover binary avalanche storage reports}
 rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000
 if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000; fi
 
@@ -285,6 +285,29 @@ bench_media() {
 }
 
 # The leader killed again and again, on direct links and on slow ones: each number is over all kills, not a median of rounds.
+# 200 callers talk to a bot through n1, which has one core. The callers, the bot and the other nodes share another.
+bench_streams() {
+    local one other=$(($(nproc) - 1)) config='{"inner_networks": [{"network": "127.0.0.41"}],
+        "trunks": [{"name": "bench", "proxy": "sip:127.0.0.41", "from": ["127.0.0.41"]}],
+        "tenants": [{"name": "bench", "numbers": [{"number": "+15550100", "to": {"flow": "bot"}}],
+            "flows": [{"name": "bot", "start": "bot", "steps": {"bot": {"stream": {"url": "ws://127.0.0.41:8765"}}}}]}]}'
+    for round in $(seq "$rounds"); do
+        say "200 streams, round $round"
+        tandem_up
+        curl -sf -o /dev/null --json "$config" http://127.0.40.1:8080/v1/config \
+            -H "Authorization: Bearer $(jq -r .admin_token "$work/cluster/credentials.json")" || say "the bot's flow was refused"
+        { taskset -apc 0 "$n1" && taskset -apc "$other" "$n2" && taskset -apc "$other" "$n3"; } >/dev/null
+        if one=$(taskset -c "$other" "$bin/examples/streams" 127.0.40.1:5060 200 "$hold" "$n1"); then
+            take "$one" streams/cpu .cpu_percent
+            take "$one" streams/frames ".upstream.frames / 200 / $hold"
+            for way in upstream downstream; do
+                for figure in p50 p99 max; do take "$one" streams/$way/$figure ".$way.${figure}_ms"; done
+            done
+        fi
+        stop "$tandem"
+    done
+}
+
 bench_failover() {
     local delay one
     for delay in 0 10 80; do
@@ -419,6 +442,12 @@ table() { # table PART
             row "Commits per second, writers: $writers" commits/$writers/tandem commits/$writers/etcd 'etcd, three members, same disk'
         done
         ;;
+    streams)
+        row '200 streams to a bot, % of one core' streams/cpu - ''
+        row '... frames per second that reach the bot, of 50' streams/frames - ''
+        for figure in p50 p99 max; do row "... delay from caller to bot, $figure, ms" streams/upstream/$figure - ''; done
+        for figure in p50 p99 max; do row "... delay from bot to caller, $figure, ms" streams/downstream/$figure - ''; done
+        ;;
     failover)
         for delay in 0 10 80; do
             [ $delay = 0 ] && links='no link delay' || links="$delay ms each way"
@@ -479,7 +508,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register calls relay browser media commits failover binary avalanche storage reports; do section $part; done >"$work/section"
+for part in register calls relay browser media streams commits failover binary avalanche storage reports; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }

@@ -1,9 +1,11 @@
 //! The command line. Doc comments on the clap types are the help text and the generated CLI reference.
 
 mod billing;
+pub(crate) mod call_control;
 mod cluster;
 pub(crate) mod commerce;
 mod devices;
+pub(crate) mod sms;
 
 use std::path::PathBuf;
 
@@ -144,6 +146,9 @@ pub(crate) enum Command {
     Invoice(InvoiceCommand),
     #[command(flatten)]
     Commerce(commerce::CommerceCommand),
+    /// Send an SMS, or list a tenant's SMS
+    #[command(subcommand, after_help = "Example:\n  tandem sms list --tenant acme")]
+    Sms(sms::SmsCommand),
     /// Show how a call would be routed and rated, without placing it
     #[command(
         subcommand,
@@ -251,6 +256,8 @@ pub(crate) enum CallCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    #[command(flatten)]
+    Control(call_control::ControlCommand),
 }
 
 /// The subcommands of `tandem sip`.

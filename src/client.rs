@@ -97,6 +97,16 @@ impl Client {
         response.json().await.with_context(|| format!("invalid response from {path}"))
     }
 
+    /// Sends a PUT with a JSON body and parses the JSON response.
+    pub(crate) async fn put<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> anyhow::Result<T> {
+        let response = self.send(Method::PUT, path, |request| request.json(body)).await?;
+        response.json().await.with_context(|| format!("invalid response from {path}"))
+    }
+
     /// Sends a POST and streams the response into `to`. Returns the number of bytes.
     pub(crate) async fn post_download(
         &self,

@@ -3,6 +3,7 @@
 mod account;
 mod backup;
 mod bans;
+mod call_control;
 mod calls;
 mod cdrs;
 mod cluster;
@@ -23,6 +24,7 @@ mod registrations;
 mod resources;
 mod runbook;
 mod salvage;
+mod sms;
 mod table_import;
 mod token;
 mod trace;
@@ -69,6 +71,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Call(CallCommand::Show { id, remote }) => {
             with_client(&remote, |client| calls::show(client, id, remote.format()))
         }
+        Command::Call(CallCommand::Control(command)) => call_control::run(command),
         Command::Call(CallCommand::Hangup { id, remote }) => {
             with_client(&remote, |client| calls::hangup(client, id))
         }
@@ -110,6 +113,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
             with_client(&remote, |client| rates::rollback(client, deck, version))
         }
         Command::Commerce(command) => commerce::run(command),
+        Command::Sms(command) => sms::run(command),
         Command::Invoices { tenant, remote } => {
             with_client(&remote, |client| invoices::list(client, tenant, remote.format()))
         }

@@ -65,6 +65,15 @@ pub(crate) const GROUPS: &[(&str, &[Metric])] = &[
 
 const CALLS: &[Metric] = &[
     gauge("tandem_calls_active", "Calls that this node is handling."),
+    counter(
+        "tandem_call_control_total",
+        "Actions of call control that this node's API passed on. `action` is `originate`, `hold`, `transfer` and so \
+         on. `outcome` is `accepted`, or `refused` if the call did not take the action.",
+    )
+    .by(&["action", "outcome"]),
+    gauge("tandem_streams", "Audio streams that this node has connected to voice agents and listeners."),
+    counter("tandem_streams_total", "Audio streams that ended on this node. `result` is `ok` or `failed`.")
+        .by(&["result"]),
     gauge("tandem_node_calls", "Calls that this node owns according to the replicated state."),
     gauge(
         "tandem_state_calls",
@@ -87,8 +96,25 @@ const CALLS: &[Metric] = &[
         "Duration in seconds of a call flow's HTTP request (webhook), including requests that failed.",
     ),
     counter(
+        "tandem_sms_submissions_total",
+        "SMS parts (SMPP) and messages (HTTP) handed to a gateway: `accepted`, `throttled`, `unavailable`, `refused` or \
+         `unknown`.",
+    )
+    .by(&["result"]),
+    counter(
+        "tandem_sms_deliveries_total",
+        "Inbound SMS and delivery receipts from gateways: `committed`, `refused`, `deferred` or `unauthentic`.",
+    )
+    .by(&["result"]),
+    gauge("tandem_sms_queued", "Outbound SMS that no gateway has accepted yet. Only the leader counts them."),
+    counter(
         "tandem_integration_exchanges_total",
         "Exchanges with other systems, by the kind of resource that configures them, and `ok` or `error`.",
+    )
+    .by(&["kind", "result"]),
+    counter(
+        "tandem_push_notifications_total",
+        "Push notifications for calls, by the kind of push service, and `accepted`, `dead_token` or `failed`.",
     )
     .by(&["kind", "result"]),
     counter("tandem_flow_http_failed_total", "HTTP requests (webhooks) of call flows that failed."),
@@ -430,9 +456,16 @@ const STORAGE: &[Metric] = &[
     ),
     histogram("tandem_raft_snapshot_seconds", "Seconds to write a Raft snapshot to disk."),
     gauge("tandem_raft_snapshot_bytes", "The size in bytes of the last Raft snapshot that this node wrote."),
+    counter("tandem_chat_api_messages_total", "Chat messages that this node accepted from the console or the API."),
+    counter(
+        "tandem_chat_phone_deliveries_total",
+        "Phones' final responses to the SIP MESSAGE requests of this node. `result` is `accepted`, `unsupported` or \
+         `failed`.",
+    )
+    .by(&["result"]),
     counter(
         "tandem_archive_records_total",
-        "Records (CDRs, events, audit records and ledger entries) appended to this node's archive.",
+        "Records (CDRs, events, audit records, ledger entries and chat messages) appended to this node's archive.",
     ),
     gauge(
         "tandem_archive_index_percent",
@@ -501,6 +534,15 @@ const NODES: &[Metric] = &[
 ];
 
 const API: &[Metric] = &[
+    gauge(
+        "tandem_webhook_pending_events",
+        "Events that wait for delivery to webhooks, including paused and failing ones. Only the leader reports them.",
+    ),
+    counter(
+        "tandem_sso_logins_total",
+        "Single sign-ons. `result` is `ok`, `refused`, or `error` for a fault of the identity provider.",
+    )
+    .by(&["result"]),
     counter(
         "tandem_api_requests_total",
         "HTTP requests answered. `path` is the route pattern, or `none` if no route matched; an unknown \
@@ -566,12 +608,30 @@ const ACTORS: &[Metric] = &[
     counter(
         "tandem_job_tasks_total",
         "Finished tasks of a background job. `service` is `account-reviews`, `billing-periods`, `calendars`, \
-         `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `invoices`, `mail`, `notices`, \
-         `number-suppliers`, `payments`, `port-outs` or `redirect-services`; \
+         `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `crm-logging`, \
+         `invoices`, `mail`, `notices`, `transcripts`, `webhooks`, \
+         `number-suppliers`, `payments`, `port-outs`, `redirect-services` or `sms`; \
          `result` is `ok` or `error`.",
     )
     .by(&["service", "result"]),
+    counter("tandem_transcripts_total", "Transcripts that were finished (`ok`) or given up (`error`).").by(&["result"]),
+    counter(
+        "tandem_speech_fallbacks_total",
+        "`say` steps that got no text-to-speech, because the service is off, failed or was too slow.",
+    ),
     counter("tandem_mails_sent_total", "E-mails that a mail relay accepted."),
+    counter(
+        "tandem_crm_lookups_total",
+        "Caller lookups in a CRM. `result` is `found`, `unknown`, `error`, `cached`, or `busy` if the CRM had too many \
+         lookups running and was not asked.",
+    )
+    .by(&["result"]),
+    counter("tandem_crm_lookups_late_total", "Inbound calls that began to ring before their CRM lookup had ended."),
+    counter(
+        "tandem_crm_calls_total",
+        "Calls that have left a CRM's backlog. `result` is `logged`, `refused` by the CRM, or `expired`.",
+    )
+    .by(&["result"]),
     counter(
         "tandem_mails_refused_total",
         "Failed attempts to send an e-mail, including those without a configured mail relay. Tandem retries \

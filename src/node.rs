@@ -120,7 +120,8 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
 fn start_services(services: &Services, config: &Config, cluster: &Cluster, prometheus: PrometheusHandle) {
     let node = cluster.clone();
     services.spawn("log-names", move || logs::name_nodes(node.clone()));
-    for job in tandem_jobs::cdr_exports(cluster, config.data.clone()) {
+    let webhooks = tandem_jobs::webhooks(cluster, tandem_api::views::webhook::render_event);
+    for job in tandem_jobs::cdr_exports(cluster, config.data.clone()).into_iter().chain([webhooks]) {
         services.spawn(job.name, job.start);
     }
     let (node, config) = (cluster.clone(), config.clone());

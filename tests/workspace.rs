@@ -25,7 +25,10 @@ const EDGES: [(&str, &[&str]); 20] = [
     ),
     ("tandem-transport", &["tandem-fair-slots", "tandem-sip", "tandem-media"]),
     ("tandem-cluster", &["tandem-fair-slots", "tandem-encoding", "tandem-state"]),
-    ("tandem-integrations", &["tandem-cluster", "tandem-media", "tandem-state", "tandem-transport"]),
+    (
+        "tandem-integrations",
+        &["tandem-callflow", "tandem-cluster", "tandem-media", "tandem-state", "tandem-transport"],
+    ),
     (
         "tandem-actors",
         &[
@@ -51,11 +54,15 @@ const EDGES: [(&str, &[&str]); 20] = [
             "tandem-billing",
             "tandem-import",
             "tandem-cluster",
+            "tandem-callflow",
             "tandem-integrations",
         ],
     ),
     // Background jobs do not depend on SIP.
-    ("tandem-jobs", &["tandem-billing", "tandem-cluster", "tandem-integrations", "tandem-state", "tandem-transport"]),
+    (
+        "tandem-jobs",
+        &["tandem-billing", "tandem-cluster", "tandem-integrations", "tandem-state", "tandem-transport"],
+    ),
     // The WebRTC test phones use the media crate's encryption.
     ("tandem-phones", &["tandem-media"]),
     // The process-level chaos tests treat Tandem as a black box, as phones and operators do.

@@ -1,5 +1,6 @@
 //! The calls that this node owns: starts their machines, and removes them when the Raft log moves or ends a call.
 
+pub(crate) mod control;
 pub(crate) mod drain;
 pub(crate) mod hangup;
 pub(crate) mod media_events;
@@ -60,11 +61,13 @@ pub(crate) struct Calls {
     pub(crate) settings: call::Settings,
     pub(crate) registry: Arc<Registry<CallId, CallPorts>>,
     pub(crate) unnotified: UnnotifiedCalls,
+    pub(crate) pushes: crate::registrations::push::Pushes,
 }
 
 impl Calls {
     /// Registers a new call and starts its actor.
-    pub(crate) fn start_call(&self, call: Call, ports: CallPorts) {
+    pub(crate) fn start_call(&self, mut call: Call, ports: CallPorts) {
+        call.set_language(self.node.cluster.view().language_of(call.tenant()));
         let (id, dialogs) = (call.id(), call.dialogs().collect());
         self.sockets.trace.link_legs(id, call.dialogs().collect());
         let member = Member::new(call, ports);

@@ -100,10 +100,15 @@ impl Actor for Follower {
                     events.iter().map(|event| &event.kind),
                 );
                 orders.for_each(|order| execute(handles, order));
+                for event in events.iter() {
+                    if let EventKind::Stream(news) = &event.kind {
+                        crate::media::streams::sync(&handles.calls, news.call.id);
+                    }
+                }
                 subscriptions::on_state_changed(&handles.subscriptions, &view);
                 if !view.config.texts.ptr_eq(&state.texts) {
                     let before = std::mem::replace(&mut state.texts, view.config.texts.clone());
-                    instant_messages::on_texts_changed(&handles.client, &view, &before, &state.texts);
+                    instant_messages::on_texts_changed(&handles.client, &view, &before);
                 }
                 if !view.config.messages.ptr_eq(&state.messages) {
                     let before = std::mem::replace(&mut state.messages, view.config.messages.clone());
@@ -170,7 +175,14 @@ fn execute(handles: &Arc<Followers>, order: Order) {
             }
         }
         Order::Close(flow) => handles.client.sockets.close(&flow),
-        Order::PhoneRegistered(binding) => on_phone_registered(&handles.calls, &binding),
+        Order::PhoneRegistered(binding) => {
+            on_phone_registered(&handles.calls, &binding);
+            crate::registrations::push::on_phone_registered(
+                &handles.calls,
+                binding.spec.tenant,
+                &binding.spec.number,
+            );
+        }
         Order::DropCalls(calls) => handles.calls.drop_lost_calls(calls),
         Order::QueueEvent(..)
         | Order::FlowEvent(..)
@@ -201,6 +213,7 @@ fn reconcile(handles: &Arc<Followers>) {
         bindings: handles.registrations.registration_flows(),
     };
     let view = handles.client.node.cluster.view();
+    present.replicated_calls.iter().for_each(|call| crate::media::streams::sync(&handles.calls, *call));
     follower::reconcile(handles.client.env.context(&view), &present)
         .for_each(|order| execute(handles, order));
 }

@@ -38,6 +38,7 @@ mod supervision;
 mod switch;
 mod trunks;
 
+pub use calls::control::CallControlError;
 pub use calls::hangup::CallHangupError;
 pub use media::fax::has_fax_program;
 pub use sip::service_addresses::ServiceAddresses;

@@ -3,6 +3,8 @@
 pub(crate) mod fax;
 pub(crate) mod prompts;
 pub(crate) mod recordings;
+pub(crate) mod speech;
+pub(crate) mod streams;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -17,6 +19,7 @@ use self::recordings::Recordings;
 pub(crate) struct Media {
     pub(crate) engine: Engine,
     pub(crate) prompts: Arc<PromptCache>,
+    pub(crate) speech: speech::SpeechFetches,
     pub(crate) recordings: Arc<Recordings>,
     pub(crate) faxes: Arc<Faxes>,
 }

@@ -30,6 +30,7 @@ impl PeerHandler for Peers {
         let response = match decode::<CallPeerRequest>(&payload) {
             Some(CallPeerRequest::HangUp { call }) => self.hang_up(call, Cause::AdminHangup),
             Some(CallPeerRequest::End { call, cause }) => self.hang_up(call, cause),
+            Some(CallPeerRequest::Control { call, order }) => self.control(call, order),
             Some(CallPeerRequest::PhoneStatus { bindings }) => {
                 let ids = bindings.into_iter().map(|(tenant, number, key)| BindingId { tenant, number, key });
                 CallPeerResponse::PhoneStatus(ids.map(|id| self.client.env.phone_status(&id)).collect())
@@ -69,6 +70,12 @@ impl Peers {
             let is_applied = cluster.wait_applied(position, propagation::WAIT_MAX).await;
             encode(&if is_applied { CallPeerResponse::Done } else { CallPeerResponse::Refused })
         })
+    }
+
+    fn control(&self, call: CallId, order: tandem_state::calls::ControlOrder) -> CallPeerResponse {
+        let Some(slot) = self.client.env.calls.slot(&call) else { return CallPeerResponse::NotFound };
+        crate::calls::control::deliver(&slot, order)
+            .map_or_else(CallPeerResponse::ControlRefused, |()| CallPeerResponse::Done)
     }
 
     fn hang_up(&self, call: CallId, cause: Cause) -> CallPeerResponse {

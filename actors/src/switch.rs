@@ -16,6 +16,7 @@ use tandem_switching::routing::explain::{self, Explanation};
 use tandem_switching::routing::rating;
 use tandem_transport::sip::Stream;
 
+use crate::calls::control::{self, CallControlError};
 use crate::calls::drain;
 use crate::calls::hangup::{CallHangupError, hang_up_on_owner};
 use crate::follower::Followers;
@@ -39,6 +40,18 @@ impl Switch {
             return slot.send(call::Input::HangUp(Cause::AdminHangup)).map_err(|_| CallHangupError::Refused);
         }
         hang_up_on_owner(&self.handles.client.node, call, Cause::AdminHangup).await
+    }
+
+    /// Gives an order of call control to a call on any node. Returns when the owner has accepted it.
+    pub async fn control(
+        &self,
+        call: CallId,
+        order: tandem_state::calls::ControlOrder,
+    ) -> Result<(), CallControlError> {
+        match self.handles.calls.call(call) {
+            Some(slot) => control::deliver(&slot, order).map_err(CallControlError::Refused),
+            None => control::send_to_owner(&self.handles.client.node, call, order).await,
+        }
     }
 
     /// Returns `Ok` if this node may accept calls, or else the reason why not.

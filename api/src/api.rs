@@ -73,6 +73,8 @@ pub struct Api {
     pub(crate) prometheus: PrometheusHandle,
     pub(crate) limits: Limits,
     pub(crate) streams: Arc<ClientPool<String>>,
+    /// Each user's console has a chat stream. They have their own pool, so that they evict no other stream.
+    pub(crate) chat_streams: Arc<ClientPool<String>>,
     pub(crate) liveness: Arc<Liveness>,
     pub(crate) audit_queue: Arc<AuditQueue>,
     pub(crate) login_throttle: Arc<LoginThrottle>,
@@ -99,6 +101,7 @@ impl Api {
             link_limits: Arc::default(),
             consistent_reads: Arc::default(),
             streams: ClientPool::new(limits.streams_max),
+            chat_streams: ClientPool::new(limits.streams_max),
             backups: Arc::new(Semaphore::new(limits.backups_max)),
             stopping: Arc::new(watch::Sender::new(false)),
             cluster,

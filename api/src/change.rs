@@ -135,12 +135,20 @@ impl<T: DeserializeOwned> FromRequest<Api> for SmallJson<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
-        // CSRF protection: a browser sends this content type cross-origin only after a CORS preflight.
-        if !is_json(request.headers()) {
-            return Err(Problem::not_json());
-        }
-        from_json(&read_body(request.into_body(), SMALL_JSON_BYTES_MAX).await?).map(SmallJson)
+        anonymous_json(request, SMALL_JSON_BYTES_MAX).await.map(SmallJson)
     }
+}
+
+/// Reads a JSON body without authenticating the request.
+pub(crate) async fn anonymous_json<T: DeserializeOwned>(
+    request: Request,
+    bytes_max: usize,
+) -> Result<T, Problem> {
+    // CSRF protection: a browser sends this content type cross-origin only after a CORS preflight.
+    if !is_json(request.headers()) {
+        return Err(Problem::not_json());
+    }
+    from_json(&read_body(request.into_body(), bytes_max).await?)
 }
 
 impl FromRequest<Api> for WriteRequest {

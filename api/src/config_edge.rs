@@ -4,7 +4,7 @@
 use std::time::SystemTime;
 
 use tandem_state::ClusterTime;
-use tandem_state::config::{Digests, ResourceEnv};
+use tandem_state::config::{Digests, PushKeys, PushKind, ResourceEnv, Secret};
 
 use crate::login;
 use crate::token::hex;
@@ -15,6 +15,10 @@ pub(crate) struct HostEnv;
 impl ResourceEnv for HostEnv {
     fn digests(&self, user: &str, domain: &str, password: &str) -> Digests {
         digests(user, domain, password)
+    }
+
+    fn push_keys(&self, kind: PushKind, private_key: &Secret) -> Result<PushKeys, String> {
+        tandem_integrations::push::prepare_keys(kind, private_key)
     }
 
     fn generate_secret(&self) -> String {

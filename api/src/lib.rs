@@ -54,7 +54,7 @@ pub use problem::Problem;
 pub use server::serve;
 pub use suppliers::{NoSuppliers, SupplierFuture, Suppliers};
 pub use switch::{
-    BindingStatus, BindingsFuture, HangupError, HangupFuture, NoSwitch, PhoneSocket, Switch, TraceFuture,
-    TraceSelection, TracedMessage,
+    BindingStatus, BindingsFuture, ControlError, ControlFuture, HangupError, HangupFuture, NoSwitch,
+    PhoneSocket, Switch, TraceFuture, TraceSelection, TracedMessage,
 };
 pub use tls::Certificate;

@@ -94,7 +94,11 @@ fn complete_operations(document: &mut OpenApi) {
         .content("application/problem+json", Content::new(Some(Ref::from_schema_name("Problem"))))
         .build();
     for (path, item) in &mut document.paths.paths {
-        let suffix = path.trim_start_matches("/v1").replace(['{', '}'], "").replace(['/', '-', '.'], "_");
+        let suffix = path
+            .trim_start_matches("/v1")
+            .replace(['{', '}'], "")
+            .replace(['/', '-', '.'], "_")
+            .to_lowercase();
         let operations = [
             ("get", &mut item.get),
             ("put", &mut item.put),

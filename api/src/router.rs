@@ -78,6 +78,16 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         payments::add_to,
         signup::add_to,
         tasks::add_to,
+        crate::routes::crm::add_to,
+        crate::routes::call_control::add_to,
+        crate::routes::prompt_sets::add_to,
+        crate::routes::speech::add_to,
+        crate::routes::transcripts::add_to,
+        crate::routes::chat::add_to,
+        crate::routes::sms::add_to,
+        crate::routes::streams::add_to,
+        crate::routes::webhooks::add_to,
+        crate::routes::sso::add_to,
     ];
     (groups.into_iter().fold(OpenApiRouter::new(), |router, add_to| add_to(router)))
         .routes(routes!(cluster::status))

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::pin::Pin;
 
 use tandem_state::billing::money::Money;
+use tandem_state::calls::{ControlOrder, ControlRefusal};
 use tandem_state::{Binding, CallId, Cdr, ClusterTime, Flow, NodeId, Principal, TenantId};
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
@@ -26,6 +27,19 @@ pub struct BindingStatus {
     pub unreachable: bool,
 }
 
+/// The result of [`Switch::control`].
+pub type ControlFuture<'a> = Pin<Box<dyn Future<Output = Result<(), ControlError>> + Send + 'a>>;
+
+/// Why a call did not take an order of call control.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ControlError {
+    /// No such call, or it has ended.
+    NotFound,
+    /// The call's owner node does not respond.
+    Unreachable(String),
+    Refused(ControlRefusal),
+}
+
 /// Why a hang-up failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum HangupError {
@@ -42,6 +56,11 @@ pub enum HangupError {
 pub trait Switch: Send + Sync {
     /// Hangs up a call on any node. Completes when the owner node has accepted the request.
     fn hangup(&self, call: CallId, by: Principal) -> HangupFuture<'_>;
+
+    /// Gives an order to a call on any node. Completes when the owner node has accepted it.
+    fn control(&self, _call: CallId, _order: ControlOrder) -> ControlFuture<'_> {
+        Box::pin(std::future::ready(Err(ControlError::NotFound)))
+    }
 
     /// `Ok` if this node can take calls, or else the reason.
     fn readiness(&self) -> Result<(), String>;

@@ -7,7 +7,9 @@ mod audit;
 mod ban;
 mod call;
 pub mod catalog;
+pub mod chat;
 mod cluster;
+pub(crate) mod crm;
 mod event;
 mod explain;
 mod import_column;
@@ -25,18 +27,24 @@ mod registration;
 mod search;
 mod session;
 pub mod signup;
+pub mod sms;
+pub mod speech;
+pub mod sso;
 pub mod standing;
+pub(crate) mod stream;
 pub mod task;
 mod token;
 mod trace;
 pub(crate) mod traffic;
+pub mod transcript;
 mod voicemail;
+pub mod webhook;
 
 pub use account::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
 pub use alert::{AlertKind, AlertSeverity, AlertView};
 pub use audit::AuditView;
 pub use ban::{AuthFailureView, BanView};
-pub use call::{BusyView, CallView, LegView};
+pub use call::{BusyView, CallView, LegView, MoveView, OriginatedCallView};
 pub use cluster::{
     ClusterKeyView, DoctorView, DrainView, FaultToleranceView, FindingView, HashView, JoinTokenView,
     MemberView, NodeHashView, PeerView, SalvageView, StatusView,
@@ -54,6 +62,7 @@ pub use rates::{
 };
 pub use recording::{RecordedLegView, RecordingView};
 pub use registration::RegistrationView;
+pub(crate) use registration::bound_or_asleep;
 pub use search::{SearchKind, SearchResultView};
 pub use session::{PhoneView, SecondFactorView, SessionView};
 pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};

@@ -40,7 +40,8 @@ async fn get(node: &Node, token: &str, path: &str) -> Reply {
 }
 
 async fn say(node: &Node, token: &str, conversation: &str, text: &str) -> Reply {
-    node.send("POST", &format!("{CHAT}/conversations/{conversation}/messages"), token, json!({"text": text})).await
+    node.send("POST", &format!("{CHAT}/conversations/{conversation}/messages"), token, json!({"text": text}))
+        .await
 }
 
 async fn history(node: &Node, token: &str, query: &str) -> Reply {
@@ -62,9 +63,13 @@ async fn messages_are_counted_listed_paged_and_searched() {
     assert_eq!((first.column("text"), second.column("text")), (vec!["Three", "Two"], vec!["One"]));
     assert_eq!(second.body["next_cursor"], Value::Null);
     assert_eq!(history(&node, &ben, "?q=two").await.column("text"), ["Two"]);
-    let read = node.send("PUT", &format!("{CHAT}/conversations/{PAIR}/read"), &ben, json!({"number": 2})).await;
+    let read =
+        node.send("PUT", &format!("{CHAT}/conversations/{PAIR}/read"), &ben, json!({"number": 2})).await;
     assert_eq!((read.status, &get(&node, &ben, "").await.body["unread"]), (204, &json!(1)));
-    assert_eq!(get(&node, &ben, "/people").await.column("presence"), ["offline", "offline", "do_not_disturb"]);
+    assert_eq!(
+        get(&node, &ben, "/people").await.column("presence"),
+        ["offline", "offline", "do_not_disturb"]
+    );
     for bad in [String::new(), "x".repeat(2_049)] {
         let refused = say(&node, &ann, PAIR, &bad).await;
         assert_eq!((refused.status, &refused.body["field"]), (422, &json!("text")));

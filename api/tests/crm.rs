@@ -31,7 +31,8 @@ async fn a_connection_is_checked_against_its_template_and_keeps_its_secret_to_it
     assert!(stored.status == 200 && !stored.text.contains("hush"), "{}", stored.text);
     assert_eq!(put(json!({"template": "espocrm", "url": url, "log_calls": false})).await.status, 200);
     assert_eq!(put(json!({"template": "espocrm", "url": "http://127.0.0.1:10"})).await.status, 422);
-    let moved = json!({"tenants": [{"name": "acme", "crms": [{"name": "sales", "url": "http://127.0.0.1:10"}]}]});
+    let moved =
+        json!({"tenants": [{"name": "acme", "crms": [{"name": "sales", "url": "http://127.0.0.1:10"}]}]});
     assert_eq!(node.send("POST", "/v1/config", &node.operator, moved).await.status, 422);
     assert!(!node.get("/v1/config").await.text.contains("hush"));
     node.stop().await;
@@ -44,7 +45,9 @@ async fn a_tenants_crm_cannot_be_on_an_inner_network() {
     let url = format!("http://{}", listener.local_addr().unwrap());
     let crm = json!({"name": "a", "template": "espocrm", "url": url, "secrets": {"api_key": "k"}});
     node.apply(json!({"tenants": [{"name": "acme", "crms": [crm]}]})).await;
-    let test = async |number| node.send("POST", "/v1/tenants/acme/crms/a/lookup", &node.operator, json!({"number": number})).await;
+    let test = async |number| {
+        node.send("POST", "/v1/tenants/acme/crms/a/lookup", &node.operator, json!({"number": number})).await
+    };
     assert_eq!(test("1' OR '1").await.status, 422);
     assert!(test("+442079460321").await.body["error"].is_string());
     listener.set_nonblocking(true).unwrap();
@@ -56,7 +59,8 @@ async fn a_tenants_crm_cannot_be_on_an_inner_network() {
 async fn a_providers_template_is_validated_and_offered_without_its_requests() {
     let node = Node::with_tenants().await;
     let put = async |text: &str| {
-        let template = json!({"title": "Desk", "log": [{"method": "POST", "path": "/private", "json": {"id": text}}]});
+        let template =
+            json!({"title": "Desk", "log": [{"method": "POST", "path": "/private", "json": {"id": text}}]});
         node.send("PUT", "/v1/crm-templates/desk", &node.operator, template).await
     };
     assert!(put("{{callid}}").await.text.contains(r#"log step 1: the variable \"callid\" is not set here"#));
@@ -91,13 +95,24 @@ async fn each_vendors_phone_gets_its_tenants_phone_book_with_its_own_secret() {
     let get = async |path: String| node.request("GET", &format!("/provision/{path}"), "", None, &[]).await;
     import(&node, "", "Name,Mobile,Fax\nD <&> Co,+447700900123,+44999\n").await;
     for (vendor, settings, points_to, root) in [
-        ("yealink", format!("{MAC}.cfg"), format!("{SECRET}/{MAC}/phonebook.xml\n"), "<YealinkIPPhoneDirectory>"),
+        (
+            "yealink",
+            format!("{MAC}.cfg"),
+            format!("{SECRET}/{MAC}/phonebook.xml\n"),
+            "<YealinkIPPhoneDirectory>",
+        ),
         ("grandstream", format!("cfg{MAC}.xml"), format!("{SECRET}/{MAC}</P331>"), "<AddressBook>"),
         ("poly", format!("{MAC}.cfg"), format!("CONTACTS_DIRECTORY=\"{MAC}\""), "<item_list>"),
-        ("snom", format!("snomD785-{MAC}.htm"), format!("{SECRET}/{MAC}/phonebook.xml<"), "<SnomIPPhoneDirectory>"),
+        (
+            "snom",
+            format!("snomD785-{MAC}.htm"),
+            format!("{SECRET}/{MAC}/phonebook.xml<"),
+            "<SnomIPPhoneDirectory>",
+        ),
         ("cisco", format!("{MAC}.xml"), format!("{SECRET}/{MAC}/phonebook.xml<"), "<CiscoIPPhoneDirectory>"),
     ] {
-        let device = json!({"mac": MAC, "vendor": vendor, "model": "m", "extension": "101", "secret": SECRET});
+        let device =
+            json!({"mac": MAC, "vendor": vendor, "model": "m", "extension": "101", "secret": SECRET});
         node.apply(json!({"tenants": [{"name": "acme", "devices": [device]}]})).await;
         assert!(get(format!("{SECRET}/{settings}")).await.text.contains(&points_to), "{vendor}");
         let file = if vendor == "poly" { "000000000000-directory.xml" } else { "phonebook.xml" };
@@ -111,6 +126,9 @@ async fn each_vendors_phone_gets_its_tenants_phone_book_with_its_own_secret() {
     import(&node, "", &format!("Name,Phone\n{rows}")).await;
     let menu = get(format!("{SECRET}/{MAC}/phonebook.xml")).await.text;
     assert!(menu.contains("<Name>Z30 - Z39</Name>") && menu.contains("phonebook.xml?page=1<"), "{menu}");
-    assert_eq!(get(format!("{SECRET}/{MAC}/phonebook.xml?page=1")).await.text.matches("<Telephone>").count(), 10);
+    assert_eq!(
+        get(format!("{SECRET}/{MAC}/phonebook.xml?page=1")).await.text.matches("<Telephone>").count(),
+        10
+    );
     node.stop().await;
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 /// Routes that need no token (`/sip` uses SIP digest authentication, and the webhook a signature), and the tenant list,
 /// which is filtered by token.
-const PUBLIC_ROUTES: [&str; 8] = [
+const PUBLIC_ROUTES: &[&str] = &[
     "/v1/docs",
     "/healthz",
     "/readyz",
@@ -16,6 +16,8 @@ const PUBLIC_ROUTES: [&str; 8] = [
     "/sip",
     "/v1/openapi.json",
     "/v1/payment-gateways/{name}/webhook",
+    "/v1/sms-gateways/{name}/webhook",
+    "/2010-04-01/Accounts/{tenant}/Calls/{file}",
     "/v1/tenants",
 ];
 
@@ -23,6 +25,7 @@ const PUBLIC_ROUTES: [&str; 8] = [
 const NARROWED_ROUTES: &[&str] = &[
     "/v1/accounts",
     "/v1/alerts",
+    "/v1/event-types",
     "/v1/search",
     "/v1/blocks",
     "/v1/cdrs",
@@ -281,9 +284,16 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/ledger" => json!({"kind": "top_up", "amount": "100.00", "reason": "none"}),
         "/v1/tenants/{tenant}/rerate" => json!({"since": "2026-01-01T00:00:00Z", "reason": "none"}),
         "/v1/tenants/{tenant}/agents/{extension}" => json!({"state": "idle"}),
+        "/v1/tenants/{tenant}/chat/conversations/{conversation}/messages" => json!({"text": "none"}),
+        "/v1/tenants/{tenant}/chat/conversations/{conversation}/read" => json!({"number": 1}),
         "/v1/tenants/{tenant}/rooms/{room}/lock" => json!({"locked": true}),
         "/v1/tenants/{tenant}/rooms/{room}/present/{call}" => json!({"muted": true}),
         "/v1/tenants/{tenant}/calls/{id}/recording" => json!({"recording": true}),
+        "/v1/tenants/{tenant}/calls/{id}/streams" => json!({"url": "wss://listener.example"}),
+        "/v1/tenants/{tenant}/calls" => json!({"from": "101"}),
+        "/v1/tenants/{tenant}/sms" => json!({"from": "+447700900001", "to": "+447700900002", "text": "none"}),
+        "/v1/tenants/{tenant}/calls/{id}/play" => json!({"prompt": "beep"}),
+        "/v1/tenants/{tenant}/calls/{id}/dtmf" => json!({"digits": "1"}),
         "/v1/tenants/{tenant}/orders" => json!({"items": [{"product": "ivr"}]}),
         "/v1/tenants/{tenant}/port-orders" | "/v1/tenants/{tenant}/port-orders/{id}" => {
             json!({"numbers": ["+449"]})

@@ -17,7 +17,8 @@ const GERMAN: &[u8] = include_bytes!("../../prompts/de.zip");
 /// Nothing listens at the services' address, and this node runs no jobs.
 async fn with_services() -> Node {
     let node = Node::with_tenants().await;
-    let service = |name, restricted| json!({"name": name, "url": "http://127.0.0.1:1/v1", "restricted": restricted});
+    let service =
+        |name, restricted| json!({"name": name, "url": "http://127.0.0.1:1/v1", "restricted": restricted});
     node.apply(json!({"speech_services": [service("local", false), service("paid", true)]})).await;
     node
 }
@@ -47,10 +48,16 @@ async fn a_tenant_opts_in_to_an_unrestricted_service_and_sees_its_error() {
     let admin = node.tenant_token("acme").await;
     let shown = node.request("GET", SPEECH, &admin, None, &[]).await;
     assert_eq!((&shown.body["language"], &shown.body["speech"]["service"]), (&json!("en"), &json!("")));
-    assert!(shown.text.contains("local") && !shown.text.contains("paid") && !shown.text.contains("127.0.0.1"));
+    assert!(
+        shown.text.contains("local") && !shown.text.contains("paid") && !shown.text.contains("127.0.0.1")
+    );
     let (preview, text) = (format!("{SPEECH}/preview"), json!({"text": "Hello."}));
     assert!(node.send("POST", &preview, &admin, text.clone()).await.text.contains("select one first"));
-    for invalid in [json!({"speech": {"service": "paid"}}), json!({"speech": {"voicemail": true}}), json!({"language": "ES"})] {
+    for invalid in [
+        json!({"speech": {"service": "paid"}}),
+        json!({"speech": {"voicemail": true}}),
+        json!({"language": "ES"}),
+    ] {
         assert_eq!(node.send("PUT", SPEECH, &admin, invalid).await.status, 422);
     }
 
@@ -60,7 +67,8 @@ async fn a_tenant_opts_in_to_an_unrestricted_service_and_sees_its_error() {
     assert!(failed.status == 409 && failed.text.contains("text-to-speech failed"), "{}", failed.text);
     assert_eq!(status(&node, "DELETE", "/v1/speech-services/local", &node.operator).await / 100, 4);
 
-    let tenant = node.send("PUT", "/v1/tenants/acme", &node.operator, json!({"domain": "acme.example"})).await;
+    let tenant =
+        node.send("PUT", "/v1/tenants/acme", &node.operator, json!({"domain": "acme.example"})).await;
     assert_eq!((&tenant.body["language"], &tenant.body["speech"]["voicemail"]), (&json!("es"), &json!(true)));
     assert_eq!(node.send("PUT", SPEECH, &admin, json!({"speech": {}})).await.body["speech"]["service"], "");
     assert_eq!(status(&node, "DELETE", "/v1/speech-services/local", &node.operator).await, 204);
@@ -70,7 +78,8 @@ async fn a_tenant_opts_in_to_an_unrestricted_service_and_sees_its_error() {
 #[tokio::test]
 async fn a_transcript_has_the_access_rights_of_its_audio() {
     let node = with_services().await;
-    let extensions = ["701", "702"].map(|number| json!({"number": number, "password": "correct-horse-battery"}));
+    let extensions =
+        ["701", "702"].map(|number| json!({"number": number, "password": "correct-horse-battery"}));
     let speech = json!({"service": "local", "voicemail": true, "recordings": true});
     node.apply(json!({"tenants": [{"name": "acme", "speech": speech, "extensions": extensions}]})).await;
     let message = VoicemailMessage { id: "a".into(), extension: "701".into(), ..VoicemailMessage::default() };
@@ -108,15 +117,27 @@ async fn source(node: &Node, language: &str, name: &str) -> Value {
 #[tokio::test]
 async fn a_provider_uploads_prompts_for_a_new_language() {
     let node = Node::with_tenants().await;
-    assert_eq!([source(&node, "it", "goodbye").await, source(&node, "fr", "goodbye").await], ["missing", "shipped"]);
-    for (path, file, cause) in [("it", MP3, "not a ZIP"), ("it/goodbye", GERMAN, "format"), ("it/ciao", MP3, "no prompt")] {
+    assert_eq!(
+        [source(&node, "it", "goodbye").await, source(&node, "fr", "goodbye").await],
+        ["missing", "shipped"]
+    );
+    for (path, file, cause) in
+        [("it", MP3, "not a ZIP"), ("it/goodbye", GERMAN, "format"), ("it/ciao", MP3, "no prompt")]
+    {
         let refused = upload(&node, path, file).await;
         assert!(refused.status / 100 == 4 && refused.text.contains(cause), "{}", refused.text);
     }
 
     let uploaded = upload(&node, "it", GERMAN).await;
-    assert!(uploaded.body["ignored"].as_array().unwrap().contains(&json!("say-uhr.wav")), "{}", uploaded.text);
-    assert_eq!([source(&node, "it", "goodbye").await, source(&node, "it", "say-oh").await], ["uploaded", "missing"]);
+    assert!(
+        uploaded.body["ignored"].as_array().unwrap().contains(&json!("say-uhr.wav")),
+        "{}",
+        uploaded.text
+    );
+    assert_eq!(
+        [source(&node, "it", "goodbye").await, source(&node, "it", "say-oh").await],
+        ["uploaded", "missing"]
+    );
     assert_eq!(upload(&node, "it/say-oh", MP3).await.status, 200);
     assert_eq!(source(&node, "it", "say-oh").await, "uploaded");
     assert_eq!(node.get("/v1/prompt-sets").await.column("language"), ["de", "en", "es", "fr", "it"]);

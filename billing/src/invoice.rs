@@ -100,6 +100,15 @@ pub struct CallTotals {
     refunds: i64,
     /// The subject and cost of each one-time fee, by the time and number of its ledger entry.
     one_time: BTreeMap<(ClusterTime, u64), (String, Money)>,
+    sms: SmsTotals,
+}
+
+/// The SMS that a month's ledger entries charged and refunded, and their net cost.
+#[derive(Debug, Clone, Copy, Default)]
+struct SmsTotals {
+    charged: u64,
+    refunded: u64,
+    cost: i64,
 }
 
 /// The cost and class of a call for `payer`, which is the call's tenant or its reseller.
@@ -121,11 +130,17 @@ impl CallTotals {
         *sum = sum.saturating_add(cost.0);
     }
 
-    /// Adds a ledger entry if it is a line of the invoice: a one-time fee, a refund or a re-rated call.
+    /// Adds a ledger entry if it is a line of the invoice: an SMS, a one-time fee, a refund or a re-rated call.
     pub fn add_entry(&mut self, LedgerEntry { entry, at, number, .. }: &LedgerEntry) {
         let sum = match entry.kind {
             EntryKind::Call if !entry.reason.is_empty() => &mut self.rerated,
             EntryKind::Refund => &mut self.refunds,
+            EntryKind::Sms => {
+                let count =
+                    if entry.amount < Money(0) { &mut self.sms.charged } else { &mut self.sms.refunded };
+                *count += 1;
+                &mut self.sms.cost
+            }
             EntryKind::Order => {
                 self.one_time.insert((*at, *number), (entry.reason.clone(), entry.amount.negated()));
                 return;
@@ -147,7 +162,7 @@ impl CallTotals {
     pub fn cost(&self) -> Money {
         let calls = self.by_class.values().map(|(_, _, cost)| Money(*cost));
         let one_time = self.one_time.values().map(|(_, cost)| *cost);
-        calls.chain(one_time).chain([Money(self.rerated), Money(self.refunds)]).sum()
+        calls.chain(one_time).chain([self.rerated, self.refunds, self.sms.cost].map(Money)).sum()
     }
 }
 

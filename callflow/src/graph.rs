@@ -95,6 +95,8 @@ pub struct Progress {
     variables: Variables,
     /// The steps that were re-entered to recover variables after a takeover. `None` if the call was not taken over.
     reentered: Option<BTreeSet<String>>,
+    /// The language in which numbers, dates and amounts are spoken.
+    language: crate::Language,
 }
 
 impl Progress {
@@ -103,7 +105,12 @@ impl Progress {
         let step = steps.get(name)?;
         let reentered = state.as_ref().map(|_| BTreeSet::new());
         let state = state.filter(|state| step.owns_state(state)).unwrap_or_else(|| step.initial_state());
-        Some(Progress { at: name.to_owned(), step_state: state, variables: Variables::default(), reentered })
+        let (variables, language) = Default::default();
+        Some(Progress { at: name.to_owned(), step_state: state, variables, reentered, language })
+    }
+
+    pub fn set_language(&mut self, language: crate::Language) {
+        self.language = language;
     }
 
     /// The name of the current step.
@@ -162,8 +169,14 @@ impl Progress {
                 return None;
             }
             Action::Say(text) => {
-                text.render(&self.variables).map_or_else(|| Action::End("failed".to_owned()), Action::Play)
+                let prompts = text.render(&self.variables, self.language);
+                prompts.map_or_else(|| Action::End("failed".to_owned()), Action::Play)
             }
+            Action::PrepareSpeech(sentence) => {
+                let utterance = sentence.render(&self.variables, self.language);
+                utterance.map_or_else(|| Action::End("failed".to_owned()), Action::Speak)
+            }
+            Action::Play(prompts) => Action::Play(crate::speech::localize(prompts, self.language)),
             Action::PrepareWebhook(url, sent_names, timeout) => Action::SendWebhook(WebhookRequest {
                 url,
                 values: self.variables.subset(&sent_names),

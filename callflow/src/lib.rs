@@ -19,11 +19,12 @@ pub mod variables;
 pub use duration::Span;
 pub use graph::{Progress, Then};
 pub use prompt::Prompt;
-pub use speech::Text;
+pub use speech::{Language, Sentence, Text, Utterance};
 pub use step::{
     Action, AdmissionResult, ConferenceCommand, ConferenceStep, ConferenceStepState, ConferenceUpdate, Dial,
     Event, Fax, FaxStepState, ForwardCondition, Forwarding, Hangup, Hold, Mailbox, MailboxAction, Menu,
     MonitorMode, MonitorTarget, Play, QueueDecision, QueueStatus, QueueStep, QueueStepState, ResourceRef,
     Setting, Step, StepState, Supervise, SuperviseStepState, Voicemail, WebhookReply, WebhookRequest,
 };
+pub use step::{Stream, StreamFormat, StreamTracks, StreamUpdate};
 pub use variables::Variables;

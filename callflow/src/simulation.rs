@@ -168,11 +168,18 @@ fn simulate_action(
                 event(Event::Admission(open)),
             )
         }
+        Action::Speak(utterance) => {
+            (Some(format!("the caller hears \"{}\"", utterance.text)), event(Event::Played))
+        }
         Action::JoinConference { .. } => {
             (Some("the caller joins the conference".to_owned()), Some(Next::End))
         }
         Action::Fax(fax) => {
             (Some(format!("a fax is received for {}", fax.of)), event(Event::FaxFinished(true)))
+        }
+        Action::Stream(stream) => {
+            let (what, update) = crate::step::simulate_stream(&stream, caller.webhook_outcome);
+            (Some(what), event(Event::Stream(update)))
         }
         Action::FindMonitorTarget(of) => {
             (Some(format!("the caller monitors the call of {of}")), Some(Next::End))
@@ -186,8 +193,10 @@ fn simulate_action(
         | Action::LeaveConference
         | Action::Monitor { .. }
         | Action::ReplaceLeg(_)
+        | Action::StreamDigit(_)
         | Action::PrepareWebhook(..)
         | Action::Say(_)
+        | Action::PrepareSpeech(_)
         | Action::SetVariable(..)
         | Action::Enter { .. } => (None, None),
     }

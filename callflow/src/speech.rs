@@ -100,7 +100,8 @@ impl Text {
 
 /// The announcement of a caller's queue position and estimated wait.
 pub(crate) fn queue_position(position: u32, minutes: Option<u32>) -> Vec<Prompt> {
-    let announce = |prompt, number: u32| vec![Prompt::built_in(prompt), placeholder("number", &number.to_string())];
+    let announce =
+        |prompt, number: u32| vec![Prompt::built_in(prompt), placeholder("number", &number.to_string())];
     let position =
         if position <= 1 { vec![Prompt::built_in("queue-next")] } else { announce("queue-place", position) };
     position

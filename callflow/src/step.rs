@@ -15,6 +15,7 @@ mod room;
 mod say;
 mod schedule;
 mod set;
+mod stream;
 mod supervise;
 mod transfer;
 mod voicemail;
@@ -29,7 +30,7 @@ use utoipa::{PartialSchema, ToSchema};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::speech::Text;
+use crate::speech::{Sentence, Text, Utterance};
 
 pub use collect::Collect;
 pub use dial::{Dial, Forwarding};
@@ -48,6 +49,8 @@ pub use room::{
 pub use say::Say;
 pub use schedule::Schedule;
 pub use set::{ForwardCondition, Setting};
+pub(crate) use stream::simulate as simulate_stream;
+pub use stream::{Stream, StreamFormat, StreamTracks, StreamUpdate};
 pub use supervise::{MonitorMode, MonitorTarget, StepState as SuperviseStepState, Supervise};
 pub use transfer::Transfer;
 pub use voicemail::Voicemail;
@@ -112,6 +115,7 @@ pub enum ResourceRef<'a> {
     Prompt(&'a Prompt),
     Queue(&'a str),
     Conference(&'a str),
+    StreamToken(&'a str),
 }
 
 /// An input to a step.
@@ -148,6 +152,10 @@ pub enum Event {
     MonitoredCallEnded,
     /// Answers [`Action::Fax`]: whether all pages were transferred.
     FaxFinished(bool),
+    /// Answers [`Action::Stream`], and reports what the bot does afterwards.
+    Stream(StreamUpdate),
+    /// The speech service did not deliver the audio for [`Action::Speak`].
+    SpeechFailed,
     /// Answers [`Action::ChangeSetting`] with the shipped prompt that confirms the change, or `None` if it was refused.
     SettingChanged(Option<&'static str>),
 }
@@ -217,6 +225,10 @@ pub enum Action {
     ReplaceLeg(u128),
     /// Sends or receives a fax. [`Event::FaxFinished`] follows.
     Fax(Fax),
+    /// The step's replicated state asks for this stream. Answers the call, unless the stream only listens.
+    Stream(Box<Stream>),
+    /// Passes the caller's DTMF to the bot.
+    StreamDigit(char),
     /// Mutes or locks in the caller's conference. [`Event::Conference`] reports the result.
     ControlConference(ConferenceCommand),
     /// Sends an HTTP request. [`Event::WebhookReply`] follows.
@@ -225,6 +237,10 @@ pub enum Action {
     PrepareWebhook(String, Vec<String>, Span),
     /// Speaks a text. The runner of the graph resolves it into [`Action::Play`].
     Say(Text),
+    /// A text for text-to-speech. The runner of the graph resolves it into [`Action::Speak`].
+    PrepareSpeech(Sentence),
+    /// Like [`Action::Play`], with text-to-speech. [`Event::Played`] or [`Event::SpeechFailed`] follows.
+    Speak(Utterance),
     /// Sets a variable: name and value.
     SetVariable(String, String),
     /// Replicates the step's state.
@@ -276,8 +292,14 @@ macro_rules! for_each_kind {
             16 room ConferenceStep,
             17 supervise Supervise,
             18 fax Fax,
+            19 stream Stream,
         }
     };
+}
+
+/// The state machine version from which a cluster accepts the kind of step with this number.
+const fn introduced_in(number: u32) -> u16 {
+    if number <= 18 { 1 } else { 4 }
 }
 
 macro_rules! table {
@@ -285,13 +307,13 @@ macro_rules! table {
         /// The settings of a step of any kind.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
         enum StepSettings {
-            $(#[n($number)] $type(#[n(1)] $type),)*
+            $(#[n($number, since = introduced_in($number))] $type(#[n(1)] $type),)*
         }
 
         /// The replicated state of a running step.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
         pub enum StepState {
-            $(#[n($number)] $type(#[n(1)] <$type as Kind>::StepState),)*
+            $(#[n($number, since = introduced_in($number))] $type(#[n(1)] <$type as Kind>::StepState),)*
         }
 
         /// One step of a call flow. It has exactly one key that names the kind of step and holds its settings, and
@@ -342,6 +364,14 @@ macro_rules! table {
         impl Step {
             /// The name of each kind in call flows.
             pub const KINDS: &'static [&'static str] = &[$(stringify!($name)),*];
+
+            /// The state machine version from which a cluster accepts the kind with this name.
+            pub fn kind_since(kind: &str) -> u16 {
+                match kind {
+                    $(stringify!($name) => introduced_in($number),)*
+                    _ => 1,
+                }
+            }
 
             /// The name of this step's kind.
             pub fn kind(&self) -> &'static str {
@@ -464,7 +494,7 @@ impl Step {
         match &self.settings {
             StepSettings::Dial(dial) if dial.ignore_forwarding => Forwarding::Ignored,
             StepSettings::Dial(dial) if dial.to.len() == 1 => alone,
-            StepSettings::Transfer(_) => alone,
+            StepSettings::Transfer(_) | StepSettings::Stream(_) => alone,
             _ => Forwarding::Group,
         }
     }

@@ -205,7 +205,15 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send
 
 /// The tables that reference files, as of the last scan.
 #[derive(PartialEq)]
-struct ScannedTables(Rows<Object>, Rows<VoicemailMessage>, Rows<Recording>, Rows<RateTable>, Rows<Invoice>);
+struct ScannedTables(
+    Rows<Object>,
+    Rows<VoicemailMessage>,
+    Rows<Recording>,
+    Rows<RateTable>,
+    Rows<Invoice>,
+    Rows<tandem_state::config::SystemPrompt>,
+    tandem_state::integrations::speech::Transcripts,
+);
 
 impl ScannedTables {
     fn of(state: &State) -> ScannedTables {
@@ -216,18 +224,29 @@ impl ScannedTables {
             recordings.clone(),
             rate_tables.clone(),
             invoices.clone(),
+            state.config.system_prompts.clone(),
+            state.integrations.transcripts.clone(),
         )
     }
 
     fn matches(&self, state: &State) -> bool {
         let Resources { objects, messages, recordings, rate_tables, invoices, .. } = &state.config;
-        let ScannedTables(objects_then, messages_then, recordings_then, rate_tables_then, invoices_then) =
-            self;
+        let ScannedTables(
+            objects_then,
+            messages_then,
+            recordings_then,
+            rate_tables_then,
+            invoices_then,
+            prompts,
+            transcripts,
+        ) = self;
         objects_then.ptr_eq(objects)
             && messages_then.ptr_eq(messages)
             && recordings_then.ptr_eq(recordings)
             && rate_tables_then.ptr_eq(rate_tables)
             && invoices_then.ptr_eq(invoices)
+            && prompts.ptr_eq(&state.config.system_prompts)
+            && transcripts.ptr_eq(&state.integrations.transcripts)
     }
 }
 

@@ -9,20 +9,16 @@ import { queryClient } from "./api/cache";
 import { App } from "./shell/App";
 
 const Signup = lazy(() => import("./signup/Signup"));
+const SsoCallback = lazy(() => import("./auth/SsoCallback"));
 const isSignup = /^\/signup\/?$/.test(location.pathname);
+const isSsoCallback = location.pathname.startsWith("/sso/");
 
 const root = document.getElementById("root");
 if (root) {
   createRoot(root).render(
     <StrictMode>
       <QueryClientProvider client={queryClient}>
-        {isSignup ? (
-          <Suspense>
-            <Signup />
-          </Suspense>
-        ) : (
-          <App />
-        )}
+        {isSignup || isSsoCallback ? <Suspense>{isSignup ? <Signup /> : <SsoCallback />}</Suspense> : <App />}
       </QueryClientProvider>
     </StrictMode>,
   );

@@ -67,18 +67,22 @@ struct Omissions {
 
 impl Omissions {
     fn contact(&mut self, entry: Entry) -> Option<Contact> {
-        let mut contact = Contact { name: line(&entry.name), company: line(&entry.company), ..Contact::default() };
+        let mut contact =
+            Contact { name: line(&entry.name), company: line(&entry.company), ..Contact::default() };
         // A company's vCard repeats the company as its name.
         if contact.name == contact.company {
             contact.name.clear();
         }
         let name = contact.display_name().to_owned();
         if name.is_empty() {
-            self.nameless.add(|| entry.numbers.first().map_or("an empty entry", |(_, one)| excerpt(one)).to_owned());
+            self.nameless
+                .add(|| entry.numbers.first().map_or("an empty entry", |(_, one)| excerpt(one)).to_owned());
             return None;
         }
         for (label, written) in &entry.numbers {
-            let number = self.number(&name, written).filter(|one| contact.numbers.iter().all(|has| has.number != *one));
+            let number = self
+                .number(&name, written)
+                .filter(|one| contact.numbers.iter().all(|has| has.number != *one));
             contact.numbers.extend(number.map(|number| ContactNumber { number, label: *label }));
         }
         if contact.numbers.is_empty() {
@@ -98,7 +102,8 @@ impl Omissions {
 
     fn number(&mut self, name: &str, written: &str) -> Option<String> {
         let lower = written.to_lowercase();
-        let end = ["ext", "x", ",", ";"].iter().filter_map(|mark| lower.find(mark)).min().unwrap_or(lower.len());
+        let end =
+            ["ext", "x", ",", ";"].iter().filter_map(|mark| lower.find(mark)).min().unwrap_or(lower.len());
         // A spreadsheet that took a number for an amount writes it as 4,42E+11.
         let is_amount = lower.contains("e+");
         let number = ContactNumber::plain(lower.get(..end).unwrap_or_default());
@@ -122,12 +127,16 @@ impl Omissions {
             ("only the first ten numbers of a contact are kept", &self.surplus),
             ("invalid e-mail addresses are left out", &self.bad_emails),
         ];
-        all.iter().filter(|(_, examples)| examples.count > 0).map(|(what, which)| format!("{what}: {which}")).collect()
+        all.iter()
+            .filter(|(_, examples)| examples.count > 0)
+            .map(|(what, which)| format!("{what}: {which}"))
+            .collect()
     }
 }
 
 fn line(text: &str) -> String {
-    let words: Vec<&str> = text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty()).collect();
+    let words: Vec<&str> =
+        text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty()).collect();
     truncate(&words.join(" "), DISPLAY_NAME_MAX).trim_end().to_owned()
 }
 

@@ -1,9 +1,10 @@
-//! Reads the tables that users import: carriers' rate sheets and dealers' lists of phones.
+//! Reads the tables that users import: carriers' rate sheets, dealers' lists of phones, and [`contacts`].
 //!
 //! An import has three steps. `table` turns a CSV, XLSX or ZIP file into rows of text. `layout` finds the header, the
 //! meaning of each column, and the title and footer lines. [`rates`] and [`phones`] then interpret the cells; start
 //! reading there.
 
+pub mod contacts;
 mod errors;
 mod layout;
 mod mapping;

@@ -26,6 +26,11 @@ pub fn too_large() -> String {
     format!("the file exceeds the limit of {} MiB; remove the columns that are not needed", BYTES_MAX >> 20)
 }
 
+/// Decodes a text file in whichever encoding it has.
+pub(crate) fn decode_text(bytes: &[u8]) -> Result<std::borrow::Cow<'_, str>, String> {
+    text::decode(bytes, None)
+}
+
 /// The non-empty rows of a file.
 #[derive(Debug, Default)]
 pub(crate) struct Table {

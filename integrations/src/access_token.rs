@@ -38,7 +38,8 @@ impl AccessToken {
 
 /// A server's error code as the end of a message. Free text is left out, because it may repeat a secret.
 pub(crate) fn error_code(code: &str) -> String {
-    let is_code = (1..=60).contains(&code.len()) && code.bytes().all(|b| b.is_ascii_alphabetic() || b == b'_');
+    let is_code =
+        (1..=60).contains(&code.len()) && code.bytes().all(|b| b.is_ascii_alphabetic() || b == b'_');
     if is_code { format!(" ({code})") } else { String::new() }
 }
 

@@ -109,7 +109,8 @@ mod tests {
     #[test]
     fn every_built_in_template_is_valid() {
         for (source, name) in BUILT_IN_SOURCES.into_iter().zip(BUILT_IN_TEMPLATES) {
-            let template: CrmTemplate = serde_json::from_str(source).unwrap_or_else(|why| panic!("{name}: {why}"));
+            let template: CrmTemplate =
+                serde_json::from_str(source).unwrap_or_else(|why| panic!("{name}: {why}"));
             assert_eq!((template.name.as_str(), check_template(&template)), (name, Ok(())));
             // A provider can copy it under another name.
             let copy = CrmTemplate { name: "copy".into(), ..template };

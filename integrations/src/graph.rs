@@ -95,7 +95,9 @@ impl Graph {
         let response = response?;
         match response.status.as_u16() {
             200 => response.json(),
-            403 => Err(failure(&response, "grant the app Calendars.Read for this mailbox, with admin consent")),
+            403 => {
+                Err(failure(&response, "grant the app Calendars.Read for this mailbox, with admin consent"))
+            }
             _ => Err(failure(&response, "check the mailbox's address")),
         }
     }
@@ -118,7 +120,8 @@ impl Graph {
     /// The client credentials grant (RFC 6749 section 4.4).
     async fn log_in(&self, mailbox: &Mailbox<'_>) -> Result<AccessToken, String> {
         let app = mailbox.app;
-        let login_url = if app.login_url.is_empty() { LOGIN_URL } else { app.login_url.trim_end_matches('/') };
+        let login_url =
+            if app.login_url.is_empty() { LOGIN_URL } else { app.login_url.trim_end_matches('/') };
         let url = format!("{login_url}/{}/oauth2/v2.0/token", app.directory_id);
         let scope = format!("{}/.default", mailbox.graph_url());
         let form = [
@@ -128,12 +131,17 @@ impl Graph {
             ("scope", scope.as_str()),
         ];
         let request = self.outside.request(mailbox.tenant, Method::POST, &url)?.form(&form);
-        AccessToken::from_response(self.send(mailbox, request).await?)
-            .map_err(|error| format!("{error}; check the Microsoft app's IDs, and whether its secret has expired"))
+        AccessToken::from_response(self.send(mailbox, request).await?).map_err(|error| {
+            format!("{error}; check the Microsoft app's IDs, and whether its secret has expired")
+        })
     }
 
     /// Sends a request. After a 429, the tenant's requests pause for as long as `Retry-After` says.
-    async fn send(&self, mailbox: &Mailbox<'_>, request: reqwest::RequestBuilder) -> Result<Response, String> {
+    async fn send(
+        &self,
+        mailbox: &Mailbox<'_>,
+        request: reqwest::RequestBuilder,
+    ) -> Result<Response, String> {
         let response = crate::send(request, TIMEOUT, RESPONSE_BYTES_MAX).await;
         let response = response.map_err(|error| format!("cannot reach Microsoft: {error}"))?;
         let pause = match response.status.as_u16() {
@@ -173,7 +181,8 @@ fn busy_periods_of(page: &Value) -> Result<Vec<Period>, String> {
 
 /// Graph writes UTC without an offset.
 fn time(event: &Value, field: &str) -> Option<ClusterTime> {
-    let instant: jiff::Timestamp = format!("{}Z", event.pointer(field)?.as_str()?.trim_end_matches('Z')).parse().ok()?;
+    let instant: jiff::Timestamp =
+        format!("{}Z", event.pointer(field)?.as_str()?.trim_end_matches('Z')).parse().ok()?;
     Some(ClusterTime(u64::try_from(instant.as_millisecond()).unwrap_or_default()))
 }
 
@@ -197,14 +206,16 @@ mod tests {
 
     #[test]
     fn garbage_is_an_error_and_not_a_free_day() {
-        for page in [json!([]), json!({"value": 7}), json!({"value": [{"showAs": "busy", "start": "soon"}]})] {
+        for page in [json!([]), json!({"value": 7}), json!({"value": [{"showAs": "busy", "start": "soon"}]})]
+        {
             assert!(busy_periods_of(&page).is_err(), "{page}");
         }
     }
 
     #[test]
     fn a_mailbox_cannot_leave_its_path() {
-        let mailbox = Mailbox { tenant: TenantId(1), app: &MicrosoftApp::default(), address: "../a?b#@example.com" };
+        let mailbox =
+            Mailbox { tenant: TenantId(1), app: &MicrosoftApp::default(), address: "../a?b#@example.com" };
         let url = mailbox.calendar_view((ClusterTime(0), ClusterTime(1))).unwrap();
         assert_eq!(url.path(), "/v1.0/users/..%2Fa%3Fb%23@example.com/calendarView");
     }

@@ -3,7 +3,16 @@
 //!
 //! This crate never knows SIP, calls or actors. Start reading at [`Outside`].
 
+mod access_token;
+pub mod crm;
+pub mod graph;
+pub mod oidc;
 mod outside;
+pub mod push;
+pub mod sms;
+pub mod speech;
+pub mod streams;
+pub mod webhook;
 
 pub use outside::{Outside, Response, send};
 pub use reqwest::Method;

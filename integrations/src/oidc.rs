@@ -72,7 +72,8 @@ impl Client<'_> {
     /// Redeems the code in the URL to which the browser returned, and says who has logged in.
     pub async fn finish(&self, ticket: &Ticket, callback: &str) -> Result<Person, LoginError> {
         let (state, now) = (self.derived("state", ticket), self.outside.cluster().view().time);
-        let code = ticket.code_in(callback, &state, &self.provider.issuer, now).map_err(LoginError::Refused)?;
+        let code =
+            ticket.code_in(callback, &state, &self.provider.issuer, now).map_err(LoginError::Refused)?;
         let result = self.redeem(ticket, &code).await;
         match &result {
             Ok(_) => self.report(None),
@@ -185,7 +186,9 @@ fn quoted(text: &str) -> String {
 /// Basic authentication carries the client's ID and secret percent-encoded (RFC 6749 section 2.3.1).
 fn form_encoded(text: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
-    text.bytes().map(|byte| if is_plain(byte) { char::from(byte).into() } else { format!("%{byte:02X}") }).collect()
+    text.bytes()
+        .map(|byte| if is_plain(byte) { char::from(byte).into() } else { format!("%{byte:02X}") })
+        .collect()
 }
 
 fn is_same_issuer(one: &str, other: &str) -> bool {

@@ -24,11 +24,21 @@ struct Clients {
     cluster: Cluster,
     of_tenants: OnceLock<Result<SafeHttpClient, String>>,
     of_provider: OnceLock<Result<SafeHttpClient, String>>,
+    crm_sessions: OnceLock<crate::crm::Sessions>,
 }
 
 impl Outside {
     pub fn new(cluster: Cluster) -> Outside {
-        Outside(Arc::new(Clients { cluster, of_tenants: OnceLock::new(), of_provider: OnceLock::new() }))
+        Outside(Arc::new(Clients {
+            cluster,
+            of_tenants: OnceLock::new(),
+            of_provider: OnceLock::new(),
+            crm_sessions: OnceLock::new(),
+        }))
+    }
+
+    pub(crate) fn crm_sessions(&self) -> &crate::crm::Sessions {
+        self.0.crm_sessions.get_or_init(Default::default)
     }
 
     pub fn cluster(&self) -> &Cluster {
@@ -66,7 +76,8 @@ impl Outside {
     /// no URL or secret.
     pub fn report(&self, counterpart: Counterpart, error: Option<&str>) {
         let (kind, result) = (counterpart.kind.noun(), if error.is_some() { "error" } else { "ok" });
-        metrics::counter!("tandem_integration_exchanges_total", "kind" => kind, "result" => result).increment(1);
+        metrics::counter!("tandem_integration_exchanges_total", "kind" => kind, "result" => result)
+            .increment(1);
         let (cluster, text) = (self.0.cluster.clone(), CounterpartError::stored(error.unwrap_or_default()));
         let view = cluster.view();
         let is_news = match view.integrations.errors.get(&counterpart) {

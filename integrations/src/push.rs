@@ -89,11 +89,15 @@ impl PushSender {
         address: &PushAddress,
         notification: &Notification,
     ) -> Delivery {
-        let service = outside.cluster().view().find::<PushService>(TenantId::PROVIDER, &address.service).cloned();
+        let service =
+            outside.cluster().view().find::<PushService>(TenantId::PROVIDER, &address.service).cloned();
         let Some(service) = service else { return Delivery::Failed };
         let push = Push { outside, tokens: &self.tokens, tenant, service: &service, address, notification };
         let result = self.send_within_limits(&push).await;
-        outside.report(Counterpart::of::<PushService>(tenant, &service.name), result.as_ref().err().map(String::as_str));
+        outside.report(
+            Counterpart::of::<PushService>(tenant, &service.name),
+            result.as_ref().err().map(String::as_str),
+        );
         let (delivery, label) = match result {
             Ok(Delivery::Accepted) => (Delivery::Accepted, "accepted"),
             Ok(Delivery::DeadToken) => (Delivery::DeadToken, "dead_token"),
@@ -104,7 +108,8 @@ impl PushSender {
     }
 
     async fn send_within_limits(&self, push: &Push<'_>) -> Result<Delivery, String> {
-        let _slot = self.enter(push.tenant).ok_or("too many notifications are waiting for the push service")?;
+        let _slot =
+            self.enter(push.tenant).ok_or("too many notifications are waiting for the push service")?;
         let sent = async {
             match push.service.kind {
                 PushKind::Webpush => web::send(push).await,

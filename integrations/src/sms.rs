@@ -41,7 +41,8 @@ impl Carrier {
     /// Whether this node still leads, and the gateway still has these settings.
     fn is_current(&self) -> bool {
         let cluster = self.outside.cluster();
-        cluster.is_leader() && cluster.view().find(TenantId::PROVIDER, &self.gateway.name) == Some(&self.gateway)
+        cluster.is_leader()
+            && cluster.view().find(TenantId::PROVIDER, &self.gateway.name) == Some(&self.gateway)
     }
 
     fn report(&self, error: Option<&str>) {

@@ -102,17 +102,20 @@ async fn exchange(
     webhook: &Webhook,
     message: &Message,
 ) -> Result<(StatusCode, Option<Duration>), String> {
-    let body = json!({"type": message.name, "timestamp": message.at.rfc3339(), "data": message.data}).to_string();
+    let body =
+        json!({"type": message.name, "timestamp": message.at.rfc3339(), "data": message.data}).to_string();
     let (id, time) = (message.id(), Timestamp::now().as_second().to_string());
     let secrets = webhook.secrets(outside.cluster().view().time);
-    let signatures: Vec<String> = secrets.map(|secret| signature(&key_of(secret), &id, &time, &body)).collect();
+    let signatures: Vec<String> =
+        secrets.map(|secret| signature(&key_of(secret), &id, &time, &body)).collect();
     let request = (outside.request(owner, Method::POST, &webhook.url)?.timeout(TIMEOUT))
         .header("content-type", "application/json")
         .header("user-agent", "Tandem")
         .header("webhook-id", id)
         .header("webhook-timestamp", time)
         .header("webhook-signature", signatures.join(" "));
-    let mut response = request.body(body).send().await.map_err(|error| http::root_cause(&error).to_string())?;
+    let mut response =
+        request.body(body).send().await.map_err(|error| http::root_cause(&error).to_string())?;
     let asked = response.headers().get("retry-after").and_then(|value| value.to_str().ok());
     let retry_after = asked.and_then(|text| parse_retry_after(text, Timestamp::now()));
     let mut read = 0;

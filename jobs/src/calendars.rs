@@ -44,7 +44,8 @@ impl Source {
         let auth = calendar.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
         let (url, mailbox) = (calendar.url.clone(), calendar.mailbox.clone());
         let app = view.all_of::<MicrosoftApp>(tenant).next().filter(|_| !mailbox.is_empty()).map(|app| {
-            [&app.login_url, &app.graph_url, &app.directory_id, &app.client_id, &app.client_secret.0].map(String::clone)
+            [&app.login_url, &app.graph_url, &app.directory_id, &app.client_id, &app.client_secret.0]
+                .map(String::clone)
         });
         Source { tenant, number: number.to_owned(), url, auth, mailbox, app }
     }
@@ -146,7 +147,8 @@ impl Calendars {
 
     async fn read_mailbox(&self, source: &Source, window: BusyInterval) -> Result<Vec<BusyInterval>, String> {
         let app = self.cluster.view().all_of::<MicrosoftApp>(source.tenant).next().cloned();
-        let app = app.ok_or("the tenant has no Microsoft app; an administrator must connect Microsoft 365 first")?;
+        let app =
+            app.ok_or("the tenant has no Microsoft app; an administrator must connect Microsoft 365 first")?;
         let mailbox = Mailbox { tenant: source.tenant, app: &app, address: &source.mailbox };
         let mut busy = self.graph.busy_periods(&mailbox, window).await?;
         busy.sort_unstable();

@@ -79,7 +79,8 @@ fn due_stages(sent: Option<CallStage>, call: &CallFacts) -> Vec<CallStage> {
 }
 
 fn has_live_news(view: &State, crm: &Crm, call: &Call) -> bool {
-    let is_live = template(view, &crm.template).is_some_and(|one| !one.started.is_empty() || !one.answered.is_empty());
+    let is_live =
+        template(view, &crm.template).is_some_and(|one| !one.started.is_empty() || !one.answered.is_empty());
     if !is_live || !crm.log_calls {
         return false;
     }
@@ -114,13 +115,15 @@ impl Run<'_> {
     /// Whether this node still leads, and the CRM is still as it was when the run began.
     fn may_send(&self) -> bool {
         let cluster = self.outside.cluster();
-        cluster.is_leader() && cluster.view().find::<Crm>(self.key.0, &self.key.1) == Some(&self.session.connection.crm)
+        cluster.is_leader()
+            && cluster.view().find::<Crm>(self.key.0, &self.key.1) == Some(&self.session.connection.crm)
     }
 
     /// Returns whether the run may go on.
     async fn send_live_events(&self, view: &State) -> Result<bool, String> {
         let (tenant, crm) = (self.key.0, &self.session.connection.crm);
-        let calls = view.calls.active.values().filter(|call| call.tenant == tenant && has_live_news(view, crm, call));
+        let calls =
+            view.calls.active.values().filter(|call| call.tenant == tenant && has_live_news(view, crm, call));
         for call in calls.filter_map(|call| CallFacts::of_active(view, call)).collect::<Vec<_>>() {
             if !self.may_send() {
                 return Ok(false);
@@ -145,10 +148,13 @@ impl Run<'_> {
 
     async fn log_calls(&self) -> Result<(), String> {
         let cluster = self.outside.cluster();
-        let Some(cursor) = cluster.view().integrations.crm.cursors.get(self.key).copied() else { return Ok(()) };
+        let Some(cursor) = cluster.view().integrations.crm.cursors.get(self.key).copied() else {
+            return Ok(());
+        };
         let wanted = usize::try_from(cursor.until.saturating_sub(cursor.next)).unwrap_or(usize::MAX);
         let archive = cluster.archive();
-        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(cursor.next, wanted.min(BATCH_MAX))).await;
+        let read =
+            tokio::task::spawn_blocking(move || archive.cdrs_from(cursor.next, wanted.min(BATCH_MAX))).await;
         let cdrs = read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
         let mut calls: Vec<&[Cdr]> = cdrs.chunk_by(|one, other| one.call == other.call).collect();
         if cdrs.len() < wanted {

@@ -11,6 +11,7 @@ mod calendars;
 mod cdr_catalog;
 mod cdr_feeds;
 mod cdr_files;
+mod crm;
 mod http;
 mod invoices;
 mod mail;
@@ -21,7 +22,10 @@ mod periods;
 mod redirects;
 mod reviews;
 pub mod runner;
+mod sms;
 pub mod suppliers;
+mod transcripts;
+mod webhooks;
 
 use std::path::PathBuf;
 use std::pin::Pin;
@@ -60,6 +64,7 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
     let calendars = calendars::Calendars::new(cluster.clone());
     vec![
         Service::of(cluster, mail::Outbox::new(cluster.clone())),
+        Service::of(cluster, transcripts::Transcripts::new(cluster)),
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
         Service::of(cluster, periods::Periods(cluster.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),
@@ -68,6 +73,8 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
         Service::of(cluster, Outbox::new(cluster, redirects::Redirects::default())),
         Service::of(cluster, Outbox::new(cluster, notices::Notices::default())),
         Service::of(cluster, suppliers::PortOuts(cluster.clone())),
+        Service::of(cluster, sms::Sms(tandem_integrations::Outside::new(cluster.clone()))),
+        Service::of(cluster, crm::CallLogging::new(cluster.clone())),
         Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),
         Service::of(cluster, calendars::Status(calendars)),
     ]
@@ -80,6 +87,17 @@ pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
         Service::of(cluster, cdr_feeds::Feeds::new(cluster.clone())),
         Service::of(cluster, cdr_files::Files { cluster: cluster.clone(), data }),
     ]
+}
+
+/// The delivery of webhooks, which a witness runs too. `render` gives an event as the API shows it.
+pub fn webhooks(
+    cluster: &Cluster,
+    render: fn(&tandem_state::State, &tandem_state::Event) -> serde_json::Value,
+) -> Service {
+    Service::of(
+        cluster,
+        webhooks::Webhooks { outside: tandem_integrations::Outside::new(cluster.clone()), render },
+    )
 }
 
 /// Opens the billing days and months that are due, without waiting for the job's interval.

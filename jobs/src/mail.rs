@@ -52,7 +52,13 @@ impl Job for Outbox {
     const CONCURRENCY: usize = 8;
 
     fn keys(&self) -> Vec<MailKey> {
-        self.cluster.view().config.mails.keys().cloned().collect()
+        let view = self.cluster.view();
+        view.config
+            .mails
+            .keys()
+            .filter(|(tenant, id)| !view.mail_awaits_transcript(*tenant, id))
+            .cloned()
+            .collect()
     }
 
     async fn run(&self, key: &MailKey, failures: u32) -> Result<(), String> {
@@ -174,11 +180,12 @@ async fn compose(
     }
     let Some(message) = view.find::<VoicemailMessage>(tenant, &mail.message) else { return Ok(None) };
     let audio = read(cluster, message.sound).await?;
+    let transcript = voicemail::transcript(cluster, view, tenant, &message.id).await;
     Ok(voicemail::compose(view, tenant, message).map(|notification| Content {
         id: notification.id,
         sender: notification.sender,
         subject: notification.subject,
-        text: notification.text,
+        text: notification.text + &transcript,
         attachments: vec![(notification.file, message.media_type(), audio)],
     }))
 }

@@ -34,7 +34,8 @@ impl Job for Sms {
         let SmsTables { outbound, fragments, seen, early_receipts, queue, .. } = &view.integrations.sms;
         metrics::gauge!("tandem_sms_queued").set(u32::try_from(queue.len()).unwrap_or(u32::MAX));
         let has_rows = outbound.len() + fragments.len() + seen.len() + early_receipts.len() > 0;
-        let gateways = view.all_of::<SmsGateway>(TenantId::PROVIDER).map(|one| Task::Gateway(one.name.clone()));
+        let gateways =
+            view.all_of::<SmsGateway>(TenantId::PROVIDER).map(|one| Task::Gateway(one.name.clone()));
         gateways.chain(has_rows.then_some(Task::Expiry)).collect()
     }
 
@@ -59,7 +60,8 @@ impl Job for Sms {
 
 impl Sms {
     async fn serve(&self, name: &str) -> Result<(), String> {
-        let Some(gateway) = self.0.cluster().view().find::<SmsGateway>(TenantId::PROVIDER, name).cloned() else {
+        let Some(gateway) = self.0.cluster().view().find::<SmsGateway>(TenantId::PROVIDER, name).cloned()
+        else {
             return Ok(());
         };
         let started = Instant::now();
@@ -70,7 +72,10 @@ impl Sms {
     async fn expire(&self) -> Result<(), String> {
         tokio::time::sleep(EXPIRY_INTERVAL).await;
         let view = self.0.cluster().view();
-        if tokio::task::spawn_blocking(move || view.has_expired_sms()).await.map_err(|error| error.to_string())? {
+        if tokio::task::spawn_blocking(move || view.has_expired_sms())
+            .await
+            .map_err(|error| error.to_string())?
+        {
             crate::commit(self.0.cluster(), SmsAction::Expire.into()).await?;
         }
         Ok(())

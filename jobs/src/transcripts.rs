@@ -53,7 +53,12 @@ impl Job for Transcripts {
             if *count <= TENANT_TASKS_MAX
                 && let Some((file, (_, service))) = view.audio_of(audio).zip(view.speech_of(audio.tenant))
             {
-                tasks.insert(Task { since: pending.since, audio: audio.clone(), file, service: service.name.clone() });
+                tasks.insert(Task {
+                    since: pending.since,
+                    audio: audio.clone(),
+                    file,
+                    service: service.name.clone(),
+                });
             }
         }
         self.progress().retain(|task, _| tasks.contains(task));
@@ -62,7 +67,8 @@ impl Job for Transcripts {
 
     /// A slow service delays no other, recordings delay no voicemail, and a tenant gets one place in a lane.
     fn may_start<'a>(task: &Task, running: impl Iterator<Item = &'a Task>) -> bool {
-        let lane = running.filter(|other| other.service == task.service && other.audio.kind == task.audio.kind);
+        let lane =
+            running.filter(|other| other.service == task.service && other.audio.kind == task.audio.kind);
         let lane: Vec<&Task> = lane.collect();
         lane.len() < LANE_MAX && lane.iter().all(|other| other.audio.tenant != task.audio.tenant)
     }
@@ -97,7 +103,11 @@ impl Job for Transcripts {
 
 impl Transcripts {
     pub(crate) fn new(cluster: &Cluster) -> Transcripts {
-        Transcripts { cluster: cluster.clone(), outside: Outside::new(cluster.clone()), progress: Mutex::default() }
+        Transcripts {
+            cluster: cluster.clone(),
+            outside: Outside::new(cluster.clone()),
+            progress: Mutex::default(),
+        }
     }
 
     fn progress(&self) -> MutexGuard<'_, BTreeMap<Task, Vec<Segment>>> {
@@ -125,7 +135,8 @@ impl Transcripts {
     /// Checked before each request: no audio leaves after it was deleted, or after the tenant has opted out.
     fn client(&self, task: &Task) -> Option<SpeechClient> {
         let view = self.cluster.view();
-        let is_due = self.cluster.is_leader() && view.integrations.pending_transcripts.contains_key(&task.audio);
+        let is_due =
+            self.cluster.is_leader() && view.integrations.pending_transcripts.contains_key(&task.audio);
         let client = SpeechClient::of_tenant(&self.outside, &view, task.audio.tenant);
         client.filter(|client| is_due && client.service.name == task.service)
     }
@@ -135,7 +146,8 @@ impl Transcripts {
         let file = file.ok_or_else(|| "no reachable node has the audio".to_owned())?;
         let split = move || Channels::of(file).map(|channels| (channels.turns(), channels));
         let split = tokio::task::spawn_blocking(split).await.ok().flatten();
-        let unreadable = || SpeechError { text: "the audio file has an unknown format".to_owned(), is_final: true };
+        let unreadable =
+            || SpeechError { text: "the audio file has an unknown format".to_owned(), is_final: true };
         split.map(|(turns, channels)| (channels, turns)).ok_or_else(unreadable)
     }
 

@@ -98,7 +98,8 @@ impl Dispatcher<'_> {
     /// Serves the webhooks that may have got these events.
     fn follow(&mut self, events: &[Event]) {
         let view = self.job.outside.cluster().view();
-        let owners: BTreeSet<_> = events.iter().filter_map(|event| event.tenant).chain([TenantId::PROVIDER]).collect();
+        let owners: BTreeSet<_> =
+            events.iter().filter_map(|event| event.tenant).chain([TenantId::PROVIDER]).collect();
         for owner in owners {
             view.all_of::<Webhook>(owner).for_each(|webhook| self.start(&view, owner, &webhook.name));
         }

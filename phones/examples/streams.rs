@@ -4,7 +4,11 @@
 //! starts with the time at which it was sent. The bot answers each frame with one of its own, and pauses for 0.2 s in
 //! every 2 s, as speech does. `PID` is the node's process.
 
-#![allow(clippy::print_stdout, clippy::indexing_slicing, reason = "a benchmark prints its results, and stops on a fault")]
+#![allow(
+    clippy::print_stdout,
+    clippy::indexing_slicing,
+    reason = "a benchmark prints its results, and stops on a fault"
+)]
 
 use std::net::{SocketAddr, SocketAddrV4, TcpListener, TcpStream, UdpSocket};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -79,7 +83,8 @@ fn receive_rtp(socket: &UdpSocket) {
 
 /// Places a call, and returns the node's RTP address for it.
 fn call(sip: &UdpSocket, node: SocketAddr, number: usize) -> SocketAddrV4 {
-    let (local, call_id) = (sip.local_addr().expect("an address"), format!("{}-{number}@bench", std::process::id()));
+    let (local, call_id) =
+        (sip.local_addr().expect("an address"), format!("{}-{number}@bench", std::process::id()));
     let send = |method: &str, to: &str, body: &str| {
         let request = format!(
             "{method} sip:+15550100@{node} SIP/2.0\r\nVia: SIP/2.0/UDP {local};branch=z9hG4bK{method}{number}\r\n\
@@ -120,7 +125,8 @@ fn summary(delays: &Mutex<Vec<u64>>) -> Value {
 
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [node, calls, seconds, pid] = <[String; 4]>::try_from(arguments).expect("usage: streams NODE CALLS SECONDS PID");
+    let [node, calls, seconds, pid] =
+        <[String; 4]>::try_from(arguments).expect("usage: streams NODE CALLS SECONDS PID");
     let (calls, seconds): (usize, u32) = (calls.parse().expect("CALLS"), seconds.parse().expect("SECONDS"));
     let bot = TcpListener::bind((HOST, 8765)).expect("the bot's port");
     spawn(move || bot.incoming().flatten().for_each(|tcp| drop(spawn(move || serve_bot(tcp)))));
@@ -140,5 +146,8 @@ fn main() {
     sleep(Duration::from_secs(seconds.into()));
     IS_MEASURING.store(false, Ordering::Relaxed);
     let cpu_percent = (cpu_s(&pid) - before) / f64::from(seconds) * 100.0;
-    println!("{}", json!({"cpu_percent": cpu_percent, "upstream": summary(&UPSTREAM), "downstream": summary(&DOWNSTREAM)}));
+    println!(
+        "{}",
+        json!({"cpu_percent": cpu_percent, "upstream": summary(&UPSTREAM), "downstream": summary(&DOWNSTREAM)})
+    );
 }

@@ -45,7 +45,9 @@ impl SentSms {
     pub fn inbound(&self, supplier: Supplier) -> Webhook {
         match supplier {
             Supplier::Telnyx => self.telnyx("message.received", "webhook_delivered", json!([])),
-            Supplier::Twilio => self.twilio(&[("SmsStatus", "received"), ("Body", &self.text), ("NumMedia", "0")]),
+            Supplier::Twilio => {
+                self.twilio(&[("SmsStatus", "received"), ("Body", &self.text), ("NumMedia", "0")])
+            }
         }
     }
 
@@ -56,16 +58,20 @@ impl SentSms {
             (Supplier::Telnyx, true) => self.telnyx("message.finalized", "delivered", json!([])),
             (Supplier::Telnyx, false) => self.telnyx("message.finalized", "delivery_failed", errors),
             (Supplier::Twilio, true) => self.twilio(&[("MessageStatus", "delivered")]),
-            (Supplier::Twilio, false) => self.twilio(&[("MessageStatus", "undelivered"), ("ErrorCode", "30003")]),
+            (Supplier::Twilio, false) => {
+                self.twilio(&[("MessageStatus", "undelivered"), ("ErrorCode", "30003")])
+            }
         }
     }
 
     fn telnyx(&self, event_type: &str, status: &str, errors: Value) -> Webhook {
         let payload = json!({"id": self.id, "record_type": "message", "text": self.text, "errors": errors, "media": [],
             "from": {"phone_number": self.from}, "to": [{"phone_number": self.to, "status": status}]});
-        let body = json!({"data": {"record_type": "event", "event_type": event_type, "payload": payload}}).to_string();
+        let body = json!({"data": {"record_type": "event", "event_type": event_type, "payload": payload}})
+            .to_string();
         let time = jiff::Timestamp::now().as_second().to_string();
-        let signature = telnyx_key().map(|key| BASE64_STANDARD.encode(key.sign(format!("{time}|{body}").as_bytes())));
+        let signature =
+            telnyx_key().map(|key| BASE64_STANDARD.encode(key.sign(format!("{time}|{body}").as_bytes())));
         let headers = vec![
             ("Content-Type", "application/json".to_owned()),
             ("telnyx-timestamp", time),
@@ -75,11 +81,17 @@ impl SentSms {
     }
 
     fn twilio(&self, more: &[(&str, &str)]) -> Webhook {
-        let common = [("To", self.to.as_str()), ("From", &self.from), ("MessageSid", &self.id), ("AccountSid", ACCOUNT_SID)];
+        let common = [
+            ("To", self.to.as_str()),
+            ("From", &self.from),
+            ("MessageSid", &self.id),
+            ("AccountSid", ACCOUNT_SID),
+        ];
         let mut fields = [common.as_slice(), more].concat();
         let body = form_urlencoded::Serializer::new(String::new()).extend_pairs(&fields).finish();
         fields.sort_unstable();
-        let signed = fields.iter().fold(self.webhook_url.clone(), |signed, (name, value)| signed + name + value);
+        let signed =
+            fields.iter().fold(self.webhook_url.clone(), |signed, (name, value)| signed + name + value);
         let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, AUTH_TOKEN.as_bytes());
         let headers = vec![
             ("Content-Type", "application/x-www-form-urlencoded".to_owned()),

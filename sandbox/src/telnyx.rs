@@ -67,9 +67,15 @@ impl Telnyx {
 
     fn send_sms(&mut self, body: &Value) -> Outcome {
         require(body, &["/from", "/to", "/text"])?;
-        let [from, to, text, webhook_url] = ["/from", "/to", "/text", "/webhook_url"].map(|at| text(body, at).to_owned());
+        let [from, to, text, webhook_url] =
+            ["/from", "/to", "/text", "/webhook_url"].map(|at| text(body, at).to_owned());
         if to == UNSUBSCRIBED {
-            return Err(error(400, "40300", "Blocked due to STOP message", "The recipient has unsubscribed."));
+            return Err(error(
+                400,
+                "40300",
+                "Blocked due to STOP message",
+                "The recipient has unsubscribed.",
+            ));
         }
         let sms = SentSms { id: uuid(), from, to, text, webhook_url };
         let reply = json!({"id": sms.id, "record_type": "message", "to": [{"phone_number": sms.to, "status": "queued"}]});

@@ -60,7 +60,8 @@ impl Twilio {
 
     fn send_sms(&mut self, form: &Pairs) -> Outcome {
         require(form, &["From", "To", "Body"])?;
-        let [from, to, text, webhook_url] = ["From", "To", "Body", "StatusCallback"].map(|name| form.get(name).to_owned());
+        let [from, to, text, webhook_url] =
+            ["From", "To", "Body", "StatusCallback"].map(|name| form.get(name).to_owned());
         if to == UNSUBSCRIBED {
             return Err(error(400, 21610, "The recipient has unsubscribed."));
         }

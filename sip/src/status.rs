@@ -87,6 +87,8 @@ fn class_phrase(code: u16) -> &'static str {
     match code / 100 {
         // RFC 5626 section 11.5, which rsip doesn't know.
         _ if code == 430 => "Flow Failed",
+        // RFC 8599 section 8.1.
+        _ if code == 555 => "Push Notification Service Not Supported",
         // RFC 6665. rsip has a variant for 202, but does not map the code to it.
         _ if code == 202 => "Accepted",
         1 => "Session Progress",

@@ -25,7 +25,9 @@ pub(crate) enum ControlCommand {
         remote: Remote,
     },
     /// Transfer a party to a number, a queue, a call flow, a conference room or a mailbox
-    #[command(after_help = "Example:\n  tandem call transfer 0123456789abcdef0123456789abcdef --queue support")]
+    #[command(
+        after_help = "Example:\n  tandem call transfer 0123456789abcdef0123456789abcdef --queue support"
+    )]
     Transfer {
         #[command(flatten)]
         call: CallParty,

@@ -7,7 +7,9 @@ use super::Remote;
 #[derive(Debug, Subcommand)]
 pub(crate) enum SmsCommand {
     /// Send an SMS from one of a tenant's DIDs
-    #[command(after_help = "Example:\n  tandem sms send --tenant acme --from +442079460100 --to +447700900123 Hello")]
+    #[command(
+        after_help = "Example:\n  tandem sms send --tenant acme --from +442079460100 --to +447700900123 Hello"
+    )]
     Send {
         /// The tenant that sends and pays
         #[arg(long)]

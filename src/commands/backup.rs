@@ -59,7 +59,7 @@ pub(super) async fn restore(file: &Path, config: &Path) -> anyhow::Result<()> {
 }
 
 fn restore_summary(head: &BackupHead, config: &Config) -> String {
-    let names = ["CDRs", "events", "audit records", "ledger entries"];
+    let names = ["CDRs", "events", "audit records", "ledger entries", "chat records"];
     let records = head.records.iter().zip(names).map(|(count, name)| format!("{count} {name}"));
     let records = records.collect::<Vec<_>>().join(", ");
     format!(

@@ -23,11 +23,15 @@ pub(super) fn run(command: ControlCommand) -> anyhow::Result<()> {
         ControlCommand::Resume(call) => act(&call, "resume", json!({})),
         ControlCommand::Mute(call) => act(&call, "mute", json!({})),
         ControlCommand::Unmute(call) => act(&call, "unmute", json!({})),
-        ControlCommand::Play { call, prompt, repeats } => act(&call, "play", json!({"prompt": prompt, "loop": repeats})),
+        ControlCommand::Play { call, prompt, repeats } => {
+            act(&call, "play", json!({"prompt": prompt, "loop": repeats}))
+        }
         ControlCommand::Stop(call) => act(&call, "stop", json!({})),
         ControlCommand::Dtmf { call, digits } => act(&call, "dtmf", json!({"digits": digits})),
         ControlCommand::Handover(call) => act(&call, "handover", json!({})),
-        ControlCommand::Record { call, pause } => with_client(&call.remote, |client| record(client, &call, !pause)),
+        ControlCommand::Record { call, pause } => {
+            with_client(&call.remote, |client| record(client, &call, !pause))
+        }
     }
 }
 
@@ -55,9 +59,12 @@ fn act(CallParty { call, party }: &CallParty, action: &str, body: Value) -> anyh
 }
 
 async fn record(client: Client, call: &LiveCall, on: bool) -> anyhow::Result<()> {
-    let state: Value = client.put(&path_of(&client, call, "recording").await?, &json!({"recording": on})).await?;
+    let state: Value =
+        client.put(&path_of(&client, call, "recording").await?, &json!({"recording": on})).await?;
     match (on, state.get("recording") == Some(&Value::Bool(true))) {
-        (true, false) => anyhow::bail!("the recording did not start, because the tenant has reached a recording quota"),
+        (true, false) => {
+            anyhow::bail!("the recording did not start, because the tenant has reached a recording quota")
+        }
         (_, true) => print(&format!("recording {}\n", call.id)),
         (false, false) => print(&format!("paused the recording of {}\n", call.id)),
     }

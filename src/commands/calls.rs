@@ -71,6 +71,7 @@ fn format_control(leg: &LegView) -> String {
     });
     let flags = [(leg.on_hold, "on hold"), (leg.muted, "muted"), (leg.at_mobile, "at the mobile")];
     let flags = flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, text)| text.to_owned());
-    let parts: Vec<String> = flags.chain(leg.playing.as_ref().map(|name| format!("hears {name}"))).chain(moved).collect();
+    let parts: Vec<String> =
+        flags.chain(leg.playing.as_ref().map(|name| format!("hears {name}"))).chain(moved).collect();
     if parts.is_empty() { "-".to_owned() } else { parts.join(", ") }
 }

@@ -12,7 +12,7 @@ use crate::failure::usage;
 use crate::output;
 
 /// The pages in reading order: file name without extension, and Markdown.
-const PAGES: [(&str, &str); 14] = [
+const PAGES: &[(&str, &str)] = &[
     ("phones", include_str!("../../docs/guide/phones.md")),
     ("console", include_str!("../../docs/guide/console.md")),
     ("phone", include_str!("../../docs/guide/console/phone.md")),
@@ -23,10 +23,22 @@ const PAGES: [(&str, &str); 14] = [
     ("customers", include_str!("../../docs/guide/console/customers.md")),
     ("shop", include_str!("../../docs/guide/console/shop.md")),
     ("calling-features", include_str!("../../docs/guide/calling-features.md")),
+    ("mobile-handover", include_str!("../../docs/guide/mobile-handover.md")),
+    ("call-control", include_str!("../../docs/guide/call-control.md")),
+    ("chat", include_str!("../../docs/guide/chat.md")),
+    ("sms", include_str!("../../docs/guide/sms.md")),
     ("feature-codes", include_str!("../../docs/reference/feature-codes.md")),
     ("call-flows", include_str!("../../docs/guide/call-flows.md")),
     ("queues", include_str!("../../docs/guide/queues.md")),
     ("conferences-recording-fax", include_str!("../../docs/guide/conferences-recording-fax.md")),
+    ("voice-agents", include_str!("../../docs/guide/voice-agents.md")),
+    ("webhooks", include_str!("../../docs/guide/webhooks.md")),
+    ("crms", include_str!("../../docs/guide/crms.md")),
+    ("phone-book", include_str!("../../docs/guide/phone-book.md")),
+    ("speech", include_str!("../../docs/guide/speech.md")),
+    ("single-sign-on", include_str!("../../docs/guide/single-sign-on.md")),
+    ("microsoft", include_str!("../../docs/guide/microsoft.md")),
+    ("push-notifications", include_str!("../../docs/guide/push-notifications.md")),
 ];
 
 const STYLE: &str = include_str!("manual/style.css");
@@ -58,7 +70,7 @@ fn files(brand: &Brand) -> Vec<(String, String)> {
         ("style.css".to_owned(), STYLE.to_owned()),
         ("index.html".to_owned(), page(brand, "index", "Contents", &contents())),
     ];
-    for (name, markdown) in PAGES {
+    for &(name, markdown) in PAGES {
         let body = render(&for_customers(markdown), brand);
         files.push((format!("{name}.html"), page(brand, name, title(markdown), &body)));
     }
@@ -86,7 +98,7 @@ fn for_customers(markdown: &str) -> String {
 /// The body of the start page: each page with its sections.
 fn contents() -> String {
     let mut body = String::from("<h1>User guide</h1>\n");
-    for (name, markdown) in PAGES {
+    for &(name, markdown) in PAGES {
         body += &format!("<h2><a href=\"{name}.html\">{}</a></h2>\n<ul>\n", escape(title(markdown)));
         for heading in for_customers(markdown).lines().filter_map(|line| line.strip_prefix("## ")) {
             body +=
@@ -99,7 +111,7 @@ fn contents() -> String {
 
 fn page(brand: &Brand, current: &str, heading: &str, body: &str) -> String {
     let (provider, heading) = (escape(brand.name), escape(heading));
-    let menu = PAGES.map(|(name, markdown)| {
+    let menu = PAGES.iter().map(|&(name, markdown)| {
         let mark = if name == current { " aria-current=\"page\"" } else { "" };
         format!("<a href=\"{name}.html\"{mark}>{}</a>\n", escape(title(markdown)))
     });
@@ -108,7 +120,7 @@ fn page(brand: &Brand, current: &str, heading: &str, body: &str) -> String {
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
          <title>{heading} | {provider}</title>\n<link rel=\"stylesheet\" href=\"style.css\">\n\
          <nav>\n<a class=\"brand\" href=\"index.html\">{provider}</a>\n{}</nav>\n<main>\n{body}</main>\n</html>\n",
-        menu.concat()
+        menu.collect::<String>()
     )
 }
 

@@ -19,7 +19,9 @@ pub(super) fn run(command: SmsCommand) -> anyhow::Result<()> {
             let body = json!({"from": from, "to": to, "text": text});
             with_client(&remote, |client| send(client, &tenant, &body, &remote))
         }
-        SmsCommand::List { tenant, last, remote } => with_client(&remote, |client| list(client, &tenant, last, &remote)),
+        SmsCommand::List { tenant, last, remote } => {
+            with_client(&remote, |client| list(client, &tenant, last, &remote))
+        }
     }
 }
 
@@ -30,7 +32,11 @@ async fn send(client: Client, tenant: &str, body: &Value, remote: &Remote) -> an
 
 async fn list(client: Client, tenant: &str, last: usize, remote: &Remote) -> anyhow::Result<()> {
     let all: List<SmsView> = client.list(&scoped(Some(tenant), "sms"), &[], last).await?;
-    show(remote.format(), &all, |all| if all.items.is_empty() { "no SMS\n".to_owned() } else { rows(&all.items) })
+    show(
+        remote.format(),
+        &all,
+        |all| if all.items.is_empty() { "no SMS\n".to_owned() } else { rows(&all.items) },
+    )
 }
 
 fn rows(messages: &[SmsView]) -> String {
@@ -40,7 +46,10 @@ fn rows(messages: &[SmsView]) -> String {
         let excerpt = printable(&text).chars().take(EXCERPT_CHARS).collect();
         [id, at, printable(&from), to, state, parts.to_string(), price, excerpt, printable(&error)]
     };
-    table(["ID", "TIME", "FROM", "TO", "STATE", "PARTS", "PRICE", "TEXT", "ERROR"], messages.iter().cloned().map(row))
+    table(
+        ["ID", "TIME", "FROM", "TO", "STATE", "PARTS", "PRICE", "TEXT", "ERROR"],
+        messages.iter().cloned().map(row),
+    )
 }
 
 /// An outsider's text must not control the terminal.

@@ -122,6 +122,23 @@ impl tandem_api::Switch for ApiAdapter {
         })
     }
 
+    fn control(
+        &self,
+        call: CallId,
+        order: tandem_state::calls::ControlOrder,
+    ) -> tandem_api::ControlFuture<'_> {
+        use tandem_actors::CallControlError;
+        use tandem_api::ControlError;
+        Box::pin(async move {
+            let running = self.running.get().ok_or(ControlError::NotFound)?;
+            running.control(call, order).await.map_err(|error| match error {
+                CallControlError::NotFound => ControlError::NotFound,
+                CallControlError::Unreachable(why) => ControlError::Unreachable(why),
+                CallControlError::Refused(why) => ControlError::Refused(why),
+            })
+        })
+    }
+
     fn rerate(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
         self.running.get()?.rerate(cdr)
     }

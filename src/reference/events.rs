@@ -30,15 +30,95 @@ type Event = (&'static str, &'static str, &'static [&'static str]);
 
 const GROUPS: &[(&str, &[Event])] = &[
     ("Calls", CALLS),
+    ("Call control and handover", CONTROL),
     ("Call recording", RECORDING),
+    ("Audio streams", STREAMS),
     ("Queues and agents", QUEUES),
     ("Conferences", CONFERENCES),
+    ("Chat", CHAT),
+    ("SMS", SMS),
     ("Registrations and bans", REGISTRATIONS),
     ("Tenants, billing and fraud detection", TENANTS),
     ("Orders, payments and invoices", COMMERCE),
     ("Trunks", TRUNKS),
     ("Nodes", NODES),
     ("The stream", STREAM),
+];
+
+const SMS: &[Event] = &[
+    (
+        "sms.received",
+        "A DID has received an [SMS](../guide/sms.md). Supervisors get no `sms.*` event.",
+        &["sms"],
+    ),
+    ("sms.queued", "An outbound SMS waits for its gateway.", &["sms"]),
+    ("sms.sent", "The gateway has accepted all parts of an SMS.", &["sms"]),
+    (
+        "sms.delivered",
+        "Receipts have confirmed all parts of an SMS, or its recipient is a DID hosted here.",
+        &["sms"],
+    ),
+    (
+        "sms.failed",
+        "An SMS was refused, expired or could not be delivered. Its price was refunded.",
+        &["sms"],
+    ),
+    ("sms.unknown", "The gateway's response to an SMS was lost. Tandem does not send it again.", &["sms"]),
+];
+
+const CHAT: &[Event] = &[
+    (
+        "chat.message",
+        "A [conversation](../guide/chat.md) has a new message. `extension` is the sender, if that is an extension. \
+         No chat event has a message's text.",
+        &["conversation", "message_number", "extension"],
+    ),
+    (
+        "chat.read",
+        "An extension has read a conversation up to this message.",
+        &["conversation", "message_number", "extension"],
+    ),
+    (
+        "chat.updated",
+        "The delivery state of an SMS in a conversation changed.",
+        &["conversation", "message_number"],
+    ),
+];
+
+const STREAMS: &[Event] = &[
+    ("stream.queued", "A listen-only stream waits for its call to be answered.", &["call", "stream"]),
+    ("stream.started", "An [audio stream](../guide/voice-agents.md) started.", &["call", "stream"]),
+    ("stream.resumed", "The call's new node connected the stream again.", &["call", "stream"]),
+    (
+        "stream.stopped",
+        "A stream ended. `cause` is `completed`, `stopped`, `hangup`, `unreachable`, `failed` or `refused`.",
+        &["call", "stream", "cause"],
+    ),
+];
+
+const CONTROL: &[Event] = &[
+    ("call.muted", "[Call control](../guide/call-control.md) muted a party.", &["call", "party"]),
+    ("call.unmuted", "A muted party is heard again.", &["call", "party"]),
+    ("call.playback_started", "A party hears a prompt in place of the call.", &["call", "party"]),
+    ("call.playback_ended", "The prompt has played to its end, or was stopped.", &["call", "party"]),
+    ("call.transfer_started", "Call control began to transfer a party.", &["call", "party", "target"]),
+    ("call.transferred", "The target of that transfer has the party.", &["call", "party", "target"]),
+    (
+        "call.transfer_failed",
+        "The target did not take the party, who returns to the other party or to the call flow.",
+        &["call", "party", "target", "cause"],
+    ),
+    (
+        "call.handover_started",
+        "An extension's mobile or phones ring for a [handover](../guide/mobile-handover.md).",
+        &["call", "party", "target"],
+    ),
+    ("call.handed_over", "The extension continues the call at the target.", &["call", "party", "target"]),
+    (
+        "call.handover_failed",
+        "The target did not take the call, which continues as it was.",
+        &["call", "party", "target", "cause"],
+    ),
 ];
 
 const CALLS: &[Event] = &[
@@ -92,6 +172,11 @@ const RECORDING: &[Event] = &[
         "A recording did not start, or was cut off at a limit. `cause` is `recordings at once`, `recorded \
          minutes`, `storage` or `not allowed`.",
         &["call", "cause"],
+    ),
+    (
+        "transcript.ready",
+        "A voicemail message or a recording was transcribed. The event has one of the two IDs, and no text.",
+        &["voicemail", "recording"],
     ),
 ];
 
@@ -271,7 +356,17 @@ const STREAM: &[Event] = &[(
     &["oldest"],
 )];
 
+/// Webhooks validate their patterns against the state's list of names, which must be the documented one.
+fn check_webhook_names() {
+    let documented = GROUPS.iter().flat_map(|(_, events)| events.iter().map(|(name, ..)| *name));
+    let documented: std::collections::BTreeSet<&str> = documented.filter(|name| *name != "reset").collect();
+    let known = tandem_state::integrations::webhook::EVENT_NAMES.iter().copied().collect();
+    let differing: Vec<_> = documented.symmetric_difference(&known).collect();
+    assert!(differing.is_empty(), "EVENT_NAMES and this page differ in {differing:?}");
+}
+
 pub(super) fn page() -> Page {
+    check_webhook_names();
     let schemas = Schemas::of_api();
     let known: Vec<&str> =
         schemas.fields(schemas.get("EventView")).into_iter().map(|field| field.name).collect();

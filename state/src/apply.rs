@@ -36,6 +36,7 @@ pub(crate) enum Publication {
     Event(Option<TenantId>, EventKind),
     Audit(String),
     LedgerEntry(Box<LedgerEntry>),
+    Chat(Box<crate::messaging::chat::ChatRecord>),
 }
 
 impl ApplyStep<'_> {

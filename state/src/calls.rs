@@ -4,6 +4,8 @@ pub(crate) mod attempt;
 pub(crate) mod call;
 pub(crate) mod cause_response;
 pub(crate) mod cdr;
+pub(crate) mod control;
+pub(crate) mod control_order;
 pub(crate) mod failover;
 pub(crate) mod invite;
 pub(crate) mod leg;
@@ -28,6 +30,11 @@ pub use call::{
     PARKED_FLOW, PIN_STEP_PREFIX, Party, Program, ProgramStep, StepKind,
 };
 pub use cause_response::{CauseResponse, response_for, response_for_direction};
+pub use control::{ControlEvent, ControlEventKind, LegControl, MoveKind, MoveOutcome, PartyMove, Playback};
+pub use control_order::{
+    ControlAction, ControlOrder, ControlRefusal, DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET,
+    VOICEMAIL_TARGET,
+};
 pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use monitor::MonitorSession;

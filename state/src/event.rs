@@ -134,6 +134,9 @@ pub enum EventKind {
     /// `ban.added`: a host had too many failed logins
     #[n(24, since = 2)]
     BanAdded(#[n(1)] IpAddr),
+    /// `transcript.ready`: a voicemail message or a recording has its transcript
+    #[n(43, since = 4)]
+    TranscriptReady(#[n(1)] Box<crate::integrations::speech::AudioKey>),
     /// `ban.lifted`: the ban expired, or an operator lifted it
     #[n(25, since = 2)]
     BanLifted(#[n(1)] IpAddr),
@@ -188,6 +191,18 @@ pub enum EventKind {
     /// `order.completed` and the other events of commerce
     #[n(39, since = 3)]
     Commerce(#[n(1)] CommerceEvent),
+    /// `stream.started` and the other events of audio streams
+    #[n(41, since = 4)]
+    Stream(#[n(1)] Box<crate::integrations::streams::StreamEvent>),
+    /// `call.muted`, `call.handed_over` and the other events of call control
+    #[n(42, since = 4)]
+    Control(#[n(1)] Box<crate::calls::ControlEvent>),
+    /// `chat.message` and the other chat events
+    #[n(45, since = 4)]
+    Chat(#[n(1)] Box<crate::messaging::chat::ChatEvent>),
+    /// `sms.received` and the other events of SMS
+    #[n(46, since = 4)]
+    Sms(#[n(1)] Box<crate::integrations::sms::SmsEvent>),
 }
 
 impl EventKind {
@@ -237,6 +252,11 @@ impl EventKind {
             EventKind::ScheduledCallDue { .. } => "appointment.due",
             EventKind::ScheduledCallMissed(_) => "appointment.missed",
             EventKind::Commerce(event) => event.name(),
+            EventKind::Stream(event) => event.name(),
+            EventKind::TranscriptReady(_) => "transcript.ready",
+            EventKind::Control(event) => event.kind.name(),
+            EventKind::Chat(event) => event.kind.name(),
+            EventKind::Sms(event) => event.name(),
         }
     }
 }

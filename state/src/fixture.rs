@@ -35,6 +35,8 @@ pub(crate) fn tenant(name: &str) -> Tenant {
         reseller: String::new(),
         recording: None,
         brand: None,
+        language: None,
+        speech: None,
     }
 }
 
@@ -48,7 +50,7 @@ pub(crate) fn put_extension(tenant: &str, number: &str) -> ConfigChange {
 }
 
 pub(crate) fn limited(name: &str, calls: Option<u32>, registrations: Option<u32>) -> ConfigChange {
-    let limits = Limits { calls, calls_per_second: None, registrations, storage_mb: None };
+    let limits = Limits { calls, registrations, ..Limits::default() };
     ConfigChange::tenant(Tenant { limits, ..tenant(name) })
 }
 
@@ -190,6 +192,7 @@ pub(crate) fn leg(id: u128, call: u128) -> LegRecord {
     LegRecord {
         id: LegId(id),
         call: CallId(call),
+        control: None,
         direction: LegDirection::In,
         party: party("101"),
         flow: flow(1, Transport::Udp),
@@ -254,7 +257,10 @@ pub(crate) fn refuse_call(id: u128, cause: Cause) -> Command {
 pub(crate) fn cdrs(applied: &Applied) -> Vec<Cdr> {
     let of = |archived: &archive::Archived| match &archived.record.payload {
         ArchivePayload::Cdr(cdr) => Some((**cdr).clone()),
-        ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Entry(_) => None,
+        ArchivePayload::Event(_)
+        | ArchivePayload::Audit(_)
+        | ArchivePayload::Entry(_)
+        | ArchivePayload::Chat(_) => None,
     };
     applied.archive.iter().filter_map(of).collect()
 }
@@ -262,7 +268,7 @@ pub(crate) fn cdrs(applied: &Applied) -> Vec<Cdr> {
 pub(crate) fn ledger(applied: &Applied) -> Vec<LedgerEntry> {
     let of = |archived: &archive::Archived| match &archived.record.payload {
         ArchivePayload::Entry(entry) => Some((**entry).clone()),
-        ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Cdr(_) => None,
+        _ => None,
     };
     applied.archive.iter().filter_map(of).collect()
 }

@@ -4,7 +4,15 @@
 //! [`IntegrationAction`].
 
 mod action;
+pub mod crm;
 mod health;
+pub mod identity;
+pub mod microsoft;
+pub mod push;
+pub mod sms;
+pub mod speech;
+pub mod streams;
+pub mod webhook;
 
 use imbl::OrdMap;
 
@@ -20,16 +28,49 @@ pub use health::{Counterpart, CounterpartError};
 pub struct IntegrationTables {
     /// The counterparts whose last exchange failed.
     pub errors: OrdMap<Counterpart, CounterpartError>,
+    /// The audio streams of active calls.
+    pub streams: OrdMap<streams::StreamKey, std::sync::Arc<streams::CallStream>>,
+    /// The transcripts of voicemail messages and recordings.
+    pub transcripts: speech::Transcripts,
+    /// The audio that waits for its transcript.
+    pub pending_transcripts: OrdMap<speech::AudioKey, speech::PendingTranscript>,
+    /// The phones that a push notification can wake, by the keys of their bindings.
+    pub push_bindings: OrdMap<crate::registrations::BindingRow, push::PushBinding>,
+    /// The events that wait for each webhook.
+    pub webhook_backlogs: OrdMap<webhook::BacklogKey, webhook::Backlog>,
+    /// Each webhook's last deliveries, by its owner and name.
+    pub webhook_logs: OrdMap<(TenantId, String), std::sync::Arc<webhook::DeliveryLog>>,
+    /// The links between users and their accounts at identity providers.
+    pub identities: OrdMap<identity::IdentityKey, String>,
+    pub crm: crm::CrmTables,
+    pub sms: sms::SmsTables,
 }
 
 impl State {
     /// Updates the tables after a resource was created, changed or removed.
     pub(crate) fn follow_integration(&mut self, owner: TenantId, kind: Kind, key: &str) {
         self.forget_errors(owner, kind, key);
+        self.follow_speech(owner, kind, key);
+        self.follow_push_service(kind, key);
+        match kind {
+            Kind::Webhook => self.follow_webhook(owner, key),
+            Kind::IdentityProvider => self.prune_links(owner),
+            Kind::User => self.follow_user(owner, key),
+            _ => {}
+        }
+        self.follow_crm(owner, kind, key);
+        self.follow_chat(owner, kind, key);
     }
 
     /// Removes the rows of a tenant that is being removed.
     pub(crate) fn remove_integrations(&mut self, tenant: TenantId) {
         self.forget_tenant_errors(tenant);
+        self.remove_transcripts(tenant);
+        self.remove_webhook_rows(tenant);
+        self.prune_links(tenant);
+        self.prune_links(TenantId::PROVIDER);
+        self.remove_crm_rows(tenant);
+        self.remove_sms_of(tenant);
+        self.remove_chat(tenant);
     }
 }

@@ -94,6 +94,7 @@ impl State {
         rebuilt.rebuild_derived();
         ensure(1, rebuilt.tenants.by_name == self.tenants.by_name, || "tenants by name".to_owned())?;
         ensure(1, rebuilt.index.claims == self.index.claims, || "claims".to_owned())?;
+        ensure(1, rebuilt.integrations.crm == self.integrations.crm, || "contacts by number".to_owned())?;
         ensure(1, rebuilt.tenants.tokens == self.tenants.tokens, || "tokens by hash".to_owned())?;
         ensure(1, rebuilt.index.customers == self.index.customers, || "customers".to_owned())?;
         ensure(1, rebuilt.index.references == self.index.references, || "references".to_owned())?;
@@ -108,6 +109,9 @@ impl State {
         })?;
         ensure(1, rebuilt.queues.waiting == self.queues.waiting, || "callers in queues".to_owned())?;
         ensure(1, rebuilt.queues.offers == self.queues.offers, || "queue offers".to_owned())?;
+        ensure(1, rebuilt.integrations.sms == self.integrations.sms, || {
+            "SMS queue and references".to_owned()
+        })?;
         ensure(1, rebuilt.calls.monitors == self.calls.monitors, || "monitored calls".to_owned())?;
         ensure(1, rebuilt.recordings.active == self.recordings.active, || "active recordings".to_owned())?;
         ensure(1, rebuilt.conferences.participants == self.conferences.participants, || {
@@ -228,7 +232,8 @@ impl State {
         ensure(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
         ensure(9, self.nodes.node_keys <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
         for (id, call) in &self.calls.active {
-            let attempts = call.attempts.keys().all(|number| (1..=ATTEMPTS_MAX).contains(number));
+            let attempts =
+                call.attempts.values().all(|one| (1..=ATTEMPTS_MAX).contains(&one.number) || one.is_stream());
             ensure(9, attempts && call.legs.len() <= LEGS_MAX, || format!("call {id}"))?;
         }
         Ok(())

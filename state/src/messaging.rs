@@ -1,5 +1,6 @@
-//! Voicemail, outgoing e-mail and instant messages.
+//! Voicemail, outgoing e-mail, chat and instant messages.
 
+pub mod chat;
 pub(crate) mod instant_message;
 pub(crate) mod mail;
 pub(crate) mod mail_relay;

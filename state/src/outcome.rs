@@ -44,6 +44,9 @@ pub enum Reply {
     /// The ID of a new order, port order, payment or refund.
     #[n(7, since = 3)]
     Placed(#[n(1)] u64),
+    /// The ID of a new SMS.
+    #[n(20, since = 4)]
+    SmsQueued(#[n(1)] crate::messaging::chat::MessageId),
 }
 
 /// The reason why a command was not applied. It is a value, not an error.

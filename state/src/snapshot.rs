@@ -105,6 +105,23 @@ tables! {
     28 commerce.customers,
     29 commerce.work,
     30 integrations.errors,
+    34 integrations.streams,
+    31 integrations.webhook_backlogs,
+    32 integrations.webhook_logs,
+    33 integrations.identities,
+    36 integrations.transcripts,
+    37 integrations.pending_transcripts,
+    38 integrations.crm.cursors,
+    39 integrations.crm.announced,
+    46 integrations.push_bindings,
+    40 chat.conversations,
+    41 chat.memberships,
+    42 chat.senders,
+    43 integrations.sms.outbound,
+    44 integrations.sms.fragments,
+    45 integrations.sms.daily_parts,
+    53 integrations.sms.seen,
+    54 integrations.sms.early_receipts,
 }
 
 /// A resource table's number is this offset plus the number of its resource type.

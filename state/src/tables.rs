@@ -13,6 +13,7 @@ use crate::conferences::ConferenceTables;
 use crate::config::{ConfigIndex, Resources};
 use crate::ids::ClusterTime;
 use crate::integrations::IntegrationTables;
+use crate::messaging::chat::ChatTables;
 use crate::nodes::NodeTables;
 use crate::queues::QueueTables;
 use crate::recordings::RecordingTables;
@@ -50,6 +51,7 @@ pub struct State {
     pub billing: BillingTables,
     pub commerce: CommerceTables,
     pub integrations: IntegrationTables,
+    pub chat: ChatTables,
 }
 
 impl Default for State {
@@ -73,6 +75,7 @@ impl Default for State {
             billing: BillingTables::default(),
             commerce: CommerceTables::default(),
             integrations: IntegrationTables::default(),
+            chat: ChatTables::default(),
         }
     }
 }

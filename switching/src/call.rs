@@ -34,9 +34,9 @@ pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, l
 pub use features::confirmation::{CALLER_NAME_SOURCE, name_recording_id};
 pub use features::monitoring::Monitoring;
 pub use features::pickup::Pickup;
-pub use flow::VOICEMAIL_SOURCE_PREFIX;
 pub use flow::position::FlowPosition;
 pub use flow::targets::{Consultation, ResolveRequest, ResolvedTarget};
+pub use flow::{PRIVATE_SPEECH_SOURCE_PREFIX, SPEECH_SOURCE_PREFIX, VOICEMAIL_SOURCE_PREFIX};
 pub use interface::{Effect, Input, Output, Proposal};
 pub use leg::Leg;
 pub use media::extra_streams::{count_extra_streams, extra_streams_of};
@@ -45,6 +45,7 @@ pub use media::{has_unreadable_body, is_relayable};
 pub use setup::{InterruptedCall, Setup, SetupTarget};
 pub use signalling::messages::epoch_of_cseq;
 pub(crate) use signalling::messages::{ALLOW, last_cseq, unsupported_option_tags};
+pub use signalling::push::PushRequest;
 pub(crate) use signalling::session_timer::{MIN_SE_S, is_session_interval_too_small};
 pub use tandem_media::plan::EndId;
 
@@ -194,7 +195,11 @@ pub struct Call {
     credit: charging::Credit,
     carrier_rejection: Option<signalling::carrier_rejection::CarrierRejection>,
     recorder: features::recording::Recorder,
+    /// The language in which call flows speak numbers.
+    language: tandem_callflow::Language,
     monitoring: Option<Monitoring>,
+    control: features::control::Control,
+    streams: features::streams::Streams,
     /// Set when Tandem originates the call. The first leg to answer becomes the caller and enters this call flow.
     originate_to: Option<FlowPosition>,
 }
@@ -290,14 +295,21 @@ impl Call {
             Input::VoicemailList(messages) => self.on_voicemail_list(now, messages),
             Input::QueueStatus(standing) => self.on_queue_status(now, standing),
             Input::QueueEvent(turn) => self.on_queue_event(now, turn),
+            Input::BotTransfer(_) | Input::FlowEvent(tandem_callflow::Event::Stream(_)) => {
+                self.on_bot_input(now, input)
+            }
             Input::FlowEvent(event) => self.run_step(now, event),
             Input::ConferenceHost { at } => self.set_conference_node(at),
             Input::RecordingDecision(what) => self.on_recording_decision(what),
             Input::Monitoring(heard) => self.set_monitoring(heard),
             Input::Pickup(joiner) => self.on_pickup(now, *joiner),
+            Input::Control(order) => self.on_control(now, *order),
             Input::Dtmf { end, digit } => self.on_dtmf(now, end, digit),
             Input::WebhookResponse { number, answer } => self.on_webhook_response(now, number, answer),
             Input::FaxNegotiated => self.on_fax_negotiated(),
+            Input::CallerNamed(name) => self.on_caller_named(name),
+            Input::Streamed(is_streamed) => self.on_streams_changed(is_streamed),
+
             Input::Played(clip) => self.on_played(now, clip),
             Input::MediaTimeout { since_ms } => self.on_media_timeout(now, since_ms),
             Input::RtpHost { end, host } => self.remember_rtp_host(end, host),
@@ -314,6 +326,8 @@ impl Call {
             Input::Move { to } => self.hand_over(to),
             Input::FlowLost { leg, paths } => self.on_flow_lost(now, leg, paths),
             Input::Reachable { leg, path } => self.on_reachable(now, leg, path),
+            Input::Pushed { leg, is_accepted } => self.on_pushed(now, leg, is_accepted),
+            Input::PhoneWoke { leg, revision, target } => self.on_phone_woke(now, leg, revision, *target),
             #[cfg(feature = "faults")]
             #[expect(clippy::panic, reason = "this is what the fault switch is for")]
             Input::Fault => panic!("the fault switch of test builds"),
@@ -328,6 +342,7 @@ impl Machine for Call {
     fn handle_input(&mut self, now: Now, input: Input) {
         let input = self.queue_if_frozen(input).and_then(|input| self.defer_if_short_of_ends(input));
         input.into_iter().for_each(|input| self.dispatch(now, input));
+        self.update_handover(now);
         self.update_connected_lines(now);
         self.move_to_conference_node();
         self.update_recording(now);
@@ -358,6 +373,7 @@ impl Machine for Call {
             self.early_audio_timer_ms(),
             self.credit.poll_timeout(),
             self.recorder.poll_timeout(),
+            self.handover_timer_ms(),
         ]
         .into_iter()
         .flatten();
@@ -374,6 +390,7 @@ impl Machine for Call {
             }
             Phase::Dialling { .. } => {
                 self.propose_ringing(now);
+                self.expire_push_waits(now);
                 self.fail_unresponsive_targets(now);
                 self.expire_confirmations(now);
             }
@@ -395,6 +412,7 @@ impl Machine for Call {
         self.retransmit_2xx(now);
         self.retransmit_provisional(now);
         self.on_session_timer(now);
+        self.update_handover(now);
         self.update_connected_lines(now);
         self.update_recording(now);
         self.update_paid_time(now);

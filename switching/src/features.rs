@@ -8,6 +8,7 @@ pub mod recording;
 mod request;
 pub mod scheduled_call;
 pub(crate) mod settings;
+pub mod streams;
 pub(crate) mod voicemail;
 
 pub use request::{Commit, Request, Response, handle};

@@ -186,6 +186,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
     };
     view.calls.active.insert(id, call);
     let record = LegRecord {
+        control: None,
         id: leg,
         call: id,
         direction: LegDirection::Out,
@@ -247,6 +248,8 @@ fn put_tenant(name: &str) -> ConfigChange {
         reseller: String::new(),
         recording: None,
         brand: None,
+        language: None,
+        speech: None,
     })
 }
 

@@ -3,4 +3,5 @@
 pub mod blf;
 pub mod check_sync;
 pub mod instant_message;
+pub(crate) mod message_body;
 pub mod mwi;

@@ -189,7 +189,10 @@ impl RequestHandler {
         }
     }
 
-    fn on_options(&mut self, _: &NodeContext<'_>, request: Request) {
+    fn on_options(&mut self, ctx: &NodeContext<'_>, request: Request) {
+        if let Some(answer) = crate::routing::teams::options_response(ctx.view, &request) {
+            return self.answer(request, answer);
+        }
         self.answer(request, Answer::of(200).with(Header::Allow, allow()).stateless());
     }
 

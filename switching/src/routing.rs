@@ -6,13 +6,16 @@ mod consultation;
 mod dial_plan;
 pub mod explain;
 pub(crate) mod feature_codes;
+mod named_targets;
 mod numbering_plan;
 pub(crate) mod on_net;
 pub(crate) mod pbx;
 mod phones;
+pub mod push;
 pub mod rating;
 pub mod reconnect;
 mod targets;
+pub mod teams;
 pub mod trunks;
 
 pub(crate) use dial_plan::{e164, external_number, is_tenant_host, without_hash};
@@ -70,6 +73,10 @@ pub struct Target {
     pub has_channel_limit: bool,
     /// Ask the phone to auto-answer.
     pub is_intercom: bool,
+    /// Set if a push notification can wake the phone.
+    pub push: Option<Arc<push::PushTarget>>,
+    /// Set if the phone is an extension's user in Microsoft Teams.
+    pub teams: Option<Arc<teams::TeamsLine>>,
 }
 
 impl Target {
@@ -86,6 +93,8 @@ impl Target {
             srtp: false,
             has_channel_limit: false,
             is_intercom: false,
+            push: None,
+            teams: None,
         }
     }
 }

@@ -38,19 +38,26 @@ macro_rules! specs {
 specs! {
     calls: "calls" in start,
     carriers: "carriers" in start,
+    chat: "chat" in start,
+    sms: "sms" in start,
     commerce: "commerce" in start,
+    crm: "crm" in start,
     customers: "customers" in start_with_sample_data,
     dashboard: "dashboard" in start,
     desk: "desk" in start,
     flows: "flows" in start,
     frame: "frame" in start,
+    mobile: "mobile" in start,
     pages: "pages" in start,
     pbx_settings: "pbx" in start,
     pbx_files: "pbx-files" in start,
     phone: "phone" in start,
+    call_control: "call-control" in start,
+    streams: "streams" in start,
     shop: "shop" in start,
     signup: "signup" in start_with_sample_data,
     system: "system" in start,
+    webhooks: "webhooks" in start,
 }
 
 #[test]

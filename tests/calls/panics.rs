@@ -116,7 +116,7 @@ fn panics_in_a_calls_actor_are_inaudible_and_the_call_can_still_be_held_and_ende
 
 #[test]
 fn each_background_service_is_restarted_after_a_panic_and_works_again() {
-    const SERVICES: [&str; 27] = [
+    const SERVICES: &[&str] = &[
         "sip-receive",
         "media-events",
         "freeze-detection",
@@ -132,6 +132,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "number-suppliers",
         "payments",
         "port-outs",
+        "sms",
         "redirect-services",
         "notices",
         "rate-decks",
@@ -139,6 +140,9 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "instant-messages",
         "calendars",
         "calendar-status",
+        "transcripts",
+        "crm-logging",
+        "webhooks",
         "guard",
         "log-names",
         "cdr-feeds",
@@ -147,7 +151,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
     ];
     let demo = Demo::start();
     let mut before = ConnectedCall::begin(&demo, (1, 2));
-    for (node, service) in (1..=3).flat_map(|node| SERVICES.map(|service| (node, service))) {
+    for (node, service) in (1..=3).flat_map(|node| SERVICES.iter().map(move |service| (node, service))) {
         let restarts = format!("tandem_service_restarts_total{{service=\"{service}\"}}");
         assert_eq!(demo.metric(node, &restarts), Some(0.0), "{service}");
         assert_eq!(demo.fault(node, &format!("panic service {service}")), "done");

@@ -106,7 +106,8 @@ impl Talking {
 fn a_program_controls_a_call_at_every_node_and_hands_it_over_to_a_mobile_and_back() {
     let demo = Demo::start();
     let (pstn, events) = (add_carrier(&demo, config()), demo.events(1));
-    let [ann, ben, cat] = ["101", "102", "103"].map(|number| Phone::registered(&demo, &demo.account_of("acme", number), 1));
+    let [ann, ben, cat] =
+        ["101", "102", "103"].map(|number| Phone::registered(&demo, &demo.account_of("acme", number), 1));
     demo.await_applied();
 
     let started = demo.json(2, &["call", "originate", "--tenant", "acme", "--from", "101", "--to", "102"]);
@@ -118,14 +119,19 @@ fn a_program_controls_a_call_at_every_node_and_hands_it_over_to_a_mobile_and_bac
     holds_and_mutes(&call);
     lets_a_user_control_only_its_own_side(&call);
     let ben = hands_over_and_back(&call, &ann, ben, pstn);
-    assert!(!ann.phone.receives("INVITE", Duration::from_millis(100)), "the other party's session is unchanged");
+    assert!(
+        !ann.phone.receives("INVITE", Duration::from_millis(100)),
+        "the other party's session is unchanged"
+    );
     let cat = transfers(&call, ben, cat);
     ann.phone.hang_up(&mut ann.call);
     cat.hung_up();
 
-    let cdrs = eventually(SOON, "the CDRs", || Some(demo.items(1, "/v1/cdrs")).filter(|cdrs| cdrs.len() >= 7));
+    let cdrs =
+        eventually(SOON, "the CDRs", || Some(demo.items(1, "/v1/cdrs")).filter(|cdrs| cdrs.len() >= 7));
     assert!(cdrs.iter().all(|cdr| cdr["interaction"] == started["interaction"]), "{cdrs:?}");
-    let paid: Vec<_> = cdrs.iter().filter(|cdr| cdr["cost"] == "0.10").map(|cdr| [&cdr["from"], &cdr["to"]]).collect();
+    let paid: Vec<_> =
+        cdrs.iter().filter(|cdr| cdr["cost"] == "0.10").map(|cdr| [&cdr["from"], &cdr["to"]]).collect();
     assert_eq!(paid, [["102", MOBILE]]);
     let audit = demo.items(1, "/v1/audit");
     for action in ["hold 101", "transfer 101 to flow:bot", "hand 102 over to its phones"] {
@@ -137,7 +143,9 @@ fn a_program_controls_a_call_at_every_node_and_hands_it_over_to_a_mobile_and_bac
         names.contains(&json!("call.ended")).then_some(names)
     });
     let count = |name: &str| names.iter().filter(|one| *one == name).count();
-    let counted = ["call.held", "call.muted", "call.handover_failed", "call.handed_over", "recording.started"].map(count);
+    let counted =
+        ["call.held", "call.muted", "call.handover_failed", "call.handed_over", "recording.started"]
+            .map(count);
     assert_eq!(counted, [1, 2, 1, 2, 1], "{names:?}");
     assert_eq!(["call.transfer_failed", "call.transferred"].map(count), [1, 2], "{names:?}");
 }
@@ -161,9 +169,11 @@ fn holds_and_mutes(call: &Controlled<'_>) {
 fn lets_a_user_control_only_its_own_side(call: &Controlled<'_>) {
     let [ann, cat] = ["101", "103"].map(|number| token_of(call.demo, number));
     let run = |token: &str, arguments: &[&str]| {
-        let settings = [format!("TANDEM_API=http://127.0.{}.1:8080", call.demo.net), format!("TANDEM_TOKEN={token}")];
-        let (_, output, errors) =
-            call.demo.cli_with_env(&settings, &[&["call"], arguments, &[&call.id, "--tenant", "acme"]].concat());
+        let settings =
+            [format!("TANDEM_API=http://127.0.{}.1:8080", call.demo.net), format!("TANDEM_TOKEN={token}")];
+        let (_, output, errors) = call
+            .demo
+            .cli_with_env(&settings, &[&["call"], arguments, &[&call.id, "--tenant", "acme"]].concat());
         output + &errors
     };
     for (token, arguments, expected) in [

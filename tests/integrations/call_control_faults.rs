@@ -45,7 +45,8 @@ fn talk(demo: &Demo) -> (Baresip, Baresip, Controlled<'_>) {
     ann.dial(&b);
     hears_tone(&ann, DESK);
     hears_tone(&desk, ANN);
-    let id = eventually(SOON, "the call", || Some(demo.items(2, "/v1/calls").first()?["id"].as_str()?.to_owned()));
+    let id =
+        eventually(SOON, "the call", || Some(demo.items(2, "/v1/calls").first()?["id"].as_str()?.to_owned()));
     (ann, desk, Controlled { demo, id })
 }
 
@@ -80,7 +81,8 @@ fn real_phones_hear_hold_mute_and_dtmf_also_after_a_takeover() {
 /// Starts a mobile behind a trunk. It has only A-law, so that Tandem transcodes for it.
 fn start_mobile(demo: &Demo) -> Baresip {
     let (host, mut config) = (demo.host(), config());
-    config["trunks"] = json!([{"name": "carrier", "proxy": format!("sip:{host}:5090"), "from": [host], "prefixes": ["+"]}]);
+    config["trunks"] =
+        json!([{"name": "carrier", "proxy": format!("sip:{host}:5090"), "from": [host], "prefixes": ["+"]}]);
     demo.apply(&config);
     Baresip::start_pstn((host, 5090).into(), (MOBILE, "PCMA"), None, AT_MOBILE)
 }
@@ -117,9 +119,14 @@ fn a_handover_to_a_real_mobile_and_back_is_one_recording() {
     });
     let file = scratch("handover").join("recording.wav");
     let id = recordings[0]["id"].as_str().expect("an ID");
-    std::fs::write(&file, demo.download(2, &format!("/v1/tenants/acme/recordings/{id}/sound"))).expect("a file");
+    std::fs::write(&file, demo.download(2, &format!("/v1/tenants/acme/recordings/{id}/sound")))
+        .expect("a file");
     let [_, ben] = tone::read_channels(&file).expect("a WAV file of two channels");
-    let has = |hertz| ben.samples.chunks(2_000).any(|part| Recording { rate: ben.rate, samples: part.to_vec() }.energy_share(hertz) > 0.8);
+    let has = |hertz| {
+        ben.samples
+            .chunks(2_000)
+            .any(|part| Recording { rate: ben.rate, samples: part.to_vec() }.energy_share(hertz) > 0.8)
+    };
     assert!(recordings.len() == 1 && has(DESK) && has(AT_MOBILE), "{recordings:?}");
 }
 
@@ -139,6 +146,8 @@ fn a_call_at_the_mobile_survives_its_node_and_is_pulled_back() {
     desk.command("dial", "sip:*40@acme.example");
     hears_tone(&ann, DESK);
     desk.hang_up();
-    let paid = eventually(SOON, "the mobile's CDR", || demo.items(2, "/v1/cdrs").into_iter().find(|cdr| cdr["to"] == MOBILE));
+    let paid = eventually(SOON, "the mobile's CDR", || {
+        demo.items(2, "/v1/cdrs").into_iter().find(|cdr| cdr["to"] == MOBILE)
+    });
     assert_eq!([&paid["from"], &paid["cost"], &paid["cause"]], ["102", "0.10", "normal_clearing"]);
 }

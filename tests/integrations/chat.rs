@@ -17,7 +17,10 @@ fn phones_and_the_console_share_their_conversations() {
     let demo = Demo::start();
     let (a, b, c) = (demo.account(), demo.account(), demo.account());
     let group = json!({"members": [a.number, b.number, c.number]}).to_string();
-    assert_eq!(demo.request(1, "PUT", "/v1/tenants/acme/chat-groups/sales", &group).expect("a response").0, 200);
+    assert_eq!(
+        demo.request(1, "PUT", "/v1/tenants/acme/chat-groups/sales", &group).expect("a response").0,
+        200
+    );
     let (ann, ben) = (ChatUser::of(&demo, &a), Baresip::start(&b, demo.host(), demo.sip(2), 500.0));
     let mut cy = Phone::registered(&demo, &c, 3);
     (1..=3).for_each(|node| demo.await_registrations(node, &b, 1));
@@ -39,7 +42,9 @@ fn phones_and_the_console_share_their_conversations() {
     assert!(received.body.ends_with(": At one"), "{received:?}");
     assert!(received.get("From").is_some_and(|from| from.contains("sip:sales@")), "{received:?}");
     cy.reply(&received, 200, "OK");
-    eventually(SOON, "baresip accepts the message", || demo.metric(2, ACCEPTED).filter(|count| *count >= 1.0));
+    eventually(SOON, "baresip accepts the message", || {
+        demo.metric(2, ACCEPTED).filter(|count| *count >= 1.0)
+    });
 
     let typing = cy.send_message_as("sales", "application/im-iscomposing+xml", "<isComposing/>");
     assert_eq!(typing.status(), Some(200));

@@ -48,7 +48,8 @@ fn a_restored_backup_has_the_history_and_the_unread_counts() {
     let (file, config) = (file.to_str().expect("a path"), config.to_str().expect("a path"));
     run(&demo, &["backup", file, "--api", &format!("http://{old}1:8080")]);
     assert!(run(&demo, &["restore", file, "--config", config]).contains("1 chat records"));
-    let _node = ChildGuard::start(&tandem(), &["node", "run", "--config", config], Stdio::null(), Stdio::null());
+    let _node =
+        ChildGuard::start(&tandem(), &["node", "run", "--config", config], Stdio::null(), Stdio::null());
 
     ben.net = new;
     ben.await_history(1, &pair, &["Kept"]);
@@ -58,7 +59,8 @@ fn a_restored_backup_has_the_history_and_the_unread_counts() {
 /// Runs a command that must succeed, and returns its messages.
 fn run(demo: &Demo, arguments: &[&str]) -> String {
     let settings = [("TANDEM_TOKEN", demo.token()), ("TANDEM_PASSPHRASE", "open sesame, please")];
-    let output = std::process::Command::new(tandem()).args(arguments).envs(settings).output().expect("tandem runs");
+    let output =
+        std::process::Command::new(tandem()).args(arguments).envs(settings).output().expect("tandem runs");
     let messages = String::from_utf8_lossy(&output.stderr).into_owned();
     assert!(output.status.success(), "{messages}");
     messages

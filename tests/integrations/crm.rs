@@ -74,14 +74,16 @@ pub(crate) fn espocrm(fake: &FakeCrm) -> Value {
 pub(crate) fn espocrm_response(request: &Request, before: &[Request]) -> (u16, Value) {
     let list = |has: bool, record: Value| (200, json!({"list": Vec::from_iter(has.then_some(record))}));
     let is_logged = |post: &Request| {
-        let id = post.json()["description"].as_str().and_then(|text| Some(text.rsplit_once(' ')?.1.to_owned()));
+        let id =
+            post.json()["description"].as_str().and_then(|text| Some(text.rsplit_once(' ')?.1.to_owned()));
         id.is_some_and(|id| request.line.contains(&id))
     };
     match request.line.split('?').next().unwrap_or_default() {
         _ if !request.headers.contains(&"x-api-key: espo-key".to_owned()) => (401, Value::Null),
-        "GET /api/v1/Contact" => {
-            list(request.line.contains("=079460321"), json!({"id": "c1", "name": "Dana Reyes", "accountName": "Northwind"}))
-        }
+        "GET /api/v1/Contact" => list(
+            request.line.contains("=079460321"),
+            json!({"id": "c1", "name": "Dana Reyes", "accountName": "Northwind"}),
+        ),
         "GET /api/v1/Lead" | "GET /api/v1/Account" => list(false, Value::Null),
         "GET /api/v1/User" => list(request.line.contains("=agent@acme.example"), json!({"id": "u1"})),
         "GET /api/v1/App/user" => (200, json!({"user": {"id": "api"}})),
@@ -100,7 +102,8 @@ fn a_slow_crm_names_the_caller_pops_up_and_logs_each_call() {
         espocrm_response(request, before)
     });
     let zammad = FakeCrm::start(demo.host(), |_, _| (200, json!({})));
-    let help_desk = json!({"name": "help", "template": "zammad", "url": zammad.url, "secrets": {"cti_token": "t0k"}});
+    let help_desk =
+        json!({"name": "help", "template": "zammad", "url": zammad.url, "secrets": {"cti_token": "t0k"}});
     connect(&demo, &json!([espocrm(&espo), help_desk]));
     let events = || zammad.requests("POST /api/v1/cti/t0k").iter().map(Request::json).collect::<Vec<Value>>();
 
@@ -112,20 +115,28 @@ fn a_slow_crm_names_the_caller_pops_up_and_logs_each_call() {
     gate.open();
     assert!(!from_of(&first).contains("Dana"), "{}", from_of(&first));
     eventually(SOON, "the call has the name", || {
-        demo.items(2, "/v1/tenants/acme/calls").into_iter().find(|call| call.to_string().contains("Dana Reyes"))
+        demo.items(2, "/v1/tenants/acme/calls")
+            .into_iter()
+            .find(|call| call.to_string().contains("Dana Reyes"))
     });
     office.desk.answer(&mut first, 486, "Busy Here");
     let mut second = office.agent.ring_incoming();
     assert!(from_of(&second).starts_with("\"Dana Reyes\" <sip:+442079460321@"), "{}", from_of(&second));
 
     let pops = format!("/v1/tenants/acme/screen-pops?extension={}", office.agent.account.number);
-    let pop = eventually(SOON, "a pop", || demo.items(3, &pops).into_iter().find(|pop| !pop["record"].is_null()));
+    let pop =
+        eventually(SOON, "a pop", || demo.items(3, &pops).into_iter().find(|pop| !pop["record"].is_null()));
     let link = format!("{}/#Contact/view/c1", espo.url);
-    assert_eq!(pop["record"], json!({"source": "EspoCRM", "name": "Dana Reyes", "company": "Northwind", "link": link}));
+    assert_eq!(
+        pop["record"],
+        json!({"source": "EspoCRM", "name": "Dana Reyes", "company": "Northwind", "link": link})
+    );
     assert_eq!(pop["is_answered"], false);
     office.agent.answer(&mut second, 200, "OK");
     office.carrier.expect(&mut out, 200);
-    eventually(SOON, "Zammad knows of the answer", || events().into_iter().find(|event| event["event"] == "answer"));
+    eventually(SOON, "Zammad knows of the answer", || {
+        events().into_iter().find(|event| event["event"] == "answer")
+    });
     office.carrier.hang_up(&mut out);
     office.agent.await_bye(&second);
 
@@ -135,8 +146,13 @@ fn a_slow_crm_names_the_caller_pops_up_and_logs_each_call() {
     demo.apply(&json!({"tenants": [{"name": "acme", "contacts": [contact]}]}));
     assert!(office.missed_call(DANA).starts_with("\"Dana (board)\""));
 
-    let logged = eventually(2 * SOON, "three calls", || Some(espo.requests("POST ")).filter(|all| all.len() >= 3));
-    let entry = |post: &Request| json!(["name", "direction", "status", "parentId", "assignedUserId"].map(|key| post.json()[key].clone()));
+    let logged =
+        eventually(2 * SOON, "three calls", || Some(espo.requests("POST ")).filter(|all| all.len() >= 3));
+    let entry = |post: &Request| {
+        json!(
+            ["name", "direction", "status", "parentId", "assignedUserId"].map(|key| post.json()[key].clone())
+        )
+    };
     let missed = json!(["Missed call from +442079460321", "Inbound", "Not Held", "c1", "api"]);
     let answered = json!(["Call from +442079460321", "Inbound", "Held", "c1", "u1"]);
     let mut entries: Vec<Value> = logged.iter().map(entry).collect();
@@ -146,10 +162,17 @@ fn a_slow_crm_names_the_caller_pops_up_and_logs_each_call() {
         Some(events()).filter(|all| all.iter().filter(|event| event["event"] == "hangup").count() >= 3)
     });
     let of_first: Vec<&Value> = all.iter().filter(|event| event["callId"] == pop["call"]).collect();
-    assert_eq!(of_first.iter().map(|event| &event["event"]).collect::<Vec<_>>(), ["newCall", "answer", "hangup"]);
-    assert_eq!([&of_first[2]["from"], &of_first[2]["direction"], &of_first[2]["cause"]], ["442079460321", "in", "normalClearing"]);
+    assert_eq!(
+        of_first.iter().map(|event| &event["event"]).collect::<Vec<_>>(),
+        ["newCall", "answer", "hangup"]
+    );
+    assert_eq!(
+        [&of_first[2]["from"], &of_first[2]["direction"], &of_first[2]["cause"]],
+        ["442079460321", "in", "normalClearing"]
+    );
     eventually(SOON, "the CDR has the late name", || {
         let cdrs = demo.items(1, "/v1/tenants/acme/cdrs");
-        cdrs.into_iter().find(|cdr| cdr["to"] == office.agent.account.number.as_str() && cdr["from_name"] == "Dana Reyes")
+        cdrs.into_iter()
+            .find(|cdr| cdr["to"] == office.agent.account.number.as_str() && cdr["from_name"] == "Dana Reyes")
     });
 }

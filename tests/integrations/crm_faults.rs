@@ -53,7 +53,8 @@ impl Tryton {
         let script = r#"cmp -s "$1" "$2/requirements.txt" || { python3 -m venv --clear "$2" &&
             "$2/bin/pip" install --quiet --no-compile --disable-pip-version-check -r "$1" && cp "$1" "$2/"; }"#;
         let mut shell = Command::new("sh");
-        let status = shell.args(["-c", script, "sh"]).arg(folder.join("requirements.txt")).arg(&environment).status();
+        let status =
+            shell.args(["-c", script, "sh"]).arg(folder.join("requirements.txt")).arg(&environment).status();
         assert!(status.expect("a shell").success(), "cannot install Tryton");
         let script = folder.join("server.py").display().to_string();
         let tryton = Tryton { python: environment.join("bin/python"), script, data: scratch("tryton") };
@@ -72,7 +73,8 @@ impl Tryton {
         let log = std::fs::File::create(self.data.join("log")).expect("a log");
         let data = self.data.display().to_string();
         let arguments = [self.script.as_str(), &data, "serve", address];
-        let guard = ChildGuard::start(&self.python, &arguments, log.try_clone().expect("a log").into(), log.into());
+        let guard =
+            ChildGuard::start(&self.python, &arguments, log.try_clone().expect("a log").into(), log.into());
         eventually(12 * SOON, "Tryton listens", || TcpStream::connect(address).ok());
         guard
     }
@@ -91,15 +93,20 @@ fn tryton_names_callers_and_gets_each_call_once_across_its_outage_and_a_new_lead
     let address = format!("{}:{}", demo.host(), Tryton::PORT);
     let (mut office, server) = (Office::open(&demo), tryton.serve(&address));
     let url = format!("http://{address}");
-    let crm = |key: &str| {
-        json!([{"name": "erp", "template": "tryton", "url": url, "parameters": {"database": "crm"}, "secrets": {"key": key}}])
-    };
+    let crm = |key: &str| json!([{"name": "erp", "template": "tryton", "url": url, "parameters": {"database": "crm"}, "secrets": {"key": key}}]);
     connect(&demo, &crm("wrong"));
     assert_eq!(test_lookup(&demo, "erp", DANA)["error"], "the CRM responded with 401 Unauthorized");
     connect(&demo, &crm(Tryton::KEY));
     let record = test_lookup(&demo, "erp", DANA)["record"].clone();
-    assert_eq!([&record["name"], &record["link"]], ["Dana Reyes", &format!("{url}/#crm/model/party.party/1")]);
-    assert_eq!(test_lookup(&demo, "erp", "+12079460321")["record"], Value::Null, "only the last digits match");
+    assert_eq!(
+        [&record["name"], &record["link"]],
+        ["Dana Reyes", &format!("{url}/#crm/model/party.party/1")]
+    );
+    assert_eq!(
+        test_lookup(&demo, "erp", "+12079460321")["record"],
+        Value::Null,
+        "only the last digits match"
+    );
 
     let mut out = office.carrier.call_as(DANA, DIRECT);
     let taken = answer_next_call(&mut office.desk);
@@ -124,8 +131,12 @@ fn tryton_names_callers_and_gets_each_call_once_across_its_outage_and_a_new_lead
     let _server = tryton.serve(&address);
     let notes = tryton.await_notes(3);
     await_error(&demo, survivor, None);
-    let outcomes: Vec<Vec<&str>> = notes.iter().skip(1).map(|note| note.lines().skip(1).take(2).collect()).collect();
-    assert_eq!(outcomes, [["Direction: inbound", "Outcome: missed"], ["Direction: outbound", "Outcome: busy"]]);
+    let outcomes: Vec<Vec<&str>> =
+        notes.iter().skip(1).map(|note| note.lines().skip(1).take(2).collect()).collect();
+    assert_eq!(
+        outcomes,
+        [["Direction: inbound", "Outcome: missed"], ["Direction: outbound", "Outcome: busy"]]
+    );
 }
 
 #[test]
@@ -144,7 +155,9 @@ fn a_call_that_the_old_leader_wrote_without_committing_is_not_written_again() {
     eventually(SOON, "both CDRs", || (demo.items(1, "/v1/tenants/acme/cdrs").len() == 2).then_some(()));
     eventually(SOON, "the first call is written", || espo.requests("POST ").pop());
     kill_leader(&demo);
-    let posts = eventually(4 * SOON, "the next call is written", || Some(espo.requests("POST ")).filter(|all| all.len() > 1));
+    let posts = eventually(4 * SOON, "the next call is written", || {
+        Some(espo.requests("POST ")).filter(|all| all.len() > 1)
+    });
     let names: Vec<Value> = posts.iter().map(|post| post.json()["name"].clone()).collect();
     assert_eq!(names, ["Missed call from +442079460321", "Missed call from +4930123456"]);
 }
@@ -170,7 +183,9 @@ fn a_crm_that_sends_garbage_refuses_a_call_or_hangs_delays_no_call() {
     mode.store(400, Ordering::SeqCst);
     await_error(&demo, 1, Some("400 Bad Request: *** may not do that"));
     office.missed_call("+4930123456");
-    eventually(12 * SOON, "the next call", || espo.requests("POST ").into_iter().find(|post| post.body.contains("+4930")));
+    eventually(12 * SOON, "the next call", || {
+        espo.requests("POST ").into_iter().find(|post| post.body.contains("+4930"))
+    });
 
     // A caller who gives up during the hold gets the usual response and CDR.
     mode.store(0, Ordering::SeqCst);
@@ -180,7 +195,9 @@ fn a_crm_that_sends_garbage_refuses_a_call_or_hangs_delays_no_call() {
     let ringing = office.desk.ring_incoming();
     office.desk.await_cancel(&ringing);
     eventually(SOON, "a CDR", || {
-        demo.items(1, "/v1/tenants/acme/cdrs").into_iter().find(|cdr| cdr["from"] == "+4930100000" && cdr["cause"] == "cancelled")
+        demo.items(1, "/v1/tenants/acme/cdrs")
+            .into_iter()
+            .find(|cdr| cdr["from"] == "+4930100000" && cdr["cause"] == "cancelled")
     });
     for caller in 0..10 {
         let began = Instant::now();

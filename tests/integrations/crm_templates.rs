@@ -34,7 +34,11 @@ fn salesforce() -> Case {
             ("POST /services/data/v62.0/sobjects/Task", json!({"id": "00TA", "success": true})),
         ],
         link: "/003A",
-        logged: vec![("/WhoId", json!("003A")), ("/CallType", json!("Inbound")), ("/CallDurationInSeconds", json!(0))],
+        logged: vec![
+            ("/WhoId", json!("003A")),
+            ("/CallType", json!("Inbound")),
+            ("/CallDurationInSeconds", json!(0)),
+        ],
     }
 }
 
@@ -50,7 +54,10 @@ fn hubspot() -> Case {
             ("POST /crm/v3/objects/calls", json!({"id": "9"})),
         ],
         link: "app.hubspot.com/contacts/7/record/0-1/51",
-        logged: vec![("/associations/0/to/id", json!("51")), ("/properties/hs_call_status", json!("NO_ANSWER"))],
+        logged: vec![
+            ("/associations/0/to/id", json!("51")),
+            ("/properties/hs_call_status", json!("NO_ANSWER")),
+        ],
     }
 }
 
@@ -60,12 +67,18 @@ fn suitecrm() -> Case {
         crm: json!({"template": "suitecrm", "parameters": {"client_id": "i"}, "secrets": {"client_secret": "s"}}),
         authorization: "authorization: Bearer fresh",
         routes: vec![
-            ("GET /Api/V8/module/Contacts?", json!({"data": [{"type": "Contact", "id": "c1", "attributes": attributes}]})),
+            (
+                "GET /Api/V8/module/Contacts?",
+                json!({"data": [{"type": "Contact", "id": "c1", "attributes": attributes}]}),
+            ),
             ("GET /Api/V8/module/", json!({"data": []})),
             ("POST /Api/V8/module", json!({"data": {"id": "k1"}})),
         ],
         link: "/index.php?module=Contacts&action=DetailView&record=c1",
-        logged: vec![("/data/attributes/parent_id", json!("c1")), ("/data/attributes/status", json!("Not Held"))],
+        logged: vec![
+            ("/data/attributes/parent_id", json!("c1")),
+            ("/data/attributes/status", json!("Not Held")),
+        ],
     }
 }
 
@@ -81,7 +94,11 @@ fn sugarcrm() -> Case {
             ("POST /rest/v11/Calls", json!({"id": "k1"})),
         ],
         link: "/#Leads/l1",
-        logged: vec![("/parent_type", json!("Leads")), ("/direction", json!("Inbound")), ("/duration_hours", json!(0))],
+        logged: vec![
+            ("/parent_type", json!("Leads")),
+            ("/direction", json!("Inbound")),
+            ("/duration_hours", json!(0)),
+        ],
     }
 }
 
@@ -91,7 +108,10 @@ fn odoo() -> Case {
         crm: json!({"template": "odoo", "secrets": {"api_key": "k"}}),
         authorization: "authorization: Bearer k",
         routes: vec![
-            ("POST /json/2/res.partner/search_read", json!([{"id": 6, "name": "Other", "phone": false}, dana])),
+            (
+                "POST /json/2/res.partner/search_read",
+                json!([{"id": 6, "name": "Other", "phone": false}, dana]),
+            ),
             ("POST /json/2/mail.message/search_read", json!([])),
             ("POST /json/2/res.partner/message_post", json!([12])),
         ],
@@ -107,7 +127,9 @@ fn serve(demo: &Demo, case: &Case) -> FakeCrm {
     FakeCrm::start(demo.host(), move |request, before| {
         let route = routes.iter().find(|(start, _)| request.line.starts_with(start));
         match route {
-            _ if is_login(request) => (200, json!({"access_token": if before.is_empty() { "stale" } else { "fresh" }})),
+            _ if is_login(request) => {
+                (200, json!({"access_token": if before.is_empty() { "stale" } else { "fresh" }}))
+            }
             _ if !request.headers.contains(&authorization) => (401, Value::Null),
             Some((_, response)) => (200, response.clone()),
             None => (404, Value::Null),
@@ -124,11 +146,16 @@ fn each_template_finds_a_caller_and_logs_a_call() {
         (case.crm["name"], case.crm["url"]) = (json!(name), json!(fake.url));
         connect(&demo, &json!([case.crm]));
         let result = test_lookup(&demo, &name, DANA);
-        assert_eq!([&result["record"]["name"], &result["record"]["company"]], ["Dana Reyes", "Northwind"], "{name}: {result}");
+        assert_eq!(
+            [&result["record"]["name"], &result["record"]["company"]],
+            ["Dana Reyes", "Northwind"],
+            "{name}: {result}"
+        );
         assert!(result["record"]["link"].as_str().is_some_and(|link| link.ends_with(case.link)), "{result}");
         office.missed_call(DANA);
         let line = case.routes.last().expect("a route").0;
-        let post = eventually(2 * SOON, &name, || fake.requests(line).into_iter().find(|one| one.line == line));
+        let post =
+            eventually(2 * SOON, &name, || fake.requests(line).into_iter().find(|one| one.line == line));
         for (pointer, value) in &case.logged {
             assert_eq!(post.json().pointer(pointer), Some(value), "{name}: {}", post.body);
         }

@@ -44,7 +44,12 @@ impl Hooked<'_> {
     }
 
     fn configure(&self, paused: bool) {
-        self.send("PUT", "", &json!({"url": self.receiver.url("/in"), "events": ["tenant.*"], "paused": paused}), 200);
+        self.send(
+            "PUT",
+            "",
+            &json!({"url": self.receiver.url("/in"), "events": ["tenant.*"], "paused": paused}),
+            200,
+        );
     }
 
     /// Waits until nothing is pending, and returns all requests so far.
@@ -58,7 +63,8 @@ impl Hooked<'_> {
 
     fn rotation_overlaps(&self) {
         let old = self.get("/secret")["secret"].as_str().expect("a secret").to_owned();
-        let new = self.send("POST", "/secret", &json!({}), 200)["secret"].as_str().expect("a secret").to_owned();
+        let new =
+            self.send("POST", "/secret", &json!({}), 200)["secret"].as_str().expect("a secret").to_owned();
         self.receiver.try_secrets(&[&old, &new]);
         let signers_of_test = || {
             assert_eq!(self.send("POST", "/test", &Value::Null, 200)["state"], "delivered");
@@ -85,12 +91,17 @@ impl Hooked<'_> {
         let event = failing(1)["event"].clone();
         self.send("POST", "/retry", &Value::Null, 204);
         assert_eq!(failing(2)["status"], 429);
-        eventually(PATIENCE, "the last error", || self.get("")["last_error"].as_str()?.contains("429").then_some(()));
+        eventually(PATIENCE, "the last error", || {
+            self.get("")["last_error"].as_str()?.contains("429").then_some(())
+        });
         assert_eq!(first_arrivals(self.receiver.received("/in")).len(), before + 1);
         self.receiver.respond_with(200);
         self.send("POST", "/skip", &json!({"event": event}), 204);
         let sent = first_arrivals(self.drained()).split_off(before);
-        assert!(sent.len() == 2 && sent[0]["body"]["data"]["id"] == event && sent[1]["status"] == 200, "{sent:?}");
+        assert!(
+            sent.len() == 2 && sent[0]["body"]["data"]["id"] == event && sent[1]["status"] == 200,
+            "{sent:?}"
+        );
         event
     }
 
@@ -125,14 +136,19 @@ fn events_arrive_signed_and_in_order_and_can_be_skipped_and_replayed() {
     let stream = demo.all_events(2);
     ConnectedCall::begin(&demo, (1, 2)).hang_up();
     let expected = eventually(PATIENCE, "the call's events", || {
-        let is_of_call = |event: &Value| event["event"].as_str().is_some_and(|name| name.starts_with("call."));
+        let is_of_call =
+            |event: &Value| event["event"].as_str().is_some_and(|name| name.starts_with("call."));
         let events: Vec<Value> = stream.received().into_iter().filter(is_of_call).collect();
         events.last().is_some_and(|last| last["event"] == "call.ended").then_some(events)
     });
     for path in ["/calls", "/all"] {
-        let arrived = || Some(first_arrivals(receiver.received(path))).filter(|all| all.len() == expected.len());
+        let arrived =
+            || Some(first_arrivals(receiver.received(path))).filter(|all| all.len() == expected.len());
         for (request, event) in eventually(PATIENCE, "the call's webhooks", arrived).iter().zip(&expected) {
-            assert_eq!(request["body"], json!({"type": event["event"], "timestamp": event["at"], "data": event}));
+            assert_eq!(
+                request["body"],
+                json!({"type": event["event"], "timestamp": event["at"], "data": event})
+            );
             assert_eq!(request["signers"], json!([SECRET]));
         }
     }

@@ -40,7 +40,8 @@ fn set_mailbox(demo: &Demo, account: &Account, mailbox: &str) {
 #[track_caller]
 fn await_field(demo: &Demo, path: &str, field: &str, part: &str) {
     eventually(Duration::from_secs(40), &format!("{path} has {part:?} in {field}"), || {
-        let shown: Value = serde_json::from_str(&demo.get(2, &format!("/v1/tenants/acme/{path}")).ok()?.1).ok()?;
+        let shown: Value =
+            serde_json::from_str(&demo.get(2, &format!("/v1/tenants/acme/{path}")).ok()?.1).ok()?;
         shown[field].as_str()?.contains(part).then_some(())
     });
 }
@@ -73,7 +74,10 @@ fn a_meeting_in_outlook_sets_do_not_disturb_and_each_failure_is_explained() {
 
     let requests: Vec<ReceivedRequest> = received.try_iter().collect();
     assert_eq!(requests.iter().filter(|request| request.body.contains("client_secret=right")).count(), 1);
-    assert!(!requests.iter().any(|request| request.request_line().contains("benjamin")), "a request during the pause");
+    assert!(
+        !requests.iter().any(|request| request.request_line().contains("benjamin")),
+        "a request during the pause"
+    );
     let (_ann, mut ben) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
     let mut call = ben.call(&a.number);
     ben.expect(&mut call, 486);

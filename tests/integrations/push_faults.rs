@@ -5,7 +5,9 @@ use std::process::{Command, Stdio};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use ring::signature::{self, EcdsaKeyPair, KeyPair as _, RsaKeyPair, UnparsedPublicKey, VerificationAlgorithm};
+use ring::signature::{
+    self, EcdsaKeyPair, KeyPair as _, RsaKeyPair, UnparsedPublicKey, VerificationAlgorithm,
+};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde_json::{Value, json};
@@ -78,7 +80,8 @@ fn a_ring_group_and_a_queue_wake_a_sleeping_phone_and_an_unanswered_push_takes_t
 
 /// A new private key in PEM, and in DER.
 fn private_key(options: &[&str]) -> (String, Vec<u8>) {
-    let pem = Command::new("openssl").arg("genpkey").args(options).output().expect("openssl is installed").stdout;
+    let pem =
+        Command::new("openssl").arg("genpkey").args(options).output().expect("openssl is installed").stdout;
     let der = PrivateKeyDer::from_pem_slice(&pem).expect("a key").secret_der().to_vec();
     (String::from_utf8(pem).expect("PEM"), der)
 }
@@ -87,7 +90,9 @@ fn private_key(options: &[&str]) -> (String, Vec<u8>) {
 fn verified(token: &str, algorithm: &'static dyn VerificationAlgorithm, public_key: &[u8]) -> Vec<Value> {
     let decode = |part: &str| URL_SAFE_NO_PAD.decode(part).expect("base64url");
     let (input, signature) = token.rsplit_once('.').expect("a JWT");
-    UnparsedPublicKey::new(algorithm, public_key).verify(input.as_bytes(), &decode(signature)).expect("a signature");
+    UnparsedPublicKey::new(algorithm, public_key)
+        .verify(input.as_bytes(), &decode(signature))
+        .expect("a signature");
     input.split('.').map(|part| serde_json::from_slice(&decode(part)).expect("JSON")).collect()
 }
 
@@ -108,13 +113,15 @@ fn apns_gets_voip_notifications_over_http_2_with_one_signed_token() {
     let [key, cert, log] = ["key.pem", "cert.pem", "log"].map(|name| dir.join(name).display().to_string());
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/integrations/web-push/apns.mjs");
     let out = std::fs::File::create(&log).expect("a file").into();
-    let _apple = ChildGuard::start(Path::new("node"), &[script, &host, "8443", &key, &cert], out, Stdio::inherit());
+    let _apple =
+        ChildGuard::start(Path::new("node"), &[script, &host, "8443", &key, &cert], out, Stdio::inherit());
     let demo = Demo::start_new_with_env(net, &vec![format!("SSL_CERT_FILE={cert}")]);
     eventually(SOON * 3, "the fake listens", || std::net::TcpStream::connect((host.as_str(), 8443)).ok());
     let (pem, der) = private_key(&["-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256"]);
     demo.apply(&json!({"push_services": [{"name": "ios", "kind": "apns", "app": "com.example.phone", "team_id": "TEAM",
         "key_id": "KEY", "private_key": pem, "url": format!("https://{host}:8443")}]}));
-    let parameters = |token: &str| format!(";pn-provider=apns;pn-prid={token};pn-param=TEAM.com.example.phone.voip");
+    let parameters =
+        |token: &str| format!(";pn-provider=apns;pn-prid={token};pn-param=TEAM.com.example.phone.voip");
     let (mut ann, b) = (Phone::registered(&demo, &demo.account(), 1), demo.account());
     fall_asleep(&demo, wake_up(&demo, &b, 2, &parameters("00fc")));
     let mut call = ann.call(&b.number);
@@ -126,12 +133,17 @@ fn apns_gets_voip_notifications_over_http_2_with_one_signed_token() {
     let requests: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
     let headers = &requests[0]["headers"];
     let names = [":path", "apns-topic", "apns-push-type", "apns-priority", "apns-expiration"];
-    assert_eq!(names.map(|name| headers[name].clone()), ["/3/device/00fc", "com.example.phone.voip", "voip", "10", "0"]);
+    assert_eq!(
+        names.map(|name| headers[name].clone()),
+        ["/3/device/00fc", "com.example.phone.voip", "voip", "10", "0"]
+    );
     assert_eq!(requests[0]["body"]["call"]["caller"], ann.account.number.as_str());
     assert_eq!(requests[1]["headers"]["authorization"], headers["authorization"]);
     let random = ring::rand::SystemRandom::new();
-    let pair = EcdsaKeyPair::from_pkcs8(&signature::ECDSA_P256_SHA256_FIXED_SIGNING, &der, &random).expect("a key");
-    let token = headers["authorization"].as_str().and_then(|value| value.strip_prefix("Bearer ")).expect("a token");
+    let pair =
+        EcdsaKeyPair::from_pkcs8(&signature::ECDSA_P256_SHA256_FIXED_SIGNING, &der, &random).expect("a key");
+    let token =
+        headers["authorization"].as_str().and_then(|value| value.strip_prefix("Bearer ")).expect("a token");
     let parts = verified(token, &signature::ECDSA_P256_SHA256_FIXED, pair.public_key().as_ref());
     assert!(parts[0]["kid"] == "KEY" && parts[1]["iss"] == "TEAM" && parts[1]["iat"].is_u64(), "{parts:?}");
 }
@@ -141,9 +153,10 @@ fn fcm_gets_high_priority_data_messages_after_one_login() {
     let demo = Demo::start();
     let (google, received) = web::serve(|request| match request.request_line() {
         "POST /token" => (200, json!({"access_token": "ya29", "expires_in": 3_600}).to_string()),
-        _ if request.body.contains("\"dead\"") => {
-            (404, json!({"error": {"status": "NOT_FOUND", "details": [{"errorCode": "UNREGISTERED"}]}}).to_string())
-        }
+        _ if request.body.contains("\"dead\"") => (
+            404,
+            json!({"error": {"status": "NOT_FOUND", "details": [{"errorCode": "UNREGISTERED"}]}}).to_string(),
+        ),
         _ => (200, json!({"name": "projects/acme/messages/1"}).to_string()),
     });
     let (pem, der) = private_key(&["-algorithm", "RSA"]);
@@ -160,11 +173,18 @@ fn fcm_gets_high_priority_data_messages_after_one_login() {
     let [login, sent, second] = [(); 3].map(|()| received.recv_timeout(SOON).expect("a request"));
     let (_, assertion) = login.body.split_once("assertion=").expect("an assertion");
     let pair = RsaKeyPair::from_pkcs8(&der).expect("a key");
-    let claims = verified(assertion, &signature::RSA_PKCS1_2048_8192_SHA256, pair.public_key().as_ref()).remove(1);
-    assert!(claims["iss"] == "push@example.com" && claims["aud"] == format!("http://{google}/token"), "{claims}");
+    let claims =
+        verified(assertion, &signature::RSA_PKCS1_2048_8192_SHA256, pair.public_key().as_ref()).remove(1);
+    assert!(
+        claims["iss"] == "push@example.com" && claims["aud"] == format!("http://{google}/token"),
+        "{claims}"
+    );
     assert_eq!([sent.request_line(), second.request_line()], ["POST /v1/projects/acme/messages:send"; 2]);
     assert_eq!(sent.header("authorization"), Some("Bearer ya29"));
     let message = serde_json::from_str::<Value>(&sent.body).expect("JSON")["message"].take();
-    assert_eq!((&message["token"], &message["android"]), (&json!("a:b"), &json!({"priority": "HIGH", "ttl": "0s"})));
+    assert_eq!(
+        (&message["token"], &message["android"]),
+        (&json!("a:b"), &json!({"priority": "HIGH", "ttl": "0s"}))
+    );
     assert!(message["data"].as_object().expect("data").values().all(Value::is_string), "{message}");
 }

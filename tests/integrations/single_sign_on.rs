@@ -19,10 +19,11 @@ struct Site {
 impl Site {
     fn open() -> Site {
         let demo = Demo::start();
-        let server = OidcServer::start(&demo, &["north/work", "south/work", "work"].map(|path| format!("{ORIGIN}/sso/{path}")));
-        let work = |client: &str| {
-            json!([{"name": "work", "issuer": server.issuer(), "client_id": client, "client_secret": CLIENT_SECRET}])
-        };
+        let server = OidcServer::start(
+            &demo,
+            &["north/work", "south/work", "work"].map(|path| format!("{ORIGIN}/sso/{path}")),
+        );
+        let work = |client: &str| json!([{"name": "work", "issuer": server.issuer(), "client_id": client, "client_secret": CLIENT_SECRET}]);
         let ann = json!({"email": "ann@north.example", "role": "tenant_admin", "password": PASSWORD});
         demo.apply(&json!({"identity_providers": work("ES256"), "tenants": [
             {"name": "north", "domain": "north.example", "identity_providers": work("RS256"), "users": [ann]},
@@ -36,7 +37,8 @@ impl Site {
     }
 
     fn post(&self, node: u8, path: &str, body: &Value) -> (u16, Value) {
-        let (status, text) = self.demo.request(node, "POST", path, &body.to_string()).expect("the node answers");
+        let (status, text) =
+            self.demo.request(node, "POST", path, &body.to_string()).expect("the node answers");
         (status, serde_json::from_str(&text).expect("JSON"))
     }
 
@@ -81,14 +83,18 @@ fn users_are_linked_by_a_verified_address_and_then_known_by_their_subject() {
     assert_eq!(site.demo.request(1, "DELETE", link, "").unwrap().0, 204);
     site.assert_logs_in(Some("north"), "2,ann@north.example,true", "ann@north.example");
 
-    site.set("south", json!({"domains": ["south.example"], "default_role": "supervisor", "trust_email": true}));
+    site.set(
+        "south",
+        json!({"domains": ["south.example"], "default_role": "supervisor", "trust_email": true}),
+    );
     site.assert_refused("south", "3,sam@other.example,true", "not in a domain");
     let sam = site.assert_logs_in(Some("south"), "3,Sam@south.example,", "sam@south.example");
     assert_eq!([&sam["role"], &sam["tenant"], &sam["name"]], ["supervisor", "south", "Sam Smith"]);
     let audited = site.demo.items(2, "/v1/audit");
     assert!(audited.iter().any(|record| record["action"] == "log in with identity provider south/work"));
 
-    let with_password = || site.post(3, "/v1/session", &json!({"email": "ann@north.example", "password": PASSWORD})).0;
+    let with_password =
+        || site.post(3, "/v1/session", &json!({"email": "ann@north.example", "password": PASSWORD})).0;
     assert_eq!(with_password(), 201);
     site.set("north", json!({"disable_passwords": true}));
     assert_eq!(with_password(), 403);
@@ -102,7 +108,9 @@ fn a_login_survives_its_node_and_new_keys_and_works_only_once() {
     let (callback, other) = (site.authorize(Some("north"), ANN), site.authorize(Some("north"), ANN));
     assert_eq!(site.finish(&json!({"ticket": other["ticket"], "url": callback["url"]})).0, 401);
     site.demo.kill(1);
-    eventually(SOON, "a quorum", || site.demo.get(2, "/v1/tenants?consistent=true").ok().filter(|got| got.0 == 200));
+    eventually(SOON, "a quorum", || {
+        site.demo.get(2, "/v1/tenants?consistent=true").ok().filter(|got| got.0 == 200)
+    });
     assert_eq!([site.finish(&callback).0, site.finish(&callback).0], [201, 401]);
 }
 
@@ -113,7 +121,9 @@ fn the_tenant_sees_why_its_identity_provider_fails() {
     assert_eq!(site.post(1, &format!("{path}/work/test"), &json!({})), (200, json!({"error": null})));
     site.set("north", json!({"client_secret": "a wrong one"}));
     site.assert_refused("north", ANN, "does not accept the client ID and secret");
-    eventually(SOON, "the last error", || site.demo.items(1, path).pop().filter(|work| work["last_error"].is_string()));
+    eventually(SOON, "the last error", || {
+        site.demo.items(1, path).pop().filter(|work| work["last_error"].is_string())
+    });
     site.server.stop();
     let (_, tested) = site.demo.request(1, "POST", &format!("{path}/work/test"), "").unwrap();
     assert!(tested.contains("cannot read the discovery document"), "{tested}");

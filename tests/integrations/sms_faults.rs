@@ -25,7 +25,8 @@ fn a_new_leader_sends_nothing_twice_and_joins_the_parts() {
     demo.apply(&json!({"sms_gateways": [smsc.gateway]}));
     smsc.await_count("binds", 1);
     demo.await_applied();
-    let part = |number: u8, letter: u8| json!({"esm_class": 0x40, "short_message": [5, 0, 3, 9, 2, number, letter]});
+    let part =
+        |number: u8, letter: u8| json!({"esm_class": 0x40, "short_message": [5, 0, 3, 9, 2, number, letter]});
     let single = json!({"short_message": "once"});
     assert_eq!([smsc.deliver(MOBILE, part(1, b'o')), smsc.deliver(MOBILE, single.clone())], [0, 0]);
     let unanswered = texter.send(SILENT, "first");
@@ -40,7 +41,8 @@ fn a_new_leader_sends_nothing_twice_and_joins_the_parts() {
     assert_eq!([smsc.deliver(MOBILE, single), smsc.deliver(MOBILE, part(2, b'k'))], [0, 0]);
     texter.await_received(MOBILE, &["once", "ok"]);
     texter.await_state(&texter.send(MOBILE, "third"), "delivered");
-    let parts = eventually(PATIENCE, "the second", || Some(smsc.submissions(SILENT)).filter(|all| all.len() > 1));
+    let parts =
+        eventually(PATIENCE, "the second", || Some(smsc.submissions(SILENT)).filter(|all| all.len() > 1));
     assert_eq!(parts.iter().map(|part| &part["text"]).collect::<Vec<_>>(), ["first", "second"]);
     texter.await_balance("9.85");
 
@@ -86,12 +88,20 @@ fn telnyx_and_twilio_send_report_and_deliver() {
         "secret": telnyx::API_KEY, "public_key": telnyx_public_key()});
     let by_twilio = json!({"name": "api", "kind": "twilio", "url": sandbox.url("/twilio"), "public_url": public_url,
         "account": twilio::ACCOUNT_SID, "secret": twilio::AUTH_TOKEN});
-    for (supplier, gateway, from) in [(Supplier::Telnyx, by_telnyx, "+447700900201"), (Supplier::Twilio, by_twilio, "+447700900202")] {
+    for (supplier, gateway, from) in
+        [(Supplier::Telnyx, by_telnyx, "+447700900201"), (Supplier::Twilio, by_twilio, "+447700900202")]
+    {
         demo.apply(&json!({"sms_gateways": [gateway]}));
         demo.await_applied();
         outbound(texter, &sandbox, supplier);
         let webhook_url = format!("{public_url}/v1/sms-gateways/api/webhook");
-        let sms = SentSms { id: from.into(), from: from.into(), to: DID.into(), text: "a+b & 😀".into(), webhook_url };
+        let sms = SentSms {
+            id: from.into(),
+            from: from.into(),
+            to: DID.into(),
+            text: "a+b & 😀".into(),
+            webhook_url,
+        };
         let webhook = sms.inbound(supplier);
         let altered = Webhook { body: webhook.body.replace("4477009002", "4477009003"), ..webhook.clone() };
         assert_eq!([post(&sms, &altered), post(&sms, &webhook), post(&sms, &webhook)], [400, 204, 204]);

@@ -38,14 +38,18 @@ fn download(demo: &Demo, path: &str) -> Recording {
 }
 
 fn phone(demo: &Demo, account: &Account, nth: u16, hertz: f64) -> Baresip {
-    let phone = Baresip::start_at((demo.host(), 5060 + 10 * nth).into(), "udp", account, demo.sip(1).into(), hertz);
+    let phone =
+        Baresip::start_at((demo.host(), 5060 + 10 * nth).into(), "udp", account, demo.sip(1).into(), hertz);
     (1..=3).for_each(|node| demo.await_registrations(node, account, 1));
     phone
 }
 
 fn await_error(demo: &Demo, part: &str) {
     eventually(SOON * 3, part, || {
-        call(demo, 2, "GET", "/v1/tenants/acme/speech", &Value::Null)["last_error"].as_str()?.contains(part).then_some(())
+        call(demo, 2, "GET", "/v1/tenants/acme/speech", &Value::Null)["last_error"]
+            .as_str()?
+            .contains(part)
+            .then_some(())
     });
 }
 
@@ -53,7 +57,8 @@ fn await_error(demo: &Demo, part: &str) {
 fn repeated(audio: &Recording) -> Vec<u8> {
     let halved = audio.samples.chunks_exact(2).map(|two| two[0].midpoint(two[1]));
     let samples = halved.chain([0; 4_000]).cycle().take(60 * 8_000);
-    let mut file = b"RIFF\x24\xa6\x0e\0WAVEfmt \x10\0\0\0\x01\0\x01\0\x40\x1f\0\0\x80\x3e\0\0\x02\0\x10\0".to_vec();
+    let mut file =
+        b"RIFF\x24\xa6\x0e\0WAVEfmt \x10\0\0\0\x01\0\x01\0\x40\x1f\0\0\x80\x3e\0\0\x02\0\x10\0".to_vec();
     file.extend(b"data\0\xa6\x0e\0");
     file.extend(samples.flat_map(i16::to_le_bytes));
     file
@@ -64,13 +69,20 @@ fn whisper_transcribes_a_voicemail_that_piper_has_spoken() {
     let server = SpeechServer::with_models("speech-models");
     let (demo, mails) = (Demo::start(), MailServer::start("speech-models-mails"));
     let (desk, a) = (demo.account(), demo.account());
-    server.serve(&demo, (&desk, &mails), &json!({"start": {"voicemail": {"of": desk.number, "greeting": "beep"}}}));
+    server.serve(
+        &demo,
+        (&desk, &mails),
+        &json!({"start": {"voicemail": {"of": desk.number, "greeting": "beep"}}}),
+    );
     call(&demo, 1, "PUT", "/v1/tenants/acme/speech", &json!({"language": "en"}));
     let test = call_patiently(&demo, "POST", "/v1/speech-services/local/test", &json!({}));
     assert!(test["transcript"].as_str().is_some_and(|text| text.contains("message")), "{test}");
 
     let text = json!({"text": "Good morning. Please call me back about the meeting tomorrow."});
-    assert_eq!(call_patiently(&demo, "PUT", "/v1/tenants/acme/objects/words/text", &text)["text"], text["text"]);
+    assert_eq!(
+        call_patiently(&demo, "PUT", "/v1/tenants/acme/objects/words/text", &text)["text"],
+        text["text"]
+    );
     let caller = phone(&demo, &a, 1, 500.0);
     caller.replace_audio(&repeated(&download(&demo, "/v1/tenants/acme/objects/words")));
     caller.command("dial", &format!("sip:600@{}", a.domain));
@@ -86,10 +98,14 @@ fn whisper_transcribes_a_voicemail_that_piper_has_spoken() {
 fn a_hanging_server_costs_neither_the_call_nor_the_mail_and_the_next_leader_transcribes() {
     let (demo, server) = (Demo::start(), SpeechServer::with_tones("speech-hangs"));
     let (desk, a, mails) = (demo.account(), demo.account(), MailServer::start("speech-hangs-mails"));
-    server.serve(&demo, (&desk, &mails), &json!({
-        "start": {"say": {"speak": "Guten Tag.", "text": "one-moment"}, "then": {"done": "box"}},
-        "box": {"voicemail": {"of": desk.number, "greeting": "beep"}},
-    }));
+    server.serve(
+        &demo,
+        (&desk, &mails),
+        &json!({
+            "start": {"say": {"speak": "Guten Tag.", "text": "one-moment"}, "then": {"done": "box"}},
+            "box": {"voicemail": {"of": desk.number, "greeting": "beep"}},
+        }),
+    );
     demo.apply(&json!({"speech_services": [server.resource("500ms", "3s")]}));
     call(&demo, 1, "PUT", "/v1/tenants/acme/speech", &json!({"language": "de"}));
     demo.await_applied();
@@ -111,7 +127,10 @@ fn a_hanging_server_costs_neither_the_call_nor_the_mail_and_the_next_leader_tran
     await_transcript(&demo, other, "messages", "pending");
     demo.kill(leader);
     server.set_fault("hang", false);
-    assert_eq!(await_transcript(&demo, other, "messages", "done")["transcript"]["text"], "A tone of 500 hertz.");
+    assert_eq!(
+        await_transcript(&demo, other, "messages", "done")["transcript"]["text"],
+        "A tone of 500 hertz."
+    );
     assert_eq!(server.requests("transcriptions").pop().expect("a request")["language"], "de");
 }
 
@@ -153,14 +172,22 @@ fn a_recording_has_two_speakers_after_garbage_and_its_transcript_goes_with_it() 
 fn a_cached_text_plays_at_any_node_while_the_server_sends_garbage() {
     let (demo, server) = (Demo::start(), SpeechServer::with_tones("speech-cache"));
     let (a, b, mails) = (demo.account(), demo.account(), MailServer::start("speech-cache-mails"));
-    server.serve(&demo, (&b, &mails), &json!({"start": {"say": {"speak": "Hello."}, "then": {"done": "start"}}}));
+    server.serve(
+        &demo,
+        (&b, &mails),
+        &json!({"start": {"say": {"speak": "Hello."}, "then": {"done": "start"}}}),
+    );
     for (account, node) in [(&a, 1), (&b, 2)] {
         let at = (demo.host(), 5060 + 10 * u16::from(node)).into();
         let caller = Baresip::start_at(at, "udp", account, demo.sip(node).into(), 500.0);
         demo.await_registrations(node, account, 1);
         caller.command("dial", &format!("sip:600@{}", account.domain));
-        eventually(SOON * 3, "the text", || caller.received_audio().filter(|heard| heard.seconds_with_tone(900.0) >= 1));
-        eventually(SOON, "the object", || demo.items(2, "/v1/tenants/acme/objects").into_iter().find(|one| one["text"] == "Hello."));
+        eventually(SOON * 3, "the text", || {
+            caller.received_audio().filter(|heard| heard.seconds_with_tone(900.0) >= 1)
+        });
+        eventually(SOON, "the object", || {
+            demo.items(2, "/v1/tenants/acme/objects").into_iter().find(|one| one["text"] == "Hello.")
+        });
         caller.hang_up();
         server.set_fault("garbage", true);
     }

@@ -117,7 +117,11 @@ fn check_charges(demo: &Demo, caller: &FlowCall) {
     });
     for cdr in &cdrs {
         let cost: f64 = cdr["cost"].as_str().expect("a cost").parse().expect("a number");
-        assert_eq!(Some((cost * 100.0).round() as u64), cdr["billed_s"].as_u64(), "a second costs 0.01: {cdr}");
+        assert_eq!(
+            Some((cost * 100.0).round() as u64),
+            cdr["billed_s"].as_u64(),
+            "a second costs 0.01: {cdr}"
+        );
         eventually(SOON, "its ledger entry", || {
             demo.items(1, "/v1/tenants/acme/ledger").into_iter().find(|entry| entry["cdr"] == cdr["id"])
         });
@@ -194,7 +198,8 @@ pub(crate) fn hang_up_as_twilio_bot(demo: &Demo, id: &str, secret: &str) -> u16 
          Content-Type: application/x-www-form-urlencoded\r\nContent-Length: 16\r\nConnection: close\r\n\r\n\
          Status=completed"
     );
-    let (mut tcp, mut response) = (std::net::TcpStream::connect((*demo.sip(2).ip(), 8080)).expect("the API"), String::new());
+    let (mut tcp, mut response) =
+        (std::net::TcpStream::connect((*demo.sip(2).ip(), 8080)).expect("the API"), String::new());
     tcp.write_all(request.as_bytes()).and_then(|()| tcp.read_to_string(&mut response)).expect("a response");
     response[9..12].parse().expect("a status")
 }

@@ -36,7 +36,10 @@ fn a_bot_and_a_listener_resume_within_two_seconds_of_their_nodes_death() {
     for session in [&after, &listening] {
         assert!(session.connected - killed < timing::limit(Duration::from_secs(2)));
         let resumed = session.first("start");
-        assert_eq!((&resumed["callSid"], &resumed["customParameters"]["resumed"]), (&start["callSid"], &json!("true")));
+        assert_eq!(
+            (&resumed["callSid"], &resumed["customParameters"]["resumed"]),
+            (&start["callSid"], &json!("true"))
+        );
         session.await_audio("inbound", |frame| frame == [FlowCall::OCTET; 160]);
     }
     assert_eq!(hang_up_as_twilio_bot(&demo, id, SECRET), 409, "the broken session's hang-up ends nothing");
@@ -45,7 +48,9 @@ fn a_bot_and_a_listener_resume_within_two_seconds_of_their_nodes_death() {
     listening.await_audio("outbound", |frame| frame == [0x31; 160]);
     after.close();
     caller.await_bye();
-    eventually(SOON, "one CDR for each stream", || (demo.cdrs(2, &caller.phone.account, "stream").len() == 2).then_some(()));
+    eventually(SOON, "one CDR for each stream", || {
+        (demo.cdrs(2, &caller.phone.account, "stream").len() == 2).then_some(())
+    });
 }
 
 #[test]
@@ -78,7 +83,8 @@ fn a_bot_that_dies_hangs_or_is_down_sends_the_caller_to_the_fallback() {
 fn a_wss_bot_needs_a_certificate_that_the_node_trusts() {
     let (net, trusted) = (subnet(), scratch("stream-ca").join("ca.pem"));
     let hosts: Vec<String> = (1..=254).map(|host| format!("127.0.{net}.{host}")).collect();
-    let [known, untrusted] = [(); 2].map(|()| rcgen::generate_simple_self_signed(hosts.clone()).expect("a certificate"));
+    let [known, untrusted] =
+        [(); 2].map(|()| rcgen::generate_simple_self_signed(hosts.clone()).expect("a certificate"));
     std::fs::write(&trusted, known.cert.pem()).expect("the CA file");
     let demo = Demo::start_new_with_env(net, &vec![format!("SSL_CERT_FILE={}", trusted.display())]);
     let mut desk = Phone::registered(&demo, &demo.account(), 1);
@@ -107,7 +113,11 @@ fn install_pipecat(folder: &Path) -> PathBuf {
     let environment = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../pipecat");
     let script = r#"cmp -s "$1" "$2/requirements.txt" || { python3 -m venv --clear "$2" &&
         "$2/bin/pip" install --quiet --no-compile --disable-pip-version-check -r "$1" && cp "$1" "$2/"; }"#;
-    let status = Command::new("sh").args(["-c", script, "sh"]).arg(folder.join("requirements.txt")).arg(&environment).status();
+    let status = Command::new("sh")
+        .args(["-c", script, "sh"])
+        .arg(folder.join("requirements.txt"))
+        .arg(&environment)
+        .status();
     assert!(status.expect("a shell").success(), "cannot install Pipecat");
     environment.join("bin/python")
 }
@@ -118,7 +128,8 @@ fn pipecat_echoes_the_caller_transfers_and_hangs_up() {
     let (python, demo) = (install_pipecat(&folder), Demo::start());
     let (host, mut desk) = (demo.host(), Phone::registered(&demo, &demo.account(), 1));
     let log = std::fs::File::create(scratch("pipecat").join("log")).expect("a log");
-    let (script, api) = (folder.join("bot.py").display().to_string(), format!("http://{}:8080", demo.sip(2).ip()));
+    let (script, api) =
+        (folder.join("bot.py").display().to_string(), format!("http://{}:8080", demo.sip(2).ip()));
     let arguments = [script.as_str(), &host.to_string(), &api, SECRET, &desk.account.number];
     let _bot = ChildGuard::start(&python, &arguments, log.try_clone().expect("a log").into(), log.into());
     eventually(12 * SOON, "Pipecat listens", || TcpStream::connect((host, 8765)).ok());
@@ -134,6 +145,9 @@ fn pipecat_echoes_the_caller_transfers_and_hangs_up() {
     caller.phone.send_dtmf(&mut caller.call, '#');
     caller.await_bye();
     eventually(SOON, "Pipecat has hung up through Twilio's route", || {
-        events.received().into_iter().find(|event| event["event"] == "stream.stopped" && event["cause"] == "hangup")
+        events
+            .received()
+            .into_iter()
+            .find(|event| event["event"] == "stream.stopped" && event["cause"] == "hangup")
     });
 }

@@ -13,9 +13,11 @@ const SUITE: &str = "AES_CM_128_HMAC_SHA1_80";
 
 /// Makes a new extension a Teams user.
 fn add_teams_user(teams: &Teams, demo: &Demo) -> Account {
-    let (user, [first, others @ ..]) = (demo.account(), teams.hosts.map(|host| format!("sip:{host};transport=tls")));
+    let (user, [first, others @ ..]) =
+        (demo.account(), teams.hosts.map(|host| format!("sip:{host};transport=tls")));
     // The fake's own connections come from 127.0.0.1.
-    let from: Vec<String> = teams.hosts.iter().map(|host| host.ip().to_string()).chain(["127.0.0.1".into()]).collect();
+    let from: Vec<String> =
+        teams.hosts.iter().map(|host| host.ip().to_string()).chain(["127.0.0.1".into()]).collect();
     let trunk = json!({"name": "teams", "preset": "teams", "teams": {"fqdn": FQDN, "tenant": "acme"},
         "proxy": first, "backup_proxies": others, "from": from});
     let extension = json!({"number": user.number, "teams_number": TEAMS_NUMBER});
@@ -35,7 +37,10 @@ fn assert_is_for_teams(message: &Message) {
 /// Teams' SDP answer to an offer.
 fn answer_to(teams: &Teams, offer: &Received) -> String {
     let mut cryptos = offer.message.body.lines().filter_map(|line| line.strip_prefix("a=crypto:"));
-    let tag = cryptos.find(|line| line.contains(SUITE)).and_then(|line| line.split(' ').next()).expect("an SDES offer");
+    let tag = cryptos
+        .find(|line| line.contains(SUITE))
+        .and_then(|line| line.split(' ').next())
+        .expect("an SDES offer");
     teams.sdp(&[&format!("{tag} {SUITE}")])
 }
 
@@ -56,8 +61,11 @@ fn request(method: &str, from: &str, to: &str) -> Message {
 fn in_dialog(method: &str, cseq: u32, answer: &Message) -> Message {
     let target = tandem_phones::message::uri_of(answer.get("Contact").expect("a Contact"));
     let via = format!("SIP/2.0/TLS 127.0.0.1:5061;branch={}{method}", answer.branch().expect("a branch"));
-    let request = Message::request(method, target).with("Via", &via).with("CSeq", &format!("{cseq} {method}"));
-    ["From", "To", "Call-ID"].into_iter().fold(request, |request, name| request.with(name, answer.get(name).expect(name)))
+    let request =
+        Message::request(method, target).with("Via", &via).with("CSeq", &format!("{cseq} {method}"));
+    ["From", "To", "Call-ID"]
+        .into_iter()
+        .fold(request, |request, name| request.with(name, answer.get(name).expect(name)))
 }
 
 #[test]
@@ -65,13 +73,16 @@ fn calls_reach_a_teams_user_over_the_hosts_in_order_and_survive_a_takeover() {
     let (teams, demo) = Teams::start();
     let user = add_teams_user(&teams, &demo);
     for host in 0..3 {
-        let ping = teams.next("a ping", |one| one.host == Some(host) && one.message.method() == Some("OPTIONS"));
+        let ping =
+            teams.next("a ping", |one| one.host == Some(host) && one.message.method() == Some("OPTIONS"));
         assert_is_for_teams(&ping.message);
     }
     let mut carrier = add_carrier(&demo, json!({}));
     let mut declined = carrier.call_as("+49301234", &format!("sip:{TEAMS_NUMBER}@{}", demo.sip(1)));
     let invite = teams.request("INVITE");
-    assert!(invite.message.get("From").is_some_and(|from| from.contains(&format!("+49301234@{FQDN};user=phone"))));
+    assert!(
+        invite.message.get("From").is_some_and(|from| from.contains(&format!("+49301234@{FQDN};user=phone")))
+    );
     invite.respond(603, "a", None);
     assert_eq!((invite.host, carrier.await_response(&mut declined, 200).status()), (Some(0), Some(603)));
 
@@ -129,7 +140,9 @@ fn a_teams_user_calls_extensions_and_the_pstn_at_the_tenants_cost() {
 
     let offer = teams.sdp(&["1 AES_CM_128_HMAC_SHA1_32", &format!("2 {SUITE}")]);
     let short = format!("+{}", ben.account.number);
-    for (callee, dialled, presented) in [(&mut ben, &*short, &*user.number), (&mut carrier, "+49301234", TEAMS_NUMBER)] {
+    for (callee, dialled, presented) in
+        [(&mut ben, &*short, &*user.number), (&mut carrier, "+49301234", TEAMS_NUMBER)]
+    {
         let invite = request("INVITE", TEAMS_NUMBER, dialled).with_sdp(&offer);
         send(&invite);
         let call = answer_next_call(callee);
@@ -142,5 +155,8 @@ fn a_teams_user_calls_extensions_and_the_pstn_at_the_tenants_cost() {
         callee.await_bye(&call);
     }
     let cdr = demo.cdr(&user, "+49301234");
-    assert!(cdr["trunk"] == "carrier" && cdr["cost"].as_str().is_some_and(|cost| cost.starts_with("0.6")), "{cdr}");
+    assert!(
+        cdr["trunk"] == "carrier" && cdr["cost"].as_str().is_some_and(|cost| cost.starts_with("0.6")),
+        "{cdr}"
+    );
 }

@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 
+use crate::event_webhooks::{SECRET, touch};
 use crate::support::demo::Demo;
 use crate::support::eventually;
 use crate::support::webhook_receiver::{PATIENCE, WebhookReceiver};
-use crate::event_webhooks::{SECRET, touch};
 
 const EVENTS: usize = 300;
 
@@ -45,8 +45,13 @@ fn a_new_leader_delivers_the_rest_of_a_backlog_in_order() {
     assert_eq!(demo.request(other, "POST", "/v1/tenants/hooked/webhooks/crm/retry", "").unwrap().0, 204);
     receiver.await_requests("/in", 20);
     demo.kill(leader);
-    assert_eq!(eventually(PATIENCE, "all events", || Some(accepted(&receiver)).filter(|ids| ids.len() > EVENTS)), expected);
+    assert_eq!(
+        eventually(PATIENCE, "all events", || Some(accepted(&receiver)).filter(|ids| ids.len() > EVENTS)),
+        expected
+    );
     eventually(PATIENCE, "an empty backlog", || {
-        demo.items(other, "/v1/tenants/hooked/webhooks").pop().filter(|webhook| webhook["pending_events"] == 0)
+        demo.items(other, "/v1/tenants/hooked/webhooks")
+            .pop()
+            .filter(|webhook| webhook["pending_events"] == 0)
     });
 }

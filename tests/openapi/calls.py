@@ -42,6 +42,27 @@ def live_call(api: Api) -> None:
     api.call("delete_calls_id", call)
 
 
+def call_control(api: Api) -> None:
+    first, second = "+442079460153", "+442079460154"
+    call = api.call("post_tenants_tenant_calls", TENANT, body={"from": first, "to": second, "by": "102"})["call"]
+
+    def is_bridged() -> bool:
+        return sum(leg["connected"] for leg in api.call("get_tenants_tenant_calls_id", TENANT, call)["legs"]) > 1
+
+    def act(action: str, refused: int | None = None, **body: str) -> None:
+        api.call(f"post_tenants_tenant_calls_id_{action}", TENANT, call, refused=refused, body={"party": first} | body)
+
+    eventually("both parties to answer", is_bridged)
+    for action in ("hold", "resume", "mute", "unmute", "stop"):
+        act(action)
+    act("play", prompt="please-hold")
+    act("dtmf", digits="1#")
+    # Neither party is an extension.
+    act("handover", refused=422)
+    act("transfer", flow="main-menu")
+    api.call("delete_tenants_tenant_calls_id", TENANT, call)
+
+
 def scheduled_call(api: Api) -> None:
     tomorrow = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)
     body = api.example("Appointment", "id", at=tomorrow.isoformat())

@@ -8,10 +8,16 @@ import traceback
 from pathlib import Path
 
 import calls
+import chat
+import crm
 import commerce
 import logins
 import nodes
 import resources
+import sms
+import speech
+import webhooks
+import streams
 from client import Api
 
 # The scenarios that read the sample data come before those that change it.
@@ -34,11 +40,21 @@ SCENARIOS = [
     logins.tokens,
     logins.tenant_user,
     logins.provider_user,
+    webhooks.webhooks,
+    webhooks.identity_providers,
     calls.call_handling,
+    chat.conversation,
+    sms.messages,
+    crm.connection,
+    crm.phone_book,
     calls.live_call,
+    calls.call_control,
     calls.conference,
+    streams.fork,
     calls.scheduled_call,
     calls.prompts,
+    speech.speech,
+    speech.prompt_sets,
     calls.voicemail,
     calls.recordings,
     nodes.event_streams,

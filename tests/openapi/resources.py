@@ -11,7 +11,7 @@ ADDRESS = {"name": "Acme Ltd", "street": "2 Main Street", "postcode": "EC1A 1BB"
 
 def lists(api: Api) -> None:
     """Calls each GET operation that needs no input except the tenant."""
-    streams = {"get_events", "get_tenants_tenant_events", "get_sip"}
+    streams = {"get_events", "get_tenants_tenant_events", "get_tenants_tenant_chat_events", "get_sip"}
     need_input = {"get_session", "get_sip_trace", "get_search", "get_tenants_tenant_explain"}
     need_input |= {"get_tenants_tenant_number_requirements", "get_signup_quote"}
     for name, operation in api.operations.items():
@@ -46,11 +46,12 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
     flow = example("Callflow", "name")
     user = example("User", "email tenant password_hash totp queues")
     did = example("Number", "number", emergency_address=ADDRESS)
+    microsoft = example("MicrosoftApp", "name", login_url=SANDBOX, graph_url=SANDBOX)
     tenant = "example"
     return [
         ("rate_decks_key", ("carrier-a",), example("RateDeck", "name markup")),
         ("rate_decks_key", ("retail-gbp",), example("RateDeck", "name rates")),
-        ("trunks_key", ("carrier-a",), example("Trunk", "name srtp", auth=example("Login"))),
+        ("trunks_key", ("carrier-a",), example("Trunk", "name srtp teams", auth=example("Login"))),
         ("cdr_feeds_key", ("billing",), example("CdrFeed", "name")),
         ("exchange_rates_key", ("USD-EUR",), example("ExchangeRate", "name")),
         ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network")),
@@ -66,11 +67,15 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_extensions_key", (tenant, "101"), example("Extension", "number password_digest pbx guest")),
         ("tenants_tenant_queues_key", (tenant, "support"), example("Queue", "name music")),
         ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name")),
+        ("tenants_tenant_chat_groups_key", (tenant, "sales"), example("ChatGroup", "name")),
+        ("tenants_tenant_stream_tokens_key", (tenant, "bot"), example("StreamToken", "name")),
         ("tenants_tenant_flows_key", (tenant, "front-desk"), flow),
         ("tenants_tenant_numbers_key", (tenant, "+441134960100"), did),
         ("tenants_tenant_addons_key", (tenant, "ivr"), example("Addon", "product")),
         ("tenants_tenant_prices_key", (tenant, "uk-did"), example("ResalePrice", "name per_extension")),
         ("tenants_tenant_devices_key", (tenant, "00:15:65:aa:bb:cc"), example("Device", "mac")),
+        ("tenants_tenant_microsoft_apps_key", (tenant, "outlook"), microsoft),
+        ("push_services_key", ("web",), {"kind": "webpush"}),
         ("tenants_tenant_users_key", (tenant, "ann@example.com"), user),
     ]
 

@@ -152,8 +152,21 @@ impl Baresip {
         assert!(status.success(), "kill {name}");
     }
 
+    /// Sends a MESSAGE. baresip writes only to its current contact, which it reads when it loads the module.
+    pub fn send_message(&self, to: &Account, text: &str) {
+        let contact = format!("<sip:{}@{}>\n", to.number, to.domain);
+        std::fs::write(self.dir.join("contacts"), contact).expect("baresip's contacts");
+        self.command("insmod", "contact.so");
+        self.command("message", text);
+    }
+
     pub fn hang_up(&self) {
         self.command("hangup", "");
+    }
+
+    /// Replaces the tone with a WAV file of the same format, from the next call on.
+    pub fn replace_audio(&self, wav: &[u8]) {
+        std::fs::write(self.dir.join("tone.wav"), wav).expect("baresip's audio");
     }
 
     /// The audio received so far.

@@ -48,7 +48,8 @@ impl Bot {
         let (accepted, sessions) = channel();
         std::thread::spawn(move || {
             for tcp in listener.incoming().flatten() {
-                let (accepted, raw, stream) = (accepted.clone(), tcp.try_clone().expect("a handle"), wrap(tcp));
+                let (accepted, raw, stream) =
+                    (accepted.clone(), tcp.try_clone().expect("a handle"), wrap(tcp));
                 std::thread::spawn(move || serve(stream, &raw, &accepted));
             }
         });
@@ -65,7 +66,8 @@ struct ReadSignature<'a>(&'a mut Option<String>);
 
 impl Callback for ReadSignature<'_> {
     fn on_request(self, request: &Request, response: Response) -> Result<Response, ErrorResponse> {
-        *self.0 = request.headers().get("x-twilio-signature").map(|value| value.to_str().expect("text").to_owned());
+        *self.0 =
+            request.headers().get("x-twilio-signature").map(|value| value.to_str().expect("text").to_owned());
         Ok(response)
     }
 }
@@ -76,7 +78,12 @@ fn serve(stream: impl Read + Write, raw: &TcpStream, accepted: &Sender<Session>)
     let Ok(mut socket) = tungstenite::accept_hdr(stream, ReadSignature(&mut signature)) else { return };
     raw.set_read_timeout(Some(Duration::from_millis(10))).expect("a timeout");
     let (received, (outgoing, to_send)) = (Arc::<Mutex<Vec<Value>>>::default(), channel());
-    let _ = accepted.send(Session { signature, connected: Instant::now(), received: Arc::clone(&received), outgoing });
+    let _ = accepted.send(Session {
+        signature,
+        connected: Instant::now(),
+        received: Arc::clone(&received),
+        outgoing,
+    });
     loop {
         match to_send.try_recv() {
             Ok(message) => drop(socket.send(message)),
@@ -85,7 +92,8 @@ fn serve(stream: impl Read + Write, raw: &TcpStream, accepted: &Sender<Session>)
                 Ok(Message::Text(text)) => {
                     received.lock().expect("not poisoned").push(serde_json::from_str(&text).expect("JSON"));
                 }
-                Err(Error::Io(error)) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
+                Err(Error::Io(error))
+                    if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
                 Ok(_) => {}
                 Err(_) => return,
             },
@@ -104,7 +112,9 @@ impl Session {
 
     /// Sends this many frames of one mu-law octet.
     pub fn say(&self, octet: u8, frames: usize) {
-        self.send(&json!({"event": "media", "media": {"payload": STANDARD.encode(vec![octet; 160 * frames])}}));
+        self.send(
+            &json!({"event": "media", "media": {"payload": STANDARD.encode(vec![octet; 160 * frames])}}),
+        );
     }
 
     pub fn mark(&self, name: &str) {
@@ -121,7 +131,8 @@ impl Session {
     pub fn find(&self, event: &str, is_wanted: impl Fn(&Value) -> bool) -> Value {
         eventually(SOON, &format!("the bot gets {event}"), || {
             let received = self.received.lock().expect("not poisoned");
-            let mut bodies = received.iter().filter(|message| message["event"] == event).map(|message| &message[event]);
+            let mut bodies =
+                received.iter().filter(|message| message["event"] == event).map(|message| &message[event]);
             bodies.find(|body| is_wanted(body)).cloned()
         })
     }
@@ -134,7 +145,8 @@ impl Session {
     /// Waits for a frame on a track that `is_wanted` accepts.
     #[track_caller]
     pub fn await_audio(&self, track: &str, is_wanted: impl Fn(&[u8]) -> bool) {
-        let octets = |media: &Value| STANDARD.decode(media["payload"].as_str().expect("a payload")).expect("base64");
+        let octets =
+            |media: &Value| STANDARD.decode(media["payload"].as_str().expect("a payload")).expect("base64");
         self.find("media", |media| media["track"] == track && is_wanted(&octets(media)));
     }
 }
@@ -152,7 +164,8 @@ impl Voice {
     pub fn start(phone: &Phone, sdp: &phone::Message, octet: u8) -> Voice {
         let socket = UdpSocket::bind(phone.rtp_address()).expect("the phone's media address");
         socket.set_nonblocking(true).expect("a socket");
-        let state = Arc::new(Mutex::new(VoiceState { remote: Call::rtp_address_of(sdp), heard: BTreeSet::new() }));
+        let state =
+            Arc::new(Mutex::new(VoiceState { remote: Call::rtp_address_of(sdp), heard: BTreeSet::new() }));
         let shared = Arc::downgrade(&state);
         std::thread::spawn(move || {
             for number in 0..u16::MAX {
@@ -166,7 +179,8 @@ impl Voice {
 
     /// Follows a re-INVITE, and forgets what it has heard.
     pub fn redirect(&self, sdp: &phone::Message) {
-        *self.0.lock().expect("not poisoned") = VoiceState { remote: Call::rtp_address_of(sdp), heard: BTreeSet::new() };
+        *self.0.lock().expect("not poisoned") =
+            VoiceState { remote: Call::rtp_address_of(sdp), heard: BTreeSet::new() };
     }
 
     #[track_caller]
@@ -179,7 +193,8 @@ impl Voice {
 impl VoiceState {
     fn exchange(&mut self, socket: &UdpSocket, number: u16, octet: u8) {
         let time = (u32::from(number) * 160).to_be_bytes();
-        let packet = [&[0x80, 0][..], &number.to_be_bytes(), &time, &[0, 0, 0, octet], &[octet; 160]].concat();
+        let packet =
+            [&[0x80, 0][..], &number.to_be_bytes(), &time, &[0, 0, 0, octet], &[octet; 160]].concat();
         let (_, mut buffer) = (socket.send_to(&packet, self.remote), [0; 172]);
         while socket.recv(&mut buffer).is_ok() {
             self.heard.extend(Some(buffer[12]).filter(|first| buffer[12..].iter().all(|one| one == first)));

@@ -4,9 +4,11 @@
 #![allow(clippy::panic, clippy::indexing_slicing, reason = "a test must panic on unexpected input")]
 
 pub mod baresip;
+pub mod bot;
 pub mod browser;
 pub mod calendars;
 pub mod carrier;
+pub mod chat;
 pub mod demo;
 pub mod ivr;
 pub mod linphone;
@@ -14,6 +16,7 @@ pub mod lossy_link;
 pub mod mails;
 pub mod markdown;
 pub mod namespace;
+pub mod oidc;
 pub mod phone;
 pub mod pjsua;
 pub mod proxy;
@@ -21,14 +24,19 @@ pub mod rtp;
 pub mod sandbox;
 pub mod shop;
 pub mod sipp;
+pub mod sms;
 pub mod softphone;
+pub mod speech;
 pub mod standing_calls;
 mod subnet;
 pub mod talk;
+pub mod teams;
 pub mod timing;
 pub mod tone;
 pub mod wan_link;
 pub mod web;
+pub mod web_push;
+pub mod webhook_receiver;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};

@@ -42,7 +42,8 @@ impl OidcServer {
         let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/install/oidc.sh");
         assert!(Command::new(install).arg(&folder).status().expect("a shell").success());
         let (server, host) = (folder.join("server.mjs").display().to_string(), address.ip().to_string());
-        let arguments = [server.as_str(), &host, "9400"].into_iter().chain(redirect_uris.iter().map(String::as_str));
+        let arguments =
+            [server.as_str(), &host, "9400"].into_iter().chain(redirect_uris.iter().map(String::as_str));
         let arguments: Vec<&str> = arguments.collect();
         let process = ChildGuard::start(Path::new("node"), &arguments, Stdio::null(), Stdio::inherit());
         eventually(Duration::from_secs(60), "the OIDC server listens", || TcpStream::connect(address).ok());
@@ -56,7 +57,9 @@ impl OidcServer {
     /// Logs in at an authorization URL as `SUBJECT,EMAIL,VERIFIED`, and returns the callback URL.
     pub fn authorize(&self, url: &str, account: &str) -> String {
         let (mut url, mut cookies) = (format!("{url}&login_hint={account}"), BTreeMap::new());
-        while let Some(path) = url.strip_prefix(&self.issuer()).or(url.starts_with('/').then_some(url.as_str())) {
+        while let Some(path) =
+            url.strip_prefix(&self.issuer()).or(url.starts_with('/').then_some(url.as_str()))
+        {
             url = self.redirect(path, &mut cookies);
         }
         url
@@ -64,7 +67,8 @@ impl OidcServer {
 
     fn redirect(&self, path: &str, cookies: &mut BTreeMap<String, String>) -> String {
         let sent: Vec<String> = cookies.iter().map(|(name, value)| format!("{name}={value}")).collect();
-        let (mut stream, mut response) = (TcpStream::connect(self.address).expect("the server"), String::new());
+        let (mut stream, mut response) =
+            (TcpStream::connect(self.address).expect("the server"), String::new());
         let headers = format!("Host: {}\r\nCookie: {}\r\nConnection: close", self.address, sent.join("; "));
         write!(stream, "GET {path} HTTP/1.1\r\n{headers}\r\n\r\n").expect("a request");
         stream.read_to_string(&mut response).expect("a response");

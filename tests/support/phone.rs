@@ -10,8 +10,8 @@ pub use calls::Call;
 
 use super::SOON;
 use super::demo::{Account, Demo};
-pub use line::Stream;
 use line::Transport;
+pub use line::{Stream, frame};
 use std::cell::RefCell;
 use std::collections::{HashMap, VecDeque};
 use std::net::{SocketAddr, SocketAddrV4, TcpStream, UdpSocket};

@@ -45,9 +45,11 @@ impl Smsc {
         let host = demo.host().to_string();
         let mut gateway = json!({"name": "smsc", "url": format!("smpp://{host}:2775"), "account": "tandem",
             "secret": "secret", "receipt_ids": "decimal", "enquire_link_s": 1, "per_second": 100});
-        let mut arguments = vec![folder.join("server.mjs").display().to_string(), host.clone(), "2775".to_owned()];
+        let mut arguments =
+            vec![folder.join("server.mjs").display().to_string(), host.clone(), "2775".to_owned()];
         if uses_tls {
-            let (made, dir) = (rcgen::generate_simple_self_signed([host.clone()]), scratch(&format!("smsc-{host}")));
+            let (made, dir) =
+                (rcgen::generate_simple_self_signed([host.clone()]), scratch(&format!("smsc-{host}")));
             let made = made.expect("a certificate");
             for (name, pem) in [("key", made.signing_key.serialize_pem()), ("certificate", made.cert.pem())] {
                 std::fs::write(dir.join(name), pem).expect("a file");
@@ -94,7 +96,8 @@ pub struct Texter<'a>(pub &'a Demo, pub u8);
 
 impl Texter<'_> {
     pub fn create(self) {
-        let deck = json!({"name": "texts", "currency": "GBP", "sms": [{"prefix": "+44", "per_part": "0.05"}]});
+        let deck =
+            json!({"name": "texts", "currency": "GBP", "sms": [{"prefix": "+44", "per_part": "0.05"}]});
         let number = json!({"number": DID, "to": {"extension": "101"}, "sms": {"extensions": ["101"]}});
         self.0.apply(&json!({"rate_decks": [deck], "issuers": [{"name": "texts", "address": ["Texts Ltd"]}],
             "tenants": [{"name": "texter", "domain": "texter.example", "currency": "GBP",
@@ -115,7 +118,8 @@ impl Texter<'_> {
     #[track_caller]
     pub fn send(self, to: &str, text: &str) -> String {
         let body = json!({"from": DID, "to": to, "text": text}).to_string();
-        let (status, sms) = self.0.request(self.1, "POST", "/v1/tenants/texter/sms", &body).expect("a response");
+        let (status, sms) =
+            self.0.request(self.1, "POST", "/v1/tenants/texter/sms", &body).expect("a response");
         assert_eq!(status, 201, "{sms}");
         serde_json::from_str::<Value>(&sms).expect("JSON")["id"].as_str().expect("an ID").to_owned()
     }

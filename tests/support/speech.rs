@@ -42,7 +42,8 @@ impl SpeechServer {
     fn start(name: &str, python: &Path, models: &str, patience: Duration) -> SpeechServer {
         let folder = scratch(name);
         let [script, output] = [&sources().join("server.py"), &folder].map(|path| path.display().to_string());
-        let process = ChildGuard::start(python, &["-B", &script, &output, models], Stdio::null(), Stdio::inherit());
+        let process =
+            ChildGuard::start(python, &["-B", &script, &output, models], Stdio::null(), Stdio::inherit());
         let port: u16 = eventually(patience, "the speech server listens", || {
             std::fs::read_to_string(folder.join("port")).ok()?.strip_suffix('\n')?.parse().ok()
         });
@@ -85,7 +86,9 @@ impl SpeechServer {
 
 /// Hangs up once the caller has been connected for this long. Tandem accepts baresip's audio after three seconds.
 pub fn hang_up_after(caller: &Baresip, seconds: f64) {
-    eventually(SOON * 6, "the call's length", || caller.received_audio().filter(|heard| heard.seconds() >= seconds));
+    eventually(SOON * 6, "the call's length", || {
+        caller.received_audio().filter(|heard| heard.seconds() >= seconds)
+    });
     caller.hang_up();
 }
 
@@ -101,9 +104,12 @@ pub fn await_transcript(demo: &Demo, node: u8, list: &str, status: &str) -> Valu
 /// The decoded text of the first mail that arrives.
 #[track_caller]
 pub fn await_mail_text(server: &MailServer) -> String {
-    eventually(Duration::from_secs(60), "the mail", || server.mails().into_iter().find(|mail| mail.trim_end().ends_with("--")));
+    eventually(Duration::from_secs(60), "the mail", || {
+        server.mails().into_iter().find(|mail| mail.trim_end().ends_with("--"))
+    });
     let script = "import email, email.policy, sys; \
         print(email.message_from_file(open(sys.argv[1]), policy=email.policy.default).get_body().get_content())";
-    let output = Command::new("/usr/bin/python3").args(["-c", script]).arg(server.folder.join("1.eml")).output();
+    let output =
+        Command::new("/usr/bin/python3").args(["-c", script]).arg(server.folder.join("1.eml")).output();
     String::from_utf8_lossy(&output.expect("Python").stdout).into_owned()
 }

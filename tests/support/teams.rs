@@ -26,7 +26,8 @@ pub fn certificate(dir: &Path, names: &str) {
     let options = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=test \
         -keyout key.pem -out cert.pem -addext basicConstraints=critical,CA:FALSE -addext";
     let mut openssl = Command::new("openssl");
-    let made = openssl.args(options.split(' ')).arg(format!("subjectAltName={names}")).current_dir(dir).output();
+    let made =
+        openssl.args(options.split(' ')).arg(format!("subjectAltName={names}")).current_dir(dir).output();
     assert!(made.expect("openssl is installed").status.success());
 }
 
@@ -65,13 +66,15 @@ impl Teams {
         let (own, sbc) = (scratch(&format!("teams-{net}")), scratch(&format!("teams-sbc-{net}")));
         certificate(&own, &hosts.map(|host| format!("IP:{}", host.ip())).join(","));
         certificate(&sbc, "DNS:*.sbc.example");
-        let (teams, config) = (Teams { hosts, sbc: sbc.clone(), inbox: Inbox::default() }, server_config(&own, &sbc));
+        let (teams, config) =
+            (Teams { hosts, sbc: sbc.clone(), inbox: Inbox::default() }, server_config(&own, &sbc));
         (0..3).for_each(|host| teams.listen(host, Arc::clone(&config)));
         (teams, cluster(net, &own, &sbc))
     }
 
     fn listen(&self, host: usize, config: Arc<ServerConfig>) {
-        let (listener, inbox) = (TcpListener::bind(self.hosts[host]).expect("a port"), Arc::clone(&self.inbox));
+        let (listener, inbox) =
+            (TcpListener::bind(self.hosts[host]).expect("a port"), Arc::clone(&self.inbox));
         std::thread::spawn(move || {
             for socket in listener.incoming().flatten() {
                 let tls = ServerConnection::new(Arc::clone(&config)).expect("a TLS server");
@@ -85,8 +88,10 @@ impl Teams {
         let builder = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
         let builder = builder.with_safe_default_protocol_versions().expect("TLS versions");
         let config = builder.with_root_certificates(roots(&self.sbc)).with_no_client_auth();
-        let tls = ClientConnection::new(config.into(), FQDN.try_into().expect("a name")).expect("a TLS client");
-        let mut stream = StreamOwned::new(tls, TcpStream::connect((*demo.sip(node).ip(), 5061)).expect("the node"));
+        let tls =
+            ClientConnection::new(config.into(), FQDN.try_into().expect("a name")).expect("a TLS client");
+        let mut stream =
+            StreamOwned::new(tls, TcpStream::connect((*demo.sip(node).ip(), 5061)).expect("the node"));
         stream.conn.complete_io(&mut stream.sock).expect("a handshake");
         stream.sock = with_timeout(stream.sock);
         serve(stream, None, &self.inbox)
@@ -118,7 +123,9 @@ impl Teams {
     pub fn sdp(&self, suites: &[&str]) -> String {
         let cryptos: String = suites.iter().map(|suite| format!("a=crypto:{suite} {KEY}\r\n")).collect();
         let ip = self.hosts[0].ip();
-        format!("v=0\r\no=- 1 1 IN IP4 {ip}\r\ns=-\r\nc=IN IP4 {ip}\r\nt=0 0\r\nm=audio 40000 RTP/SAVP 0\r\n{cryptos}")
+        format!(
+            "v=0\r\no=- 1 1 IN IP4 {ip}\r\ns=-\r\nc=IN IP4 {ip}\r\nt=0 0\r\nm=audio 40000 RTP/SAVP 0\r\n{cryptos}"
+        )
     }
 }
 
@@ -146,7 +153,8 @@ fn roots(dir: &Path) -> RootCertStore {
 
 fn server_config(own: &Path, client: &Path) -> Arc<ServerConfig> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let verifier = WebPkiClientVerifier::builder_with_provider(roots(client).into(), Arc::clone(&provider)).build();
+    let verifier =
+        WebPkiClientVerifier::builder_with_provider(roots(client).into(), Arc::clone(&provider)).build();
     let builder = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let builder = builder.expect("TLS versions").with_client_cert_verifier(verifier.expect("a verifier"));
     let key = PrivateKeyDer::from_pem_file(own.join("key.pem")).expect("a key");
@@ -176,7 +184,11 @@ fn serve(stream: impl Read + Write + Send + 'static, host: Option<usize>, inbox:
 }
 
 /// Sends and receives until the connection fails.
-fn exchange(mut stream: impl Read + Write, outgoing: &Receiver<Message>, on_message: impl Fn(Message)) -> Option<()> {
+fn exchange(
+    mut stream: impl Read + Write,
+    outgoing: &Receiver<Message>,
+    on_message: impl Fn(Message),
+) -> Option<()> {
     let (mut bytes, mut buffer) = (Vec::new(), [0; 16_384]);
     loop {
         outgoing.try_iter().try_for_each(|message| stream.write_all(&message.to_bytes())).ok()?;

@@ -34,7 +34,8 @@ impl WebPush {
         assert!(Command::new(install).arg(&folder).status().expect("a shell").success());
         let address = SocketAddrV4::new(demo.host(), 8090);
         let (server, host) = (folder.join("server.mjs").display().to_string(), address.ip().to_string());
-        let process = ChildGuard::start(Path::new("node"), &[&server, &host, "8090"], Stdio::null(), Stdio::inherit());
+        let process =
+            ChildGuard::start(Path::new("node"), &[&server, &host, "8090"], Stdio::null(), Stdio::inherit());
         demo.apply(&json!({"push_services": [{"name": "web", "wait": "2m"}]}));
         let public_key = service(demo, "web")["public_key"].as_str().expect("a generated key").to_owned();
         eventually(Duration::from_secs(60), "the push service listens", || TcpStream::connect(address).ok());
@@ -65,7 +66,9 @@ impl WebPush {
     /// Waits for a subscription's message with this number, counted from 1.
     #[track_caller]
     pub fn await_message(&self, subscription: &Subscription, number: usize) -> Value {
-        eventually(SOON * 2, "a push notification", || self.messages(subscription).into_iter().nth(number - 1))
+        eventually(SOON * 2, "a push notification", || {
+            self.messages(subscription).into_iter().nth(number - 1)
+        })
     }
 
     pub fn expire(&self, subscription: &Subscription) {
@@ -73,7 +76,8 @@ impl WebPush {
     }
 
     fn post(&self, path: &str, body: &Value) -> Value {
-        let (mut stream, mut response) = (TcpStream::connect(self.address).expect("the service"), String::new());
+        let (mut stream, mut response) =
+            (TcpStream::connect(self.address).expect("the service"), String::new());
         let body = body.to_string();
         let headers = format!("Content-Type: application/json\r\nContent-Length: {}", body.len());
         write!(stream, "POST {path} HTTP/1.1\r\nHost: push\r\nConnection: close\r\n{headers}\r\n\r\n{body}")
@@ -87,7 +91,8 @@ impl WebPush {
 
 /// A push service as node 2 shows it.
 pub fn service(demo: &Demo, name: &str) -> Value {
-    let (status, body) = demo.get(2, &format!("/v1/push-services/{name}?consistent=true")).expect("the node answers");
+    let (status, body) =
+        demo.get(2, &format!("/v1/push-services/{name}?consistent=true")).expect("the node answers");
     assert_eq!(status, 200, "{body}");
     serde_json::from_str(&body).expect("JSON")
 }

@@ -18,3 +18,5 @@ pub mod rtp;
 pub mod sip;
 pub mod smtp;
 mod system_ca;
+pub mod tls_client;
+pub mod websocket;

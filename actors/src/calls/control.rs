@@ -32,7 +32,11 @@ pub(crate) fn deliver(slot: &Arc<Slot<Call>>, order: ControlOrder) -> Result<(),
 }
 
 /// Sends the order to the node that owns the call.
-pub(crate) async fn send_to_owner(node: &LocalNode, call: CallId, order: ControlOrder) -> Result<(), CallControlError> {
+pub(crate) async fn send_to_owner(
+    node: &LocalNode,
+    call: CallId,
+    order: ControlOrder,
+) -> Result<(), CallControlError> {
     // A call that the replicated state has, but that its owner does not, is being taken over or has just ended.
     let unsettled = CallControlError::Refused(ControlRefusal::Unsettled);
     let owner = node.cluster.view().calls.active.get(&call).map(|call| call.owner);

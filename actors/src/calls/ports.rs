@@ -33,8 +33,10 @@ pub(crate) struct CallPorts {
     first_sequence: u16,
     /// Counts the media plans, so that a slow prompt load cannot apply an outdated one.
     plan_count: Arc<AtomicU64>,
+    speech: Arc<crate::media::speech::LastSpeech>,
     /// Set after a handover: this node keeps relaying media briefly after its machine has ended.
     lingers: AtomicBool,
+    pub(crate) streams: crate::media::streams::CallStreams,
 }
 
 impl Ports for CallPorts {
@@ -83,7 +85,19 @@ impl CallPorts {
         let (tenant, epoch) = (call.tenant(), call.node_epoch());
         let (plan_count, lingers) = (Arc::default(), AtomicBool::new(false));
         let first_sequence = call.first_sequence(calls.node.now());
-        CallPorts { calls, call: call.id(), tenant, epoch, media, first_sequence, plan_count, lingers }
+        let streams = Default::default();
+        CallPorts {
+            calls,
+            call: call.id(),
+            tenant,
+            epoch,
+            media,
+            first_sequence,
+            plan_count,
+            speech: Arc::default(),
+            lingers,
+            streams,
+        }
     }
 
     fn run_effect(&self, slot: &Arc<Slot<Call>>, effect: Effect) {
@@ -105,7 +119,7 @@ impl CallPorts {
                 resolve_targets(&self.calls, &self.media, slot, &target_request)
             }
             Effect::Feature(request) => self.feature(slot, request),
-            Effect::SetMedia(plan) => self.set_media(plan),
+            Effect::SetMedia(plan) => self.set_media(slot, plan),
             // Only voicemail is checked here. The Raft log has already checked the quota of a call recording.
             Effect::Record { metadata, .. }
                 if matches!(*metadata, StoredAudio::Message(_))
@@ -125,11 +139,13 @@ impl CallPorts {
             Effect::Webhook { number, webhook } => self.call_webhook(slot, number, *webhook),
             Effect::RecordingEnded(recording) => self.calls.media.recordings.on_recording_ended(recording),
             Effect::CountPackets(end) => self.count_packets(slot, end),
+            Effect::StreamDigit(digit) => self.streams.send_digit(digit),
             Effect::CloseMedia => self.close_media(slot),
             Effect::CloseMediaAfterHandover => self.lingers.store(true, Ordering::Relaxed),
             Effect::ForwardHangUp(cause) => self.forward_hangup(self.call, cause),
             Effect::HangUpConsultation(call) => self.hang_up(call, Cause::NormalClearing),
             Effect::AvoidAddress(address) => self.calls.env.hops.avoid(address),
+            Effect::Push(request) => crate::registrations::push::notify(&self.calls, slot, *request),
             Effect::UnregisterLeg(leg) => self.calls.env.dialogs.remove(leg.into(), slot),
         }
     }
@@ -161,27 +177,39 @@ impl CallPorts {
     }
 
     /// Applies a media plan. Prompts that are not cached are loaded first, and silence plays until then.
-    fn set_media(&self, mut plan: MediaPlan) {
+    fn set_media(&self, slot: &Arc<Slot<Call>>, mut plan: MediaPlan) {
         let number = self.plan_count.fetch_add(1, Ordering::SeqCst) + 1;
         plan.first_sequence = Some(self.first_sequence);
         self.calls.media.recordings.fill_caller_name(&mut plan, call::name_recording_id(self.call));
         self.calls.media.faxes.wires.attach_to(&mut plan, self.call);
+        self.streams.attach_to(&mut plan);
         let to_load =
             self.calls.media.prompts.fill_plan(&mut plan, &self.calls.node.cluster.view(), self.tenant);
-        if to_load.is_empty() {
+        let to_speak = self.speech.fill_plan(&mut plan);
+        if to_load.is_empty() && to_speak.is_none() {
             return apply(self.call, &self.media, plan);
         }
         apply(self.call, &self.media, plan.clone().without_clips());
         let (calls, media, plans) =
             (Arc::clone(&self.calls), self.media.clone(), Arc::clone(&self.plan_count));
-        let (call, tenant) = (self.call, self.tenant);
+        let (call, tenant, speech, slot) =
+            (self.call, self.tenant, Arc::clone(&self.speech), Arc::clone(slot));
         tokio::spawn(async move {
             prompts::load(&calls.media.prompts, to_load).await;
+            let is_ready = match to_speak {
+                Some(source) => speech.fetch(&calls, tenant, source).await,
+                None => true,
+            };
             // Do not overwrite a newer plan.
-            if plans.load(Ordering::SeqCst) == number {
-                calls.media.prompts.fill_plan(&mut plan, &calls.node.cluster.view(), tenant);
-                apply(call, &media, plan);
+            if plans.load(Ordering::SeqCst) != number {
+                return;
             }
+            if !is_ready {
+                return slot.answer(call::Input::FlowEvent(Event::SpeechFailed));
+            }
+            calls.media.prompts.fill_plan(&mut plan, &calls.node.cluster.view(), tenant);
+            speech.fill_plan(&mut plan);
+            apply(call, &media, plan);
         });
     }
 
@@ -253,6 +281,7 @@ impl CallPorts {
 
     /// Releases the RTP ports. A second call does nothing.
     pub(crate) fn close(self: &Arc<Self>) {
+        self.streams.close();
         if !self.lingers.load(Ordering::Relaxed) {
             return drop(self.media.close());
         }

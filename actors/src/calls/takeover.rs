@@ -47,6 +47,7 @@ pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
     let session = media.id();
     let ports = CallPorts::new(Arc::clone(calls), &call, media);
     calls.start_call(call, ports);
+    crate::media::streams::sync(calls, id);
     if is_answered {
         tokio::spawn(measure_takeover(Arc::clone(calls), id, session, takeover_us));
     }

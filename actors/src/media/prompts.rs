@@ -49,7 +49,9 @@ impl PromptCache {
         tenant: TenantId,
     ) -> Vec<PromptSource> {
         let mut to_load = Vec::new();
-        for clip in plan.segments_mut().filter(|clip| clip.name != CALLER_NAME_SOURCE && !is_speech(&clip.name)) {
+        for clip in
+            plan.segments_mut().filter(|clip| clip.name != CALLER_NAME_SOURCE && !is_speech(&clip.name))
+        {
             let message = clip
                 .name
                 .strip_prefix(VOICEMAIL_SOURCE_PREFIX)
@@ -98,7 +100,8 @@ fn built_in(state: &State, tenant: TenantId, name: &str) -> PromptSource {
 
 /// Loads the English prompts before any call needs them.
 pub(crate) async fn preload(cache: Arc<PromptCache>) {
-    let shipped = prompt::all_shipped().map(|(name, _)| PromptSource::BuiltIn(Language::ENGLISH, name.to_owned()));
+    let shipped =
+        prompt::all_shipped().map(|(name, _)| PromptSource::BuiltIn(Language::ENGLISH, name.to_owned()));
     load(&cache, shipped.collect()).await;
 }
 
@@ -112,7 +115,9 @@ pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
         let decoded = match &file {
             PromptSource::BuiltIn(language, name) => {
                 let (language, name) = (*language, name.clone());
-                tokio::task::spawn_blocking(move || Audio::from_wav(&prompt_sets::shipped(language, &name)?).ok())
+                tokio::task::spawn_blocking(move || {
+                    Audio::from_wav(&prompt_sets::shipped(language, &name)?).ok()
+                })
             }
             PromptSource::File(hash) => {
                 let bytes = cache.cluster.file(*hash).await.unwrap_or_else(|error| {

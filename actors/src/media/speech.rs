@@ -32,7 +32,8 @@ pub(crate) struct SpeechFetches(Mutex<HashMap<(TenantId, String), Fetch>>);
 impl SpeechFetches {
     fn join(&self, key: &(TenantId, String)) -> Option<Fetch> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let has_room = all.len() < FETCHES_MAX && all.keys().filter(|(of, _)| *of == key.0).count() < TENANT_FETCHES_MAX;
+        let has_room =
+            all.len() < FETCHES_MAX && all.keys().filter(|(of, _)| *of == key.0).count() < TENANT_FETCHES_MAX;
         (has_room || all.contains_key(key)).then(|| Arc::clone(all.entry(key.clone()).or_default()))
     }
 
@@ -50,7 +51,8 @@ impl LastSpeech {
     pub(crate) fn fill_plan(&self, plan: &mut MediaPlan) -> Option<String> {
         let segment = plan.segments_mut().find(|segment| is_speech(&segment.name))?;
         let last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        segment.samples = last.as_ref().filter(|(name, _)| *name == segment.name).map(|(_, audio)| audio.clone());
+        segment.samples =
+            last.as_ref().filter(|(name, _)| *name == segment.name).map(|(_, audio)| audio.clone());
         segment.samples.is_none().then(|| segment.name.clone())
     }
 
@@ -86,7 +88,12 @@ async fn audio_of(calls: &Arc<Calls>, tenant: TenantId, source: &str) -> Option<
 }
 
 /// The request outlives the call's timeout, so that even a slow server's audio is cached for the next call.
-async fn fixed_text(calls: &Arc<Calls>, client: &SpeechClient, tenant: TenantId, text: &str) -> Option<Audio> {
+async fn fixed_text(
+    calls: &Arc<Calls>,
+    client: &SpeechClient,
+    tenant: TenantId,
+    text: &str,
+) -> Option<Audio> {
     let name = format!("{CACHE_PREFIX}{}", client.fingerprint(text));
     let cached = calls.node.cluster.view().find::<Object>(tenant, &name).map(|object| object.hash);
     if let Some(hash) = cached
@@ -101,7 +108,12 @@ async fn fixed_text(calls: &Arc<Calls>, client: &SpeechClient, tenant: TenantId,
     tokio::spawn(task).await.ok().flatten()
 }
 
-async fn fetch_once(calls: Arc<Calls>, client: SpeechClient, key: (TenantId, String), text: String) -> Option<Audio> {
+async fn fetch_once(
+    calls: Arc<Calls>,
+    client: SpeechClient,
+    key: (TenantId, String),
+    text: String,
+) -> Option<Audio> {
     let wav = client.speak(&text).await.ok();
     let audio = wav.as_ref().and_then(|wav| Audio::from_wav(wav).ok());
     tokio::spawn(async move {
@@ -120,8 +132,12 @@ async fn store(calls: &Calls, (tenant, name): &(TenantId, String), text: String,
     let hash = cluster.store_file(wav).await.ok()?;
     let view = cluster.view();
     let owner = &view.tenant(*tenant)?.name;
-    let mut changes = Vec::from_iter(evicted(&view, *tenant).map(|old| ConfigChange::remove::<Object>(owner.clone(), old)));
-    changes.push(ConfigChange::put(owner.clone(), Object { name: name.clone(), hash, bytes, created: view.time, text }));
+    let mut changes =
+        Vec::from_iter(evicted(&view, *tenant).map(|old| ConfigChange::remove::<Object>(owner.clone(), old)));
+    changes.push(ConfigChange::put(
+        owner.clone(),
+        Object { name: name.clone(), hash, bytes, created: view.time, text },
+    ));
     calls.node.propose(Command::Configure { changes }).await.map(drop)
 }
 
@@ -130,7 +146,9 @@ fn evicted(state: &State, tenant: TenantId) -> Option<&str> {
     let is_unused = |name: &str| {
         state.referring_to(tenant, &Reference { kind: Kind::Object, key: name.to_owned() }).next().is_none()
     };
-    let cached = state.all_of::<Object>(tenant).filter(|one| one.name.starts_with(CACHE_PREFIX) && is_unused(&one.name));
+    let cached = state
+        .all_of::<Object>(tenant)
+        .filter(|one| one.name.starts_with(CACHE_PREFIX) && is_unused(&one.name));
     let cached: Vec<&Object> = cached.collect();
     let is_full = cached.len() >= CACHED_MAX;
     cached.into_iter().min_by_key(|one| one.created).filter(|_| is_full).map(|one| one.name.as_str())

@@ -80,7 +80,14 @@ pub(crate) fn sync(calls: &Arc<Calls>, id: CallId) {
             let wire = Arc::new(Wire::new(&stream.settings));
             let ((digits, received), (_running, stopped)) = (mpsc::channel(DIGITS_MAX), oneshot::channel());
             let (calls, slot) = (Arc::clone(calls), Arc::clone(&member.slot));
-            let task = StreamTask { calls, slot, key, stream: stream.clone(), tenant: call.tenant, epoch: call.epoch };
+            let task = StreamTask {
+                calls,
+                slot,
+                key,
+                stream: stream.clone(),
+                tenant: call.tenant,
+                epoch: call.epoch,
+            };
             let opening = task.opening(&view, call);
             tokio::spawn(task.run(opening, Arc::clone(&wire), received, stopped));
             Connected { link: StreamLink(wire), digits, _running }

@@ -112,6 +112,16 @@ pub(crate) enum CallPeerRequest {
         #[n(1)]
         position: u64,
     },
+    /// Gives an order of call control to a call that the receiver owns. An older release refuses it.
+    #[n(10, since = 4)]
+    Control {
+        /// The call to control.
+        #[n(1)]
+        call: CallId,
+        /// The order.
+        #[n(2)]
+        order: tandem_state::calls::ControlOrder,
+    },
 }
 
 /// The response to a [`CallPeerRequest`].
@@ -132,6 +142,9 @@ pub(crate) enum CallPeerResponse {
     /// The matching SIP messages.
     #[n(5)]
     Trace(#[n(1)] TraceResult),
+    /// The call does not take the order.
+    #[n(10, since = 4)]
+    ControlRefused(#[n(1)] tandem_state::calls::ControlRefusal),
 }
 
 /// Encodes a message for another node.

@@ -61,7 +61,10 @@ async fn send(calls: &Calls, slot: &Slot<Call>, (tenant, call): (TenantId, CallI
     slot.answer(Input::Pushed { leg: request.leg, is_accepted: delivery == Delivery::Accepted });
     if delivery == Delivery::DeadToken {
         // If this proposal fails, the next call finds the token dead again.
-        calls.node.propose(PushAction::Forget(tenant, target.number.clone(), target.address.clone()).into()).await;
+        calls
+            .node
+            .propose(PushAction::Forget(tenant, target.number.clone(), target.address.clone()).into())
+            .await;
     }
 }
 

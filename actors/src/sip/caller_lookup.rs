@@ -36,7 +36,13 @@ pub(crate) struct HeldCalls(HashMap<DialogId, (NewCall, Lookup)>);
 
 impl HeldCalls {
     /// Starts the lookup of a call. Returns the call if it need not wait.
-    pub(crate) fn hold(&mut self, calls: &Arc<Calls>, view: &State, id: DialogId, new: NewCall) -> Option<NewCall> {
+    pub(crate) fn hold(
+        &mut self,
+        calls: &Arc<Calls>,
+        view: &State,
+        id: DialogId,
+        new: NewCall,
+    ) -> Option<NewCall> {
         let lookup = Lookup::start(&calls.outside, view, new.user.tenant, &new.user.party.number);
         if lookup.is_settled() || self.0.len() >= HELD_MAX {
             return Some(named(new, &lookup));
@@ -70,7 +76,12 @@ fn named(mut new: NewCall, lookup: &Lookup) -> NewCall {
     new
 }
 
-async fn follow(calls: Arc<Calls>, mut lookup: Lookup, sip_call_id: String, (held, call): (DialogId, CallId)) {
+async fn follow(
+    calls: Arc<Calls>,
+    mut lookup: Lookup,
+    sip_call_id: String,
+    (held, call): (DialogId, CallId),
+) {
     let tell = |news| calls.endpoints.command(&sip_call_id, EndpointCommand::Lookup(news));
     let is_late = tokio::time::timeout(HOLD, lookup.settle()).await.is_err();
     tell(LookupNews::Release(held));

@@ -27,6 +27,7 @@ use crate::presence::instant_messages;
 use crate::presence::subscriptions::{self, Subscriptions};
 use crate::registrations::Registrations;
 use crate::sip::admission::Admission;
+use crate::sip::caller_lookup::{self, HeldCalls, LookupNews};
 use crate::sip::client::Client;
 use crate::sip::connections;
 use crate::sip::mailboxes::EndpointCommand;
@@ -56,6 +57,7 @@ pub(crate) struct EndpointState {
     index: usize,
     endpoint: Endpoint,
     alarm: Alarm,
+    held: HeldCalls,
 }
 
 impl Actor for EndpointActor {
@@ -72,7 +74,7 @@ impl Actor for EndpointActor {
         let product = dispatch.client.product.clone();
         let endpoint = Endpoint::new(product, random(), dispatch.client.endpoints.len());
         let alarm = Alarm::new(move || drop(myself.cast(EndpointCommand::Timer)));
-        Ok(EndpointState { dispatch, index, endpoint, alarm })
+        Ok(EndpointState { dispatch, index, endpoint, alarm, held: HeldCalls::default() })
     }
 
     async fn handle(
@@ -95,6 +97,12 @@ impl EndpointState {
                 self.input(input);
             }
             EndpointCommand::Input(input) => self.input(input),
+            EndpointCommand::Lookup(LookupNews::Release(held)) => {
+                self.held.release(held).into_iter().for_each(|new| self.start_call(new));
+            }
+            EndpointCommand::Lookup(LookupNews::LateName(call, name)) => {
+                caller_lookup::name_late(&self.dispatch.calls, call, name);
+            }
             EndpointCommand::Closed(closed) => self.input(Input::FlowLost { flow: closed.flow.clone() }),
             EndpointCommand::Timer => {
                 self.alarm.clear();
@@ -143,6 +151,9 @@ impl EndpointState {
     }
 
     fn deliver_to_dialog(&mut self, dialog: DialogId, event: Event) {
+        if let Some(new) = self.held.release(dialog) {
+            return self.abandon_held_call(new, &event);
+        }
         let request = match &event {
             Event::Request { key, message, flow } => Some((key.clone(), message.clone(), flow.clone())),
             _ => None,
@@ -153,7 +164,7 @@ impl EndpointState {
                 Method::Notify => subscriptions::on_response(&self.dispatch.subscriptions, answer),
                 Method::Message => instant_messages::on_response(&self.dispatch.client, answer),
                 Method::Register => self.dispatch.trunk_registrations.on_response(dialog, answer),
-                Method::Options => self.dispatch.pings.on_response(dialog),
+                Method::Options => self.dispatch.pings.on_response(dialog, answer.status()),
                 _ => {}
             };
         }
@@ -183,7 +194,7 @@ impl EndpointState {
     fn execute_request_output(&mut self, output: requests::Output) {
         match output {
             requests::Output::Answer(request, answer) => self.input(Input::Answer { request, answer }),
-            requests::Output::Begin(new) => self.start_call(*new),
+            requests::Output::Begin(new) => self.look_up_and_start(*new),
             requests::Output::Join(joins) => self.join_call(*joins),
             requests::Output::Refused(refused) => {
                 tracing::info!(
@@ -208,6 +219,29 @@ impl EndpointState {
             requests::Output::Drop(request) => self.input(Input::Drop(request)),
             requests::Output::Count(count) => increment_counter(count),
         }
+    }
+
+    /// Starts a call, after a short hold if a CRM is asked for the caller's name.
+    fn look_up_and_start(&mut self, new: NewCall) {
+        let view = self.dispatch.client.node.cluster.view();
+        if !caller_lookup::is_wanted(&view, &new) {
+            return self.start_call(new);
+        }
+        let held: DialogId = self.dispatch.client.env.context(&view).generate_leg_id().into();
+        let key = new.request.key.clone();
+        match self.held.hold(&self.dispatch.calls, &view, held, new) {
+            Some(new) => self.start_call(new),
+            None => self.endpoint.link_invite(key, held),
+        }
+    }
+
+    /// The caller gave up during the hold. The call still begins, so that it ends with a CDR like any missed call.
+    fn abandon_held_call(&mut self, new: NewCall, event: &Event) {
+        let id = new.id;
+        self.start_call(new);
+        let input =
+            if matches!(event, Event::CallerGone) { call::Input::CallerGone } else { call::Input::Cancelled };
+        self.dispatch.calls.call(id).into_iter().for_each(|slot| slot.answer(input.clone()));
     }
 
     fn start_call(&mut self, new: NewCall) {

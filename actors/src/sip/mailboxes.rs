@@ -72,6 +72,11 @@ impl Endpoints {
         }
     }
 
+    /// Sends a command to the endpoint for a Call-ID.
+    pub(crate) fn command(&self, call_id: &str, command: EndpointCommand) {
+        self.mailbox(call_id).cast(command);
+    }
+
     /// Queues a received SIP message, or drops it if the queue is full. Authenticated sources have a higher limit.
     pub(crate) fn receive(&self, input: Input, is_authenticated: bool) {
         let mailbox = self.mailbox(input.call_id().unwrap_or_default());
@@ -114,6 +119,8 @@ pub(crate) enum EndpointCommand {
     Input(Input),
     /// A connection of this node closed.
     Closed(Arc<Closed>),
+    /// A caller lookup has made progress.
+    Lookup(super::caller_lookup::LookupNews),
     /// The armed timer fired.
     Timer,
 }

@@ -180,8 +180,31 @@ fn dialogs(message: &Message) -> Vec<DialogId> {
     tags.into_iter().flatten().filter_map(DialogId::of_tag).collect()
 }
 
+/// Masks the values of `pn-prid` and `pn-param`, with which a stranger could send a phone push notifications.
+fn without_push_tokens(text: &str) -> String {
+    let (mut shown, mut rest) = (String::new(), text);
+    let next = |rest: &str| {
+        rest.as_bytes()
+            .windows(6)
+            .position(|start| start.eq_ignore_ascii_case(b";pn-pr") || start.eq_ignore_ascii_case(b";pn-pa"))
+    };
+    while let Some((before, parameter)) = next(rest).map(|at| rest.split_at(at + 1)) {
+        let (parameter, after) =
+            parameter.split_at(parameter.find([';', '>', ' ', '\r']).unwrap_or(parameter.len()));
+        let name = parameter
+            .split_once('=')
+            .map(|(name, _)| name)
+            .filter(|name| !name.eq_ignore_ascii_case("pn-provider"));
+        shown.extend([before, name.unwrap_or(parameter), name.map_or("", |_| "=***")]);
+        rest = after;
+    }
+    shown + rest
+}
+
 /// Masks Digest responses, which allow an offline password attack, and INFO bodies, whose DTMF may be part of a PIN.
 fn masked(text: &str) -> String {
+    let text = without_push_tokens(text);
+    let text = text.as_str();
     let text =
         match text.split_once("\r\n\r\n").filter(|(_, body)| text.starts_with("INFO ") && !body.is_empty()) {
             Some((head, _)) => &format!("{head}\r\n\r\n***"),
@@ -282,6 +305,12 @@ mod tests {
             "INFO sip:a SIP/2.0\r\nContent-Type: application/dtmf-relay\r\n\r\nSignal=7\r\nDuration=160\r\n";
         assert_eq!(masked(info), "INFO sip:a SIP/2.0\r\nContent-Type: application/dtmf-relay\r\n\r\n***");
         assert_eq!(masked("INFO sip:a SIP/2.0\r\n\r\n"), "INFO sip:a SIP/2.0\r\n\r\n");
+    }
+
+    #[test]
+    fn push_tokens_are_masked() {
+        let contact = "Contact: <sip:a@b;pn-provider=fcm;PN-PRID=a:b;pn-param=c>;expires=1";
+        assert_eq!(masked(contact), "Contact: <sip:a@b;pn-provider=fcm;PN-PRID=***;pn-param=***>;expires=1");
     }
 
     #[test]

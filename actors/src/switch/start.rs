@@ -153,6 +153,7 @@ fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::R
     let media = Media {
         engine,
         prompts: Arc::new(PromptCache::new(node.cluster.clone())),
+        speech: Default::default(),
         recordings: Arc::new(recordings),
         faxes: Arc::new(Faxes { cluster: node.cluster.clone(), wires: Default::default() }),
     };
@@ -244,6 +245,7 @@ fn assemble(
         settings,
         registry: call_registry,
         unnotified: Default::default(),
+        pushes: Default::default(),
     });
     let followers = Arc::new(Followers {
         client: client.clone(),

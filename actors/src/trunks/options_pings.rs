@@ -115,8 +115,12 @@ async fn report_teams(outside: Outside, trunk: String, best_status: Arc<AtomicU1
     tokio::time::sleep(PING_TIMEOUT).await;
     let error = match best_status.load(Ordering::Relaxed) {
         ..300 => None,
-        NO_RESPONSE => Some("no Teams host responds to OPTIONS; check DNS, the firewall and the certificates".to_owned()),
-        status => Some(format!("Teams responds to OPTIONS with {status}; check the SBC name in the Teams admin center")),
+        NO_RESPONSE => {
+            Some("no Teams host responds to OPTIONS; check DNS, the firewall and the certificates".to_owned())
+        }
+        status => Some(format!(
+            "Teams responds to OPTIONS with {status}; check the SBC name in the Teams admin center"
+        )),
     };
     outside.report(Counterpart::of::<Trunk>(TenantId::PROVIDER, &trunk), error.as_deref());
 }

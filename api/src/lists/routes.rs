@@ -18,7 +18,7 @@ const PARAMETERS: [(&str, &str); 5] = [
 ];
 
 /// The lists that grow without limit. They are newest first.
-const ARCHIVE: [&str; 3] = ["cdrs", "ledger", "audit"];
+const ARCHIVE: &[&str] = &["cdrs", "ledger", "audit", "history"];
 /// This list is read like the archive, because a range can have millions of numbers.
 const INVENTORY: &str = "/v1/inventory";
 

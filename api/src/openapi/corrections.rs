@@ -5,7 +5,8 @@ use serde_json::{Map, Value, json};
 /// The media type that generators map to a file. The upload routes detect a file's format from its content.
 const ANY_FILE: &str = "application/octet-stream";
 /// The media types of responses that are not text.
-const BINARY: [&str; 5] = [ANY_FILE, "application/pdf", "audio/wav", "image/jpeg", "image/png"];
+const BINARY: [&str; 6] =
+    [ANY_FILE, "application/pdf", "application/zip", "audio/wav", "image/jpeg", "image/png"];
 
 /// The key field of each resource. If a body omits the key, the path gives it.
 const KEYS: &[(&str, &str)] = &[
@@ -13,6 +14,7 @@ const KEYS: &[(&str, &str)] = &[
     ("Appointment", "id"),
     ("Callflow", "name"),
     ("CdrFeed", "name"),
+    ("ChatGroup", "name"),
     ("Contact", "id"),
     ("Crm", "name"),
     ("CrmTemplate", "name"),
@@ -30,16 +32,23 @@ const KEYS: &[(&str, &str)] = &[
     ("PaymentGateway", "name"),
     ("Plan", "name"),
     ("Product", "name"),
+    ("PushService", "name"),
+    ("MicrosoftApp", "name"),
     ("Queue", "name"),
+    ("SpeechService", "name"),
     ("RateDeck", "name"),
     ("RedirectService", "name"),
     ("ResalePrice", "name"),
     ("Room", "name"),
     ("SignupPage", "name"),
+    ("SmsGateway", "name"),
     ("SpendCap", "currency"),
+    ("StreamToken", "name"),
     ("Tenant", "name"),
     ("Trunk", "name"),
     ("User", "email"),
+    ("IdentityProvider", "name"),
+    ("Webhook", "name"),
 ];
 
 /// The further media types of GET operations. They are added last, because generators parse only the first one.

@@ -16,9 +16,16 @@ const WITH_SECRETS: &[&str] = &[
     "MailRelay",
     "NumberSupplier",
     "PaymentGateway",
+    "PushService",
+    "MicrosoftApp",
     "RedirectService",
+    "SmsGateway",
+    "SpeechService",
+    "StreamToken",
     "TenantFile",
     "Trunk",
+    "IdentityProvider",
+    "Webhook",
     "User",
 ];
 /// The type of a password of which Tandem stores only a hash. No export contains one.

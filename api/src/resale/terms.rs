@@ -143,6 +143,7 @@ impl Customer<'_> {
             calls_per_second: limit("calls per second", |limits| limits.calls_per_second)?,
             registrations: limit("registrations", |limits| limits.registrations)?,
             storage_mb: limit("storage", |limits| limits.storage_mb)?,
+            sms_per_day: limit("SMS per day", |limits| limits.sms_per_day)?,
         })
     }
 

@@ -44,7 +44,8 @@ pub(crate) async fn list(
         alerts.extend(of_business(view, *id));
     }
     let failing = view.integrations.errors.iter();
-    let is_visible = |of: TenantId| session.is_operator() || (of != TenantId::PROVIDER && session.can_see_tenant(of));
+    let is_visible =
+        |of: TenantId| session.is_operator() || (of != TenantId::PROVIDER && session.can_see_tenant(of));
     alerts.extend(failing.filter(|(of, _)| is_visible(of.tenant)).map(|row| of_counterpart(view, row)));
     alerts.sort_by_key(|alert| (alert.severity, alert.kind));
     let after: u64 = page.after()?.unwrap_or_default();

@@ -93,9 +93,13 @@ async fn unmute(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBo
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PlayBody,
     responses((status = 200, body = CallView)))]
 async fn play(api: Shared, Path(path): CallPath, request: JsonRequest<PlayBody>) -> Controlled {
-    let (call, PlayBody { prompt, repeats, party }) = (ControlledCall::find(&api, request.session, path).await?, request.body);
+    let (call, PlayBody { prompt, repeats, party }) =
+        (ControlledCall::find(&api, request.session, path).await?, request.body);
     if call.view().find::<Object>(call.tenant(), &prompt).is_none() && !Object::is_built_in_prompt(&prompt) {
-        return Err(Problem::invalid("prompt", "no such prompt; name a built-in one, or upload the file first"));
+        return Err(Problem::invalid(
+            "prompt",
+            "no such prompt; name a built-in one, or upload the file first",
+        ));
     }
     let action = ControlAction::Play(Some(Playback { prompt, repeats }));
     call.order(&api, call.parties(Side::All, party.as_deref(), &action)?, action).await
@@ -153,7 +157,8 @@ async fn handover(api: Shared, Path(path): CallPath, request: OptionalJson<Hando
     let call = ControlledCall::find(&api, session, path).await?;
     let legs = call.parties(Side::Own, body.party.as_deref(), &ControlAction::ToPhones)?;
     let own = legs.first().and_then(|leg| Some((*leg, call.extension_at(leg)?)));
-    let (leg, extension) = own.ok_or_else(|| Problem::invalid("party", "only an extension can be handed over"))?;
+    let (leg, extension) =
+        own.ok_or_else(|| Problem::invalid("party", "only an extension can be handed over"))?;
     if only.is_some_and(|own| own != extension.number) {
         return Err(Problem::forbidden("you can hand over only your own side of a call"));
     }
@@ -162,7 +167,9 @@ async fn handover(api: Shared, Path(path): CallPath, request: OptionalJson<Hando
         HandoverTarget::Phones => ControlAction::ToPhones,
         HandoverTarget::Mobile if extension.mobile.is_empty() => {
             let number = &extension.number;
-            return Err(Problem::conflict(format!("extension {number} has no mobile number; set its `mobile`")));
+            return Err(Problem::conflict(format!(
+                "extension {number} has no mobile number; set its `mobile`"
+            )));
         }
         HandoverTarget::Mobile => ControlAction::ToMobile(extension.mobile.clone()),
     };

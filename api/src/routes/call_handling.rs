@@ -32,6 +32,10 @@ pub(crate) struct CallHandling {
     one_call: bool,
     /// Speed dials. Numbers by a key of one or two digits. The user dials `*7` and the key. Example: `{"1":"102"}`.
     speed_dials: BTreeMap<String, String>,
+    /// Mobile number. The E.164 number to which a handover moves the extension's live call. Omit it to keep the current
+    /// number, or send an empty string to remove it. Example: `"+447700900101"`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    mobile: Option<String>,
     /// Calendar. An iCalendar or CalDAV calendar. The extension is in DND while it shows a busy event.
     #[serde(skip_serializing_if = "Option::is_none")]
     calendar: Option<Box<Calendar>>,
@@ -60,6 +64,7 @@ impl From<&Extension> for CallHandling {
             refuses,
             one_call,
             speed_dials,
+            mobile: Some(extension.mobile.clone()).filter(|mobile| !mobile.is_empty()),
             calendar,
             calendar_error,
             pin,
@@ -92,7 +97,8 @@ pub(crate) async fn show(
 
 /// Replace an extension's call handling
 ///
-/// Omitted fields are reset to their defaults, except `pin`. Users and supervisors can change only their own extension.
+/// Omitted fields are reset to their defaults, except `pin` and `mobile`. Users and supervisors can change only their
+/// own extension.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/reach/{extension}", tag = "extensions",
     params(("tenant" = String, Path), ("extension" = String, Path)), request_body = CallHandling,
     responses((status = 200, body = CallHandling)))]
@@ -106,6 +112,7 @@ pub(crate) async fn change(
     let known = find_extension(&session, &tenant, &number)?.clone();
     let mut updated =
         Extension { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, ..known.clone() };
+    updated.mobile = body.mobile.unwrap_or(updated.mobile);
     updated.complete(Some(&known), "", &HostEnv)?;
     let changes = vec![ConfigChange::put(tenant, updated.clone())];
     let done = configure(&api, &session, key, changes).await?;

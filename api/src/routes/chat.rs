@@ -45,7 +45,8 @@ fn chat_identity<'a>(session: &'a Session, tenant: &str) -> Result<(TenantId, Op
 
 fn chat_member<'a>(session: &'a Session, tenant: &str) -> Result<(TenantId, &'a str), Problem> {
     let (tenant, own) = chat_identity(session, tenant)?;
-    let detail = "this token has no extension in the tenant, and thus no chat; use the token of a user who has one";
+    let detail =
+        "this token has no extension in the tenant, and thus no chat; use the token of a user who has one";
     Ok((tenant, own.ok_or_else(|| Problem::not_found(detail))?))
 }
 
@@ -84,13 +85,15 @@ async fn people(
     let following = view.all_of::<Extension>(tenant).filter(|one| one.number > after);
     let (found, next_cursor) = page.paginate(following, |one| one.number.clone())?;
     let (on_call, now) = (parties_on_call(view, tenant), api.cluster.now());
-    let person = |one: &Extension| ChatPersonView::of(view, tenant, one, on_call.contains(one.number.as_str()), now);
+    let person =
+        |one: &Extension| ChatPersonView::of(view, tenant, one, on_call.contains(one.number.as_str()), now);
     Ok(session.respond(List { items: found.into_iter().map(person).collect(), next_cursor }))
 }
 
 /// The numbers that have placed or answered an active call.
 fn parties_on_call(view: &State, tenant: TenantId) -> BTreeSet<&str> {
-    let legs = view.calls.legs.values().filter(|leg| leg.answered.is_some() || leg.direction == LegDirection::In);
+    let legs =
+        view.calls.legs.values().filter(|leg| leg.answered.is_some() || leg.direction == LegDirection::In);
     let own = legs.filter(|leg| view.calls.active.get(&leg.call).is_some_and(|call| call.tenant == tenant));
     own.map(|leg| leg.party.number.as_str()).collect()
 }
@@ -113,7 +116,8 @@ async fn conversations(
     let after: u64 = page.after()?.unwrap_or_default();
     let following = (1_u64..).zip(by_activity(view, tenant, own)).filter(|(rank, _)| *rank > after);
     let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
-    let mut items: Vec<_> = found.iter().map(|(_, key)| ConversationView::of(view, tenant, own, key)).collect();
+    let mut items: Vec<_> =
+        found.iter().map(|(_, key)| ConversationView::of(view, tenant, own, key)).collect();
     let last_of = |key: &ConversationKey| {
         let (conversation, _) = view.readable_conversation(tenant, own, key)?;
         Some(MessageId { thread: conversation.thread, number: conversation.messages })

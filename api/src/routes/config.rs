@@ -113,6 +113,7 @@ pub(crate) async fn apply(
     let view = Arc::clone(&session.view);
     let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune)).await;
     let ApplyPlan { lines, warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
+    super::crm::check_changes(&session.view, parts.iter().flatten())?;
     for changes in &parts {
         references::check_changes(&api, &session.view, changes).await?;
         super::invoices::printable::check_changes(&session.view, changes).await?;
@@ -145,6 +146,7 @@ pub(crate) async fn apply(
         | Reply::Bound(_)
         | Reply::Created(_)
         | Reply::Placed(_)
+        | Reply::SmsQueued(_)
         | Reply::Ended(_)
         | Reply::Entered(..) => lines,
     };

@@ -40,7 +40,10 @@ pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
 /// Returns the built-in templates and the provider's own, each with the parameters that a connection needs.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/crm-catalog", tag = "crms",
     params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = List<CrmOffer>)))]
-async fn offers(session: Session, Path(tenant): Path<String>) -> Result<JsonResponse<List<CrmOffer>>, Problem> {
+async fn offers(
+    session: Session,
+    Path(tenant): Path<String>,
+) -> Result<JsonResponse<List<CrmOffer>>, Problem> {
     session.tenant(&tenant)?;
     let built_in = crm::built_in_templates().iter().map(|template| &**template);
     let all = built_in.chain(session.view.all_of::<CrmTemplate>(TenantId::PROVIDER));
@@ -73,7 +76,8 @@ async fn test_lookup(
     // The connection may just have been saved through another node.
     session.view = api.consistent_view().await?;
     let (id, own) = session.tenant(&tenant)?;
-    let connection = session.view.find::<Crm>(id, &key).and_then(|one| Connection::of(&session.view, id, one));
+    let connection =
+        session.view.find::<Crm>(id, &key).and_then(|one| Connection::of(&session.view, id, one));
     let connection = connection.ok_or_else(|| Problem::not_found(format!("no CRM {key}")))?;
     if connection.template.lookup.is_empty() {
         return Err(Problem::conflict("this CRM's template has no lookup; it only logs calls"));
@@ -85,7 +89,12 @@ async fn test_lookup(
     let result = crm::test_lookup(&api.outside, &session.view, connection, &number).await;
     let duration_ms = u32::try_from(began.elapsed().as_millis()).unwrap_or(u32::MAX);
     let error = result.clone().err();
-    Ok(session.respond(LookupResult { number, record: result.ok().flatten().map(CrmRecord::from), error, duration_ms }))
+    Ok(session.respond(LookupResult {
+        number,
+        record: result.ok().flatten().map(CrmRecord::from),
+        error,
+        duration_ms,
+    }))
 }
 
 /// Refuses a faulty template, and a connection that does not fit its template. `apply` knows neither the built-in
@@ -94,7 +103,9 @@ pub(crate) fn check_changes<'a>(
     view: &State,
     changes: impl IntoIterator<Item = &'a ConfigChange>,
 ) -> Result<(), Problem> {
-    let named = |name: String| move |ValidationError { field, why }| Problem::invalid(field, format!("{name}: {field} {why}"));
+    let named = |name: String| {
+        move |ValidationError { field, why }| Problem::invalid(field, format!("{name}: {field} {why}"))
+    };
     let mut submitted = BTreeMap::new();
     for change in changes {
         match change {
@@ -103,7 +114,8 @@ pub(crate) fn check_changes<'a>(
                 submitted.insert(&template.name, Arc::new(template.clone()));
             }
             ConfigChange::Put { tenant, resource: AnyResource::Crm(one) } => {
-                let template = submitted.get(&one.template).cloned().or_else(|| crm::template(view, &one.template));
+                let template =
+                    submitted.get(&one.template).cloned().or_else(|| crm::template(view, &one.template));
                 let checked = template.map_or(Ok(()), |template| crm::check_connection(one, &template));
                 checked.map_err(named(format!("CRM {tenant}/{}", one.name)))?;
             }

@@ -75,10 +75,28 @@ pub(crate) async fn stream(
     open(&api, session, Some(tenant), from, &headers)
 }
 
+/// The events of a stream, within its tenant.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Scope {
+    All,
+    /// The chat events of the conversations of the token's extension.
+    OwnChat,
+}
+
 fn open(
     api: &Api,
     session: Session,
     tenant: Option<TenantId>,
+    from: ResumeQuery,
+    headers: &HeaderMap,
+) -> Result<Response, Problem> {
+    open_scoped(api, session, (tenant, Scope::All), from, headers)
+}
+
+pub(super) fn open_scoped(
+    api: &Api,
+    session: Session,
+    (tenant, scope): (Option<TenantId>, Scope),
     from: ResumeQuery,
     headers: &HeaderMap,
 ) -> Result<Response, Problem> {
@@ -90,10 +108,14 @@ fn open(
             Some(text.parse().map_err(wrong)?)
         }
     };
-    let slot = api.streams.acquire(session.token_id.clone(), Arc::default());
+    let slot = match scope {
+        Scope::All => api.streams.acquire(session.token_id.clone(), Arc::default()),
+        Scope::OwnChat => api.chat_streams.acquire(session.identity.owner.to_string(), Arc::default()),
+    };
     let (sender, receiver) = mpsc::channel(BUFFERED_MAX);
     let (token_id, identity) = (session.token_id, session.identity);
-    let forwarder = EventForwarder { api: api.clone(), token_id, identity, tenant, sent: after, sender };
+    let forwarder =
+        EventForwarder { api: api.clone(), token_id, identity, tenant, scope, sent: after, sender };
     let feed = api.cluster.feed();
     tokio::spawn(async move {
         tokio::select! {
@@ -115,6 +137,7 @@ struct EventForwarder {
     token_id: String,
     identity: TokenIdentity,
     tenant: Option<TenantId>,
+    scope: Scope,
     /// The last event that was sent or filtered out.
     sent: Option<EventId>,
     sender: mpsc::Sender<Message>,
@@ -176,8 +199,13 @@ impl EventForwarder {
                 continue;
             }
             self.sent = Some(event.id);
+            let TokenIdentity { owner, extension, .. } = &self.identity;
             let is_visible = match &event.kind {
+                kind if matches!(self.scope, Scope::OwnChat) => {
+                    view.is_own_chat_event(*owner, extension, kind)
+                }
                 EventKind::Queue(news) => self.identity.can_see_queue(&news.queue),
+                EventKind::Sms(_) => self.identity.role >= tandem_state::config::UserRole::TenantAdmin,
                 _ => true,
             };
             if is_visible && (self.tenant.is_none() || self.tenant == event.tenant) {

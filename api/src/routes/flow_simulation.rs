@@ -31,7 +31,7 @@ pub(crate) struct SimulationBody {
     /// Dial result. Why the dialled phones do not answer. If omitted, one of them answers.
     unanswered: Option<DialFailure>,
     /// Webhook outcome. The outcome that `http` steps receive; no request is sent. If omitted, each step's first
-    /// outcome other than `failed`. Example: `"done"`.
+    /// outcome other than `failed`. `failed` and `hangup` also apply to `stream` steps. Example: `"done"`.
     server: Option<String>,
 }
 

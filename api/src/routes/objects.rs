@@ -5,8 +5,8 @@ use std::io;
 use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use tandem_state::config::{ConfigChange, Object};
 use tandem_state::command::IdempotencyKey;
+use tandem_state::config::{ConfigChange, Object};
 use tandem_state::{Command, FileHash};
 
 use super::{Shared, blocking, resources};

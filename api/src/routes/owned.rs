@@ -31,7 +31,10 @@ impl FromRequestParts<Api> for OwnedPath {
 
 impl OwnedPath {
     /// Checks access, and returns the resource with its owner.
-    pub(super) fn find<'a, T: ResourceTable>(&self, session: &'a Session) -> Result<(TenantId, &'a T), Problem> {
+    pub(super) fn find<'a, T: ResourceTable>(
+        &self,
+        session: &'a Session,
+    ) -> Result<(TenantId, &'a T), Problem> {
         let owner = match &self.tenant {
             Some(tenant) => session.tenant(tenant)?.0,
             None => session.require_operator().map(|()| TenantId::PROVIDER)?,

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use tandem_integrations::speech::prompt_sets::{self, PromptAudio};
+use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, SystemPrompt};
 use tandem_state::integrations::speech::Language;
-use tandem_state::command::IdempotencyKey;
 use tandem_state::{Command, TenantId};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -31,7 +31,10 @@ const AUDIO_BYTES_MAX: usize = 128 << 20;
 type WavFiles = BTreeMap<String, Vec<u8>>;
 
 pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
-    router.routes(routes!(list)).routes(routes!(show, put, remove)).routes(routes!(audio, put_one, remove_one))
+    router
+        .routes(routes!(list))
+        .routes(routes!(show, put, remove))
+        .routes(routes!(audio, put_one, remove_one))
 }
 
 /// List the prompt sets
@@ -39,7 +42,10 @@ pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
 /// Returns the built-in languages, and those for which the provider has uploaded prompts.
 #[utoipa::path(get, path = "/v1/prompt-sets", tag = "speech", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<PromptSetView>)))]
-async fn list(session: Session, Query(page): Query<PageQuery>) -> Result<JsonResponse<List<PromptSetView>>, Problem> {
+async fn list(
+    session: Session,
+    Query(page): Query<PageQuery>,
+) -> Result<JsonResponse<List<PromptSetView>>, Problem> {
     let after = page.after::<Language>()?;
     let following = languages(&session.view).into_iter().filter(|language| Some(*language) > after);
     let (found, next_cursor) = page.paginate(following, |language| *language)?;
@@ -52,7 +58,10 @@ async fn list(session: Session, Query(page): Query<PageQuery>) -> Result<JsonRes
 /// Returns the name, the text and the source of each prompt of any language, also of one without uploads.
 #[utoipa::path(get, path = "/v1/prompt-sets/{language}", tag = "speech",
     params(("language" = String, Path), ReadConsistency), responses((status = 200, body = PromptSetView)))]
-async fn show(session: Session, Path(language): Path<String>) -> Result<JsonResponse<PromptSetView>, Problem> {
+async fn show(
+    session: Session,
+    Path(language): Path<String>,
+) -> Result<JsonResponse<PromptSetView>, Problem> {
     Ok(session.respond(PromptSetView::of(&session.view, parse(language)?)))
 }
 
@@ -79,7 +88,11 @@ async fn put(
 /// Deletes all prompts that the provider has uploaded for the language.
 #[utoipa::path(delete, path = "/v1/prompt-sets/{language}", tag = "speech", params(("language" = String, Path)),
     responses((status = 204, description = "The uploaded prompts are deleted")))]
-async fn remove(api: Shared, Path(language): Path<String>, order: WriteRequest) -> Result<NoContent, Problem> {
+async fn remove(
+    api: Shared,
+    Path(language): Path<String>,
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
     let prefix = SystemPrompt::name_of(parse(language)?, "");
     let view = api.consistent_view().await?;
     let names = view.all_of::<SystemPrompt>(TenantId::PROVIDER).filter(|one| one.name.starts_with(&prefix));
@@ -138,7 +151,8 @@ async fn remove_one(
     Path((language, name)): Path<(String, String)>,
     order: WriteRequest,
 ) -> Result<NoContent, Problem> {
-    let changes = vec![ConfigChange::remove::<SystemPrompt>("", &SystemPrompt::name_of(parse(language)?, &name))];
+    let changes =
+        vec![ConfigChange::remove::<SystemPrompt>("", &SystemPrompt::name_of(parse(language)?, &name))];
     let done = execute(&api, &order.session, order.key, Command::Configure { changes }).await?;
     Ok(NoContent { position: done.position })
 }
@@ -161,11 +175,15 @@ fn playable(file: Vec<u8>) -> Result<Vec<u8>, String> {
 /// The prompts of an archive, and the names of its other files.
 fn read_set(language: Language, archive: &[u8]) -> Result<(WavFiles, Vec<String>), String> {
     let files = prompt_sets::unpack(archive)?.into_iter();
-    let (known, others): (Vec<_>, Vec<_>) = files.partition(|file| prompt_sets::has_name(language, &file.prompt()));
+    let (known, others): (Vec<_>, Vec<_>) =
+        files.partition(|file| prompt_sets::has_name(language, &file.prompt()));
     let mut wavs = WavFiles::new();
     for file in known {
         let (prompt, name) = (file.prompt(), file.name);
-        if wavs.insert(prompt.clone(), playable(file.bytes).map_err(|why| format!("{name}: {why}"))?).is_some() {
+        if wavs
+            .insert(prompt.clone(), playable(file.bytes).map_err(|why| format!("{name}: {why}"))?)
+            .is_some()
+        {
             return Err(format!("the archive has several files for the prompt {prompt}; keep one"));
         }
         if wavs.values().map(Vec::len).sum::<usize>() > AUDIO_BYTES_MAX {
@@ -189,7 +207,8 @@ async fn store(
     let (mut changes, mut stored) = (Vec::new(), Vec::new());
     for (name, wav) in wavs {
         let hash = api.cluster.store_file(wav).await?;
-        changes.push(ConfigChange::put("", SystemPrompt { name: SystemPrompt::name_of(language, &name), hash }));
+        changes
+            .push(ConfigChange::put("", SystemPrompt { name: SystemPrompt::name_of(language, &name), hash }));
         stored.push(name);
     }
     let done = execute(api, session, key, Command::Configure { changes }).await?;

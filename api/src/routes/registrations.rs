@@ -29,7 +29,7 @@ pub(crate) async fn list_all(api: Shared, session: Session, Query(page): Query<P
 
 /// List a tenant's registrations
 ///
-/// Returns the registered SIP contacts, with their expiry and reachability.
+/// Returns the registered SIP contacts, with their expiry and reachability, and the phones that are asleep.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations", tag = "registrations",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<RegistrationView>)))]
@@ -49,7 +49,7 @@ async fn read(api: &Api, session: &Session, tenant: Option<TenantId>, page: &Pag
         Some(cursor) => Bound::Excluded(cursor),
         None => first().map_or(Bound::Unbounded, Bound::Included),
     };
-    let following = session.view.registrations.bindings.range((from, Bound::Unbounded));
+    let following = crate::views::bound_or_asleep(&session.view, from);
     let following = following.take_while(|((of, ..), _)| tenant.is_none_or(|tenant| *of == tenant));
     let (found, next_cursor) = page.paginate(following, |(cursor, _)| (*cursor).clone())?;
     let members = api.liveness.members(&api.cluster).await;

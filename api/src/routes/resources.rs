@@ -58,7 +58,7 @@ pub(super) fn list_as<T: ResourceTable, V: for<'a> From<&'a T>>(
     list_with(session, session.tenant(tenant)?.0, page, |one: &T| one.into())
 }
 
-fn list_with<T: ResourceTable, V>(
+pub(super) fn list_with<T: ResourceTable, V>(
     session: &Session,
     tenant: TenantId,
     page: &PageQuery,
@@ -190,6 +190,7 @@ pub(super) async fn store<T: ResourceTable>(
         caller_id::check_changes(session, id, &changes)?;
     }
     references::check_changes(api, &session.view, &changes).await?;
+    super::crm::check_changes(&session.view, &changes)?;
     let done = configure(api, session, idempotency_key, changes).await?;
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };

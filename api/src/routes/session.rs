@@ -214,7 +214,8 @@ async fn authenticate<'a>(
     // A request that was refused before the check is not a failed login.
     let is_valid = is_valid.inspect_err(|_| api.login_throttle.record_success(throttle_keys))?;
     let (owner, user) = known.filter(|_| is_valid).ok_or_else(wrong)?;
-    check_password_login(view, owner, email).inspect_err(|_| api.login_throttle.record_success(throttle_keys))?;
+    check_password_login(view, owner, email)
+        .inspect_err(|_| api.login_throttle.record_success(throttle_keys))?;
     let step = match (user.totp.is_none(), code) {
         (true, _) => None,
         (false, None) => {
@@ -231,7 +232,9 @@ async fn authenticate<'a>(
 fn check_password_login(view: &State, owner: TenantId, email: &str) -> Result<(), Problem> {
     let Some(provider) = view.required_identity_provider(owner, email) else { return Ok(()) };
     let name = provider.shown_name();
-    Err(Problem::forbidden(format!("password login is turned off for your account; use single sign-on with {name}")))
+    Err(Problem::forbidden(format!(
+        "password login is turned off for your account; use single sign-on with {name}"
+    )))
 }
 
 pub(super) fn totp_step(user: &User, code: &str, view: &State) -> Option<u64> {

@@ -130,7 +130,8 @@ async fn receive(
     let request = webhook::Request { query: uri.query(), headers: &headers, body: &body };
     let action = request.read(gateway, jiff::Timestamp::now().as_second());
     if let Some(action) = action.map_err(|why| counted("unauthentic", Problem::bad_request(why)))? {
-        match api.cluster.propose(Principal::Node(api.cluster.node_id()), None, action.into()).await?.outcome {
+        match api.cluster.propose(Principal::Node(api.cluster.node_id()), None, action.into()).await?.outcome
+        {
             Ok(_) => counted("committed", ()),
             // A repetition would not help.
             Err(Refusal::NoSuch(_) | Refusal::Invalid { .. }) => counted("refused", ()),

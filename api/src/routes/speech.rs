@@ -31,7 +31,11 @@ const TEXT_CHARACTERS_MAX: usize = 4_096;
 static REQUESTS: Semaphore = Semaphore::const_new(16);
 
 pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
-    router.routes(routes!(show, put)).routes(routes!(preview)).routes(routes!(speak_prompt)).routes(routes!(try_service))
+    router
+        .routes(routes!(show, put))
+        .routes(routes!(preview))
+        .routes(routes!(speak_prompt))
+        .routes(routes!(try_service))
 }
 
 /// A change of a tenant's language and speech settings. An omitted field stays as it is.
@@ -74,7 +78,8 @@ async fn put(
     // The whole tenant is written, and a stale copy would undo the operator's latest change.
     session.view = api.consistent_view().await?;
     let (id, former) = session.tenant(&name)?;
-    let language = body.language.map(Language::try_from).transpose().map_err(|why| Problem::invalid("language", why))?;
+    let language =
+        body.language.map(Language::try_from).transpose().map_err(|why| Problem::invalid("language", why))?;
     let speech = match body.speech {
         Some(speech) if speech == SpeechSettings::default() => None,
         Some(speech) => Some(Box::new(speech)),
@@ -83,7 +88,9 @@ async fn put(
     let tenant = Tenant { language: language.or(former.language), speech, ..former.clone() };
     check_selection(&session, &tenant)?;
     let view = TenantSpeechView::of(&session.view, id, &tenant, session.is_operator());
-    let done = execute(&api, &session, key, Command::Configure { changes: vec![ConfigChange::tenant(tenant)] }).await?;
+    let done =
+        execute(&api, &session, key, Command::Configure { changes: vec![ConfigChange::tenant(tenant)] })
+            .await?;
     Ok(JsonResponse::ok(done.position, view))
 }
 
@@ -94,7 +101,10 @@ pub(super) fn check_selection(session: &Session, tenant: &Tenant) -> Result<(), 
     let may_restrict = session.is_operator() || former.is_some_and(|former| former.service == speech.service);
     match session.view.find::<SpeechService>(TenantId::PROVIDER, &speech.service) {
         Some(service) if may_restrict || !service.restricted => Ok(()),
-        _ => Err(Problem::invalid("speech.service", "select one of the speech services that your provider offers")),
+        _ => Err(Problem::invalid(
+            "speech.service",
+            "select one of the speech services that your provider offers",
+        )),
     }
 }
 
@@ -135,9 +145,13 @@ async fn speak_prompt(
 async fn speak(api: &Api, session: &Session, tenant: &str, text: &str) -> Result<Vec<u8>, Problem> {
     let (id, _) = session.tenant(tenant)?;
     if !(1..=TEXT_CHARACTERS_MAX).contains(&text.chars().count()) {
-        return Err(Problem::invalid("text", format!("text must have 1 to {TEXT_CHARACTERS_MAX} characters")));
+        return Err(Problem::invalid(
+            "text",
+            format!("text must have 1 to {TEXT_CHARACTERS_MAX} characters"),
+        ));
     }
-    let client = SpeechClient::of_tenant(&api.outside, &session.view, id).filter(|client| client.service.speaks());
+    let client =
+        SpeechClient::of_tenant(&api.outside, &session.view, id).filter(|client| client.service.speaks());
     let off = || Problem::conflict("the tenant has no speech service with text-to-speech; select one first");
     let client = client.ok_or_else(off)?;
     let _permit = REQUESTS.try_acquire().map_err(|_| Problem::too_many("the speech service is busy", 5))?;

@@ -56,7 +56,8 @@ async fn choices(api: Shared, Query(query): Query<ChoicesQuery>) -> Json<SsoChoi
             label: one.shown_name().to_owned(),
         }));
     }
-    let tenants_have_own = view.config.identity_providers.keys().any(|(owner, _)| *owner != TenantId::PROVIDER);
+    let tenants_have_own =
+        view.config.identity_providers.keys().any(|(owner, _)| *owner != TenantId::PROVIDER);
     Json(SsoChoicesView { providers, tenants_have_own })
 }
 
@@ -91,7 +92,8 @@ async fn start(
 ) -> Result<Response, Problem> {
     let throttle_keys = [ThrottleKey::SingleSignOn(connection.source())];
     check_backoff(&api, &throttle_keys)?;
-    let origin = origin_of(&body.origin).ok_or_else(|| Problem::invalid("origin", "expected the console's URL"))?;
+    let origin =
+        origin_of(&body.origin).ok_or_else(|| Problem::invalid("origin", "expected the console's URL"))?;
     let view = api.consistent_view().await?;
     let ticket = Ticket::new(body.tenant.as_deref().unwrap_or_default(), &body.provider, &origin, view.time);
     let ticket = ticket.ok_or_else(Problem::internal)?;
@@ -130,10 +132,12 @@ async fn finish(
     let throttle_keys = [ThrottleKey::SingleSignOn(connection.source())];
     check_backoff(&api, &throttle_keys)?;
     let ticket = Ticket::decode(&body.ticket);
-    let ticket = ticket.ok_or_else(|| Problem::invalid("ticket", "the ticket is invalid; start the login again"))?;
+    let ticket =
+        ticket.ok_or_else(|| Problem::invalid("ticket", "the ticket is invalid; start the login again"))?;
     let view = api.consistent_view().await?;
     let client = client_for(&api, &view, &ticket)?;
-    let person = client.finish(&ticket, &body.url).await.map_err(|error| failed(&api, &throttle_keys, error))?;
+    let person =
+        client.finish(&ticket, &body.url).await.map_err(|error| failed(&api, &throttle_keys, error))?;
     let session = user::log_in(&api, &client, person, tls).await;
     count(if session.is_ok() { "ok" } else { "refused" });
     session
@@ -144,7 +148,8 @@ fn client_for<'a>(api: &'a Api, view: &'a State, ticket: &Ticket) -> Result<Clie
         "" => Some(TenantId::PROVIDER),
         tenant => view.tenant_by_name(tenant).map(|(id, _)| id),
     };
-    let client = |owner| Some(Client { outside: &api.outside, owner, provider: view.find(owner, &ticket.provider)? });
+    let client =
+        |owner| Some(Client { outside: &api.outside, owner, provider: view.find(owner, &ticket.provider)? });
     owner.and_then(client).ok_or_else(|| Problem::not_found("no such identity provider"))
 }
 

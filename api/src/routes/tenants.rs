@@ -70,6 +70,9 @@ pub(crate) async fn put(
     let customer = Customer::of(&session, &tenant)?;
     customer.fill_defaults(&mut body);
     let wanted = customer.admit(resources::parse_body(body, tenant.clone())?)?;
+    if wanted.speech.as_ref().is_some_and(|speech| !speech.service.is_empty()) {
+        super::speech::check_selection(&session, &wanted)?;
+    }
     resources::store(&api, &session, key, (tenant, wanted), None).await
 }
 

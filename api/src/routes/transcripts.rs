@@ -90,7 +90,12 @@ async fn transcribe_recording(
     request(&api, order, key).await
 }
 
-async fn read(api: &Api, session: &Session, key: &AudioKey, parties: &[Party]) -> Result<TranscriptView, Problem> {
+async fn read(
+    api: &Api,
+    session: &Session,
+    key: &AudioKey,
+    parties: &[Party],
+) -> Result<TranscriptView, Problem> {
     let transcript = session.view.integrations.transcripts.get(key).filter(|one| one.error.is_empty());
     let transcript = transcript.ok_or_else(|| Problem::not_found("the audio has no transcript"))?;
     let segments = read_segments(&api.cluster, transcript).await.map_err(Problem::unavailable)?;
@@ -106,7 +111,9 @@ async fn request(
     let (position, body) = match TranscriptSummaryView::of(&session.view, &audio) {
         Some(known) if known.status == TranscriptStatus::Done => (session.view.position, known),
         _ if !session.view.speech_of(audio.tenant).is_some_and(|(_, service)| service.transcribes()) => {
-            return Err(Problem::conflict("the tenant has no speech service that transcribes; select one first"));
+            return Err(Problem::conflict(
+                "the tenant has no speech service that transcribes; select one first",
+            ));
         }
         _ => {
             let command = IntegrationAction::Speech(SpeechAction::Transcribe(audio)).into();

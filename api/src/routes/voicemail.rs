@@ -38,7 +38,9 @@ pub(crate) async fn list(
     Query(page): Query<PageQuery>,
 ) -> Result<JsonResponse<List<VoicemailView>>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
-    resources::list_with(&session, id, &page, |one: &VoicemailMessage| VoicemailView::of(&session.view, id, one))
+    resources::list_with(&session, id, &page, |one: &VoicemailMessage| {
+        VoicemailView::of(&session.view, id, one)
+    })
 }
 
 /// Get a voicemail message's details

@@ -126,7 +126,13 @@ macro_rules! paths {
     };
 }
 
-paths!(of_tenant, "/v1/tenants/{tenant}/webhooks/{key}", "a tenant's webhook", ("tenant" = String, Path), ("key" = String, Path));
+paths!(
+    of_tenant,
+    "/v1/tenants/{tenant}/webhooks/{key}",
+    "a tenant's webhook",
+    ("tenant" = String, Path),
+    ("key" = String, Path)
+);
 paths!(of_provider, "/v1/webhooks/{key}", "a webhook of the provider", ("key" = String, Path));
 
 pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {

@@ -82,7 +82,7 @@ pub struct LedgerEntryView {
     #[schema(format = DateTime)]
     pub time: String,
     /// Kind. `opening`, `call`, `top_up`, `refund`, `adjustment`, `invoice`, `order`, `tax`, `rounding`, `credit_note`
-    /// or `payment_reversal`. Example: `"top_up"`.
+    /// `payment_reversal` or `sms`. Example: `"top_up"`.
     pub kind: String,
     /// Amount. Positive for a credit, and negative for a charge. Example: `"25.00"`.
     pub amount: String,

@@ -30,6 +30,10 @@ pub struct CallView {
     pub from: String,
     /// To. The number of the party that is connected now, or else the called number. Example: `"+442079460000"`.
     pub to: String,
+    /// Caller's name. From the phone book, a CRM, the carrier or the extension; it may be empty.
+    /// Example: `"Dana Reyes"`.
+    #[serde(default)]
+    pub from_name: String,
     /// Original caller. The number that placed the call. Example: `"101"`.
     #[serde(default)]
     pub original_from: String,
@@ -137,6 +141,7 @@ impl CallView {
             state: variant_name(call.phase),
             from: from.number.clone(),
             to: to.number.clone(),
+            from_name: from.name.clone(),
             original_from: call.from.number.clone(),
             original_to: call.to.number.clone(),
             interaction: call.interaction.to_string(),

@@ -44,7 +44,13 @@ pub struct ChatPersonView {
 }
 
 impl ChatPersonView {
-    pub(crate) fn of(state: &State, tenant: TenantId, of: &Extension, is_on_call: bool, now: ClusterTime) -> Self {
+    pub(crate) fn of(
+        state: &State,
+        tenant: TenantId,
+        of: &Extension,
+        is_on_call: bool,
+        now: ClusterTime,
+    ) -> Self {
         let presence = if is_on_call {
             ChatPresence::OnCall
         } else if of.is_dnd(now, "") {
@@ -99,9 +105,12 @@ impl ConversationView {
                 let partner = if one == own { other } else { one };
                 (ConversationKind::Direct, partner, state.extension(tenant, partner).map(|of| &of.name), None)
             }
-            ConversationKey::Group(name) => {
-                (ConversationKind::Group, name, state.find::<ChatGroup>(tenant, name).map(|of| &of.title), None)
-            }
+            ConversationKey::Group(name) => (
+                ConversationKind::Group,
+                name,
+                state.find::<ChatGroup>(tenant, name).map(|of| &of.title),
+                None,
+            ),
             ConversationKey::Sms { did, remote } => (ConversationKind::Sms, remote, None, Some(did.clone())),
         };
         let readable = state.readable_conversation(tenant, own, key);

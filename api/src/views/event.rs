@@ -26,6 +26,12 @@ pub struct EventView {
     /// Call. The call that the event concerns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub call: Option<EventCallView>,
+    /// Party. The number of the party that call control acted on. Example: `"101"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub party: Option<String>,
+    /// Target. The target of a transfer or handover. Example: `"+447700900101"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub target: Option<String>,
     /// Registration. The registration that the event concerns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub registration: Option<RegistrationView>,
@@ -73,6 +79,9 @@ pub struct EventView {
     /// Conference. The conference room that the event concerns. Example: `"board"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub room: Option<String>,
+    /// Stream. The ID of the audio stream that the event concerns. Example: `"MZ5f0c1d2e3a4b49c8a7d6e5f403122131"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stream: Option<String>,
     /// Agents. The extensions of the agents who were offered the call, missed it, answered it or are monitored.
     /// Example: `["101"]`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -98,6 +107,21 @@ pub struct EventView {
     /// State. The new state of the ported numbers, or the tenant's new standing. Example: `"scheduled"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
+    /// Voicemail message. The ID of the message that was transcribed. Example: `"01a2a7c3e50000000000000012670"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub voicemail: Option<String>,
+    /// Recording. The ID of the recording that was transcribed. Example: `"01a2a7c3e50000000000000012670e1p0"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recording: Option<String>,
+    /// Conversation. The ID of the chat conversation that the event concerns. Example: `"group:sales"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub conversation: Option<String>,
+    /// Message number. The number of the chat message in its conversation. Example: `12`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message_number: Option<u64>,
+    /// SMS. The message that the event concerns.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sms: Option<super::sms::SmsView>,
 }
 
 /// The call that an event concerns.
@@ -137,6 +161,8 @@ impl EventView {
             tenant: event.tenant.map(|id| tenant_name(state, id)),
             call: None,
             registration: None,
+            party: None,
+            target: None,
             node: None,
             user: None,
             address: None,
@@ -151,6 +177,7 @@ impl EventView {
             queue: None,
             appointment: None,
             room: None,
+            stream: None,
             agents: Vec::new(),
             order: None,
             port_order: None,
@@ -158,10 +185,25 @@ impl EventView {
             invoice: None,
             number: None,
             amount: None,
+            voicemail: None,
+            recording: None,
             state: None,
+            conversation: None,
+            message_number: None,
+            sms: None,
         };
         view.fill_details(state, event);
         view
+    }
+
+    fn fill_control(&mut self, state: &State, event: &tandem_state::calls::ControlEvent) {
+        (self.call, self.party) = (Some(EventCallView::of(state, &event.call)), Some(event.party.clone()));
+        if let tandem_state::calls::ControlEventKind::Move(moved) = &event.kind {
+            self.target = Some(moved.to.clone());
+            if let tandem_state::calls::MoveOutcome::Failed(cause) = moved.outcome {
+                self.cause = Some(variant_name(cause));
+            }
+        }
     }
 
     fn fill_commerce(&mut self, event: &CommerceEvent) {
@@ -234,6 +276,28 @@ impl EventView {
             }
             EventKind::ExtensionUnblocked(extension) => self.extension = Some(extension.clone()),
             EventKind::Commerce(event) => self.fill_commerce(event),
+            EventKind::Sms(event) => self.sms = Some(super::sms::SmsView::of_event(event)),
+            EventKind::Stream(news) => {
+                self.call = Some(EventCallView::of(state, &news.call));
+                self.stream = Some(news.key().sid());
+                if let tandem_state::integrations::streams::StreamEventKind::Stopped(cause) = &news.kind {
+                    self.cause = Some(variant_name(cause));
+                }
+            }
+            EventKind::TranscriptReady(audio) => match audio.kind {
+                tandem_state::integrations::speech::AudioKind::Voicemail => {
+                    self.voicemail = Some(audio.id.clone())
+                }
+                tandem_state::integrations::speech::AudioKind::Recording => {
+                    self.recording = Some(audio.id.clone())
+                }
+            },
+            EventKind::Control(event) => self.fill_control(state, event),
+            EventKind::Chat(event) => {
+                self.conversation = Some(event.conversation.to_string());
+                self.message_number = Some(event.number);
+                self.extension = Some(event.extension.clone()).filter(|number| !number.is_empty());
+            }
             EventKind::AccountLow(balance) => self.balance = Some(balance.to_string()),
             EventKind::TrunkDemoted(trunk, why) => {
                 self.trunk = Some(trunk.clone());

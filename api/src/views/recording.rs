@@ -58,7 +58,10 @@ impl RecordingView {
             duration_s: recording.seconds,
             legs: legs.collect(),
             queue: recording.queue.clone(),
-            transcript: TranscriptSummaryView::of(state, &AudioKey::new(tenant, AudioKind::Recording, &recording.id)),
+            transcript: TranscriptSummaryView::of(
+                state,
+                &AudioKey::new(tenant, AudioKind::Recording, &recording.id),
+            ),
         }
     }
 }

@@ -89,11 +89,16 @@ impl RegistrationView {
 }
 
 /// The bindings from a key onwards, in key order, with the last registration of each sleeping phone among them.
-pub(crate) fn bound_or_asleep(state: &State, from: Bound<BindingRow>) -> impl Iterator<Item = (&BindingRow, &Binding)> {
+pub(crate) fn bound_or_asleep(
+    state: &State,
+    from: Bound<BindingRow>,
+) -> impl Iterator<Item = (&BindingRow, &Binding)> {
     let (bindings, range) = (&state.registrations.bindings, (from, Bound::Unbounded));
     let mut bound = bindings.range(range.clone()).peekable();
     let asleep = state.integrations.push_bindings.range(range).map(|(row, one)| (row, &one.last));
-    let mut asleep = asleep.filter(move |(row, last)| last.spec.expires > state.time && !bindings.contains_key(*row)).peekable();
+    let mut asleep = asleep
+        .filter(move |(row, last)| last.spec.expires > state.time && !bindings.contains_key(*row))
+        .peekable();
     std::iter::from_fn(move || {
         let next_bound = bound.peek().map(|(row, _)| *row);
         asleep.next_if(|(row, _)| next_bound.is_none_or(|next| *row < next)).or_else(|| bound.next())

@@ -54,6 +54,10 @@ pub struct PhoneView {
     /// Password. The password for SIP digest authentication, valid for this session. The example is shortened.
     /// Example: `"tandem_5f0c1d2e3a4b"`.
     pub password: String,
+    /// Web Push key. The VAPID key with which the browser subscribes to notifications of calls. Absent if the provider
+    /// has no Web Push service. The example is shortened. Example: `"BP4z9KsN6nGRTbVYI_c7VJSPQTBtkgcy27mlmlMoZIIg"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub push_key: Option<String>,
 }
 
 /// A new TOTP secret for two-factor authentication (RFC 6238).

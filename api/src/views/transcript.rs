@@ -68,12 +68,20 @@ impl TranscriptSummaryView {
             Some(_) => TranscriptStatus::Failed,
             None if state.integrations.pending_transcripts.contains_key(key) => TranscriptStatus::Pending,
             None => {
-                state.speech_of(key.tenant).filter(|(_, service)| service.transcribes()).and(state.audio_of(key))?;
+                state
+                    .speech_of(key.tenant)
+                    .filter(|(_, service)| service.transcribes())
+                    .and(state.audio_of(key))?;
                 TranscriptStatus::NotRequested
             }
         };
         let known = known.cloned().unwrap_or_default();
-        Some(TranscriptSummaryView { status, has_more: known.file.is_some(), text: known.text, error: known.error })
+        Some(TranscriptSummaryView {
+            status,
+            has_more: known.file.is_some(),
+            text: known.text,
+            error: known.error,
+        })
     }
 
     pub(crate) fn pending() -> TranscriptSummaryView {
@@ -83,7 +91,12 @@ impl TranscriptSummaryView {
 }
 
 impl TranscriptView {
-    pub(crate) fn of(kind: AudioKind, text: String, segments: Vec<Segment>, parties: &[Party]) -> TranscriptView {
+    pub(crate) fn of(
+        kind: AudioKind,
+        text: String,
+        segments: Vec<Segment>,
+        parties: &[Party],
+    ) -> TranscriptView {
         let turn = |Segment { channel, start_ms, end_ms, text }: Segment| {
             let Party { number, name } = parties.get(channel).cloned().unwrap_or_default();
             let channel = if channel == 0 { "left" } else { "right" }.to_owned();

@@ -52,7 +52,10 @@ impl VoicemailView {
             gaps: message.gaps,
             pages: message.pages,
             call: message.call.to_string(),
-            transcript: TranscriptSummaryView::of(state, &AudioKey::new(tenant, AudioKind::Voicemail, &message.id)),
+            transcript: TranscriptSummaryView::of(
+                state,
+                &AudioKey::new(tenant, AudioKind::Voicemail, &message.id),
+            ),
         }
     }
 }

@@ -84,7 +84,13 @@ impl MonthLines<'_> {
         let corrections = corrections.into_iter().filter(|(_, cost)| *cost != 0);
         let corrections = corrections
             .map(|(text, cost)| Line::new(LineKind::Correction, text.to_owned(), String::new(), Money(cost)));
-        plans.chain(self.fees()).chain(usage).chain(sms(calls.sms)).chain(one_time).chain(corrections).collect()
+        plans
+            .chain(self.fees())
+            .chain(usage)
+            .chain(sms(calls.sms))
+            .chain(one_time)
+            .chain(corrections)
+            .collect()
     }
 
     /// The first and last day of a subscription in this month.

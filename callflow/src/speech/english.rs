@@ -125,7 +125,10 @@ mod tests {
         ] {
             assert_eq!(joined(GRAMMAR.amount(text)), spoken, "{text}");
         }
-        assert_eq!((GRAMMAR.amount("12"), GRAMMAR.amount("1.234 EUR"), GRAMMAR.amount("x EUR")), (None, None, None));
+        assert_eq!(
+            (GRAMMAR.amount("12"), GRAMMAR.amount("1.234 EUR"), GRAMMAR.amount("x EUR")),
+            (None, None, None)
+        );
         assert_eq!(joined(Some(characters("A-7 é"))), "a 7");
     }
 }

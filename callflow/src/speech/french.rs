@@ -25,7 +25,8 @@ fn below_hundred(number: u64, is_feminine: bool) -> Words {
         1 if is_feminine => words(&["une"]),
         21 | 31 | 41 | 51 | 61 if is_feminine => words(&[&tens.to_string(), "and", "une"]),
         ..=21 | 31 | 41 | 51 | 61 | 71 => vec![number.to_string()],
-        _ => [vec![tens.to_string()], unless_zero(number - tens, |rest| below_hundred(rest, is_feminine))].concat(),
+        _ => [vec![tens.to_string()], unless_zero(number - tens, |rest| below_hundred(rest, is_feminine))]
+            .concat(),
     }
 }
 

@@ -16,11 +16,13 @@ fn counted(number: u64, one: &str) -> Words {
         (1_000, "ein", "thousand", "thousand"),
         (100, "ein", "hundred", "hundred"),
     ];
-    let Some((size, article, singular, plural)) = GROUPS.into_iter().find(|(size, ..)| number >= *size) else {
+    let Some((size, article, singular, plural)) = GROUPS.into_iter().find(|(size, ..)| number >= *size)
+    else {
         return if number == 1 { words(&[one]) } else { below_hundred(number, |last| last.to_string()) };
     };
     let name = if number / size == 1 { singular } else { plural };
-    [counted(number / size, article), words(&[name]), unless_zero(number % size, |rest| counted(rest, one))].concat()
+    [counted(number / size, article), words(&[name]), unless_zero(number % size, |rest| counted(rest, one))]
+        .concat()
 }
 
 /// The units come before the tens, and `last` gives the final word: ein-und-zwanzig, ein-und-zwanzigste.

@@ -22,7 +22,8 @@ impl Language {
     pub const FRENCH: Language = Language::of(*b"fr");
     pub const GERMAN: Language = Language::of(*b"de");
     /// The languages whose sounds and grammar ship with Tandem.
-    pub const BUILT_IN: [Language; 4] = [Language::ENGLISH, Language::SPANISH, Language::FRENCH, Language::GERMAN];
+    pub const BUILT_IN: [Language; 4] =
+        [Language::ENGLISH, Language::SPANISH, Language::FRENCH, Language::GERMAN];
 
     const fn of(letters: [u8; 2]) -> Language {
         Language { letters: u16::from_be_bytes(letters) }
@@ -74,8 +75,11 @@ impl TryFrom<String> for Language {
     type Error = String;
 
     fn try_from(code: String) -> Result<Language, String> {
-        let letters = <[u8; 2]>::try_from(code.as_bytes()).ok().filter(|both| both.iter().all(u8::is_ascii_lowercase));
-        letters.map(Language::of).ok_or_else(|| "a language is two lower-case letters: en, es, fr, de, …".to_owned())
+        let letters =
+            <[u8; 2]>::try_from(code.as_bytes()).ok().filter(|both| both.iter().all(u8::is_ascii_lowercase));
+        letters
+            .map(Language::of)
+            .ok_or_else(|| "a language is two lower-case letters: en, es, fr, de, …".to_owned())
     }
 }
 

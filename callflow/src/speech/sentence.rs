@@ -103,7 +103,9 @@ impl TryFrom<String> for Sentence {
         }
         if text.split('{').skip(1).any(|rest| Field::parse(rest).is_none()) {
             let formats = FORMATS.map(|(name, _)| name).join(", ");
-            return Err(format!("a {{ must start a variable such as {{mark:number}}; the formats are {formats}"));
+            return Err(format!(
+                "a {{ must start a variable such as {{mark:number}}; the formats are {formats}"
+            ));
         }
         Ok(Sentence { text: text.trim().to_owned() })
     }

@@ -41,7 +41,8 @@ fn below_hundred(number: u64, noun: Noun) -> Words {
         (21, Noun::Feminine) => words(&["veintiuna"]),
         (..30, _) => vec![number.to_string()],
         _ => {
-            let units = unless_zero(number % 10, |units| [words(&["and"]), below_hundred(units, noun)].concat());
+            let units =
+                unless_zero(number % 10, |units| [words(&["and"]), below_hundred(units, noun)].concat());
             [vec![(number / 10 * 10).to_string()], units].concat()
         }
     }

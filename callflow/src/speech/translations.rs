@@ -12,54 +12,64 @@ fn check(language: Language, rows: &[(SayFormat, &str, &str)]) {
 
 #[test]
 fn spanish_numbers_agree_with_their_noun() {
-    check(Language::SPANISH, &[
-        (Number, "100", "cien"),
-        (Number, "131", "ciento treinta y uno"),
-        (Number, "21500", "veintiún mil quinientos"),
-        (Number, "-1.5", "menos uno coma cinco"),
-        (Number, "1000000000", "mil millones"),
-        (Date, "2026-12-21", "el veintiuno de diciembre de dos mil veintiséis"),
-        (Time, "01:00", "la una en punto"),
-        (Time, "21:05", "las veintiuna y cinco"),
-        (Amount, "201 GBP", "doscientas una libras"),
-        (Amount, "1.01 USD", "un dólar con un centavo"),
-        (Amount, "1000000 EUR", "un millón de euros"),
-    ]);
+    check(
+        Language::SPANISH,
+        &[
+            (Number, "100", "cien"),
+            (Number, "131", "ciento treinta y uno"),
+            (Number, "21500", "veintiún mil quinientos"),
+            (Number, "-1.5", "menos uno coma cinco"),
+            (Number, "1000000000", "mil millones"),
+            (Date, "2026-12-21", "el veintiuno de diciembre de dos mil veintiséis"),
+            (Time, "01:00", "la una en punto"),
+            (Time, "21:05", "las veintiuna y cinco"),
+            (Amount, "201 GBP", "doscientas una libras"),
+            (Amount, "1.01 USD", "un dólar con un centavo"),
+            (Amount, "1000000 EUR", "un millón de euros"),
+        ],
+    );
 }
 
 #[test]
 fn french_counts_in_twenties_from_sixty() {
-    check(Language::FRENCH, &[
-        (Number, "71", "soixante et onze"),
-        (Number, "77", "soixante dix-sept"),
-        (Number, "81", "quatre-vingt un"),
-        (Number, "1199", "mille cent quatre-vingt dix-neuf"),
-        (Number, "1000000", "un million"),
-        (Date, "2026-05-01", "le premier mai deux mille vingt six"),
-        (Time, "14:21", "quatorze heures vingt et une"),
-        (Amount, "12.50 EUR", "douze euro et cinquante centime"),
-        (Amount, "2000000 EUR", "deux million d'euros"),
-    ]);
+    check(
+        Language::FRENCH,
+        &[
+            (Number, "71", "soixante et onze"),
+            (Number, "77", "soixante dix-sept"),
+            (Number, "81", "quatre-vingt un"),
+            (Number, "1199", "mille cent quatre-vingt dix-neuf"),
+            (Number, "1000000", "un million"),
+            (Date, "2026-05-01", "le premier mai deux mille vingt six"),
+            (Time, "14:21", "quatorze heures vingt et une"),
+            (Amount, "12.50 EUR", "douze euro et cinquante centime"),
+            (Amount, "2000000 EUR", "deux million d'euros"),
+        ],
+    );
 }
 
 #[test]
 fn german_units_come_before_the_tens() {
-    check(Language::GERMAN, &[
-        (Number, "1", "eins"),
-        (Number, "121", "ein hundert ein und zwanzig"),
-        (Number, "1001", "ein tausend eins"),
-        (Number, "1002000000", "eine Milliarde zwei Millionen"),
-        (Date, "1984-03-31", "der ein und dreißigste März neunzehn hundert vier und achtzig"),
-        (Time, "01:01", "ein Uhr eins"),
-        (Amount, "1.50 EUR", "ein Euro und fünfzig Cent"),
-        (Amount, "-9.90 CHF", "minus neun Komma neun null C H F"),
-    ]);
+    check(
+        Language::GERMAN,
+        &[
+            (Number, "1", "eins"),
+            (Number, "121", "ein hundert ein und zwanzig"),
+            (Number, "1001", "ein tausend eins"),
+            (Number, "1002000000", "eine Milliarde zwei Millionen"),
+            (Date, "1984-03-31", "der ein und dreißigste März neunzehn hundert vier und achtzig"),
+            (Time, "01:01", "ein Uhr eins"),
+            (Amount, "1.50 EUR", "ein Euro und fünfzig Cent"),
+            (Amount, "-9.90 CHF", "minus neun Komma neun null C H F"),
+        ],
+    );
 }
 
 #[test]
 fn every_word_of_every_language_has_a_prompt() {
     let numbers = (0..=1_100_u64).chain([21_000, 1_000_000, 2_000_000, 1_000_000_000, 999_999_999_999]);
-    let amounts = |number: u64| ["GBP", "EUR", "USD"].map(|code| format!("{number}.{:02} {code}", number % 100));
+    let amounts =
+        |number: u64| ["GBP", "EUR", "USD"].map(|code| format!("{number}.{:02} {code}", number % 100));
     let mut values: Vec<_> = numbers.clone().flat_map(amounts).map(|amount| (Amount, amount)).collect();
     values.extend(numbers.map(|number| (Number, format!("-{number}.5"))));
     values.extend((1..=31).map(|day| (Date, format!("1984-01-{day:02}"))));

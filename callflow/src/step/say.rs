@@ -64,7 +64,9 @@ impl Kind for Say {
         match event {
             Event::Started if !self.speak.is_empty() => vec![Action::PrepareSpeech(self.speak.clone())],
             Event::SpeechFailed if self.speak.is_empty() => Vec::new(),
-            Event::SpeechFailed if self.text.is_empty() => vec![Action::StopPlayback, Action::End("failed".to_owned())],
+            Event::SpeechFailed if self.text.is_empty() => {
+                vec![Action::StopPlayback, Action::End("failed".to_owned())]
+            }
             Event::Started | Event::SpeechFailed => vec![Action::Say(self.text.clone())],
             Event::Played => vec![Action::End("done".to_owned())],
             _ => Vec::new(),
@@ -80,7 +82,8 @@ mod tests {
     use crate::{Language, Progress, Prompt, Step, Utterance};
 
     fn actions(say: &str, events: &[Event]) -> Vec<Action> {
-        let steps: BTreeMap<String, Step> = serde_json::from_str(&format!(r#"{{"a": {{"say": {say}}}}}"#)).unwrap();
+        let steps: BTreeMap<String, Step> =
+            serde_json::from_str(&format!(r#"{{"a": {{"say": {say}}}}}"#)).unwrap();
         let mut progress = Progress::at(&steps, "a", None).unwrap();
         progress.set_language(Language::GERMAN);
         events.iter().flat_map(|event| progress.handle_event(&steps, event.clone())).collect()
@@ -98,7 +101,10 @@ mod tests {
             actions(r#"{"speak": "Hallo."}"#, &events),
             [speak, Action::StopPlayback, Action::End("failed".to_owned())]
         );
-        assert_eq!(actions(r#"{"speak": "Hallo {name}."}"#, &[Event::Started]), [Action::End("failed".to_owned())]);
+        assert_eq!(
+            actions(r#"{"speak": "Hallo {name}."}"#, &[Event::Started]),
+            [Action::End("failed".to_owned())]
+        );
         assert_eq!(actions(r#"{"text": "welcome"}"#, &[Event::SpeechFailed]), []);
     }
 }

@@ -136,7 +136,9 @@ pub(crate) fn simulate(stream: &Stream, outcome: Option<&str>) -> (String, Strea
     match outcome {
         Some("failed") => (format!("the stream to {url} is assumed to fail"), StreamUpdate::Failed),
         _ if stream.listen_only => (format!("{url} listens to the rest of the call"), StreamUpdate::Forked),
-        Some("hangup") => (format!("the caller talks to the bot {url}, which hangs up"), StreamUpdate::HungUp),
+        Some("hangup") => {
+            (format!("the caller talks to the bot {url}, which hangs up"), StreamUpdate::HungUp)
+        }
         _ => (format!("the caller talks to the bot {url}, which ends the stream"), StreamUpdate::Closed),
     }
 }

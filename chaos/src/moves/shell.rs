@@ -188,6 +188,8 @@ impl Sim {
                 Effect::OpenEnds(_)
                 | Effect::Fax(_)
                 | Effect::RecordName
+                | Effect::Push(_)
+                | Effect::StreamDigit(_)
                 | Effect::Webhook { .. }
                 | Effect::HangUpConsultation(_)
                 | Effect::CloseMediaAfterHandover

@@ -102,12 +102,14 @@ impl Work for Calls {
             domain: "acme.example".to_owned(),
             timezone: "UTC".to_owned(),
             currency: "GBP".to_owned(),
-            limits: Limits { calls: None, calls_per_second: None, registrations: None, storage_mb: None },
+            limits: Limits::default(),
             dial_rules: None,
             account: None,
             reseller: String::new(),
             recording: None,
             brand: None,
+            language: None,
+            speech: None,
         };
         let extensions = (1..=PHONES_MAX).map(|nth| {
             let extension = extension((100 + nth).to_string());

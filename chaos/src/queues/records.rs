@@ -36,6 +36,7 @@ pub(super) fn leg(id: LegId, call: CallId, number: &str) -> LegRecord {
     LegRecord {
         id,
         call,
+        control: None,
         direction: LegDirection::In,
         party: Party { number: number.to_owned(), name: String::new() },
         flow: flow(),

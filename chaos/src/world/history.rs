@@ -65,7 +65,10 @@ impl History {
     pub fn cdrs(&self) -> impl Iterator<Item = &Cdr> {
         self.archive().filter_map(|record| match &record.payload {
             ArchivePayload::Cdr(cdr) => Some(&**cdr),
-            ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Entry(_) => None,
+            ArchivePayload::Event(_)
+            | ArchivePayload::Audit(_)
+            | ArchivePayload::Entry(_)
+            | ArchivePayload::Chat(_) => None,
         })
     }
 }

@@ -15,7 +15,7 @@ pub struct Replica {
     /// On disk.
     pub snapshot: Vec<u8>,
     /// On disk: each stream's records.
-    pub archive: [Vec<ArchiveRecord>; 4],
+    pub archive: [Vec<ArchiveRecord>; 5],
     mutant: Mutant,
     number: u64,
 }
@@ -76,7 +76,7 @@ impl Replica {
     }
 
     /// Installs another replica's snapshot and archive, as a replica does that is too far behind the log.
-    pub fn install(&mut self, snapshot: Vec<u8>, archive: [Vec<ArchiveRecord>; 4]) {
+    pub fn install(&mut self, snapshot: Vec<u8>, archive: [Vec<ArchiveRecord>; 5]) {
         self.snapshot = snapshot;
         self.archive = archive;
     }
@@ -91,8 +91,9 @@ impl Replica {
 
     /// The records of a stream.
     pub fn stream(&self, stream: Stream) -> &[ArchiveRecord] {
-        let [cdrs, events, audit, ledger] = &self.archive;
+        let [cdrs, events, audit, ledger, chat] = &self.archive;
         match stream {
+            Stream::Chat => chat,
             Stream::Cdrs => cdrs,
             Stream::Events => events,
             Stream::Audit => audit,
@@ -101,9 +102,10 @@ impl Replica {
     }
 }
 
-fn stream_of(archive: &mut [Vec<ArchiveRecord>; 4], stream: Stream) -> &mut Vec<ArchiveRecord> {
-    let [cdrs, events, audit, ledger] = archive;
+fn stream_of(archive: &mut [Vec<ArchiveRecord>; 5], stream: Stream) -> &mut Vec<ArchiveRecord> {
+    let [cdrs, events, audit, ledger, chat] = archive;
     match stream {
+        Stream::Chat => chat,
         Stream::Cdrs => cdrs,
         Stream::Events => events,
         Stream::Audit => audit,

@@ -49,6 +49,8 @@ fn put_tenant(name: &str) -> ConfigChange {
         reseller: String::new(),
         recording: None,
         brand: None,
+        language: None,
+        speech: None,
     })
 }
 

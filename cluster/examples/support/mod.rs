@@ -28,6 +28,8 @@ pub(crate) fn tenant(name: &str, limits: Limits) -> ConfigChange {
         reseller: String::new(),
         recording: None,
         brand: None,
+        language: None,
+        speech: None,
     })
 }
 

@@ -74,6 +74,9 @@ pub fn cdr_from_text(text: &str) -> Option<Cdr> {
 fn cdr_of(record: ArchiveRecord) -> Option<Cdr> {
     match record.payload {
         ArchivePayload::Cdr(cdr) => Some(*cdr),
-        ArchivePayload::Event(_) | ArchivePayload::Audit(_) | ArchivePayload::Entry(_) => None,
+        ArchivePayload::Event(_)
+        | ArchivePayload::Audit(_)
+        | ArchivePayload::Entry(_)
+        | ArchivePayload::Chat(_) => None,
     }
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use tandem_state::archive::{ArchivePayload, Stream};
 use tandem_state::billing::money::Money;
+use tandem_state::messaging::chat::ChatRecord;
 use tandem_state::{EntryKind, State, TenantId};
 use tokio::time::Instant;
 
@@ -89,7 +90,7 @@ impl ReconciliationResult {
 /// Per-tenant totals of the archive records read so far.
 #[derive(Debug)]
 struct Reconciler {
-    tallies: [StreamTally; 2],
+    tallies: [StreamTally; 3],
     sums: BTreeMap<TenantId, Sums>,
 }
 
@@ -106,14 +107,14 @@ struct StreamTally {
 struct Sums {
     /// The sum of its ledger entries. Must equal its balance.
     entries: i128,
-    /// The cost of its CDRs minus the ledger's call charges. Must be zero.
+    /// The cost of its CDRs and SMS minus the ledger's charges for them. Must be zero.
     calls: i128,
 }
 
 impl Default for Reconciler {
     fn default() -> Reconciler {
         let tally = |stream| StreamTally { stream, cursor: Cursor::at(0), pending: VecDeque::new() };
-        Reconciler { tallies: [tally(Stream::Ledger), tally(Stream::Cdrs)], sums: BTreeMap::new() }
+        Reconciler { tallies: [Stream::Ledger, Stream::Cdrs, Stream::Chat].map(tally), sums: BTreeMap::new() }
     }
 }
 
@@ -182,8 +183,22 @@ impl StreamTally {
                     let amount = i128::from(entry.entry.amount.0);
                     // A call entry with a reason is a charge beyond the cost in its CDR.
                     let is_of_cdr = entry.entry.kind == EntryKind::Call && entry.entry.reason.is_empty();
-                    let calls = if is_of_cdr { amount } else { 0 };
+                    let calls = if is_of_cdr || entry.entry.kind == EntryKind::Sms { amount } else { 0 };
                     (entry.tenant, Sums { entries: amount, calls })
+                }
+                ArchivePayload::Chat(chat) => {
+                    let sms = match *chat {
+                        ChatRecord::Message(message) => message.sms,
+                        ChatRecord::Update(update) => Some(update.sms),
+                    };
+                    for (payer, cost) in sms.into_iter().flat_map(|sms| sms.bookings) {
+                        self.pending.push_back((
+                            record.number,
+                            payer,
+                            Sums { entries: 0, calls: cost.0.into() },
+                        ));
+                    }
+                    continue;
                 }
                 ArchivePayload::Event(_) | ArchivePayload::Audit(_) => continue,
             };

@@ -326,6 +326,8 @@ pub(crate) fn tenant(name: &str) -> Command {
             reseller: String::new(),
             recording: None,
             brand: None,
+            language: None,
+            speech: None,
         })],
     }
 }

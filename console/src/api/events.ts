@@ -58,14 +58,15 @@ async function follow(url: string, stop: AbortSignal) {
 }
 
 /** Follows the widest stream that the session may read. Returns the function that stops it. */
-export function followEvents({ may, tenant }: Session): () => void {
+export function followEvents({ may, tenant, phone }: Session): () => void {
   const stop = new AbortController();
-  const template = ["/v1/events", "/v1/tenants/{tenant}/events"].find((path) => may.includes(`GET ${path}`));
+  const streams = ["/v1/events", "/v1/tenants/{tenant}/events", ...(phone ? ["/v1/tenants/{tenant}/chat/events"] : [])];
+  const template = streams.find((path) => may.includes(`GET ${path}`));
   if (template) void follow(apiUrl(template, { path: { tenant } }), stop.signal);
   return () => stop.abort();
 }
 
-/** Calls `listener` for each event. The role `user` receives none. */
+/** Calls `listener` for each event. The role `user` receives only those of its own chat. */
 export function useServerEvents(listener: (event: ServerEvent) => void) {
   const onEvent = useEffectEvent(listener);
   useEffect(() => {

@@ -2,7 +2,7 @@
 
 import { createContext, useContext } from "react";
 import { useLocation } from "wouter";
-import { hasFailoverWorker, startFailoverWorker } from "../failover/register";
+import { endPushSubscription, hasFailoverWorker, startFailoverWorker } from "../failover/register";
 import { rememberSession, withSessionFailover } from "../failover/session";
 import { savedCalls } from "../phone/storage";
 import { request } from "./client";
@@ -44,6 +44,7 @@ export async function reloadAtLiveNode(session: Session, path = location.pathnam
 }
 
 export async function logOut() {
+  await endPushSubscription().catch(() => undefined);
   await send("/v1/session", { method: "DELETE" }).catch(() => undefined);
   sessionStorage.clear();
   location.assign(`${activeNode()}/`);

@@ -9,6 +9,7 @@ import { useScope } from "./scope";
 
 const STATES = [
   { value: "ok", label: "Online", tone: "good" },
+  { value: "asleep", label: "Asleep", tone: "info" },
   { value: "unproven", label: "Unconfirmed", tone: "warning" },
   { value: "unreachable", label: "Unreachable", tone: "bad" },
 ] as const;

@@ -56,19 +56,29 @@ function Calendar({ error }: { error?: string | null }): ReactElement {
           {error}
         </Alert>
       )}
-      <TextField name="calendar.url" label="Calendar address" placeholder="https:// or webcal://" />
+      {!calendar?.mailbox && (
+        <TextField name="calendar.url" label="Calendar address" placeholder="https:// or webcal://" />
+      )}
+      {!calendar?.url && (
+        <TextField
+          name="calendar.mailbox"
+          type="email"
+          label="Outlook mailbox"
+          description="In place of a calendar address, if your administrator has connected Microsoft 365."
+        />
+      )}
       {calendar?.url && (
-        <>
-          <FieldRow>
-            <TextField
-              name="calendar.auth.username"
-              label="Calendar user name"
-              placeholder="If the calendar needs one"
-            />
-            <SecretField name="calendar.auth.password" label="Calendar password" placeholder="Unchanged" />
-          </FieldRow>
-          <TagsField name="calendar.except" label="Callers who always ring through" placeholder="Add a number" />
-        </>
+        <FieldRow>
+          <TextField
+            name="calendar.auth.username"
+            label="Calendar user name"
+            placeholder="If the calendar needs one"
+          />
+          <SecretField name="calendar.auth.password" label="Calendar password" placeholder="Unchanged" />
+        </FieldRow>
+      )}
+      {(calendar?.url || calendar?.mailbox) && (
+        <TagsField name="calendar.except" label="Callers who always ring through" placeholder="Add a number" />
       )}
     </Section>
   );
@@ -89,6 +99,12 @@ function Settings({ saved, ...path }: Props): ReactElement {
   return (
     <Form form={form}>
       <Forwarding {...path} />
+      <Section
+        title="Mobile handover"
+        description="Press *40 during a call to move it to your mobile. Dial *40 on a phone to move it back."
+      >
+        <TextField name="mobile" type="tel" label="Mobile number" placeholder="+44 7700 900123" maw={260} />
+      </Section>
       <Section title="Blocked callers">
         <TagsField
           name="refuses"

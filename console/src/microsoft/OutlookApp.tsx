@@ -77,7 +77,7 @@ export function OutlookApp({ app }: { app?: App }) {
   return (
     <Section
       title="Outlook calendars"
-      description="Tandem reads only the times of events, every five minutes."
+      description="Only the times of events are read, every five minutes."
       actions={actions}
     >
       {app ? (

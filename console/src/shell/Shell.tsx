@@ -1,7 +1,7 @@
 // The frame around the pages: header, sidebar and softphone.
 
 import { AppShell, Box, Burger, Group } from "@mantine/core";
-import { useEffect, useEffectEvent, useState } from "react";
+import { Suspense, lazy, useEffect, useEffectEvent, useState } from "react";
 import { useLocation } from "wouter";
 import { activeNode, connection, isProvider, queryClient, useSession } from "../api";
 import { followEvents } from "../api/events";
@@ -17,6 +17,7 @@ import { TenantSwitcher } from "./TenantSwitcher";
 import { UserMenu } from "./UserMenu";
 
 const SIDEBAR_WIDTH = 232;
+const ScreenPops = lazy(() => import("../crm/calling/ScreenPops"));
 
 function Layout() {
   const session = useSession();
@@ -63,6 +64,7 @@ function Layout() {
       </AppShell.Navbar>
       <AppShell.Main id="content" className="shell-main" tabIndex={-1}>
         <Pages />
+        <Suspense>{session.phone && session.tenant && <ScreenPops tenant={session.tenant} />}</Suspense>
       </AppShell.Main>
     </AppShell>
   );

@@ -16,6 +16,8 @@ import {
 
 interface Props<Row, Values> {
   list: ListPath;
+  /** The tenant, if the list belongs to one. */
+  tenant?: string;
   /** The plural, such as "Mail relays". */
   label: string;
   /** The singular within a sentence, such as "mail relay". */
@@ -88,7 +90,7 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
     <Frame title={label} description={description} actions={add}>
       {props.children}
       <UrlTable<Row>
-        url={list}
+        url={list.replace("{tenant}", encodeURIComponent(props.tenant ?? ""))}
         id={list.split("/").at(-1)}
         label={label}
         columns={[...columns, { header: "", cell: remove }]}

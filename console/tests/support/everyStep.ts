@@ -27,7 +27,7 @@ export const EVERY_STEP: Record<string, Schemas["Step"]> = {
   team: { dial: { to: ["102", "101"], in_turn: true, ignore_forwarding: true }, then: { no_answer: "staggered" } },
   staggered: { dial: { to: ["101", "102"], delay: "5s", ring: "2m" }, then: { busy: "mobile", no_answer: "away" } },
   mobile: { follow: { to: ["101", "+442079460000"] }, then: { no_answer: "box" } },
-  away: { transfer: { to: "*97" } },
+  away: { transfer: { to: "*97" }, then: { no_answer: "agent" } },
   pin: { collect: { prompt: "enter-pin", as: "pin", least: 4, most: 8 }, then: { done: "ask" } },
   ask: {
     http: { url: "https://school.example/result?a=1", sends: ["pin"], returns: ["mark"] },
@@ -47,5 +47,6 @@ export const EVERY_STEP: Record<string, Schemas["Step"]> = {
   block: { set: { refuse: "+447700900123" }, then: { done: "speed" } },
   speed: { set: { speed_dial: { key: "1", to: "102" } } },
   unused: { mailbox: {} },
+  agent: { stream: { url: "wss://bot.example/ws", format: "pcm16", parameters: { lang: "en" } } },
   bye: { hangup: {} },
 };

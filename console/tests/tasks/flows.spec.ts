@@ -86,6 +86,7 @@ test("builds an IVR with hours, greeting, ring group and voicemail", async ({ pa
   await expect(page.getByRole("group", { name: "Added: sales" })).toContainText("101, 102");
   await save(page);
   expect(await api.get<Flow>(`/v1/tenants/${tenant}/flows/front-desk`)).toEqual({
+    last_error: null,
     name: "front-desk",
     start: "hours",
     steps: {
@@ -116,7 +117,7 @@ test("opens and saves a flow with every kind of step unchanged", async ({ page, 
   await expect(page.getByText("Nothing differs from the saved call flow.")).toBeVisible();
   const sent = page.waitForRequest((request) => request.method() === "PUT");
   await save(page);
-  expect((await sent).postDataJSON()).toEqual(before);
+  expect((await sent).postDataJSON()).toEqual({ ...before, last_error: undefined });
   expect(await api.get<Flow>(url)).toEqual(before);
 });
 

@@ -1,3 +1,4 @@
+import type { Page } from "@playwright/test";
 import type { Schemas } from "../../src/api/types.ts";
 import { choose, expect, test } from "../fixtures.ts";
 
@@ -8,6 +9,22 @@ function fakePushManager() {
   PushManager.prototype.subscribe = PushManager.prototype.getSubscription = async () => subscription;
   Object.defineProperty(Notification, "permission", { value: "granted" });
 }
+
+/** Hands a message to the service worker, as the browser's push service does. */
+async function deliverPush(page: Page, message: object) {
+  const devTools = await page.context().newCDPSession(page);
+  const found = new Promise<string>((resolve) =>
+    devTools.on("ServiceWorker.workerRegistrationUpdated", ({ registrations: [first] }) => {
+      if (first) resolve(first.registrationId);
+    }),
+  );
+  await devTools.send("ServiceWorker.enable");
+  const [origin, data] = [new URL(page.url()).origin, JSON.stringify(message)];
+  await devTools.send("ServiceWorker.deliverPushMessage", { origin, registrationId: await found, data });
+}
+
+const notificationTitles = async () =>
+  (await (await navigator.serviceWorker.ready).getNotifications()).map(({ title }) => title);
 
 test("the provider switches Web Push on, and a user's phone sleeps and wakes", async ({
   page,
@@ -26,6 +43,7 @@ test("the provider switches Web Push on, and a user's phone sleeps and wakes", a
     const { items } = await api.get<{ items: Schemas["RegistrationView"][] }>(`/v1/tenants/${tenant}/registrations`);
     return items.map(({ state, push }) => `${state} ${push}`);
   };
+  await context.grantPermissions(["notifications"]);
   await context.addInitScript(fakePushManager);
   await page.goto("about:blank");
   await logIn("user", { tenant, extension: "101" });
@@ -33,6 +51,8 @@ test("the provider switches Web Push on, and a user's phone sleeps and wakes", a
   await page.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
   await page.getByRole("switch", { name: "Notify me of calls" }).click();
   await expect.poll(phones).toEqual(["ok webpush"]);
+  await deliverPush(page, { call: "1", caller: "102", caller_name: "Ben", extension: "101" });
+  await expect.poll(() => page.evaluate(notificationTitles)).toEqual(["Call from Ben (102)"]);
   await page.goto("about:blank");
   await expect.poll(phones).toEqual(["asleep webpush"]);
 

@@ -21,20 +21,43 @@ enum Column {
 }
 
 const HEADERS: [(Column, &[&str]); 6] = [
-    (Column::Name, &["name", "fullname", "displayname", "contact", "contactname", "anzeigename", "nomcomplet"]),
+    (
+        Column::Name,
+        &["name", "fullname", "displayname", "contact", "contactname", "anzeigename", "nomcomplet"],
+    ),
     (Column::First, &["firstname", "givenname", "first", "forename", "vorname", "prénom", "nombre"]),
     (Column::Middle, &["middlename", "additionalname", "weiterevornamen"]),
-    (Column::Last, &["lastname", "familyname", "surname", "last", "nachname", "nom", "apellidos", "apellido"]),
+    (
+        Column::Last,
+        &["lastname", "familyname", "surname", "last", "nachname", "nom", "apellidos", "apellido"],
+    ),
     (
         Column::Company,
         &[
-            "company", "companyname", "organization", "organisation", "organizationname", "accountname", "firma",
-            "société", "empresa", "organización", "compañía",
+            "company",
+            "companyname",
+            "organization",
+            "organisation",
+            "organizationname",
+            "accountname",
+            "firma",
+            "société",
+            "empresa",
+            "organización",
+            "compañía",
         ],
     ),
     (
         Column::Email,
-        &["email", "emailaddress", "emailvalue", "primaryemail", "mail", "emailadresse", "adressedemessagerie"],
+        &[
+            "email",
+            "emailaddress",
+            "emailvalue",
+            "primaryemail",
+            "mail",
+            "emailadresse",
+            "adressedemessagerie",
+        ],
     ),
 ];
 /// Headers that contain one of these are numbers.
@@ -57,12 +80,15 @@ fn column(header: &str) -> Column {
 fn header(table: &Table) -> Option<(usize, Vec<Column>)> {
     let is_name = |one: &Column| matches!(one, Column::Name | Column::First | Column::Last | Column::Company);
     let rows = table.rows().take(SAMPLE_ROWS).map(|row| row.cells().map(column).collect::<Vec<_>>());
-    rows.enumerate().find(|(_, all)| all.iter().any(is_name) && all.iter().any(|one| matches!(one, Column::Phone(_))))
+    rows.enumerate()
+        .find(|(_, all)| all.iter().any(is_name) && all.iter().any(|one| matches!(one, Column::Phone(_))))
 }
 
 /// The entries of a table, and notes on the sheets that were not read.
 pub(super) fn read(bytes: &[u8]) -> Result<(Vec<Entry>, Vec<String>), String> {
-    let fit = |table: &Table| header(table).map_or(0, |(_, all)| all.iter().filter(|one| **one != Column::Other).count());
+    let fit = |table: &Table| {
+        header(table).map_or(0, |(_, all)| all.iter().filter(|one| **one != Column::Other).count())
+    };
     let table = Reader::read(bytes, &Mapping::default(), &fit)?;
     let missing = "the file is no vCard file, and has no header row with a name and a phone number; \
         start it with a row such as Name,Company,Phone,Mobile";
@@ -73,7 +99,9 @@ pub(super) fn read(bytes: &[u8]) -> Result<(Vec<Entry>, Vec<String>), String> {
 
 fn entry(columns: &[Column], row: Row<'_>) -> Entry {
     let cells = || columns.iter().copied().zip(row.cells().map(unescaped));
-    let first = |wanted| cells().find(|(column, text)| *column == wanted && !text.is_empty()).map_or("", |(_, text)| text);
+    let first = |wanted| {
+        cells().find(|(column, text)| *column == wanted && !text.is_empty()).map_or("", |(_, text)| text)
+    };
     let (whole, given) = (first(Column::Name), first(Column::First));
     // Beside a first name, `Name` may be the last name.
     let name = match whole {

@@ -21,7 +21,8 @@ fn identity(contact: &Contact) -> (String, String) {
 }
 
 pub fn merge(stored: &[&Contact], imported: Vec<Contact>, rules: Option<&DialRules>) -> Merged {
-    let before: BTreeMap<&str, &Contact> = stored.iter().map(|contact| (contact.id.as_str(), *contact)).collect();
+    let before: BTreeMap<&str, &Contact> =
+        stored.iter().map(|contact| (contact.id.as_str(), *contact)).collect();
     let mut book: Vec<Contact> = stored.iter().copied().cloned().collect();
     let mut known: BTreeMap<(String, String), Vec<usize>> = BTreeMap::new();
     book.iter().enumerate().for_each(|(at, contact)| known.entry(identity(contact)).or_default().push(at));
@@ -68,7 +69,8 @@ struct Ids {
 impl Ids {
     /// An unused ID such as `dana-reyes` or `dana-reyes-2`.
     fn generate(&mut self, name: &str) -> String {
-        let words: Vec<&str> = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
+        let words: Vec<&str> =
+            name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
         let stem: String = words.join("-").to_lowercase().chars().take(ID_BYTES_MAX).collect();
         let stem = if stem.is_empty() { "contact".to_owned() } else { stem };
         let next = self.next.entry(stem.clone()).or_default();

@@ -1,7 +1,8 @@
 use super::*;
 
 fn show(contact: &Contact) -> String {
-    let numbers: Vec<String> = contact.numbers.iter().map(|one| format!("{:?} {}", one.label, one.number)).collect();
+    let numbers: Vec<String> =
+        contact.numbers.iter().map(|one| format!("{:?} {}", one.label, one.number)).collect();
     format!("{}|{}|{}|{}", contact.name, contact.company, contact.email, numbers.join(", "))
 }
 
@@ -62,7 +63,8 @@ fn each_omission_is_named_and_a_useless_file_is_refused() {
 #[test]
 fn an_export_is_read_back_unchanged() {
     let long = "é".repeat(60);
-    let file = format!("Name,Company,Phone,Phone 2,Fax,Pager\n\"=A \"\"B\"\"; C\\\",,1,2,3,4\n,{long},+44,,,\n");
+    let file =
+        format!("Name,Company,Phone,Phone 2,Fax,Pager\n\"=A \"\"B\"\"; C\\\",,1,2,3,4\n,{long},+44,,,\n");
     let contacts = read(file.as_bytes()).unwrap().contacts;
     let all: Vec<&Contact> = contacts.iter().collect();
     let (csv, cards) = (to_csv(&all), to_vcards(&all));
@@ -77,8 +79,12 @@ fn a_second_import_adds_only_what_is_new() {
     let import = |stored: &[Contact], file: &str| {
         merge(&stored.iter().collect::<Vec<_>>(), read(file.as_bytes()).unwrap().contacts, Some(&rules))
     };
-    let first = import(&[], "Name,Company,Phone\nDana Reyes,A,+442079460321\nDana Reyes,B,102\n李,,103\n").added;
-    assert_eq!(first.iter().map(|one| one.id.as_str()).collect::<Vec<_>>(), ["dana-reyes", "dana-reyes-2", "contact"]);
+    let first =
+        import(&[], "Name,Company,Phone\nDana Reyes,A,+442079460321\nDana Reyes,B,102\n李,,103\n").added;
+    assert_eq!(
+        first.iter().map(|one| one.id.as_str()).collect::<Vec<_>>(),
+        ["dana-reyes", "dana-reyes-2", "contact"]
+    );
     let second = import(&first, "Name,Company,Phone\ndana reyes,a,020 7946 0321\nDana Reyes,B,104\n");
     assert!(second.added.is_empty());
     assert_eq!(second.updated.iter().map(show).collect::<Vec<_>>(), ["Dana Reyes|B||Work 102, Work 104"]);

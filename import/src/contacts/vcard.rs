@@ -50,13 +50,16 @@ fn unfolded(text: &str) -> Vec<String> {
     let mut is_quoted = false;
     for line in text.split(['\r', '\n']).filter(|line| !line.is_empty()) {
         match (lines.last_mut(), line.strip_prefix([' ', '\t'])) {
-            (Some(last), _) if is_quoted && last.ends_with('=') && !line.eq_ignore_ascii_case("END:VCARD") => {
+            (Some(last), _)
+                if is_quoted && last.ends_with('=') && !line.eq_ignore_ascii_case("END:VCARD") =>
+            {
                 last.pop();
                 last.push_str(line);
             }
             (Some(last), Some(rest)) => last.push_str(rest),
             _ => {
-                is_quoted = line.split(':').next().is_some_and(|head| head.to_lowercase().contains(QUOTED_PRINTABLE));
+                is_quoted =
+                    line.split(':').next().is_some_and(|head| head.to_lowercase().contains(QUOTED_PRINTABLE));
                 lines.push(line.to_owned());
             }
         }
@@ -71,7 +74,8 @@ fn decoded(value: &str, parameters: &str) -> String {
     let mut pieces = value.split('=');
     let mut bytes = pieces.next().unwrap_or_default().as_bytes().to_vec();
     for piece in pieces {
-        let escape = piece.split_at_checked(2).and_then(|(hex, rest)| Some((u8::from_str_radix(hex, 16).ok()?, rest)));
+        let escape =
+            piece.split_at_checked(2).and_then(|(hex, rest)| Some((u8::from_str_radix(hex, 16).ok()?, rest)));
         bytes.extend(escape.map(|(byte, _)| byte));
         bytes.extend(escape.map_or(piece, |(_, rest)| rest).bytes());
     }

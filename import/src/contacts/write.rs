@@ -28,16 +28,23 @@ pub fn to_csv(contacts: &[&Contact]) -> String {
         columns.extend((0..most).map(|nth| (label, nth, header(nth))));
     }
     let headers = columns.iter().map(|(.., header)| header.as_str());
-    let mut text = "\u{feff}".to_owned() + &row(["Name", "Company", "E-mail Address"].into_iter().chain(headers));
+    let mut text =
+        "\u{feff}".to_owned() + &row(["Name", "Company", "E-mail Address"].into_iter().chain(headers));
     for contact in contacts {
-        let cells = columns.iter().map(|(label, nth, _)| numbers(contact, *label).nth(*nth).unwrap_or_default());
-        text += &row([&contact.name, &contact.company, &contact.email].map(String::as_str).into_iter().chain(cells));
+        let cells =
+            columns.iter().map(|(label, nth, _)| numbers(contact, *label).nth(*nth).unwrap_or_default());
+        text += &row([&contact.name, &contact.company, &contact.email]
+            .map(String::as_str)
+            .into_iter()
+            .chain(cells));
     }
     text
 }
 
 fn row<'a>(cells: impl Iterator<Item = &'a str>) -> String {
-    let quoted = |cell: String| if cell.contains(['"', ',', ';']) { format!("\"{}\"", cell.replace('"', "\"\"")) } else { cell };
+    let quoted = |cell: String| {
+        if cell.contains(['"', ',', ';']) { format!("\"{}\"", cell.replace('"', "\"\"")) } else { cell }
+    };
     cells.map(escape_formula).map(quoted).collect::<Vec<_>>().join(",") + "\r\n"
 }
 

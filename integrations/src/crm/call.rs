@@ -71,7 +71,8 @@ impl CallFacts {
     /// An active call. `None` for an internal one.
     pub fn of_active(view: &State, call: &Call) -> Option<CallFacts> {
         let is_inbound = call.direction == CallDirection::Inbound;
-        let dialled = || call.attempts.values().find(|attempt| attempt.by.is_some()).map(|attempt| &attempt.to);
+        let dialled =
+            || call.attempts.values().find(|attempt| attempt.by.is_some()).map(|attempt| &attempt.to);
         let remote = match call.direction {
             CallDirection::Inbound => &call.from,
             CallDirection::Outbound => &call.to,
@@ -102,11 +103,17 @@ impl CallFacts {
     pub fn of_cdrs(view: &State, cdrs: &[Cdr]) -> Option<CallFacts> {
         let cdrs: Vec<&Cdr> =
             cdrs.iter().filter(|cdr| cdr.direction != CallDirection::Internal && !cdr.is_stream()).collect();
-        let inbound = cdrs.iter().filter(|cdr| cdr.direction == CallDirection::Inbound).min_by_key(|cdr| cdr.start);
+        let inbound =
+            cdrs.iter().filter(|cdr| cdr.direction == CallDirection::Inbound).min_by_key(|cdr| cdr.start);
         let outside = || cdrs.iter().find(|cdr| view.extension(cdr.tenant, &cdr.to.number).is_none());
         let first = *inbound.or_else(outside)?;
-        let ending = if inbound.is_some() { inbound_ending(view, first, &cdrs) } else { outbound_ending(first, &cdrs) };
-        let (remote, own) = if inbound.is_some() { (&first.from, &first.to) } else { (&first.to, &first.from) };
+        let ending = if inbound.is_some() {
+            inbound_ending(view, first, &cdrs)
+        } else {
+            outbound_ending(first, &cdrs)
+        };
+        let (remote, own) =
+            if inbound.is_some() { (&first.from, &first.to) } else { (&first.to, &first.from) };
         Some(CallFacts {
             id: first.call,
             is_inbound: inbound.is_some(),
@@ -116,7 +123,11 @@ impl CallFacts {
             interaction: first.interaction,
             start: first.start,
             own: own.number.clone(),
-            agent: ending.agents.iter().find_map(|number| Agent::of(view, first.tenant, number)).unwrap_or_default(),
+            agent: ending
+                .agents
+                .iter()
+                .find_map(|number| Agent::of(view, first.tenant, number))
+                .unwrap_or_default(),
             outcome: ending.outcome,
             cause: Some(ending.cause),
             number_formats: number_formats(view, first.tenant, remote),
@@ -141,8 +152,13 @@ impl CallFacts {
     fn summary(&self, duration_s: u64) -> String {
         let direction = if self.is_inbound { "inbound" } else { "outbound" };
         let (outcome, Agent { number, name, .. }) = (self.outcome.replace('_', " "), &self.agent);
-        let agent = if number.is_empty() { String::new() } else { format!("Agent: {}\n", format!("{name} {number}").trim()) };
-        let (subject, start, minutes, seconds) = (self.subject(), time(self.start), duration_s / 60, duration_s % 60);
+        let agent = if number.is_empty() {
+            String::new()
+        } else {
+            format!("Agent: {}\n", format!("{name} {number}").trim())
+        };
+        let (subject, start, minutes, seconds) =
+            (self.subject(), time(self.start), duration_s / 60, duration_s % 60);
         format!(
             "{subject}\nDirection: {direction}\nOutcome: {outcome}\nStart: {start}\nDuration: {minutes}:{seconds:02}\n\
              {agent}Call ID: {}",
@@ -182,13 +198,16 @@ impl CallFacts {
 
 /// RFC 3339 in UTC, in whole seconds.
 fn time(at: ClusterTime) -> String {
-    let stamp = i64::try_from(at.0 / 1_000).ok().and_then(|seconds| jiff::Timestamp::from_second(seconds).ok());
+    let stamp =
+        i64::try_from(at.0 / 1_000).ok().and_then(|seconds| jiff::Timestamp::from_second(seconds).ok());
     stamp.unwrap_or(jiff::Timestamp::UNIX_EPOCH).to_string()
 }
 
 fn number_formats(view: &State, tenant: TenantId, remote: &Party) -> Variables {
     let rules = view.tenant(tenant).and_then(|tenant| tenant.dial_rules.as_ref());
-    searchable_number(&remote.number, rules).map(|number| number::variables(&number, rules)).unwrap_or_default()
+    searchable_number(&remote.number, rules)
+        .map(|number| number::variables(&number, rules))
+        .unwrap_or_default()
 }
 
 /// The result of a call.
@@ -204,7 +223,8 @@ struct Ending<'a> {
 fn inbound_ending<'a>(view: &State, first: &'a Cdr, cdrs: &[&'a Cdr]) -> Ending<'a> {
     let message = view.all_of::<VoicemailMessage>(first.tenant).find(|message| message.call == first.call);
     let is_room = |cdr: &Cdr| {
-        view.find::<Number>(cdr.tenant, &cdr.to.number).is_some_and(|did| matches!(did.to, NumberTarget::Room(_)))
+        view.find::<Number>(cdr.tenant, &cdr.to.number)
+            .is_some_and(|did| matches!(did.to, NumberTarget::Room(_)))
     };
     // A mailbox answers under its extension's number, but no packets come from it.
     let is_mailbox = |cdr: &Cdr| {
@@ -215,7 +235,9 @@ fn inbound_ending<'a>(view: &State, first: &'a Cdr, cdrs: &[&'a Cdr]) -> Ending<
     let mut taken: Vec<&Cdr> = cdrs.iter().copied().filter(|cdr| cdr.answer.is_some()).collect();
     taken.retain(|cdr| cdr.direction == CallDirection::Outbound || is_person(cdr) || is_room(cdr));
     taken.sort_by_key(|cdr| cdr.answer);
-    let party = |cdr: &&'a Cdr| if cdr.direction == CallDirection::Outbound { &cdr.from } else { &cdr.to }.number.as_str();
+    let party = |cdr: &&'a Cdr| {
+        if cdr.direction == CallDirection::Outbound { &cdr.from } else { &cdr.to }.number.as_str()
+    };
     let unanswered = if message.is_some() { "voicemail" } else { "missed" };
     Ending {
         outcome: if taken.is_empty() { unanswered } else { "answered" },
@@ -227,7 +249,8 @@ fn inbound_ending<'a>(view: &State, first: &'a Cdr, cdrs: &[&'a Cdr]) -> Ending<
 
 fn outbound_ending<'a>(first: &'a Cdr, cdrs: &[&'a Cdr]) -> Ending<'a> {
     let tries = || cdrs.iter().filter(|cdr| cdr.to.number == first.to.number);
-    let best = tries().find(|cdr| cdr.answer.is_some()).or_else(|| tries().next_back()).map_or(first, |cdr| *cdr);
+    let best =
+        tries().find(|cdr| cdr.answer.is_some()).or_else(|| tries().next_back()).map_or(first, |cdr| *cdr);
     let outcome = match best.cause {
         _ if best.answer.is_some() => "answered",
         Cause::Busy | Cause::Declined => "busy",

@@ -66,7 +66,8 @@ impl Session {
         loop {
             let token = self.token(outside, refused.as_deref()).await?;
             let request = request::build(outside, &self.connection, step, variables)?;
-            let response = send(self.authenticate(request, &token)?, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX).await?;
+            let response =
+                send(self.authenticate(request, &token)?, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX).await?;
             if response.status != StatusCode::UNAUTHORIZED || token.is_empty() || refused.is_some() {
                 return Ok(response);
             }
@@ -82,7 +83,9 @@ impl Session {
             CrmAuthKind::None => request,
             CrmAuthKind::Basic => self.with_basic(request)?,
             CrmAuthKind::Oauth2 if auth.value.is_empty() => request.header(header, format!("Bearer {token}")),
-            CrmAuthKind::Header | CrmAuthKind::Oauth2 => request.header(header, fill(&auth.value, &variables)?),
+            CrmAuthKind::Header | CrmAuthKind::Oauth2 => {
+                request.header(header, fill(&auth.value, &variables)?)
+            }
         })
     }
 
@@ -101,7 +104,8 @@ impl Session {
         }
         // The lock makes concurrent requests share one login.
         let mut known = self.token.lock().await;
-        let is_usable = |token: &&Token| token.expires > Instant::now() && Some(token.text.as_str()) != refused;
+        let is_usable =
+            |token: &&Token| token.expires > Instant::now() && Some(token.text.as_str()) != refused;
         if let Some(token) = known.as_ref().filter(is_usable) {
             return Ok(token.text.clone());
         }
@@ -115,7 +119,8 @@ impl Session {
             if request::is_due(step, &variables) {
                 let mut response = None;
                 if !step.path.is_empty() {
-                    let request = self.with_basic(request::build(outside, &self.connection, step, &variables)?)?;
+                    let request =
+                        self.with_basic(request::build(outside, &self.connection, step, &variables)?)?;
                     response = Some(send(request, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX).await?);
                 }
                 self.finish_step(step, response, &mut variables)?;

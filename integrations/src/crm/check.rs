@@ -25,13 +25,21 @@ pub fn check_connection(crm: &Crm, template: &CrmTemplate) -> Result<(), Validat
     check_values("secrets", &crm.secrets.keys().collect::<Vec<_>>(), template)
 }
 
-fn check_values(field: &'static str, given: &[&String], template: &CrmTemplate) -> Result<(), ValidationError> {
+fn check_values(
+    field: &'static str,
+    given: &[&String],
+    template: &CrmTemplate,
+) -> Result<(), ValidationError> {
     let is_secret = field == "secrets";
-    let wanted: Vec<&CrmParameter> = template.parameters.iter().filter(|one| one.secret == is_secret).collect();
+    let wanted: Vec<&CrmParameter> =
+        template.parameters.iter().filter(|one| one.secret == is_secret).collect();
     if let Some(name) = given.iter().find(|name| wanted.iter().all(|one| one.name != ***name)) {
         let known: Vec<&str> = wanted.iter().map(|one| one.name.as_str()).collect();
         let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
-        return Err(invalid(field, format!("has {name:?}, but the template {} takes: {known}", template.name)));
+        return Err(invalid(
+            field,
+            format!("has {name:?}, but the template {} takes: {known}", template.name),
+        ));
     }
     let Some(missing) = wanted.iter().find(|one| !one.optional && !given.contains(&&one.name)) else {
         return Ok(());
@@ -43,11 +51,14 @@ fn check_values(field: &'static str, given: &[&String], template: &CrmTemplate) 
 /// Checks a template's placeholders: their syntax, their filters, and that each variable is set before it is used.
 pub fn check_template(template: &CrmTemplate) -> Result<(), ValidationError> {
     let base = parameter_names(template)?;
-    let secrets: Names = template.parameters.iter().filter(|one| one.secret).map(|one| one.name.clone()).collect();
+    let secrets: Names =
+        template.parameters.iter().filter(|one| one.secret).map(|one| one.name.clone()).collect();
     let chain = |field, steps, known| check_chain(steps, known, &secrets).map_err(|why| invalid(field, why));
     let with_token = chain("auth", &template.auth.token, base.clone())?;
     check_auth(&template.auth, &with_token).map_err(|why| invalid("auth", why))?;
-    let with = |known: &Names, more: &[&str]| known.iter().cloned().chain(more.iter().map(|&name| name.to_owned())).collect::<Names>();
+    let with = |known: &Names, more: &[&str]| {
+        known.iter().cloned().chain(more.iter().map(|&name| name.to_owned())).collect::<Names>()
+    };
     let for_lookup = with(&base, &NUMBER_VARIABLES);
     let found = chain("lookup", &template.lookup, for_lookup.clone())?;
     if !template.lookup.is_empty() && !found.contains("name") {
@@ -66,7 +77,8 @@ fn parameter_names(template: &CrmTemplate) -> Result<Names, ValidationError> {
     let mut known = Names::from(["url".to_owned()]);
     for CrmParameter { name, label, .. } in &template.parameters {
         let is_plain = name.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_');
-        let reserved = [&NUMBER_VARIABLES[..], &CALL_VARIABLES, &["", "name", "company", "link", "access_token"]];
+        let reserved =
+            [&NUMBER_VARIABLES[..], &CALL_VARIABLES, &["", "name", "company", "link", "access_token"]];
         if !is_plain || reserved.concat().contains(&name.as_str()) || !known.insert(name.clone()) {
             let why = format!("has {name:?}; use a name of a-z, 0-9 and _ that no other variable has");
             return Err(invalid("parameters", why));
@@ -121,7 +133,9 @@ fn check_path(path: &str) -> Result<(), String> {
     let rest = path.strip_prefix("https://").or_else(|| path.strip_prefix("http://"));
     match rest.map(|rest| rest.split('/').next().unwrap_or_default()) {
         Some(host) if host.contains("{{") => Err("the host in `path` cannot have a placeholder".to_owned()),
-        None if !path.is_empty() && !path.starts_with('/') => Err("`path` must start with / or https://".to_owned()),
+        None if !path.is_empty() && !path.starts_with('/') => {
+            Err("`path` must start with / or https://".to_owned())
+        }
         _ => Ok(()),
     }
 }
@@ -154,9 +168,12 @@ fn collect_strings(json: &Value, into: &mut Vec<String>) {
 
 /// Whether the `log` steps use a variable that the lookup sets.
 pub(super) fn log_needs_lookup(template: &CrmTemplate) -> bool {
-    let is_found =
-        |name: &String| template.lookup.iter().any(|step| step.read.contains_key(name) || step.set.contains_key(name));
-    let used = |step: &CrmRequest| request_names(step).into_iter().chain(names_in(step.set.values())).flatten().collect::<Vec<_>>();
+    let is_found = |name: &String| {
+        template.lookup.iter().any(|step| step.read.contains_key(name) || step.set.contains_key(name))
+    };
+    let used = |step: &CrmRequest| {
+        request_names(step).into_iter().chain(names_in(step.set.values())).flatten().collect::<Vec<_>>()
+    };
     template.log.iter().any(|step| used(step).iter().any(is_found))
 }
 
@@ -175,10 +192,16 @@ mod tests {
     fn a_mistake_in_a_template_is_named_with_its_step() {
         for (step, why) in [
             (json!({"path": "/{{numbr}}"}), "step 1: the variable \"numbr\" is not set here"),
-            (json!({"path": "/", "json": {"a": ["{{agent}}"]}}), "step 1: the variable \"agent\" is not set here"),
+            (
+                json!({"path": "/", "json": {"a": ["{{agent}}"]}}),
+                "step 1: the variable \"agent\" is not set here",
+            ),
             (json!({"path": "api"}), "step 1: `path` must start with / or https://"),
             (json!({"path": "https://{{number}}/"}), "step 1: the host in `path` cannot have a placeholder"),
-            (json!({"set": {"name": "{{key}}"}}), "step 1: `set` cannot use the secret key, because users see the result"),
+            (
+                json!({"set": {"name": "{{key}}"}}),
+                "step 1: `set` cannot use the secret key, because users see the result",
+            ),
             (json!({"path": "/"}), "never sets the variable `name`"),
         ] {
             assert_eq!(check_template(&template(&step)), Err(invalid("lookup", why)));

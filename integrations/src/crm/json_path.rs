@@ -8,7 +8,8 @@ pub(super) fn select<'a>(root: &'a Value, path: &str) -> Vec<&'a Value> {
     let follow = |path: &str| {
         let (path, separator) = path.strip_prefix('/').map_or((path, '.'), |rest| (rest, '/'));
         let parts = path.split(separator).filter(|part| *part != "$");
-        parts.fold(vec![root], |values, part| values.into_iter().flat_map(|one| children(one, part)).collect())
+        parts
+            .fold(vec![root], |values, part| values.into_iter().flat_map(|one| children(one, part)).collect())
     };
     path.split('|').map(str::trim).flat_map(follow).collect()
 }

@@ -34,14 +34,20 @@ pub struct Record {
 
 impl Record {
     fn of(connection: &Connection, variables: &Variables) -> Option<Record> {
-        let [name, company] = ["name", "company"].map(|name| display_line(value(variables, name), DISPLAY_NAME_MAX));
+        let [name, company] =
+            ["name", "company"].map(|name| display_line(value(variables, name), DISPLAY_NAME_MAX));
         let link = value(variables, "link");
         let is_web = link.len() <= URL_MAX && (link.starts_with("https://") || link.starts_with("http://"));
         let template = &connection.template;
         let source = if template.title.is_empty() { &template.name } else { &template.title }.clone();
         let name = if name.is_empty() { company.clone() } else { name };
         let company = if company == name { String::new() } else { company };
-        (!name.is_empty()).then(|| Record { source, name, company, link: if is_web { link } else { "" }.to_owned() })
+        (!name.is_empty()).then(|| Record {
+            source,
+            name,
+            company,
+            link: if is_web { link } else { "" }.to_owned(),
+        })
     }
 }
 
@@ -57,7 +63,10 @@ pub(super) struct Cache(HashMap<String, (watch::Receiver<Progress>, Instant)>);
 
 impl Cache {
     fn get(&self, number: &str) -> Option<watch::Receiver<Progress>> {
-        self.0.get(number).filter(|(_, expires)| *expires > Instant::now()).map(|(progress, _)| progress.clone())
+        self.0
+            .get(number)
+            .filter(|(_, expires)| *expires > Instant::now())
+            .map(|(progress, _)| progress.clone())
     }
 
     fn insert(&mut self, number: &str, progress: watch::Receiver<Progress>, kept: Duration) {
@@ -118,7 +127,11 @@ impl Lookup {
 
 impl Session {
     /// `None` if the CRM has too many lookups running.
-    fn start_lookup(self: Arc<Self>, outside: &Outside, variables: Variables) -> Option<watch::Receiver<Progress>> {
+    fn start_lookup(
+        self: Arc<Self>,
+        outside: &Outside,
+        variables: Variables,
+    ) -> Option<watch::Receiver<Progress>> {
         let (mut cache, number) = (lock(&self.cache), value(&variables, "number").to_owned());
         if let Some(known) = cache.get(&number) {
             count("cached");
@@ -147,11 +160,14 @@ impl Session {
     async fn look_up(&self, outside: &Outside, variables: Variables) -> Result<Option<Record>, String> {
         let (prepared, tenant) = (outside.clone(), self.connection.tenant);
         let _ = tokio::task::spawn_blocking(move || prepared.prepare(tenant)).await;
-        let result = match timeout(LOOKUP_TIMEOUT, self.run(outside, &self.connection.template.lookup, variables)).await {
-            Ok(Ok(variables)) => Ok(Record::of(&self.connection, &variables)),
-            Ok(Err(failure)) => Err(failure.text),
-            Err(_) => Err(format!("the CRM did not respond within {} s", LOOKUP_TIMEOUT.as_secs())),
-        };
+        let result =
+            match timeout(LOOKUP_TIMEOUT, self.run(outside, &self.connection.template.lookup, variables))
+                .await
+            {
+                Ok(Ok(variables)) => Ok(Record::of(&self.connection, &variables)),
+                Ok(Err(failure)) => Err(failure.text),
+                Err(_) => Err(format!("the CRM did not respond within {} s", LOOKUP_TIMEOUT.as_secs())),
+            };
         // While calls wait to be logged, a good lookup must not hide why they wait.
         let key = (tenant, self.connection.crm.name.clone());
         if result.is_err() || !outside.cluster().view().integrations.crm.cursors.contains_key(&key) {
@@ -180,7 +196,8 @@ mod tests {
     use super::*;
 
     fn done(name: &str) -> Progress {
-        let record = Record { source: String::new(), name: name.into(), company: String::new(), link: String::new() };
+        let record =
+            Record { source: String::new(), name: name.into(), company: String::new(), link: String::new() };
         Progress::Done(Some(record).filter(|_| !name.is_empty()))
     }
 
@@ -201,7 +218,10 @@ mod tests {
             cache.insert(&number.to_string(), watch::channel(done("")).1, UNKNOWN_KEPT);
             tokio::time::advance(Duration::from_millis(1)).await;
         }
-        assert_eq!((cache.0.len(), cache.get("0").is_some(), cache.get("1").is_some()), (CACHED_MAX, false, true));
+        assert_eq!(
+            (cache.0.len(), cache.get("0").is_some(), cache.get("1").is_some()),
+            (CACHED_MAX, false, true)
+        );
         tokio::time::advance(UNKNOWN_KEPT).await;
         assert!(cache.get("1").is_none());
     }

@@ -19,7 +19,8 @@ pub(super) const NUMBER_VARIABLES: [&str; 5] =
 pub fn searchable_number(written: &str, rules: Option<&DialRules>) -> Option<String> {
     let plain = ContactNumber::plain(written);
     let digits = plain.strip_prefix('+').unwrap_or(&plain);
-    let is_number = (DIGITS_MIN..=DIGITS_MAX).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit());
+    let is_number =
+        (DIGITS_MIN..=DIGITS_MAX).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit());
     is_number.then(|| e164(rules, &plain).unwrap_or(plain))
 }
 
@@ -46,7 +47,8 @@ pub(super) fn is_same(stored: &str, number: &str) -> bool {
     let [stored, number] = [stored.as_str(), number].map(|one| one.trim_start_matches(['+', '0']));
     let (short, long) = if stored.len() < number.len() { (stored, number) } else { (number, stored) };
     // The longer one may have a country code, or an international prefix such as 011.
-    let is_suffix = short.len() >= SUFFIX_DIGITS_MIN && long.len() - short.len() <= 3 && long.ends_with(short);
+    let is_suffix =
+        short.len() >= SUFFIX_DIGITS_MIN && long.len() - short.len() <= 3 && long.ends_with(short);
     is_suffix || (!short.is_empty() && short == long)
 }
 
@@ -61,7 +63,10 @@ mod tests {
     #[test]
     fn a_number_has_each_format() {
         let formats = |number| Vec::from_iter(variables(number, Some(&britain())).into_values()).join(" ");
-        assert_eq!(formats("+442079460321"), "+442079460321 442079460321 00442079460321 02079460321 2079460321");
+        assert_eq!(
+            formats("+442079460321"),
+            "+442079460321 442079460321 00442079460321 02079460321 2079460321"
+        );
         assert_eq!(formats("+4930123456"), "+4930123456 4930123456 004930123456 004930123456 4930123456");
     }
 
@@ -75,7 +80,9 @@ mod tests {
 
     #[test]
     fn a_field_matches_in_any_spelling_but_not_in_part() {
-        for stored in ["+44 (0)20 7946 0321", "Tel. (020) 7946-0321 ext. 4", "0044 20 7946 0321", "011442079460321"] {
+        for stored in
+            ["+44 (0)20 7946 0321", "Tel. (020) 7946-0321 ext. 4", "0044 20 7946 0321", "011442079460321"]
+        {
             assert!(is_same(stored, "+442079460321"), "{stored}");
         }
         for stored in ["+1 207 946 0321", "0321", "7946 0321", "", "020 7946 0322", "n/a"] {

@@ -58,7 +58,10 @@ pub(super) fn names(text: &str) -> Result<Vec<String>, String> {
     Ok(names)
 }
 
-fn fill_with(mut text: &str, replace: &mut dyn FnMut(&str) -> Result<String, String>) -> Result<String, String> {
+fn fill_with(
+    mut text: &str,
+    replace: &mut dyn FnMut(&str) -> Result<String, String>,
+) -> Result<String, String> {
     let mut filled = String::new();
     while let Some((before, rest)) = text.split_once("{{") {
         // In `{{{number}}}`, the outer braces are text.
@@ -84,7 +87,12 @@ fn evaluate(placeholder: &str, variables: &Variables) -> Result<String, String> 
 fn apply(filter: &str, argument: &str, text: &str) -> Result<String, String> {
     Ok(match filter {
         "url" => percent_encode(text),
-        "json" => Value::from(text).to_string().strip_prefix('"').and_then(|rest| rest.strip_suffix('"')).unwrap_or_default().to_owned(),
+        "json" => Value::from(text)
+            .to_string()
+            .strip_prefix('"')
+            .and_then(|rest| rest.strip_suffix('"'))
+            .unwrap_or_default()
+            .to_owned(),
         "quote" => backslash(text, "\\'\""),
         "search" => backslash(text, "\\'\"?&|!{}[]()^~*:+-/"),
         "html" => text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;"),
@@ -95,12 +103,15 @@ fn apply(filter: &str, argument: &str, text: &str) -> Result<String, String> {
         "spread" => text.chars().map(String::from).collect::<Vec<_>>().join(argument),
         "or" => if text.is_empty() { argument } else { text }.to_owned(),
         "map" => mapped(text, argument).to_owned(),
-        "uuid" => [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| text.get(part).unwrap_or_default()).join("-"),
+        "uuid" => {
+            [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| text.get(part).unwrap_or_default()).join("-")
+        }
         "time" => time(text, argument)?,
         "int" => text.parse::<i64>().map(|number| number.to_string()).unwrap_or_default(),
         "div" | "mod" => {
             let by = count(filter, argument)?;
-            let result = text.parse::<usize>().map(|number| if filter == "div" { number / by } else { number % by });
+            let result =
+                text.parse::<usize>().map(|number| if filter == "div" { number / by } else { number % by });
             result.map(|number| number.to_string()).unwrap_or_default()
         }
         _ => return Err(format!("the filter {filter:?} is unknown")),
@@ -174,12 +185,16 @@ mod tests {
     #[test]
     fn a_callers_text_stays_data_everywhere() {
         let variables = variables();
-        assert_eq!(fill_path("/a/{{wild}}", &variables).unwrap(), "/a/a%22%27%20OR%20%7B%7Bkey%7D%7D%5C%2F%3F%26%0A");
+        assert_eq!(
+            fill_path("/a/{{wild}}", &variables).unwrap(),
+            "/a/a%22%27%20OR%20%7B%7Bkey%7D%7D%5C%2F%3F%26%0A"
+        );
         assert!(fill_path("/a/{{up}}", &variables).is_err());
         assert_eq!(fill("'{{wild|quote}}'", &variables).unwrap(), r#"'a\"\' OR {{key}}\\/?& '"#);
         let nested = fill("[\"{{wild|json}}\"]", &variables).unwrap();
         assert_eq!(serde_json::from_str::<Value>(&nested).unwrap(), json!([variables["wild"]]));
-        let body = json!({"a": "{{wild}}", "b": ["{{id|int}}", "{{none}}", ""], "c": "{{wild|int}}", "d": false});
+        let body =
+            json!({"a": "{{wild}}", "b": ["{{id|int}}", "{{none}}", ""], "c": "{{wild|int}}", "d": false});
         let filled = json!({"a": variables["wild"], "b": [42, ""], "d": false});
         assert_eq!(fill_json(&body, &variables), Ok(Some(filled)));
     }

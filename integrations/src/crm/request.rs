@@ -60,7 +60,8 @@ fn body(step: &CrmRequest, variables: &Variables) -> Result<Option<(&'static str
 }
 
 fn encoded(fields: &BTreeMap<String, String>, variables: &Variables) -> Result<String, String> {
-    let pair = |(name, text): (String, String)| format!("{}={}", percent_encode(&name), percent_encode(&text));
+    let pair =
+        |(name, text): (String, String)| format!("{}={}", percent_encode(&name), percent_encode(&text));
     Ok(filled(fields, variables)?.into_iter().map(pair).collect::<Vec<_>>().join("&"))
 }
 
@@ -123,7 +124,10 @@ mod tests {
             read(&step, &response, &mut variables).map(|()| value(&variables, "name").to_owned())
         };
         let other = json!({"name": "Other", "phone": "+1 207 946 0321"});
-        assert_eq!(name(json!({"list": [other, {"name": "Dana", "more": ["1", "020 7946 0321"]}]})).unwrap(), "Dana");
+        assert_eq!(
+            name(json!({"list": [other, {"name": "Dana", "more": ["1", "020 7946 0321"]}]})).unwrap(),
+            "Dana"
+        );
         assert_eq!(name(json!({"list": [other]})).unwrap(), "");
         assert!(name(json!({"list": "garbage"})).is_err());
     }

@@ -48,7 +48,9 @@ impl Session {
     pub fn of(outside: &Outside, connection: Connection) -> Arc<Session> {
         let (mut sessions, now) = (lock(&outside.crm_sessions().0), Instant::now());
         let key = (connection.tenant, connection.crm.name.clone());
-        if let Some((session, used)) = sessions.get_mut(&key).filter(|(known, _)| known.connection == connection) {
+        if let Some((session, used)) =
+            sessions.get_mut(&key).filter(|(known, _)| known.connection == connection)
+        {
             *used = now;
             return Arc::clone(session);
         }
@@ -69,7 +71,12 @@ impl Session {
     }
 
     /// Sends a live event of a call.
-    pub async fn announce(&self, outside: &Outside, stage: CallStage, call: &CallFacts) -> Result<(), Failure> {
+    pub async fn announce(
+        &self,
+        outside: &Outside,
+        stage: CallStage,
+        call: &CallFacts,
+    ) -> Result<(), Failure> {
         let steps = match stage {
             CallStage::Started => &self.connection.template.started,
             CallStage::Answered => &self.connection.template.answered,

@@ -58,7 +58,10 @@ impl Endpoints {
     fn parse(document: &Value, issuer: &str) -> Result<Endpoints, String> {
         let named = text(document, "issuer");
         if !is_same_issuer(named, issuer) {
-            return Err(format!("the discovery document names the issuer {}; correct the issuer URL", quoted(named)));
+            return Err(format!(
+                "the discovery document names the issuer {}; correct the issuer URL",
+                quoted(named)
+            ));
         }
         let endpoint = |name: &str| {
             let url = Url::parse(text(document, name)).ok();

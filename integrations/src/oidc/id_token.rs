@@ -57,9 +57,13 @@ fn signing_keys(keys: &Value) -> impl Iterator<Item = &Value> {
 fn check_signature(header: &Value, keys: &Value, signed: &[u8], signature: &[u8]) -> Result<(), String> {
     let (algorithm, id) = (text(header, "alg"), text(header, "kid"));
     if !ALGORITHMS.contains(&algorithm) || header.get("crit").is_some() {
-        return Err(format!("the ID token is signed with {}; choose RS256, PS256 or ES256", quoted(algorithm)));
+        return Err(format!(
+            "the ID token is signed with {}; choose RS256, PS256 or ES256",
+            quoted(algorithm)
+        ));
     }
-    let fits = |key: &&Value| ["", text(key, "kid")].contains(&id) && ["", algorithm].contains(&text(key, "alg"));
+    let fits =
+        |key: &&Value| ["", text(key, "kid")].contains(&id) && ["", algorithm].contains(&text(key, "alg"));
     let mut candidates = signing_keys(keys).filter(fits).take(KEYS_TRIED_MAX);
     if candidates.any(|key| verify_with(key, algorithm, signed, signature).is_some()) {
         return Ok(());
@@ -112,7 +116,8 @@ mod tests {
 
     use super::*;
 
-    const EXPECTED: Expected<'_> = Expected { issuer: "https://id", client_id: "pbx", nonce: "n", now_s: 1_000 };
+    const EXPECTED: Expected<'_> =
+        Expected { issuer: "https://id", client_id: "pbx", nonce: "n", now_s: 1_000 };
 
     fn key() -> EcdsaKeyPair {
         let document = EcdsaKeyPair::generate_pkcs8(&ES256, &SystemRandom::new()).unwrap();
@@ -127,8 +132,13 @@ mod tests {
     fn token(key: &EcdsaKeyPair, algorithm: &str, (name, value): (&str, Value)) -> String {
         let mut claims = json!({"iss": "https://id", "aud": "pbx", "nonce": "n", "sub": "1", "exp": 1_100});
         claims[name] = value;
-        let signed = [json!({"alg": algorithm}), claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
-        format!("{signed}.{}", URL_SAFE_NO_PAD.encode(key.sign(&SystemRandom::new(), signed.as_bytes()).unwrap()))
+        let signed = [json!({"alg": algorithm}), claims]
+            .map(|part| URL_SAFE_NO_PAD.encode(part.to_string()))
+            .join(".");
+        format!(
+            "{signed}.{}",
+            URL_SAFE_NO_PAD.encode(key.sign(&SystemRandom::new(), signed.as_bytes()).unwrap())
+        )
     }
 
     #[test]
@@ -157,8 +167,12 @@ mod tests {
         let error = |key, algorithm| {
             verify(&token(key, algorithm, ("name", json!("Ann"))), &published(&own), &EXPECTED).unwrap_err()
         };
-        assert!(error(&other, "ES256").contains("matches none") && error(&own, "RS256").contains("matches none"));
-        assert!(error(&own, "none").contains("choose RS256") && error(&own, "HS256").contains("choose RS256"));
+        assert!(
+            error(&other, "ES256").contains("matches none") && error(&own, "RS256").contains("matches none")
+        );
+        assert!(
+            error(&own, "none").contains("choose RS256") && error(&own, "HS256").contains("choose RS256")
+        );
         assert!(verify("garbage", &published(&own), &EXPECTED).is_err());
         assert!(check_keys(&published(&own)).is_ok() && check_keys(&json!({"keys": []})).is_err());
     }

@@ -43,7 +43,9 @@ fn verified_email(claims: &Value, provider: &IdentityProvider) -> Result<String,
     // Unicode case folding would map some other addresses to an ASCII one.
     let email = email.to_ascii_lowercase();
     if !email.contains('@') {
-        return Err("the identity provider sent no e-mail address; ask your administrator to release it".to_owned());
+        return Err(
+            "the identity provider sent no e-mail address; ask your administrator to release it".to_owned()
+        );
     }
     let is_guest = claims.get("tid").is_some() && !["", text(claims, "iss")].contains(&text(claims, "idp"));
     if stated.unwrap_or(provider.trust_email && provider.lists_domain_of(&email) && !is_guest) {
@@ -57,7 +59,8 @@ pub(super) fn add_user_info(claims: &mut Value, info: &Value) -> Result<(), Stri
     if text(info, "sub") != text(claims, "sub") {
         return Err("the user's details are about another subject than the ID token".to_owned());
     }
-    let found = ["email", "email_verified", "name"].map(|name| Some((name.to_owned(), info.get(name)?.clone())));
+    let found =
+        ["email", "email_verified", "name"].map(|name| Some((name.to_owned(), info.get(name)?.clone())));
     if let Some(claims) = claims.as_object_mut() {
         claims.extend(found.into_iter().flatten());
     }

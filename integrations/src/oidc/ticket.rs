@@ -43,7 +43,8 @@ impl Ticket {
     }
 
     pub fn encode(&self) -> String {
-        let fields = serde_json::json!([self.tenant, self.provider, self.redirect_uri, self.until, self.random]);
+        let fields =
+            serde_json::json!([self.tenant, self.provider, self.redirect_uri, self.until, self.random]);
         URL_SAFE_NO_PAD.encode(fields.to_string())
     }
 
@@ -54,7 +55,13 @@ impl Ticket {
     }
 
     /// The authorization code in the callback URL, if that URL belongs to this login.
-    pub(super) fn code_in(&self, callback: &str, state: &str, issuer: &str, now: ClusterTime) -> Result<String, String> {
+    pub(super) fn code_in(
+        &self,
+        callback: &str,
+        state: &str,
+        issuer: &str,
+        now: ClusterTime,
+    ) -> Result<String, String> {
         let url = Url::parse(callback).map_err(|_| "the callback is not a URL".to_owned())?;
         let parameter = |name: &str| url.query_pairs().find(|(key, _)| key == name).map(|(_, value)| value);
         // Comparing digests reveals nothing about the expected value through timing.
@@ -82,7 +89,12 @@ mod tests {
         let ticket = Ticket::new("acme", "entra", "https://pbx.example", ClusterTime(0)).unwrap();
         assert_eq!(Ticket::decode(&ticket.encode()).as_ref(), Some(&ticket));
         let code = |rest: &str, now| {
-            ticket.code_in(&format!("https://pbx.example/sso/{rest}"), "s", "https://id.example", ClusterTime(now))
+            ticket.code_in(
+                &format!("https://pbx.example/sso/{rest}"),
+                "s",
+                "https://id.example",
+                ClusterTime(now),
+            )
         };
         assert_eq!(code("acme/entra?code=c&state=s&iss=https://id.example", 1), Ok("c".to_owned()));
         assert_eq!(code("acme/entra?code=c&state=s", VALID_MS), Err(EXPIRED.to_owned()));

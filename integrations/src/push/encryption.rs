@@ -33,7 +33,9 @@ impl Receiver {
         let salt: [u8; 16] = ring::rand::generate(&random).ok()?.expose();
         let own = EphemeralPrivateKey::generate(&ECDH_P256, &random).ok()?;
         let own_public = own.compute_public_key().ok()?;
-        let secret = agree_ephemeral(own, &UnparsedPublicKey::new(&ECDH_P256, &self.public_key), <[u8]>::to_vec).ok()?;
+        let secret =
+            agree_ephemeral(own, &UnparsedPublicKey::new(&ECDH_P256, &self.public_key), <[u8]>::to_vec)
+                .ok()?;
         self.seal(&secret, own_public.as_ref(), &salt, plaintext)
     }
 
@@ -71,7 +73,8 @@ mod tests {
     fn the_example_of_rfc_8291_gives_its_message() {
         let decode = |text: &str| URL_SAFE_NO_PAD.decode(text).unwrap();
         let secret = decode("kyrL1jIIOHEzg3sM2ZWRHDRB62YACZhhSlknJ672kSs");
-        let own = decode("BP4z9KsN6nGRTbVYI_c7VJSPQTBtkgcy27mlmlMoZIIgDll6e3vCYLocInmYWAmS6TlzAC8wEqKK6PBru3jl7A8");
+        let own =
+            decode("BP4z9KsN6nGRTbVYI_c7VJSPQTBtkgcy27mlmlMoZIIgDll6e3vCYLocInmYWAmS6TlzAC8wEqKK6PBru3jl7A8");
         let (salt, text) = (decode("DGv6ra1nlYgDCS1FRnbzlw"), b"When I grow up, I want to be a watermelon");
         let message = Receiver::parse(KEYS).unwrap().seal(&secret, &own, &salt, text).unwrap();
         assert_eq!(

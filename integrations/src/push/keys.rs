@@ -3,7 +3,9 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use ring::rand::SystemRandom;
-use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _, RSA_PKCS1_SHA256, RsaKeyPair};
+use ring::signature::{
+    ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _, RSA_PKCS1_SHA256, RsaKeyPair,
+};
 use serde_json::Value;
 use tandem_state::config::{PushKeys, PushKind, Secret};
 
@@ -11,7 +13,8 @@ const NO_RANDOMNESS: &str = "the system gives no random numbers";
 
 /// Validates a service's private key. For Web Push, generates it if it is empty, and derives the public key.
 pub fn prepare_keys(kind: PushKind, private_key: &Secret) -> Result<PushKeys, String> {
-    let key = if private_key.is_none() && kind == PushKind::Webpush { generate()? } else { private_key.clone() };
+    let key =
+        if private_key.is_none() && kind == PushKind::Webpush { generate()? } else { private_key.clone() };
     let public_key = match kind {
         PushKind::Webpush => URL_SAFE_NO_PAD.encode(p256(&key)?.public_key()),
         PushKind::Apns => p256(&key).map(|_| String::new())?,
@@ -34,8 +37,9 @@ fn der(pem: &Secret) -> Vec<u8> {
 }
 
 fn p256(pem: &Secret) -> Result<EcdsaKeyPair, String> {
-    EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &der(pem), &SystemRandom::new())
-        .map_err(|_| "must be a P-256 key that starts with -----BEGIN PRIVATE KEY-----, as in a .p8 file".to_owned())
+    EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &der(pem), &SystemRandom::new()).map_err(
+        |_| "must be a P-256 key that starts with -----BEGIN PRIVATE KEY-----, as in a .p8 file".to_owned(),
+    )
 }
 
 fn rsa(pem: &Secret) -> Result<RsaKeyPair, String> {
@@ -57,7 +61,8 @@ pub(super) fn es256(key: &Secret, header: &Value, claims: &Value) -> Result<Stri
 pub(super) fn rs256(key: &Secret, header: &Value, claims: &Value) -> Result<String, String> {
     let (input, key) = (signing_input(header, claims), rsa(key)?);
     let mut signature = vec![0; key.public().modulus_len()];
-    key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), input.as_bytes(), &mut signature).map_err(|_| NO_RANDOMNESS)?;
+    key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), input.as_bytes(), &mut signature)
+        .map_err(|_| NO_RANDOMNESS)?;
     Ok(format!("{input}.{}", URL_SAFE_NO_PAD.encode(signature)))
 }
 
@@ -74,7 +79,8 @@ mod tests {
         assert_eq!(prepare_keys(PushKind::Webpush, &private).unwrap().1, public);
         let token = es256(&private, &json!({"alg": "ES256"}), &json!({"iss": "a"})).unwrap();
         let (input, signature) = token.rsplit_once('.').unwrap();
-        let verifier = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, URL_SAFE_NO_PAD.decode(public).unwrap());
+        let verifier =
+            UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, URL_SAFE_NO_PAD.decode(public).unwrap());
         assert!(verifier.verify(input.as_bytes(), &URL_SAFE_NO_PAD.decode(signature).unwrap()).is_ok());
     }
 

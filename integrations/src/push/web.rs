@@ -22,7 +22,10 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
             let text = json!(push.notification).to_string();
             let body = Receiver::parse(keys).and_then(|receiver| receiver.encrypt(text.as_bytes()));
             let body = body.ok_or("a phone has registered with invalid Web Push keys")?;
-            request.header("Content-Encoding", "aes128gcm").header("Content-Type", "application/octet-stream").body(body)
+            request
+                .header("Content-Encoding", "aes128gcm")
+                .header("Content-Type", "application/octet-stream")
+                .body(body)
         }
     };
     let response = crate::send(request, TIMEOUT, RESPONSE_BYTES_MAX).await?;

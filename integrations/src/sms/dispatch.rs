@@ -24,7 +24,9 @@ pub(super) async fn run(sender: Arc<Sender>) {
     while !sender.is_stopped() && sender.carrier.is_current() {
         let view = outside.cluster().view();
         while running.len() < gateway.window as usize {
-            let is_busy = |sms: &OutboundSms| running.values().any(|one| one.did == sms.did && one.remote == sms.remote);
+            let is_busy = |sms: &OutboundSms| {
+                running.values().any(|one| one.did == sms.did && one.remote == sms.remote)
+            };
             let Some((id, sms)) = next(&view.integrations.sms, &gateway.name, turn, &is_busy) else { break };
             turn = TenantId(sms.tenant.0.saturating_add(1));
             running.insert(tasks.spawn(handle(Arc::clone(&sender), id, Arc::clone(&sms))).id(), sms);
@@ -32,7 +34,9 @@ pub(super) async fn run(sender: Arc<Sender>) {
         drop(view);
         if let Ok(joined) = tokio::time::timeout(POLL, tasks.join_next_with_id()).await {
             match joined {
-                Some(joined) => drop(running.remove(&joined.map_or_else(|panic| panic.id(), |(task, ())| task))),
+                Some(joined) => {
+                    drop(running.remove(&joined.map_or_else(|panic| panic.id(), |(task, ())| task)))
+                }
                 None => tokio::time::sleep(POLL).await,
             }
         }
@@ -67,7 +71,8 @@ pub(super) async fn give_up_claims(carrier: &Carrier) {
     let view = carrier.outside.cluster().view();
     let tables = &view.integrations.sms;
     let queued = tables.queued(&carrier.gateway.name, TenantId(0));
-    let claimed = |id: MessageId| Some((id, tables.outbound.get(&id).filter(|sms| sms.stage == Stage::Sending)?));
+    let claimed =
+        |id: MessageId| Some((id, tables.outbound.get(&id).filter(|sms| sms.stage == Stage::Sending)?));
     let claimed: Vec<_> = queued.filter_map(|(_, id)| claimed(id)).collect();
     for (id, sms) in claimed {
         give_up(carrier, id, sms).await;
@@ -116,6 +121,9 @@ mod tests {
         let chosen = |turn, busy: &str| {
             next(&tables, "", TenantId(turn), &|sms| busy.contains(&sms.remote)).map(|(id, _)| id.number)
         };
-        assert_eq!([chosen(0, ""), chosen(2, "a"), chosen(3, "ac"), chosen(2, "abc")], [Some(1), Some(4), Some(3), None]);
+        assert_eq!(
+            [chosen(0, ""), chosen(2, "a"), chosen(3, "ac"), chosen(2, "abc")],
+            [Some(1), Some(4), Some(3), None]
+        );
     }
 }

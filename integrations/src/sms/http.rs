@@ -39,7 +39,11 @@ pub(super) async fn submit(carrier: &Carrier, id: MessageId, sms: &OutboundSms) 
 }
 
 /// The status webhook's URL names the message, so that a webhook can make up for a lost response.
-fn request(Carrier { outside, gateway }: &Carrier, id: MessageId, sms: &OutboundSms) -> Result<RequestBuilder, String> {
+fn request(
+    Carrier { outside, gateway }: &Carrier,
+    id: MessageId,
+    sms: &OutboundSms,
+) -> Result<RequestBuilder, String> {
     let callback = format!("{}?sms={}-{}", gateway.webhook_url().unwrap_or_default(), id.thread, id.number);
     let post = |public: &str, path: &str| {
         let base = if gateway.url.is_empty() { public } else { gateway.url.trim_end_matches('/') };
@@ -47,17 +51,22 @@ fn request(Carrier { outside, gateway }: &Carrier, id: MessageId, sms: &Outbound
     };
     if gateway.kind == SmsGatewayKind::Telnyx {
         let body = json!({"from": sms.did, "to": sms.remote, "text": sms.text, "type": "SMS", "webhook_url": callback});
-        return Ok(post("https://api.telnyx.com/v2", "/messages")?.bearer_auth(&gateway.secret.0).json(&body));
+        return Ok(post("https://api.telnyx.com/v2", "/messages")?
+            .bearer_auth(&gateway.secret.0)
+            .json(&body));
     }
     let path = format!("/2010-04-01/Accounts/{}/Messages.json", gateway.account);
     let form = [("From", &sms.did), ("To", &sms.remote), ("Body", &sms.text), ("StatusCallback", &callback)];
-    Ok(post("https://api.twilio.com", &path)?.basic_auth(&gateway.account, Some(&gateway.secret.0)).form(&form))
+    Ok(post("https://api.twilio.com", &path)?
+        .basic_auth(&gateway.account, Some(&gateway.secret.0))
+        .form(&form))
 }
 
 /// Of the server errors, only 503 says that the request was not carried out.
 fn interpret(response: &Response) -> Submitted {
     let body = response.json().unwrap_or_default();
-    let first = |pointers: &[&str]| pointers.iter().map(|pointer| text(&body, pointer)).find(|one| !one.is_empty());
+    let first =
+        |pointers: &[&str]| pointers.iter().map(|pointer| text(&body, pointer)).find(|one| !one.is_empty());
     let status = format!("the gateway responded with {}", response.status);
     match response.status.as_u16() {
         200..=299 => match first(&["/data/id", "/sid"]) {
@@ -71,7 +80,9 @@ fn interpret(response: &Response) -> Submitted {
         401 => Submitted::Unavailable("the gateway rejects the provider's credentials".to_owned()),
         503 => Submitted::Unavailable(status),
         500.. => Submitted::Lost(status),
-        _ => Submitted::Refused(first(&["/errors/0/detail", "/errors/0/title", "/message"]).map_or(status, Into::into)),
+        _ => Submitted::Refused(
+            first(&["/errors/0/detail", "/errors/0/title", "/message"]).map_or(status, Into::into),
+        ),
     }
 }
 

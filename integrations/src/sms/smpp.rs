@@ -102,9 +102,9 @@ pub(super) async fn submit(
         Err(LinkError::Unanswered(why)) => return Submitted::Lost(why),
     };
     match response.status {
-        status::OK if response.command != command::GENERIC_NACK => {
-            Submitted::Accepted(deliver::canonical_id(&pdu::Fields(&response.body).text().unwrap_or_default()))
-        }
+        status::OK if response.command != command::GENERIC_NACK => Submitted::Accepted(
+            deliver::canonical_id(&pdu::Fields(&response.body).text().unwrap_or_default()),
+        ),
         status::THROTTLED | status::QUEUE_FULL => Submitted::Throttled(THROTTLE_PAUSE),
         status::NOT_BOUND => {
             link.close("the SMSC has ended the bind");

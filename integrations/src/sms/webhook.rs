@@ -83,13 +83,16 @@ impl Request<'_> {
         let (id, to) = (text(payload, "/id"), text(payload, "/to/0/phone_number"));
         match text(event, "/data/event_type") {
             "message.received" => {
-                let (from, has_media) = (text(payload, "/from/phone_number"), payload.pointer("/media/0").is_some());
+                let (from, has_media) =
+                    (text(payload, "/from/phone_number"), payload.pointer("/media/0").is_some());
                 Some(inbound(gateway, id, (to, from), text(payload, "/text"), has_media))
             }
             "message.sent" | "message.finalized" => {
                 let result = match text(payload, "/to/0/status") {
                     "delivered" => ReceiptResult::Delivered,
-                    "sending_failed" | "delivery_failed" | "expired" => failure(text(payload, "/errors/0/title")),
+                    "sending_failed" | "delivery_failed" | "expired" => {
+                        failure(text(payload, "/errors/0/title"))
+                    }
                     _ => ReceiptResult::Pending,
                 };
                 Some(self.receipt(gateway, id, to, result))
@@ -99,9 +102,11 @@ impl Request<'_> {
     }
 
     fn read_twilio(&self, gateway: &SmsGateway, form: &[(String, String)]) -> Option<SmsAction> {
-        let field = |name: &str| form.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.as_str());
+        let field =
+            |name: &str| form.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.as_str());
         let (id, to) = (Some(field("MessageSid")).filter(|id| !id.is_empty())?, field("To"));
-        let status = if field("MessageStatus").is_empty() { field("SmsStatus") } else { field("MessageStatus") };
+        let status =
+            if field("MessageStatus").is_empty() { field("SmsStatus") } else { field("MessageStatus") };
         let result = match (status, field("ErrorCode")) {
             ("received" | "", _) => {
                 let has_media = !matches!(field("NumMedia"), "" | "0");
@@ -118,7 +123,12 @@ impl Request<'_> {
     fn receipt(&self, gateway: &SmsGateway, reference: &str, to: &str, result: ReceiptResult) -> SmsAction {
         let id = self.query.and_then(|query| parse_id(query.strip_prefix("sms=")?));
         let message = id.map(|id| (id, to.to_owned()));
-        SmsAction::Receipt(Receipt { gateway: gateway.name.clone(), reference: reference.to_owned(), message, result })
+        SmsAction::Receipt(Receipt {
+            gateway: gateway.name.clone(),
+            reference: reference.to_owned(),
+            message,
+            result,
+        })
     }
 }
 
@@ -136,8 +146,15 @@ fn failure(detail: &str) -> ReceiptResult {
     ReceiptResult::Failed(format!("the carrier could not deliver the message{detail}"))
 }
 
-fn inbound(gateway: &SmsGateway, id: &str, (did, remote): (&str, &str), text: &str, has_media: bool) -> SmsAction {
-    let text = if has_media { format!("{text} {ATTACHMENT}").trim_start().to_owned() } else { text.to_owned() };
+fn inbound(
+    gateway: &SmsGateway,
+    id: &str,
+    (did, remote): (&str, &str),
+    text: &str,
+    has_media: bool,
+) -> SmsAction {
+    let text =
+        if has_media { format!("{text} {ATTACHMENT}").trim_start().to_owned() } else { text.to_owned() };
     SmsAction::Receive(InboundSms {
         gateway: gateway.name.clone(),
         did: did.to_owned(),
@@ -158,9 +175,13 @@ mod tests {
 
     #[test]
     fn a_twilio_signature_covers_the_url_and_the_fields() {
-        let gateway = json!({"name": "t", "kind": "twilio", "secret": "token", "public_url": "https://pbx.example/"});
+        let gateway =
+            json!({"name": "t", "kind": "twilio", "secret": "token", "public_url": "https://pbx.example/"});
         let gateway: SmsGateway = serde_json::from_value(gateway).unwrap();
-        let headers = HeaderMap::from_iter([("x-twilio-signature".parse().unwrap(), "XCwtsPWxKLYOkxYpY1McIJgwRkA=".parse().unwrap())]);
+        let headers = HeaderMap::from_iter([(
+            "x-twilio-signature".parse().unwrap(),
+            "XCwtsPWxKLYOkxYpY1McIJgwRkA=".parse().unwrap(),
+        )]);
         let body = b"To=%2B447700900123&MessageStatus=undelivered&MessageSid=SM1&ErrorCode=30003";
         let request = Request { query: Some("sms=4-2"), headers: &headers, body };
         let Ok(Some(SmsAction::Receipt(receipt))) = request.read(&gateway, 0) else { panic!("no receipt") };
@@ -179,9 +200,14 @@ mod tests {
         let body = json!({"data": {"event_type": "message.received", "payload": payload}}).to_string();
         let signature = BASE64_STANDARD.encode(key.sign(format!("1000|{body}").as_bytes()));
         let headers = [("telnyx-timestamp", "1000"), ("telnyx-signature-ed25519", signature.as_str())];
-        let headers = HeaderMap::from_iter(headers.map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap())));
+        let headers = HeaderMap::from_iter(
+            headers.map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap())),
+        );
         let request = Request { query: None, headers: &headers, body: body.as_bytes() };
-        assert_eq!(request.read(&gateway, 1_300), Ok(Some(inbound(&gateway, "m1", ("+1", "+2"), ATTACHMENT, false))));
+        assert_eq!(
+            request.read(&gateway, 1_300),
+            Ok(Some(inbound(&gateway, "m1", ("+1", "+2"), ATTACHMENT, false)))
+        );
         assert!(request.read(&gateway, 1_301).is_err());
         assert!(Request { body: b"{}", ..request }.read(&gateway, 1_000).is_err());
     }

@@ -63,7 +63,8 @@ impl SpeechClient {
 
     /// A name for the audio of a text. It changes with the server, the model and the voice.
     pub fn fingerprint(&self, text: &str) -> String {
-        let digest = ring::digest::digest(&ring::digest::SHA256, self.service.cache_key(&self.voice, text).as_bytes());
+        let digest =
+            ring::digest::digest(&ring::digest::SHA256, self.service.cache_key(&self.voice, text).as_bytes());
         digest.as_ref().iter().take(16).map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
     }
 
@@ -82,7 +83,8 @@ impl SpeechClient {
     }
 
     fn reported<T>(&self, task: &str, result: Result<T, SpeechError>) -> Result<T, SpeechError> {
-        let result = result.map_err(|error| SpeechError { text: format!("{task} failed: {}", error.text), ..error });
+        let result =
+            result.map_err(|error| SpeechError { text: format!("{task} failed: {}", error.text), ..error });
         self.report(result.as_ref().err().map(|error| error.text.as_str()));
         result
     }
@@ -96,7 +98,8 @@ impl SpeechClient {
     }
 
     async fn request_transcript(&self, wav: &[u8]) -> Result<String, SpeechError> {
-        let request = self.post("transcriptions")?.body(form(&self.service.transcription_model, self.language, wav));
+        let request =
+            self.post("transcriptions")?.body(form(&self.service.transcription_model, self.language, wav));
         let request = request.header("content-type", format!("multipart/form-data; boundary={BOUNDARY}"));
         let json = accepted(send(request, TIMEOUT, JSON_BYTES_MAX).await?)?.json()?;
         let text = json.get("text").and_then(|text| text.as_str());
@@ -105,7 +108,8 @@ impl SpeechClient {
 
     fn post(&self, path: &str) -> Result<RequestBuilder, String> {
         let url = format!("{}/audio/{path}", self.service.url.trim_end_matches('/'));
-        let (request, key) = (self.outside.request(TenantId::PROVIDER, Method::POST, &url)?, &self.service.api_key.0);
+        let (request, key) =
+            (self.outside.request(TenantId::PROVIDER, Method::POST, &url)?, &self.service.api_key.0);
         Ok(if key.is_empty() { request } else { request.bearer_auth(key) })
     }
 }

@@ -27,8 +27,12 @@ pub enum PromptAudio {
 
 /// The audio of a prompt in a language, or `None` if the language lacks it.
 pub fn own_audio(state: &State, language: Language, name: &str) -> Option<PromptAudio> {
-    let is_shipped = || language == Language::ENGLISH || (language.is_built_in() && language.text_of(name).is_some());
-    state.system_prompt(language, name).map(PromptAudio::Uploaded).or_else(|| is_shipped().then_some(PromptAudio::Shipped(language)))
+    let is_shipped =
+        || language == Language::ENGLISH || (language.is_built_in() && language.text_of(name).is_some());
+    state
+        .system_prompt(language, name)
+        .map(PromptAudio::Uploaded)
+        .or_else(|| is_shipped().then_some(PromptAudio::Shipped(language)))
 }
 
 /// The audio that a call plays for a prompt. A missing prompt falls back to English.
@@ -78,7 +82,8 @@ pub fn unpack(bytes: &[u8]) -> Result<Vec<PackedFile>, String> {
     if archive.len() > FILES_MAX {
         return Err(format!("the archive exceeds the limit of {FILES_MAX} files"));
     }
-    let paths: Vec<String> = archive.file_names().map(|name| name.map(String::from).unwrap_or_default()).collect();
+    let paths: Vec<String> =
+        archive.file_names().map(|name| name.map(String::from).unwrap_or_default()).collect();
     let (mut files, mut left) = (Vec::new(), UNPACKED_BYTES_MAX);
     for (index, path) in paths.iter().enumerate() {
         let name = path.rsplit(['/', '\\']).next().unwrap_or_default();
@@ -101,11 +106,17 @@ mod tests {
 
     #[test]
     fn each_shipped_set_has_exactly_the_prompts_of_its_script() {
-        for (language, set) in [(Language::SPANISH, SPANISH), (Language::FRENCH, FRENCH), (Language::GERMAN, GERMAN)] {
+        for (language, set) in
+            [(Language::SPANISH, SPANISH), (Language::FRENCH, FRENCH), (Language::GERMAN, GERMAN)]
+        {
             let files = unpack(set).unwrap();
             assert!(files.iter().map(PackedFile::prompt).eq(language.script().map(|(name, _)| name)));
             for file in &files {
-                assert!(Audio::from_wav(&file.bytes).is_ok_and(|audio| audio.samples.len() > 800), "{}", file.name);
+                assert!(
+                    Audio::from_wav(&file.bytes).is_ok_and(|audio| audio.samples.len() > 800),
+                    "{}",
+                    file.name
+                );
             }
             assert_eq!(shipped(language, "welcome").as_deref(), Some(&files[0].bytes[..]));
         }

@@ -50,7 +50,11 @@ impl Channels {
         let word = |at: usize| file.get(at..at + 2)?.try_into().ok().map(u16::from_le_bytes);
         let (tag, count, rate) = (word(20)?, usize::from(word(22)?), word(24)?);
         let is_known = tag == 7 && (1..=2).contains(&count) && [8_000, 16_000].contains(&rate);
-        (is_known && file.get(HEADER_BYTES - 8..HEADER_BYTES - 4)? == b"data").then_some(Channels { file, count, rate })
+        (is_known && file.get(HEADER_BYTES - 8..HEADER_BYTES - 4)? == b"data").then_some(Channels {
+            file,
+            count,
+            rate,
+        })
     }
 
     /// The turns of all channels, in order of their start. An hour takes a moment, so run it on the blocking pool.
@@ -95,7 +99,9 @@ impl Channels {
     }
 
     fn levels(&self, channel: usize) -> Vec<usize> {
-        let sum = |frame| self.samples(frame, channel).map(|sample| usize::from(sample.unsigned_abs())).sum::<usize>();
+        let sum = |frame| {
+            self.samples(frame, channel).map(|sample| usize::from(sample.unsigned_abs())).sum::<usize>()
+        };
         self.frames().map(|frame| sum(frame) / self.frame_samples()).collect()
     }
 }
@@ -108,15 +114,19 @@ fn active_frames(levels: &[usize], start: usize, end: usize) -> usize {
 fn stretches(own: &[usize], other: &[usize]) -> Vec<(usize, usize)> {
     let mut found: Vec<(usize, usize)> = Vec::new();
     for (at, _) in own.iter().enumerate().filter(|(_, level)| **level >= LEVEL_MIN) {
-        let continues =
-            |end: usize| at - end < PAUSE_MIN || (at - end < PAUSE_MAX && active_frames(other, end, at) < ACTIVE_MIN);
+        let continues = |end: usize| {
+            at - end < PAUSE_MIN || (at - end < PAUSE_MAX && active_frames(other, end, at) < ACTIVE_MIN)
+        };
         match found.last_mut().filter(|(_, end)| continues(*end)) {
             Some((_, end)) => *end = at + 1,
             None => found.push((at, at + 1)),
         }
     }
     found.retain(|(start, end)| active_frames(own, *start, *end) >= ACTIVE_MIN);
-    found.into_iter().map(|(start, end)| (start.saturating_sub(MARGIN), own.len().min(end + MARGIN))).collect()
+    found
+        .into_iter()
+        .map(|(start, end)| (start.saturating_sub(MARGIN), own.len().min(end + MARGIN)))
+        .collect()
 }
 
 /// Cuts a stretch into pieces of at most `TURN_MAX` frames. No piece is shorter than `PAUSE_MIN`, unless the stretch is.
@@ -143,7 +153,8 @@ mod tests {
     fn recording(seconds: &str) -> Channels {
         let octet = |is_loud: bool| Law::Mu.encode(if is_loud { 4_000 } else { 0 });
         let second = |who: char| [octet("lb".contains(who)), octet("rb".contains(who))].repeat(8_000);
-        Channels::of(encode_wav(&seconds.chars().flat_map(second).collect::<Vec<_>>(), Band::Narrow, 2)).unwrap()
+        Channels::of(encode_wav(&seconds.chars().flat_map(second).collect::<Vec<_>>(), Band::Narrow, 2))
+            .unwrap()
     }
 
     fn times(seconds: &str) -> Vec<(usize, usize, usize)> {

@@ -57,10 +57,19 @@ impl Conversation {
             let tcp = outside.connect(tenant, host, port).await?;
             upgrade.send(tcp).await
         };
-        let socket = timeout(CONNECT_TIMEOUT, connect).await.map_err(|_| "the server did not answer within 5 s")??;
+        let socket =
+            timeout(CONNECT_TIMEOUT, connect).await.map_err(|_| "the server did not answer within 5 s")??;
         let mut writer = Writer::new(opening, wire.format);
         let outbox = writer.start(wire.tracks);
-        Ok(Conversation { socket, wire, writer, playout: Playout::default(), outbox, is_open: true, unanswered_pings: 0 })
+        Ok(Conversation {
+            socket,
+            wire,
+            writer,
+            playout: Playout::default(),
+            outbox,
+            is_open: true,
+            unanswered_pings: 0,
+        })
     }
 
     /// Exchanges audio until the server ends the stream and its audio has played, or until it fails.

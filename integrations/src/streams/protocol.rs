@@ -78,7 +78,9 @@ pub(super) fn parse(text: &str) -> Result<Request, String> {
         Some("transfer") => match (text("/transfer/to"), text("/transfer/queue")) {
             (Some(to), None) => Ok(Request::Cue(Cue::End(Ending::TransferToNumber(to.to_owned())))),
             (None, Some(queue)) => Ok(Request::Cue(Cue::End(Ending::TransferToQueue(queue.to_owned())))),
-            _ => Err("the bot sent `transfer` without exactly one of the strings `transfer.to` and `transfer.queue`"),
+            _ => Err(
+                "the bot sent `transfer` without exactly one of the strings `transfer.to` and `transfer.queue`",
+            ),
         },
         _ => Ok(Request::Unknown),
     };
@@ -132,7 +134,9 @@ impl Writer {
             StreamFormat::Pcm16 => samples.iter().flat_map(|sample| sample.to_le_bytes()).collect(),
         };
         let payload = STANDARD.encode(octets);
-        let media = format!(r#"{{"track":"{track}","chunk":"{chunk}","timestamp":"{timestamp}","payload":"{payload}"}}"#);
+        let media = format!(
+            r#"{{"track":"{track}","chunk":"{chunk}","timestamp":"{timestamp}","payload":"{payload}"}}"#
+        );
         self.message("media", media)
     }
 
@@ -172,7 +176,8 @@ mod tests {
 
     #[test]
     fn messages_share_a_sequence_and_each_track_counts_its_chunks() {
-        let mut writer = Writer::new(Opening { stream_sid: "MZ1".into(), ..Opening::default() }, StreamFormat::Pcm16);
+        let mut writer =
+            Writer::new(Opening { stream_sid: "MZ1".into(), ..Opening::default() }, StreamFormat::Pcm16);
         writer.start(StreamTracks::Both);
         writer.media(Direction::Inbound, &[0]);
         writer.media(Direction::Outbound, &[0]);
@@ -185,9 +190,13 @@ mod tests {
 
     #[test]
     fn malformed_messages_are_errors_and_unknown_ones_are_not() {
-        assert_eq!(parse(r#"{"event": "media", "media": {"payload": "/w=="}}"#), Ok(Request::Media(vec![0xff])));
+        assert_eq!(
+            parse(r#"{"event": "media", "media": {"payload": "/w=="}}"#),
+            Ok(Request::Media(vec![0xff]))
+        );
         assert_eq!(parse(r#"{"label": "rtvi-ai"}"#), Ok(Request::Unknown));
-        let (media, transfer) = (r#"{"event": "media", "media": {"payload": "?"}}"#, r#"{"event": "transfer"}"#);
+        let (media, transfer) =
+            (r#"{"event": "media", "media": {"payload": "?"}}"#, r#"{"event": "transfer"}"#);
         for garbage in ["", "[]", "<html>", media, transfer, r#"{"event": "mark", "mark": 1}"#] {
             assert!(parse(garbage).is_err(), "{garbage}");
         }

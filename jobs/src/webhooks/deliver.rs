@@ -7,7 +7,9 @@ use tandem_integrations::Outside;
 use tandem_integrations::webhook::{self, Attempt, Message};
 use tandem_state::config::Webhook;
 use tandem_state::integrations::IntegrationAction;
-use tandem_state::integrations::webhook::{Backlog, Delivery, DeliveryState, Progress, WebhookAction, WebhookChange};
+use tandem_state::integrations::webhook::{
+    Backlog, Delivery, DeliveryState, Progress, WebhookAction, WebhookChange,
+};
 use tandem_state::{Event, EventId, State, TenantId};
 use tokio::sync::Semaphore;
 
@@ -53,7 +55,8 @@ impl Sender {
         if progress.to == progress.from && progress.failed.is_none() {
             return Ok(());
         }
-        let action = WebhookAction { owner: self.owner, name: self.name, change: WebhookChange::Progress(progress) };
+        let action =
+            WebhookAction { owner: self.owner, name: self.name, change: WebhookChange::Progress(progress) };
         // The only refusal says that the webhook was deleted.
         crate::propose(self.outside.cluster(), IntegrationAction::Webhook(action).into()).await.map(drop)
     }
@@ -66,17 +69,24 @@ impl Sender {
         let tenant = Some(self.owner).filter(|owner| *owner != TenantId::PROVIDER);
         let limit = if backlog.failing.is_some() || backlog.count == 1 { 1 } else { BATCH_EVENTS_MAX };
         let read = tokio::task::spawn_blocking(move || events_after(&archive, after, tenant, limit)).await;
-        let (mut events, end) = read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+        let (mut events, end) =
+            read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
         events.retain(|event| event.id <= backlog.last);
         Ok((events, end.ok_or("the archive does not have the events yet")?.min(backlog.last)))
     }
 
     /// Returns the first event that is not done.
-    async fn post_all(&self, events: &[Event], backlog: &Backlog, progress: &mut Progress) -> Option<EventId> {
+    async fn post_all(
+        &self,
+        events: &[Event],
+        backlog: &Backlog,
+        progress: &mut Progress,
+    ) -> Option<EventId> {
         let began = Instant::now();
         for event in events {
             let view = self.outside.cluster().view();
-            let is_current = |_: &&Webhook| self.is_current(&view, progress) && began.elapsed() < BATCH_TIME_MAX;
+            let is_current =
+                |_: &&Webhook| self.is_current(&view, progress) && began.elapsed() < BATCH_TIME_MAX;
             let Some(webhook) = view.find::<Webhook>(self.owner, &self.name).filter(is_current) else {
                 return Some(event.id);
             };
@@ -143,7 +153,8 @@ mod tests {
 
     #[test]
     fn the_backoff_doubles_and_retry_after_only_lengthens_it() {
-        let wait = |(tries, asked): (u32, Option<u64>)| backoff(tries, asked.map(Duration::from_secs)).as_secs();
+        let wait =
+            |(tries, asked): (u32, Option<u64>)| backoff(tries, asked.map(Duration::from_secs)).as_secs();
         assert_eq!([(1, None), (2, None), (5, None), (u32::MAX, None)].map(wait), [1, 2, 16, 600]);
         assert_eq!([(1, Some(30)), (5, Some(0)), (1, Some(u64::MAX))].map(wait), [30, 16, 3_600]);
     }

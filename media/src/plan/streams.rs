@@ -28,18 +28,26 @@ impl MediaPlan {
     pub fn attach_streams(&mut self, links: &[StreamLink]) {
         let stand_in = self.processors.extract_if(.., |one| matches!(one, ProcessorPlan::Stream(_))).last();
         let Some(ProcessorPlan::Stream(StreamPlan { of, plays: may_play, .. })) = stand_in else { return };
-        let is_transcoded = |from: &EndId| self.processors.contains(&ProcessorPlan::Transcoder { from: *from, to: of });
+        let is_transcoded =
+            |from: &EndId| self.processors.contains(&ProcessorPlan::Transcoder { from: *from, to: of });
         let peer = self.source_of(of).filter(|from| !is_transcoded(from));
         for link in links {
             let plays = may_play && link.0.is_duplex() && self.remove_silence(of);
-            self.processors.push(ProcessorPlan::Stream(StreamPlan { of, peer, plays, link: Some(link.clone()) }));
+            self.processors.push(ProcessorPlan::Stream(StreamPlan {
+                of,
+                peer,
+                plays,
+                link: Some(link.clone()),
+            }));
         }
     }
 
     /// Removes the player of silence for an end. False if the end has none, or hears a clip.
     fn remove_silence(&mut self, end: EndId) -> bool {
-        let is_clip = |one: &ProcessorPlan| matches!(one, ProcessorPlan::Player { to, clip: Some(_) } if *to == end);
+        let is_clip =
+            |one: &ProcessorPlan| matches!(one, ProcessorPlan::Player { to, clip: Some(_) } if *to == end);
         let silence = ProcessorPlan::Player { to: end, clip: None };
-        !self.processors.iter().any(is_clip) && self.processors.extract_if(.., |one| *one == silence).count() > 0
+        !self.processors.iter().any(is_clip)
+            && self.processors.extract_if(.., |one| *one == silence).count() > 0
     }
 }

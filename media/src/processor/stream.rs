@@ -48,7 +48,15 @@ impl Feed {
     fn new(direction: Direction, band: Band) -> Feed {
         let mut buffer = JitterBuffer::with_capacity(BUFFER_FRAMES);
         buffer.set_band(band);
-        Feed { direction, buffer, resampler: None, newest: None, has_audio: false, filled_us: None, is_silent: true }
+        Feed {
+            direction,
+            buffer,
+            resampler: None,
+            newest: None,
+            has_audio: false,
+            filled_us: None,
+            is_silent: true,
+        }
     }
 
     fn push_packet(&mut self, packet: DecodedPacket<'_>, link: &StreamLink) {
@@ -64,7 +72,9 @@ impl Feed {
 
     fn push_frame(&mut self, frame: &Pcm, link: &StreamLink) {
         self.has_audio = true;
-        in_band(self.buffer.band(), frame, &mut self.resampler, |samples| link.0.deliver(self.direction, samples));
+        in_band(self.buffer.band(), frame, &mut self.resampler, |samples| {
+            link.0.deliver(self.direction, samples)
+        });
     }
 
     fn fill_gap(&mut self, now_us: u64, link: &StreamLink) {
@@ -99,7 +109,9 @@ impl Processor for StreamProcessor {
     }
 
     fn on_packet(&mut self, packet: DecodedPacket<'_>, _: &mut VecDeque<Event>) {
-        let Some(link) = self.plan.link.as_ref().filter(|_| packet.kind == PayloadKind::Audio) else { return };
+        let Some(link) = self.plan.link.as_ref().filter(|_| packet.kind == PayloadKind::Audio) else {
+            return;
+        };
         if packet.end == self.plan.of {
             self.inbound.push_packet(packet, link);
         } else if Some(packet.end) == self.plan.peer {
@@ -192,9 +204,13 @@ mod tests {
     fn a_bot_replaces_silence_but_not_a_prompt() {
         let link = processor(Band::Narrow).0.plan.link.unwrap();
         let attached = |clip: Option<Clip>| {
-            let processors = vec![ProcessorPlan::Player { to: EndId(0), clip }, ProcessorPlan::stream(EndId(0), true)];
-            let mut plan =
-                MediaPlan { ends: vec![EndPlan::symmetric(EndId(0), None)], processors, ..MediaPlan::default() };
+            let processors =
+                vec![ProcessorPlan::Player { to: EndId(0), clip }, ProcessorPlan::stream(EndId(0), true)];
+            let mut plan = MediaPlan {
+                ends: vec![EndPlan::symmetric(EndId(0), None)],
+                processors,
+                ..MediaPlan::default()
+            };
             plan.attach_streams(std::slice::from_ref(&link));
             let plays = matches!(plan.processors.last(), Some(ProcessorPlan::Stream(stream)) if stream.plays);
             (plan.processors.len(), plays)

@@ -351,6 +351,9 @@ pub enum EntryKind {
     /// A payment that went back to the tenant by a refund or a chargeback, or the undoing of that.
     #[n(11, since = 3)]
     PaymentReversal,
+    /// The price of an SMS, or its refund after a failure.
+    #[n(12, since = 4)]
+    Sms,
 }
 
 impl EntryKind {
@@ -360,6 +363,7 @@ impl EntryKind {
         match self {
             EntryKind::Opening => "opening_balances",
             EntryKind::Call => "call_revenue",
+            EntryKind::Sms => "sms_revenue",
             EntryKind::TopUp => "payments",
             EntryKind::Refund => "refunds",
             EntryKind::Adjustment => "adjustments",

@@ -97,6 +97,11 @@ impl Charge {
         self.class == NumberClass::Inbound
     }
 
+    /// Whether nobody dialled what is charged, so that call barring and the limits of one number do not apply.
+    pub(crate) fn is_tenant_wide(&self) -> bool {
+        matches!(self.class, NumberClass::Inbound | NumberClass::Stream)
+    }
+
     /// The resellers' charges, from the tenant's own reseller upwards.
     pub fn reseller_charges(&self) -> impl Iterator<Item = &ResellerCharge> {
         std::iter::successors(self.reseller_charge.as_deref(), |below| {
@@ -204,7 +209,7 @@ impl Call {
 
     /// The number that pays for this attempt, or [`WHOLE_TENANT`].
     pub(crate) fn payer<'a>(&'a self, attempt: &'a Attempt) -> &'a str {
-        if attempt.is_inbound_charge() {
+        if attempt.charge.as_ref().is_some_and(Charge::is_tenant_wide) {
             WHOLE_TENANT
         } else {
             &attempt.by.as_ref().unwrap_or(&self.from).number

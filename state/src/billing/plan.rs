@@ -153,6 +153,7 @@ impl Resource for Plan {
     }
 
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
+        state.check_features_in_force(&self.features)?;
         let own = Reference { kind: Kind::Plan, key: self.name.clone() };
         check_currency_of_payers(state, &own, &self.currency)
     }

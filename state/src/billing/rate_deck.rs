@@ -47,6 +47,17 @@ pub struct RateDeck {
     #[n(7, since = 3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub import_map: Option<Vec<String>>,
+    /// Stream price. The price per minute of each audio stream to a voice agent or a listener, billed by the second. If
+    /// omitted, it follows from `markup`, or streams are free. Example: `"0.02"`.
+    #[n(20, since = 4)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub stream_per_minute: Option<Money>,
+    /// SMS prices. Up to 5,000 prices by destination prefix. A number without one cannot be sent an SMS. If omitted, an
+    /// existing deck keeps its prices; an empty list removes them.
+    #[n(8, since = 4)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sms: Option<Vec<crate::config::SmsRate>>,
 }
 
 /// The most pairs in `import_map`, and the most bytes of each.
@@ -188,6 +199,10 @@ impl Resource for RateDeck {
             return Err(ValidationError::new("markup", "has no percentage of 0 to 1000"));
         }
         check_import_map(self.import_map.as_deref().unwrap_or_default())?;
+        if self.stream_per_minute.is_some_and(|price| price < Money(0)) {
+            return Err(ValidationError::new("stream_per_minute", "is below zero"));
+        }
+        crate::integrations::sms::check_sms_rates(self.sms.as_deref().unwrap_or_default())?;
         let twice = self.rates.windows(2).find_map(|two| match two {
             [one, other] if one.prefix >= other.prefix => Some(&other.prefix),
             _ => None,
@@ -233,6 +248,8 @@ impl Resource for RateDeck {
         self.rates.sort_by(|one, other| one.prefix.cmp(&other.prefix));
         let import_map = self.import_map.take().or_else(|| former?.import_map.clone());
         self.import_map = import_map.filter(|pairs| !pairs.is_empty());
+        self.sms = self.sms.take().or_else(|| former?.sms.clone()).filter(|rates| !rates.is_empty());
+        self.sms.iter_mut().for_each(|rates| rates.sort_by(|one, other| one.prefix.cmp(&other.prefix)));
         Ok(())
     }
 }

@@ -52,6 +52,41 @@ impl State {
         own.chain(above).find_map(|(cost, purse)| check_budget(cost, purse).err())
     }
 
+    /// Checks that a tenant, and its number `caller`, can pay `cost` at once under all limits.
+    pub(crate) fn check_spending(
+        &self,
+        tenant: TenantId,
+        terms: &AccountSettings,
+        caller: &str,
+        cost: Money,
+    ) -> Result<(), Refusal> {
+        let mut all =
+            self.tenant_budgets(tenant, terms).into_iter().chain([self.caller_budget(tenant, terms, caller)]);
+        all.try_for_each(|purse| check_budget(cost, purse))
+    }
+
+    /// Counts a cost, or a refund, towards the spend limits. The refund of an earlier day's cost leaves today's as is.
+    pub(crate) fn count_spending(
+        &mut self,
+        tenant: TenantId,
+        caller: &str,
+        cost: Money,
+        incurred: ClusterTime,
+    ) {
+        let now = self.time;
+        let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
+        account.month.spent = account.month.spent.plus(cost);
+        if cost < Money(0) && account.day.ends.since_ms(incurred) > crate::bounds::DAY_MS {
+            return;
+        }
+        account.day.spent = account.day.spent.plus(cost);
+        if caller != WHOLE_TENANT {
+            let counters = account.caller_mut(caller, Initiator::Payer, now);
+            counters.spent = counters.spent.plus(cost);
+        }
+        self.add_provider_spend(tenant, cost);
+    }
+
     /// The tenant's reseller, if it has one.
     pub fn reseller(&self, tenant: TenantId) -> Option<TenantId> {
         self.tenants.by_name.get(&self.tenant(tenant)?.reseller).copied()
@@ -159,7 +194,7 @@ impl State {
                     return Err(Refusal::Suspended);
                 }
                 (Some(terms), Some(charge))
-                    if !charge.is_inbound()
+                    if !charge.is_tenant_wide()
                         && (!terms.allow.contains(&charge.class)
                             || self.probation_bars(tenant, charge.class, &attempt.to.number)) =>
                 {
@@ -245,7 +280,7 @@ impl State {
         let add = |sum: &mut Money| *sum = Money(sum.0.saturating_add(cost.0));
         add(&mut account.day.spent);
         add(&mut account.month.spent);
-        if !cdr.charge.as_ref().is_some_and(Charge::is_inbound) {
+        if !cdr.charge.as_ref().is_some_and(Charge::is_tenant_wide) {
             let payer = account.caller_mut(&cdr.from.number, initiator, step.now);
             add(&mut payer.spent);
             add(&mut payer.hour.spent);

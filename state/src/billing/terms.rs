@@ -262,6 +262,11 @@ impl AccountSettings {
             return error("has a spend limit below zero");
         }
         self.guard.check("account")?;
+        if self.allow.contains(&NumberClass::Stream) {
+            return error(
+                "allows `stream`, which nobody dials: its price is the rate deck's `stream_per_minute`",
+            );
+        }
         if self.allow.contains(&NumberClass::Inbound) {
             return error(
                 "allows `inbound`, which nobody dials: such calls have their prices in `inbound_rate_deck`",

@@ -7,7 +7,8 @@ use tandem_callflow::{Prompt, ResourceRef, Step, graph};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{Kind, Reference, Resource, ValidationError, check_name};
+use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name};
+use crate::integrations::CounterpartError;
 
 /// A call flow (IVR, dialplan): a graph of named steps. Each step performs one action and ends with an outcome. The
 /// step's `then` maps outcomes to next steps, and an outcome without a next step ends the call.
@@ -40,6 +41,8 @@ impl Callflow {
 impl Resource for Callflow {
     const NOUN: &'static str = "flow";
     const KEY: &'static str = "name";
+    const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
+    const LISTS_LIVE_FIELDS: bool = true;
 
     fn key(&self) -> &str {
         &self.name
@@ -60,6 +63,9 @@ impl Resource for Callflow {
                 Some(Reference { kind: Kind::Extension, key: number.to_owned() })
             }
             ResourceRef::Queue(name) => Some(Reference { kind: Kind::Queue, key: name.to_owned() }),
+            ResourceRef::StreamToken(name) => {
+                Some(Reference { kind: Kind::StreamToken, key: name.to_owned() })
+            }
             ResourceRef::Conference(name) => Some(Reference { kind: Kind::Conference, key: name.to_owned() }),
             ResourceRef::Prompt(Prompt::Uploaded(name)) => {
                 Some(Reference { kind: Kind::Object, key: name.clone() })

@@ -28,6 +28,10 @@ pub struct Object {
     #[n(4)]
     #[schema(value_type = u64)]
     pub created: ClusterTime,
+    /// Text. The text from which text-to-speech made the audio. Empty for an upload. Example: `"Welcome to Acme."`.
+    #[n(5, since = 4)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub text: String,
 }
 
 impl Object {

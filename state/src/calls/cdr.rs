@@ -30,7 +30,10 @@ impl State {
     ) -> u32 {
         let inbound_trunk =
             self.calls.active.get(&id).map_or_else(String::new, |call| self.inbound_trunk(call));
+        self.remove_streams(step, id);
         let Some(mut call) = self.take_call(id) else { return 0 };
+        let mut stream_attempts =
+            call.attempts.split_off(crate::integrations::streams::STREAM_ATTEMPTS.start());
         self.leave_queue(step, &mut call);
         let room = call.participant.as_ref().map(|participant| participant.room.clone());
         self.leave_conference(step, &mut call);
@@ -60,6 +63,7 @@ impl State {
             let (to, start) = (call.to.clone(), call.start);
             call.attempts.insert(1, Attempt { to, start, ..empty_attempt() });
         }
+        call.attempts.append(&mut stream_attempts);
         end_attempts(&mut call.attempts, at, cause);
         let currency = self.tenant(call.tenant).map_or_else(String::new, |t| t.currency.clone());
         let mut last = Cause::Internal;
@@ -69,7 +73,9 @@ impl State {
             if self.apply_version < 3 {
                 cdr.carriers.clear();
             }
-            last = cdr.cause;
+            if !attempt.is_stream() {
+                last = cdr.cause;
+            }
             self.settle(step, &mut cdr, call.initiator(call.payer(attempt)));
             step.effects.push(Publication::Cdr(Box::new(cdr)));
         }

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use tandem_encoding::Record;
 
-use super::Party;
+use super::{LegControl, Party};
 use crate::ids::*;
 use crate::registrations::Flow;
 
@@ -36,6 +36,9 @@ pub struct LegRecord {
     /// The trunk if the remote party is a carrier; otherwise empty.
     #[n(10, since = 2)]
     pub trunk: String,
+    /// `None` unless call control or a handover has changed the leg.
+    #[n(11, since = 4)]
+    pub control: Option<Box<LegControl>>,
 }
 
 /// The side that sent the leg's initial INVITE.

@@ -212,9 +212,10 @@ impl State {
     pub(crate) fn store_changed(
         &mut self,
         step: &mut ApplyStep<'_>,
-        changed: ChangedCall,
+        mut changed: ChangedCall,
         event: Option<CallEvent>,
     ) {
+        self.follow_leg_controls(step, &mut changed.call, &changed.legs);
         let tenant = changed.call.tenant;
         let room = |call: &Call| call.participant.as_ref().map(|participant| participant.room.clone());
         let left = self.calls.active.get(&changed.call.id).and_then(room);
@@ -235,8 +236,10 @@ impl State {
         self.sync_conference(step, &mut call);
         self.sync_recording(step, &mut call);
         self.sync_monitor(step, &mut call);
-        let entered = room(&call);
+        let (entered, id) = (room(&call), call.id);
+        let former_step = self.calls.active.get(&id).and_then(Call::streaming_step);
         self.put_call(call);
+        self.sync_streams(step, id, former_step);
         if left != entered {
             left.iter().chain(&entered).for_each(|room| self.start_conference_recording(step, tenant, room));
         }

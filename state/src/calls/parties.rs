@@ -71,7 +71,7 @@ impl State {
 fn destination<'a>(call: &'a Call, party: &Party) -> &'a Party {
     let open =
         call.attempts.values().rev().filter(|attempt| attempt.end.is_none() && !attempt.is_inbound_charge());
-    let mut others = open.filter(|attempt| attempt.to.number != party.number);
+    let mut others = open.filter(|attempt| attempt.to.number != party.number && !attempt.is_stream());
     let answered = others.clone().find(|attempt| attempt.answer.is_some());
     answered.or_else(|| others.next()).map_or(&call.to, |attempt| &attempt.to)
 }

@@ -61,7 +61,10 @@ mod tests {
         assert_eq!(cdrs(&applied), [lost()]);
         let audited = applied.archive.iter().any(|archived| match &archived.record.payload {
             ArchivePayload::Audit(audit) => audit.action == format!("salvage CDR {}", lost().id),
-            ArchivePayload::Cdr(_) | ArchivePayload::Event(_) | ArchivePayload::Entry(_) => false,
+            ArchivePayload::Cdr(_)
+            | ArchivePayload::Event(_)
+            | ArchivePayload::Entry(_)
+            | ArchivePayload::Chat(_) => false,
         });
         assert!(audited, "{applied:?}");
     }

@@ -66,6 +66,10 @@ pub struct ScheduledCall {
     #[n(11)]
     #[serde(skip)]
     pub is_forwarded: bool,
+    /// The interaction that the API has told the program that asked for the call.
+    #[n(12, since = 4)]
+    #[serde(skip)]
+    pub interaction: Option<InteractionId>,
 }
 
 /// The destination of a scheduled call. `"wake_up"` plays a wake-up announcement. The other values are objects with one

@@ -316,6 +316,7 @@ impl State {
 
     /// Removes the registrations of a tenant, or of one of its extensions.
     fn drop_bindings(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: Option<&str>) {
+        self.remove_push_bindings(tenant, number, |_| true);
         let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
         let here = |row: &BindingRow| row.0 == tenant && number.is_none_or(|number| row.1 == number);
         let rows: Vec<BindingRow> =

@@ -208,8 +208,10 @@ impl Planner<'_> {
         path: impl Fn() -> String,
     ) -> Result<T, PlanError> {
         let former = of.id.and_then(|id| self.state.find::<T>(id, &wanted.key()));
-        let mut now =
-            wanted.merge_over(former).map_err(|error| PlanError { what: path(), why: error.to_string() })?;
+        let mut redacted = former.filter(|_| T::COMPLETES_SECRETS).cloned();
+        redacted.iter_mut().for_each(T::redact);
+        let merged = wanted.merge_over(redacted.as_ref().or(former));
+        let mut now = merged.map_err(|error| PlanError { what: path(), why: error.to_string() })?;
         let completed = now.complete(former, of.domain, self.edge);
         completed.map_err(|ValidationError { field, why }| PlanError {
             what: format!("{}.{field}", path()),

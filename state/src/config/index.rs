@@ -39,6 +39,8 @@ impl State {
             .chain(messages)
             .chain(self.config.recordings.values().map(|recording| recording.sound))
             .chain(self.config.rate_tables.values().map(|table| table.file))
+            .chain(self.config.system_prompts.values().map(|prompt| prompt.hash))
+            .chain(self.integrations.transcripts.values().filter_map(|transcript| transcript.file))
             .chain(self.config.invoices.values().map(|invoice| invoice.document))
             .chain(self.config.invoices.values().filter_map(|invoice| invoice.pdf))
             .chain(

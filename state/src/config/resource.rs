@@ -42,11 +42,20 @@ pub use crate::commerce::payment::gateway::{GatewayKind, PaymentGateway};
 pub use crate::commerce::signup::{ProbationTerms, SignupPage};
 pub use crate::conferences::room::Conference;
 pub use crate::config::credentials::Login;
+pub use crate::integrations::crm::{Contact, Crm, CrmTemplate};
+pub use crate::integrations::identity::IdentityProvider;
+pub use crate::integrations::microsoft::MicrosoftApp;
+pub use crate::integrations::push::{PushKeys, PushKind, PushService};
+pub use crate::integrations::sms::{SmsGateway, SmsGatewayKind, SmsRate};
+pub use crate::integrations::speech::{SpeechService, SpeechSettings, SystemPrompt};
+pub use crate::integrations::streams::token::StreamToken;
+pub use crate::integrations::webhook::Webhook;
+pub use crate::messaging::chat::ChatGroup;
 pub use crate::messaging::instant_message::InstantMessage;
 pub use crate::messaging::mail::Mail;
 pub use crate::messaging::mail_relay::{MailRelay, MailTls};
 pub use crate::messaging::voicemail::VoicemailMessage;
-pub use crate::numbers::did::{Number, NumberTarget};
+pub use crate::numbers::did::{Number, NumberSms, NumberTarget};
 pub use crate::numbers::range::NumberRange;
 pub use crate::numbers::supplier::{NumberSupplier, SupplierKind};
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
@@ -63,8 +72,8 @@ pub use crate::tenants::tenant::{DialRules, Limits, Tenant};
 pub use crate::tenants::token::Token;
 pub use crate::tenants::user::{User, UserRole, is_password_hash};
 pub use crate::trunks::trunk::{
-    Dialect, DialledIn, ForwardedCallerId, FromUser, IdentityHeader, Network, NumberFormat, Proxy,
-    QualityThresholds, Trunk, TrunkPreset,
+    Dialect, DialledIn, DirectRouting, ForwardedCallerId, FromUser, IdentityHeader, Network, NumberFormat,
+    Proxy, QualityThresholds, Trunk, TrunkPreset,
 };
 
 /// Calls a macro with one row for each resource type of a tenant. A row has the type's number, which is never reused;
@@ -81,11 +90,18 @@ macro_rules! for_each_tenant_resource {
             3 extensions Extension,
             23 queues Queue,
             24 rooms Conference,
+            50 stream_tokens StreamToken,
             7 flows Callflow,
             4 numbers Number,
             5 devices Device,
+            49 chat_groups ChatGroup,
             39 addons Addon,
             40 prices ResalePrice,
+            41 webhooks Webhook,
+            47 identity_providers IdentityProvider,
+            42 crms Crm,
+            44 contacts Contact,
+            52 microsoft_apps MicrosoftApp,
             22 users User,
         }
     };
@@ -95,7 +111,7 @@ macro_rules! for_each_tenant_resource {
 #[macro_export]
 macro_rules! for_each_provider_resource {
     ($then:ident) => {
-        $crate::for_each_provider_resource!([$then] 22 users User,);
+        $crate::for_each_provider_resource!([$then] 22 users User, 41 webhooks Webhook, 47 identity_providers IdentityProvider,);
     };
     ([$($then:tt)*] $($before:tt)*) => {
         $($then)*! {
@@ -117,6 +133,10 @@ macro_rules! for_each_provider_resource {
             36 payment_gateways PaymentGateway,
             37 dunning_policies DunningPolicy,
             38 signup_pages SignupPage,
+            46 sms_gateways SmsGateway,
+            45 speech_services SpeechService,
+            48 push_services PushService,
+            43 crm_templates CrmTemplate,
         }
     };
 }
@@ -137,6 +157,7 @@ macro_rules! for_each_resource {
             16 rate_tables RateTable,
             19 invoices Invoice,
             26 appointments ScheduledCall,
+            51 system_prompts SystemPrompt,
         );
     };
 }
@@ -151,6 +172,8 @@ pub trait Resource:
     const KEY: &'static str;
     /// Write-only fields.
     const SECRETS: &'static [&'static str] = &[];
+    /// Whether [`Resource::complete`] alone decides which stored secrets stay, also when an apply file omits them.
+    const COMPLETES_SECRETS: bool = false;
     /// Fields that a user can see only on the user's own extension.
     const PRIVATE: &'static [&'static str] = &[];
     /// Read-only numeric fields that the API adds, such as current usage.
@@ -169,6 +192,8 @@ pub trait Resource:
     const TENANT_OWNED: bool = !Self::IS_TENANT && !Self::PROVIDER_OWNED;
     /// Whether the provider owns these resources and tenants refer to them.
     const SERVES_TENANTS: bool = false;
+    /// Whether messages name the owning tenant although the provider can own such resources too.
+    const IS_NAMED_WITH_TENANT: bool = false;
     /// Whether a resource can only be created and removed, never changed.
     const IS_IMMUTABLE: bool = false;
     /// Whether a resource is removed with the one it refers to (cascading delete), instead of blocking that removal.
@@ -311,6 +336,12 @@ pub trait ResourceEnv {
 
     /// Whether this is a known IANA time zone.
     fn is_time_zone(&self, name: &str) -> bool;
+
+    /// Validates a push service's private key, and derives its public key. For Web Push, an empty key is generated. An
+    /// environment without cryptography takes the key as it is.
+    fn push_keys(&self, _kind: PushKind, private_key: &Secret) -> Result<PushKeys, String> {
+        Ok((private_key.clone(), String::new()))
+    }
 }
 
 /// A validation error for one field.
@@ -504,7 +535,7 @@ for_each_resource!(list);
 /// A resource's name in messages: `tenant acme`, `token ci`, `extension acme/101`.
 pub(crate) fn display_name<T: Resource>(tenant: &str, key: &str) -> String {
     let (tenant, key) = (excerpt(tenant), excerpt(key));
-    if T::IS_TENANT || T::PROVIDER_OWNED {
+    if T::IS_TENANT || (T::PROVIDER_OWNED && (tenant.is_empty() || !T::IS_NAMED_WITH_TENANT)) {
         format!("{} {key}", T::NOUN)
     } else {
         format!("{} {tenant}/{key}", T::NOUN)

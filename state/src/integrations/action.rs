@@ -14,6 +14,22 @@ pub enum IntegrationAction {
     /// Records a counterpart's last error, or clears it with an empty text.
     #[n(1)]
     NoteError(#[n(1)] Counterpart, #[n(2)] String),
+    #[n(2)]
+    Webhook(#[n(1)] super::webhook::WebhookAction),
+    #[n(3)]
+    Identity(#[n(1)] super::identity::IdentityAction),
+    #[n(4)]
+    Stream(#[n(1)] super::streams::StreamAction),
+    #[n(6)]
+    Speech(#[n(1)] super::speech::SpeechAction),
+    #[n(7)]
+    Crm(#[n(1)] super::crm::CrmAction),
+    #[n(8)]
+    Chat(#[n(1)] crate::messaging::chat::ChatAction),
+    #[n(9)]
+    Sms(#[n(1)] super::sms::SmsAction),
+    #[n(10)]
+    Push(#[n(1)] Box<super::push::PushAction>),
 }
 
 impl From<IntegrationAction> for Command {
@@ -33,6 +49,14 @@ impl State {
 
     fn integrate(&mut self, step: &mut ApplyStep<'_>, action: &IntegrationAction) -> Outcome {
         match action {
+            IntegrationAction::Webhook(action) => self.webhook_action(step, action),
+            IntegrationAction::Identity(action) => self.identity_action(step, action),
+            IntegrationAction::Stream(action) => self.stream_action(step, action),
+            IntegrationAction::Crm(action) => self.crm_action(action),
+            IntegrationAction::Speech(action) => self.speech_action(step, action),
+            IntegrationAction::Push(action) => self.push_action(step, action),
+            IntegrationAction::Chat(action) => self.chat_action(step, action),
+            IntegrationAction::Sms(action) => self.sms_action(step, action),
             IntegrationAction::NoteError(counterpart, error) => {
                 self.note_error(counterpart, error, step.now);
                 Ok(Reply::Done)

@@ -83,7 +83,8 @@ impl State {
     pub(crate) fn note_error(&mut self, counterpart: &Counterpart, error: &str, now: ClusterTime) {
         let Counterpart { tenant, kind, key } = counterpart;
         let has_owner = *tenant == TenantId::PROVIDER || self.tenant(*tenant).is_some();
-        if error.is_empty() || !has_owner || !self.has(*tenant, &Reference { kind: *kind, key: key.clone() }) {
+        if error.is_empty() || !has_owner || !self.has(*tenant, &Reference { kind: *kind, key: key.clone() })
+        {
             self.integrations.errors.remove(counterpart);
             return;
         }
@@ -98,7 +99,8 @@ impl State {
         }
         let mut rows = vec![Counterpart { tenant: owner, kind, key: key.to_owned() }];
         if owner == TenantId::PROVIDER {
-            let is_served = |of: &&Counterpart| of.kind == kind && of.key == key && kind.owner(of.tenant) == owner;
+            let is_served =
+                |of: &&Counterpart| of.kind == kind && of.key == key && kind.owner(of.tenant) == owner;
             rows.extend(self.integrations.errors.keys().filter(is_served).cloned());
         }
         rows.iter().for_each(|row| drop(self.integrations.errors.remove(row)));

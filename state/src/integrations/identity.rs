@@ -87,7 +87,10 @@ impl IdentityProvider {
         if is_secure_url(&self.issuer) && self.issuer.len() <= URI_MAX && !self.issuer.contains(['?', '#']) {
             return Ok(());
         }
-        Err(ValidationError::new("issuer", "must be an https:// URL without a query, such as https://accounts.google.com"))
+        Err(ValidationError::new(
+            "issuer",
+            "must be an https:// URL without a query, such as https://accounts.google.com",
+        ))
     }
 
     fn check_domains(&self) -> Result<(), ValidationError> {
@@ -112,7 +115,8 @@ pub fn is_secure_url(url: &str) -> bool {
     let authority = rest.split('/').next().unwrap_or_default();
     let with_port = authority.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
     let host = with_port.map_or(authority, |(host, _)| host);
-    host == "localhost" || host.trim_matches(['[', ']']).parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
+    host == "localhost"
+        || host.trim_matches(['[', ']']).parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
 impl Resource for IdentityProvider {
@@ -137,10 +141,16 @@ impl Resource for IdentityProvider {
         self.check_issuer()?;
         check_line("client_id", &self.client_id)?;
         if self.client_id.is_empty() {
-            return Err(ValidationError::new("client_id", "is missing; copy it from the application's registration"));
+            return Err(ValidationError::new(
+                "client_id",
+                "is missing; copy it from the application's registration",
+            ));
         }
         if self.client_secret.0.len() > URI_MAX || self.client_secret.0.chars().any(char::is_control) {
-            return Err(ValidationError::new("client_secret", format!("must be at most {URI_MAX} bytes on one line")));
+            return Err(ValidationError::new(
+                "client_secret",
+                format!("must be at most {URI_MAX} bytes on one line"),
+            ));
         }
         self.check_domains()
     }
@@ -150,21 +160,31 @@ impl Resource for IdentityProvider {
             Some(role) if is_provider && role != UserRole::Operator => {
                 "must be operator at the top level; to create a tenant's users, add the identity provider to the tenant"
             }
-            Some(role) if !is_provider && role.is_provider_role() => "must be user, supervisor or tenant_admin",
+            Some(role) if !is_provider && role.is_provider_role() => {
+                "must be user, supervisor or tenant_admin"
+            }
             _ => return Ok(()),
         };
         Err(ValidationError::new("default_role", why))
     }
 
     fn check_against_state(&self, state: &State, owner: TenantId) -> Result<(), ValidationError> {
-        if state.all_of::<Self>(owner).filter(|other| other.name != self.name).count() < PROVIDERS_PER_OWNER_MAX {
+        if state.all_of::<Self>(owner).filter(|other| other.name != self.name).count()
+            < PROVIDERS_PER_OWNER_MAX
+        {
             return Ok(());
         }
-        let why = format!("exceeds the limit of {PROVIDERS_PER_OWNER_MAX} identity providers; delete one first");
+        let why =
+            format!("exceeds the limit of {PROVIDERS_PER_OWNER_MAX} identity providers; delete one first");
         Err(ValidationError::new("name", why))
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         let same = former.filter(|former| former.issuer == self.issuer);
         keep_secret(&mut self.client_secret, same.map(|former| &former.client_secret));
         Ok(())
@@ -179,7 +199,8 @@ impl State {
     /// The identity provider that turns password login off for a user of `owner`.
     pub fn required_identity_provider(&self, owner: TenantId, email: &str) -> Option<&IdentityProvider> {
         let own = self.all_of::<IdentityProvider>(owner).filter(|one| one.admits(email));
-        let shared = self.all_of::<IdentityProvider>(TenantId::PROVIDER).filter(|one| one.lists_domain_of(email));
+        let shared =
+            self.all_of::<IdentityProvider>(TenantId::PROVIDER).filter(|one| one.lists_domain_of(email));
         own.chain(shared).find(|one| one.disable_passwords)
     }
 }

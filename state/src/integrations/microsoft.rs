@@ -64,8 +64,14 @@ impl Resource for MicrosoftApp {
         check_secret("client_secret", &self.client_secret)
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
-        let same = former.filter(|one| (&one.login_url, &one.graph_url) == (&self.login_url, &self.graph_url));
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        let same =
+            former.filter(|one| (&one.login_url, &one.graph_url) == (&self.login_url, &self.graph_url));
         keep_secret(&mut self.client_secret, same.map(|former| &former.client_secret));
         Ok(())
     }

@@ -99,10 +99,15 @@ impl State {
         since.or_else(|| is_teams_user().then(ClusterTime::default))
     }
 
-    fn stored_push_bindings(&self, tenant: TenantId, number: Option<&str>) -> impl Iterator<Item = &PushBinding> {
+    fn stored_push_bindings(
+        &self,
+        tenant: TenantId,
+        number: Option<&str>,
+    ) -> impl Iterator<Item = &PushBinding> {
         let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
         let rows = self.integrations.push_bindings.range(first..);
-        let rows = rows.take_while(move |(row, _)| row.0 == tenant && number.is_none_or(|number| row.1 == number));
+        let rows =
+            rows.take_while(move |(row, _)| row.0 == tenant && number.is_none_or(|number| row.1 == number));
         rows.map(|(_, one)| one)
     }
 
@@ -143,12 +148,15 @@ impl State {
         check_len("push.keys", &address.keys, URI_MAX)?;
         self.check_extension_exists(spec.tenant, &spec.number)?;
         let service = self.find::<PushService>(TenantId::PROVIDER, &address.service);
-        service.map(drop).ok_or_else(|| Refusal::NoSuch(format!("push service {}", excerpt(&address.service))))
+        service
+            .map(drop)
+            .ok_or_else(|| Refusal::NoSuch(format!("push service {}", excerpt(&address.service))))
     }
 
     /// A phone without an instance ID wakes up with a new Contact. Its token shows that the earlier one is obsolete.
     fn drop_former_contacts(&mut self, step: &mut ApplyStep<'_>, spec: &NewBinding, address: &PushAddress) {
-        let is_former = |one: &PushBinding| one.address == *address && !one.last.spec.key.is_same_phone(&spec.key);
+        let is_former =
+            |one: &PushBinding| one.address == *address && !one.last.spec.key.is_same_phone(&spec.key);
         for row in self.remove_push_bindings(spec.tenant, Some(&spec.number), is_former) {
             self.drop_binding(step, &row, UnbindReason::Unregistered);
         }

@@ -117,7 +117,10 @@ fn check_signing_secret(secret: &str) -> Result<(), ValidationError> {
     if is_base64 && digits.len() >= 16 && digits.len() % 4 != 1 {
         return Ok(());
     }
-    Err(ValidationError::new("secret", "needs 16 or more base64 digits after whsec_; omit it to get a random one"))
+    Err(ValidationError::new(
+        "secret",
+        "needs 16 or more base64 digits after whsec_; omit it to get a random one",
+    ))
 }
 
 impl Resource for Webhook {
@@ -154,14 +157,21 @@ impl Resource for Webhook {
     }
 
     fn check_against_state(&self, state: &State, owner: TenantId) -> Result<(), ValidationError> {
-        if state.all_of::<Webhook>(owner).filter(|other| other.name != self.name).count() < WEBHOOKS_PER_OWNER_MAX {
+        if state.all_of::<Webhook>(owner).filter(|other| other.name != self.name).count()
+            < WEBHOOKS_PER_OWNER_MAX
+        {
             return Ok(());
         }
         let why = format!("exceeds the limit of {WEBHOOKS_PER_OWNER_MAX} webhooks; delete one first");
         Err(ValidationError::new("name", why))
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, edge: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         keep_secret(&mut self.secret, former.map(|former| &former.secret));
         if self.secret.is_none() {
             self.secret = random_secret(edge);

@@ -91,10 +91,13 @@ impl ConversationKey {
     pub fn parse(id: &str) -> Option<ConversationKey> {
         match id.split_once(':')? {
             ("direct", both) => both.split_once(':').map(|(one, other)| ConversationKey::direct(one, other)),
-            ("group", name) => check_name("name", name).ok().map(|()| ConversationKey::Group(name.to_owned())),
+            ("group", name) => {
+                check_name("name", name).ok().map(|()| ConversationKey::Group(name.to_owned()))
+            }
             ("sms", both) => {
                 let (did, remote) = both.split_once(':')?;
-                (check_e164("did", did).is_ok() && !remote.is_empty()).then(|| ConversationKey::sms(did, remote))
+                (check_e164("did", did).is_ok() && !remote.is_empty())
+                    .then(|| ConversationKey::sms(did, remote))
             }
             _ => None,
         }

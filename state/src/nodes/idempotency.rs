@@ -27,6 +27,9 @@ impl State {
         let Some(kept_ms) = self.new_key_lifetime(&proposal.principal)? else {
             return self.dispatch(step, &proposal.command);
         };
+        // Chat messages are frequent, and their keys must not crowd out those of other requests.
+        let kept_ms =
+            if crate::messaging::chat::is_chat(&proposal.command) { NODE_KEY_KEPT_MS } else { kept_ms };
         let outcome = self.dispatch(step, &proposal.command);
         let expires = step.now.plus_ms(kept_ms);
         self.put_idempotency_key(

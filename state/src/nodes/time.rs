@@ -17,6 +17,7 @@ impl State {
         self.tick_queues(step);
         self.run_scheduler(step);
         self.stop_recordings_over_quota(step);
+        self.extend_stream_charges(step);
         self.expire_recordings(step);
         self.expire_aging_numbers();
         Ok(Reply::Done)

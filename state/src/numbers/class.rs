@@ -22,6 +22,7 @@ use crate::numbers::calling_code::calling_code;
 /// - `satellite`: satellite phones.
 /// - `high_risk`: countries that are common toll-fraud destinations.
 /// - `inbound`: one of the tenant's own DIDs whose inbound calls it pays for, such as a toll-free number.
+/// - `stream`: no number, but the minutes of an audio stream to a voice agent or a listener.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record, Serialize, Deserialize, ToSchema,
 )]
@@ -48,6 +49,9 @@ pub enum NumberClass {
     /// A DID whose inbound calls the tenant pays for, such as a toll-free number.
     #[n(7)]
     Inbound,
+    /// An audio stream.
+    #[n(8, since = 4)]
+    Stream,
 }
 
 impl NumberClass {
@@ -87,6 +91,7 @@ impl fmt::Display for NumberClass {
             NumberClass::Satellite => "satellite",
             NumberClass::HighRisk => "high_risk",
             NumberClass::Inbound => "inbound",
+            NumberClass::Stream => "stream",
         })
     }
 }

@@ -111,7 +111,10 @@ impl Resource for Number {
             return Err(ValidationError::new("sms", "applies only to DIDs"));
         }
         if self.sms.as_ref().is_some_and(|sms| sms.extensions.len() > SMS_EXTENSIONS_MAX) {
-            return Err(ValidationError::new("sms", format!("has more than {SMS_EXTENSIONS_MAX} extensions")));
+            return Err(ValidationError::new(
+                "sms",
+                format!("has more than {SMS_EXTENSIONS_MAX} extensions"),
+            ));
         }
         self.emergency_address.as_ref().map_or(Ok(()), |address| address.check("emergency_address"))?;
         if self.to == NumberTarget::default() {

@@ -47,7 +47,7 @@ impl Call {
         if self.is_in_flow() {
             return None;
         }
-        let is_connected = |attempt: &&Attempt| attempt.answer.is_some() && attempt.end.is_none();
+        let is_connected = |one: &&Attempt| one.answer.is_some() && one.end.is_none() && !one.is_stream();
         let talking =
             self.attempts.values().rev().filter(is_connected).map(|attempt| attempt.to.number.as_str());
         let is_offered = |one: &&str| offered.iter().any(|other| other == one);
@@ -410,7 +410,7 @@ impl State {
             Some(Absence::Paused(_)) => return (AgentState::Paused, since(|agent| agent.since)),
             None => {}
         }
-        let Some(registered) = self.bindings_of(tenant, number).map(|binding| binding.since).min() else {
+        let Some(registered) = self.reachable_since(tenant, number) else {
             return (AgentState::Away, since(|agent| agent.last_served));
         };
         match agent {

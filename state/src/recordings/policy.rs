@@ -64,7 +64,7 @@ impl State {
     /// The recording modes of the extensions that are connected in the call.
     fn recording_modes(&self, call: &Call) -> impl Iterator<Item = RecordingMode> {
         let legs = call.bridge.keys().filter_map(|leg| self.calls.legs.get(leg));
-        let own = legs.filter(|leg| leg.trunk.is_empty());
+        let own = legs.filter(|leg| leg.is_own_party());
         own.filter_map(|leg| self.extension(call.tenant, &leg.party.number)?.record)
     }
 

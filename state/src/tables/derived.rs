@@ -98,7 +98,7 @@ impl State {
     }
 
     fn count_leg(&mut self, tenant: TenantId, leg: &LegRecord) {
-        if leg.trunk.is_empty() {
+        if leg.is_own_party() {
             let legs = self.calls.legs_per_number.entry((tenant, leg.party.number.clone())).or_default();
             *legs = legs.saturating_add(1);
         }
@@ -106,7 +106,7 @@ impl State {
 
     fn uncount_leg(&mut self, tenant: TenantId, leg: &LegRecord) {
         let row = (tenant, leg.party.number.clone());
-        let Some(legs) = self.calls.legs_per_number.get_mut(&row).filter(|_| leg.trunk.is_empty()) else {
+        let Some(legs) = self.calls.legs_per_number.get_mut(&row).filter(|_| leg.is_own_party()) else {
             return;
         };
         *legs = legs.saturating_sub(1);
@@ -159,6 +159,7 @@ impl State {
     }
 
     pub(crate) fn rebuild_derived(&mut self) {
+        self.rebuild_phone_books();
         self.tenants.by_name = self.config.tenants.keys().map(|(id, name)| (name.clone(), *id)).collect();
         self.rebuild_references();
         self.registrations.expiries =
@@ -209,6 +210,7 @@ impl State {
             self.increment_usage(tenant, |usage| &mut usage.registrations);
         }
         self.recount_bindings();
+        self.integrations.sms.rebuild_derived();
     }
 }
 

@@ -57,7 +57,9 @@ impl Calendar {
         let why = match self.mailbox.is_empty() {
             true if is_url => return Ok(()),
             true => "has a `url` that is no http:// or https:// address",
-            false if self.url.is_empty() && self.auth.is_none() => return check_email("calendar", &self.mailbox),
+            false if self.url.is_empty() && self.auth.is_none() => {
+                return check_email("calendar", &self.mailbox);
+            }
             false => "has a `mailbox`, so it takes no `url` and no `auth`",
         };
         Err(ValidationError::new("calendar", why))

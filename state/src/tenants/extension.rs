@@ -142,6 +142,17 @@ pub struct Extension {
     #[n(25, since = 2)]
     #[serde(skip)]
     pub remote_pin_failures: crate::tenants::PinFailures,
+    /// Teams number. The user's E.164 phone number in Microsoft Teams. The extension's calls also ring Teams, and calls
+    /// from that user count as the extension's. It needs a trunk with the preset `teams` for the tenant.
+    /// Example: `"+442079460101"`.
+    #[n(31, since = 4)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub teams_number: String,
+    /// Mobile number. The E.164 number to which a handover moves the extension's live call. The extension pays for the
+    /// call to it. If empty, the extension has no handover. Example: `"+447700900101"`.
+    #[n(30, since = 4)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub mobile: String,
 }
 
 /// The entry in [`Extension::refuses`] that matches callers without a number.
@@ -211,7 +222,7 @@ impl Resource for Extension {
     const KEY: &'static str = "number";
     const SECRETS: &'static [&'static str] = &["password", "password_digest", "pin"];
     const PRIVATE: &'static [&'static str] =
-        &["forward", "refuses", "speed_dials", "calendar", "calendar_error"];
+        &["forward", "refuses", "speed_dials", "mobile", "calendar", "calendar_error"];
     const STATS: &'static [StatField] = &[StatField {
         name: "registrations",
         description: "Registrations. The number of contacts that are currently registered. Example: `2`.",
@@ -252,6 +263,9 @@ impl Resource for Extension {
         }
         if !self.caller_id.is_empty() {
             check_e164("caller_id", &self.caller_id)?;
+        }
+        if !self.mobile.is_empty() {
+            check_e164("mobile", &self.mobile)?;
         }
         let is_caller = |text: &String| text == ANONYMOUS || is_number(text);
         if self.refuses.len() > BLOCKLIST_MAX || !self.refuses.iter().all(is_caller) {
@@ -313,7 +327,7 @@ impl Resource for Extension {
         }
         if let Some(former) = former {
             self.pin = self.pin.take().or_else(|| former.pin.clone());
-            let url = |one: &Extension| one.calendar.as_deref().map(|calendar| calendar.url.clone());
+            let url = |one: &Extension| one.calendar.as_deref().map(|calendar| calendar.source().to_owned());
             let is_same = url(self).is_none_or(|now| url(former) == Some(now));
             self.busy_until = if is_same { former.busy_until } else { ClusterTime(0) };
         }
@@ -356,7 +370,8 @@ impl Resource for Extension {
         self.pbx.as_ref() != former.and_then(|former| former.pbx.as_ref())
     }
 
-    fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
+    fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
+        self.check_teams_number(state, tenant)?;
         let other = self.pbx.as_deref().and_then(|pbx| state.find_did(&pbx.when_down));
         match other.map(|(_, number)| &number.to) {
             Some(NumberTarget::Extension(own)) if *own == self.number => {

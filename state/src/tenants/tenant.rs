@@ -59,6 +59,18 @@ pub struct Tenant {
     #[n(10, since = 3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub brand: Option<Box<Brand>>,
+    /// Language. The language of the built-in prompts, and of spoken numbers, dates and amounts. If omitted, an
+    /// existing tenant keeps its language, and a new one has English. `en`, `es`, `fr` and `de` are built in; another
+    /// ISO 639-1 code uses the prompts that the provider has uploaded. Example: `"es"`.
+    #[n(11, since = 4)]
+    #[schema(value_type = Option<String>)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub language: Option<tandem_callflow::Language>,
+    /// Speech. Enables transcripts and text-to-speech through one of the provider's speech services. If omitted, an
+    /// existing tenant keeps its settings; an empty object turns speech off.
+    #[n(12, since = 4)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub speech: Option<Box<crate::config::SpeechSettings>>,
 }
 
 /// A tenant's usage limits. A call or registration over a limit gets 503 with `Retry-After`.
@@ -85,6 +97,10 @@ pub struct Limits {
     #[n(4)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage_mb: Option<u32>,
+    /// SMS per day. How many SMS parts the tenant can send in a UTC day. If omitted, there is no limit. Example: `500`.
+    #[n(10, since = 4)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sms_per_day: Option<u32>,
 }
 
 /// A tenant's rules for normalising dialled numbers to E.164, and its emergency numbers.
@@ -124,6 +140,8 @@ impl Default for Tenant {
             reseller: String::new(),
             recording: None,
             brand: None,
+            language: None,
+            speech: None,
         }
     }
 }
@@ -175,6 +193,7 @@ impl Resource for Tenant {
             return Err(ValidationError::new("timezone", "is no IANA name, such as Europe/London"));
         }
         check_currency(&self.currency)?;
+        self.speech.as_deref().map_or(Ok(()), crate::config::SpeechSettings::check)?;
         let brand = self.brand.as_deref().map_or(Ok(()), Brand::check);
         brand.map_err(|ValidationError { field, why }| {
             ValidationError::new("brand", format!("{field} {why}"))
@@ -190,6 +209,9 @@ impl Resource for Tenant {
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         self.domain.make_ascii_lowercase();
+        self.language = self.language.or(former.and_then(|former| former.language));
+        let former_speech = former.and_then(|former| former.speech.as_deref());
+        self.speech = crate::config::SpeechSettings::completed(self.speech.take(), former_speech);
         self.brand = match self.brand.take() {
             Some(given) => given.normalized().map(Box::new),
             None => former.and_then(|former| former.brand.clone()),
@@ -211,7 +233,8 @@ impl Resource for Tenant {
     }
 
     fn refers_to(&self) -> Vec<Reference> {
-        self.account.as_deref().into_iter().flat_map(AccountSettings::refers_to).collect()
+        let service = self.speech.as_deref().map(crate::config::SpeechSettings::refers_to);
+        self.account.as_deref().into_iter().flat_map(AccountSettings::refers_to).chain(service).collect()
     }
 
     fn check_against_state(&self, state: &State, _: crate::ids::TenantId) -> Result<(), ValidationError> {

@@ -123,7 +123,7 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
     let tenant = (tenant_name(), tenant_name(), limits, any::<bool>());
     let tenant = tenant.prop_map(|(name, domain, (calls, registrations), pays)| {
         let terms = terms();
-        let limits = Limits { calls, calls_per_second: None, registrations, storage_mb: None };
+        let limits = Limits { calls, registrations, ..Limits::default() };
         let (domain, timezone) = (format!("{domain}.example"), "UTC".to_owned());
         ConfigChange::tenant(Tenant {
             name,
@@ -136,6 +136,8 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
             reseller: String::new(),
             recording: Some(RecordingQuota { at_once: Some(1), ..RecordingQuota::default() }),
             brand: None,
+            language: None,
+            speech: None,
         })
     });
     let extension = (tenant_name(), number(), text(), 0u8..3).prop_map(|(tenant, number, name, digit)| {
@@ -220,6 +222,7 @@ pub(super) fn call_id() -> impl Strategy<Value = CallId> {
 pub(super) fn leg() -> impl Strategy<Value = LegRecord> {
     (1u128..8, call_id(), party(), flow(), of(time()), text()).prop_map(
         |(id, call, party, flow, answered, sdp)| LegRecord {
+            control: None,
             id: LegId(id),
             call,
             direction: LegDirection::In,
@@ -482,6 +485,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::Invoice { .. }
         | Command::AdvanceFeed { .. }
         | Command::Commerce(_)
+        | Command::Integration(_)
         | Command::Salvage { .. } => {}
     }
     command

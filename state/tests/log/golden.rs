@@ -35,7 +35,12 @@ fn hex(bytes: &[u8]) -> String {
 
 /// A sample log for each state machine version.
 fn sample_logs() -> [(&'static str, Vec<Batch>); 4] {
-    [("v1", sample_log::entries()), ("v2", sample_log::entries_v2()), ("v3", sample_log_v3::entries()), ("v4", sample_log_v4::entries())]
+    [
+        ("v1", sample_log::entries()),
+        ("v2", sample_log::entries_v2()),
+        ("v3", sample_log_v3::entries()),
+        ("v4", sample_log_v4::entries()),
+    ]
 }
 
 /// Applies the entries from position 1. Returns the state and a transcript.

@@ -10,6 +10,7 @@ mod generators;
 mod golden;
 mod properties;
 mod sample_commerce;
+mod sample_crm;
 mod sample_log;
 mod sample_log_v3;
 mod sample_log_v4;

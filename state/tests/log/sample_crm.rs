@@ -22,7 +22,8 @@ pub(crate) fn missed_call(id: u128) -> Command {
 }
 
 pub(crate) fn announced(id: u128) -> Command {
-    CrmAction::Announced { tenant: ACME, crm: "sales".into(), call: CallId(id), stage: CallStage::Started }.into()
+    CrmAction::Announced { tenant: ACME, crm: "sales".into(), call: CallId(id), stage: CallStage::Started }
+        .into()
 }
 
 pub(crate) fn logged(id: u128) -> Command {

@@ -57,7 +57,7 @@ fn tenant(name: &str) -> Tenant {
         domain: format!("{name}.example"),
         timezone: "Europe/London".into(),
         currency: "GBP".into(),
-        limits: Limits { calls: Some(2), calls_per_second: None, registrations: Some(0), storage_mb: None },
+        limits: Limits { calls: Some(2), registrations: Some(0), ..Limits::default() },
         dial_rules: Some(DialRules {
             country: "44".into(),
             international: "00".into(),
@@ -68,6 +68,8 @@ fn tenant(name: &str) -> Tenant {
         reseller: String::new(),
         recording: None,
         brand: None,
+        language: None,
+        speech: None,
     }
 }
 
@@ -125,11 +127,12 @@ fn party(number: &str) -> Party {
     Party { number: number.into(), name: "Ann".into() }
 }
 
-fn leg(id: u128, call: u128) -> LegRecord {
+pub(crate) fn leg(id: u128, call: u128) -> LegRecord {
     let direction = if id % 2 == 1 { LegDirection::In } else { LegDirection::Out };
     LegRecord {
         id: LegId(id),
         call: CallId(call),
+        control: None,
         direction,
         party: party("101"),
         flow: flow(1, Transport::Udp),

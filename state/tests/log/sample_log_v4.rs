@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 use tandem_state::config::*;
+use tandem_state::integrations::speech;
 use tandem_state::integrations::{Counterpart, IntegrationAction};
+use tandem_state::messaging::chat::{ChatAction, ConversationKey, SendChat};
 use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal, TenantId};
 
 use crate::sample_log::{genesis, node, node_proposal, renew};
@@ -20,10 +22,187 @@ fn raise() -> Vec<Proposal> {
     started.chain([node_proposal(1, 6, Command::RaiseApplyVersion { to: 4 }), renew(1, 2)]).collect()
 }
 
+/// A call whose caller is muted, hears a prompt, and has failed to move to a mobile.
+fn controlled_call() -> Command {
+    use tandem_state::calls::{LegControl, MoveKind, MoveOutcome, PartyMove, Playback};
+    let (kind, outcome) = (MoveKind::Handover, MoveOutcome::Failed(tandem_state::Cause::Busy));
+    let control = LegControl {
+        is_muted: true,
+        playback: Some(Playback { prompt: "welcome".into(), repeats: true }),
+        last_move: Some(PartyMove { count: 1, kind, to: "+447700900101".into(), outcome }),
+        ..LegControl::default()
+    };
+    let mut command = crate::sample_log::create(42, None);
+    if let Command::CreateCall { call, .. } = &mut command {
+        call.change.legs = vec![tandem_state::LegRecord {
+            control: Some(Box::new(control)),
+            ..crate::sample_log::leg(421, 42)
+        }];
+    }
+    command
+}
+
+fn push_registration() -> Command {
+    use tandem_state::integrations::push::{PushAction, PushAddress};
+    use tandem_state::{BindingKey, Flow, NewBinding, NodeId, Transport};
+    let (local, remote) = ("192.0.2.1:443".parse().unwrap(), "192.0.2.9:50000".parse().unwrap());
+    let binding = NewBinding {
+        tenant: ACME,
+        number: "101".into(),
+        key: BindingKey::Instance("urn:uuid:1".into(), 1),
+        contact: "sip:a@phone.invalid;transport=ws".into(),
+        flow: Flow { node: NodeId(1), transport: Transport::Wss, local, remote, connection: 7 },
+        path: Vec::new(),
+        call_id: "push".into(),
+        cseq: 1,
+        q_milli: 1_000,
+        user_agent: "Tandem console".into(),
+        expires: ClusterTime(90_000),
+        device: String::new(),
+        uses_sha256: false,
+    };
+    let address =
+        PushAddress { service: "web".into(), token: "https://push.example/1".into(), keys: "a.b".into() };
+    PushAction::Register(Box::new(binding), address).into()
+}
+
+fn sms_gateway() -> Command {
+    put::<SmsGateway>(
+        "",
+        json!({"name": "smsc", "url": "smpp://smsc.example:2775", "account": "a", "secret": "b"}),
+    )
+}
+
+fn sms_did() -> Command {
+    let sms = json!({"extensions": ["101"]});
+    put::<Number>("acme", json!({"number": "+447700900001", "to": {"extension": "101"}, "sms": sms}))
+}
+
+/// An outbound message, the first part of an inbound one, and a receipt without a message.
+fn sms_traffic(which: usize) -> Command {
+    use tandem_state::integrations::sms::*;
+    let [gateway, did, remote, word] = ["smsc", "+447700900001", "+447700900002", "hello"].map(str::to_owned);
+    let concatenation = Some(Concatenation { reference: 7, total: 2, number: 1 });
+    match which {
+        0 => SmsAction::Send(NewSms { tenant: ACME, did, remote, text: word, extension: "101".into() }),
+        1 => {
+            let text = word.encode_utf16().collect();
+            SmsAction::Receive(InboundSms {
+                gateway,
+                did,
+                remote,
+                text,
+                concatenation,
+                fingerprint: word,
+                session: 1,
+            })
+        }
+        _ => SmsAction::Receipt(Receipt {
+            gateway,
+            reference: word,
+            message: None,
+            result: ReceiptResult::Delivered,
+        }),
+    }
+    .into()
+}
+
 fn commands() -> Vec<Command> {
     vec![
         put::<Callflow>("acme", json!({"name": "bye", "start": "bye", "steps": {"bye": {"hangup": {}}}})),
         IntegrationAction::NoteError(Counterpart::of::<Callflow>(ACME, "bye"), "no answer".into()).into(),
+        put::<ChatGroup>("acme", json!({"name": "sales", "title": "Sales", "members": ["101", "102"]})),
+        ChatAction::Send(SendChat {
+            tenant: ACME,
+            from: "101".into(),
+            conversation: ConversationKey::Group("sales".into()),
+            text: "Hello".into(),
+            original: None,
+        })
+        .into(),
+        put::<Webhook>(
+            "acme",
+            json!({"name": "crm", "url": "https://crm.example/in", "secret": "0123456789abcdef"}),
+        ),
+        put::<Callflow>("acme", json!({"name": "hooked", "start": "bye", "steps": {"bye": {"hangup": {}}}})),
+        IntegrationAction::Webhook(tandem_state::integrations::webhook::WebhookAction {
+            owner: ACME,
+            name: "crm".into(),
+            change: tandem_state::integrations::webhook::WebhookChange::Tested(Default::default()),
+        })
+        .into(),
+        put::<IdentityProvider>(
+            "acme",
+            json!({"name": "sso", "issuer": "https://id.example", "client_id": "tandem", "domains": ["acme.example"],
+                "default_role": "user"}),
+        ),
+        IntegrationAction::Identity(tandem_state::integrations::identity::IdentityAction {
+            owner: ACME,
+            provider: "sso".into(),
+            email: "sso@acme.example".into(),
+            subject: Some("4711".into()),
+            name: "Sam".into(),
+        })
+        .into(),
+        controlled_call(),
+        tandem_state::integrations::streams::StreamAction::Fork(
+            tandem_state::CallId(42),
+            serde_json::from_value(json!({"url": "wss://listener.example", "format": "pcm16"})).unwrap(),
+        )
+        .into(),
+        put::<PushService>("", json!({"name": "web", "private_key": "key"})),
+        push_registration(),
+        put::<MicrosoftApp>(
+            "acme",
+            json!({"name": "m", "directory_id": "d", "client_id": "c", "client_secret": "s"}),
+        ),
+        put::<Trunk>(
+            "",
+            json!({"name": "teams", "proxy": "sips:teams.example", "preset": "teams",
+            "teams": {"fqdn": "sbc.example", "tenant": "acme"}}),
+        ),
+        put::<SpeechService>(
+            "",
+            json!({"name": "local", "url": "http://speech.example/v1", "api_key": "sk-1"}),
+        ),
+        put::<SystemPrompt>("", json!({"name": "es.welcome", "hash": "07".repeat(32)})),
+        put::<Tenant>(
+            "",
+            json!({"name": "globex", "domain": "globex.example", "currency": "GBP", "language": "es",
+            "speech": {"service": "local", "recordings": true}}),
+        ),
+        put::<Callflow>(
+            "globex",
+            json!({"name": "hi", "start": "a", "steps": {"a": {"say": {"speak": "Hola."}}}}),
+        ),
+        put::<Recording>("globex", json!({"id": "done"})),
+        put::<Recording>("globex", json!({"id": "waits"})),
+        IntegrationAction::Speech(speech::SpeechAction::Finish(
+            speech::AudioKey::new(TenantId(2), speech::AudioKind::Recording, "done"),
+            speech::Transcript { file: Some(tandem_state::FileHash([8; 32])), ..Default::default() },
+        ))
+        .into(),
+        sms_gateway(),
+        sms_did(),
+        sms_traffic(0),
+        sms_traffic(1),
+        sms_traffic(2),
+        put::<StreamToken>("acme", json!({"name": "bot", "secret": "0123456789abcdef"})),
+        put::<Callflow>(
+            "acme",
+            json!({"name": "bot", "start": "bot", "steps": {"bot": {"stream": {"url": "wss://bot.example", "token": "bot"}}}}),
+        ),
+        put::<CrmTemplate>(
+            "",
+            json!({"name": "desk", "log": [{"method": "POST", "json": {"id": "{{call_id}}"}}]}),
+        ),
+        put::<Crm>("acme", json!({"name": "sales", "template": "desk", "secrets": {"key": "k"}})),
+        put::<Contact>("acme", json!({"id": "dana", "name": "Dana", "numbers": [{"number": "+4930123"}]})),
+        crate::sample_crm::missed_call(4_201),
+        crate::sample_crm::missed_call(4_202),
+        crate::sample_crm::announced(4_202),
+        crate::sample_crm::logged(4_201),
+        crate::sample_crm::named(4_202),
         // more commands
     ]
 }

@@ -64,9 +64,9 @@ impl Call {
 
     /// Ends an attempt that waits for answer confirmation, if `id` was its last open leg.
     pub(super) fn end_unconfirmed_attempt(&mut self, now: Now, id: LegId, cause: Cause) {
-        let Some(number) =
-            self.leg_mut(id).filter(|leg| leg.is_open_attempt()).map(|leg| leg.party.number.clone())
-        else {
+        // A handover ends its attempt by itself.
+        let leg = self.find_leg(id).filter(|leg| leg.is_open_attempt() && !leg.control.is_handover_target);
+        let Some(number) = leg.map(|leg| leg.party.number.clone()) else {
             return;
         };
         let is_open = |leg: &Leg| leg.id != id && leg.party.number == number && leg.is_open_attempt();
@@ -91,7 +91,7 @@ impl Call {
     pub(super) fn end_answered_attempts(&mut self, at: ClusterTime, is_match: impl Fn(&Party) -> bool) {
         let legs = std::iter::once(&self.caller).chain(&self.callees);
         let outside = legs.filter(|leg| leg.trunk_line.is_some() && leg.stage == Stage::Confirmed);
-        let outside: Vec<String> = outside.map(|leg| leg.party.number.clone()).collect();
+        let outside: Vec<String> = outside.map(|leg| leg.reached_number().to_owned()).collect();
         let is_charged = |attempt: &Attempt| attempt.charge.is_some() && outside.contains(&attempt.to.number);
         let all = self.other_attempts.iter_mut().chain([&mut self.attempt]);
         for attempt in all.filter(|attempt| attempt.answer.is_some() && is_match(&attempt.to)) {
@@ -140,6 +140,8 @@ impl Call {
 
     /// Restores the attempts after a takeover. The last answered one becomes the current attempt.
     pub(super) fn restore_attempts(&mut self, mut restored: BTreeMap<u32, Attempt>) {
+        // The state machine keeps the attempts of streams by itself.
+        restored.retain(|_, attempt| !attempt.is_stream());
         self.inbound =
             restored.extract_if(.., |_, one| one.is_inbound_charge()).next().map(|(_, one)| Box::new(one));
         let is_up = |attempt: &&Attempt| attempt.answer.is_some() && attempt.end.is_none();

@@ -167,6 +167,8 @@ impl Call {
                     .collect();
                 self.propose_checkpoint(Proposal::Extend, CallChange { paid_s, ..CallChange::default() });
             }
+            // The paid time of a mobile that has yet to confirm must not end the conversation.
+            Some(CreditAction::HangUp { cause, .. }) if self.abandon_handover(now, cause) => {}
             Some(CreditAction::HangUp { cause, late_ms }) => {
                 self.outage_ms = self.outage_ms.max(late_ms);
                 self.finish(now, cause);

@@ -24,6 +24,10 @@ impl Call {
             self.respond_without_body(id, key, message, 200, None);
             return self.on_transferor_hangup(now, id);
         }
+        if self.is_left_by_handover(id) {
+            self.respond_without_body(id, key, message, 200, None);
+            return self.terminate_leg(id);
+        }
         if self.is_agent_drop(now, id) {
             self.respond_without_body(id, key, message, 200, None);
             self.terminate_leg(id);
@@ -129,7 +133,7 @@ impl Call {
     pub(super) fn release_leg(&mut self, now: Now, id: LegId, cause: Cause) {
         let (product, direction) = (self.settings.product.clone(), self.direction);
         self.end_unconfirmed_attempt(now, id, cause);
-        if self.credit.discard(id) {
+        if self.credit.discard(id) || self.find_leg(id).is_some_and(super::Leg::is_asleep) {
             return self.terminate_leg(id);
         }
         let Some(leg) = self.leg_mut(id) else { return };

@@ -96,6 +96,10 @@ pub(super) struct ConferenceMembership {
 
 /// The prefix of a voicemail message's audio source name in media plans. The message ID follows.
 pub const VOICEMAIL_SOURCE_PREFIX: &str = "message ";
+/// The prefix of a text-to-speech source name in media plans. The text follows.
+pub const SPEECH_SOURCE_PREFIX: &str = "speech ";
+/// Like [`SPEECH_SOURCE_PREFIX`], for a text with variables, which must not be stored or logged.
+pub const PRIVATE_SPEECH_SOURCE_PREFIX: &str = "private-speech ";
 /// The most jumps between call flows within `JUMP_WINDOW_MS`.
 const JUMPS_MAX: u32 = 10;
 const JUMP_WINDOW_MS: u64 = 10_000;
@@ -142,6 +146,13 @@ impl FlowState {
     /// A flow for a caller whose media session is already established.
     pub(super) fn with_media(position: FlowPosition, caller_identity: Identity, domain: String) -> FlowState {
         FlowState { has_media: true, ..FlowState::new(position, caller_identity, domain) }
+    }
+
+    /// The state with which the same caller starts another flow. The counters continue, so that no ID is used twice.
+    pub(super) fn restarted_at(&self, position: FlowPosition) -> FlowState {
+        let FlowState { clips, recordings_done, webhook_requests, has_media, .. } = *self;
+        let fresh = FlowState::new(position, self.caller_identity.clone(), self.domain.clone());
+        FlowState { clips, recordings_done, webhook_requests, has_media, needs_checkpoint: true, ..fresh }
     }
 
     /// Whether this leg needs answer confirmation. It also does if a phone that the flow rang redirected the call to
@@ -249,6 +260,11 @@ impl Call {
         matches!(self.phase, Phase::Bridged { .. }) || self.is_in_flow()
     }
 
+    /// Sets the language of spoken numbers. The first step has none to speak, so it may already have started.
+    pub fn set_language(&mut self, language: tandem_callflow::Language) {
+        self.language = language;
+    }
+
     /// Passes an event to the current step and performs the resulting actions.
     pub(super) fn run_step(&mut self, now: Now, event: Event) {
         let Some(running) = &mut self.flow_state else { return };
@@ -259,6 +275,7 @@ impl Call {
             Some((running, event))
         }) {
             let FlowPosition { flow, progress, .. } = &mut running.position;
+            progress.set_language(self.language);
             for action in progress.handle_event(&flow.steps, event) {
                 self.perform_action(now, action);
                 if matches!(self.phase, Phase::Ending { .. } | Phase::Over) {
@@ -273,7 +290,7 @@ impl Call {
     }
 
     fn perform_action(&mut self, now: Now, action: Action) {
-        if matches!(action, Action::Play(_)) {
+        if matches!(action, Action::Play(_) | Action::Speak(_)) {
             self.complete_transfer_at_voicemail(now);
         }
         let Some(running) = &mut self.flow_state else { return };
@@ -293,6 +310,13 @@ impl Call {
                 let names = [Some(before.name().to_owned()), message, Some(after.name().to_owned())];
                 running.wake_ms = None;
                 running.play(names.into_iter().flatten(), false);
+                self.answer_locally(now);
+            }
+            Action::Speak(utterance) => {
+                let prefix =
+                    if utterance.is_private { PRIVATE_SPEECH_SOURCE_PREFIX } else { SPEECH_SOURCE_PREFIX };
+                running.wake_ms = None;
+                running.play([format!("{prefix}{}", utterance.text)].into_iter(), false);
                 self.answer_locally(now);
             }
             Action::Mailbox(mail) => self.perform_mailbox_action(mail),
@@ -324,6 +348,12 @@ impl Call {
             }
             Action::LeaveConference => running.participant = None,
             Action::Fax(fax) => self.begin_fax(now, fax),
+            Action::Stream(stream) if stream.listen_only => {}
+            Action::Stream(_) => {
+                running.clip = None;
+                self.answer_locally(now);
+            }
+            Action::StreamDigit(digit) => self.emit(Effect::StreamDigit(digit)),
             Action::FindMonitorTarget(of) => {
                 self.emit(Request::Monitor { target: of, extension: self.caller_extension() });
             }
@@ -354,7 +384,10 @@ impl Call {
                 self.caller.withdraw_t38();
             }
             // These have already been turned into other actions.
-            Action::PrepareWebhook(..) | Action::Say(_) | Action::SetVariable(..) => {}
+            Action::PrepareWebhook(..)
+            | Action::Say(_)
+            | Action::PrepareSpeech(_)
+            | Action::SetVariable(..) => {}
             Action::End(_) if self.transfer.is_some() => {
                 let cause = running.cause.unwrap_or(Cause::NoAnswer);
                 self.on_transfer_failed(now, cause);
@@ -393,7 +426,7 @@ impl Call {
 
     /// A clip has played to its end.
     pub(super) fn on_played(&mut self, now: Now, clip: u32) {
-        if self.on_announcement_played(clip) {
+        if self.on_announcement_played(clip) || self.on_playback_ended(clip) {
             return;
         }
         let is_present =

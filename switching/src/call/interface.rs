@@ -25,6 +25,8 @@ pub enum Input {
     CancelledLeg(LegId),
     /// The caller's connection closed, which ends the INVITE transaction.
     CallerGone,
+    /// A CRM has found the caller's name.
+    CallerNamed(String),
     /// An in-dialog request (section 12.2.2).
     Request {
         leg: LegId,
@@ -53,6 +55,8 @@ pub enum Input {
     TargetsResolved(Vec<ResolvedTarget>),
     /// Another party takes the call with an INVITE of its own, as in call pickup.
     Pickup(Box<Pickup>),
+    /// An order of call control. It has no effect unless [`super::Call::check_control`] accepts it.
+    Control(Box<tandem_state::calls::ControlOrder>),
     /// A DTMF digit: 0 to 9, `*`, `#` or A to D.
     Dtmf {
         /// The sender's media end.
@@ -63,6 +67,10 @@ pub enum Input {
     Played(u32),
     /// The fax machines have agreed on a modem over audio (DCS in ITU-T T.30).
     FaxNegotiated,
+    /// The node has connected or closed an audio stream. The flag tells whether the call has any left.
+    Streamed(bool),
+    /// The bot of a `stream` step sends the caller to this queue.
+    BotTransfer(Box<ResolvedTarget>),
     /// No leg has sent media for the configured time.
     MediaTimeout {
         /// The duration of the silence.
@@ -121,6 +129,10 @@ pub enum Input {
     },
     /// A leg's phone is reachable by a new path, after a takeover or the loss of its flow.
     Reachable { leg: LegId, path: SignallingPath },
+    /// The result of [`Effect::Push`].
+    Pushed { leg: LegId, is_accepted: bool },
+    /// A phone that was sent a push notification has registered, with the binding of this revision.
+    PhoneWoke { leg: LegId, revision: tandem_state::Revision, target: Box<crate::routing::Target> },
     /// Makes the call panic, for fault injection in test builds.
     #[cfg(feature = "faults")]
     Fault,
@@ -181,6 +193,8 @@ pub enum Effect {
     /// Run a fax terminal towards the caller, on the external port of the next media plan. The result is
     /// [`Event::FaxFinished`].
     Fax(Fax),
+    /// Pass the caller's DTMF to the bot of the current `stream` step.
+    StreamDigit(char),
     /// Apply a media plan.
     SetMedia(MediaPlan),
     /// Register the metadata of a call recording that the next media plan starts.
@@ -215,6 +229,9 @@ pub enum Effect {
     HangUpConsultation(CallId),
     /// This carrier address has failed: try other addresses first for a while.
     AvoidAddress(SocketAddr),
+    /// Send a push notification, and reply with [`Input::Pushed`]. Report the phone's next registration with
+    /// [`Input::PhoneWoke`].
+    Push(Box<super::PushRequest>),
     /// Stop routing this leg's messages to the call.
     UnregisterLeg(LegId),
 }

@@ -38,6 +38,10 @@ pub struct Leg {
     /// The trunk, if the peer is a carrier.
     pub(super) trunk_line: Option<Arc<TrunkLine>>,
     pub(super) challenge: Option<Challenge>,
+    /// Set if the peer is an extension's user in Microsoft Teams.
+    pub(super) teams: Option<Arc<crate::routing::teams::TeamsLine>>,
+    /// Set if a push notification can wake the phone.
+    pub(super) push: Option<super::signalling::push::PushWait>,
     /// Our INVITE got a provisional response above 100 Trying.
     pub(super) is_ringing: bool,
     /// Our earlier INVITEs that were abandoned for another target.
@@ -68,6 +72,8 @@ pub struct Leg {
     pub(super) initial_cseq: u32,
     pub(super) media: LegMedia,
     pub(super) hold: Hold,
+    /// The effects of call control and of a handover.
+    pub(super) control: tandem_state::calls::LegControl,
     pub(super) answered: Option<ClusterTime>,
     /// Our 2xx that is waiting for its ACK.
     pub(super) unacknowledged: Option<Unacknowledged>,

@@ -413,7 +413,7 @@ pub(super) fn payload(codec: tandem_sip::sdp::Codec) -> PayloadType {
     }
 }
 
-fn music_on_hold() -> Clip {
+pub(super) fn music_on_hold() -> Clip {
     let segments = vec![AudioSegment { name: "hold-music".to_owned(), samples: None }];
     Clip { id: u32::MAX - 1, segments, repeats: true }
 }
@@ -427,6 +427,9 @@ impl Call {
         let (ours, theirs) = (&self.caller.media.codec, &callee.media.codec);
         if ours == theirs || ours.is_empty() || theirs.is_empty() {
             return false;
+        }
+        if self.has_handed_over_leg(callee) {
+            return true;
         }
         let codecs_of = |leg: &Leg| {
             leg.payloads().into_iter().map(|payload| payload.codec).filter(|codec| !codec.is_event())

@@ -58,6 +58,8 @@ pub struct Setup {
     pub flow: Flow,
     /// The trunk of an inbound call.
     pub trunk_line: Option<Arc<TrunkLine>>,
+    /// Set if the caller is in Microsoft Teams.
+    pub teams: Option<Arc<crate::routing::teams::TeamsLine>>,
     /// Our `host:port` as the caller knows it.
     pub sent_by: String,
     /// The caller's leg.
@@ -109,7 +111,8 @@ impl SetupTarget {
         media: &[SocketAddr],
     ) -> (Vec<SetupTarget>, Vec<(EndId, SocketAddr)>) {
         let mut ends = (1..).map(EndId).zip(media.iter().copied());
-        let allocated = targets.into_iter().zip(ends.by_ref());
+        let targets = targets.into_iter().filter_map(|target| crate::routing::teams::connect(ctx, target));
+        let allocated = targets.zip(ends.by_ref());
         let allocated = allocated.map(|(target, (end, media))| (ctx.generate_leg_id(), end, media, target));
         let allocated = allocated.map(|(leg, end, media, target)| SetupTarget { leg, end, media, target });
         (allocated.collect(), ends.collect())
@@ -246,6 +249,7 @@ impl Call {
             is_emergency: setup.is_emergency,
             emergency_timer_ms: None,
             is_answer_uncommitted: false,
+            streams: Default::default(),
             early_audio: Default::default(),
             spare_ends: setup.spare_ends,
             deferred_input: None,
@@ -254,8 +258,10 @@ impl Call {
             credit: Default::default(),
             carrier_rejection: None,
             recorder: Default::default(),
+            language: Default::default(),
             monitoring: None,
             originate_to: setup.originate_to,
+            control: Default::default(),
         })
     }
 }
@@ -271,6 +277,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     let sent_by = setup.sent_by.clone();
     let mut leg = leg(setup.leg, LegDirection::In, setup.from.clone(), flow, sent_by, dialog, media);
     leg.trunk_line = setup.trunk_line.clone();
+    leg.set_teams(setup.teams.clone());
     leg.is_private = caller_id::requests_privacy(&setup.invite);
     leg.connected.read_allow(&setup.invite);
     leg.media.remote = messages::sdp_body(&setup.invite);
@@ -304,6 +311,8 @@ pub(super) fn callee_leg(caller_identity: &Identity, domain: &str, to: &Party, t
     (leg.fallbacks, leg.replaces, leg.wants_srtp, leg.has_channel_limit) =
         (fallbacks.into(), replaces, srtp, has_channel_limit);
     leg.is_intercom = is_intercom;
+    leg.push = target.target.push.clone().map(super::signalling::push::PushWait::new);
+    target.target.teams.iter().for_each(|line| leg.address_teams(Arc::clone(line), caller_identity));
     leg.connected = ConnectedLine::showing(caller_identity.clone());
     trunk_line.into_iter().for_each(|trunk_line| leg.set_trunk(trunk_line));
     leg
@@ -338,6 +347,8 @@ pub(super) fn leg(
         fallbacks: Default::default(),
         trunk_line: None,
         challenge: None,
+        teams: None,
+        push: None,
         is_ringing: false,
         abandoned_invites: Vec::new(),
         pending_bye: None,
@@ -373,6 +384,7 @@ pub(super) fn leg(
         session_timer: None,
         min_se: None,
         pending_ping: None,
+        control: Default::default(),
         generated_dtmf: Default::default(),
         superseded_answer: None,
     }

@@ -11,6 +11,8 @@ pub(super) mod fork;
 pub(super) mod info;
 pub(super) mod messages;
 pub(super) mod prack;
+pub(super) mod push;
 pub(super) mod redirect;
 pub(super) mod reinvite;
 pub(super) mod session_timer;
+pub(super) mod teams;

@@ -1,8 +1,10 @@
 //! Tests of the call state machine with simulated phones: golden transcripts and property tests.
 
+mod control;
 mod events;
 mod harness;
 mod phone;
+mod push;
 mod random;
 mod record;
 mod replica;

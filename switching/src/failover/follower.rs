@@ -130,6 +130,10 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
             vec![Order::Originate(*tenant, id.clone())]
         }
         EventKind::Conference(news) => conference_orders(ctx, news),
+        EventKind::Stream(news) => {
+            let event = crate::features::streams::flow_event(news).filter(|_| news.call.node == ctx.node());
+            event.map(|event| Order::FlowEvent(news.call.id, event)).into_iter().collect()
+        }
         EventKind::Recording(news) if news.call.node == ctx.node() => {
             vec![Order::Recording(news.call.id, news.kind.clone())]
         }
@@ -150,6 +154,7 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::CallAnswered(_)
         | EventKind::CallHeld(_)
         | EventKind::CallResumed(_)
+        | EventKind::Control(_)
         | EventKind::CallRefused(..)
         | EventKind::NodeUp(_)
         | EventKind::NodeFenced(..)
@@ -163,6 +168,9 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::ExtensionSuspected(..)
         | EventKind::ExtensionBlocked(..)
         | EventKind::Commerce(_)
+        | EventKind::TranscriptReady(_)
+        | EventKind::Chat(_)
+        | EventKind::Sms(_)
         | EventKind::ExtensionUnblocked(_)
         | EventKind::AccountLow(_)
         | EventKind::TrunkDemoted(..)

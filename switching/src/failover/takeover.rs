@@ -178,12 +178,13 @@ fn resume_answered(
     settings: Settings,
 ) -> Option<Call> {
     let spare_ends = (0..).map(EndId).zip(media.iter().copied()).skip(legs.len()).collect();
-    let legs = legs.into_iter().zip(media);
+    let (legs, tenant) = (legs.into_iter().zip(media), record.tenant);
     let takeover = Takeover {
         legs: legs
             .map(|((record, signalling_paths), media)| {
                 let trunk_line = trunk_line(ctx, &record);
-                TakeoverLeg { record, media: *media, paths: signalling_paths, trunk_line }
+                let teams = routing::teams::line_of(ctx.view, tenant, &record.flow);
+                TakeoverLeg { record, media: *media, paths: signalling_paths, trunk_line, teams }
             })
             .collect(),
         node: ctx.node(),
@@ -275,6 +276,7 @@ fn resume_ringing(
         invite,
         flow: signalling_path.flow,
         trunk_line: trunk_line(ctx, &caller),
+        teams: routing::teams::line_of(ctx.view, record.tenant, &caller.flow),
         sent_by: signalling_path.sent_by,
         leg,
         media: *towards_caller,
@@ -297,7 +299,7 @@ fn trunk_line(ctx: &NodeContext<'_>, leg: &LegRecord) -> Option<Arc<TrunkLine>> 
 
 fn phone(record: &LegRecord) -> Phone<'_> {
     Phone {
-        number: &record.party.number,
+        number: record.mobile().unwrap_or(&record.party.number),
         contact: &record.dialog.remote_target,
         flow: &record.flow,
         trunk: &record.trunk,
@@ -313,7 +315,9 @@ fn signalling_paths(ctx: &NodeContext<'_>, tenant: TenantId, phone: &Phone<'_>) 
     }
     let listens = || address_of(phone.contact).filter(|_| phone.flow.transport == Transport::Tcp);
     let flow = match phone.trunk {
-        "" => listens().and_then(|address| ctx.local.connect(address, None)),
+        "" => {
+            routing::teams::reconnect(ctx, tenant, phone.flow).or_else(|| ctx.local.connect(listens()?, None))
+        }
         trunk => trunks::reconnect(ctx, trunk, phone.flow),
     };
     flow.iter().map(|flow| signalling_path(ctx, flow)).collect()

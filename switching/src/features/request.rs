@@ -3,6 +3,7 @@
 
 use tandem_callflow::{ConferenceCommand, Event, Setting};
 use tandem_state::Command;
+use tandem_state::calls::{ControlAction, ControlOrder};
 
 use super::{conference, monitoring, queue, settings, voicemail};
 use crate::call::{Call, Input};
@@ -27,6 +28,8 @@ pub enum Request {
     Monitor { target: String, extension: Option<String> },
     /// Starts or stops the recording. The result arrives from the Raft log, as [`Input::RecordingDecision`].
     ToggleRecording { extension: String },
+    /// Looks up the mobile of the extension on this leg; answered with [`Input::Control`] if it has one.
+    HandOver { leg: tandem_state::LegId, extension: String },
 }
 
 /// The node's response to a [`Request`].
@@ -75,6 +78,13 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
         Request::Monitor { target, extension } => answer(Input::FlowEvent(Event::MonitorTarget(
             monitoring::monitor_target(view, tenant, extension.as_deref(), &target),
         ))),
+        Request::HandOver { leg, extension } => {
+            let mobile = view.extension(tenant, &extension).map(|own| own.mobile.clone());
+            let action = mobile.filter(|mobile| !mobile.is_empty()).map(ControlAction::ToMobile);
+            let input =
+                action.map(|action| Input::Control(Box::new(ControlOrder { legs: vec![leg], action })));
+            Response { input, commit: None }
+        }
         Request::ToggleRecording { extension } => {
             propose(Some(Command::SetRecording { call: id, by: Some(extension), on: None }))
         }

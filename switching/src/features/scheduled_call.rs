@@ -26,7 +26,7 @@ use crate::routing::{self, Route};
 pub struct Originate {
     /// The call flow that the first leg to answer enters.
     pub flow_position: FlowPosition,
-    /// The interaction that the call continues, for a queue callback.
+    /// The interaction that a queue callback continues, or that the API has chosen.
     pub interaction: Option<InteractionId>,
 }
 
@@ -35,7 +35,11 @@ pub fn call(ctx: &NodeContext<'_>, tenant: TenantId, id: &str) -> Option<NewCall
     let (scheduled, config) = (ctx.view.find::<ScheduledCall>(tenant, id)?, ctx.view.tenant(tenant)?);
     let originate_to = Originate {
         flow_position: flow_position(ctx.view, tenant, config, scheduled)?,
-        interaction: scheduled.callback.as_ref().map(|callback| callback.interaction),
+        interaction: scheduled
+            .callback
+            .as_ref()
+            .map(|callback| callback.interaction)
+            .or(scheduled.interaction),
     };
     let maker = scheduled.calling_extension().to_owned();
     let from = Party { number: maker, name: name(scheduled) };

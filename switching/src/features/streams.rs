@@ -21,7 +21,12 @@ pub fn flow_event(event: &StreamEvent) -> Option<Event> {
 
 /// The call's input for a bot's transfer to a number. A caller may talk a bot into anything, so feature codes are
 /// refused, and PSTN numbers unless the step allows them.
-pub fn transfer_to_number(view: &State, tenant: TenantId, settings: &Stream, to: &str) -> Result<Input, String> {
+pub fn transfer_to_number(
+    view: &State,
+    tenant: TenantId,
+    settings: &Stream,
+    to: &str,
+) -> Result<Input, String> {
     let digits = to.strip_prefix('+').unwrap_or(to);
     let is_number = (1..=20).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit());
     let is_own = view.extension(tenant, to).is_some() || view.find::<Number>(tenant, to).is_some();
@@ -34,7 +39,8 @@ pub fn transfer_to_number(view: &State, tenant: TenantId, settings: &Stream, to:
 
 /// The call's input for a bot's transfer to a queue.
 pub fn transfer_to_queue(view: &State, tenant: TenantId, name: &str) -> Result<Input, String> {
-    let position = view.find::<Queue>(tenant, name).and_then(|_| FlowPosition::queue(name)?.within_plans(view, tenant));
+    let position =
+        view.find::<Queue>(tenant, name).and_then(|_| FlowPosition::queue(name)?.within_plans(view, tenant));
     if position.is_none() {
         return Err(format!("the bot transferred to \"{name:.63}\", which is no queue of the tenant"));
     }

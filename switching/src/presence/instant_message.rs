@@ -42,7 +42,8 @@ pub fn due<'a>(state: &'a State, before: &Rows<InstantMessage>) -> Vec<(TenantId
     let oldest_if_due = |((tenant, to), has_advanced): ((TenantId, String), bool)| {
         let oldest = *state.waiting_for_phones(tenant, &to).first()?;
         let is_new = !before.contains_key(&(tenant, oldest.id.clone()));
-        (has_advanced || is_new || state.time.since_ms(oldest.time) > TRANSACTION_MS).then_some((tenant, oldest))
+        (has_advanced || is_new || state.time.since_ms(oldest.time) > TRANSACTION_MS)
+            .then_some((tenant, oldest))
     };
     has_advanced.into_iter().filter_map(oldest_if_due).collect()
 }
@@ -54,7 +55,8 @@ pub fn undelivered<'a>(state: &'a State, tenant: TenantId, number: &str) -> Vec<
 
 pub fn is_expired(text: &InstantMessage, now: ClusterTime) -> bool {
     let age_ms = now.since_ms(text.time);
-    age_ms > RETENTION_MS || (age_ms > TYPING_RETENTION_MS && Content::of(&text.kind, &text.body) == Content::Typing)
+    age_ms > RETENTION_MS
+        || (age_ms > TYPING_RETENTION_MS && Content::of(&text.kind, &text.body) == Content::Typing)
 }
 
 /// The stored message that a response concerns.
@@ -68,7 +70,9 @@ pub fn answered(state: &State, response: &Message) -> Option<(TenantId, String)>
 /// The content type and body for a phone. Most phones refuse CPIM, so only Linphone receives chat text in it.
 fn body_for<'a>(text: &'a InstantMessage, user_agent: &str) -> (&'a str, &'a str) {
     match Content::of(&text.kind, &text.body) {
-        Content::Text(plain) if is_cpim(&text.kind) && !user_agent.to_ascii_lowercase().contains("linphone") => {
+        Content::Text(plain)
+            if is_cpim(&text.kind) && !user_agent.to_ascii_lowercase().contains("linphone") =>
+        {
             ("text/plain", plain)
         }
         _ => (&text.kind, &text.body),
@@ -137,7 +141,8 @@ mod tests {
 
     #[test]
     fn only_linphone_receives_cpim() {
-        let cpim = text("message/cpim", "From: <sip:101@acme.example>\r\n\r\nContent-Type: text/plain\r\n\r\nHi");
+        let cpim =
+            text("message/cpim", "From: <sip:101@acme.example>\r\n\r\nContent-Type: text/plain\r\n\r\nHi");
         assert_eq!(body_for(&cpim, "baresip v1.0.0"), ("text/plain", "Hi"));
         assert_eq!(body_for(&cpim, "LinphoneAndroid/5.2"), (cpim.kind.as_str(), cpim.body.as_str()));
     }

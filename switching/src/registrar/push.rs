@@ -5,7 +5,9 @@ use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
 use tandem_sip::uri::{Uri, unescape};
 use tandem_state::config::{PushKind, PushService};
-use tandem_state::integrations::push::{PUSH_BINDING_MS, PUSH_TOKEN_MAX, PushAction, PushAddress, PushBinding};
+use tandem_state::integrations::push::{
+    PUSH_BINDING_MS, PUSH_TOKEN_MAX, PushAction, PushAddress, PushBinding,
+};
 use tandem_state::{BindingKey, NewBinding, State, TenantId};
 
 use super::Change;
@@ -81,7 +83,12 @@ fn address(service: &PushService, token: &str, parameter: &str) -> Option<PushAd
 }
 
 /// The change that makes a binding's push binding match its REGISTER, if it differs.
-pub(super) fn update(state: &State, now: Now, spec: &NewBinding, wanted: Option<PushAddress>) -> Option<Change> {
+pub(super) fn update(
+    state: &State,
+    now: Now,
+    spec: &NewBinding,
+    wanted: Option<PushAddress>,
+) -> Option<Change> {
     let known = state.push_bindings_of(spec.tenant, &spec.number).find(|one| one.last.spec.key == spec.key);
     let Some(address) = wanted else { return known.map(removal) };
     let is_current = |known: &PushBinding| {
@@ -117,12 +124,15 @@ pub(crate) fn accepted_capabilities(state: &State, request: &Message) -> Vec<Str
     let Contacts::List(contacts) = request.contacts() else { return Vec::new() };
     let named: Vec<&str> =
         contacts.iter().filter_map(|contact| Uri::parse(contact.uri).ok()?.param("pn-provider")).collect();
-    capabilities(state, |kind| named.iter().any(|name| name.is_empty() || name.eq_ignore_ascii_case(kind.name())))
+    capabilities(state, |kind| {
+        named.iter().any(|name| name.is_empty() || name.eq_ignore_ascii_case(kind.name()))
+    })
 }
 
 /// One `Feature-Caps` value for each wanted kind of service that the provider has.
 pub(crate) fn capabilities(state: &State, is_wanted: impl Fn(PushKind) -> bool) -> Vec<String> {
-    let kinds = [PushKind::Apns, PushKind::Fcm, PushKind::Webpush].into_iter().filter(|kind| is_wanted(*kind));
+    let kinds =
+        [PushKind::Apns, PushKind::Fcm, PushKind::Webpush].into_iter().filter(|kind| is_wanted(*kind));
     let value = |service: &PushService| match service.public_key.as_str() {
         "" => format!("*;+sip.pns=\"{}\"", service.kind.name()),
         key => format!("*;+sip.pns=\"{}\";+sip.vapid=\"{key}\"", service.kind.name()),

@@ -20,13 +20,15 @@ impl RequestHandler {
         let command = match command::command_for(ctx, user.tenant, &user.party.number, &request.message) {
             Ok(command) => command,
             Err(415) => {
-                return self.answer(request, Answer::of(415).with(Header::Accept, "text/plain, message/cpim"));
+                return self
+                    .answer(request, Answer::of(415).with(Header::Accept, "text/plain, message/cpim"));
             }
             Err(status) => return self.answer(request, Answer::of(status)),
         };
         match self.ask_pacer(|intake| intake.acquire(ctx.now.steady_ms, ctx.local.random())) {
             Ok(()) => {
-                let task = MessageTask { request: Some(request), command: Some(command), outputs: VecDeque::new() };
+                let task =
+                    MessageTask { request: Some(request), command: Some(command), outputs: VecDeque::new() };
                 self.emit(HandlerOutput::QueueTask(Box::new(task)));
             }
             Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),

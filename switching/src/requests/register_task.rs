@@ -135,7 +135,9 @@ impl RegisterTask {
                 Change::Refresh { id, expires_s } => {
                     self.outputs.push_back(Output::Refreshed(id.clone(), *expires_s));
                 }
-                Change::Bind { command, .. } | Change::Unbind { command, .. } | Change::Push { command, .. } => {
+                Change::Bind { command, .. }
+                | Change::Unbind { command, .. }
+                | Change::Push { command, .. } => {
                     self.outputs.push_back(Output::Propose(command.clone()));
                     self.proposed = Some(change);
                     return;

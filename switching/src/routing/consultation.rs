@@ -63,6 +63,8 @@ fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) ->
     let other = ctx.view.calls.legs.get(call.bridge.keys().find(|other| **other != leg.id)?)?;
     let link = linked_calls::target(ctx, leg, &other.party, by);
     let is_phone = other.trunk.is_empty() && !linked_calls::is_loopback_flow(&other.flow);
+    // Teams takes no INVITE with `Replaces`.
+    let is_phone = is_phone && super::teams::line_of(ctx.view, call.tenant, &other.flow).is_none();
     let target = match ctx.view.extension(call.tenant, &other.party.number).filter(|_| is_phone) {
         Some(extension) => {
             Target { fallbacks: link.into_iter().collect(), srtp: extension.srtp, ..phone(ctx, other)? }

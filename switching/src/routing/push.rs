@@ -35,12 +35,20 @@ fn push_target(state: &State, one: &PushBinding, is_asleep: bool) -> Option<Arc<
 
 /// The way to wake the phone of this binding, if it has one.
 pub(super) fn of_binding(state: &State, Binding { spec, .. }: &Binding) -> Option<Arc<PushTarget>> {
-    let own = state.push_bindings_of(spec.tenant, &spec.number).find(|one| one.last.spec.key.is_same_phone(&spec.key));
+    let own = state
+        .push_bindings_of(spec.tenant, &spec.number)
+        .find(|one| one.last.spec.key.is_same_phone(&spec.key));
     push_target(state, own?, false)
 }
 
 /// Adds a target for each phone of the extension that has a push binding and is not among `targets`.
-pub(super) fn add_sleeping(state: &State, here: &ThisNode, tenant: TenantId, number: &str, targets: &mut Vec<Target>) {
+pub(super) fn add_sleeping(
+    state: &State,
+    here: &ThisNode,
+    tenant: TenantId,
+    number: &str,
+    targets: &mut Vec<Target>,
+) {
     for one in state.push_bindings_of(tenant, number) {
         if targets.iter().filter_map(|target| target.push.as_ref()).any(|push| push.address == one.address) {
             continue;
@@ -67,7 +75,8 @@ fn newest_binding<'a>(state: &'a State, tenant: TenantId, push: &'a PushTarget) 
         let mut own = state.push_bindings_of(tenant, &push.number);
         own.any(|one| one.address == push.address && one.last.spec.key == binding.spec.key)
     };
-    let bindings = state.bindings_of(tenant, &push.number).filter(|binding| binding.revision > push.routed_at);
+    let bindings =
+        state.bindings_of(tenant, &push.number).filter(|binding| binding.revision > push.routed_at);
     bindings.filter(has_token).max_by_key(|binding| binding.revision)
 }
 

@@ -213,6 +213,9 @@ pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>
     let own = std::iter::once((cdr.tenant, charge.free_s));
     let levels = own.chain(charge.reseller_charges().map(|level| (level.reseller, 0)));
     let cost = |(payer, free_s): (TenantId, u32)| {
+        if cdr.is_stream() {
+            return Some((payer, Charge { free_s, ..ctx.view.stream_rate(payer) }.price(answer, seconds)?));
+        }
         let number = &cdr.to.number;
         let price = match charge.is_inbound() {
             true => inbound_price(ctx, config, payer, number, answer).ok()?.unwrap_or_default(),

@@ -53,7 +53,8 @@ pub fn resolve_targets(
     };
     let mut left = RESOLVED_MAX;
     let allocate = |Destination { resolved, targets }| {
-        let allocated = targets.into_iter().take(left).map_while(|target| {
+        let targets = targets.into_iter().filter_map(|target| super::teams::connect(ctx, target));
+        let allocated = targets.take(left).map_while(|target| {
             let (end, media) = open()?;
             Some(SetupTarget { leg: ctx.generate_leg_id(), end, media, target })
         });
@@ -103,6 +104,9 @@ impl Resolver<'_> {
     }
 
     pub(super) fn resolve(&self, number: &str) -> Destination {
+        if let Some(destination) = super::named_targets::destination(self.ctx.view, self.tenant, number) {
+            return destination;
+        }
         self.resolve_for(&self.request.from, number, &self.request.forwarded)
     }
 
@@ -139,7 +143,7 @@ impl Resolver<'_> {
     fn rejection_cause(&self, extension: &Extension) -> Option<Cause> {
         let cause = |caller: &str| rejection_cause(self.ctx.view, self.tenant, extension, caller);
         let as_anonymous = cause("").filter(|cause| self.request.is_private && *cause == Cause::Declined);
-        as_anonymous.or_else(|| cause(&self.caller().number))
+        as_anonymous.or_else(|| cause(&self.caller().number)).filter(|_| !self.request.is_handover)
     }
 
     fn resolve_extension(&self, from: &Party, extension: &Extension, forwarded: &[String]) -> Destination {

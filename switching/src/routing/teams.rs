@@ -57,14 +57,21 @@ pub(crate) fn line_of(view: &State, tenant: TenantId, flow: &Flow) -> Option<Arc
     if flow.transport != Transport::Tls {
         return None;
     }
-    view.teams_trunks(tenant).find(|(trunk, _)| comes_from(trunk, flow)).and_then(|(trunk, _)| TeamsLine::of(trunk))
+    view.teams_trunks(tenant)
+        .find(|(trunk, _)| comes_from(trunk, flow))
+        .and_then(|(trunk, _)| TeamsLine::of(trunk))
 }
 
 /// The trunk that a request from Teams addresses. All organisations share Microsoft's addresses, so the FQDN in the
 /// Request-URI tells them apart.
-pub(crate) fn addressed<'a>(view: &'a State, flow: &Flow, request: &Message) -> Option<(&'a Trunk, &'a DirectRouting)> {
+pub(crate) fn addressed<'a>(
+    view: &'a State,
+    flow: &Flow,
+    request: &Message,
+) -> Option<(&'a Trunk, &'a DirectRouting)> {
     let host = Uri::parse(request.request_uri()).ok().filter(|_| flow.transport == Transport::Tls)?.host;
-    let mut trunks = view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|one| Some((one, one.teams.as_deref()?)));
+    let mut trunks =
+        view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|one| Some((one, one.teams.as_deref()?)));
     trunks.find(|(trunk, teams)| teams.fqdn.eq_ignore_ascii_case(host) && comes_from(trunk, flow))
 }
 
@@ -94,20 +101,27 @@ pub(crate) fn dialled<'a>(view: &'a State, tenant: TenantId, number: &'a str) ->
     if let Some(colleague) = view.teams_user(tenant, number).filter(|_| view.find_did(number).is_none()) {
         return &colleague.number;
     }
-    let country = view.tenant(tenant).and_then(|config| config.dial_rules.as_ref()).map(|rules| &rules.country);
+    let country =
+        view.tenant(tenant).and_then(|config| config.dial_rules.as_ref()).map(|rules| &rules.country);
     let national = country.and_then(|country| digits.strip_prefix(country.as_str()));
     let is_short = |short: &&str| view.extension(tenant, short).is_some() || view.is_emergency(tenant, short);
     std::iter::once(digits).chain(national).find(is_short).unwrap_or(number)
 }
 
 /// The target for an extension's Teams user. It has no flow until [`connect`] gives it one.
-pub(super) fn target(view: &State, here: &ThisNode, tenant: TenantId, extension: &Extension) -> Option<Target> {
+pub(super) fn target(
+    view: &State,
+    here: &ThisNode,
+    tenant: TenantId,
+    extension: &Extension,
+) -> Option<Target> {
     if extension.teams_number.is_empty() {
         return None;
     }
     let teams = TeamsLine::of(view.teams_trunks(tenant).next()?.0);
     let nowhere = SocketAddr::from(([0, 0, 0, 0], 0));
-    let flow = Flow { node: here.node, transport: Transport::Tls, local: nowhere, remote: nowhere, connection: 0 };
+    let flow =
+        Flow { node: here.node, transport: Transport::Tls, local: nowhere, remote: nowhere, connection: 0 };
     Some(Target { teams, srtp: true, ..Target::new(flow, String::new(), extension.teams_number.clone()) })
 }
 
@@ -129,7 +143,8 @@ pub(crate) fn connect(ctx: &NodeContext<'_>, target: Target) -> Option<Target> {
 /// A new connection to Teams in place of one that another node had, to the same host if it is one of the proxies.
 pub(crate) fn reconnect(ctx: &NodeContext<'_>, tenant: TenantId, lost: &Flow) -> Option<Flow> {
     let line = line_of(ctx.view, tenant, lost)?;
-    let (proxy, hop) = hops(ctx, &line).into_iter().min_by_key(|(_, hop)| hop.address.ip() != lost.remote.ip())?;
+    let (proxy, hop) =
+        hops(ctx, &line).into_iter().min_by_key(|(_, hop)| hop.address.ip() != lost.remote.ip())?;
     trunks::flow(ctx, hop, proxy.host)
 }
 

@@ -18,7 +18,8 @@ pub(crate) struct Request {
 impl Request {
     fn read(stream: &TcpStream) -> Option<Request> {
         let mut reader = BufReader::new(stream);
-        let mut head: Vec<String> = reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+        let mut head: Vec<String> =
+            reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
         let headers = head.split_off(head.len().min(1));
         let length = headers.iter().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
         let mut body = String::new();
@@ -62,7 +63,10 @@ impl FakeCrm {
                     };
                     let (status, body) = respond(&request, &before);
                     let body = body.to_string();
-                    let head = format!("HTTP/1.1 {status} So\r\ncontent-length: {}\r\nconnection: close", body.len());
+                    let head = format!(
+                        "HTTP/1.1 {status} So\r\ncontent-length: {}\r\nconnection: close",
+                        body.len()
+                    );
                     // The node may be dead by now.
                     let _ = stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes());
                 });
@@ -73,7 +77,13 @@ impl FakeCrm {
 
     /// The requests whose line starts like this.
     pub(crate) fn requests(&self, start: &str) -> Vec<Request> {
-        self.received.lock().expect("the log").iter().filter(|one| one.line.starts_with(start)).cloned().collect()
+        self.received
+            .lock()
+            .expect("the log")
+            .iter()
+            .filter(|one| one.line.starts_with(start))
+            .cloned()
+            .collect()
     }
 }
 

@@ -112,7 +112,7 @@ impl Transport {
 }
 
 /// Takes one message off the stream, framed by Content-Length (RFC 3261 section 18.3).
-fn frame(bytes: &mut Vec<u8>) -> Option<Message> {
+pub fn frame(bytes: &mut Vec<u8>) -> Option<Message> {
     let junk = bytes.iter().take_while(|byte| matches!(byte, b'\r' | b'\n')).count();
     bytes.drain(..junk);
     let head = bytes.windows(4).position(|four| four == b"\r\n\r\n")? + 4;

@@ -35,8 +35,14 @@ impl Phone {
     /// Sends a MESSAGE to an extension, and returns the final response.
     #[track_caller]
     pub fn send_message(&mut self, number: &str, text: &str) -> Message {
-        let mut leg = self.leg_to(number);
-        self.send_with_auth(&mut leg, "MESSAGE", &[("Content-Type", "text/plain")], text)
+        self.send_message_as(number, "text/plain", text)
+    }
+
+    /// Like `send_message`, with this content type.
+    #[track_caller]
+    pub fn send_message_as(&mut self, user: &str, content_type: &str, body: &str) -> Message {
+        let mut leg = self.leg_to(user);
+        self.send_with_auth(&mut leg, "MESSAGE", &[("Content-Type", content_type)], body)
     }
 
     fn leg_to(&self, number: &str) -> Leg {

@@ -108,7 +108,9 @@ impl StreamTask {
         match ending {
             Ending::Closed => Ok(update(StreamUpdate::Closed)),
             Ending::HangUp => Ok(update(StreamUpdate::HungUp)),
-            Ending::TransferToNumber(to) => transfer_to_number(&view, self.tenant, &self.stream.settings, &to),
+            Ending::TransferToNumber(to) => {
+                transfer_to_number(&view, self.tenant, &self.stream.settings, &to)
+            }
             Ending::TransferToQueue(queue) => transfer_to_queue(&view, self.tenant, &queue),
         }
     }
@@ -120,7 +122,9 @@ impl StreamTask {
             self.report(None);
         }
         match input {
-            Some(_) if self.stream.settings.listen_only => drop(self.stop(StreamCause::Completed, String::new())),
+            Some(_) if self.stream.settings.listen_only => {
+                drop(self.stop(StreamCause::Completed, String::new()))
+            }
             // A bot's stream ends with its step.
             Some(input) => self.tell_step(input),
             None => {}

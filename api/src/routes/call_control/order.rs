@@ -32,13 +32,19 @@ pub(super) struct ControlledCall {
 }
 
 impl ControlledCall {
-    pub(super) async fn find(api: &Api, mut session: Session, (tenant, id): (String, String)) -> Result<Self, Problem> {
+    pub(super) async fn find(
+        api: &Api,
+        mut session: Session,
+        (tenant, id): (String, String),
+    ) -> Result<Self, Problem> {
         // A program acts on an event that another node may have published first.
         session.view = api.consistent_view().await?;
         let (tenant, _) = session.tenant(&tenant)?;
         let call = find_visible(&session, tenant, &id)?.clone();
         let queue = call.queued.as_ref().map_or("", |queued| &queued.queue);
-        if !session.identity.can_see_queue(queue) && !involves(&session.view, &call, &session.identity.extension) {
+        if !session.identity.can_see_queue(queue)
+            && !involves(&session.view, &call, &session.identity.extension)
+        {
             return Err(Problem::not_found("no such call in your queues"));
         }
         if session.view.is_emergency(tenant, &call.to.number) {
@@ -64,7 +70,10 @@ impl ControlledCall {
         metrics::counter!("tandem_call_control_total", "action" => name, "outcome" => outcome).increment(1);
         sent?;
         let shown = wait_for(api, EFFECT_WAIT, |view| legs.iter().all(|leg| shows(view, leg, &order.action)));
-        let (audited, shown) = tokio::join!(write_audit_record(api, &self.session, None, self.describe(&legs, &order.action)), shown);
+        let (audited, shown) = tokio::join!(
+            write_audit_record(api, &self.session, None, self.describe(&legs, &order.action)),
+            shown
+        );
         audited?;
         self.respond(api, &order.action, shown)
     }
@@ -85,7 +94,9 @@ impl ControlledCall {
         // A short prompt may have ended before this node saw it begin.
         let is_prompt = matches!(action, ControlAction::Play(Some(_)));
         let view = shown.or_else(|| is_prompt.then(|| api.cluster.view())).ok_or_else(|| {
-            Problem::unavailable("the call has not confirmed the action; get the call, and repeat the action if needed")
+            Problem::unavailable(
+                "the call has not confirmed the action; get the call, and repeat the action if needed",
+            )
         })?;
         let body = match view.calls.active.get(&self.call.id) {
             Some(call) => CallView::of(&view, call),
@@ -112,12 +123,17 @@ impl ControlledCall {
 }
 
 pub(super) fn require_support(view: &State) -> Result<(), Problem> {
-    let advice = "call control is available once all nodes are upgraded and the cluster has raised its version";
+    let advice =
+        "call control is available once all nodes are upgraded and the cluster has raised its version";
     if view.controls_calls() { Ok(()) } else { Err(Problem::conflict(advice)) }
 }
 
 /// The first view that meets the condition; `None` if there is none within the time.
-pub(super) async fn wait_for(api: &Api, within: Duration, is_met: impl Fn(&State) -> bool) -> Option<Arc<State>> {
+pub(super) async fn wait_for(
+    api: &Api,
+    within: Duration,
+    is_met: impl Fn(&State) -> bool,
+) -> Option<Arc<State>> {
     let until = Instant::now() + within;
     loop {
         let view = api.cluster.view();

@@ -65,9 +65,11 @@ pub(super) async fn originate(
     let appointment = scheduled.id.clone();
     let changes = vec![ConfigChange::put(name, scheduled)];
     let position = execute(&api, &session, key, Command::Configure { changes }).await?.position;
-    metrics::counter!("tandem_call_control_total", "action" => "originate", "outcome" => "accepted").increment(1);
+    metrics::counter!("tandem_call_control_total", "action" => "originate", "outcome" => "accepted")
+        .increment(1);
     let started = |view: &State| view.find::<ScheduledCall>(tenant, &appointment).map(|one| one.call);
-    let view = wait_for(&api, START_WAIT, |view| view.position >= position && started(view) != Some(None)).await;
+    let view =
+        wait_for(&api, START_WAIT, |view| view.position >= position && started(view) != Some(None)).await;
     let call = view.as_deref().and_then(started).flatten().map(|call| call.to_string());
     let position = view.map_or(position, |view| view.position);
     let body = OriginatedCallView { interaction: interaction.to_string(), appointment, call };
@@ -75,16 +77,27 @@ pub(super) async fn originate(
 }
 
 /// A request that is repeated with its idempotency key gets the same interaction.
-fn new_interaction(session: &Session, tenant: TenantId, key: Option<&IdempotencyKey>) -> Result<InteractionId, Problem> {
+fn new_interaction(
+    session: &Session,
+    tenant: TenantId,
+    key: Option<&IdempotencyKey>,
+) -> Result<InteractionId, Problem> {
     let digits = match key {
-        Some(key) => HostEnv.derive_secret(&format!("{tenant} {} {} {:?}", session.token_id, key.key, key.body_hash)),
+        Some(key) => {
+            HostEnv.derive_secret(&format!("{tenant} {} {} {:?}", session.token_id, key.key, key.body_hash))
+        }
         None => HostEnv.generate_secret(),
     };
     digits.parse().map_err(|_| Problem::internal())
 }
 
 impl OriginateBody {
-    fn scheduled_call(&self, session: &Session, tenant: TenantId, interaction: InteractionId) -> Result<ScheduledCall, Problem> {
+    fn scheduled_call(
+        &self,
+        session: &Session,
+        tenant: TenantId,
+        interaction: InteractionId,
+    ) -> Result<ScheduledCall, Problem> {
         let view = &session.view;
         let calls = dialled(view, tenant, "from", &self.from)?;
         let by = self.by.clone().unwrap_or_else(|| calls.clone());
@@ -98,7 +111,15 @@ impl OriginateBody {
             });
         }
         let (id, to) = (format!("call-{interaction}"), self.destination(view, tenant)?);
-        Ok(ScheduledCall { id, calls, at: view.time, to, by, interaction: Some(interaction), ..ScheduledCall::default() })
+        Ok(ScheduledCall {
+            id,
+            calls,
+            at: view.time,
+            to,
+            by,
+            interaction: Some(interaction),
+            ..ScheduledCall::default()
+        })
     }
 
     fn destination(&self, view: &State, tenant: TenantId) -> Result<ScheduledTarget, Problem> {
@@ -107,9 +128,18 @@ impl OriginateBody {
         };
         let given = [
             as_target(self.to.as_deref().map(|to| dialled(view, tenant, "to", to)), ScheduledTarget::Number),
-            as_target(named::<Queue>(view, tenant, ("queue", ""), self.queue.as_deref()), ScheduledTarget::Queue),
-            as_target(named::<Callflow>(view, tenant, ("flow", ""), self.flow.as_deref()), ScheduledTarget::Flow),
-            as_target(named::<Conference>(view, tenant, ("room", ""), self.room.as_deref()), ScheduledTarget::Room),
+            as_target(
+                named::<Queue>(view, tenant, ("queue", ""), self.queue.as_deref()),
+                ScheduledTarget::Queue,
+            ),
+            as_target(
+                named::<Callflow>(view, tenant, ("flow", ""), self.flow.as_deref()),
+                ScheduledTarget::Flow,
+            ),
+            as_target(
+                named::<Conference>(view, tenant, ("room", ""), self.room.as_deref()),
+                ScheduledTarget::Room,
+            ),
         ];
         only_one(given, "give exactly one of `to`, `queue`, `flow` and `room`")
     }

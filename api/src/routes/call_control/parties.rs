@@ -26,8 +26,10 @@ impl ControlledCall {
         let connected = self.connected_legs()?;
         let is_user = self.session.only_extension().is_some();
         let allowed = if is_user { self.users_parties(&connected, side)? } else { connected.clone() };
-        let is_undo =
-            matches!(action, ControlAction::Hold(false) | ControlAction::Mute(false) | ControlAction::Play(None));
+        let is_undo = matches!(
+            action,
+            ControlAction::Hold(false) | ControlAction::Mute(false) | ControlAction::Play(None)
+        );
         match party {
             Some(party) => named(&connected, &allowed, party).map(|leg| vec![leg]),
             None if allowed.len() == 1 || side == Side::All || is_undo => Ok(allowed),
@@ -41,8 +43,13 @@ impl ControlledCall {
     }
 
     fn connected_legs(&self) -> Result<Vec<&LegRecord>, Problem> {
-        let legs: Vec<_> = self.call.bridge.keys().filter_map(|leg| self.view().calls.legs.get(leg)).collect();
-        if legs.is_empty() { Err(Problem::conflict(ControlRefusal::NotAnswered.to_string())) } else { Ok(legs) }
+        let legs: Vec<_> =
+            self.call.bridge.keys().filter_map(|leg| self.view().calls.legs.get(leg)).collect();
+        if legs.is_empty() {
+            Err(Problem::conflict(ControlRefusal::NotAnswered.to_string()))
+        } else {
+            Ok(legs)
+        }
     }
 
     /// The leg of the requester's own extension.
@@ -54,32 +61,45 @@ impl ControlledCall {
     }
 
     fn users_parties<'a>(&self, legs: &[&'a LegRecord], side: Side) -> Result<Vec<&'a LegRecord>, Problem> {
-        let own = self.own_leg(legs).ok_or_else(|| Problem::forbidden("your extension is not connected in this call"))?;
+        let own = self
+            .own_leg(legs)
+            .ok_or_else(|| Problem::forbidden("your extension is not connected in this call"))?;
         let parties = on_side(legs, own, side);
         if parties.is_empty() { Err(Problem::conflict("the call has no other party")) } else { Ok(parties) }
     }
 
     fn default_parties<'a>(&self, legs: &[&'a LegRecord], side: Side) -> Result<Vec<&'a LegRecord>, Problem> {
-        let extensions: Vec<_> = legs.iter().copied().filter(|leg| self.extension_at(leg).is_some()).collect();
+        let extensions: Vec<_> =
+            legs.iter().copied().filter(|leg| self.extension_at(leg).is_some()).collect();
         let only_extension = extensions.first().copied().filter(|_| extensions.len() == 1);
         let own = self.own_leg(legs).or(only_extension);
-        let own = own.ok_or_else(|| Problem::invalid("party", format!("name the party: {}", numbers(legs))))?;
+        let own =
+            own.ok_or_else(|| Problem::invalid("party", format!("name the party: {}", numbers(legs))))?;
         Ok(on_side(legs, own, side))
     }
 }
 
 fn on_side<'a>(legs: &[&'a LegRecord], own: &LegRecord, side: Side) -> Vec<&'a LegRecord> {
-    legs.iter().copied().filter(|leg| side == Side::All || (leg.id == own.id) == (side == Side::Own)).collect()
+    legs.iter()
+        .copied()
+        .filter(|leg| side == Side::All || (leg.id == own.id) == (side == Side::Own))
+        .collect()
 }
 
-fn named<'a>(connected: &[&LegRecord], allowed: &[&'a LegRecord], party: &str) -> Result<&'a LegRecord, Problem> {
+fn named<'a>(
+    connected: &[&LegRecord],
+    allowed: &[&'a LegRecord],
+    party: &str,
+) -> Result<&'a LegRecord, Problem> {
     let is_named = |leg: &LegRecord| leg.party.number == party || leg.id.to_string() == party;
     match allowed.iter().copied().find(|leg| is_named(leg)) {
         Some(leg) => Ok(leg),
         None if connected.iter().any(|leg| is_named(leg)) => {
             Err(Problem::forbidden(format!("you can apply this action only to {}", numbers(allowed))))
         }
-        None => Err(Problem::invalid("party", format!("no such party in the call; name {}", numbers(connected)))),
+        None => {
+            Err(Problem::invalid("party", format!("no such party in the call; name {}", numbers(connected))))
+        }
     }
 }
 

@@ -30,12 +30,16 @@ fn find(session: &Session, tenant: &str, id: &str) -> Result<(TenantId, String, 
     let (tenant, own) = chat_member(session, tenant)?;
     let view = &session.view;
     let key = ConversationKey::parse(id).map(|key| with_e164(view, tenant, key)).ok_or_else(|| {
-        Problem::not_found("no such conversation; an ID is direct:EXTENSION:EXTENSION, group:NAME or sms:DID:NUMBER")
+        Problem::not_found(
+            "no such conversation; an ID is direct:EXTENSION:EXTENSION, group:NAME or sms:DID:NUMBER",
+        )
     })?;
     if view.is_chat_member(tenant, own, &key) || view.readable_conversation(tenant, own, &key).is_some() {
         return Ok((tenant, own.to_owned(), key));
     }
-    Err(Problem::not_found(format!("extension {own} is no member of this conversation, or it does not exist")))
+    Err(Problem::not_found(format!(
+        "extension {own} is no member of this conversation, or it does not exist"
+    )))
 }
 
 /// Converts the outside number of a new conversation by the tenant's dial rules.
@@ -69,7 +73,8 @@ async fn history(
     let numbers = membership.joined_after + 1..=conversation.messages.min(before.saturating_sub(1));
     let (archive, thread) = (api.cluster.archive(), conversation.thread);
     let found = blocking(move || archive.chat_messages(thread, numbers, limit + 1)).await??;
-    let (items, next_cursor) = page.paginate(found.into_iter().map(ChatMessageView::from), |one| one.number)?;
+    let (items, next_cursor) =
+        page.paginate(found.into_iter().map(ChatMessageView::from), |one| one.number)?;
     Ok(session.respond(List { items, next_cursor }))
 }
 
@@ -108,7 +113,10 @@ async fn send(
 fn check_text(text: &str) -> Result<(), Problem> {
     let max = tandem_state::messaging::chat::TEXT_BYTES_MAX;
     if text.len() > max {
-        return Err(Problem::invalid("text", format!("is longer than {max} bytes; send it as several messages")));
+        return Err(Problem::invalid(
+            "text",
+            format!("is longer than {max} bytes; send it as several messages"),
+        ));
     }
     Ok(())
 }

@@ -3,8 +3,8 @@
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
-use tandem_import::contacts::{self, Merged};
 use tandem_import::ImportError;
+use tandem_import::contacts::{self, Merged};
 use tandem_state::config::{ConfigChange, Contact};
 use tandem_state::integrations::crm::CONTACTS_PER_TENANT_MAX;
 use tandem_state::{Command, State, TenantId};
@@ -63,7 +63,8 @@ pub(super) async fn export(
     };
     let (kind, ending, text) = blocking(write).await?;
     let disposition = format!("attachment; filename=\"{name}-phone-book.{ending}\"");
-    Ok(([(header::CONTENT_TYPE, kind.to_owned()), (header::CONTENT_DISPOSITION, disposition)], text).into_response())
+    Ok(([(header::CONTENT_TYPE, kind.to_owned()), (header::CONTENT_DISPOSITION, disposition)], text)
+        .into_response())
 }
 
 /// Options for an import of contacts.
@@ -106,7 +107,8 @@ pub(super) async fn import(
 
 /// The contacts that a file creates or changes.
 fn plan(view: &State, tenant: TenantId, bytes: &[u8]) -> Result<(Vec<Contact>, ContactImport), ImportError> {
-    let too_many = |count| format!("that makes {count} contacts; a phone book holds {CONTACTS_PER_TENANT_MAX}");
+    let too_many =
+        |count| format!("that makes {count} contacts; a phone book holds {CONTACTS_PER_TENANT_MAX}");
     let list = contacts::read(bytes)?;
     if list.contacts.len() > CONTACTS_PER_TENANT_MAX {
         return Err(too_many(list.contacts.len()).into());

@@ -45,19 +45,26 @@ pub(super) async fn list(
     Query(options): Query<PopOptions>,
 ) -> Result<JsonResponse<ScreenPops>, Problem> {
     let ((tenant, _), view) = (session.tenant(&tenant)?, &*session.view);
-    let extension = if options.extension.is_empty() { &session.identity.extension } else { &options.extension };
+    let extension =
+        if options.extension.is_empty() { &session.identity.extension } else { &options.extension };
     if session.only_extension().is_some_and(|own| own != extension) {
         return Err(Problem::forbidden("a user can see only the screen pops of the own extension"));
     }
     let pops = calls_of(view, tenant, extension);
-    let lookups: Vec<Lookup> = pops.iter().map(|pop| Lookup::start(&api.outside, view, tenant, &pop.number)).collect();
+    let lookups: Vec<Lookup> =
+        pops.iter().map(|pop| Lookup::start(&api.outside, view, tenant, &pop.number)).collect();
     let (deadline, mut items) = (Instant::now() + LOOKUP_WAIT, Vec::new());
     for (pop, mut lookup) in pops.into_iter().zip(lookups) {
         let is_pending = timeout_at(deadline, lookup.settle()).await.is_err();
         let contact = || view.contact_with_number(tenant, &pop.number).map(CrmRecord::of_contact);
-        items.push(ScreenPop { record: lookup.record().map(CrmRecord::from).or_else(contact), is_pending, ..pop });
+        items.push(ScreenPop {
+            record: lookup.record().map(CrmRecord::from).or_else(contact),
+            is_pending,
+            ..pop
+        });
     }
-    let is_enabled = view.all_of::<Crm>(tenant).any(|crm| crm.lookup) || view.all_of::<Contact>(tenant).next().is_some();
+    let is_enabled =
+        view.all_of::<Crm>(tenant).any(|crm| crm.lookup) || view.all_of::<Contact>(tenant).next().is_some();
     Ok(session.respond(ScreenPops { items, is_enabled }))
 }
 
@@ -71,7 +78,9 @@ fn calls_of(view: &State, tenant: TenantId, extension: &str) -> Vec<ScreenPop> {
 
 fn pop(view: &State, call: &Call, extension: &str) -> Option<ScreenPop> {
     let legs = call.legs.iter().filter_map(|leg| view.calls.legs.get(leg));
-    let own = legs.filter(|leg| leg.party.number == extension && leg.trunk.is_empty()).max_by_key(|leg| leg.answered)?;
+    let own = legs
+        .filter(|leg| leg.party.number == extension && leg.trunk.is_empty())
+        .max_by_key(|leg| leg.answered)?;
     let facts = CallFacts::of_active(view, call);
     // After a transfer, the outside party is the peer in a call that began as an internal one.
     let peer = view.peer_party(own).filter(|peer| peer.number.starts_with('+'));

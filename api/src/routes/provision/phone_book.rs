@@ -89,7 +89,11 @@ pub(crate) async fn download(
 }
 
 /// The error is the metric's `reason` label.
-fn authenticate<'a>(view: &'a State, mac: &str, secret: &str) -> Result<(TenantId, &'a Device), &'static str> {
+fn authenticate<'a>(
+    view: &'a State,
+    mac: &str,
+    secret: &str,
+) -> Result<(TenantId, &'a Device), &'static str> {
     let (owner, _) = view.index.claims.get(&(Kind::Device, mac.to_owned())).ok_or("unknown_phone")?;
     let device = view.find::<Device>(*owner, mac).ok_or("unknown_phone")?;
     match is_device_secret(view, *owner, device, secret) {
@@ -129,9 +133,15 @@ fn lines<'a>(entry: &'a Entry<'_>) -> impl Iterator<Item = Line<'a>> {
     })
 }
 
-fn render(template: Template, entries: &[Entry<'_>], url: String, page: Option<u32>) -> Result<String, Problem> {
+fn render(
+    template: Template,
+    entries: &[Entry<'_>],
+    url: String,
+    page: Option<u32>,
+) -> Result<String, Problem> {
     let lines: Vec<Line<'_>> = entries.iter().flat_map(lines).collect();
-    let start = |line: Option<&Line<'_>>| line.iter().flat_map(|line| line.name.chars().take(12)).collect::<String>();
+    let start =
+        |line: Option<&Line<'_>>| line.iter().flat_map(|line| line.name.chars().take(12)).collect::<String>();
     let pages = lines.chunks(PAGE_NUMBERS).filter(|_| page.is_none() && lines.len() > PAGE_NUMBERS);
     let menu = pages.map(|page| format!("{} - {}", start(page.first()), start(page.last()))).collect();
     let at = usize::try_from(page.unwrap_or(0)).unwrap_or(usize::MAX);

@@ -90,18 +90,29 @@ async fn check(
     Ok(session.respond(IdentityProviderTestView { error }))
 }
 
-fn list(session: &Session, path: &OwnedPath, page: &PageQuery) -> Result<JsonResponse<List<IdentityLinkView>>, Problem> {
+fn list(
+    session: &Session,
+    path: &OwnedPath,
+    page: &PageQuery,
+) -> Result<JsonResponse<List<IdentityLinkView>>, Problem> {
     let (owner, provider) = path.find::<IdentityProvider>(session)?;
     let after: String = page.after()?.unwrap_or_default();
     let following = session.view.links_of(owner, provider).filter(|(email, _)| *email > after.as_str());
-    let following = following.map(|(email, subject)| IdentityLinkView { email: email.into(), subject: subject.into() });
+    let following =
+        following.map(|(email, subject)| IdentityLinkView { email: email.into(), subject: subject.into() });
     let (items, next_cursor) = page.paginate(following, |link| link.email.clone())?;
     Ok(session.respond(List { items, next_cursor }))
 }
 
-async fn unlink(api: &Api, path: OwnedPath, WriteRequest { session, key }: WriteRequest) -> Result<NoContent, Problem> {
+async fn unlink(
+    api: &Api,
+    path: OwnedPath,
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<NoContent, Problem> {
     let (owner, _) = path.find::<IdentityProvider>(&session)?;
     let (provider, email) = (path.key, path.email.to_lowercase());
     let action = IdentityAction { owner, provider, email, subject: None, name: String::new() };
-    Ok(NoContent { position: execute(api, &session, key, IntegrationAction::Identity(action).into()).await?.position })
+    Ok(NoContent {
+        position: execute(api, &session, key, IntegrationAction::Identity(action).into()).await?.position,
+    })
 }

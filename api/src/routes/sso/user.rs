@@ -20,7 +20,8 @@ pub(super) async fn log_in(
     person: Person,
     tls: Option<Extension<OverTls>>,
 ) -> Result<Response, Problem> {
-    let linked = api.cluster.view().linked_user(client.owner, client.provider, &person.subject).map(str::to_owned);
+    let linked =
+        api.cluster.view().linked_user(client.owner, client.provider, &person.subject).map(str::to_owned);
     let email = match linked {
         Some(email) => email,
         None => link(api, client, person).await?,
@@ -31,7 +32,8 @@ pub(super) async fn log_in(
     let tenant = view.tenant(client.owner).map(|tenant| format!("{}/", tenant.name)).unwrap_or_default();
     let action = format!("log in with identity provider {tenant}{}", client.provider.name);
     api.cluster.propose(Principal::Token(email.clone()), None, Command::Audit { action }).await?.outcome?;
-    let like = Token { user: email, extension: user.extension.clone().unwrap_or_default(), ..Token::default() };
+    let like =
+        Token { user: email, extension: user.extension.clone().unwrap_or_default(), ..Token::default() };
     open_session(api, &view, owner, &like, None, tls).await
 }
 
@@ -46,7 +48,9 @@ async fn link(api: &Api, client: &Client<'_>, person: Person) -> Result<String, 
     let command = IntegrationAction::Identity(action).into();
     match api.cluster.propose(Principal::Token(email.clone()), None, command).await?.outcome {
         Ok(_) => Ok(email),
-        Err(Refusal::Invalid { field, why }) if field == "email" => Err(Problem::forbidden(format!("{email} {why}"))),
+        Err(Refusal::Invalid { field, why }) if field == "email" => {
+            Err(Problem::forbidden(format!("{email} {why}")))
+        }
         Err(refusal) => Err(refusal.into()),
     }
 }

@@ -32,7 +32,9 @@ pub(super) struct TwilioCallForm {
 impl TwilioCallForm {
     fn parse(body: &[u8]) -> TwilioCallForm {
         let form = String::from_utf8_lossy(body);
-        TwilioCallForm { status: form.split('&').find_map(|field| field.strip_prefix("Status=")).unwrap_or("").to_owned() }
+        TwilioCallForm {
+            status: form.split('&').find_map(|field| field.strip_prefix("Status=")).unwrap_or("").to_owned(),
+        }
     }
 }
 
@@ -67,11 +69,16 @@ pub(super) async fn update_call(
     let body = read_body(body, BODY_BYTES_MAX).await?;
     let tokens = authenticate(&api.cluster.view(), &account_sid, &headers);
     let (tenant, tokens) = tokens.ok_or_else(|| {
-        Problem::unauthorized("send the tenant's name and a stream token's secret by HTTP Basic authentication")
+        Problem::unauthorized(
+            "send the tenant's name and a stream token's secret by HTTP Basic authentication",
+        )
     })?;
     let TwilioCallForm { status } = TwilioCallForm::parse(&body);
     if status != "completed" {
-        return Err(Problem::invalid("Status", "must be `completed`; the routes under /v1 control calls otherwise"));
+        return Err(Problem::invalid(
+            "Status",
+            "must be `completed`; the routes under /v1 control calls otherwise",
+        ));
     }
     let sid = file.strip_suffix(".json").unwrap_or(&file).to_owned();
     let view = api.consistent_view().await?;
@@ -87,20 +94,25 @@ fn authenticate(view: &State, tenant: &str, headers: &HeaderMap) -> Option<(Tena
     let login = String::from_utf8(STANDARD.decode(encoded).ok()?).ok()?;
     let ((_, password), (tenant, _)) = login.split_once(':').zip(view.tenant_by_name(tenant))?;
     let matches = |token: &&StreamToken| bool::from(token.secret.0.as_bytes().ct_eq(password.as_bytes()));
-    let names: Vec<String> = view.all_of::<StreamToken>(tenant).filter(matches).map(|one| one.name.clone()).collect();
+    let names: Vec<String> =
+        view.all_of::<StreamToken>(tenant).filter(matches).map(|one| one.name.clone()).collect();
     (!names.is_empty()).then_some((tenant, names))
 }
 
 fn find_bot(view: &State, tenant: TenantId, id: &str, tokens: &[String]) -> Result<StreamKey, Problem> {
     let call = id.parse().ok().and_then(|id: CallId| view.calls.active.get(&id));
     let bot = call.filter(|call| call.tenant == tenant).and_then(|call| {
-        let mut bots = view.streams_of(call.id).filter(|(_, one)| one.is_running() && !one.settings.listen_only);
+        let mut bots =
+            view.streams_of(call.id).filter(|(_, one)| one.is_running() && !one.settings.listen_only);
         bots.find(|(_, stream)| tokens.contains(&stream.settings.token)).map(|bot| (call, bot))
     });
-    let (call, (key, stream)) = bot.ok_or_else(|| Problem::not_found("no such call is connected to this bot"))?;
+    let (call, (key, stream)) =
+        bot.ok_or_else(|| Problem::not_found("no such call is connected to this bot"))?;
     let is_recent = stream.resumed.is_some_and(|at| view.time.since_ms(at) < RESUME_GUARD_MS);
     if is_recent || stream.epoch != call.epoch {
-        return Err(Problem::conflict("the stream has just moved to another node; close its WebSocket to end it"));
+        return Err(Problem::conflict(
+            "the stream has just moved to another node; close its WebSocket to end it",
+        ));
     }
     Ok(key)
 }

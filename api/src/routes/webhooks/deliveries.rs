@@ -32,7 +32,10 @@ pub(super) struct WebhookSkipBody {
     all: bool,
 }
 
-pub(super) fn status(session: &Session, path: &OwnedPath) -> Result<JsonResponse<WebhookStatusView>, Problem> {
+pub(super) fn status(
+    session: &Session,
+    path: &OwnedPath,
+) -> Result<JsonResponse<WebhookStatusView>, Problem> {
     let (owner, webhook) = path.find::<Webhook>(session)?;
     let backlogs = || session.view.backlogs_of(owner, &webhook.name);
     let next_try = backlogs().filter(|(_, one)| one.failing.is_some()).map(|(_, one)| one.retry_at).min();
@@ -51,7 +54,8 @@ pub(super) fn list(
 ) -> Result<JsonResponse<List<WebhookDeliveryView>>, Problem> {
     let (owner, webhook) = path.find::<Webhook>(session)?;
     let after: u64 = page.after()?.unwrap_or_default();
-    let following = (1_u64..).zip(session.view.deliveries_of(owner, &webhook.name)).filter(|(rank, _)| *rank > after);
+    let following =
+        (1_u64..).zip(session.view.deliveries_of(owner, &webhook.name)).filter(|(rank, _)| *rank > after);
     let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
     Ok(session.respond(List { items: found.into_iter().map(|(_, one)| one.into()).collect(), next_cursor }))
 }
@@ -66,7 +70,8 @@ pub(super) async fn send_test(
     let (owner, webhook) = path.find::<Webhook>(&request.session)?;
     let view = &request.session.view;
     let tenant = view.tenant(owner).map(|tenant| &tenant.name);
-    let data = json!({"event": TEST_EVENT, "at": rfc3339(view.time), "tenant": tenant, "webhook": webhook.name});
+    let data =
+        json!({"event": TEST_EVENT, "at": rfc3339(view.time), "tenant": tenant, "webhook": webhook.name});
     let message = Message { event: None, name: TEST_EVENT, at: view.time, data };
     let delivery = webhook::post(&api.outside, owner, webhook, &message).await.delivery;
     let shown = WebhookDeliveryView::from(&delivery);
@@ -82,7 +87,12 @@ pub(super) async fn skip(
     let skipped = match (&body.event, body.all) {
         (Some(event), false) => WebhookChange::Skip(event_id(event)?),
         (None, true) => WebhookChange::Discard,
-        _ => return Err(Problem::invalid("event", "give either the ID of the failing event, or \"all\": true")),
+        _ => {
+            return Err(Problem::invalid(
+                "event",
+                "give either the ID of the failing event, or \"all\": true",
+            ));
+        }
     };
     change(api, path, WriteRequest { session, key }, skipped).await
 }

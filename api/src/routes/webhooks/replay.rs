@@ -43,13 +43,20 @@ pub(super) async fn start(
     change(api, path, WriteRequest { session, key }, replay).await
 }
 
-async fn one_event(api: &Api, owner: TenantId, webhook: &Webhook, id: EventId) -> Result<WebhookChange, Problem> {
+async fn one_event(
+    api: &Api,
+    owner: TenantId,
+    webhook: &Webhook,
+    id: EventId,
+) -> Result<WebhookChange, Problem> {
     let archive = api.cluster.archive();
     let event = blocking(move || first_from(&archive, id)).await??;
-    let is_own = |event: &Event| event.id == id && (owner == TenantId::PROVIDER || event.tenant == Some(owner));
+    let is_own =
+        |event: &Event| event.id == id && (owner == TenantId::PROVIDER || event.tenant == Some(owner));
     let event = event.filter(is_own).ok_or_else(|| Problem::not_found(format!("no event {id}")))?;
     if !webhook.wants(event.kind.name()) {
-        let why = format!("the webhook does not subscribe to {}; add it to its events first", event.kind.name());
+        let why =
+            format!("the webhook does not subscribe to {}; add it to its events first", event.kind.name());
         return Err(Problem::invalid("event", why));
     }
     Ok(WebhookChange::Replay(id, id))
@@ -57,7 +64,8 @@ async fn one_event(api: &Api, owner: TenantId, webhook: &Webhook, id: EventId) -
 
 async fn all_since(api: &Api, since: &str, position: u64) -> Result<WebhookChange, Problem> {
     let since = parse_rfc3339(since).filter(|since| *since <= api.cluster.view().time.plus_ms(60_000));
-    let since = since.ok_or_else(|| Problem::invalid("since", "expected a past time such as 2026-12-24T10:00:00Z"))?;
+    let since = since
+        .ok_or_else(|| Problem::invalid("since", "expected a past time such as 2026-12-24T10:00:00Z"))?;
     let archive = api.cluster.archive();
     let range = blocking(move || {
         let first = start_of(&archive, since, position)?;

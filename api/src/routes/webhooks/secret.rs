@@ -49,7 +49,10 @@ pub(super) async fn rotate(
     let (owner, webhook) = path.find::<Webhook>(&session)?;
     let overlap_s = body.overlap_s.unwrap_or(OVERLAP_DEFAULT_S);
     if overlap_s > OVERLAP_MAX_S {
-        return Err(Problem::invalid("overlap_s", format!("the overlap is at most {OVERLAP_MAX_S} s, or 30 days")));
+        return Err(Problem::invalid(
+            "overlap_s",
+            format!("the overlap is at most {OVERLAP_MAX_S} s, or 30 days"),
+        ));
     }
     let rotated = webhook.rotated(u64::from(overlap_s) * 1_000, &HostEnv);
     let changes = vec![ConfigChange::put(owner_name(&session.view, owner), rotated)];

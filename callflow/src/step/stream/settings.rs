@@ -89,7 +89,8 @@ const PARAMETER_BYTES_MAX: usize = 500;
 impl Stream {
     /// Validates the settings. The error has the field and the reason.
     pub fn validate(&self) -> Result<(), (&'static str, String)> {
-        let is_plain = self.url.len() <= URL_MAX && self.url.bytes().all(|b| b.is_ascii_graphic() && b != b'#');
+        let is_plain =
+            self.url.len() <= URL_MAX && self.url.bytes().all(|b| b.is_ascii_graphic() && b != b'#');
         if self.host().is_empty() || !is_plain {
             return Err(("url", "must be a WebSocket URL, such as wss://bot.example.com/ws".to_owned()));
         }
@@ -100,7 +101,8 @@ impl Stream {
             !name.is_empty() && name.len() + value.len() <= PARAMETER_BYTES_MAX
         };
         if self.parameters.len() > PARAMETERS_MAX || !self.parameters.iter().all(fits) {
-            let why = format!("must be at most {PARAMETERS_MAX} named texts of up to {PARAMETER_BYTES_MAX} bytes");
+            let why =
+                format!("must be at most {PARAMETERS_MAX} named texts of up to {PARAMETER_BYTES_MAX} bytes");
             return Err(("parameters", why));
         }
         if !self.listen_only && self.tracks.is_some_and(|tracks| tracks != StreamTracks::Inbound) {

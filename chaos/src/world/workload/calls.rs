@@ -87,6 +87,7 @@ fn leg(call: CallId, view: View<'_>, random: &mut Random) -> LegRecord {
     LegRecord {
         id: LegId(random.id()),
         call,
+        control: None,
         direction: LegDirection::In,
         party: party(random),
         flow: flow(view.node, random),

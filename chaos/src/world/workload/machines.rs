@@ -57,12 +57,14 @@ impl Workload for Machines {
             domain: "acme.example".to_owned(),
             timezone: "UTC".to_owned(),
             currency: "GBP".to_owned(),
-            limits: Limits { calls: Some(8), calls_per_second: None, registrations: None, storage_mb: None },
+            limits: Limits { calls: Some(8), ..Limits::default() },
             dial_rules: None,
             account: None,
             reseller: String::new(),
             recording: None,
             brand: None,
+            language: None,
+            speech: None,
         });
         let extension = |n: u64| Extension {
             number: (100 + n).to_string(),

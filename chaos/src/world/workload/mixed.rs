@@ -63,12 +63,14 @@ fn put_tenant(name: &str, calls: Option<u32>) -> ConfigChange {
         domain: format!("{name}.example"),
         timezone: "UTC".to_owned(),
         currency: "GBP".to_owned(),
-        limits: Limits { calls, calls_per_second: None, registrations: Some(8), storage_mb: None },
+        limits: Limits { calls, registrations: Some(8), ..Limits::default() },
         dial_rules: None,
         account: None,
         reseller: String::new(),
         recording: None,
         brand: None,
+        language: None,
+        speech: None,
     })
 }
 

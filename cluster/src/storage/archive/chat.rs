@@ -106,7 +106,8 @@ mod tests {
 
     /// Writes two interleaved conversations. The second is by SMS, and its first message is delivered.
     async fn fill(dir: &Path) {
-        let update = |state| ChatRecord::Update(SmsUpdate { id: MessageId { thread: 1, number: 1 }, sms: sms(state) });
+        let update =
+            |state| ChatRecord::Update(SmsUpdate { id: MessageId { thread: 1, number: 1 }, sms: sms(state) });
         let queued = || Some(sms(DeliveryState::Queued));
         let records = [
             message(0, 1, None),

@@ -50,9 +50,10 @@ impl From<&ArchiveRecord> for IndexKey {
             ArchivePayload::Audit(_) => IndexKey::Audit,
             ArchivePayload::Entry(entry) => IndexKey::Entry { tenant: entry.tenant, number: entry.number },
             ArchivePayload::Chat(chat) => match &**chat {
-                ChatRecord::Message(message) => {
-                    IndexKey::ChatMessage { id: message.id, sms_of: message.sms.as_ref().map(|_| message.tenant) }
-                }
+                ChatRecord::Message(message) => IndexKey::ChatMessage {
+                    id: message.id,
+                    sms_of: message.sms.as_ref().map(|_| message.tenant),
+                },
                 ChatRecord::Update(update) => IndexKey::ChatUpdate(update.id),
             },
         }

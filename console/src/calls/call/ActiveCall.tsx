@@ -37,7 +37,7 @@ export function ActiveCall({ call }: { call: LiveCall }) {
         rows={call.legs}
         rowKey={(leg) => leg.id}
         columns={[
-          { header: "Party", cell: (leg) => <Party number={leg.party} /> },
+          { header: "Party", cell: (leg) => <Party number={leg.party} name={leg.party === call.from ? call.from_name : undefined} /> },
           { header: "Role", cell: (leg) => (leg.direction === "in" ? "Caller" : "Callee") },
           { header: "Address", cell: (leg) => leg.remote },
           { header: "Transport", cell: (leg) => leg.transport.toUpperCase() },

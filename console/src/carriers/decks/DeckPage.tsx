@@ -3,6 +3,7 @@ import { Upload } from "lucide-react";
 import { Link } from "wouter";
 import { api, useGet } from "../../api";
 import { ConfirmButton, Loaded, Page, PageTabs, StatusBadge, useNavigate, useParam } from "../../kit";
+import { SmsPrices } from "../../sms/SmsPrices";
 import { DECKS, deckPath } from "../paths";
 import { DeckSettings } from "./DeckSettings";
 import { RateTable } from "./RateTable";
@@ -42,6 +43,7 @@ export default function DeckPage() {
             tabs={[
               { value: "rates", label: "Rates", content: <RateTable name={name} deck={deck} /> },
               { value: "versions", label: "Versions", content: <Versions name={name} /> },
+              { value: "sms", label: "SMS prices", content: <SmsPrices name={name} deck={deck} /> },
               { value: "settings", label: "Settings", content: <DeckSettings name={name} deck={deck} /> },
             ]}
           />

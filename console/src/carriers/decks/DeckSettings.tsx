@@ -1,6 +1,6 @@
 import { Box } from "@mantine/core";
 import { api } from "../../api";
-import { FieldRow, Form, HoursField, PickerField, Section } from "../../kit";
+import { FieldRow, Form, HoursField, MoneyField, PickerField, Section } from "../../kit";
 import { SwitchField, TagsField, TextField, useForm } from "../../kit";
 import type { Deck } from "./rates";
 
@@ -30,6 +30,12 @@ export function DeckSettings({ name, deck }: { name: string; deck: Deck }) {
               label="Currency"
               required
               description="Prices are not converted."
+            />
+            <MoneyField
+              name="stream_per_minute"
+              label="Audio streams, per minute"
+              currency={form.values.currency}
+              description="For voice agents and listeners."
             />
           </FieldRow>
           <SwitchField

@@ -4,7 +4,7 @@ import { badAmount } from "../checks";
 import { CLASSES, type Deck, type Rate } from "./rates";
 
 const BLANK: Rate = { prefix: "", per_minute: "" };
-const CLASS_OPTIONS = Object.entries(CLASSES).map(([value, label]) => ({ value, label }));
+const CLASS_OPTIONS = Object.entries(CLASSES).flatMap(([value, label]) => (value === "stream" ? [] : { value, label }));
 
 interface Props {
   name: string;

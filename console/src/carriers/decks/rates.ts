@@ -14,6 +14,7 @@ export const CLASSES: Record<Schemas["NumberClass"], string> = {
   satellite: "Satellite",
   high_risk: "High risk",
   inbound: "Inbound",
+  stream: "Audio streams",
 };
 
 /** A price with all of its six decimal places. */

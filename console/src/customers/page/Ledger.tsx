@@ -12,6 +12,7 @@ type Entry = Schemas["LedgerEntryView"];
 const KINDS = [
   { value: "top_up", label: "Top-up" },
   { value: "call", label: "Call" },
+  { value: "sms", label: "SMS" },
   { value: "refund", label: "Refund" },
   { value: "adjustment", label: "Adjustment" },
   { value: "invoice", label: "Monthly fees" },
@@ -25,7 +26,7 @@ const KINDS = [
 
 /** Calls cost fractions of a cent, and the rounding of an invoice evens those out. */
 const amountOf = ({ kind, amount }: Entry, currency: string) =>
-  kind === "call" || kind === "rounding" ? formatMoney(amount, currency, 6) : formatAmount(amount, currency);
+  ["call", "sms", "rounding"].includes(kind) ? formatMoney(amount, currency, 6) : formatAmount(amount, currency);
 
 function authorOf({ author }: Entry): string {
   const [, kind, name = ""] = /^(\w+):(.*)$/.exec(author) ?? [];

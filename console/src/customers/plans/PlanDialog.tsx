@@ -4,6 +4,8 @@ import { FieldRow, FormDialog, MoneyField, MultiSelectField, NumberField, Picker
 import { SwitchField, useForm } from "../../kit";
 import { CLASS_OPTIONS, type Plan, amountErrors, nameError } from "../account";
 
+export const FREE_CLASSES = [...CLASS_OPTIONS, { value: "stream", label: "Audio streams" }];
+
 /** The kinds of call-flow step. */
 export const FEATURES = Object.entries({
   voicemail: "Voicemail",
@@ -18,6 +20,7 @@ export const FEATURES = Object.entries({
   schedule: "Business hours",
   transfer: "Transfer step",
   http: "Webhook step",
+  stream: "Voice agents and audio streams",
   collect: "Collect digits step",
   say: "Say step",
   play: "Play step",
@@ -51,7 +54,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
         <NumberField name="included_extensions" label="Included extensions" placeholder="None" />
         <MoneyField name="per_extension" label="Price per further extension" currency={currency} />
       </FieldRow>
-      <MultiSelectField name="free_classes" label="Free minutes apply to" options={CLASS_OPTIONS} />
+      <MultiSelectField name="free_classes" label="Free minutes apply to" options={FREE_CLASSES} />
       <MultiSelectField
         name="features"
         label="Paid features"

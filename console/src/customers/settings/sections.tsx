@@ -145,6 +145,7 @@ export const LimitsSection = () => (
       <NumberField name="limits.calls_per_second" label="New calls per second" {...NO_LIMIT} />
       <NumberField name="limits.registrations" label="Registered phones" {...NO_LIMIT} />
       <NumberField name="limits.storage_mb" label="Storage in MB" {...NO_LIMIT} />
+      <NumberField name="limits.sms_per_day" label="SMS parts per day" {...NO_LIMIT} />
     </FieldRow>
   </Section>
 );

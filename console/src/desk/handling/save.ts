@@ -19,13 +19,16 @@ export const toValues = (saved: CallHandling): Values => ({
 
 export function fromValues({ speed_dials, forward = {}, refuses, calendar, ...rest }: Values): CallHandling {
   const targets = Object.entries(forward).map(([when, target]) => [when, target && normalizeNumber(target)]);
-  const auth = calendar?.auth?.username ? calendar.auth : undefined;
+  const auth = calendar?.url && calendar.auth?.username ? calendar.auth : undefined;
+  const hasCalendar = calendar?.url || calendar?.mailbox;
   return {
     ...rest,
     forward: { ...Object.fromEntries(targets), after: forward.after },
     refuses: refuses?.map(normalizeNumber),
+    // An omitted number would be kept.
+    mobile: normalizeNumber(rest.mobile ?? ""),
     speed_dials: Object.fromEntries(speed_dials.map(({ key, number = "" }) => [key, normalizeNumber(number)])),
-    calendar: calendar?.url ? { ...calendar, auth, except: calendar.except?.map(normalizeNumber) } : undefined,
+    calendar: hasCalendar ? { ...calendar, auth, except: calendar.except?.map(normalizeNumber) } : undefined,
   };
 }
 

@@ -86,7 +86,7 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
   const form = useForm({
     initial: extension,
     draft: `extensions/${path.tenant}/${path.key}`,
-    onSubmit: (values) => api.put(EXTENSION, { path, body: { ...values, caller_id: toNumber(values.caller_id) } }),
+    onSubmit: (values) => api.put(EXTENSION, { path, body: { ...values, mobile: toNumber(values.mobile), caller_id: toNumber(values.caller_id) } }),
     success: "Extension saved",
   });
   return (
@@ -104,6 +104,13 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
               placeholder="None"
             />
           </FieldRow>
+          <TextField
+            name="mobile"
+            type="tel"
+            label="Mobile number"
+            description="The user moves a live call there with *40. The extension pays for that call."
+            placeholder="None"
+          />
         </Section>
         <Voicemail />
         <Permissions />

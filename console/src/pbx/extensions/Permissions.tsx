@@ -4,7 +4,7 @@ import { FieldRow, NumberField, Section, SelectField, SwitchField, useField } fr
 import { toOptions } from "../fields";
 import { useRecordingNote } from "../RecordSwitch";
 
-const CLASSES: Record<Exclude<Schemas["NumberClass"], "inbound">, string> = {
+const CLASSES: Record<Exclude<Schemas["NumberClass"], "stream" | "inbound">, string> = {
   domestic: "Domestic",
   mobile: "Mobile",
   international: "International",

@@ -4,6 +4,7 @@ import { Loaded, Section, SimpleTable, StatusBadge, type Tone } from "../../kit"
 
 const STATES: Record<string, [string, Tone]> = {
   ok: ["Online", "good"],
+  asleep: ["Asleep, wakes for calls", "info"],
   unproven: ["Reconnecting", "warning"],
   unreachable: ["Unreachable", "bad"],
 };

@@ -4,6 +4,7 @@ import { ConfirmButton, DescriptionList, Form, Loaded, Page, Section, SelectFiel
 import { formatPhone, tenantPath, useForm, useNavigate, useParam } from "../../kit";
 import { productsOf, useCatalog, useSubscriptions } from "../../shop/catalog";
 import { EMERGENCY_HELP, EmergencyFields } from "../../shop/EmergencyFields";
+import { NumberSms } from "../../sms/NumberSms";
 import { DeleteButton } from "../DeleteButton";
 import { explainInUse } from "../refusal";
 import { isDid } from "../routing/destination";
@@ -42,14 +43,15 @@ function Price({ saved: { number, product } }: { saved: Schemas["Number"] }) {
 function NumberForm({ saved }: { saved: Schemas["Number"] }) {
   const path = { tenant: useTenant(), key: saved.number ?? "" };
   const form = useForm({
-    initial: { ...saved, hasAddress: Boolean(saved.emergency_address?.street) },
+    initial: { ...saved, hasAddress: Boolean(saved.emergency_address?.street), hasSms: Boolean(saved.sms) },
     draft: `numbers/${path.tenant}/${path.key}`,
-    onSubmit: ({ hasAddress, emergency_address, product, ...rest }) => {
+    onSubmit: ({ hasAddress, emergency_address, product, hasSms, sms, ...rest }) => {
       // The API keeps an omitted address or product, and removes an empty one.
       const body = {
         ...rest,
         emergency_address: hasAddress ? emergency_address : saved.emergency_address && {},
         product: product ?? (saved.product && ""),
+        sms: hasSms ? { extensions: sms?.extensions ?? [] } : saved.sms && { enabled: false },
       };
       return api.put(NUMBER, { path, body });
     },
@@ -68,6 +70,7 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
           <Section title="Emergency address" description={EMERGENCY_HELP}>
             <EmergencyFields />
           </Section>
+          <NumberSms isOn={form.values.hasSms} />
           <Price saved={saved} />
         </>
       )}

@@ -52,14 +52,20 @@ fn cdr(from: &str, to: &str, answer_s: Option<u64>, cause: Cause) -> Cdr {
 
 fn logged(cdrs: &[Cdr]) -> String {
     let variables = CallFacts::of_cdrs(&office(), cdrs).unwrap().variables();
-    ["direction", "number", "outcome", "duration_s", "agent_email"].map(|name| value(&variables, name)).join(" ")
+    ["direction", "number", "outcome", "duration_s", "agent_email"]
+        .map(|name| value(&variables, name))
+        .join(" ")
 }
 
 #[test]
 fn a_queue_call_is_one_entry_with_the_agent_who_answered_and_without_the_wait() {
-    let (menu, missed) = (cdr(DANA, DID, Some(1), Cause::NormalClearing), cdr(DANA, "101", None, Cause::NoAnswer));
+    let (menu, missed) =
+        (cdr(DANA, DID, Some(1), Cause::NormalClearing), cdr(DANA, "101", None, Cause::NoAnswer));
     let taken = cdr(DANA, "102", Some(30), Cause::NormalClearing);
-    assert_eq!(logged(&[menu.clone(), missed.clone(), taken]), "inbound +442079460321 answered 40 102@acme.example");
+    assert_eq!(
+        logged(&[menu.clone(), missed.clone(), taken]),
+        "inbound +442079460321 answered 40 102@acme.example"
+    );
     assert_eq!(logged(&[menu, missed]), "inbound +442079460321 missed 0 101@acme.example");
 }
 
@@ -80,7 +86,10 @@ fn an_outbound_call_has_its_outcome_and_an_internal_one_is_not_logged() {
         (None, Cause::Cancelled, "no_answer 0"),
         (None, Cause::NoCredit, "failed 0"),
     ] {
-        assert_eq!(logged(&[cdr("101", DANA, answer_s, cause)]), format!("outbound {DANA} {expected} 101@acme.example"));
+        assert_eq!(
+            logged(&[cdr("101", DANA, answer_s, cause)]),
+            format!("outbound {DANA} {expected} 101@acme.example")
+        );
     }
     let internal = Cdr { direction: CallDirection::Internal, ..cdr("101", "102", None, Cause::Busy) };
     assert_eq!(CallFacts::of_cdrs(&office(), &[internal]), None);

@@ -5,7 +5,9 @@ use base64::prelude::BASE64_STANDARD;
 use ring::digest::{SHA256, digest};
 use tandem_state::config::SmsGateway;
 use tandem_state::integrations::sms::segments::decode_gsm;
-use tandem_state::integrations::sms::{Concatenation, InboundSms, Receipt, ReceiptIds, ReceiptResult, SmsAction};
+use tandem_state::integrations::sms::{
+    Concatenation, InboundSms, Receipt, ReceiptIds, ReceiptResult, SmsAction,
+};
 
 use super::pdu::{CODING_UCS2, Fields, HAS_UDH};
 
@@ -103,7 +105,9 @@ impl<'a> DeliverSm<'a> {
         };
         let result = match (self.tlv(MESSAGE_STATE).and_then(|mut state| state.byte()), field("stat:")) {
             (Some(2), _) | (None, Some("delivrd" | "delivered")) => ReceiptResult::Delivered,
-            (Some(3), _) | (None, Some("expired")) => failed("the message expired before the phone was reachable"),
+            (Some(3), _) | (None, Some("expired")) => {
+                failed("the message expired before the phone was reachable")
+            }
             (Some(8), _) | (None, Some("rejectd" | "rejected")) => failed("the carrier rejected the message"),
             (Some(4 | 5), _) | (None, Some("deleted" | "undeliv" | "failed")) => {
                 failed("the carrier could not deliver the message")
@@ -141,7 +145,9 @@ fn concatenation_in(header: &[u8]) -> Option<Concatenation> {
     loop {
         let (kind, length) = (elements.byte()?, elements.byte()?);
         match (kind, elements.bytes(length.into())?) {
-            (0, &[low, total, number]) => return Some(Concatenation { reference: low.into(), total, number }),
+            (0, &[low, total, number]) => {
+                return Some(Concatenation { reference: low.into(), total, number });
+            }
             (8, &[high, low, total, number]) => {
                 return Some(Concatenation { reference: u16::from_be_bytes([high, low]), total, number });
             }
@@ -174,7 +180,9 @@ mod tests {
     }
 
     fn inbound(body: &[u8]) -> (String, Option<(u16, u8, u8)>) {
-        let Some(SmsAction::Receive(sms)) = read(body, &SmsGateway::default(), 1) else { panic!("no message") };
+        let Some(SmsAction::Receive(sms)) = read(body, &SmsGateway::default(), 1) else {
+            panic!("no message")
+        };
         assert_eq!((sms.remote.as_str(), sms.did.as_str()), ("Bank", "+442079460100"));
         let place = sms.concatenation.map(|part| (part.reference, part.total, part.number));
         (String::from_utf16(&sms.text).unwrap(), place)
@@ -202,7 +210,10 @@ mod tests {
     fn receipts_are_read_from_text_or_tlvs_in_either_base() {
         let text = "id:0000000255 sub:001 done date:2612270030 stat:DELIVRD err:000 Text:stat:UNDELIV";
         assert_eq!(receipt(ReceiptIds::Decimal, text, b""), ("ff".into(), ReceiptResult::Delivered));
-        assert_eq!(receipt(ReceiptIds::Hex, "id:FF stat:ENROUTE", b""), ("255".into(), ReceiptResult::Pending));
+        assert_eq!(
+            receipt(ReceiptIds::Hex, "id:FF stat:ENROUTE", b""),
+            ("255".into(), ReceiptResult::Pending)
+        );
         let failed = ReceiptResult::Failed("the carrier could not deliver the message (error 034)".into());
         let tlvs = b"\0\x1e\0\x040FF\0\x04\x27\0\x01\x05";
         assert_eq!(receipt(ReceiptIds::Decimal, "id:9 err:034", tlvs), ("ff".into(), failed));

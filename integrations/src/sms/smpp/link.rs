@@ -55,9 +55,11 @@ impl Link {
     pub(super) async fn bind(carrier: &Carrier) -> Result<(Link, Reader), String> {
         let bound = async {
             let (mut reader, writer) = connect(carrier).await?;
-            let (pending, requests, failure) = (Mutex::default(), AtomicU32::new(0), watch::Sender::new(None));
+            let (pending, requests, failure) =
+                (Mutex::default(), AtomicU32::new(0), watch::Sender::new(None));
             let link = Link { writer: tokio::sync::Mutex::new(writer), pending, requests, failure };
-            link.write(&link.numbered(command::BIND_TRANSCEIVER, pdu::bind_transceiver(&carrier.gateway))).await?;
+            link.write(&link.numbered(command::BIND_TRANSCEIVER, pdu::bind_transceiver(&carrier.gateway)))
+                .await?;
             loop {
                 let pdu = Pdu::read(&mut reader).await?;
                 if pdu.command == command::BIND_TRANSCEIVER | command::RESPONSE && pdu.status == status::OK {
@@ -67,7 +69,9 @@ impl Link {
                 }
             }
         };
-        timeout(BIND_TIMEOUT, bound).await.unwrap_or_else(|_| Err("the SMSC did not answer the bind".to_owned()))
+        timeout(BIND_TIMEOUT, bound)
+            .await
+            .unwrap_or_else(|_| Err("the SMSC did not answer the bind".to_owned()))
     }
 
     fn numbered(&self, command: u32, body: Vec<u8>) -> Pdu {

@@ -125,7 +125,12 @@ pub(super) fn bind_transceiver(gateway: &SmsGateway) -> Vec<u8> {
 }
 
 /// The body for one part, with a request for a delivery receipt.
-pub(super) fn submit_sm((from, to): (&str, &str), segments: &Segments, part: usize, reference: u8) -> Vec<u8> {
+pub(super) fn submit_sm(
+    (from, to): (&str, &str),
+    segments: &Segments,
+    part: usize,
+    reference: u8,
+) -> Vec<u8> {
     let byte = |count: usize| u8::try_from(count).unwrap_or(u8::MAX);
     let total = byte(segments.parts.len());
     let header = if total > 1 { vec![5, 0, 3, reference, total, byte(part + 1)] } else { Vec::new() };

@@ -214,6 +214,7 @@ impl Resource for Product {
     }
 
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
+        state.check_features_in_force(&self.features)?;
         let Some(former) = state.find::<Product>(TenantId::PROVIDER, &self.name) else { return Ok(()) };
         let changed = [("currency", former.currency != self.currency), ("kind", former.kind != self.kind)];
         let Some((field, _)) = changed.into_iter().find(|(_, is_changed)| *is_changed) else { return Ok(()) };

@@ -75,7 +75,7 @@ impl State {
                         (Some(line.product.clone()), line.emergency_address.clone());
                     ConfigChange::put(
                         name,
-                        Number { number: line.number.clone(), to, product, emergency_address },
+                        Number { number: line.number.clone(), to, product, emergency_address, sms: None },
                     )
                 }
                 ItemKind::Hardware => {

@@ -9,9 +9,7 @@ use utoipa::ToSchema;
 use super::template::{BUILT_IN_TEMPLATES, PARAMETERS_MAX};
 use crate::bounds::{NAME_MAX, excerpt};
 use crate::config::credentials::check_url;
-use crate::config::{
-    Kind, LiveField, Reference, Resource, ResourceEnv, Secret, ValidationError, check_name,
-};
+use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, Secret, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::integrations::CounterpartError;
 use crate::tables::State;
@@ -155,7 +153,8 @@ mod tests {
     #[test]
     fn secrets_stay_only_while_their_receiver_does() {
         let crm = |fields: Value| serde_json::from_value::<Crm>(fields).unwrap();
-        let former = crm(json!({"template": "odoo", "url": "https://a", "secrets": {"one": "1", "two": "2"}}));
+        let former =
+            crm(json!({"template": "odoo", "url": "https://a", "secrets": {"one": "1", "two": "2"}}));
         let kept = |fields| {
             let mut now = crm(fields);
             now.complete(Some(&former), "", &FakeEnv).unwrap();

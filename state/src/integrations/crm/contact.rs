@@ -100,7 +100,8 @@ impl Contact {
             return Err(ValidationError::new("numbers", why));
         }
         let bad = self.numbers.iter().find(|one| !ContactNumber::is_valid(&one.number));
-        let why = |number| format!("has {number:?}, which is no phone number; write it like +44 20 7946 0321");
+        let why =
+            |number| format!("has {number:?}, which is no phone number; write it like +44 20 7946 0321");
         bad.map_or(Ok(()), |one| Err(ValidationError::new("numbers", why(excerpt(&one.number)))))
     }
 }
@@ -136,7 +137,8 @@ impl Resource for Contact {
         if book.is_none_or(|book| book.len() < CONTACTS_PER_TENANT_MAX || book.contains_key(&self.id)) {
             return Ok(());
         }
-        let why = format!("is one too many: a phone book holds {CONTACTS_PER_TENANT_MAX} contacts; remove some");
+        let why =
+            format!("is one too many: a phone book holds {CONTACTS_PER_TENANT_MAX} contacts; remove some");
         Err(ValidationError::new("id", why))
     }
 }
@@ -214,17 +216,25 @@ mod tests {
     #[test]
     fn a_caller_is_found_by_any_spelling_until_the_contact_changes() {
         let (mut state, acme) = (State { apply_version: 4, ..started() }, TenantId(1));
-        let rules = serde_json::from_str(r#"{"country": "44", "international": "00", "national": "0"}"#).unwrap();
+        let rules =
+            serde_json::from_str(r#"{"country": "44", "international": "00", "national": "0"}"#).unwrap();
         let tenant = Tenant { dial_rules: Some(rules), ..state.tenant(acme).unwrap().clone() };
         let put = |numbers: &[&str]| {
-            let numbers = numbers.iter().map(|&one| ContactNumber { number: one.into(), label: PhoneLabel::Work });
-            let dana = Contact { id: "d".into(), name: "D".into(), numbers: numbers.collect(), ..Contact::default() };
+            let numbers =
+                numbers.iter().map(|&one| ContactNumber { number: one.into(), label: PhoneLabel::Work });
+            let dana = Contact {
+                id: "d".into(),
+                name: "D".into(),
+                numbers: numbers.collect(),
+                ..Contact::default()
+            };
             ConfigChange::put("acme", dana)
         };
         let changes = vec![ConfigChange::tenant(tenant), put(&["02079460321", "004930123", "+3312"])];
         run(&mut state, propose(1, 90, configure(changes)));
         let known = |state: &State| {
-            ["+442079460321", "+4930123", "+3312", "+331"].map(|one| state.contact_with_number(acme, one).is_some())
+            ["+442079460321", "+4930123", "+3312", "+331"]
+                .map(|one| state.contact_with_number(acme, one).is_some())
         };
         assert_eq!(known(&state), [true, true, true, false]);
         run(&mut state, propose(1, 91, configure(vec![put(&["+331"])])));

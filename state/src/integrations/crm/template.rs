@@ -159,7 +159,10 @@ impl CrmTemplate {
             return Err(ValidationError::new("concurrency", format!("must be 1 to {CONCURRENCY_MAX}")));
         }
         if encode(self).len() > TEMPLATE_BYTES_MAX {
-            return Err(ValidationError::new("lookup", "and the other steps must be at most 32 KiB together"));
+            return Err(ValidationError::new(
+                "lookup",
+                "and the other steps must be at most 32 KiB together",
+            ));
         }
         Ok(())
     }

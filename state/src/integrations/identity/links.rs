@@ -71,7 +71,11 @@ impl State {
     }
 
     /// The address and the subject of each linked user, in the order of the addresses.
-    pub fn links_of(&self, owner: TenantId, provider: &IdentityProvider) -> impl Iterator<Item = (&str, &str)> + use<'_> {
+    pub fn links_of(
+        &self,
+        owner: TenantId,
+        provider: &IdentityProvider,
+    ) -> impl Iterator<Item = (&str, &str)> + use<'_> {
         let first = (owner, provider.subject_scope(), LinkEnd::User(String::new()));
         let end = (owner, provider.subject_scope(), LinkEnd::Subject(String::new()));
         self.integrations.identities.range(first..end).filter_map(|((.., end), subject)| match end {
@@ -80,7 +84,11 @@ impl State {
         })
     }
 
-    pub(in crate::integrations) fn identity_action(&mut self, step: &mut ApplyStep<'_>, action: &IdentityAction) -> Outcome {
+    pub(in crate::integrations) fn identity_action(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        action: &IdentityAction,
+    ) -> Outcome {
         let IdentityAction { owner, email, .. } = action;
         let tenant = self.tenant(*owner).map(|tenant| tenant.name.clone()).unwrap_or_default();
         let shown = display_name::<IdentityProvider>(&tenant, &action.provider);
@@ -118,18 +126,30 @@ impl State {
         }
         let is_free = !self.index.claims.contains_key(&(Kind::User, email.clone()));
         let role = provider.default_role.filter(|_| is_free);
-        let role = role.ok_or_else(|| invalid("email", "has no user here; ask your administrator for one"))?;
+        let role =
+            role.ok_or_else(|| invalid("email", "has no user here; ask your administrator for one"))?;
         let user = User { email: email.clone(), name: name.clone(), role, ..User::default() };
         self.change_all(step, [ConfigChange::put(tenant, user)].iter()).map(drop)
     }
 
-    fn link_user(&mut self, owner: TenantId, provider: &IdentityProvider, email: &str, subject: &str) -> Result<(), Refusal> {
+    fn link_user(
+        &mut self,
+        owner: TenantId,
+        provider: &IdentityProvider,
+        email: &str,
+        subject: &str,
+    ) -> Result<(), Refusal> {
         check_non_blank_len("subject", subject, SUBJECT_BYTES_MAX)?;
-        let ends = [(LinkEnd::User(email.to_owned()), subject), (LinkEnd::Subject(subject.to_owned()), email)];
+        let ends =
+            [(LinkEnd::User(email.to_owned()), subject), (LinkEnd::Subject(subject.to_owned()), email)];
         for (end, other) in ends {
-            let known = self.integrations.identities.insert((owner, provider.subject_scope(), end), other.to_owned());
+            let known =
+                self.integrations.identities.insert((owner, provider.subject_scope(), end), other.to_owned());
             if known.is_some_and(|known| known != other) {
-                return Err(invalid("email", "is linked to another account; ask your administrator to unlink it"));
+                return Err(invalid(
+                    "email",
+                    "is linked to another account; ask your administrator to unlink it",
+                ));
             }
         }
         Ok(())
@@ -161,12 +181,15 @@ impl State {
     pub(in crate::integrations) fn prune_links(&mut self, owner: TenantId) {
         let scopes = self.subject_scopes(owner);
         let rows = self.integrations.identities.range((owner, String::new(), LinkEnd::User(String::new()))..);
-        let stale = rows.take_while(|((of, ..), _)| *of == owner).filter_map(|((_, scope, end), _)| match end {
-            LinkEnd::User(email) if !scopes.contains(scope) || self.user_in_reach(owner, email).is_none() => {
-                Some((scope.clone(), email.clone()))
-            }
-            LinkEnd::User(_) | LinkEnd::Subject(_) => None,
-        });
+        let stale =
+            rows.take_while(|((of, ..), _)| *of == owner).filter_map(|((_, scope, end), _)| match end {
+                LinkEnd::User(email)
+                    if !scopes.contains(scope) || self.user_in_reach(owner, email).is_none() =>
+                {
+                    Some((scope.clone(), email.clone()))
+                }
+                LinkEnd::User(_) | LinkEnd::Subject(_) => None,
+            });
         for (scope, email) in stale.collect::<Vec<_>>() {
             self.unlink_user(owner, scope, &email);
         }

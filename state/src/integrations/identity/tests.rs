@@ -31,7 +31,10 @@ fn configured() -> State {
     let changes = [
         ConfigChange::put("acme", User { email: ANN.into(), ..User::default() }),
         ConfigChange::put("acme", provider()),
-        ConfigChange::put("globex", IdentityProvider { default_role: Some(UserRole::Supervisor), ..provider() }),
+        ConfigChange::put(
+            "globex",
+            IdentityProvider { default_role: Some(UserRole::Supervisor), ..provider() },
+        ),
         ConfigChange::put("", provider()),
     ];
     assert!(apply(&mut state, configure(globex().into_iter().chain(changes).collect())));
@@ -47,7 +50,10 @@ fn link(state: &mut State, owner: TenantId, email: &str, subject: Option<&str>) 
 #[test]
 fn a_tenants_identity_provider_reaches_only_its_own_users() {
     let mut state = configured();
-    assert_eq!([GLOBEX, ACME, TenantId::PROVIDER].map(|owner| link(&mut state, owner, ANN, Some("1"))), [false, true, true]);
+    assert_eq!(
+        [GLOBEX, ACME, TenantId::PROVIDER].map(|owner| link(&mut state, owner, ANN, Some("1"))),
+        [false, true, true]
+    );
     assert_eq!(state.linked_user(GLOBEX, &provider(), "1"), None);
     assert_eq!(state.links_of(ACME, &provider()).collect::<Vec<_>>(), [(ANN, "1")]);
 }
@@ -79,7 +85,9 @@ fn links_go_with_their_user_their_issuer_and_their_tenant() {
         (ConfigChange::put("acme", IdentityProvider { label: "Work".into(), ..provider() }), 4),
     ] {
         let mut state = configured();
-        assert!(link(&mut state, ACME, ANN, Some("1")) && link(&mut state, TenantId::PROVIDER, ANN, Some("1")));
+        assert!(
+            link(&mut state, ACME, ANN, Some("1")) && link(&mut state, TenantId::PROVIDER, ANN, Some("1"))
+        );
         assert!(apply(&mut state, configure(vec![change])));
         assert_eq!(state.integrations.identities.len(), rows_left);
     }
@@ -88,7 +96,8 @@ fn links_go_with_their_user_their_issuer_and_their_tenant() {
 #[test]
 fn passwords_are_off_only_for_the_identity_providers_own_users() {
     let is_off = |owner: &str, domains: &[&str]| {
-        let (mut state, domains) = (configured(), domains.iter().map(|domain| (*domain).to_owned()).collect());
+        let (mut state, domains) =
+            (configured(), domains.iter().map(|domain| (*domain).to_owned()).collect());
         let strict = IdentityProvider { disable_passwords: true, domains, ..provider() };
         assert!(apply(&mut state, configure(vec![ConfigChange::put(owner, strict)])));
         state.required_identity_provider(ACME, ANN).is_some()
@@ -99,12 +108,26 @@ fn passwords_are_off_only_for_the_identity_providers_own_users() {
 
 #[test]
 fn validation_errors_name_the_field() {
-    let field = |one: IdentityProvider| one.check().and_then(|()| one.check_owner(false)).err().map(|why| why.field);
+    let field =
+        |one: IdentityProvider| one.check().and_then(|()| one.check_owner(false)).err().map(|why| why.field);
     assert_eq!(field(IdentityProvider { issuer: "http://127.0.0.1:9400".into(), ..provider() }), None);
     for issuer in ["", "http://id.example", "http://127.0.0.1.example", "https://id.example?a"] {
-        assert_eq!(field(IdentityProvider { issuer: issuer.into(), ..provider() }), Some("issuer"), "{issuer}");
+        assert_eq!(
+            field(IdentityProvider { issuer: issuer.into(), ..provider() }),
+            Some("issuer"),
+            "{issuer}"
+        );
     }
-    assert_eq!(field(IdentityProvider { domains: vec!["@acme.example".into()], ..provider() }), Some("domains"));
-    assert_eq!(field(IdentityProvider { domains: Vec::new(), trust_email: true, ..provider() }), Some("domains"));
-    assert_eq!(field(IdentityProvider { default_role: Some(UserRole::Operator), ..provider() }), Some("default_role"));
+    assert_eq!(
+        field(IdentityProvider { domains: vec!["@acme.example".into()], ..provider() }),
+        Some("domains")
+    );
+    assert_eq!(
+        field(IdentityProvider { domains: Vec::new(), trust_email: true, ..provider() }),
+        Some("domains")
+    );
+    assert_eq!(
+        field(IdentityProvider { default_role: Some(UserRole::Operator), ..provider() }),
+        Some("default_role")
+    );
 }

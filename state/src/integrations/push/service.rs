@@ -109,12 +109,20 @@ impl PushService {
     /// Requires the identifiers that the kind needs. They become parts of URLs and headers.
     fn check_identifiers(&self) -> Result<(), ValidationError> {
         let (is_apns, is_web) = (self.kind == PushKind::Apns, self.kind == PushKind::Webpush);
-        let fields = [("app", &self.app, !is_web), ("team_id", &self.team_id, is_apns), ("key_id", &self.key_id, is_apns)];
+        let fields = [
+            ("app", &self.app, !is_web),
+            ("team_id", &self.team_id, is_apns),
+            ("key_id", &self.key_id, is_apns),
+        ];
         for (field, text, is_required) in fields {
             if is_required && text.is_empty() {
-                return Err(ValidationError::new(field, format!("is required for the kind {}", self.kind.name())));
+                return Err(ValidationError::new(
+                    field,
+                    format!("is required for the kind {}", self.kind.name()),
+                ));
             }
-            if text.len() > URI_MAX || !text.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b)) {
+            if text.len() > URI_MAX || !text.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b))
+            {
                 return Err(ValidationError::new(field, "must have only letters, digits, '.', '_' and '-'"));
             }
         }
@@ -169,13 +177,20 @@ impl Resource for PushService {
         Ok(())
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, edge: &dyn ResourceEnv) -> Result<(), ValidationError> {
-        let is_same = |one: &&Self| (one.kind, &one.url, &one.token_url) == (self.kind, &self.url, &self.token_url);
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        let is_same =
+            |one: &&Self| (one.kind, &one.url, &one.token_url) == (self.kind, &self.url, &self.token_url);
         let same = former.filter(is_same);
         keep_secret(&mut self.private_key, same.map(|former| &former.private_key));
         if self.kind == PushKind::Webpush || !self.private_key.is_none() {
             let keys = edge.push_keys(self.kind, &self.private_key);
-            (self.private_key, self.public_key) = keys.map_err(|why| ValidationError::new("private_key", why))?;
+            (self.private_key, self.public_key) =
+                keys.map_err(|why| ValidationError::new("private_key", why))?;
         }
         Ok(())
     }

@@ -13,7 +13,8 @@ impl Cluster {
     fn new() -> Cluster {
         let mut cluster = Cluster { state: started(), seq: 100 };
         cluster.state.apply_version = 4;
-        let service = PushService { name: "web".into(), private_key: Secret("key".into()), ..Default::default() };
+        let service =
+            PushService { name: "web".into(), private_key: Secret("key".into()), ..Default::default() };
         cluster.run(configure(vec![ConfigChange::put("", service)])).unwrap();
         cluster
     }

@@ -91,7 +91,11 @@ impl SmsEvent {
 }
 
 impl State {
-    pub(in crate::integrations) fn sms_action(&mut self, step: &mut ApplyStep<'_>, action: &SmsAction) -> Outcome {
+    pub(in crate::integrations) fn sms_action(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        action: &SmsAction,
+    ) -> Outcome {
         match action {
             SmsAction::Send(NewSms { tenant, did, remote, text, extension }) => {
                 return self.send_sms(step, *tenant, extension, did, remote, text).map(Reply::SmsQueued);

@@ -71,7 +71,11 @@ impl State {
     }
 }
 
-fn forget_old<T: Clone>(table: &mut OrdMap<(String, String), (ClusterTime, T)>, now: ClusterTime, kept_ms: u64) {
+fn forget_old<T: Clone>(
+    table: &mut OrdMap<(String, String), (ClusterTime, T)>,
+    now: ClusterTime,
+    kept_ms: u64,
+) {
     let old = table.iter().filter(|(_, (at, _))| now.since_ms(*at) >= kept_ms);
     for key in old.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
         table.remove(&key);

@@ -172,7 +172,11 @@ impl SmsGateway {
         ensure(self.smsc().is_some(), "url", "must be smpp://HOST:PORT, or smpps://HOST:PORT for TLS")?;
         let has_account = !self.account.is_empty() && is_plain(&self.account);
         ensure(has_account, "account", "must be the system ID: 1 to 64 ASCII characters without spaces")?;
-        ensure(is_plain(&self.system_type), "system_type", "must be at most 64 ASCII characters without spaces")?;
+        ensure(
+            is_plain(&self.system_type),
+            "system_type",
+            "must be at most 64 ASCII characters without spaces",
+        )?;
         let is_pem = self.ca.len() <= 16_384 && self.ca.contains("-----BEGIN CERTIFICATE-----");
         ensure(self.ca.is_empty() || is_pem, "ca", "must be a PEM certificate of at most 16 KB")
     }
@@ -230,7 +234,12 @@ impl Resource for SmsGateway {
         ensure((1..=3_600).contains(&self.enquire_link_s), "enquire_link_s", "must be 1 to 3600")
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         let same = former.filter(|former| (former.kind, &former.url) == (self.kind, &self.url));
         keep_secret(&mut self.secret, same.map(|former| &former.secret));
         Ok(())

@@ -72,7 +72,8 @@ impl State {
     pub(super) fn receive_sms(&mut self, step: &mut ApplyStep<'_>, sms: &InboundSms) -> Result<(), Refusal> {
         check_non_blank_len("from", &sms.remote, PARTY_NUMBER_MAX)?;
         check_len("fingerprint", &sms.fingerprint, 128)?;
-        let tenant = self.sms_recipient(&sms.did).ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
+        let tenant =
+            self.sms_recipient(&sms.did).ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
         if self.is_repeated(sms, step.now) {
             return Ok(());
         }
@@ -127,19 +128,26 @@ impl State {
         let table = &self.integrations.sms.fragments;
         let first = FragmentKey { did: key.did.clone(), remote: String::new(), reference: 0, total: 0 };
         let of_did = table.range(first..).take_while(|(other, _)| other.did == key.did).count();
-        if table.contains_key(key) || (of_did < INCOMPLETE_PER_DID_MAX && table.len() < INCOMPLETE_MAX as usize) {
+        if table.contains_key(key)
+            || (of_did < INCOMPLETE_PER_DID_MAX && table.len() < INCOMPLETE_MAX as usize)
+        {
             return Ok(());
         }
         Err(Refusal::LimitReached { name: "incomplete SMS".to_owned(), limit: INCOMPLETE_MAX })
     }
 
     /// Delivers the parts that have arrived, unless the DID has changed hands.
-    pub(super) fn flush_fragments(&mut self, step: &mut ApplyStep<'_>, key: &FragmentKey) -> Result<(), Refusal> {
+    pub(super) fn flush_fragments(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        key: &FragmentKey,
+    ) -> Result<(), Refusal> {
         let fragments = self.integrations.sms.fragments.remove(key);
         let Some(fragments) = fragments.filter(|one| self.sms_recipient(&key.did) == Some(one.tenant)) else {
             return Ok(());
         };
-        let part = |number| fragments.parts.get(&number).cloned().unwrap_or_else(|| GAP.encode_utf16().collect());
+        let part =
+            |number| fragments.parts.get(&number).cloned().unwrap_or_else(|| GAP.encode_utf16().collect());
         let text = String::from_utf16_lossy(&(1..=key.total).flat_map(part).collect::<Vec<u16>>());
         self.post_inbound_sms(step, fragments.tenant, (&key.did, &key.remote), &text, key.total.into())
     }
@@ -155,8 +163,10 @@ impl State {
         let (conversation, text) = (&ConversationKey::sms(did, remote), truncate(text, TEXT_BYTES_MAX));
         let details = SmsDetails { parts, state: DeliveryState::Received, ..SmsDetails::default() };
         let sms = Some(details.clone());
-        let id = self.post_chat(step, NewMessage { tenant, conversation, from: "", text, sms, original: None })?;
-        let event = SmsEvent { id, did: did.to_owned(), remote: remote.to_owned(), text: text.to_owned(), details };
+        let id =
+            self.post_chat(step, NewMessage { tenant, conversation, from: "", text, sms, original: None })?;
+        let event =
+            SmsEvent { id, did: did.to_owned(), remote: remote.to_owned(), text: text.to_owned(), details };
         step.event(Some(tenant), EventKind::Sms(Box::new(event)));
         Ok(())
     }

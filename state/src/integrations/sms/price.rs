@@ -71,7 +71,9 @@ impl State {
     pub(super) fn sms_charges(&self, sms: &OutboundSms) -> Result<Vec<(TenantId, Money)>, Refusal> {
         let mut charges = Vec::new();
         for payer in std::iter::once(sms.tenant).chain(self.reseller(sms.tenant)) {
-            let Some(terms) = self.tenant(payer).and_then(|config| config.account.as_deref()) else { continue };
+            let Some(terms) = self.tenant(payer).and_then(|config| config.account.as_deref()) else {
+                continue;
+            };
             let unpriced = || invalid("to", "has no SMS price in the account's rate deck; ask your provider");
             let each = self.sms_price(&terms.rate_deck, &sms.remote).ok_or_else(unpriced)?;
             let cost = Money(each.0.saturating_mul(sms.parts.into()));

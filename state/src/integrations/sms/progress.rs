@@ -79,8 +79,12 @@ impl State {
         let sms = self.outbound_sms(id).filter(is_allowed);
         let sms = sms.ok_or_else(|| Refusal::Conflict("the SMS is not in the expected state".to_owned()))?;
         match progress {
-            Progress::Claimed => self.integrations.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms }),
-            Progress::Accepted { reference, is_last } => self.accept_submission(step, id, sms, reference, *is_last),
+            Progress::Claimed => {
+                self.integrations.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms })
+            }
+            Progress::Accepted { reference, is_last } => {
+                self.accept_submission(step, id, sms, reference, *is_last)
+            }
             Progress::Deferred => {
                 if sms.stage == Stage::Unknown {
                     self.publish_sms(step, id, &sms, sms.details(DeliveryState::Queued, ""));
@@ -141,7 +145,9 @@ impl State {
             None if receipt.result == ReceiptResult::Pending || tables.early_receipts.len() >= ROWS_MAX => {}
             None => {
                 let result = match &receipt.result {
-                    ReceiptResult::Failed(why) => ReceiptResult::Failed(truncate(why, ERROR_BYTES_MAX).to_owned()),
+                    ReceiptResult::Failed(why) => {
+                        ReceiptResult::Failed(truncate(why, ERROR_BYTES_MAX).to_owned())
+                    }
                     other => other.clone(),
                 };
                 tables.early_receipts.insert((gateway.clone(), reference.to_owned()), (step.now, result));
@@ -150,7 +156,13 @@ impl State {
     }
 
     /// A message is delivered when all its parts are, and fails with any of them.
-    fn settle_submission(&mut self, step: &mut ApplyStep<'_>, id: MessageId, reference: &str, result: &ReceiptResult) {
+    fn settle_submission(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        id: MessageId,
+        reference: &str,
+        result: &ReceiptResult,
+    ) {
         let Some(mut sms) = self.outbound_sms(id) else { return };
         match result {
             ReceiptResult::Pending => {}
@@ -181,7 +193,13 @@ impl State {
     }
 
     /// Archives and announces a new state. The tenant's event does not show its reseller's price.
-    fn publish_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: &OutboundSms, details: SmsDetails) {
+    fn publish_sms(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        id: MessageId,
+        sms: &OutboundSms,
+        details: SmsDetails,
+    ) {
         sms.announce(step, id, SmsDetails { bookings: Vec::new(), ..details.clone() });
         self.update_sms(step, sms.tenant, &ConversationKey::sms(&sms.did, &sms.remote), id, details);
     }

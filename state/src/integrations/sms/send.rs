@@ -1,7 +1,9 @@
 //! Accepts an outbound message: checks its sender, limits and price, and queues it or delivers it within the cluster.
 
 use super::segments::Segments;
-use super::{OutboundSms, PARTS_MAX, PROBATION_PARTS_PER_DAY, QUEUED_PER_TENANT_MAX, ROWS_MAX, SmsEvent, Stage};
+use super::{
+    OutboundSms, PARTS_MAX, PROBATION_PARTS_PER_DAY, QUEUED_PER_TENANT_MAX, ROWS_MAX, SmsEvent, Stage,
+};
 use crate::apply::ApplyStep;
 use crate::bounds::{DAY_MS, invalid};
 use crate::commerce::Standing;
@@ -22,7 +24,8 @@ impl State {
 
     /// The DIDs from which an extension can send, in order of their numbers.
     pub fn sms_numbers_of(&self, tenant: TenantId, extension: &str) -> Vec<String> {
-        let is_listed = |did: &&Number| did.sms.iter().flat_map(|sms| &sms.extensions).any(|one| one == extension);
+        let is_listed =
+            |did: &&Number| did.sms.iter().flat_map(|sms| &sms.extensions).any(|one| one == extension);
         self.all_of::<Number>(tenant).filter(is_listed).map(|did| did.number.clone()).collect()
     }
 
@@ -67,7 +70,8 @@ impl State {
         let own = self.find_hosted_did(&sms.did).filter(|(tenant, _)| *tenant == sms.tenant);
         let (_, number) = own.ok_or_else(|| invalid("from", "is not one of the tenant's DIDs"))?;
         let settings = number.sms.as_ref();
-        let settings = settings.ok_or_else(|| invalid("from", "has no SMS; turn it on in the number's settings"))?;
+        let settings =
+            settings.ok_or_else(|| invalid("from", "has no SMS; turn it on in the number's settings"))?;
         if !sms.extension.is_empty() && !settings.extensions.contains(&sms.extension) {
             return Err(invalid("from", format!("does not list extension {} for SMS", sms.extension)));
         }
@@ -90,10 +94,16 @@ impl State {
         }
         let config = self.known_tenant(sms.tenant)?;
         let Some(terms) = config.account.as_deref() else { return Ok(()) };
-        let rate = self.find::<RateDeck>(TenantId::PROVIDER, &terms.rate_deck).and_then(|deck| deck.rate(&sms.remote));
-        let class = NumberClass::of(&sms.remote, rate, config.dial_rules.as_ref().map_or("", |rules| &rules.country));
+        let rate = self
+            .find::<RateDeck>(TenantId::PROVIDER, &terms.rate_deck)
+            .and_then(|deck| deck.rate(&sms.remote));
+        let class =
+            NumberClass::of(&sms.remote, rate, config.dial_rules.as_ref().map_or("", |rules| &rules.country));
         if !terms.allow.contains(&class) {
-            return Err(invalid("to", format!("is a number of the class {class}, which the account does not allow")));
+            return Err(invalid(
+                "to",
+                format!("is a number of the class {class}, which the account does not allow"),
+            ));
         }
         if self.probation_bars(sms.tenant, class, &sms.remote) {
             return Err(invalid("to", "is abroad, and a new account can send only within its country"));
@@ -115,7 +125,11 @@ impl State {
         Ok(())
     }
 
-    fn deliver_sms_here(&mut self, step: &mut ApplyStep<'_>, sms: &OutboundSms) -> Result<MessageId, Refusal> {
+    fn deliver_sms_here(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        sms: &OutboundSms,
+    ) -> Result<MessageId, Refusal> {
         let recipient = self.sms_recipient(&sms.remote).ok_or_else(|| invalid("to", "cannot receive SMS"))?;
         let id = self.record_sms(step, sms, DeliveryState::Delivered)?;
         let posted = self.post_inbound_sms(step, recipient, (&sms.remote, &sms.did), &sms.text, sms.parts);
@@ -129,7 +143,10 @@ impl State {
         let tables = &self.integrations.sms;
         let own = tables.queued(&sms.gateway, sms.tenant).take_while(|(tenant, _)| *tenant == sms.tenant);
         if own.count() >= QUEUED_PER_TENANT_MAX as usize || tables.queue.len() >= ROWS_MAX {
-            return Err(Refusal::LimitReached { name: "queued SMS".to_owned(), limit: QUEUED_PER_TENANT_MAX });
+            return Err(Refusal::LimitReached {
+                name: "queued SMS".to_owned(),
+                limit: QUEUED_PER_TENANT_MAX,
+            });
         }
         let id = self.record_sms(step, &sms, DeliveryState::Queued)?;
         self.integrations.sms.put(id, sms);
@@ -160,7 +177,8 @@ impl State {
 
 impl OutboundSms {
     pub(super) fn announce(&self, step: &mut ApplyStep<'_>, id: MessageId, details: SmsDetails) {
-        let event = SmsEvent { id, did: self.did.clone(), remote: self.remote.clone(), text: String::new(), details };
+        let event =
+            SmsEvent { id, did: self.did.clone(), remote: self.remote.clone(), text: String::new(), details };
         step.event(Some(self.tenant), EventKind::Sms(Box::new(event)));
     }
 }
@@ -171,6 +189,7 @@ fn count_parts(text: &str) -> Result<u32, Refusal> {
     }
     // A part holds at most 160 characters of four bytes, so a longer text need not be encoded.
     let parts = (text.len() <= PARTS_MAX as usize * 640).then(|| Segments::of(text).count());
-    let why = "needs more than 10 parts: shorten it to 1,530 characters, or to 670 with emoji or non-Latin letters";
+    let why =
+        "needs more than 10 parts: shorten it to 1,530 characters, or to 670 with emoji or non-Latin letters";
     parts.filter(|parts| *parts <= PARTS_MAX).ok_or_else(|| invalid("text", why))
 }

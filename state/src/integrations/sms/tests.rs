@@ -54,7 +54,8 @@ impl World {
                 self.events.push(*event);
             }
         }
-        let restored = State::decode_snapshot(&self.state.encode_snapshot(), ApplyVersion(NEWEST_APPLY_VERSION));
+        let restored =
+            State::decode_snapshot(&self.state.encode_snapshot(), ApplyVersion(NEWEST_APPLY_VERSION));
         assert_eq!(restored.unwrap().integrations.sms, self.state.integrations.sms);
         applied.outcomes[0].clone()
     }
@@ -65,12 +66,16 @@ impl World {
     }
 
     fn gateway(&mut self, mut fields: Value) {
-        (fields["url"], fields["account"], fields["secret"]) = ("smpp://smsc:2775".into(), "a".into(), "b".into());
+        (fields["url"], fields["account"], fields["secret"]) =
+            ("smpp://smsc:2775".into(), "a".into(), "b".into());
         self.put::<SmsGateway>("", fields);
     }
 
     fn did(&mut self, tenant: &str, did: &str) {
-        self.put::<Number>(tenant, json!({"number": did, "to": {"extension": "101"}, "sms": {"extensions": ["101"]}}));
+        self.put::<Number>(
+            tenant,
+            json!({"number": did, "to": {"extension": "101"}, "sms": {"extensions": ["101"]}}),
+        );
     }
 
     fn change_acme(&mut self, change: impl FnOnce(&mut Tenant)) {
@@ -103,7 +108,8 @@ impl World {
     }
 
     fn receipt(&mut self, reference: &str, result: ReceiptResult) {
-        let receipt = Receipt { gateway: "carrier".into(), reference: reference.into(), message: None, result };
+        let receipt =
+            Receipt { gateway: "carrier".into(), reference: reference.into(), message: None, result };
         self.run(SmsAction::Receipt(receipt)).unwrap();
     }
 
@@ -111,7 +117,8 @@ impl World {
         let concatenation = place.map(|(number, total)| Concatenation { reference: 9, total, number });
         let (gateway, did, remote) = ("carrier".into(), DID.into(), MOBILE.into());
         let fingerprint = format!("{text:?}{place:?}");
-        let sms = InboundSms { gateway, did, remote, text: text.to_vec(), concatenation, fingerprint, session };
+        let sms =
+            InboundSms { gateway, did, remote, text: text.to_vec(), concatenation, fingerprint, session };
         self.run(SmsAction::Receive(sms)).unwrap();
     }
 
@@ -204,7 +211,8 @@ fn a_webhook_resolves_an_unknown_outcome() {
     world.report(id, 7, Progress::Lost("timeout".into())).unwrap();
     for (remote, events) in [("+447700900999", 2), (MOBILE, 4)] {
         let (message, result) = (Some((id, remote.to_owned())), ReceiptResult::Delivered);
-        let receipt = Receipt { gateway: "carrier".into(), reference: format!("SM{events}"), message, result };
+        let receipt =
+            Receipt { gateway: "carrier".into(), reference: format!("SM{events}"), message, result };
         world.run(SmsAction::Receipt(receipt)).unwrap();
         assert_eq!(world.events.len(), events);
     }
@@ -225,7 +233,10 @@ fn refused_messages_change_nothing() {
         ("101", MOBILE, long.as_str(), "text"),
     ] {
         let refusal = world.send_as(extension, to, text).unwrap_err();
-        assert!(matches!(&refusal, Refusal::Invalid { field: named, .. } if named == field), "{to}: {refusal}");
+        assert!(
+            matches!(&refusal, Refusal::Invalid { field: named, .. } if named == field),
+            "{to}: {refusal}"
+        );
     }
     assert_eq!((world.balance(ACME), &world.state.integrations.sms), ("1.00".into(), &SmsTables::default()));
 }
@@ -262,7 +273,9 @@ fn a_restricted_tenant_receives_but_cannot_send() {
 #[test]
 fn a_hosted_did_needs_no_gateway() {
     let mut world = World::new();
-    world.run(configure(vec![ConfigChange::tenant(tenant("globex")), put_extension("globex", "101")])).unwrap();
+    world
+        .run(configure(vec![ConfigChange::tenant(tenant("globex")), put_extension("globex", "101")]))
+        .unwrap();
     world.did("globex", "+442079460200");
     world.did("acme", "+442079460101");
     world.send_as("101", "+442079460101", "own").unwrap();
@@ -278,7 +291,10 @@ fn the_most_specific_gateway_sends() {
     world.gateway(json!({"name": "germany", "prefixes": ["+49"]}));
     world.gateway(json!({"name": "mobile", "senders": ["+447"]}));
     let chosen = |did, remote| world.state.sms_gateway_for(did, remote).unwrap().name.as_str();
-    assert_eq!([chosen(DID, MOBILE), chosen(DID, "+4930"), chosen(MOBILE, "+4930")], ["carrier", "germany", "mobile"]);
+    assert_eq!(
+        [chosen(DID, MOBILE), chosen(DID, "+4930"), chosen(MOBILE, "+4930")],
+        ["carrier", "germany", "mobile"]
+    );
 }
 
 #[test]

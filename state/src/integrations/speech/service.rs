@@ -105,7 +105,10 @@ impl Resource for SpeechService {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if self.url.is_empty() {
-            return Err(ValidationError::new("url", "is missing: give one such as https://api.openai.com/v1"));
+            return Err(ValidationError::new(
+                "url",
+                "is missing: give one such as https://api.openai.com/v1",
+            ));
         }
         check_url("url", &self.url)?;
         check_line("transcription_model", &self.transcription_model)?;
@@ -120,8 +123,16 @@ impl Resource for SpeechService {
         if self.api_key.is_none() { Ok(()) } else { check_secret("api_key", &self.api_key) }
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
-        keep_secret(&mut self.api_key, former.filter(|former| former.url == self.url).map(|former| &former.api_key));
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        keep_secret(
+            &mut self.api_key,
+            former.filter(|former| former.url == self.url).map(|former| &former.api_key),
+        );
         Ok(())
     }
 

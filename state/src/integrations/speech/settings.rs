@@ -33,7 +33,10 @@ pub struct SpeechSettings {
 impl SpeechSettings {
     pub(crate) fn check(&self) -> Result<(), ValidationError> {
         if self.service.is_empty() {
-            return Err(ValidationError::new("speech", "needs a `service`: one of the provider's `speech_services`"));
+            return Err(ValidationError::new(
+                "speech",
+                "needs a `service`: one of the provider's `speech_services`",
+            ));
         }
         check_line("speech", &self.voice)
     }

@@ -54,6 +54,7 @@ impl State {
         if self.config.system_prompts.is_empty() {
             return None;
         }
-        self.find::<SystemPrompt>(TenantId::PROVIDER, &SystemPrompt::name_of(language, prompt)).map(|one| one.hash)
+        self.find::<SystemPrompt>(TenantId::PROVIDER, &SystemPrompt::name_of(language, prompt))
+            .map(|one| one.hash)
     }
 }

@@ -25,7 +25,8 @@ fn opt_in(state: &mut State, voicemail: bool) {
 
 fn with_service() -> State {
     let mut state = State { apply_version: 4, ..started() };
-    let service = SpeechService { name: "local".into(), url: "http://speech.example/v1".into(), ..Default::default() };
+    let service =
+        SpeechService { name: "local".into(), url: "http://speech.example/v1".into(), ..Default::default() };
     change(&mut state, ConfigChange::put("", service));
     state
 }
@@ -69,7 +70,8 @@ fn a_transcript_and_its_file_go_with_the_audio() {
     let mut state = with_service();
     opt_in(&mut state, true);
     change(&mut state, ConfigChange::put("acme", message("a")));
-    let result = Transcript { text: "é".repeat(300), file: Some(FileHash([7; 32])), ..Transcript::default() };
+    let result =
+        Transcript { text: "é".repeat(300), file: Some(FileHash([7; 32])), ..Transcript::default() };
     assert!(act(&mut state, SpeechAction::Finish(key("a"), result.clone())));
     assert_eq!(state.integrations.transcripts[&key("a")].text.len(), 400);
     assert!(state.files().any(|file| Some(file) == result.file));

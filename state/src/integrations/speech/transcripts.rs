@@ -101,7 +101,8 @@ impl State {
     pub fn audio_of(&self, key: &AudioKey) -> Option<FileHash> {
         match key.kind {
             AudioKind::Voicemail => {
-                let message = self.find::<VoicemailMessage>(key.tenant, &key.id).filter(|one| one.pages == 0)?;
+                let message =
+                    self.find::<VoicemailMessage>(key.tenant, &key.id).filter(|one| one.pages == 0)?;
                 Some(message.sound)
             }
             AudioKind::Recording => self.find::<Recording>(key.tenant, &key.id).map(|one| one.sound),
@@ -134,7 +135,9 @@ impl State {
     }
 
     fn finish_transcript(&mut self, step: &mut ApplyStep<'_>, key: &AudioKey, result: &Transcript) {
-        if self.audio_of(key) != Some(result.sound) || self.integrations.pending_transcripts.remove(key).is_none() {
+        if self.audio_of(key) != Some(result.sound)
+            || self.integrations.pending_transcripts.remove(key).is_none()
+        {
             return;
         }
         let (text, error) = (Transcript::stored(&result.text), CounterpartError::stored(&result.error));
@@ -147,7 +150,8 @@ impl State {
 
     fn may_transcribe(&self, key: &AudioKey, is_requested: bool) -> bool {
         self.speech_of(key.tenant).is_some_and(|(settings, service)| {
-            let is_wanted = if key.kind == AudioKind::Voicemail { settings.voicemail } else { settings.recordings };
+            let is_wanted =
+                if key.kind == AudioKind::Voicemail { settings.voicemail } else { settings.recordings };
             service.transcribes() && (is_requested || is_wanted)
         })
     }
@@ -178,7 +182,9 @@ impl State {
             Kind::VoicemailMessage => self.follow_audio(&AudioKey::new(owner, AudioKind::Voicemail, id)),
             Kind::Recording => self.follow_audio(&AudioKey::new(owner, AudioKind::Recording, id)),
             Kind::Tenant => self.drop_unwanted(self.unwanted(self.pending_of(owner))),
-            Kind::SpeechService => self.drop_unwanted(self.unwanted(self.integrations.pending_transcripts.iter())),
+            Kind::SpeechService => {
+                self.drop_unwanted(self.unwanted(self.integrations.pending_transcripts.iter()))
+            }
             _ => {}
         }
     }
@@ -200,7 +206,10 @@ impl State {
         }
     }
 
-    fn unwanted<'a>(&self, rows: impl Iterator<Item = (&'a AudioKey, &'a PendingTranscript)>) -> Vec<AudioKey> {
+    fn unwanted<'a>(
+        &self,
+        rows: impl Iterator<Item = (&'a AudioKey, &'a PendingTranscript)>,
+    ) -> Vec<AudioKey> {
         let rows = rows.filter(|(key, pending)| !self.may_transcribe(key, pending.is_requested));
         rows.map(|(key, _)| key.clone()).collect()
     }

@@ -9,7 +9,7 @@ use crate::apply::ApplyStep;
 use crate::billing::money::{Money, Tariff};
 use crate::billing::reservation::RESERVATION_S;
 use crate::billing::{Charge, ResellerCharge};
-use crate::bounds::{ATTEMPTS_MAX, truncate_party};
+use crate::bounds::truncate_party;
 use crate::calls::{Attempt, AttemptEnd, Call, Cause, Cdr, Party};
 use crate::config::{Rate, RateDeck};
 use crate::ids::{ClusterTime, TenantId};
@@ -18,7 +18,9 @@ use crate::outcome::Refusal;
 use crate::tables::State;
 
 /// The attempt numbers of streams, which follow those of a call's owner.
-pub const STREAM_ATTEMPTS: RangeInclusive<u32> = ATTEMPTS_MAX + 1..=ATTEMPTS_MAX + STREAMS_MAX;
+pub const STREAM_ATTEMPTS: RangeInclusive<u32> = ATTEMPT_OFFSET + 1..=ATTEMPT_OFFSET + STREAMS_MAX;
+/// Far above the numbers of a call's own attempts.
+const ATTEMPT_OFFSET: u32 = 1_000;
 /// The called number in the CDR of a stream. The name is the server's host.
 const STREAM_NUMBER: &str = "stream";
 /// A reservation is extended this long before it ends.
@@ -42,7 +44,7 @@ impl Cdr {
 
 impl StreamKey {
     fn attempt(self) -> u32 {
-        ATTEMPTS_MAX.saturating_add(self.number)
+        ATTEMPT_OFFSET.saturating_add(self.number)
     }
 }
 
@@ -73,8 +75,10 @@ impl State {
     /// `None` if neither the tenant nor its reseller pays for streams.
     fn stream_charge(&self, tenant: TenantId) -> Option<Charge> {
         self.tenant(tenant)?.account.as_ref()?;
-        let resold = |reseller| Box::new(ResellerCharge { reseller, charge: self.stream_rate(reseller), cost: None });
-        let charge = Charge { reseller_charge: self.reseller(tenant).map(resold), ..self.stream_rate(tenant) };
+        let resold =
+            |reseller| Box::new(ResellerCharge { reseller, charge: self.stream_rate(reseller), cost: None });
+        let charge =
+            Charge { reseller_charge: self.reseller(tenant).map(resold), ..self.stream_rate(tenant) };
         let has_price = |charge: &Charge| charge.tariff.per_minute > Money(0);
         let is_paid = has_price(&charge) || charge.reseller_charges().any(|level| has_price(&level.charge));
         is_paid.then_some(charge)
@@ -83,7 +87,8 @@ impl State {
     /// Adds the stream's attempt with its first reservation.
     pub(super) fn begin_stream_charge(&mut self, key: StreamKey, now: ClusterTime) -> Result<(), Refusal> {
         let tenant = self.calls.active.get(&key.call).ok_or(Refusal::NoCall)?.tenant;
-        let Some((charge, stream)) = self.stream_charge(tenant).zip(self.integrations.streams.get(&key)) else {
+        let Some((charge, stream)) = self.stream_charge(tenant).zip(self.integrations.streams.get(&key))
+        else {
             return Ok(());
         };
         let to = Party { number: STREAM_NUMBER.to_owned(), name: stream.settings.host().to_owned() };
@@ -107,7 +112,10 @@ impl State {
         let former = self.calls.active.get(&key.call).ok_or(Refusal::NoCall)?;
         let extended = |seconds: u32| {
             let (mut call, mut attempt) = (former.clone(), attempt.clone());
-            attempt.charge.iter_mut().for_each(|charge| charge.paid_s = charge.paid_s.saturating_add(seconds));
+            attempt
+                .charge
+                .iter_mut()
+                .for_each(|charge| charge.paid_s = charge.paid_s.saturating_add(seconds));
             call.attempts.insert(attempt.number, attempt);
             self.check_credit(former, &mut call).map(|()| call)
         };
@@ -121,7 +129,8 @@ impl State {
 
     /// Ends the stream's attempt. A stream that never connected costs nothing, and has no CDR.
     pub(super) fn end_stream_charge(&mut self, key: StreamKey, was_connected: bool, now: ClusterTime) {
-        let charged = self.calls.active.get(&key.call).filter(|call| call.attempts.contains_key(&key.attempt()));
+        let charged =
+            self.calls.active.get(&key.call).filter(|call| call.attempts.contains_key(&key.attempt()));
         let Some(mut call) = charged.cloned() else { return };
         if let Some(attempt) = call.attempts.remove(&key.attempt()).filter(|_| was_connected) {
             let end = Some(AttemptEnd { at: now, cause: Cause::NormalClearing });
@@ -134,7 +143,8 @@ impl State {
     pub(crate) fn extend_stream_charges(&mut self, step: &mut ApplyStep<'_>) {
         let due = |key: &StreamKey| {
             let attempt = self.calls.active.get(&key.call)?.attempts.get(&key.attempt())?;
-            let paid_ms = u64::from(attempt.charge.as_ref().filter(|_| attempt.end.is_none())?.paid_s) * 1_000;
+            let paid_ms =
+                u64::from(attempt.charge.as_ref().filter(|_| attempt.end.is_none())?.paid_s) * 1_000;
             let left_ms = attempt.answer?.plus_ms(paid_ms).since_ms(step.now);
             (left_ms <= LEAD_MS).then(|| (*key, attempt.clone(), left_ms == 0))
         };

@@ -38,7 +38,9 @@ impl State {
             StreamAction::Stop { key, epoch, cause, error } => {
                 match epoch {
                     Some(epoch) => self.owned_call(step, key.call, *epoch).map(|_| ())?,
-                    None => step.effects.push(Publication::Audit(format!("stop a stream of call {}", key.call))),
+                    None => {
+                        step.effects.push(Publication::Audit(format!("stop a stream of call {}", key.call)))
+                    }
                 }
                 self.end_stream(step, *key, *cause, error);
                 Ok(Reply::Done)
@@ -67,7 +69,8 @@ impl State {
         }
         step.effects.push(Publication::Audit(format!("stream call {id} to {}", settings.host())));
         let key = self.open_stream(id, settings, Position::default())?;
-        self.start_stream(step, key).map_err(|refusal| Refusal::PaymentRequired(credit_error(&refusal).into()))?;
+        self.start_stream(step, key)
+            .map_err(|refusal| Refusal::PaymentRequired(credit_error(&refusal).into()))?;
         Ok(Reply::Placed(key.number.into()))
     }
 
@@ -77,7 +80,8 @@ impl State {
         let (position, is_answered) = (call.streaming_step(), call.answer.is_some());
         let has_moved = position != former;
         let open = self.streams_of(id).filter(|(_, stream)| stream.end.is_none());
-        let open: Vec<_> = open.map(|(key, one)| (key, one.settings.listen_only, one.start.is_none())).collect();
+        let open: Vec<_> =
+            open.map(|(key, one)| (key, one.settings.listen_only, one.start.is_none())).collect();
         for (key, is_fork, is_queued) in open {
             if has_moved && !is_fork {
                 self.end_stream(step, key, StreamCause::Completed, "");
@@ -94,7 +98,9 @@ impl State {
     fn open_for_step(&mut self, step: &mut ApplyStep<'_>, id: CallId, position: Position) {
         let Some(tenant) = self.calls.active.get(&id).map(|call| call.tenant) else { return };
         let flow = self.find::<Callflow>(tenant, &position.0);
-        let Some(settings) = flow.and_then(|flow| flow.steps.get(&position.1)?.as_stream()).cloned() else { return };
+        let Some(settings) = flow.and_then(|flow| flow.steps.get(&position.1)?.as_stream()).cloned() else {
+            return;
+        };
         let counterpart = Counterpart::of::<Callflow>(tenant, &position.0);
         match self.open_stream(id, settings, position) {
             Ok(key) => self.start_or_refuse(step, key),
@@ -102,10 +108,16 @@ impl State {
         }
     }
 
-    fn open_stream(&mut self, id: CallId, settings: Stream, (flow, step): Position) -> Result<StreamKey, Refusal> {
+    fn open_stream(
+        &mut self,
+        id: CallId,
+        settings: Stream,
+        (flow, step): Position,
+    ) -> Result<StreamKey, Refusal> {
         let epoch = self.calls.active.get(&id).ok_or(Refusal::NoCall)?.epoch;
         let number = self.streams_of(id).last().map_or(1, |(key, _)| key.number + 1);
-        let forks = self.streams_of(id).filter(|(_, one)| one.end.is_none() && one.settings.listen_only).count();
+        let forks =
+            self.streams_of(id).filter(|(_, one)| one.end.is_none() && one.settings.listen_only).count();
         if number > STREAMS_MAX {
             return Err(Refusal::LimitReached { name: "streams of one call".to_owned(), limit: STREAMS_MAX });
         }
@@ -154,7 +166,8 @@ impl State {
 
     fn end_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey, cause: StreamCause, error: &str) {
         let Some(stream) = self.open_stream_mut(key) else { return };
-        stream.end = Some(StreamEnd { at: step.now, cause, error: CounterpartError::stored(error).to_owned() });
+        stream.end =
+            Some(StreamEnd { at: step.now, cause, error: CounterpartError::stored(error).to_owned() });
         let was_connected = cause != StreamCause::Unreachable || stream.resumed.is_some();
         let epoch = stream.epoch;
         let has_moved = self.calls.active.get(&key.call).is_some_and(|call| call.epoch != epoch);
@@ -180,7 +193,8 @@ impl State {
     fn emit_stream_event(&self, step: &mut ApplyStep<'_>, key: StreamKey, kind: StreamEventKind) {
         let both = self.calls.active.get(&key.call).zip(self.integrations.streams.get(&key));
         let Some((call, stream)) = both else { return };
-        let is_of_step = call.streaming_step().is_some_and(|(flow, id)| flow == stream.flow && id == stream.step);
+        let is_of_step =
+            call.streaming_step().is_some_and(|(flow, id)| flow == stream.flow && id == stream.step);
         let event = StreamEvent { call: call_info(call), number: key.number, kind, is_of_step };
         step.event(Some(call.tenant), EventKind::Stream(Box::new(event)));
     }
@@ -188,7 +202,10 @@ impl State {
     /// Refuses a paid feature whose kind of step the active state machine version lacks.
     pub(crate) fn check_features_in_force(&self, features: &[String]) -> Result<(), ValidationError> {
         match features.iter().find(|kind| tandem_callflow::Step::kind_since(kind) > self.apply_version) {
-            Some(kind) => Err(ValidationError::new("features", format!("can have {kind:?} once all nodes are upgraded"))),
+            Some(kind) => Err(ValidationError::new(
+                "features",
+                format!("can have {kind:?} once all nodes are upgraded"),
+            )),
             None => Ok(()),
         }
     }

@@ -23,7 +23,8 @@ fn submit(state: &mut State, at_ms: u64, command: Command) -> Outcome {
 }
 
 fn steps() -> BTreeMap<String, Step> {
-    serde_json::from_str(r#"{"bot": {"stream": {"url": "wss://bot.example"}}, "bye": {"hangup": {}}}"#).unwrap()
+    serde_json::from_str(r#"{"bot": {"stream": {"url": "wss://bot.example"}}, "bye": {"hangup": {}}}"#)
+        .unwrap()
 }
 
 fn deck(name: &str, price: Option<&str>) -> RateDeck {
@@ -53,7 +54,11 @@ fn enter(state: &mut State, at_ms: u64, step: &str) {
 }
 
 fn fork(state: &mut State) -> Outcome {
-    submit(state, START_MS, StreamAction::Fork(CALL, Stream { url: "ws://ear.example".into(), ..Stream::default() }).into())
+    submit(
+        state,
+        START_MS,
+        StreamAction::Fork(CALL, Stream { url: "ws://ear.example".into(), ..Stream::default() }).into(),
+    )
 }
 
 fn causes(state: &State) -> Vec<Option<StreamCause>> {
@@ -118,7 +123,9 @@ fn a_fork_waits_for_the_answer_and_costs_nothing_if_it_never_connects() {
     enter(&mut state, START_MS, "bye");
     assert!(state.streams_of(CALL).all(|(_, stream)| stream.is_running()));
     let (key, cause) = (StreamKey { call: CALL, number: 1 }, StreamCause::Unreachable);
-    let stop = |epoch| StreamAction::Stop { key, epoch: Some(CallEpoch(epoch)), cause, error: "refused".into() }.into();
+    let stop = |epoch| {
+        StreamAction::Stop { key, epoch: Some(CallEpoch(epoch)), cause, error: "refused".into() }.into()
+    };
     assert!(submit(&mut state, START_MS, stop(7)).is_err(), "only the call's owner reports an end");
     submit(&mut state, START_MS, stop(1)).unwrap();
     assert_eq!(hang_up(&mut state, START_MS + 10_000), ["0.10"; 3]);
@@ -132,7 +139,10 @@ fn a_reseller_pays_its_own_price_and_a_markup_applies() {
     seller.account.as_mut().unwrap().rate_deck = "wholesale".into();
     let markup = Some(Markup { on: "wholesale".into(), percent: "100".parse().unwrap() });
     let decks = [deck("wholesale", Some("0.06")), RateDeck { markup, ..deck("retail", None) }];
-    let changes = decks.map(|deck| ConfigChange::put("", deck)).into_iter().chain([seller, own].map(ConfigChange::tenant));
+    let changes = decks
+        .map(|deck| ConfigChange::put("", deck))
+        .into_iter()
+        .chain([seller, own].map(ConfigChange::tenant));
     submit(&mut state, START_MS, configure(changes.collect())).unwrap();
     enter(&mut state, START_MS, "bot");
     assert_eq!(hang_up(&mut state, START_MS + 30_000), ["0.06"]);

@@ -45,7 +45,12 @@ impl Resource for StreamToken {
         Err(ValidationError::new("secret", why))
     }
 
-    fn complete(&mut self, former: Option<&Self>, _: &str, _: &dyn ResourceEnv) -> Result<(), ValidationError> {
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
         keep_secret(&mut self.secret, former.map(|former| &former.secret));
         Ok(())
     }

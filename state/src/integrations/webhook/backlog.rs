@@ -121,7 +121,11 @@ pub struct Progress {
 
 impl State {
     /// A webhook's ranges with their numbers: the new events, and then the replays.
-    pub fn backlogs_of(&self, owner: TenantId, name: &str) -> impl Iterator<Item = (u64, &Backlog)> + use<'_> {
+    pub fn backlogs_of(
+        &self,
+        owner: TenantId,
+        name: &str,
+    ) -> impl Iterator<Item = (u64, &Backlog)> + use<'_> {
         let rows = (owner, name.to_owned(), 0)..=(owner, name.to_owned(), u64::MAX);
         self.integrations.webhook_backlogs.range(rows).map(|((.., range), backlog)| (*range, backlog))
     }
@@ -144,7 +148,11 @@ impl State {
         }
     }
 
-    pub(in crate::integrations) fn webhook_action(&mut self, step: &mut ApplyStep<'_>, action: &WebhookAction) -> Outcome {
+    pub(in crate::integrations) fn webhook_action(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        action: &WebhookAction,
+    ) -> Outcome {
         let WebhookAction { owner, name, change } = action;
         let (owner, tenant) = (*owner, self.tenant(*owner).map_or("", |tenant| tenant.name.as_str()));
         let shown = display_name::<Webhook>(tenant, name);
@@ -153,7 +161,9 @@ impl State {
         }
         match change {
             WebhookChange::Progress(progress) => self.note_progress(owner, name, progress, step.now),
-            WebhookChange::Replay(first, last) => self.start_replay(owner, name, Backlog::of(*first, *last))?,
+            WebhookChange::Replay(first, last) => {
+                self.start_replay(owner, name, Backlog::of(*first, *last))?
+            }
             WebhookChange::Skip(event) => self.skip_event(owner, name, *event)?,
             WebhookChange::Discard => self.discard_backlogs(owner, name),
             WebhookChange::Retry => self.end_backoff(owner, name),
@@ -207,7 +217,8 @@ impl State {
     }
 
     fn start_replay(&mut self, owner: TenantId, name: &str, replay: Backlog) -> Result<(), Refusal> {
-        let replays = self.backlogs_of(owner, name).map(|(range, _)| range).filter(|range| *range != Backlog::LIVE);
+        let replays =
+            self.backlogs_of(owner, name).map(|(range, _)| range).filter(|range| *range != Backlog::LIVE);
         let replays: Vec<u64> = replays.collect();
         if replays.len() >= REPLAYS_MAX as usize {
             return Err(Refusal::LimitReached { name: "pending replays".to_owned(), limit: REPLAYS_MAX });
@@ -218,10 +229,11 @@ impl State {
     }
 
     fn skip_event(&mut self, owner: TenantId, name: &str, event: EventId) -> Result<(), Refusal> {
-        let is_stuck = |backlog: &Backlog| backlog.failing.as_ref().is_some_and(|one| one.event == Some(event));
+        let is_stuck =
+            |backlog: &Backlog| backlog.failing.as_ref().is_some_and(|one| one.event == Some(event));
         let stuck = self.copied_backlogs(owner, name).into_iter().find(|(_, backlog)| is_stuck(backlog));
-        let (row, mut backlog) =
-            stuck.ok_or_else(|| invalid("event", "is not being retried; it may have been delivered meanwhile"))?;
+        let (row, mut backlog) = stuck
+            .ok_or_else(|| invalid("event", "is not being retried; it may have been delivered meanwhile"))?;
         self.log_deliveries(owner, name, backlog.failing.take().map(skipped));
         backlog.advance(event, 1);
         self.store_backlog(row, backlog);

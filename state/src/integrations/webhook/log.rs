@@ -80,7 +80,12 @@ impl State {
         failing.chain(log.into_iter().flat_map(|log| log.deliveries.iter().rev()))
     }
 
-    pub(super) fn log_deliveries(&mut self, owner: TenantId, name: &str, new: impl IntoIterator<Item = Delivery>) {
+    pub(super) fn log_deliveries(
+        &mut self,
+        owner: TenantId,
+        name: &str,
+        new: impl IntoIterator<Item = Delivery>,
+    ) {
         let mut new = new.into_iter().peekable();
         if new.peek().is_none() {
             return;

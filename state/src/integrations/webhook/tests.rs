@@ -61,21 +61,29 @@ fn only_matching_events_of_the_owner_open_a_backlog() {
     let (first, last) = (acme_event(&mut state), acme_event(&mut state));
     let owners: Vec<_> = state.integrations.webhook_backlogs.keys().map(|(owner, ..)| *owner).collect();
     assert_eq!(owners, [TenantId::PROVIDER, ACME]);
-    assert_eq!(live(&state), Some(Backlog { after: first.predecessor(), last, count: 2, ..Backlog::default() }));
+    assert_eq!(
+        live(&state),
+        Some(Backlog { after: first.predecessor(), last, count: 2, ..Backlog::default() })
+    );
 }
 
 #[test]
 fn a_report_moves_the_cursor_once_and_the_last_one_ends_the_backlog() {
     let mut state = subscribed();
     let (first, last) = (acme_event(&mut state), acme_event(&mut state));
-    let report = |from, to| WebhookChange::Progress(Progress { from, to, delivered: vec![delivery(to)], ..Progress::default() });
+    let report = |from, to| {
+        WebhookChange::Progress(Progress { from, to, delivered: vec![delivery(to)], ..Progress::default() })
+    };
     for _ in 0..2 {
         change(&mut state, report(first.predecessor(), first));
         assert_eq!(live(&state).map(|backlog| (backlog.after, backlog.count)), Some((first, 1)));
     }
     change(&mut state, report(first, last));
     assert_eq!(live(&state), None);
-    assert_eq!(state.deliveries_of(ACME, "crm").map(|one| one.event).collect::<Vec<_>>(), [Some(last), Some(first)]);
+    assert_eq!(
+        state.deliveries_of(ACME, "crm").map(|one| one.event).collect::<Vec<_>>(),
+        [Some(last), Some(first)]
+    );
 }
 
 #[test]
@@ -83,7 +91,10 @@ fn only_the_failing_event_can_be_skipped() {
     let mut state = subscribed();
     let (first, last) = (acme_event(&mut state), acme_event(&mut state));
     let (from, failed) = (first.predecessor(), Some(delivery(first)));
-    change(&mut state, WebhookChange::Progress(Progress { from, to: from, failed, wait_ms: 500, ..Progress::default() }));
+    change(
+        &mut state,
+        WebhookChange::Progress(Progress { from, to: from, failed, wait_ms: 500, ..Progress::default() }),
+    );
     assert_eq!(live(&state).unwrap().retry_at, state.time.plus_ms(500));
     assert!(!change(&mut state, WebhookChange::Skip(last)) && change(&mut state, WebhookChange::Skip(first)));
     assert_eq!(live(&state), Some(Backlog { after: first, last, count: 1, ..Backlog::default() }));
@@ -116,7 +127,9 @@ fn a_replaced_secret_signs_until_its_overlap_ends() {
 
 #[test]
 fn validation_errors_name_the_field() {
-    let field = |mut one: Webhook| one.complete(None, "", &FakeEnv).and_then(|()| one.check()).err().map(|why| why.field);
+    let field = |mut one: Webhook| {
+        one.complete(None, "", &FakeEnv).and_then(|()| one.check()).err().map(|why| why.field)
+    };
     assert_eq!(field(webhook(&["*", "call.*", "queue.joined"])), None);
     for unknown in ["calls.*", "call", "call.ring", "*.ended", ""] {
         assert_eq!(field(webhook(&[unknown])), Some("events"), "{unknown}");

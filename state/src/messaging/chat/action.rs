@@ -145,7 +145,10 @@ impl State {
             self.send_sms(step, *tenant, from, did, remote, text)?
         } else {
             let original = original.as_ref();
-            self.post_chat(step, NewMessage { tenant: *tenant, conversation, from, text, sms: None, original })?
+            self.post_chat(
+                step,
+                NewMessage { tenant: *tenant, conversation, from, text, sms: None, original },
+            )?
         };
         Ok(Reply::Placed(id.number))
     }
@@ -164,10 +167,14 @@ impl State {
         }
         check_non_blank_len("text", text, TEXT_BYTES_MAX)?;
         let row = (tenant, extension.to_owned());
-        let window = self.chat.senders.get(&row).filter(|window| step.now.since_ms(window.since) < RATE_WINDOW_MS);
+        let window =
+            self.chat.senders.get(&row).filter(|window| step.now.since_ms(window.since) < RATE_WINDOW_MS);
         let window = window.copied().unwrap_or(RateWindow { since: step.now, messages: 0 });
         if window.messages >= MESSAGES_PER_MINUTE_MAX {
-            return Err(Refusal::LimitReached { name: RATE_LIMIT.to_owned(), limit: MESSAGES_PER_MINUTE_MAX });
+            return Err(Refusal::LimitReached {
+                name: RATE_LIMIT.to_owned(),
+                limit: MESSAGES_PER_MINUTE_MAX,
+            });
         }
         self.chat.senders.insert(row, RateWindow { messages: window.messages + 1, ..window });
         Ok(())

@@ -42,7 +42,10 @@ impl Resource for ChatGroup {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if !self.name.starts_with(|first: char| first.is_ascii_alphabetic()) {
-            return Err(ValidationError::new("name", "must start with a letter, so that it is no phone number"));
+            return Err(ValidationError::new(
+                "name",
+                "must start with a letter, so that it is no phone number",
+            ));
         }
         check_line("title", &self.title)?;
         if self.members.len() > MEMBERS_MAX {

@@ -14,7 +14,9 @@ impl State {
     pub fn chat_members(&self, tenant: TenantId, key: &ConversationKey) -> Vec<String> {
         let exists = |number: &str| self.extension(tenant, number).is_some();
         match key {
-            ConversationKey::Direct(one, other) if one > other || !exists(one) || !exists(other) => Vec::new(),
+            ConversationKey::Direct(one, other) if one > other || !exists(one) || !exists(other) => {
+                Vec::new()
+            }
             ConversationKey::Direct(one, other) if one == other => vec![one.clone()],
             ConversationKey::Direct(one, other) => vec![one.clone(), other.clone()],
             ConversationKey::Group(name) => {
@@ -37,7 +39,8 @@ impl State {
         key: &ConversationKey,
     ) -> Option<(&Conversation, Membership)> {
         let membership = self.chat.memberships.get(&(tenant, extension.to_owned(), key.clone()))?;
-        let is_member = matches!(key, ConversationKey::Direct(..)) || self.is_chat_member(tenant, extension, key);
+        let is_member =
+            matches!(key, ConversationKey::Direct(..)) || self.is_chat_member(tenant, extension, key);
         self.conversation(tenant, key).filter(|_| is_member).map(|conversation| (conversation, *membership))
     }
 
@@ -48,7 +51,8 @@ impl State {
         extension: &'a str,
     ) -> impl Iterator<Item = &'a ConversationKey> {
         let rows = self.chat.memberships.range((tenant, extension.to_owned(), ConversationKey::FIRST)..);
-        rows.take_while(move |((of, member, _), _)| *of == tenant && member == extension).map(|((.., key), _)| key)
+        rows.take_while(move |((of, member, _), _)| *of == tenant && member == extension)
+            .map(|((.., key), _)| key)
     }
 
     pub(super) fn tenant_conversations(
@@ -68,7 +72,10 @@ impl State {
         match kind {
             Kind::Extension => self.leave_conversations(tenant, key),
             Kind::ChatGroup => self.close_conversation(tenant, &ConversationKey::Group(key.to_owned())),
-            _ => self.close_conversations(tenant, |of| matches!(of, ConversationKey::Sms { did, .. } if did == key)),
+            _ => self.close_conversations(
+                tenant,
+                |of| matches!(of, ConversationKey::Sms { did, .. } if did == key),
+            ),
         }
     }
 

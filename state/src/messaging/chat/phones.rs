@@ -32,7 +32,13 @@ impl State {
     }
 
     /// `seq` is the message's sequence number in the archive, which makes the IDs unique.
-    pub(super) fn queue_for_phones(&mut self, new: &NewMessage<'_>, members: &[String], seq: u64, now: ClusterTime) {
+    pub(super) fn queue_for_phones(
+        &mut self,
+        new: &NewMessage<'_>,
+        members: &[String],
+        seq: u64,
+        now: ClusterTime,
+    ) {
         let Some((from, PhoneBody { content_type, body })) = self.phone_form(new) else { return };
         let is_direct = matches!(new.conversation, ConversationKey::Direct(..));
         let is_to_self = is_direct && members.len() == 1;
@@ -54,9 +60,10 @@ impl State {
     fn phone_form(&self, new: &NewMessage<'_>) -> Option<(String, PhoneBody)> {
         let plain = |body: String| PhoneBody { content_type: PLAIN_TEXT.to_owned(), body };
         match new.conversation {
-            ConversationKey::Direct(..) => {
-                Some((new.from.to_owned(), new.original.cloned().unwrap_or_else(|| plain(new.text.to_owned()))))
-            }
+            ConversationKey::Direct(..) => Some((
+                new.from.to_owned(),
+                new.original.cloned().unwrap_or_else(|| plain(new.text.to_owned())),
+            )),
             ConversationKey::Group(name) => {
                 let sender = self.extension(new.tenant, new.from).map(|sender| sender.name.as_str());
                 let sender = sender.filter(|name| !name.is_empty()).unwrap_or(new.from);
@@ -82,7 +89,8 @@ impl State {
 
     fn queue_text(&mut self, tenant: TenantId, text: InstantMessage) {
         let waiting = self.waiting_for_phones(tenant, &text.to);
-        let displaced = waiting.first().filter(|_| waiting.len() >= WAITING_MAX).map(|oldest| oldest.id.clone());
+        let displaced =
+            waiting.first().filter(|_| waiting.len() >= WAITING_MAX).map(|oldest| oldest.id.clone());
         if let Some(id) = displaced {
             self.take_resource::<InstantMessage>(tenant, &id);
         }

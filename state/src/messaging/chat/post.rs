@@ -51,7 +51,10 @@ impl State {
         step.effects.push(Publication::Chat(Box::new(ChatRecord::Update(SmsUpdate { id, sms }))));
         if self.conversation(tenant, key).is_some_and(|known| known.thread == id.thread) {
             let (kind, conversation) = (ChatEventKind::Updated, key.clone());
-            step.chat_event(tenant, ChatEvent { kind, conversation, number: id.number, extension: String::new() });
+            step.chat_event(
+                tenant,
+                ChatEvent { kind, conversation, number: id.number, extension: String::new() },
+            );
         }
     }
 
@@ -69,7 +72,8 @@ impl State {
         {
             return Ok(());
         }
-        let by_sms = self.tenant_conversations(tenant).filter(|(key, _)| matches!(key, ConversationKey::Sms { .. }));
+        let by_sms =
+            self.tenant_conversations(tenant).filter(|(key, _)| matches!(key, ConversationKey::Sms { .. }));
         let Some(oldest) = by_sms.min_by_key(|(_, known)| known.last_at).map(|(key, _)| key.clone()) else {
             let limit = u32::try_from(CONVERSATIONS_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "conversations".to_owned(), limit });
@@ -108,6 +112,9 @@ impl State {
         };
         step.effects.push(Publication::Chat(Box::new(ChatRecord::Message(message))));
         let (kind, conversation) = (ChatEventKind::Message, conversation.clone());
-        step.chat_event(tenant, ChatEvent { kind, conversation, number: id.number, extension: from.to_owned() });
+        step.chat_event(
+            tenant,
+            ChatEvent { kind, conversation, number: id.number, extension: from.to_owned() },
+        );
     }
 }

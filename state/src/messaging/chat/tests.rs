@@ -43,7 +43,8 @@ impl Office {
     }
 
     fn post(&mut self, from: &str, conversation: ConversationKey, text: &str) -> Applied {
-        let send = SendChat { tenant: ACME, from: from.into(), conversation, text: text.into(), original: None };
+        let send =
+            SendChat { tenant: ACME, from: from.into(), conversation, text: text.into(), original: None };
         self.run(ChatAction::Send(send).into())
     }
 
@@ -52,7 +53,10 @@ impl Office {
     }
 
     fn read(&mut self, extension: &str, number: u64) -> Applied {
-        self.run(ChatAction::Read { tenant: ACME, extension: extension.into(), conversation: pair(), number }.into())
+        self.run(
+            ChatAction::Read { tenant: ACME, extension: extension.into(), conversation: pair(), number }
+                .into(),
+        )
     }
 
     /// The first message that the extension can read, and its unread count.
@@ -71,7 +75,8 @@ impl Office {
 fn a_message_is_archived_and_its_event_has_no_text() {
     let applied = Office::new().post("101", pair(), "A secret");
     assert_eq!(applied.outcomes, [Ok(Reply::Placed(1))]);
-    let is_secret = |archived: &&crate::archive::Archived| format!("{:?}", archived.record).contains("A secret");
+    let is_secret =
+        |archived: &&crate::archive::Archived| format!("{:?}", archived.record).contains("A secret");
     let with_text: Vec<_> = applied.archive.iter().filter(is_secret).collect();
     assert!(matches!(with_text[..], [only] if matches!(only.record.payload, ArchivePayload::Chat(_))));
     assert_eq!(applied.events.iter().map(|event| event.kind.name()).collect::<Vec<_>>(), ["chat.message"]);
@@ -108,7 +113,10 @@ fn a_group_member_reads_from_joining_until_leaving() {
     office.change(vec![put_sales(&["101", "103"])]);
     assert_eq!((office.access("102", &sales()), office.access("103", &sales())), (None, None));
     office.send("101", sales()).unwrap();
-    assert_eq!((office.access("101", &sales()), office.access("103", &sales())), (Some((1, 0)), Some((2, 1))));
+    assert_eq!(
+        (office.access("101", &sales()), office.access("103", &sales())),
+        (Some((1, 0)), Some((2, 1)))
+    );
 }
 
 #[test]
@@ -117,7 +125,12 @@ fn a_successor_does_not_read_the_history_of_a_removed_extension() {
     office.send("101", pair()).unwrap();
     office.send("101", sales()).unwrap();
     let remove = ConfigChange::remove::<Extension>("acme", "102");
-    office.change(vec![put_sales(&["101"]), remove, put_extension("acme", "102"), put_sales(&["101", "102"])]);
+    office.change(vec![
+        put_sales(&["101"]),
+        remove,
+        put_extension("acme", "102"),
+        put_sales(&["101", "102"]),
+    ]);
     assert_eq!(office.waiting("102"), []);
     for key in [pair(), sales()] {
         assert_eq!(office.access("102", &key), None);
@@ -149,7 +162,10 @@ fn phones_get_the_messages_of_others_until_one_accepts_them() {
     let mut office = Office::new();
     office.post("101", pair(), "One");
     office.post("101", sales(), "Two");
-    assert_eq!((office.waiting("101"), office.waiting("102")), (vec![], vec![("101", "One"), ("sales", "101: Two")]));
+    assert_eq!(
+        (office.waiting("101"), office.waiting("102")),
+        (vec![], vec![("101", "One"), ("sales", "101: Two")])
+    );
     let id = office.state.all_of::<InstantMessage>(ACME).next().unwrap().id.clone();
     assert_eq!(office.run(ChatAction::Delivered(ACME, id).into()).archive, []);
     assert_eq!(office.waiting("102"), [("sales", "101: Two")]);

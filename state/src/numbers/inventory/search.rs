@@ -75,7 +75,10 @@ impl InventoryQuery<'_> {
 /// Like `str::contains`, whose set-up costs more than the search in so short a text.
 fn has_digits(number: &str, part: &str) -> bool {
     let Some((first, rest)) = part.as_bytes().split_first() else { return true };
-    number.as_bytes().windows(part.len()).any(|window| window.first() == Some(first) && window.ends_with(rest))
+    number
+        .as_bytes()
+        .windows(part.len())
+        .any(|window| window.first() == Some(first) && window.ends_with(rest))
 }
 
 /// The lowest number of `length` digits from `from` on that has the digits `part` at the position `at`.

@@ -33,10 +33,13 @@ pub struct DirectRouting {
 impl Trunk {
     /// Fills in Microsoft's values where a trunk with the preset `teams` has none.
     pub(super) fn complete_teams(&mut self) {
-        let Some(teams) = self.teams.as_mut().filter(|_| self.preset == Some(TrunkPreset::Teams)) else { return };
+        let Some(teams) = self.teams.as_mut().filter(|_| self.preset == Some(TrunkPreset::Teams)) else {
+            return;
+        };
         teams.fqdn.make_ascii_lowercase();
         if self.proxy.is_empty() && self.backup_proxies.is_empty() {
-            let [first, others @ ..] = HOSTS.map(|host| format!("sip:{host}.pstnhub.microsoft.com:5061;transport=tls"));
+            let [first, others @ ..] =
+                HOSTS.map(|host| format!("sip:{host}.pstnhub.microsoft.com:5061;transport=tls"));
             (self.proxy, self.backup_proxies) = (first, others.into());
         }
         if self.from.is_empty() {
@@ -49,16 +52,26 @@ impl Trunk {
     pub(super) fn check_teams(&self) -> Result<(), ValidationError> {
         let teams = match (self.teams.as_deref(), self.preset == Some(TrunkPreset::Teams)) {
             (None, false) => return Ok(()),
-            (None, true) => return Err(ValidationError::new("teams", "needs `fqdn` and `tenant` for this preset")),
-            (Some(_), false) => return Err(ValidationError::new("preset", "must be `teams` for a trunk to Teams")),
+            (None, true) => {
+                return Err(ValidationError::new("teams", "needs `fqdn` and `tenant` for this preset"));
+            }
+            (Some(_), false) => {
+                return Err(ValidationError::new("preset", "must be `teams` for a trunk to Teams"));
+            }
             (Some(teams), true) => teams,
         };
-        let is_name = |host: Proxy<'_>| host.host == teams.fqdn && host.address().is_none() && host.host.contains('.');
+        let is_name =
+            |host: Proxy<'_>| host.host == teams.fqdn && host.address().is_none() && host.host.contains('.');
         if !Proxy::parse("teams", &teams.fqdn).is_ok_and(is_name) {
-            return Err(ValidationError::new("teams", "needs an `fqdn` such as sbc.example.com, without a port"));
+            return Err(ValidationError::new(
+                "teams",
+                "needs an `fqdn` such as sbc.example.com, without a port",
+            ));
         }
-        check_name("teams", &teams.tenant).map_err(|_| ValidationError::new("teams", "needs the name of a `tenant`"))?;
-        let why = "does not apply to a trunk to Teams, which carries only the calls of Teams users; remove it";
+        check_name("teams", &teams.tenant)
+            .map_err(|_| ValidationError::new("teams", "needs the name of a `tenant`"))?;
+        let why =
+            "does not apply to a trunk to Teams, which carries only the calls of Teams users; remove it";
         self.carrier_setting().map_or(Ok(()), |field| Err(ValidationError::new(field, why)))
     }
 
@@ -85,7 +98,9 @@ impl Extension {
         }
         check_e164("teams_number", &self.teams_number)?;
         match state.teams_user(tenant, &self.teams_number).filter(|other| other.number != self.number) {
-            Some(other) => Err(ValidationError::new("teams_number", format!("belongs to extension {}", other.number))),
+            Some(other) => {
+                Err(ValidationError::new("teams_number", format!("belongs to extension {}", other.number)))
+            }
             None => Ok(()),
         }
     }
@@ -94,7 +109,9 @@ impl Extension {
 impl State {
     /// A tenant's trunks to Teams.
     pub fn teams_trunks(&self, tenant: TenantId) -> impl Iterator<Item = (&Trunk, &DirectRouting)> {
-        let all = self.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|trunk| Some((trunk, trunk.teams.as_deref()?)));
+        let all = self
+            .all_of::<Trunk>(TenantId::PROVIDER)
+            .filter_map(|trunk| Some((trunk, trunk.teams.as_deref()?)));
         all.filter(move |(_, teams)| self.tenants.by_name.get(&teams.tenant) == Some(&tenant))
     }
 
@@ -121,8 +138,13 @@ mod tests {
         let trunk = completed(r#""preset":"teams","teams":{"fqdn":"SBC.example.com","tenant":"acme"}"#);
         assert_eq!(trunk.check(), Ok(()));
         let hosts: Vec<&str> = trunk.proxies().map(|proxy| proxy.host).collect();
-        assert_eq!(hosts, ["sip.pstnhub.microsoft.com", "sip2.pstnhub.microsoft.com", "sip3.pstnhub.microsoft.com"]);
-        assert!(trunk.srtp && trunk.options_ping.is_some() && trunk.allows_source("52.114.7.24".parse().unwrap()));
+        assert_eq!(
+            hosts,
+            ["sip.pstnhub.microsoft.com", "sip2.pstnhub.microsoft.com", "sip3.pstnhub.microsoft.com"]
+        );
+        assert!(
+            trunk.srtp && trunk.options_ping.is_some() && trunk.allows_source("52.114.7.24".parse().unwrap())
+        );
         assert_eq!(trunk.teams.unwrap().fqdn, "sbc.example.com");
     }
 

@@ -156,7 +156,8 @@ impl Call {
     /// The call's current state, for a checkpoint.
     pub(in crate::call) fn current_change(&self, event: Option<CallEvent>) -> CallChange {
         let bridged = self.winner();
-        let ringing = self.callees.iter().filter(|leg| self.flow_state.is_some() && leg.is_open_attempt());
+        let dials = self.flow_state.is_some() || self.is_handing_over();
+        let ringing = self.callees.iter().filter(|leg| dials && leg.is_open_attempt());
         let legs = std::iter::once(&self.caller).chain(bridged).chain(ringing);
         CallChange {
             phase: Some(self.replicated_phase()),
@@ -191,7 +192,9 @@ impl Call {
         }
         let has_lost = |leg: &&Leg| {
             // The transferor's leg stays, because a successor has to signal to it too.
-            let waits = self.is_transferor(leg.id) && leg.stage == Stage::Confirmed;
+            let is_leaving = self.is_transferor(leg.id) || self.is_left_by_handover(leg.id);
+            let is_handover_target = leg.control.is_handover_target && leg.is_open_attempt();
+            let waits = (is_leaving && leg.stage == Stage::Confirmed) || is_handover_target;
             Some(leg.id) != winner && (winner.is_some() || !leg.is_open_attempt()) && !waits
         };
         let others = self.callees.iter().filter(has_lost).map(|leg| leg.id);
@@ -236,9 +239,11 @@ impl Call {
             | Phase::Bridged { .. }
             | Phase::Ending { .. }
             | Phase::Over => {
-                let held =
-                    self.caller.hold == Hold::Held || self.winner().is_some_and(|w| w.hold == Hold::Held);
-                if held { CallPhase::Held } else { CallPhase::Answered }
+                if self.is_held() {
+                    CallPhase::Held
+                } else {
+                    CallPhase::Answered
+                }
             }
         }
     }
@@ -267,6 +272,7 @@ impl Call {
             party: leg.party.clone(),
             flow: leg.flow.clone(),
             held: leg.hold == Hold::Held,
+            control: (leg.control != Default::default()).then(|| Box::new(leg.control.clone())),
             answered: leg.answered,
             dialog: DialogRecord {
                 call_id: dialog.call_id.to_string(),

@@ -57,6 +57,7 @@ impl Call {
             || self.deferred_offer.is_some()
             || !self.infos.is_empty()
             || self.is_moving()
+            || self.is_handing_over()
             || self.deferred_input.is_some()
         {
             return;
@@ -145,6 +146,7 @@ impl Call {
             Some(frozen) => {
                 // Stop locally generated audio, or the phone would hear two nodes at once.
                 if let Some(mut plan) = self.flow_media_plan() {
+                    self.apply_controls(&mut plan);
                     plan.ends.iter_mut().for_each(|end| end.may_receive = false);
                     self.emit(Effect::SetMedia(plan));
                 }

@@ -285,7 +285,8 @@ impl Call {
     /// The leg's phone has become reachable over this path. An outstanding target refresh is sent at once.
     pub(in crate::call) fn on_reachable(&mut self, now: Now, id: LegId, path: SignallingPath) {
         let Some(leg) = self.leg_mut(id) else { return };
-        if matches!(leg.refresh, TargetRefresh::Done | TargetRefresh::Waiting) {
+        // Teams does not register, so the new path is that of another phone of its extension.
+        if leg.is_teams() || matches!(leg.refresh, TargetRefresh::Done | TargetRefresh::Waiting) {
             return;
         }
         leg.paths.retain(|known| *known != path);
@@ -360,7 +361,7 @@ impl Call {
 impl Leg {
     /// The remote party's number, Contact, flow and trunk.
     pub fn phone(&self) -> Phone<'_> {
-        let (number, contact) = (&self.party.number, &self.dialog.remote_target);
+        let (number, contact) = (self.reached_number(), &self.dialog.remote_target);
         let trunk = self.trunk_line.as_deref().map_or("", |line| line.trunk.as_str());
         Phone { number, contact, flow: &self.flow, trunk }
     }
@@ -388,6 +389,7 @@ impl Leg {
         if let Some(path) = self.paths.front() {
             (self.flow, self.sent_by) = (path.flow.clone(), path.sent_by.clone());
         }
+        self.use_teams_name();
     }
 
     /// The delay after 491 glare (RFC 3261 section 14.1): 2.1 to 4 s for the owner of the Call-ID, up to 2 s for the

@@ -65,6 +65,8 @@ pub struct TakeoverLeg {
     pub paths: Vec<SignallingPath>,
     /// The trunk, if the peer is a carrier.
     pub trunk_line: Option<Arc<TrunkLine>>,
+    /// Set if the peer is in Microsoft Teams.
+    pub teams: Option<Arc<crate::routing::teams::TeamsLine>>,
 }
 
 /// For this long after the answer, the 2xx or its ACK may still be missing (RFC 3261 section 13.3.1.4: 64*T1).
@@ -154,6 +156,7 @@ impl Call {
             is_emergency: false,
             emergency_timer_ms: None,
             is_answer_uncommitted: false,
+            streams: Default::default(),
             early_audio: Default::default(),
             spare_ends,
             deferred_input: None,
@@ -162,8 +165,10 @@ impl Call {
             credit: Default::default(),
             carrier_rejection: None,
             recorder: Default::default(),
+            language: Default::default(),
             monitoring,
             originate_to: None,
+            control: Default::default(),
         };
         if record.recording.is_some_and(|recording| recording.since.is_some()) {
             call.recorder
@@ -206,6 +211,7 @@ impl Call {
             false => call.begin_refresh(now, exit_confirmed),
         }
         call.resume_transfer(&ringing_legs);
+        call.resume_handover(now, &ringing_legs);
         call.resume_flow(now, ringing_legs);
         call.update_paid_time(now);
         Some(call)
@@ -261,8 +267,11 @@ impl Call {
             let (flow, sent_by) = (path.flow, host_port_of(&record.dialog.contact));
             let Some(sent_by) = sent_by else { continue };
             let (media, cseq) = (self.caller.media.local_address, record.dialog.local_cseq);
-            let mut leg =
-                restore_leg(TakeoverLeg { record, media, paths: Vec::new(), trunk_line: None }, EndId(0), 0);
+            let mut leg = restore_leg(
+                TakeoverLeg { record, media, paths: Vec::new(), trunk_line: None, teams: None },
+                EndId(0),
+                0,
+            );
             (leg.sent_by, leg.dialog.local_cseq) = (sent_by, cseq.saturating_sub(1));
             if leg.answered.is_some() {
                 // The callee had answered and was in answer confirmation.
@@ -323,7 +332,7 @@ fn host_port_of(contact: &str) -> Option<String> {
 
 /// Rebuilds a leg from its record, with the CSeq and SDP version blocks of this call epoch.
 fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
-    let TakeoverLeg { record, media, paths, trunk_line } = taken;
+    let TakeoverLeg { record, media, paths, trunk_line, teams } = taken;
     let block = epoch.saturating_mul(CSEQ_BLOCK);
     let text = |text: String| (!text.is_empty()).then(|| text.into());
     let dialog = Dialog {
@@ -351,12 +360,14 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
     let (flow, sent_by) = (record.flow, String::new());
     let mut leg = Leg {
         paths: paths.into(),
+        teams,
         trunk_line,
         stage: Stage::Confirmed,
         initial_cseq: block,
         media_move: MediaMove::Offered,
         hold: if record.held { Hold::Held } else { Hold::Active },
         answered: record.answered,
+        control: record.control.map(|control| *control).unwrap_or_default(),
         ..leg(record.id, record.direction, record.party, flow, sent_by, dialog, media)
     };
     leg.apply_path();

@@ -143,7 +143,8 @@ impl Leg {
     /// Notes that a transfer or handover of the party begins.
     pub(super) fn begin_move(&mut self, kind: MoveKind, to: &str) {
         let count = self.control.moves().saturating_add(1);
-        self.control.last_move = Some(PartyMove { count, kind, to: to.to_owned(), outcome: MoveOutcome::Pending });
+        self.control.last_move =
+            Some(PartyMove { count, kind, to: to.to_owned(), outcome: MoveOutcome::Pending });
     }
 
     /// Notes the outcome of the party's pending move of this kind, if it has one.

@@ -29,7 +29,7 @@ impl Leg {
 
     /// In-call feature codes are only for the tenant's extensions. A party behind a link uses them in its own call.
     pub(in crate::call) fn may_use_feature_codes(&self) -> bool {
-        self.trunk_line.is_none() && !self.is_link()
+        (self.trunk_line.is_none() && !self.is_link()) || self.control.is_mobile()
     }
 
     /// Whether an offer on a link only retargets the other call, without new streams, formats or directions.

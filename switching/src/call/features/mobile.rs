@@ -37,7 +37,10 @@ enum HandoverStage {
     Resolving,
     Ringing,
     /// This leg has taken the call, and is bridged at `at_ms` or when no request is pending any more.
-    Accepted { leg: LegId, at_ms: Option<u64> },
+    Accepted {
+        leg: LegId,
+        at_ms: Option<u64>,
+    },
     /// The new leg is bridged. The former one is hung up when that is committed.
     Committing,
 }
@@ -72,12 +75,13 @@ impl Call {
         let (from, to) = (leg.party.clone(), mobile.clone().unwrap_or_else(|| leg.party.number.clone()));
         leg.begin_move(MoveKind::Handover, &to);
         let (stage, until_ms) = (HandoverStage::Resolving, now.steady_ms.saturating_add(RING_MS));
-        self.control.handover = Some(Box::new(MobileHandover { former: id, mobile, attempt: None, stage, until_ms }));
+        self.control.handover =
+            Some(Box::new(MobileHandover { former: id, mobile, attempt: None, stage, until_ms }));
         if to == peer.number {
             return self.fail_handover(now, Cause::Busy);
         }
-        let is_internal =
-            self.direction == CallDirection::Internal && self.legs_in_use().all(|leg| leg.trunk_line.is_none());
+        let is_internal = self.direction == CallDirection::Internal
+            && self.legs_in_use().all(|leg| leg.trunk_line.is_none());
         let request = ResolveRequest {
             is_own_call: is_internal && from.number == self.from.number,
             from,
@@ -93,7 +97,9 @@ impl Call {
     /// Rings the mobile or the phones.
     pub(in crate::call) fn ring_handover_target(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
         let handover = self.control.handover.as_deref_mut();
-        let Some(handover) = handover.filter(|handover| handover.stage == HandoverStage::Resolving) else { return };
+        let Some(handover) = handover.filter(|handover| handover.stage == HandoverStage::Resolving) else {
+            return;
+        };
         handover.stage = HandoverStage::Ringing;
         let (former, is_to_mobile) = (handover.former, handover.mobile.is_some());
         // A number of the tenant's own leads to an extension or a call flow, and so is no mobile.
@@ -170,7 +176,8 @@ impl Call {
     }
 
     fn accept_handover(&mut self, leg: LegId, at_ms: u64) {
-        let ringing = self.control.handover.as_mut().filter(|handover| handover.stage == HandoverStage::Ringing);
+        let ringing =
+            self.control.handover.as_mut().filter(|handover| handover.stage == HandoverStage::Ringing);
         if let Some(handover) = ringing {
             handover.stage = HandoverStage::Accepted { leg, at_ms: Some(at_ms) };
         }
@@ -201,7 +208,9 @@ impl Call {
         match self.control.handover.as_ref().map(|handover| (handover.stage, handover.until_ms)) {
             None => {}
             Some((HandoverStage::Committing, _)) => self.release_former_leg(now),
-            Some(_) if !matches!(self.phase, Phase::Bridged { .. }) => self.fail_handover(now, Cause::Cancelled),
+            Some(_) if !matches!(self.phase, Phase::Bridged { .. }) => {
+                self.fail_handover(now, Cause::Cancelled)
+            }
             Some((_, until_ms)) if now.steady_ms >= until_ms => self.fail_handover(now, Cause::NoAnswer),
             Some((HandoverStage::Resolving, _)) => {}
             Some(_) => self.watch_handover_targets(now),
@@ -225,7 +234,8 @@ impl Call {
 
     /// Gives up the handover if its target is not bridged yet. Returns whether it did.
     pub(in crate::call) fn abandon_handover(&mut self, now: Now, cause: Cause) -> bool {
-        let is_open = self.control.handover.as_ref().is_some_and(|one| one.stage != HandoverStage::Committing);
+        let is_open =
+            self.control.handover.as_ref().is_some_and(|one| one.stage != HandoverStage::Committing);
         if is_open {
             self.fail_handover(now, cause);
         }
@@ -236,7 +246,8 @@ impl Call {
     fn fail_handover(&mut self, now: Now, cause: Cause) {
         let Some(handover) = self.control.handover.take() else { return };
         self.release_handover_targets(now, cause);
-        let attempts = self.other_attempts.iter_mut().filter(|attempt| Some(attempt.number) == handover.attempt);
+        let attempts =
+            self.other_attempts.iter_mut().filter(|attempt| Some(attempt.number) == handover.attempt);
         for attempt in attempts {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }

@@ -28,7 +28,7 @@ impl Call {
     /// An extension pressed `*1`. A party on a trunk cannot control the recording.
     pub(in crate::call) fn toggle_recording(&mut self, id: LegId) {
         let extension =
-            self.leg_mut(id).filter(|leg| leg.trunk_line.is_none()).map(|leg| leg.party.number.clone());
+            self.leg_mut(id).filter(|leg| leg.may_use_feature_codes()).map(|leg| leg.party.number.clone());
         if let Some(extension) = extension {
             self.recorder.requested_by(id);
             self.emit(Request::ToggleRecording { extension });

@@ -21,7 +21,9 @@ impl Call {
     /// overtake the outcome of the answer. It then waits for the caller's ACK.
     pub(in crate::call) fn on_bot_input(&mut self, now: Now, input: Input) {
         match input {
-            _ if matches!(self.phase, Phase::AnsweringLocally { .. }) => self.streams.deferred = Some(Box::new(input)),
+            _ if matches!(self.phase, Phase::AnsweringLocally { .. }) => {
+                self.streams.deferred = Some(Box::new(input))
+            }
             Input::BotTransfer(target) => self.on_bot_transfer(now, *target),
             Input::FlowEvent(event) => self.run_step(now, event),
             _ => {}

@@ -185,7 +185,10 @@ impl Call {
     }
 
     pub(super) fn is_unsettled(&self) -> bool {
-        self.is_negotiating() || self.is_moving() || self.is_handing_over() || self.creation != Creation::Created
+        self.is_negotiating()
+            || self.is_moving()
+            || self.is_handing_over()
+            || self.creation != Creation::Created
     }
 
     /// Handles DTMF from a connected party.
@@ -349,7 +352,8 @@ impl Call {
         });
         let gone = || {
             let transferor = position.payer.clone()?;
-            let is_recall = [position.progress.step(), &self.caller.party.number].contains(&transferor.number.as_str());
+            let is_recall =
+                [position.progress.step(), &self.caller.party.number].contains(&transferor.number.as_str());
             Some(Transfer { is_recall, ..Transfer::by(LegId(0), transferor) })
         };
         self.transfer = present.or_else(gone);

@@ -56,6 +56,7 @@ impl Call {
             self.caller.media.remote = answer;
         }
         self.on_media_established(now);
+        self.resume_bot_input(now);
     }
 
     /// Answers a re-INVITE or UPDATE locally, for a caller in a call flow or for a transcoded leg. A re-INVITE without
@@ -126,6 +127,7 @@ impl Call {
             .chain([ProcessorPlan::DtmfDetector { of: to }])
             .chain(participant)
             .chain(wired)
+            .chain(self.stream_processor())
             .chain(self.conference_recorder())
             .chain(recorder)
             .chain(confirmation_processors)

@@ -49,6 +49,8 @@ pub struct ResolveRequest {
     pub consultation_tag: String,
     /// `from` is a supervisor, who may replace another extension's leg.
     pub is_supervisor: bool,
+    /// `from` moves its own call, so its DND, blocklist and call waiting do not apply.
+    pub is_handover: bool,
     /// Free media ends for the targets, each with its local RTP address.
     pub ends: Vec<(EndId, SocketAddr)>,
 }
@@ -152,13 +154,13 @@ impl Call {
 
     /// The party that forwards or transfers the caller. Its permissions and limits apply to a resulting outbound call
     /// (decision 0044).
-    fn payer(&self) -> Option<Party> {
+    pub(in crate::call) fn payer(&self) -> Option<Party> {
         let redirected = self.flow_state.as_ref().and_then(|running| running.redirected.0.clone());
         let forwarded = || {
             let position = &self.flow_state.as_deref()?.position;
             position.forwarder().and(position.payer.clone())
         };
-        let transferred = || self.transfer.as_ref().map(|transfer| transfer.transferor.clone());
+        let transferred = || self.transfer.as_ref().map(|transfer| transfer.payer().clone());
         let by_flow = || {
             let position = &self.flow_state.as_deref()?.position;
             let is_paid_by_callee = position.is_paid_by_callee() || self.direction == CallDirection::Inbound;
@@ -185,6 +187,9 @@ impl Call {
     }
 
     pub(in crate::call) fn on_targets_resolved(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
+        if self.is_handing_over() {
+            return self.ring_handover_target(now, resolved);
+        }
         let consultation =
             resolved.first().and_then(|target| Some((target.consultation?, target.to.clone())));
         if let Some((transfer, (consultation, to))) = self.transfer.as_mut().zip(consultation.as_ref()) {
@@ -318,6 +323,9 @@ impl Call {
 
     /// No target answered: a plain call ends, and a call flow continues.
     pub(in crate::call) fn on_dial_failed(&mut self, now: Now, cause: Cause) {
+        if self.is_handing_over() {
+            return;
+        }
         if self.flow_state.is_none() {
             return self.finish(now, cause);
         }

@@ -39,6 +39,9 @@ impl Call {
         leg.media.remote = sdp;
         leg.ack_due = Some(leg.first_cseq());
         if leg.is_answered_without_srtp() || leg.is_answered_without_offered_codec() {
+            if leg.control.is_handover_target {
+                return self.fail_confirmation(now, id, Cause::MediaNotAcceptable);
+            }
             return self.finish(now, Cause::MediaNotAcceptable);
         }
         match leg.confirmation {
@@ -238,7 +241,8 @@ impl Call {
         if let Some(leg) = self.leg_mut(id) {
             leg.media.remote = Some(answer.clone());
         }
-        let local = self.leg_mut(peer).and_then(|leg| leg.relay_answer(&answer));
+        let offerer = self.leg_mut(peer).filter(|leg| !leg.got_offer_in_place_of_none());
+        let local = offerer.and_then(|leg| leg.relay_answer(&answer));
         self.send_ack(peer, local.as_deref());
         self.store_codecs();
         let note = self.update_hold();

@@ -59,6 +59,10 @@ impl Leg {
 
     /// The host by which the phone knows its tenant.
     pub(in crate::call) fn domain(&self) -> String {
+        // A mobile's dialog has the carrier's addresses, and names the tenant only in its Call-ID.
+        if let Some((_, domain)) = self.dialog.call_id.split_once('@').filter(|_| self.control.is_mobile()) {
+            return domain.to_owned();
+        }
         let host = |address: &str| Some(NameAddr::parse(address).ok()?.parse_uri().ok()?.host.to_owned());
         let hosts = [&self.dialog.remote, &self.dialog.local].into_iter().filter_map(|address| host(address));
         hosts.into_iter().find(|host| host != "anonymous.invalid").unwrap_or_default()
@@ -71,7 +75,7 @@ impl Leg {
     }
 
     fn is_told_connected_line(&self) -> bool {
-        self.trunk_line.is_none() && (!self.is_link() || self.is_transfer_link())
+        self.trunk_line.is_none() && !self.is_teams() && (!self.is_link() || self.is_transfer_link())
     }
 
     /// Whether a request on this leg would cross no pending INVITE transaction.

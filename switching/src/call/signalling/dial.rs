@@ -70,7 +70,7 @@ impl Call {
         let needs_own_codecs =
             self.callees.get(index).is_some_and(may_use_none) && self.supports_caller_codec();
         let Some(leg) = self.callees.get_mut(index) else { return false };
-        leg.offers_own_codecs |= needs_own_codecs;
+        leg.offers_own_codecs |= needs_own_codecs || (leg.is_teams() && offer.is_none());
         leg.init_webrtc(&self.settings);
         match leg.wants_srtp && leg.media.webrtc.is_none() {
             true => leg.generate_srtp_key(&self.settings.secret),
@@ -101,6 +101,9 @@ impl Call {
         leg.initial_invite = Some(invite.clone());
         leg.stage = Stage::Inviting { invite: invite.clone(), provisional: false, cancel: None };
         let (id, flow) = (leg.id, leg.flow.clone());
+        if self.notify_phone(now, id) {
+            return true;
+        }
         self.emit(Output::RegisterLeg(id));
         self.invite_when_reserved(id, Output::Request { message: invite, flow });
         true
@@ -109,7 +112,7 @@ impl Call {
     /// Dials the leg's next flow or outbound route after a failure. Returns false if there is none or dialling has
     /// ended. Only one flow of a phone rings at a time.
     pub(in crate::call) fn dial_next_flow(&mut self, now: Now, id: LegId) -> bool {
-        let dialling = matches!(self.phase, Phase::Dialling { .. });
+        let dialling = matches!(self.phase, Phase::Dialling { .. }) || self.is_handing_over();
         let Some(index) = self.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt()) else {
             return false;
         };
@@ -121,7 +124,7 @@ impl Call {
                 return true;
             }
         }
-        false
+        dialling && self.callees.get_mut(index).is_some_and(|leg| leg.fall_asleep(now))
     }
 
     /// Cancels the INVITE and redials by another path, because responses cannot return on the lost flow.
@@ -329,6 +332,7 @@ impl Call {
             0..=199 => self.on_provisional(now, id, &message),
             200..=299 => self.on_invite_2xx(now, id, &message),
             FLOW_FAILED if self.dial_next_flow(now, id) => {}
+            503 if self.dial_next_teams_host(now, id) => {}
             401 | 407 if self.retry_with_credentials(now, id, &message) => {}
             422 if self.retry_with_longer_session(now, id, &message) => {}
             415 | 488 | 606 if self.retry_with_own_codecs(now, id) => {}
@@ -377,7 +381,7 @@ impl Call {
     fn avoid_address(&mut self, id: LegId) {
         let address = self
             .leg_mut(id)
-            .filter(|leg| leg.trunk_line.is_some() && !leg.is_link())
+            .filter(|leg| (leg.trunk_line.is_some() && !leg.is_link()) || leg.is_teams())
             .map(|leg| leg.flow.remote);
         address.into_iter().for_each(|address| self.emit(Effect::AvoidAddress(address)));
     }
@@ -396,18 +400,26 @@ impl Call {
         if let Some(cause) = *cancel {
             return self.send_cancel(id, cause);
         }
-        let status = message.status().unwrap_or(100);
-        let Phase::Dialling { ringing, .. } = &mut self.phase else { return };
-        if status <= 100 {
-            return;
+        if leg.control.is_handover_target {
+            // Nobody hears its early media, but its 200 need not repeat the SDP.
+            leg.media.remote = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
         }
+        let status = message.status().unwrap_or(100);
+        if status > 100 && self.start_ringing(now) {
+            let sdp = self.relay_early_media(now, id, message);
+            self.send_provisional(now, status, sdp);
+        }
+    }
+
+    /// Notes that a target rings. Returns false if dialling has ended.
+    pub(in crate::call) fn start_ringing(&mut self, now: Now) -> bool {
+        let Phase::Dialling { ringing, .. } = &mut self.phase else { return false };
         self.transfer.iter_mut().for_each(|transfer| transfer.note_ringing());
         if *ringing == Ringing::No && matches!(self.caller.stage, Stage::Invited { .. }) {
             *ringing =
                 Ringing::Since { propose_at_ms: now.steady_ms.saturating_add(RINGING_CHECKPOINT_DELAY_MS) };
         }
-        let sdp = self.relay_early_media(now, id, message);
-        self.send_provisional(now, status, sdp);
+        true
     }
 
     /// Relays early media from the first target that sends SDP in a provisional response. Returns the SDP for the

@@ -111,7 +111,7 @@ impl Leg {
             .via(to_sip(self.flow.transport).name(), &self.sent_by, &self.branch(self.initial_cseq, ""))
             .max_forwards(max_forwards)
             .header(Header::Contact, &self.contact())
-            .header(Header::Allow, ALLOW)
+            .header(Header::Allow, self.allowed_methods())
             .header(Header::Expires, &expires_s.to_string())
             .header(Header::UserAgent, product);
         let session = self.session_offer();
@@ -176,7 +176,7 @@ impl Leg {
         let request = request
             .via(to_sip(self.flow.transport).name(), &self.sent_by, &branch)
             .optional_header(Header::Contact, contact.as_deref())
-            .optional_header(Header::Allow, target_refresh.then_some(ALLOW))
+            .optional_header(Header::Allow, target_refresh.then_some(self.allowed_methods()))
             .optional_header(Header::PAssertedIdentity, connected.as_deref())
             .optional_header(Header::Reason, reason)
             .optional_header(Header::SessionExpires, session.as_deref())
@@ -279,7 +279,7 @@ impl Leg {
         let supported = (dialog_forming && self.trunk_line.is_none()).then_some("replaces");
         let response = ResponseBuilder::to(request, status, &self.id.to_string())
             .optional_header(Header::Contact, contact.as_deref())
-            .optional_header(Header::Allow, allow.then_some(ALLOW))
+            .optional_header(Header::Allow, allow.then_some(self.allowed_methods()))
             .optional_header(Header::Supported, supported)
             .optional_header(Header::PAssertedIdentity, connected.as_deref())
             .optional_header(Header::RetryAfter, retry_after.as_deref())

@@ -45,7 +45,9 @@ impl PushWait {
 impl Leg {
     /// The wait, as long as the phone has not responded.
     fn push_wait(&self) -> Option<&PushWait> {
-        self.push.as_ref().filter(|_| matches!(self.stage, Stage::Inviting { provisional: false, cancel: None, .. }))
+        self.push
+            .as_ref()
+            .filter(|_| matches!(self.stage, Stage::Inviting { provisional: false, cancel: None, .. }))
     }
 
     /// Whether the leg's INVITE is held, so that it needs no CANCEL.
@@ -86,13 +88,19 @@ impl Call {
     pub(in crate::call) fn notify_phone(&mut self, now: Now, id: LegId) -> bool {
         let Some(leg) = self.leg_mut(id) else { return false };
         let Some(wait) = &mut leg.push else { return false };
-        let (is_first, is_asleep, target) = (wait.until_ms.is_none(), wait.is_asleep, Arc::clone(&wait.target));
+        let (is_first, is_asleep, target) =
+            (wait.until_ms.is_none(), wait.is_asleep, Arc::clone(&wait.target));
         let until_ms = *wait.until_ms.get_or_insert(now.steady_ms.saturating_add(target.wait_ms));
         if is_asleep {
             leg.response_deadline_ms = until_ms;
         }
         if is_first {
-            let request = PushRequest { leg: id, target, from: leg.presented_caller(), sip_call_id: leg.dialog.call_id.clone() };
+            let request = PushRequest {
+                leg: id,
+                target,
+                from: leg.presented_caller(),
+                sip_call_id: leg.dialog.call_id.clone(),
+            };
             self.emit(Effect::Push(Box::new(request)));
         }
         is_asleep

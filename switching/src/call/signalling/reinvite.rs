@@ -128,7 +128,9 @@ impl Call {
         if early_offer.is_some_and(|offer| self.answer_early_update(id, &key, &message, offer)) {
             return;
         }
-        if (id == self.caller.id && self.is_in_flow()) || self.is_transcoded() {
+        let is_handover_target =
+            self.find_leg(id).is_some_and(|leg| leg.control.is_handover_target && leg.awaits_confirmation());
+        if (id == self.caller.id && self.is_in_flow()) || self.is_transcoded() || is_handover_target {
             return self.answer_offer_locally(now, id, key, &message);
         }
         if self.leg_mut(id).is_some_and(|leg| leg.is_link_retarget(&message)) {
@@ -435,6 +437,6 @@ impl Call {
     }
 
     pub(in crate::call) fn is_held(&self) -> bool {
-        self.caller.hold == Hold::Held || self.winner().is_some_and(|leg| leg.hold == Hold::Held)
+        self.bridged_legs().any(|leg| leg.hold == Hold::Held || leg.control.is_on_hold)
     }
 }

@@ -26,7 +26,8 @@ impl Leg {
     /// Writes From and To of a call to Teams.
     pub(in crate::call) fn address_teams(&mut self, line: Arc<TeamsLine>, caller: &Identity) {
         self.dialog.local = name_addr(&caller.name, &line.caller_uri(&caller.uri), Some(self.id));
-        self.dialog.remote = name_addr("", self.dialog.remote_target.trim_end_matches(";transport=tls"), None);
+        self.dialog.remote =
+            name_addr("", self.dialog.remote_target.trim_end_matches(";transport=tls"), None);
         self.set_teams(Some(line));
     }
 

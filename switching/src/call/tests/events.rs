@@ -37,6 +37,7 @@ impl Harness {
                 media: format!("{host}:{}", 40_000 + 2 * nth).parse().unwrap(),
                 paths: vec![signalling_path(node, &record.flow)],
                 trunk_line: None,
+                teams: None,
             });
         let (legs, settings): (Vec<TakeoverLeg>, _) = (legs.collect(), self.settings.clone());
         let call = call.clone();
@@ -129,6 +130,7 @@ impl Harness {
         let (phone, number) = (&self.phones[at], u16::try_from(at).unwrap());
         let flow = self.flow(phone);
         let pickup = Pickup {
+            teams: None,
             leg: phone.leg,
             party: Party { number: name[..3].into(), name: String::new() },
             flow: Flow { remote: if words.has("linked") { flow.local } else { flow.remote }, ..flow },

@@ -137,6 +137,7 @@ impl Harness {
             [name, "registers"] => self.registers(name),
             ["log", what, outcome] => self.deliver_outcome(what, outcome),
             ["found", rest @ ..] => self.resolve_targets(rest),
+            ["api", party, action @ ..] => self.control(party, action),
             [name, "takes", "the", "call", rest @ ..] => self.pick_up(name, &owned(rest)),
             ["pressed", digit] => self.send_dtmf("101", digit),
             ["pressed", digit, "by", name] => self.send_dtmf(name, digit),
@@ -145,6 +146,8 @@ impl Harness {
                 self.input(Input::VoicemailList(ids.iter().map(|id| (*id).to_owned()).collect()));
             }
             ["fax", "agreed"] => self.input(Input::FaxNegotiated),
+            [name, "push", result] => self.push_result(name, *result == "accepted"),
+            [name, "wakes", "up"] => self.wake_up(name),
             ["fax", "fails"] => self.input(Input::FlowEvent(tandem_callflow::Event::FaxFinished(false))),
             ["played"] => self.input(Input::Played(self.clip)),
             ["media", "silent"] => self.input(Input::MediaTimeout { since_ms: 0 }),
@@ -180,6 +183,7 @@ impl Harness {
     /// - `carrier`: the targets are on a trunk, and further flows are those of a second trunk; `paid` charges the call,
     ///   and `channels` counts it against a channel limit
     /// - `help`: an emergency call; `alone`: one that begins without a quorum
+    /// - `asleep=102a`, `awake=102a`: a push notification wakes this phone, which has no binding or still has one
     /// - `whole`: shows all headers; `details`: shows the links, payload types and DTMF of media plans
     /// - `sdp`, `tcp`, `tls`, `ring=MS`, `talk=MS`
     pub(super) fn start(&mut self, words: &Words) {
@@ -268,6 +272,7 @@ impl Harness {
                     (Some(trunk_line("second")), words.has("channels"));
             }
         }
+        self.add_push_targets(&mut setup, words);
         let beside = words.value("beside").into_iter().flat_map(|names| names.split(','));
         for (name, nth) in beside.zip(0_u8..) {
             self.phones.push(Phone::new(name, LegId(0xc0 + u128::from(nth)), 9 + nth, false));
@@ -303,6 +308,7 @@ impl Harness {
             key,
             flow: self.flow(&self.phones[0]),
             trunk_line: None,
+            teams: None,
             sent_by: "198.51.100.1:5060".into(),
             leg: self.phones[0].leg,
             media: ([198, 51, 100, 1], 40_000).into(),

@@ -14,9 +14,17 @@ use crate::routing::push::PushTarget;
 impl Harness {
     pub(super) fn add_push_targets(&self, setup: &mut Setup, words: &Words) {
         for (word, is_asleep) in [("asleep", true), ("awake", false)] {
-            let Some(leg) = words.value(word).map(|name| self.phones[self.phone_at(name)].leg) else { continue };
+            let Some(leg) = words.value(word).map(|name| self.phones[self.phone_at(name)].leg) else {
+                continue;
+            };
             let address = PushAddress { service: "web".into(), token: "t".into(), keys: String::new() };
-            let push = PushTarget { number: "102".into(), address, wait_ms: 30_000, is_asleep, routed_at: Revision(1) };
+            let push = PushTarget {
+                number: "102".into(),
+                address,
+                wait_ms: 30_000,
+                is_asleep,
+                routed_at: Revision(1),
+            };
             setup.targets.iter_mut().find(|one| one.leg == leg).unwrap().target.push = Some(Arc::new(push));
         }
     }

@@ -101,6 +101,7 @@ fn node(node: &ProcessorPlan) -> String {
         ProcessorPlan::Player { clip: None, .. } => ", plays silence".to_owned(),
         ProcessorPlan::External { t38: Some(_), .. } => ", faxes by T.38".to_owned(),
         ProcessorPlan::DtmfDetector { .. } => String::new(),
+        ProcessorPlan::Stream(_) => ", streams".to_owned(),
         ProcessorPlan::Recorder { .. } | ProcessorPlan::CallRecorder { .. } => ", records".to_owned(),
         ProcessorPlan::Transcoder { from, to } => format!(", transcodes {} to {}", from.0, to.0),
         ProcessorPlan::External { .. } => ", speaks to a machine".to_owned(),
@@ -155,7 +156,7 @@ fn change(change: &CallChange) -> String {
 }
 
 fn leg(leg: &LegRecord) -> String {
-    let held = if leg.held { " held" } else { "" };
+    let held = format!("{}{}", if leg.held { " held" } else { "" }, super::control::show(&leg.control()));
     let answered = leg.answered.map(|at| format!(" answered {}", at.0)).unwrap_or_default();
     let codec = if leg.media.codec.is_empty() { String::new() } else { format!(" {}", leg.media.codec) };
     let cseq = (leg.dialog.local_cseq, leg.dialog.remote_cseq);
@@ -193,6 +194,7 @@ pub(super) fn effect(effect: &Effect) -> String {
         },
         Effect::RecordingEnded(_) => "recorded".into(),
         Effect::RecordName => "record the caller's name".into(),
+        Effect::StreamDigit(digit) => format!("pass {digit} to the bot"),
         Effect::Webhook { webhook, .. } => {
             format!("ask {} with {:?}", webhook.url, webhook.values)
         }
@@ -205,6 +207,7 @@ pub(super) fn effect(effect: &Effect) -> String {
         Effect::CountPackets(end) => format!("count the packets of end {}", end.0),
         Effect::ForwardHangUp(cause) => format!("pass on the hang-up: {cause:?}"),
         Effect::AvoidAddress(address) => format!("avoid: {address}"),
+        Effect::Push(push) => format!("push to {}: {} {}", push.leg, push.from.number, push.from.name),
         Effect::UnregisterLeg(leg) => format!("forget {leg}"),
         Effect::Send { message, .. } => message.method().as_str().to_owned(),
     }
@@ -223,5 +226,6 @@ fn feature(request: &Request) -> String {
         Request::ControlConference(order) => format!("control the conference: {order:?}"),
         Request::Monitor { target, .. } => format!("find the call of {target} to monitor"),
         Request::ToggleRecording { extension } => format!("{extension} toggles the recording"),
+        Request::HandOver { extension, .. } => format!("{extension} asks for its mobile"),
     }
 }

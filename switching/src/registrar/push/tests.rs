@@ -7,7 +7,8 @@ use crate::fixture::{self, apply, flow, now, register};
 use crate::registrar::{Plan, RegistrarLimits, Source, plan};
 
 const ACME: TenantId = TenantId(1);
-pub(crate) const APNS: &str = "sip:101@192.0.2.1;pn-provider=apns;pn-prid=00fc;pn-param=TEAM.com.example.phone.voip";
+pub(crate) const APNS: &str =
+    "sip:101@192.0.2.1;pn-provider=apns;pn-prid=00fc;pn-param=TEAM.com.example.phone.voip";
 
 /// A state with an APNs service and a Web Push service.
 pub(crate) fn state() -> State {
@@ -32,13 +33,16 @@ pub(crate) fn registers(state: &mut State, cseq: u32, contact: &str, connection:
     let party = Party { number: "101".into(), name: String::new() };
     let user = User { tenant: ACME, domain: "acme.example".into(), party };
     let source = Source { user: &user, flow: &flow(connection), node_epoch: NodeEpoch(1) };
-    let changes = match plan(state, now(2_000), &RegistrarLimits::default(), &source, &request(cseq, contact)) {
+    let changes = match plan(state, now(2_000), &RegistrarLimits::default(), &source, &request(cseq, contact))
+    {
         Plan::Changes(changes) => changes,
         Plan::Refused { status, .. } => return Err(status),
         Plan::Unsupported { .. } => return Err(420),
     };
     let commands = changes.into_iter().filter_map(|change| match change {
-        Change::Bind { command, .. } | Change::Unbind { command, .. } | Change::Push { command, .. } => Some(command),
+        Change::Bind { command, .. } | Change::Unbind { command, .. } | Change::Push { command, .. } => {
+            Some(command)
+        }
         Change::Refresh { .. } => None,
     });
     let replies: Vec<_> = commands.map(|command| apply(state, 2_000, *command)).collect();
@@ -62,7 +66,9 @@ fn the_token_is_stored_apart_from_the_contact_and_a_refresh_commits_nothing() {
 #[test]
 fn unregistering_or_registering_without_a_token_ends_the_notifications() {
     let moved = APNS.replace("192.0.2.1", "192.0.2.9");
-    for last in [format!("<{APNS}>;expires=0"), format!("<{moved}>;expires=0"), "<sip:101@192.0.2.1>".to_owned()] {
+    for last in
+        [format!("<{APNS}>;expires=0"), format!("<{moved}>;expires=0"), "<sip:101@192.0.2.1>".to_owned()]
+    {
         let mut state = state();
         registers(&mut state, 1, &format!("<{APNS}>"), 1).unwrap();
         registers(&mut state, 2, &last, 1).unwrap();
@@ -79,7 +85,11 @@ fn an_unknown_service_or_app_gets_555_and_an_invalid_token_gets_400() {
         ("pn-provider=apns;pn-prid=a%2F..;pn-param=TEAM.com.example.phone.voip", 400),
         ("pn-provider=webpush;pn-prid=file:///a", 400),
     ] {
-        assert_eq!(registers(&mut state(), 1, &format!("<sip:101@h;{parameters}>"), 1), Err(status), "{parameters}");
+        assert_eq!(
+            registers(&mut state(), 1, &format!("<sip:101@h;{parameters}>"), 1),
+            Err(status),
+            "{parameters}"
+        );
     }
 }
 
@@ -92,6 +102,9 @@ fn a_provider_without_push_services_ignores_the_parameters() {
 fn the_response_confirms_the_named_service_and_a_query_lists_all() {
     let caps = |contact: &str| accepted_capabilities(&state(), &request(1, &format!("<{contact}>")));
     assert_eq!(caps(APNS), [r#"*;+sip.pns="apns""#]);
-    assert_eq!(caps("sip:101@h;pn-provider"), [r#"*;+sip.pns="apns""#, r#"*;+sip.pns="webpush";+sip.vapid="BPk""#]);
+    assert_eq!(
+        caps("sip:101@h;pn-provider"),
+        [r#"*;+sip.pns="apns""#, r#"*;+sip.pns="webpush";+sip.vapid="BPk""#]
+    );
     assert!(caps("sip:101@h").is_empty());
 }

@@ -62,7 +62,9 @@ fn action_for(
         Content::Other if !is_direct => Err(415),
         Content::Typing | Content::Disposition if !is_direct => Err(200),
         Content::Typing if state.bindings_of(tenant, &message.to).next().is_none() => Err(200),
-        Content::Typing | Content::Disposition | Content::Other => Ok(ChatAction::Relay(tenant, message.clone())),
+        Content::Typing | Content::Disposition | Content::Other => {
+            Ok(ChatAction::Relay(tenant, message.clone()))
+        }
     }
 }
 
@@ -98,7 +100,11 @@ mod tests {
             let group = ChatGroup { name: name.into(), members: vec![member.into()], ..ChatGroup::default() };
             ConfigChange::put("acme", group)
         };
-        apply(&mut state, 2_000, Command::Configure { changes: vec![group("sales", "101"), group("board", "102")] });
+        apply(
+            &mut state,
+            2_000,
+            Command::Configure { changes: vec![group("sales", "101"), group("board", "102")] },
+        );
         state
     }
 

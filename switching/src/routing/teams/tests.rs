@@ -48,16 +48,23 @@ fn a_call_needs_microsofts_address_tls_the_fqdn_and_a_known_user() {
 
 #[test]
 fn the_user_who_transfers_or_forwards_a_caller_pays() {
-    for header in [format!("Referred-By: <sip:{ANN}@t>"), format!("History-Info: <sip:{ANN}@t;user=phone>;index=1")] {
+    for header in
+        [format!("Referred-By: <sip:{ANN}@t>"), format!("History-Info: <sip:{ANN}@t;user=phone>;index=1")]
+    {
         let headers = format!("From: <sip:+49301@t>;tag=1\r\n{header}");
-        assert_eq!(payer("192.0.2.50:1", Transport::Tls, "acme.sbc.example", &headers).as_deref(), Some("101"));
+        assert_eq!(
+            payer("192.0.2.50:1", Transport::Tls, "acme.sbc.example", &headers).as_deref(),
+            Some("101")
+        );
     }
 }
 
 #[test]
 fn short_numbers_are_recognised_after_teams_has_normalised_them() {
     let state = state();
-    for (number, meant) in [("102", "102"), ("+102", "102"), ("+44102", "102"), ("+44999", "999"), (ANN, "101")] {
+    for (number, meant) in
+        [("102", "102"), ("+102", "102"), ("+44102", "102"), ("+44999", "999"), (ANN, "101")]
+    {
         assert_eq!(dialled(&state, ACME, number), meant);
     }
     assert_eq!(dialled(&state, ACME, "+447700900123"), "+447700900123");

@@ -70,6 +70,7 @@ impl SimulatedCall {
             key: key.clone(),
             flow: flow.clone(),
             trunk_line: None,
+            teams: None,
             sent_by: "127.0.0.1:5060".to_owned(),
             leg: caller.leg,
             media: ([127, 0, 0, 1], 40_000).into(),

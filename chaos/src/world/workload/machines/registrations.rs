@@ -64,7 +64,7 @@ impl Registrations {
                 self.granted.insert((id, cseq), expires_s);
                 Some(*command)
             }
-            Change::Unbind { command, .. } => Some(*command),
+            Change::Unbind { command, .. } | Change::Push { command, .. } => Some(*command),
         }
     }
 

@@ -22,7 +22,8 @@ impl Call {
         if at_ms.is_some_and(|at_ms| now.steady_ms < at_ms) {
             return;
         }
-        handover.stage = if is_idle { HandoverStage::Committing } else { HandoverStage::Accepted { leg, at_ms: None } };
+        handover.stage =
+            if is_idle { HandoverStage::Committing } else { HandoverStage::Accepted { leg, at_ms: None } };
         let (former, is_to_mobile) = (handover.former, handover.mobile.is_some());
         if is_idle {
             self.take_over_party(leg, former, is_to_mobile);
@@ -81,7 +82,9 @@ impl Call {
 
     /// The phone on leg `id` has pulled the call from leg `former` with its own INVITE.
     pub(in crate::call) fn inherit_controls(&mut self, id: LegId, former: LegId) {
-        let Some((party, control)) = self.find_leg(former).map(|leg| (leg.party.clone(), leg.control.clone())) else {
+        let Some((party, control)) =
+            self.find_leg(former).map(|leg| (leg.party.clone(), leg.control.clone()))
+        else {
             return;
         };
         let Some(leg) = self.leg_mut(id).filter(|leg| leg.party.number == party.number) else { return };
@@ -105,7 +108,9 @@ impl Call {
     }
 
     fn end_mobile_attempt(&mut self, now: Now, number: &str, cause: Cause) {
-        for attempt in self.attempts_mut().filter(|attempt| attempt.by.is_some() && attempt.to.number == number) {
+        for attempt in
+            self.attempts_mut().filter(|attempt| attempt.by.is_some() && attempt.to.number == number)
+        {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
     }
@@ -116,12 +121,16 @@ impl Call {
         for number in others.iter().filter_map(|(leg, _)| leg.mobile()) {
             self.end_mobile_attempt(now, number, Cause::NodeLost);
         }
-        let has_moved = |leg: &Leg| leg.control.last_move.as_ref().is_some_and(|one| one.kind == MoveKind::Handover);
-        if self.winner().is_none() || !self.bridged_legs().any(|leg| has_moved(leg) || leg.control.is_mobile()) {
+        let has_moved =
+            |leg: &Leg| leg.control.last_move.as_ref().is_some_and(|one| one.kind == MoveKind::Handover);
+        if self.winner().is_none()
+            || !self.bridged_legs().any(|leg| has_moved(leg) || leg.control.is_mobile())
+        {
             return;
         }
         let moves = self.bridged_legs().filter_map(|leg| leg.control.last_move.clone());
-        let ringing = moves.filter(|one| one.kind == MoveKind::Handover && one.outcome == MoveOutcome::Pending);
+        let ringing =
+            moves.filter(|one| one.kind == MoveKind::Handover && one.outcome == MoveOutcome::Pending);
         for number in ringing.map(|one| one.to).collect::<Vec<_>>() {
             self.end_mobile_attempt(now, &number, Cause::NodeLost);
         }

@@ -104,6 +104,12 @@ impl Recorder {
         Some(NewPart { recording, number, queue, interaction })
     }
 
+    /// Continues the current part with the leg that has replaced `former` in a handover.
+    pub(in crate::call) fn replace_peer(&mut self, former: LegId, new: LegId) {
+        self.part.iter_mut().filter(|part| part.peer == former).for_each(|part| part.peer = new);
+        self.announcement.take_if(|(leg, _)| *leg == former);
+    }
+
     /// Ends the current part and returns its id.
     pub(super) fn end_part(&mut self) -> Option<u128> {
         self.part.take().map(|part| part.recording)

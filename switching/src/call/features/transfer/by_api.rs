@@ -20,7 +20,10 @@ impl Call {
             return self.transfer_out_of_flow(now, position);
         };
         // An outside party never pays: an extension in the call does, or else the party that has paid so far.
-        let own = [peer, id].into_iter().filter_map(|id| self.find_leg(id)).find(|leg| Leg::may_use_feature_codes(leg));
+        let own = [peer, id]
+            .into_iter()
+            .filter_map(|id| self.find_leg(id))
+            .find(|leg| Leg::may_use_feature_codes(leg));
         let payer = own.map_or_else(|| self.responsible_party(), |leg| leg.party.clone());
         self.transfer = Some(Transfer::by(peer, transferor).paid_by(payer));
         if peer == self.caller.id {
@@ -66,7 +69,9 @@ impl Call {
     /// A transfer ends the hold and the playback that call control has put on the transferee.
     pub(super) fn end_transferee_hold(&mut self) {
         if self.is_in_flow() && (self.caller.control.is_on_hold || self.caller.control.playback.is_some()) {
-            self.change_controls(&[self.caller.id], |control| (control.is_on_hold, control.playback) = (false, None));
+            self.change_controls(&[self.caller.id], |control| {
+                (control.is_on_hold, control.playback) = (false, None)
+            });
         }
     }
 }
