@@ -53,7 +53,8 @@ impl CounterpartError {
     pub const fn field<T: ResourceTable>() -> LiveField {
         LiveField {
             name: "last_error",
-            description: "Why the last exchange with the other system failed. `null` if it succeeded.",
+            description: "Last error. Why the last exchange with the other system failed, or null if it succeeded. \
+                          Example: `\"the server answered 503\"`.",
             value: last_error::<T>,
         }
     }

@@ -115,6 +115,7 @@ impl Resource for NumberSupplier {
     const NOUN: &'static str = "number supplier";
     const KEY: &'static str = "name";
     const SECRETS: &'static [&'static str] = &["api_key"];
+    const COMPLETES_SECRETS: bool = true;
     const PROVIDER_OWNED: bool = true;
     const MAX: usize = PARTNERS_MAX;
 

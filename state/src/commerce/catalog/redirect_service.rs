@@ -73,6 +73,7 @@ impl Resource for RedirectService {
     const NOUN: &'static str = "redirect service";
     const KEY: &'static str = "name";
     const SECRETS: &'static [&'static str] = &["client_secret", "password"];
+    const COMPLETES_SECRETS: bool = true;
     const PROVIDER_OWNED: bool = true;
     const MAX: usize = PARTNERS_MAX;
 

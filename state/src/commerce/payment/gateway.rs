@@ -70,6 +70,7 @@ impl Resource for PaymentGateway {
     const NOUN: &'static str = "payment gateway";
     const KEY: &'static str = "name";
     const SECRETS: &'static [&'static str] = &["secret_key", "webhook_secret"];
+    const COMPLETES_SECRETS: bool = true;
     const PROVIDER_OWNED: bool = true;
     const MAX: usize = PARTNERS_MAX;
 

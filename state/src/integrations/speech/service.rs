@@ -88,6 +88,7 @@ impl Resource for SpeechService {
     const NOUN: &'static str = "speech service";
     const KEY: &'static str = "name";
     const SECRETS: &'static [&'static str] = &["api_key"];
+    const COMPLETES_SECRETS: bool = true;
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;
     const PROVIDER_OWNED: bool = true;
