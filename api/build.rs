@@ -27,8 +27,6 @@ fn main() -> io::Result<()> {
 fn build_console(source: &Path, copy: &Path) -> io::Result<PathBuf> {
     println!("cargo:rerun-if-changed=../console/src");
     copy_folder(source, copy)?;
-    // The console plays the built-in prompts.
-    copy_folder(&source.join("../prompts/en"), &copy.join("../prompts/en"))?;
     fs::create_dir_all(copy.join("dist"))?;
     // With NODE_ENV=production npm leaves out the build tools.
     let build = Command::new("sh").arg(copy.join("build.sh")).env_remove("NODE_ENV").output()?;

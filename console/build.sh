@@ -7,7 +7,7 @@ if ! command -v npm >/dev/null 2>&1 || [ "$(node -p 'process.versions.node.split
     echo "console: no Node.js 20; building without the console" >&2
     exit 0
 fi
-changed() { find src public ../prompts/en ./*.json ./*.ts ./*.mjs index.html build.sh -newer dist/app.js.br; }
+changed() { find src public ./*.json ./*.ts ./*.mjs index.html build.sh -newer dist/app.js.br; }
 [ -e dist/app.js.br ] && [ -z "$(changed)" ] && exit 0
 echo "console: building"
 if [ ! -d node_modules ] || [ -n "$(find package-lock.json -newer node_modules)" ]; then

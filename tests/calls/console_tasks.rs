@@ -36,10 +36,10 @@ macro_rules! specs {
 }
 
 specs! {
+    call_control: "call-control" in start,
     calls: "calls" in start,
     carriers: "carriers" in start,
     chat: "chat" in start,
-    sms: "sms" in start,
     commerce: "commerce" in start,
     crm: "crm" in start,
     customers: "customers" in start_with_sample_data,
@@ -52,10 +52,11 @@ specs! {
     pbx_settings: "pbx" in start,
     pbx_files: "pbx-files" in start,
     phone: "phone" in start,
-    call_control: "call-control" in start,
-    streams: "streams" in start,
     shop: "shop" in start,
     signup: "signup" in start_with_sample_data,
+    sms: "sms" in start,
+    speech: "speech" in start,
+    streams: "streams" in start,
     system: "system" in start,
     webhooks: "webhooks" in start,
 }

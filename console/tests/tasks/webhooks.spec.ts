@@ -60,7 +60,8 @@ test("adds a webhook, tests it, skips a failing event and rotates the secret", a
 /** Starts `oidc-provider`, and returns its issuer and a function that stops it. */
 async function startIdentityProvider(redirectUri: string) {
   const folder = mkdtempSync(join(tmpdir(), "tandem-oidc-"));
-  execFileSync(join(import.meta.dirname, "../../../deploy/install/oidc.sh"), [join(folder, "server")]);
+  const install = join(import.meta.dirname, "../../../deploy/install/npm-server.sh");
+  execFileSync(install, ["oidc", join(folder, "server")]);
   const probe = createServer();
   const port = await listen(probe);
   await once(probe.close(), "close");
