@@ -22,8 +22,8 @@ pub use charging::STREAM_ATTEMPTS;
 
 /// The most streams that one call has in its life.
 pub const STREAMS_MAX: u32 = 32;
-/// The most streams that one call has at once.
-const OPEN_MAX: u32 = 4;
+/// The most listen-only streams that one call has at once.
+const LISTENERS_MAX: u32 = 4;
 
 /// Identifies a stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]

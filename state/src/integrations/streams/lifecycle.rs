@@ -5,8 +5,8 @@ use std::sync::Arc;
 use tandem_callflow::{StepState, Stream};
 
 use super::{
-    CallStream, OPEN_MAX, STREAMS_MAX, StreamAction, StreamCause, StreamEnd, StreamEvent, StreamEventKind,
-    StreamKey,
+    CallStream, LISTENERS_MAX, STREAMS_MAX, StreamAction, StreamCause, StreamEnd, StreamEvent,
+    StreamEventKind, StreamKey,
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{excerpt, invalid};
@@ -67,10 +67,15 @@ impl State {
         if self.missing_paid_feature(tenant, &Callflow { steps, ..Callflow::default() }).is_some() {
             return Err(Refusal::PaymentRequired("the tenant's plans do not include `stream`".into()));
         }
-        step.effects.push(Publication::Audit(format!("stream call {id} to {}", settings.host())));
+        let action = format!("stream call {id} to {}", settings.host());
         let key = self.open_stream(id, settings, Position::default())?;
-        self.start_stream(step, key)
-            .map_err(|refusal| Refusal::PaymentRequired(credit_error(&refusal).into()))?;
+        step.effects.push(Publication::Audit(action));
+        if let Err(refusal) = self.start_stream(step, key) {
+            // A refusal is not rolled back, and the call's next checkpoint would start the stream.
+            self.integrations.streams.remove(&key);
+            step.effects.pop();
+            return Err(Refusal::PaymentRequired(credit_error(&refusal).into()));
+        }
         Ok(Reply::Placed(key.number.into()))
     }
 
@@ -121,8 +126,11 @@ impl State {
         if number > STREAMS_MAX {
             return Err(Refusal::LimitReached { name: "streams of one call".to_owned(), limit: STREAMS_MAX });
         }
-        if settings.listen_only && u32::try_from(forks).unwrap_or(u32::MAX) >= OPEN_MAX {
-            return Err(Refusal::LimitReached { name: "listeners of one call".to_owned(), limit: OPEN_MAX });
+        if settings.listen_only && u32::try_from(forks).unwrap_or(u32::MAX) >= LISTENERS_MAX {
+            return Err(Refusal::LimitReached {
+                name: "listeners of one call".to_owned(),
+                limit: LISTENERS_MAX,
+            });
         }
         let (key, stream) = (
             StreamKey { call: id, number },
