@@ -93,4 +93,7 @@ pub enum ControlRefusal {
     #[n(11)]
     #[error("the node that owns the call did not accept the request; try again")]
     NotAccepted,
+    #[n(12)]
+    #[error("that feature code changes an extension's settings, so only its own phone can dial it")]
+    SettingCode,
 }

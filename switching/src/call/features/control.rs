@@ -16,6 +16,7 @@ use super::mobile::MobileHandover;
 use crate::call::leg::Leg;
 use crate::call::{Call, Phase};
 use crate::machine::Now;
+use crate::routing::feature_codes::{self, FeatureCode};
 
 /// The state of call control that is not replicated.
 #[derive(Debug, Clone, Default)]
@@ -43,7 +44,13 @@ impl Call {
             (ControlAction::Play(Some(_)), _) => {
                 require(parties().all(Leg::has_own_codec), ControlRefusal::RelayedCodec)
             }
-            (ControlAction::Transfer { .. }, _) => self.check_move(),
+            (ControlAction::Transfer { to, .. }, _) => {
+                // The transferee may be its own payer, and routing would then take the code as dialled by it.
+                let is_setting =
+                    matches!(feature_codes::parse(to), Some(FeatureCode::Set(_) | FeatureCode::HotDesk(_)));
+                require(!is_setting, ControlRefusal::SettingCode)?;
+                self.check_move()
+            }
             (ControlAction::ToMobile(_), Some(leg)) => {
                 require(!leg.control.is_mobile(), ControlRefusal::AtMobile)?;
                 self.check_handover()
