@@ -284,7 +284,6 @@ bench_media() {
     done
 }
 
-# The leader killed again and again, on direct links and on slow ones: each number is over all kills, not a median of rounds.
 # 200 callers talk to a bot through n1, which has one core. The callers, the bot and the other nodes share another.
 bench_streams() {
     local one other=$(($(nproc) - 1)) config='{"inner_networks": [{"network": "127.0.0.41"}],
@@ -308,6 +307,7 @@ bench_streams() {
     done
 }
 
+# The leader killed again and again, on direct links and on slow ones: each number is over all kills, not a median of rounds.
 bench_failover() {
     local delay one
     for delay in 0 10 80; do

@@ -260,7 +260,7 @@ impl Call {
         matches!(self.phase, Phase::Bridged { .. }) || self.is_in_flow()
     }
 
-    /// Sets the language of spoken numbers. The first step has none to speak, so it may already have started.
+    /// Sets the language of spoken numbers. A flow's first step may have started already, but it speaks no number.
     pub fn set_language(&mut self, language: tandem_callflow::Language) {
         self.language = language;
     }
