@@ -209,6 +209,9 @@ impl State {
             }
             Some(_) | None => {}
         }
+        if former.is_some_and(|former| former.ends_sessions(submitted)) {
+            self.forget_browsers(id, T::KIND, submitted.key());
+        }
         let former = self.put_resource(id, submitted.clone());
         if T::IS_TENANT {
             self.open_account(step, id);
@@ -249,6 +252,7 @@ impl State {
             return Err(invalid(name, format!("is referred to by {}", by.join(", "))));
         }
         self.remove_dependents(step, id, tenant, &own, |_| true)?;
+        self.forget_browsers(id, T::KIND, key);
         if self.take_resource::<T>(id, key).is_some_and(|former| former.ends_registrations(None)) {
             self.drop_bindings(step, id, Some(key));
         }
@@ -293,6 +297,10 @@ impl State {
         let belongs_to_tenant = |user: &&User| user.tenant.as_deref() == Some(name);
         if let Some(user) = self.all_of::<User>(TenantId::PROVIDER).find(belongs_to_tenant) {
             return Err(invalid(format!("tenant {name}"), format!("is that of reseller {}", user.email)));
+        }
+        // The trunk has the tenant's name, so a later tenant of that name would get the organisation's calls.
+        if let Some((trunk, _)) = self.teams_trunks(id).next() {
+            return Err(invalid(format!("tenant {name}"), format!("is referred to by trunk {}", trunk.name)));
         }
         self.drop_bindings(step, id, None);
         self.release_holdings(step, id);

@@ -7,6 +7,10 @@ use utoipa::ToSchema;
 use super::CounterpartError;
 use crate::config::credentials::{check_secret, check_url, keep_secret};
 use crate::config::{LiveField, Resource, ResourceEnv, Secret, ValidationError, check_name};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+const APPS_PER_TENANT_MAX: usize = 10;
 
 /// An app registration in the tenant's Microsoft Entra directory, with the application permission `Calendars.Read`.
 /// Tandem uses it for every extension whose calendar has a `mailbox`.
@@ -62,6 +66,15 @@ impl Resource for MicrosoftApp {
         check_url("login_url", &self.login_url)?;
         check_url("graph_url", &self.graph_url)?;
         check_secret("client_secret", &self.client_secret)
+    }
+
+    fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
+        if state.all_of::<Self>(tenant).filter(|other| other.name != self.name).count() < APPS_PER_TENANT_MAX
+        {
+            return Ok(());
+        }
+        let why = format!("exceeds the limit of {APPS_PER_TENANT_MAX} Microsoft apps; delete one first");
+        Err(ValidationError::new("name", why))
     }
 
     fn complete(

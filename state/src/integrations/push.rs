@@ -11,7 +11,7 @@ use super::IntegrationAction;
 use crate::apply::ApplyStep;
 use crate::bounds::{URI_MAX, USER_AGENT_MAX, check_len, check_non_blank_len, excerpt, truncate};
 use crate::command::Command;
-use crate::config::Kind;
+use crate::config::{Kind, User};
 use crate::ids::{ClusterTime, Revision, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::bind::check_binding;
@@ -95,7 +95,10 @@ impl State {
     pub(crate) fn reachable_since(&self, tenant: TenantId, number: &str) -> Option<ClusterTime> {
         let asleep = self.push_bindings_of(tenant, number).map(|one| &one.last);
         let since = self.bindings_of(tenant, number).chain(asleep).map(|binding| binding.since).min();
-        let is_teams_user = || self.extension(tenant, number).is_some_and(|one| !one.teams_number.is_empty());
+        let is_teams_user = || {
+            self.extension(tenant, number).is_some_and(|one| !one.teams_number.is_empty())
+                && self.teams_trunks(tenant).next().is_some()
+        };
         since.or_else(|| is_teams_user().then(ClusterTime::default))
     }
 
@@ -181,6 +184,18 @@ impl State {
         let rows: Vec<BindingRow> = found.map(PushBinding::row).collect();
         rows.iter().for_each(|row| drop(self.integrations.push_bindings.remove(row)));
         rows
+    }
+
+    /// Removes the Web Push bindings of a user's extension before the user's sessions end, so that the user's browsers
+    /// learn of no more callers. Another user's browser gets its push binding back with its next REGISTER.
+    pub(crate) fn forget_browsers(&mut self, owner: TenantId, kind: Kind, key: &str) {
+        let Some(user) = self.find::<User>(owner, key).filter(|_| kind == Kind::User) else { return };
+        let home = user.tenant.as_deref().and_then(|name| self.tenant_by_name(name));
+        let tenant = home.map_or(owner, |(id, _)| id);
+        let Some(number) = user.extension.clone() else { return };
+        let web = self.all_of::<PushService>(TenantId::PROVIDER).filter(|one| one.kind == PushKind::Webpush);
+        let names: Vec<String> = web.map(|service| service.name.clone()).collect();
+        self.remove_push_bindings(tenant, Some(&number), |one| names.contains(&one.address.service));
     }
 
     /// Removes the push bindings of a push service that was removed.

@@ -376,6 +376,10 @@ impl Resource for Trunk {
         Ok(())
     }
 
+    fn check_against_state(&self, state: &crate::State, _: crate::TenantId) -> Result<(), ValidationError> {
+        self.check_sbc_name(state)
+    }
+
     fn refers_to(&self) -> Vec<Reference> {
         let deck = Some(&self.rate_deck).filter(|deck| !deck.is_empty());
         deck.map(|deck| Reference { kind: Kind::RateDeck, key: deck.clone() }).into_iter().collect()

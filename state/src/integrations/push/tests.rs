@@ -87,6 +87,19 @@ fn a_dead_token_a_new_password_and_a_removed_service_each_remove_push_bindings()
 }
 
 #[test]
+fn a_user_who_loses_the_extension_or_is_removed_gets_no_more_notifications() {
+    let ann = User { email: "ann@acme.example".into(), extension: Some("101".into()), ..User::default() };
+    let moved = ConfigChange::put("acme", User { extension: None, ..ann.clone() });
+    for change in [moved, ConfigChange::remove::<User>("acme", ann.email.clone())] {
+        let mut cluster = Cluster::new();
+        cluster.run(configure(vec![ConfigChange::put("acme", ann.clone())])).unwrap();
+        cluster.register("sip:a", "one");
+        cluster.run(configure(vec![change])).unwrap();
+        assert!(cluster.tokens().is_empty());
+    }
+}
+
+#[test]
 fn each_kind_of_service_names_its_missing_field() {
     for (fields, missing) in [
         (r#""kind":"apns""#, "app"),

@@ -75,6 +75,16 @@ impl Trunk {
         self.carrier_setting().map_or(Ok(()), |field| Err(ValidationError::new(field, why)))
     }
 
+    /// The SBC name selects the tenant of a call from Teams, so two trunks cannot share it.
+    pub(super) fn check_sbc_name(&self, state: &State) -> Result<(), ValidationError> {
+        let Some(teams) = &self.teams else { return Ok(()) };
+        let has_name = |other: &&Trunk| {
+            other.name != self.name && other.teams.as_ref().is_some_and(|theirs| theirs.fqdn == teams.fqdn)
+        };
+        let Some(other) = state.all_of::<Trunk>(TenantId::PROVIDER).find(has_name) else { return Ok(()) };
+        Err(ValidationError::new("teams", format!("has the `fqdn` of trunk {}; choose another", other.name)))
+    }
+
     /// The first setting that only a trunk to a carrier can have.
     fn carrier_setting(&self) -> Option<&'static str> {
         let settings = [
@@ -124,8 +134,8 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::Resource;
-    use crate::fixture::FakeEnv;
+    use crate::config::{ConfigChange, Resource, Tenant};
+    use crate::fixture::{FakeEnv, configure, propose, run, started};
 
     fn completed(fields: &str) -> Trunk {
         let mut trunk: Trunk = serde_json::from_str(&format!(r#"{{"name":"a",{fields}}}"#)).unwrap();
@@ -146,6 +156,19 @@ mod tests {
             trunk.srtp && trunk.options_ping.is_some() && trunk.allows_source("52.114.7.24".parse().unwrap())
         );
         assert_eq!(trunk.teams.unwrap().fqdn, "sbc.example.com");
+    }
+
+    #[test]
+    fn a_teams_trunk_reserves_its_sbc_name_and_its_tenant() {
+        let trunk = completed(r#""preset":"teams","teams":{"fqdn":"sbc.example.com","tenant":"acme"}"#);
+        let mut state = State { apply_version: 4, ..started() };
+        let mut accepts =
+            |seq, change| run(&mut state, propose(1, seq, configure(vec![change]))).outcomes[0].is_ok();
+        assert!(accepts(101, ConfigChange::put("", trunk.clone())));
+        assert!(!accepts(102, ConfigChange::put("", Trunk { name: "b".into(), ..trunk })));
+        assert!(!accepts(103, ConfigChange::remove::<Tenant>("acme", "acme")));
+        assert!(accepts(104, ConfigChange::remove::<Trunk>("", "a")));
+        assert!(accepts(105, ConfigChange::remove::<Tenant>("acme", "acme")));
     }
 
     #[test]
