@@ -212,7 +212,8 @@ fn changes(
             return Plan::Refused { status: 423, min_expires_s: Some(limits.expires_min_s) };
         }
         let granted = requested_s.min(limits.expires_max_s);
-        let spec = new_binding(now, source, request, contact, key, granted, login);
+        let mut spec = new_binding(now, source, request, contact, key, granted, login);
+        push::remove_parameters(state, &mut spec);
         // The push binding comes first, so that a waiting call recognises the phone by the time that it is bound.
         match push::requested_address(state, contact.uri) {
             Ok(address) => planned.extend(push::update(state, now, &spec, address)),
@@ -300,7 +301,7 @@ fn new_binding(
         tenant: source.user.tenant,
         number: source.user.party.number.clone(),
         key,
-        contact: push::without_parameters(contact.uri),
+        contact: contact.uri.to_owned(),
         flow: request_flow(source.flow, request, contact.uri),
         path: request.values(Header::Path).map(str::to_owned).collect(),
         call_id: request.call_id().to_owned(),

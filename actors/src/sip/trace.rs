@@ -180,7 +180,7 @@ fn dialogs(message: &Message) -> Vec<DialogId> {
     tags.into_iter().flatten().filter_map(DialogId::of_tag).collect()
 }
 
-/// Masks the values of `pn-prid` and `pn-param`, with which a stranger could send a phone push notifications.
+/// Masks the values of `pn-prid` and `pn-param`, with which a reader could send a phone push notifications.
 fn without_push_tokens(text: &str) -> String {
     let (mut shown, mut rest) = (String::new(), text);
     let next = |rest: &str| {

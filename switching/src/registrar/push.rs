@@ -21,8 +21,15 @@ pub(crate) const UNSUPPORTED_SERVICE: u16 = 555;
 /// An unchanged push binding is committed again after this time, which extends it.
 const RENEW_AFTER_MS: u64 = 24 * 3_600_000;
 
+/// Without a push service, the Contact keeps its parameters, because a proxy before Tandem may send the notifications.
+pub(super) fn remove_parameters(state: &State, spec: &mut NewBinding) {
+    if services(state).next().is_some() {
+        spec.contact = without_parameters(&spec.contact);
+    }
+}
+
 /// A contact URI without its `pn-*` parameters.
-pub(super) fn without_parameters(uri: &str) -> String {
+fn without_parameters(uri: &str) -> String {
     let (user, host) = uri.split_at(uri.find('@').unwrap_or(0));
     let is_push = |part: &&str| part.get(..3).is_some_and(|start| start.eq_ignore_ascii_case("pn-"));
     let kept: Vec<&str> = host.split(';').filter(|part| !is_push(part)).collect();

@@ -94,8 +94,10 @@ fn an_unknown_service_or_app_gets_555_and_an_invalid_token_gets_400() {
 }
 
 #[test]
-fn a_provider_without_push_services_ignores_the_parameters() {
-    assert_eq!(registers(&mut fixture::state(), 1, &format!("<{APNS}>"), 1), Ok(1));
+fn a_provider_without_push_services_keeps_the_parameters_in_the_contact() {
+    let mut state = fixture::state();
+    assert_eq!(registers(&mut state, 1, &format!("<{APNS}>"), 1), Ok(1));
+    assert_eq!(state.bindings_of(ACME, "101").next().unwrap().spec.contact, APNS);
 }
 
 #[test]
