@@ -12,7 +12,7 @@ use tandem_state::{Principal, TenantId};
 use tandem_transport::http::{self, HttpClientError, SafeHttpClient};
 use tokio::net::TcpStream;
 
-/// A counterpart whose errors keep changing costs one Raft log entry in this time.
+/// An error replaces a different one only after this time. The start and the end of a failure are committed at once.
 const REPORT_INTERVAL_MS: u64 = 5_000;
 
 /// Reaches other systems for tenants and for the provider. Clones share their connections.

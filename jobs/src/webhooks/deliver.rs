@@ -67,7 +67,7 @@ impl Sender {
         let _permit = if is_long { LONG_READS.acquire().await.ok() } else { None };
         let (archive, after) = (self.outside.cluster().archive(), backlog.after);
         let tenant = Some(self.owner).filter(|owner| *owner != TenantId::PROVIDER);
-        let limit = if backlog.failing.is_some() || backlog.count == 1 { 1 } else { BATCH_EVENTS_MAX };
+        let limit = read_limit(backlog);
         let read = tokio::task::spawn_blocking(move || events_after(&archive, after, tenant, limit)).await;
         let (mut events, end) =
             read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
@@ -112,6 +112,13 @@ impl Sender {
     }
 }
 
+/// One event is enough if it is failing, or is the whole range. `count` does not show that: many events that the
+/// webhook does not want can precede the last one, and each batch costs a Raft log entry.
+fn read_limit(backlog: &Backlog) -> usize {
+    let is_single = backlog.after == backlog.last.predecessor();
+    if is_single || backlog.failing.is_some() { 1 } else { BATCH_EVENTS_MAX }
+}
+
 /// If the archive starts after the cursor, delivery continues with its oldest event.
 fn events_after(
     archive: &Archive,
@@ -150,6 +157,13 @@ fn backoff(tries: u32, retry_after: Option<Duration>) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn unwanted_events_before_the_last_one_are_passed_in_batches() {
+        let last = EventId { position: 9_000, index: 0 };
+        let limit = |after| read_limit(&Backlog { after, last, count: 1, ..Backlog::default() });
+        assert_eq!([last.predecessor(), EventId::default()].map(limit), [1, BATCH_EVENTS_MAX]);
+    }
 
     #[test]
     fn the_backoff_doubles_and_retry_after_only_lengthens_it() {
