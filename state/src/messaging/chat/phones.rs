@@ -11,6 +11,9 @@ use crate::tables::State;
 
 /// The messages that wait for one extension's phones. Older ones are then only in the chat.
 const WAITING_MAX: usize = 100;
+/// The messages of all tenants beyond which only extensions with a registered phone get more. People who only use the
+/// console never empty their queues, and must not stop the delivery to other tenants' phones.
+const OFFLINE_MAX: usize = INSTANT_MESSAGES_MAX / 10 * 9;
 const PLAIN_TEXT: &str = "text/plain";
 
 /// The body of a SIP MESSAGE.
@@ -91,16 +94,42 @@ impl State {
         let waiting = self.waiting_for_phones(tenant, &text.to);
         let displaced =
             waiting.first().filter(|_| waiting.len() >= WAITING_MAX).map(|oldest| oldest.id.clone());
+        let is_registered = self.bindings_of(tenant, &text.to).next().is_some();
+        let limit = if is_registered { INSTANT_MESSAGES_MAX } else { OFFLINE_MAX };
         if let Some(id) = displaced {
             self.take_resource::<InstantMessage>(tenant, &id);
+        } else if self.config.texts.len() >= limit {
+            return;
         }
-        if self.config.texts.len() < INSTANT_MESSAGES_MAX {
-            self.put_resource(tenant, text);
-        }
+        self.put_resource(tenant, text);
     }
 }
 
 /// An SMS sender as the user part of a SIP URI. An alphanumeric sender can have any characters.
 fn sip_user(remote: &str) -> String {
     remote.chars().map(|c| if c.is_ascii_alphanumeric() || c == '+' { c } else { '-' }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::fixture::{bind, propose, run, started};
+
+    #[test]
+    fn messages_for_absent_phones_leave_room_for_registered_ones() {
+        let (mut state, acme) = (started(), TenantId(1));
+        run(&mut state, propose(1, 90, bind("101", 1)));
+        let unread = Arc::new(InstantMessage::default());
+        for id in 0..OFFLINE_MAX {
+            state.config.texts.insert((TenantId(2), id.to_string()), Arc::clone(&unread));
+        }
+        for to in ["101", "102"] {
+            let text =
+                InstantMessage { id: to.into(), to: to.into(), relayed: true, ..InstantMessage::default() };
+            state.queue_text(acme, text);
+        }
+        assert_eq!(["101", "102"].map(|to| state.waiting_for_phones(acme, to).len()), [1, 0]);
+    }
 }
