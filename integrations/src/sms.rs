@@ -4,6 +4,7 @@
 
 mod dispatch;
 mod http;
+mod pace;
 mod sender;
 mod smpp;
 pub mod webhook;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tandem_state::TenantId;
+use tandem_state::config::SmsGateway;
 use tandem_state::integrations::sms::{OutboundSms, Progress, SmsAction, SmsTables, Stage};
 use tandem_state::messaging::chat::MessageId;
 use tokio::task::{Id, JoinSet};
@@ -23,11 +24,7 @@ pub(super) async fn run(sender: Arc<Sender>) {
     let Carrier { outside, gateway } = &sender.carrier;
     while !sender.is_stopped() && sender.carrier.is_current() {
         let view = outside.cluster().view();
-        while running.len() < gateway.window as usize {
-            let is_busy = |sms: &OutboundSms| {
-                running.values().any(|one| one.did == sms.did && one.remote == sms.remote)
-            };
-            let Some((id, sms)) = next(&view.integrations.sms, &gateway.name, turn, &is_busy) else { break };
+        while let Some((id, sms)) = choose(&view.integrations.sms, gateway, turn, running.values()) {
             turn = TenantId(sms.tenant.0.saturating_add(1));
             running.insert(tasks.spawn(handle(Arc::clone(&sender), id, Arc::clone(&sms))).id(), sms);
         }
@@ -43,6 +40,21 @@ pub(super) async fn run(sender: Arc<Sender>) {
     }
     sender.stop();
     while tasks.join_next().await.is_some() {}
+}
+
+/// The message to start beside the `running` ones, unless those fill the gateway's window.
+fn choose<'a>(
+    tables: &SmsTables,
+    gateway: &SmsGateway,
+    turn: TenantId,
+    running: impl ExactSizeIterator<Item = &'a Arc<OutboundSms>> + Clone,
+) -> Option<(MessageId, Arc<OutboundSms>)> {
+    if running.len() >= gateway.window as usize {
+        return None;
+    }
+    let is_busy =
+        |sms: &OutboundSms| running.clone().any(|one| one.did == sms.did && one.remote == sms.remote);
+    next(tables, &gateway.name, turn, &is_busy)
 }
 
 /// The oldest message of the first tenant from `turn` on, whose conversation has none under way.
@@ -113,6 +125,20 @@ mod tests {
             tables.outbound.insert(id, Arc::new(sms));
         }
         tables
+    }
+
+    #[test]
+    fn the_window_limits_the_messages_under_way() {
+        let tables = tables(&[(1, "a"), (1, "a"), (1, "b"), (1, "c")]);
+        let started = |window| {
+            let gateway = SmsGateway { window, ..SmsGateway::default() };
+            let mut running: Vec<Arc<OutboundSms>> = Vec::new();
+            while let Some((_, sms)) = choose(&tables, &gateway, TenantId(0), running.iter()) {
+                running.push(sms);
+            }
+            running.iter().map(|sms| sms.remote.as_str()).collect::<String>()
+        };
+        assert_eq!([started(1), started(2), started(10)], ["a", "ab", "abc"]);
     }
 
     #[test]

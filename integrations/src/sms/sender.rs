@@ -6,9 +6,9 @@ use std::time::Duration;
 use tandem_state::integrations::sms::segments::Segments;
 use tandem_state::integrations::sms::{OutboundSms, Progress, SmsAction};
 use tandem_state::messaging::chat::MessageId;
-use tokio::sync::{Mutex, watch};
-use tokio::time::Instant;
+use tokio::sync::watch;
 
+use super::pace::Pace;
 use super::smpp::{self, Link};
 use super::{Carrier, Submitted, http, random_token};
 
@@ -24,17 +24,17 @@ pub(super) enum Wire {
 pub(super) struct Sender {
     pub(super) carrier: Carrier,
     wire: Wire,
-    /// The earliest time of the next submission. Tasks wait at the lock in order.
-    next_slot: Mutex<Instant>,
-    paused_until: watch::Sender<Instant>,
+    /// A message waits here before its claim, so that the loss of the leader leaves it in the queue.
+    turns: Pace,
+    /// Spaces the submissions again, because a slow commit confirms several claims at once.
+    submissions: Pace,
     stopped: watch::Sender<bool>,
 }
 
 impl Sender {
     pub(super) fn new(carrier: Carrier, wire: Wire) -> Sender {
-        let now = Instant::now();
-        let (paused_until, stopped) = (watch::Sender::new(now), watch::Sender::new(false));
-        Sender { carrier, wire, next_slot: Mutex::new(now), paused_until, stopped }
+        let [turns, submissions] = [carrier.gateway.per_second; 2].map(Pace::new);
+        Sender { carrier, wire, turns, submissions, stopped: watch::Sender::new(false) }
     }
 
     /// Makes the waiting messages return to the queue.
@@ -56,7 +56,7 @@ impl Sender {
             Some(Ok(_)) => {}
             Some(Err(_)) => return,
             None => {
-                self.pause(FAILURE_PAUSE);
+                self.turns.pause(FAILURE_PAUSE);
                 report(Progress::Deferred).await;
                 return;
             }
@@ -77,6 +77,7 @@ impl Sender {
     }
 
     async fn submit(&self, id: MessageId, sms: &OutboundSms, part: usize) -> Progress {
+        self.submissions.wait().await;
         let (submitted, is_last) = match &self.wire {
             Wire::Http => (http::submit(&self.carrier, id, sms).await, true),
             Wire::Smpp(link) => {
@@ -90,7 +91,7 @@ impl Sender {
                 ("accepted", Progress::Accepted { reference, is_last })
             }
             Submitted::Throttled(pause) => {
-                self.pause(pause);
+                self.turns.pause(pause);
                 ("throttled", Progress::Deferred)
             }
             Submitted::Unavailable(why) => {
@@ -109,31 +110,16 @@ impl Sender {
 
     fn fail(&self, why: &str) {
         self.carrier.report(Some(why));
-        self.pause(FAILURE_PAUSE);
-    }
-
-    fn pause(&self, pause: Duration) {
-        self.paused_until.send_modify(|until| *until = (*until).max(Instant::now() + pause));
+        self.turns.pause(FAILURE_PAUSE);
     }
 
     /// Waits until the gateway's rate allows a submission. Returns false if the sender is stopped first.
     async fn wait_for_slot(&self) -> bool {
-        let slot = async {
-            let mut next_slot = self.next_slot.lock().await;
-            loop {
-                let due = (*next_slot).max(*self.paused_until.borrow());
-                if due <= Instant::now() {
-                    break;
-                }
-                tokio::time::sleep_until(due).await;
-            }
-            *next_slot = Instant::now() + Duration::from_secs(1) / self.carrier.gateway.per_second.max(1);
-        };
         let mut stopped = self.stopped.subscribe();
         tokio::select! {
             biased;
             _ = stopped.wait_for(|is_stopped| *is_stopped) => false,
-            () = slot => true,
+            () = self.turns.wait() => true,
         }
     }
 }
