@@ -69,12 +69,16 @@ async fn receive(carrier: &Carrier, link: &Link, reader: Reader) -> String {
 
 /// Commits one PDU at a time, which keeps the order of a conversation.
 async fn commit_deliveries(carrier: &Carrier, link: &Link, mut waiting: mpsc::Receiver<Pdu>) {
-    let session = random_token();
+    let mut session = random_token();
     while let Some(request) = waiting.recv().await {
         let outcome = match deliver::read(&request.body, &carrier.gateway, session) {
             Some(action) => carrier.propose(action).await,
             None => Some(Err(Refusal::Invalid { field: String::new(), why: String::new() })),
         };
+        if outcome.is_none() {
+            // The cluster may still store the message. Only in another session does its repetition count as one.
+            session = random_token();
+        }
         let (result, status) = match outcome {
             Some(Ok(_)) => ("committed", status::OK),
             Some(Err(Refusal::NoSuch(_))) => ("refused", status::INVALID_DESTINATION),
