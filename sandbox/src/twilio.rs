@@ -60,11 +60,13 @@ impl Twilio {
 
     fn send_sms(&mut self, form: &Pairs) -> Outcome {
         require(form, &["From", "To", "Body"])?;
-        let [from, to, text, webhook_url] =
+        let [from, to, text, callback] =
             ["From", "To", "Body", "StatusCallback"].map(|name| form.get(name).to_owned());
         if to == UNSUBSCRIBED {
             return Err(error(400, 21610, "The recipient has unsubscribed."));
         }
+        // The fragment holds connection settings. Twilio neither sends nor signs it.
+        let webhook_url = callback.split('#').next().unwrap_or_default().to_owned();
         let id = sid("SM");
         self.account.messages.push(SentSms { id: id.clone(), from, to, text, webhook_url });
         Ok((201, json!({"sid": id, "account_sid": ACCOUNT_SID, "status": "queued"})))

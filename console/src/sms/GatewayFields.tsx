@@ -52,7 +52,9 @@ function SmppFields({ gateway, isNew }: Props) {
 
 function HttpFields({ gateway: { name, kind, public_url = "" }, isNew }: Props) {
   const [isNeeded, isTwilio] = [useIsUrlChanged() || isNew, kind === "twilio"];
-  const webhook = `${public_url.replace(/\/+$/, "")}/v1/sms-gateways/${name}/webhook`;
+  // Twilio repeats a failed webhook only if the URL's fragment asks for that.
+  const retries = isTwilio ? "#rc=5&rp=ct,rt,5xx" : "";
+  const webhook = `${public_url.replace(/\/+$/, "")}/v1/sms-gateways/${name}/webhook${retries}`;
   return (
     <>
       <FieldRow>

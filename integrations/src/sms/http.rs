@@ -16,6 +16,8 @@ use crate::Response;
 const TIMEOUT: Duration = Duration::from_secs(15);
 const RESPONSE_BYTES_MAX: usize = 64 * 1024;
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
+/// Twilio repeats a webhook that gets a 5xx status or no response only if the URL's fragment asks for that.
+const TWILIO_RETRIES: &str = "#rc=5&rp=ct,rt,5xx";
 
 pub(super) async fn submit(carrier: &Carrier, id: MessageId, sms: &OutboundSms) -> Submitted {
     let request = match request(carrier, id, sms) {
@@ -56,6 +58,7 @@ fn request(
             .json(&body));
     }
     let path = format!("/2010-04-01/Accounts/{}/Messages.json", gateway.account);
+    let callback = callback + TWILIO_RETRIES;
     let form = [("From", &sms.did), ("To", &sms.remote), ("Body", &sms.text), ("StatusCallback", &callback)];
     Ok(post("https://api.twilio.com", &path)?
         .basic_auth(&gateway.account, Some(&gateway.secret.0))
