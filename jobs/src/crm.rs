@@ -213,7 +213,7 @@ impl Run<'_> {
             self.outside.report(counterpart, None);
             return Ok(true);
         };
-        if tries_max(&failure).is_some_and(|tries| self.failures + 1 >= tries) {
+        if tries_max(&failure).is_some_and(|tries| self.session.count_refusal(call.id) >= tries) {
             let text = format!("the call with {} was not logged: {}", call.remote.number, failure.text);
             self.outside.report(counterpart, Some(&text));
             return Ok(false);

@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tandem_state::TenantId;
 use tandem_state::integrations::crm::CallStage;
+use tandem_state::{CallId, TenantId};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
@@ -36,6 +36,8 @@ pub struct Session {
     pub(super) token: tokio::sync::Mutex<Option<Token>>,
     pub(super) cache: Mutex<Cache>,
     pub(super) lookup_slots: Arc<Semaphore>,
+    /// The call that the CRM refused last, and how often.
+    refused: Mutex<Option<(CallId, u32)>>,
 }
 
 pub(super) struct Token {
@@ -67,7 +69,16 @@ impl Session {
     fn new(connection: Connection) -> Session {
         let slots = usize::try_from(connection.template.concurrency.unwrap_or(CONCURRENCY)).unwrap_or(1);
         let lookup_slots = Arc::new(Semaphore::new(slots));
-        Session { connection, token: tokio::sync::Mutex::default(), cache: Mutex::default(), lookup_slots }
+        let (token, cache, refused) = Default::default();
+        Session { connection, token, cache, lookup_slots, refused }
+    }
+
+    /// Counts a refusal of a call, and returns the number of its refusals in a row.
+    pub fn count_refusal(&self, call: CallId) -> u32 {
+        let mut refused = lock(&self.refused);
+        let count = refused.filter(|(last, _)| *last == call).map_or(1, |(_, count)| count.saturating_add(1));
+        *refused = Some((call, count));
+        count
     }
 
     /// Sends a live event of a call.
@@ -92,5 +103,19 @@ impl Session {
             variables = self.run(outside, &template.lookup, variables).await.map_err(not_of_this_call)?;
         }
         self.run(outside, &template.log, variables).await.map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tandem_state::config::Crm;
+
+    use super::*;
+
+    #[test]
+    fn each_call_has_its_own_count_of_refusals() {
+        let session =
+            Session::new(Connection { tenant: TenantId(1), crm: Crm::default(), template: Arc::default() });
+        assert_eq!([7, 7, 8].map(|call| session.count_refusal(CallId(call))), [1, 2, 1]);
     }
 }
