@@ -211,7 +211,7 @@ async fn a_trunk_belongs_to_the_provider_and_hides_its_password() {
         "from": ["192.0.2.7/32"], "prefixes": [], "shows": "own"});
     let stats = json!({"calls": 0, "taken_percent": 100, "answered_percent": 100, "rings_after_ms": 0, "mos_x100": 0,
         "demoted": 0, "registration_failure": 0, "registration": null, "registration_error": null,
-        "accepted_percent": null, "asr_percent": null, "pdd_ms": null});
+        "last_error": null, "accepted_percent": null, "asr_percent": null, "pdd_ms": null});
     let shown: serde_json::Map<_, _> =
         [shown, stats].iter().flat_map(|part| part.as_object().unwrap().clone()).collect();
     let created = node.request("PUT", "/v1/trunks/carrier-a", &operator, Some(&trunk), &[]).await;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
+use tandem_state::integrations::IntegrationAction;
 use tandem_state::nodes::lease::LeaseTiming;
 use tandem_state::{Batch, ClusterTime, Command, Event, Incarnation, NodeId, Outcome, Proposal, State};
 use tokio::sync::{broadcast, watch};
@@ -128,11 +129,14 @@ impl Shared {
         }
     }
 
-    /// Sends a batch's events to the feed's subscribers. A call's checkpoint wakes them even without an event, because
-    /// BLF follows the call's legs.
+    /// Sends a batch's events to the feed's subscribers. Some commands wake them even without an event: BLF follows a
+    /// call's checkpoints, and chat actions change the messages that wait for phones.
     pub(crate) fn feed(&self, position: u64, time: ClusterTime, batch: &Batch, events: Vec<Event>) {
-        let is_checkpoint = |proposal: &Proposal| matches!(proposal.command, Command::Checkpoint { .. });
-        if !events.is_empty() || batch.proposals.iter().any(is_checkpoint) {
+        let wakes = |proposal: &Proposal| match &proposal.command {
+            Command::Integration(action) => matches!(**action, IntegrationAction::Chat(_)),
+            command => matches!(command, Command::Checkpoint { .. }),
+        };
+        if !events.is_empty() || batch.proposals.iter().any(wakes) {
             let _ = self.feed.send(FeedItem::Applied { position, time, events: events.into() });
         }
     }

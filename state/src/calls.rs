@@ -49,7 +49,7 @@ pub struct CallTables {
     pub by_sip_call_id: OrdMap<(String, LegId), ()>,
     /// Derived: the number of active calls that each extension has placed.
     pub per_extension: OrdMap<(TenantId, String), u32>,
-    /// Derived: the number of legs of each number, excluding carrier legs.
+    /// Derived: the number of legs of each number. Of the carrier legs, only an extension's mobile counts.
     pub legs_per_number: OrdMap<(TenantId, String), u32>,
     /// Derived: pairs of a monitored call and a supervisor's call that monitors it.
     pub monitors: OrdMap<(CallId, CallId), ()>,

@@ -172,14 +172,14 @@ impl State {
             ensure(5, call.id == *id && bridged && call.legs.iter().all(mine), || format!("call {id}"))?;
             legs += call.legs.len();
         }
-        let inside = self.calls.legs.values().filter(|leg| leg.trunk.is_empty()).count();
+        let inside = self.calls.legs.values().filter(|leg| leg.is_own_party()).count();
         let engaged: usize = self
             .calls
             .legs_per_number
             .values()
             .map(|legs| usize::try_from(*legs).unwrap_or(usize::MAX))
             .sum();
-        ensure(5, inside == engaged, || format!("{inside} legs without a trunk, {engaged} by number"))?;
+        ensure(5, inside == engaged, || format!("{inside} legs of own parties, {engaged} by number"))?;
         ensure(5, legs == self.calls.legs.len(), || {
             format!("{} leg rows, {legs} in calls", self.calls.legs.len())
         })
