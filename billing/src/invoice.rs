@@ -22,7 +22,9 @@ use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
 use tandem_state::config::{InvoiceSettings, Issuer};
-use tandem_state::{Cdr, ClosedMonth, ClusterTime, EntryKind, LedgerEntry, NumberClass, State, TenantId};
+use tandem_state::{
+    Cdr, Charge, ClosedMonth, ClusterTime, EntryKind, LedgerEntry, NumberClass, State, TenantId,
+};
 
 pub use self::amount::Amount;
 pub use self::closing::{Closing, billed_tenants, due_months};
@@ -112,19 +114,19 @@ struct SmsTotals {
 }
 
 /// The cost and class of a call for `payer`, which is the call's tenant or its reseller.
-fn price_for(cdr: &Cdr, payer: TenantId) -> Option<(Money, NumberClass)> {
+fn price_for(cdr: &Cdr, payer: TenantId) -> Option<(Money, &Charge)> {
     let own = cdr.charge.as_ref().filter(|_| cdr.tenant == payer).map(|charge| (cdr.cost, charge));
     let resold = || cdr.charge.as_ref()?.reseller_charges().find(|level| level.reseller == payer);
     let (cost, charge) = own.or_else(|| resold().map(|level| (level.cost, &level.charge)))?;
-    Some((cost?, charge.class))
+    Some((cost?, charge))
 }
 
 impl CallTotals {
     /// Adds a CDR at the price for `of`, which is the call's tenant or its reseller. A call that costs nothing and used
     /// no free minutes is not invoiced.
     pub fn add(&mut self, cdr: &Cdr, of: TenantId) {
-        let Some((cost, class)) = price_for(cdr, of) else { return };
-        let (calls, seconds, sum) = self.by_class.entry(class).or_default();
+        let Some((cost, charge)) = price_for(cdr, of) else { return };
+        let (calls, seconds, sum) = self.by_class.entry(charge.class).or_default();
         *calls += 1;
         *seconds += u64::from(cdr.billed_s);
         *sum = sum.saturating_add(cost.0);

@@ -236,6 +236,17 @@ impl Statement {
         }
     }
 
+    /// Replaces the payment terms in the mail to a customer whose saved card is charged. `None` if nothing is due.
+    pub fn collection_notice(&self, last4: &str) -> Option<String> {
+        let (currency, amount) = (&self.currency, self.amount_due);
+        (self.due.is_some() && amount.value() > Money(0)).then(|| {
+            format!(
+                "We will charge {currency} {amount} to your saved card ending in {last4}. You do not need to do \
+                anything. If the payment fails, we will send you an e-mail."
+            )
+        })
+    }
+
     /// A sentence with the bank account, if an amount is due and the issuer has an IBAN.
     pub fn transfer_details(&self, number: &str) -> Option<String> {
         let is_payable = self.due.is_some() && self.amount_due.value() > Money(0) && !self.iban.is_empty();

@@ -13,7 +13,8 @@ pub(super) async fn compose(cluster: &Cluster, invoice: &Invoice, domain: &str) 
     let stored = StoredDocument::from_bytes(&read(cluster, invoice.document).await?);
     let content = match (stored, invoice.pdf) {
         (Some(StoredDocument::Rounded(statement)), Some(pdf)) => {
-            Some(rounded(id, &number, &statement, read(cluster, pdf).await?))
+            let card = cluster.view().collecting_card(invoice.tenant).map(|card| card.last4.clone());
+            Some(rounded(id, &number, &statement, read(cluster, pdf).await?, card.as_deref()))
         }
         (Some(StoredDocument::Unrounded(document)), _) => {
             let render = move || unrounded(id, &number, &document);
@@ -24,7 +25,8 @@ pub(super) async fn compose(cluster: &Cluster, invoice: &Invoice, domain: &str) 
     content.ok_or_else(|| format!("cannot read invoice {}", invoice.number))
 }
 
-fn rounded(id: String, number: &str, statement: &Statement, pdf: Vec<u8>) -> Content {
+/// `card` has the last digits of the saved card from which invoices are collected.
+fn rounded(id: String, number: &str, statement: &Statement, pdf: Vec<u8>, card: Option<&str>) -> Content {
     let Statement { from, until, currency, total, .. } = statement;
     let subject = format!("{} {number}", statement.title());
     let file = subject.to_lowercase().replace(' ', "-");
@@ -32,8 +34,10 @@ fn rounded(id: String, number: &str, statement: &Statement, pdf: Vec<u8>) -> Con
     attachments.extend(
         statement.ubl(number).map(|xml| (format!("{file}.xml"), "application/xml", xml.into_bytes())),
     );
-    let transfer = statement.transfer_details(number).map(|text| text + "\n").unwrap_or_default();
-    let terms = statement.payment_terms();
+    let collection = card.and_then(|last4| statement.collection_notice(last4));
+    let transfer = statement.transfer_details(number).filter(|_| collection.is_none());
+    let transfer = transfer.map(|text| text + "\n").unwrap_or_default();
+    let terms = collection.unwrap_or_else(|| statement.payment_terms());
     let text =
         format!("{subject} for {from} to {until} is attached: {currency} {total}.\n\n{terms}\n{transfer}");
     Content { id, sender: statement.issuer.first().cloned().unwrap_or_default(), subject, text, attachments }

@@ -12,7 +12,8 @@ pub(super) fn changed(reader: &Reader<'_>, port: &PortOrder, state: PortState) -
     let opening = format!("Your port order {} has changed. Its numbers are now in these states:", port.id);
     let is_current = port.numbers.iter().any(|number| number.state == state);
     let advice = if is_current { advice(port.direction, state) } else { "" };
-    let subject = format!("Port order {}: {}", port.id, label(state));
+    let subject =
+        format!("Port order {}: {}", port.id, summary(state, port.numbers.iter().map(|one| one.state)));
     Notice::new(subject, [opening, numbers, advice.to_owned(), link(reader, port)])
 }
 
@@ -24,6 +25,14 @@ pub(super) fn commented(reader: &Reader<'_>, port: &PortOrder, comment: &PortCom
 
 fn link(reader: &Reader<'_>, port: &PortOrder) -> String {
     reader.link("See the port order, or write to us", &format!("port-orders/{}", port.id))
+}
+
+/// The change for a subject. An outcome that only some of the numbers have is marked as partial.
+fn summary(state: PortState, numbers: impl Iterator<Item = PortState>) -> String {
+    let is_outcome = matches!(state, PortState::Rejected | PortState::Completed);
+    let mut wanted = numbers.filter(|one| *one != PortState::Cancelled);
+    let prefix = if is_outcome && wanted.any(|one| one != state) { "partly " } else { "" };
+    format!("{prefix}{}", label(state))
 }
 
 fn label(state: PortState) -> &'static str {
@@ -108,4 +117,16 @@ fn documents(port: &PortOrder) -> String {
     let names: Vec<_> =
         port.documents.iter().map(|one| format!("{} ({})", one.name, kind(one.kind))).collect();
     labelled("Attached", &names.join(", "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::PortState::{Rejected, Submitted};
+    use super::summary;
+
+    #[test]
+    fn the_subject_says_if_only_some_numbers_are_rejected() {
+        assert_eq!(summary(Rejected, [Submitted, Rejected].into_iter()), "partly rejected");
+        assert_eq!(summary(Rejected, [Rejected, Rejected].into_iter()), "rejected");
+    }
 }

@@ -42,7 +42,7 @@ impl<'a> Reader<'a> {
 
     /// The name under which the tenant knows its provider.
     pub(super) fn brand(&self) -> &'a str {
-        self.view.brand_for(self.id).map_or(PRODUCT, |brand| &brand.name)
+        self.view.seller_brand(self.id).map_or(PRODUCT, |brand| &brand.name)
     }
 
     /// The address for invoices, or else that of the first tenant admin.

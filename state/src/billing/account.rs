@@ -52,6 +52,9 @@ pub struct Account {
     /// are never blocked.
     #[n(12)]
     pub forwarded: OrdMap<String, CallerCounters>,
+    /// The part of unpaid invoices that refunds have settled before they became lines of a later invoice.
+    #[n(13, since = 4)]
+    pub settled_early: Money,
 }
 
 impl Account {

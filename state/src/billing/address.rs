@@ -78,5 +78,5 @@ pub fn check_vat_id(field: &'static str, id: &str) -> Result<(), ValidationError
     if id.is_empty() || (has_prefix && is_plain && (4..=32).contains(&id.len())) {
         return Ok(());
     }
-    Err(ValidationError::new(field, "needs a VAT ID that starts with its country code, such as GB123456789"))
+    Err(ValidationError::new(field, "must start with its country code, such as GB123456789"))
 }

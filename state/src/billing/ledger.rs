@@ -57,8 +57,9 @@ impl State {
         }
         let (number, balance) = self.post_entry(step, tenant, requested.clone());
         step.effects.push(Publication::Audit(format!("enter {} into account {name}", requested.amount)));
-        // A refund is a line of the next invoice, so it does not also pay an earlier one.
-        if requested.amount > Money(0) && requested.kind != EntryKind::Refund {
+        if requested.kind == EntryKind::Refund {
+            self.use_refund(step, tenant);
+        } else if requested.amount > Money(0) {
             self.use_credit(step, tenant, "", requested.amount);
         }
         Ok(Reply::Entered(number, balance))
@@ -98,6 +99,9 @@ impl State {
         for Correction { payer, cdr, amount } in corrections {
             let (cdr, reason) = (cdr.clone(), reason.to_owned());
             self.post_entry(step, *payer, NewEntry { kind: EntryKind::Call, amount: *amount, cdr, reason });
+        }
+        for payer in std::iter::once(tenant).chain(reseller) {
+            self.use_refund(step, payer);
         }
         self.billing.accounts.entry(tenant).or_default().reratings = after.saturating_add(1);
         // A resold call has one correction for the tenant and one for the reseller.

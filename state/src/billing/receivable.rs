@@ -122,8 +122,47 @@ impl State {
             let unpaid = Receivable { open: total, due: files.due, attempts: 0 };
             self.billing.receivables.insert((tenant, files.number.clone()), unpaid);
         }
-        self.settle_invoices(step, tenant, "", self.total_open(tenant).minus(self.debt(tenant, Money(0))));
+        self.take_back_early_settlements(tenant, files.due);
+        self.settle_invoices(step, tenant, "", self.covered(tenant));
         Ok(())
+    }
+
+    /// The part of the unpaid invoices that the balance covers.
+    fn covered(&self, tenant: TenantId) -> Money {
+        self.total_open(tenant).minus(self.debt(tenant, Money(0))).max(Money(0))
+    }
+
+    /// Uses a credit that is also a line of the next invoice: a refund of a call or a fee, or a re-rating.
+    pub(crate) fn use_refund(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        if self.apply_version < 4 {
+            return;
+        }
+        let covered = self.covered(tenant);
+        let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
+        account.settled_early = account.settled_early.plus(covered);
+        self.use_credit(step, tenant, "", covered);
+    }
+
+    /// A refund must not count twice. If it has settled an earlier invoice and now reduces the new one, the earlier
+    /// invoice is unpaid again as far as the balance does not cover it.
+    fn take_back_early_settlements(&mut self, tenant: TenantId, due: ClusterTime) {
+        let early = self.billing.accounts.get(&tenant).map_or(Money(0), |account| account.settled_early);
+        if early.is_zero() {
+            return;
+        }
+        let before = self.total_open(tenant);
+        self.reopen(tenant, early, Receivable { open: Money(0), due, attempts: 0 });
+        let reopened = self.total_open(tenant).minus(before);
+        if let Some(account) = self.billing.accounts.get_mut(&tenant) {
+            account.settled_early = early.minus(reopened);
+        }
+    }
+
+    /// Whether credit notes cancel the whole invoice that has the tenant's ledger entries of this time.
+    pub(crate) fn is_credited_in_full(&self, tenant: TenantId, at: ClusterTime) -> bool {
+        let later = self.config.invoices.values().rev().take_while(|one| one.made >= at);
+        let mut own = later.filter(|one| one.tenant == tenant && (one.from..one.until).contains(&at));
+        own.any(|one| one.total > Money(0) && self.credited(&one.number) >= one.total.rounded(&one.currency))
     }
 
     /// Issues a credit note for a part or all of an invoice, and credits the amount.
@@ -204,7 +243,13 @@ impl State {
 
     /// Reopens the latest invoices after a payment was reversed, unless the balance still covers them.
     pub(crate) fn reopen_invoices(&mut self, tenant: TenantId, reversed: Money) {
-        let mut left = reversed.min(self.debt(tenant, Money(0)).minus(self.total_open(tenant)));
+        // A payment that was taken back is not collected again automatically.
+        self.reopen(tenant, reversed, Receivable { open: Money(0), due: self.time, attempts: u32::MAX });
+    }
+
+    /// Reopens up to `most` of the latest invoices. A paid one gets the attempts of `terms`, and no earlier due time.
+    fn reopen(&mut self, tenant: TenantId, most: Money, terms: Receivable) {
+        let mut left = most.min(self.debt(tenant, Money(0)).minus(self.total_open(tenant)));
         let latest = self.config.invoices.values().rev();
         let recent = latest.take_while(|invoice| self.time.since_ms(invoice.made) < REOPENED_MS);
         let mut reopened = Vec::new();
@@ -213,8 +258,7 @@ impl State {
                 break;
             }
             let (key, Some(due)) = ((tenant, invoice.number.clone()), invoice.due) else { continue };
-            // A payment that was taken back is not collected again automatically.
-            let fresh = Receivable { open: Money(0), due: due.max(self.time), attempts: u32::MAX };
+            let fresh = Receivable { due: due.max(terms.due), ..terms };
             let known = self.billing.receivables.get(&key).copied().unwrap_or(fresh);
             let more = invoice.total.minus(self.credited(&invoice.number)).minus(known.open).min(left);
             if more > Money(0) {

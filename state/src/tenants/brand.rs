@@ -78,9 +78,14 @@ pub(crate) fn check_logo(url: &str) -> Result<(), String> {
 impl State {
     /// The brand that a tenant's users see: the tenant's own, its sign-up page's, or else its reseller's.
     pub fn brand_for(&self, tenant: TenantId) -> Option<&Brand> {
+        self.tenant(tenant)?.brand.as_deref().or_else(|| self.seller_brand(tenant))
+    }
+
+    /// The brand of the party that bills a tenant: its sign-up page's, or else its reseller's.
+    pub fn seller_brand(&self, tenant: TenantId) -> Option<&Brand> {
         let of = |id| self.tenant(id)?.brand.as_deref();
         let page = || self.find::<SignupPage>(TenantId::PROVIDER, &self.customer(tenant).signup_page);
-        of(tenant).or_else(|| page()?.brand.as_deref()).or_else(|| of(self.reseller(tenant)?))
+        page().and_then(|page| page.brand.as_deref()).or_else(|| of(self.reseller(tenant)?))
     }
 }
 

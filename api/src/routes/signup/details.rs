@@ -21,7 +21,7 @@ pub(super) fn checked(
     check_login(&request.email)?;
     request.address.check("address")?;
     if page.account.invoices.is_some() {
-        request.address.lines().iter().try_for_each(|line| check_printable("address", line))?;
+        check_printable_address(&request.address)?;
     }
     check_vat_id("vat_id", &request.vat_id)?;
     if request.plan.is_empty() && !offer::plans(view, page).is_empty() {
@@ -50,6 +50,18 @@ fn normalized(request: SignupRequest) -> SignupRequest {
     }
 }
 
+fn check_printable_address(address: &PostalAddress) -> Result<(), Problem> {
+    let parts = [
+        ("address.name", &address.name),
+        ("address.street", &address.street),
+        ("address.street_2", &address.street_2),
+        ("address.postcode", &address.postcode),
+        ("address.city", &address.city),
+        ("address.region", &address.region),
+    ];
+    Ok(parts.into_iter().try_for_each(|(field, text)| check_printable(field, text))?)
+}
+
 fn check_name(field: &str, name: &str) -> Result<(), Problem> {
     if name.is_empty() || name.len() > DISPLAY_NAME_MAX || name.chars().any(char::is_control) {
         return Err(Problem::invalid(
@@ -67,4 +79,16 @@ fn check_login(email: &str) -> Result<(), Problem> {
         return Err(Problem::invalid("email", detail));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_error_names_the_unprintable_part_of_an_address() {
+        let address = PostalAddress { name: "北京".into(), ..PostalAddress::default() };
+        let problem = format!("{:?}", check_printable_address(&address));
+        assert!(problem.contains("address.name"), "{problem}");
+    }
 }

@@ -91,6 +91,15 @@ fn sums_are_in_the_currencys_minor_unit() {
 }
 
 #[test]
+fn a_collection_is_announced_only_if_an_amount_is_due() {
+    let mut statement = invoice("EUR", "10", taxed("19", Pricing::Gross)).unwrap();
+    let notice = statement.collection_notice("4242").unwrap();
+    assert!(notice.starts_with("We will charge EUR 10.00 to your saved card ending in 4242."), "{notice}");
+    statement.set_terms("2027-01-15".to_owned(), Money(0));
+    assert_eq!(statement.collection_notice("4242"), None);
+}
+
+#[test]
 fn a_total_that_rounds_to_zero_has_no_invoice() {
     assert_eq!(invoice("EUR", "0.004", taxed("19", Pricing::Gross)), None);
 }

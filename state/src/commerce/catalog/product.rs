@@ -131,6 +131,19 @@ impl Product {
         matching.map(String::len).max().or(self.prefixes.is_empty().then_some(0))
     }
 
+    /// A one-time fee is debited as it is, so it must be a multiple of the currency's minor unit.
+    fn check_one_time_fees(&self) -> Result<(), ValidationError> {
+        let fees =
+            [("setup", self.setup), ("porting", self.porting), ("reseller_setup", self.wholesale().setup)];
+        match fees.into_iter().find(|(_, fee)| *fee != fee.rounded(&self.currency)) {
+            Some((field, _)) => Err(ValidationError::new(
+                field,
+                format!("has more decimal places than {} allows", self.currency),
+            )),
+            None => Ok(()),
+        }
+    }
+
     fn check_kind(&self) -> Result<(), ValidationError> {
         let only_for = [
             ("prefixes", !self.prefixes.is_empty(), ProductKind::Number),
@@ -204,6 +217,7 @@ impl Resource for Product {
         let wholesale = self.wholesale();
         check_prices(&[("setup", self.setup), ("monthly", self.monthly), ("porting", self.porting)])?;
         check_prices(&[("reseller_setup", wholesale.setup), ("reseller_monthly", wholesale.monthly)])?;
+        self.check_one_time_fees()?;
         check_prefixes(&self.prefixes)?;
         let unknown = self.features.iter().find(|feature| !Step::KINDS.contains(&feature.as_str()));
         if let Some(unknown) = unknown.or(self.features.get(Step::KINDS.len())) {

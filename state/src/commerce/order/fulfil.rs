@@ -24,7 +24,7 @@ impl State {
         }
         match self.atomically(step, |state, step| state.deliver_items(step, tenant, &order)) {
             Ok(()) => {
-                self.book_setup_fees(step, tenant, &order, Money::negated);
+                self.book_setup_fees(step, tenant, &order, |_, fee| fee.negated());
                 self.close_order(step, tenant, order, OrderState::Completed);
             }
             Err(refusal) => self.abandon_order(step, tenant, order, Some(&refusal.to_string())),
@@ -89,18 +89,19 @@ impl State {
         self.change_all(step, changes.iter()).map(drop)
     }
 
-    /// Books one ledger entry for each item and payer. `signed` turns a fee into the entry's amount.
+    /// Books one ledger entry for each item and payer. `signed` turns a payer's fee into the entry's amount.
     fn book_setup_fees(
         &mut self,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         order: &Order,
-        signed: fn(Money) -> Money,
+        signed: impl Fn(TenantId, Money) -> Money,
     ) {
         for item in &order.items {
             let subject = [&item.title, &item.line.number, &item.mac].map(String::as_str);
             let subject = subject.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
-            let fees = (signed(item.setup), order.reseller.map(|by| (by, signed(item.reseller_setup))));
+            let resold = order.reseller.map(|by| (by, signed(by, item.reseller_setup)));
+            let fees = (signed(tenant, item.setup), resold);
             self.book_one_time_fee(step, tenant, fees, &format!("{subject}, order {}", order.id));
         }
     }
@@ -201,16 +202,36 @@ impl State {
         let order = self.known_order(tenant, id)?;
         match order.state {
             OrderState::Pending => self.abandon_order(step, tenant, order, None),
-            OrderState::Completed if undo => {
-                self.take_back_items(step, tenant, &order)?;
-                self.book_setup_fees(step, tenant, &order, |fee| fee);
-                self.close_order(step, tenant, order, OrderState::Cancelled);
-            }
+            OrderState::Completed if undo => self.undo_order(step, tenant, order)?,
             OrderState::Completed => {
                 let why = "the order is already completed; release its numbers or cancel its add-ons instead";
                 return Err(Refusal::Conflict(why.to_owned()));
             }
             OrderState::Failed | OrderState::Cancelled => {}
+        }
+        Ok(())
+    }
+
+    /// Takes back a completed order. A payer whose invoice for it was credited in full already has its refund.
+    fn undo_order(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        order: Order,
+    ) -> Result<(), Refusal> {
+        self.take_back_items(step, tenant, &order)?;
+        let charged = order.finished.filter(|_| self.apply_version >= 4);
+        let is_owed = |payer: &TenantId| charged.is_none_or(|at| !self.is_credited_in_full(*payer, at));
+        let owed: Vec<TenantId> = std::iter::once(tenant).chain(order.reseller).filter(is_owed).collect();
+        self.book_setup_fees(
+            step,
+            tenant,
+            &order,
+            |payer, fee| if owed.contains(&payer) { fee } else { Money(0) },
+        );
+        self.close_order(step, tenant, order, OrderState::Cancelled);
+        for payer in owed {
+            self.use_refund(step, payer);
         }
         Ok(())
     }

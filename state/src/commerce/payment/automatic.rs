@@ -8,6 +8,14 @@ use crate::bounds::{DAY_MS, PAYMENTS_PER_DAY_MAX};
 const COLLECTIONS_MAX: u32 = 4;
 
 impl State {
+    /// The saved card from which a new invoice is collected, if any.
+    pub fn collecting_card(&self, tenant: TenantId) -> Option<&Card> {
+        let customer = self.customer(tenant);
+        let is_paused = customer.paused_until.is_some_and(|until| self.time < until);
+        let has_gateway = self.gateway_for(tenant).is_some_and(|gateway| gateway.name == customer.gateway);
+        customer.cards.first().filter(|_| has_gateway && !is_paused && !customer.pays_manually)
+    }
+
     /// The automatic payment that should start now, if any. Only one runs at a time.
     pub(crate) fn due_payment(&self, tenant: TenantId, now: ClusterTime) -> Option<NewPayment> {
         let customer = self.customer(tenant);

@@ -97,12 +97,22 @@ impl State {
                 format!("{} is not an invoice of this account", excerpt(&request.invoice)),
             ));
         }
-        let is_entered =
-            |one: &Payment| one.request.reference == request.reference && !one.credit().is_zero();
-        if !request.reference.is_empty() && self.payments(tenant).any(is_entered) {
+        let reference = self.comparable_reference(&request.reference);
+        let is_entered = |one: &Payment| {
+            !one.credit().is_zero() && self.comparable_reference(&one.request.reference) == reference
+        };
+        if !reference.is_empty() && self.payments(tenant).any(is_entered) {
             return Err(Refusal::Exists(format!("a payment with the reference {}", request.reference)));
         }
         Ok(())
+    }
+
+    /// A bank transfer's reference without case and spacing.
+    fn comparable_reference(&self, reference: &str) -> String {
+        if self.apply_version < 4 {
+            return reference.to_owned();
+        }
+        reference.split_whitespace().collect::<String>().to_lowercase()
     }
 
     /// Chooses the gateway and the card. Returns the gateway's name.

@@ -148,3 +148,106 @@ fn an_invoice_is_collected_from_the_saved_card_and_a_chargeback_reopens_it() {
     shop.wait(DAY_MS);
     assert_eq!((open_amounts(&shop), shop.state.payments(ACME).count()), (vec!["5.00".to_owned()], 2));
 }
+
+/// An account has ordered a number for 2.00, and leaves 5.00 of its invoice of 15.00 unpaid.
+fn in_debt_for_an_order() -> (Shop, u64, String) {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 4;
+    shop.apply(json!({"products": [{"name": "did", "monthly": "0"}, {"name": "ivr", "monthly": "13"}]}))
+        .unwrap();
+    shop.order(ACME, &[product("ivr")]).unwrap();
+    let order = shop.order(ACME, &[number(OWN)]).unwrap();
+    shop.end_month();
+    let invoice = bill(&mut shop, "2");
+    assert_eq!(open_amounts(&shop), ["5.00"]);
+    (shop, order, invoice)
+}
+
+/// Invoices the monthly fees and an amount that the ledger already has.
+fn bill(shop: &mut Shop, booked: &str) -> String {
+    let (month, files) = (&shop.state.billing.accounts[&ACME].closed_months[0], shop.files());
+    let (until, booked, number) = (month.until, money(booked), files.number.clone());
+    let total = Some(month.cost().plus(booked).rounded("GBP"));
+    let bill = MonthBill { tenant: ACME, until, booked, added_tax: Money(0), total, files: Some(files) };
+    shop.run(Action::BillMonths(vec![bill]).into()).unwrap();
+    number
+}
+
+fn undo(shop: &mut Shop, order: u64) {
+    shop.act(ACME, TenantAction::CancelOrder { order, undo: true }).unwrap();
+}
+
+#[test]
+fn every_credit_settles_unpaid_invoices() {
+    use crate::billing::{Correction, EntryKind, NewEntry};
+    let (mut shop, order, _) = in_debt_for_an_order();
+    shop.wait(DAY_MS);
+    undo(&mut shop, order);
+    assert_eq!(open_amounts(&shop), ["3.00"]);
+    let entry =
+        NewEntry { kind: EntryKind::Refund, amount: money("1"), cdr: String::new(), reason: "noise".into() };
+    shop.run(Command::PostEntry { tenant: ACME, entry }).unwrap();
+    assert_eq!(
+        (open_amounts(&shop), shop.state.standing(ACME)),
+        (vec!["2.00".to_owned()], Standing::Restricted)
+    );
+    let corrections = vec![Correction { payer: ACME, cdr: "1-1".into(), amount: money("2") }];
+    shop.run(Command::Rerate { tenant: ACME, after: 0, corrections, reason: "new rates".into() }).unwrap();
+    assert_eq!((open_amounts(&shop).len(), shop.state.standing(ACME)), (0, Standing::Active));
+}
+
+#[test]
+fn a_refund_that_also_reduces_the_next_invoice_counts_once() {
+    let (mut shop, order, _) = in_debt_for_an_order();
+    undo(&mut shop, order);
+    shop.end_month();
+    bill(&mut shop, "-2");
+    assert_eq!(open_amounts(&shop), ["5.00", "11.00"]);
+    assert_eq!(shop.balance(ACME), "-16.00");
+}
+
+#[test]
+fn undoing_an_order_refunds_nothing_if_its_invoice_is_credited_in_full() {
+    let (mut shop, order, invoice) = in_debt_for_an_order();
+    let (amount, files) = (money("15"), shop.files());
+    shop.act(ACME, TenantAction::IssueCreditNote { invoice, amount, reason: "goodwill".into(), files })
+        .unwrap();
+    undo(&mut shop, order);
+    assert_eq!((shop.balance(ACME), shop.state.find_did(OWN).is_none()), ("10.00".into(), true));
+}
+
+#[test]
+fn only_a_card_that_will_be_charged_collects_invoices() {
+    let (mut shop, _) = in_debt();
+    assert!(shop.state.collecting_card(ACME).is_none());
+    super::payments::save_card(&mut shop);
+    assert_eq!(shop.state.collecting_card(ACME).unwrap().last4, "4242");
+    let manual = TenantAction::SetPaymentSettings {
+        auto_top_up: None,
+        pays_manually: true,
+        default_card: String::new(),
+    };
+    shop.act(ACME, manual).unwrap();
+    assert!(shop.state.collecting_card(ACME).is_none());
+}
+
+#[test]
+fn a_resellers_brand_is_not_that_of_its_own_seller() {
+    let mut shop = Shop::open();
+    shop.apply(json!({"tenants": [{"name": "partner", "brand": {"name": "Partner Voice"}}]})).unwrap();
+    let name = |tenant| shop.state.seller_brand(tenant).map(|brand| brand.name.as_str());
+    assert_eq!([name(PARTNER), name(RESOLD)], [None, Some("Partner Voice")]);
+}
+
+#[test]
+fn a_one_time_fee_must_be_a_payable_amount() {
+    use crate::config::{Product, Resource};
+    let product = |porting| Product {
+        name: "did".into(),
+        currency: "GBP".into(),
+        porting: money(porting),
+        ..Product::default()
+    };
+    assert_eq!(product("7.777").check().unwrap_err().field, "porting");
+    assert!(product("7.77").check().is_ok());
+}

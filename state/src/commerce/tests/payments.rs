@@ -119,3 +119,15 @@ fn a_bank_transfer_is_entered_once() {
     assert!(shop.act(ACME, transfer.clone()).is_ok() && shop.act(ACME, transfer).is_err());
     assert_eq!(shop.balance(ACME), "15.00");
 }
+
+#[test]
+fn references_are_compared_without_case_and_spacing() {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 4;
+    let is_booked = ["st 1/1", "ST 1/1 ", "St1 / 1", "st 1/2"].map(|reference| {
+        let (method, amount, reference) = (PaymentMethod::BankTransfer, money("5"), reference.to_owned());
+        let transfer = NewPayment { method, amount, reference, ..NewPayment::default() };
+        shop.act(ACME, TenantAction::StartPayment(transfer)).is_ok()
+    });
+    assert_eq!(is_booked, [true, false, false, true]);
+}
