@@ -16,8 +16,9 @@ export function amountError(amount: string | undefined, currency: string, range:
   if (!amount) return false;
   const decimals = decimalsOf(currency);
   const parts = /^\d+(?:\.(\d*?)0*)?$/.exec(amount);
-  if (!parts || (parts[1] ?? "").length > decimals || !isPositive(amount)) {
-    return `Enter an amount above zero, such as ${(25).toFixed(decimals)}.`;
+  if (!parts || !isPositive(amount)) return `Enter an amount above zero, such as ${(25).toFixed(decimals)}.`;
+  if ((parts[1] ?? "").length > decimals) {
+    return decimals > 0 ? `Enter at most ${decimals} decimal places.` : "Enter a whole amount.";
   }
   if (range.min && Number(amount) < Number(range.min)) return `Enter at least ${formatAmount(range.min, currency)}.`;
   return !!range.max && Number(amount) > Number(range.max) && `Enter at most ${formatAmount(range.max, currency)}.`;

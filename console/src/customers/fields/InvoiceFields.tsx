@@ -93,6 +93,9 @@ function Recipient({ settings }: { settings: Schemas["Billing"] }) {
 export function InvoiceFields({ isTemplate }: { isTemplate?: boolean }) {
   const { value, error, onChange } = useField<Schemas["Billing"]>("account.invoices", { label: "Invoice issuer" });
   const options = withAssigned([], [...new Set([...useIssuers(), value?.issuer])]);
+  const missing = useMay()("GET /v1/issuers")
+    ? "you have set up an invoice issuer"
+    : "an operator of your provider has assigned an invoice issuer to one of your customers";
   return (
     <>
       <Select
@@ -102,7 +105,7 @@ export function InvoiceFields({ isTemplate }: { isTemplate?: boolean }) {
         description={
           options.length > 0
             ? "The company that sends the monthly invoice. Without an issuer, the customer gets no invoices."
-            : "The customer gets no invoices until the provider has set up an invoice issuer."
+            : `The customer gets no invoices until ${missing}.`
         }
         data={options}
         error={error}

@@ -1,5 +1,5 @@
 import { Alert, Button, Group, Modal, SimpleGrid, Stack, Text } from "@mantine/core";
-import { type FormEvent, type ReactNode, createContext, useContext, useEffect } from "react";
+import { type FormEvent, type ReactNode, createContext, useContext, useEffect, useRef } from "react";
 import { ErrorAlert } from "../states";
 import { getPath } from "./paths";
 import type { FieldInfo, FormState } from "./useForm";
@@ -21,6 +21,17 @@ export function useField<Value>(name: string, { label, required, secret }: Field
     error: errors[name] || undefined,
     onChange: (value: Value | undefined) => set(name, value),
   };
+}
+
+/** An error that belongs to no field. It scrolls to the centre, because the sticky buttons cover the bottom edge. */
+function FormError({ error }: { error: unknown }) {
+  const ref = useRef<HTMLDivElement>(null);
+  useEffect(() => void ref.current?.scrollIntoView({ block: "center" }), [error]);
+  return (
+    <div ref={ref}>
+      <ErrorAlert error={error} />
+    </div>
+  );
 }
 
 interface FormProps {
@@ -62,7 +73,7 @@ export function Form({ form, submitLabel = "Save", danger, onCancel, readOnly, c
             </Alert>
           )}
           {children}
-          <ErrorAlert error={form.error} />
+          {Boolean(form.error) && <FormError error={form.error} />}
           {submitLabel !== false && !readOnly && (
             <Group className="form-actions" justify="flex-end" gap="xs" data-dirty={form.isDirty || undefined}>
               {form.isDirty && <Text className="unsaved-note">Unsaved changes</Text>}

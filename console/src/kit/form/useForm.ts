@@ -50,7 +50,11 @@ export interface FormState<T = unknown> {
 const isBlank = (value: unknown) => (Array.isArray(value) ? value.length === 0 : String(value ?? "").trim() === "");
 
 function focusFirstError() {
-  requestAnimationFrame(() => document.querySelector<HTMLElement>("form [aria-invalid=true]")?.focus());
+  requestAnimationFrame(() => {
+    const field = document.querySelector<HTMLElement>("form [aria-invalid=true]");
+    field?.focus();
+    field?.scrollIntoView({ block: "center" });
+  });
 }
 
 function createRegistry() {

@@ -56,6 +56,10 @@ export function RefundDialog({ payment, onClose }: { payment: Payment; onClose: 
         {method === "bank_transfer" ? ". Transfer it back at your bank." : ", and goes back to the card."} This cannot
         be undone.
       </Text>
+      <Text size="sm">
+        If the balance no longer covers an invoice, it becomes unpaid again, and dunning can follow. To reduce what the
+        customer owes, issue a credit note first.
+      </Text>
       <MoneyField
         name="amount"
         label="Amount"

@@ -122,7 +122,10 @@ function Cancellation({ order: { tenant, id, state, items } }: { order: Order })
   return (
     <ConfirmButton
       title={`Undo order ${id}?`}
-      message="Its numbers, add-ons and desk phones are removed, and its one-time fees go back to the balance."
+      message={
+        "Its numbers, add-ons and desk phones are removed, and its one-time fees go back to the balance, unless " +
+        "their invoice is credited in full. A credit note for a part of the invoice is not deducted."
+      }
       success="Order undone"
       onConfirm={() => cancel(true)}
     >

@@ -4,8 +4,11 @@ import { ApiError, api, errorText, useGet, useSession, useTenant } from "../../a
 import type { Customer } from "../../customers/account";
 import { Form, Loaded, Page, Section, SwitchField, formatAmount, tenantPath, toast } from "../../kit";
 import { useForm, useNavigate, useParam, useUrlState } from "../../kit";
+import { saveDraft } from "../../kit/form/drafts";
+import { PayDialog } from "../billing/PayDialog";
+import { PaymentResult } from "../billing/PaymentResult";
 import { type Catalog, productsOf, useCatalog } from "../catalog";
-import { OrderBlocker } from "../store/Charges";
+import { CreditNotice, OrderBlocker } from "../store/Charges";
 import { Objections } from "./Progress";
 import {
   PORT,
@@ -31,23 +34,31 @@ function productOf(catalog: Catalog, number: string) {
   return matches.sort((a, b) => b.length - a.length)[0]?.product;
 }
 
-function Fees({ catalog, numbers }: { catalog: Catalog; numbers: string[] }) {
+interface FeesProps {
+  catalog: Catalog;
+  numbers: string[];
+  /** Offers a top-up if the credit does not cover the fees. */
+  onTopUp?: (missing: number) => void;
+}
+
+function Fees({ catalog, numbers, onTopUp }: FeesProps) {
   const products = numbers.filter(isE164).map((number) => productOf(catalog, number));
-  const sum = (fee: "porting" | "monthly") =>
-    formatAmount(
-      products.reduce((total, product) => total + Number(product?.[fee] ?? 0), 0),
-      catalog.currency,
-    );
+  const total = (fee: "porting" | "monthly") => products.reduce((all, one) => all + Number(one?.[fee] ?? 0), 0);
+  const sum = (fee: "porting" | "monthly") => formatAmount(total(fee), catalog.currency);
+  const price = { setup: total("porting"), monthly: total("monthly") };
   return (
-    <Text size="sm">
-      Nothing is charged until a number has moved.{" "}
-      {products.some(Boolean) && (
-        <>
-          The port then costs <b>{sum("porting")}</b> once, and <b>{sum("monthly")}</b> a month
-          {catalog.tax_is_added && ", plus tax"}.
-        </>
-      )}
-    </Text>
+    <>
+      <Text size="sm">
+        Nothing is charged until a number has moved.{" "}
+        {products.some(Boolean) && (
+          <>
+            The port then costs <b>{sum("porting")}</b> once, and <b>{sum("monthly")}</b> a month
+            {catalog.tax_is_added && ", plus tax"}.
+          </>
+        )}
+      </Text>
+      {onTopUp && <CreditNotice {...{ catalog, price, onTopUp }} />}
+    </>
   );
 }
 
@@ -65,6 +76,8 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
   const [tenant, navigate, catalog] = [useTenant(), useNavigate(), useCatalog().data];
   // A second attempt after a refused upload or submission continues with the draft that the first one created.
   const [savedId, setSavedId] = useState(port?.id);
+  const [topUp, setTopUp] = useState<number>();
+  const draft = `port-orders/${tenant}/${port?.id ?? (isIn ? "in" : "out")}`;
   const rules = customer.dial_rules;
   const save = async (values: Values) => {
     const body = toBody(values, rules, isIn ? "in" : "out");
@@ -78,7 +91,8 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
   };
   const form = useForm<Values, string>({
     initial: port ? toValues(port, customer.timezone) : {},
-    draft: `port-orders/${tenant}/${port?.id ?? (isIn ? "in" : "out")}`,
+    // During a top-up the leave guard lets the browser go to the payment page.
+    draft: topUp === undefined ? draft : undefined,
     validate: (values) => ({ numbers: numbersError(parseNumbers(values.numbers, rules)) }),
     onSubmit: save,
     onSuccess: (id, { isDraft }) => {
@@ -90,24 +104,44 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
   const numbers = parseNumbers(values.numbers, rules);
   const isFixed = port !== undefined && port.state !== "draft";
   const submitLabel = values.isDraft ? "Save" : isFixed ? "Submit again" : "Submit port order";
+  const lacksCredit = form.error instanceof ApiError && form.error.status === 402;
+  const onTopUp = (missing: number) => {
+    // The refused submission has saved the port order with its documents, and the payment returns to it.
+    saveDraft(draft, [], () => false);
+    setTopUp(missing);
+  };
   const back = () => navigate(tenantPath(tenant, "port-orders", ...(port ? [port.id] : [])));
   return (
-    <Form form={form} submitLabel={submitLabel} onCancel={back}>
-      {catalog && isIn && <OrderBlocker catalog={catalog} />}
-      {port && <Objections port={port} />}
-      <NumbersSection {...{ values, numbers, isIn, isFixed }} />
-      <CarrierSection isIn={isIn} hasPin={port?.has_pin} />
-      {isIn && (
-        <>
-          <HolderSection />
-          <DocumentsSection port={port} isDraft={values.isDraft} />
-          <Section title="5. Submission">
-            {catalog && <Fees catalog={catalog} numbers={numbers} />}
-            <SwitchField name="isDraft" label="Submit later" description="You can add the documents in the meantime." />
-          </Section>
-        </>
+    <>
+      <Form form={form} submitLabel={submitLabel} onCancel={back}>
+        {catalog && isIn && <OrderBlocker catalog={catalog} />}
+        {port && <Objections port={port} />}
+        <NumbersSection {...{ values, numbers, isIn, isFixed }} />
+        <CarrierSection isIn={isIn} hasPin={port?.has_pin} />
+        {isIn && (
+          <>
+            <HolderSection />
+            <DocumentsSection port={port} isDraft={values.isDraft} />
+            <Section title="5. Submission">
+              {catalog && <Fees catalog={catalog} numbers={numbers} onTopUp={lacksCredit ? onTopUp : undefined} />}
+              <SwitchField
+                name="isDraft"
+                label="Submit later"
+                description="You can add the documents in the meantime."
+              />
+            </Section>
+          </>
+        )}
+      </Form>
+      {topUp !== undefined && savedId && (
+        <PayDialog
+          tenant={tenant}
+          atLeast={topUp}
+          returnTo={tenantPath(tenant, "port-orders", savedId, "edit")}
+          onClose={() => setTopUp(undefined)}
+        />
       )}
-    </Form>
+    </>
   );
 }
 
@@ -128,6 +162,7 @@ export default function PortFormPage() {
       description={isIn ? "Move numbers here from another carrier." : "Record that another carrier takes over numbers."}
       breadcrumbs={[list]}
     >
+      <PaymentResult />
       {id ? <Loaded query={port}>{form}</Loaded> : form()}
     </Page>
   );

@@ -29,7 +29,7 @@ interface Props {
   onTopUp?: (missing: number) => void;
 }
 
-function CreditNotice({ catalog, price, onTopUp }: Required<Props>) {
+export function CreditNotice({ catalog, price, onTopUp }: Required<Props>) {
   const canPay = useGet(PAYMENT_SETTINGS, { path: { tenant: useTenant() } }).data?.available;
   const missing = missingCredit(catalog, price);
   if (missing === 0) return null;
@@ -49,6 +49,16 @@ function CreditNotice({ catalog, price, onTopUp }: Required<Props>) {
 export function Charges({ catalog, price, onTopUp }: Props) {
   const { currency, available_credit, tax_is_added } = catalog;
   const isRecurring = isPositive(price.monthly);
+  const path = { tenant: useTenant() };
+  const preview = useGet("/v1/tenants/{tenant}/invoice-preview", { path, enabled: tax_is_added, live: false });
+  const rate = tax_is_added ? Number(preview.data?.tax_percent ?? 0) : 0;
+  const gross = (net: string | number) => (Number(net) * (1 + rate / 100)).toFixed(decimalsOf(currency));
+  const fee = (net: string | number) => (
+    <>
+      <b>{formatAmount(net, currency)}</b>
+      {rate > 0 && isPositive(net) && ` (${formatAmount(gross(net), currency)} with ${rate}% tax)`}
+    </>
+  );
   const notes = [
     isRecurring && "The monthly fee is on each month's invoice, pro rata for this month.",
     tax_is_added && "The invoice adds tax to these prices.",
@@ -58,8 +68,8 @@ export function Charges({ catalog, price, onTopUp }: Props) {
       <div>
         <DescriptionList
           items={[
-            { label: "Charged now", value: <b>{formatAmount(price.setup, currency)}</b> },
-            isRecurring && { label: "Monthly fee", value: <b>{formatAmount(price.monthly, currency)}</b> },
+            { label: "Charged now", value: fee(price.setup) },
+            isRecurring && { label: "Monthly fee", value: fee(price.monthly) },
             !!onTopUp && { label: "Your credit", value: formatAmount(available_credit, currency) },
           ]}
         />

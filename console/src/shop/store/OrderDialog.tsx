@@ -1,6 +1,7 @@
 import { Text } from "@mantine/core";
 import { type Schemas, useTenant } from "../../api";
 import { FormDialog, PickerField, tenantPath, useForm, useNavigate } from "../../kit";
+import { PaymentResult } from "../billing/PaymentResult";
 import type { Catalog } from "../catalog";
 import { Charges, type Price } from "./Charges";
 import { placeOrder } from "./placeOrder";
@@ -48,6 +49,7 @@ export function OrderDialog({ catalog, choice: { kind, name, title, price, note 
           description="Leave it empty to assign the phone later."
         />
       )}
+      <PaymentResult />
       <Charges catalog={catalog} price={price} onTopUp={kind === "plan" ? undefined : onTopUp} />
     </FormDialog>
   );

@@ -44,12 +44,9 @@ function Shelves({ catalog }: { catalog: Catalog }) {
   const [topUp, setTopUp] = useState<number>();
   const [addons, handsets] = [productsOf(catalog, "addon"), productsOf(catalog, "hardware")];
   if (catalog.plans.length + addons.length + handsets.length === 0) return <NothingOnSale {...catalog} />;
-  const onTopUp = (missing: number) => {
-    onChoose(undefined);
-    setTopUp(missing);
-  };
   return (
     <>
+      {!choice && <PaymentResult />}
       <OrderBlocker catalog={catalog} />
       <Shelf title="Plans">
         {catalog.plans.map((item) => (
@@ -66,7 +63,7 @@ function Shelves({ catalog }: { catalog: Catalog }) {
           <HandsetCard key={item.name} {...{ catalog, item, onChoose }} />
         ))}
       </Shelf>
-      {choice && <OrderDialog {...{ catalog, choice, onTopUp }} onClose={() => onChoose(undefined)} />}
+      {choice && <OrderDialog {...{ catalog, choice }} onTopUp={setTopUp} onClose={() => onChoose(undefined)} />}
       {topUp !== undefined && (
         <PayDialog tenant={tenant} atLeast={topUp} returnTo={location.pathname} onClose={() => setTopUp(undefined)} />
       )}
@@ -88,7 +85,6 @@ export default function ShopPage() {
       description={`Changes apply at once, and monthly fees are charged pro rata.${tax}`}
       actions={sellsNumbers(catalog.data) && buy}
     >
-      <PaymentResult />
       <Loaded query={catalog}>{(data) => <Shelves catalog={data} />}</Loaded>
     </Page>
   );
