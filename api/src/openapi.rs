@@ -8,7 +8,7 @@ mod export;
 mod fields;
 mod operations;
 
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use serde_json::Value;
 use utoipa::openapi::schema::SchemaType;
@@ -21,27 +21,36 @@ use utoipa::openapi::{
 use crate::problem::Problem;
 use crate::routes::resources;
 
-static DOCUMENT: LazyLock<OpenApi> =
-    LazyLock::new(|| complete(crate::router::documented().split_for_parts().1));
-
-static PUBLISHED: LazyLock<Value> = LazyLock::new(|| {
-    let mut document = serde_json::to_value(openapi()).unwrap_or_default();
-    crate::lists::routes::document(&mut document);
-    fields::annotate(&mut document);
-    corrections::apply(&mut document);
-    export::describe(&mut document);
-    operations::annotate(&mut document);
-    document
-});
-
 /// The routes and schemas of this API.
 pub fn openapi() -> &'static OpenApi {
-    &DOCUMENT
+    // A `LazyLock` would make the crate's unit tests compile every route, because each static is compiled.
+    static DOCUMENT: OnceLock<OpenApi> = OnceLock::new();
+    DOCUMENT.get_or_init(|| complete(crate::router::documented().split_for_parts().1))
 }
 
 /// The OpenAPI 3.1 document as `/v1/openapi.json` serves it: [`openapi`] with titles, examples and roles.
 pub fn published() -> &'static Value {
-    &PUBLISHED
+    static PUBLISHED: OnceLock<Value> = OnceLock::new();
+    PUBLISHED.get_or_init(|| {
+        let mut document = serde_json::to_value(openapi()).unwrap_or_default();
+        crate::lists::routes::document(&mut document);
+        fields::annotate(&mut document);
+        corrections::apply(&mut document);
+        export::describe(&mut document);
+        operations::annotate(&mut document);
+        document
+    })
+}
+
+/// The committed copy of [`published`], which `src/reference.rs` compares with it. Unit tests read this one, so that they
+/// do not compile the routes again.
+#[cfg(test)]
+fn committed() -> &'static Value {
+    static COMMITTED: OnceLock<Value> = OnceLock::new();
+    COMMITTED.get_or_init(|| {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../console/openapi.json");
+        serde_json::from_slice(&std::fs::read(path).expect("the document")).expect("JSON")
+    })
 }
 
 /// Adds what the routes do not declare: the API's description, the token scheme, and the error response.

@@ -1,7 +1,7 @@
 //! Finds the list routes and their fields in the OpenAPI document, and documents the middleware's parameters there.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use serde_json::{Value, json};
 use tandem_billing::cdr::csv::COLUMNS as CDR_COLUMNS;
@@ -33,11 +33,13 @@ pub(crate) struct ListRoute {
     fields: Vec<String>,
 }
 
-static ROUTES: LazyLock<BTreeMap<String, ListRoute>> =
-    LazyLock::new(|| list_routes(&serde_json::to_value(crate::openapi::openapi()).unwrap_or_default()));
-
 pub(super) fn find(path: &str) -> Option<&'static ListRoute> {
-    ROUTES.get(path)
+    routes().get(path)
+}
+
+fn routes() -> &'static BTreeMap<String, ListRoute> {
+    static ROUTES: OnceLock<BTreeMap<String, ListRoute>> = OnceLock::new();
+    ROUTES.get_or_init(|| list_routes(&serde_json::to_value(crate::openapi::openapi()).unwrap_or_default()))
 }
 
 impl ListRoute {
@@ -109,7 +111,7 @@ fn readable_fields(document: &Value, schema: &Value) -> Vec<String> {
 
 /// Adds the middleware's parameters, its CSV response and the field `total` to the published document.
 pub(crate) fn document(document: &mut Value) {
-    for (path, route) in ROUTES.iter() {
+    for (path, route) in routes() {
         let operation = document.get_mut("paths").and_then(|paths| paths.get_mut(path)?.get_mut("get"));
         let Some(operation) = operation.and_then(Value::as_object_mut) else { continue };
         let parameter = |(name, description): &(&str, &str)| json!({"name": name, "in": "query", "description": description, "required": false, "schema": {"type": "string"}});

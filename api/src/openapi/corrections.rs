@@ -149,11 +149,11 @@ fn binary() -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::openapi::published;
+    use crate::openapi::committed;
 
     #[test]
     fn uploads_and_downloads_are_binary_files() {
-        let object = &published()["paths"]["/v1/tenants/{tenant}/objects/{name}"];
+        let object = &committed()["paths"]["/v1/tenants/{tenant}/objects/{name}"];
         assert_eq!(object["put"]["requestBody"]["content"], json!({ANY_FILE: binary()}));
         assert_eq!(object["get"]["responses"]["200"]["content"]["audio/wav"], binary());
     }
@@ -161,14 +161,14 @@ mod tests {
     #[test]
     fn no_key_has_a_default() {
         for &(schema, key) in KEYS {
-            let field = &published()["components"]["schemas"][schema]["properties"][key];
+            let field = &committed()["components"]["schemas"][schema]["properties"][key];
             assert!(field.is_object() && field.get("default").is_none(), "{schema}.{key}");
         }
     }
 
     #[test]
     fn the_schemas_allow_what_an_export_contains() {
-        let schemas = &published()["components"]["schemas"];
+        let schemas = &committed()["components"]["schemas"];
         for field in ["domain", "extensions"] {
             assert!(schemas["TenantFile"]["properties"][field].is_object(), "{field}");
         }
@@ -179,7 +179,7 @@ mod tests {
 
     #[test]
     fn the_schemas_avoid_what_the_python_generator_rejects() {
-        let schemas = &published()["components"]["schemas"];
+        let schemas = &committed()["components"]["schemas"];
         assert_eq!(schemas["Appointment"]["properties"]["at"].get("default"), None);
         assert_eq!(schemas["SettingForward"]["required"], json!(["when", "to"]));
         assert_eq!(schemas["SettingSpeedDial"]["required"], json!(["key", "to"]));

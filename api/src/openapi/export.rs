@@ -75,12 +75,12 @@ fn reveal(value: &mut Value) {
 
 #[cfg(test)]
 mod tests {
-    use crate::openapi::published;
+    use crate::openapi::committed;
 
     #[test]
     fn a_stored_secret_is_write_only_except_in_an_export() {
         let field =
-            |schema: &str, name: &str| &published()["components"]["schemas"][schema]["properties"][name];
+            |schema: &str, name: &str| &committed()["components"]["schemas"][schema]["properties"][name];
         assert_eq!(field("Device", "secret")["writeOnly"], true);
         assert_eq!(field("ExportedDevice", "secret").get("writeOnly"), None);
         assert_eq!(field("ExportedUser", "password")["writeOnly"], true);
@@ -88,7 +88,7 @@ mod tests {
             field("ExportedTenantFile", "devices")["items"]["$ref"],
             "#/components/schemas/ExportedDevice"
         );
-        let export = &published()["paths"]["/v1/config"]["get"]["responses"]["200"]["content"];
+        let export = &committed()["paths"]["/v1/config"]["get"]["responses"]["200"]["content"];
         assert_eq!(export["application/json"]["schema"]["$ref"], "#/components/schemas/ExportedConfigFile");
     }
 }

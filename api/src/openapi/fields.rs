@@ -211,7 +211,7 @@ mod tests {
     #[test]
     fn every_field_has_a_title_a_description_and_an_example_of_its_type() {
         let mut schemas =
-            crate::openapi::published().pointer("/components/schemas").cloned().expect("schemas");
+            crate::openapi::committed().pointer("/components/schemas").cloned().expect("schemas");
         let (mut count, mut incomplete) = (0, Vec::new());
         for (owner, schema) in schemas.as_object_mut().expect("an object") {
             visit_fields(schema, &mut |name, field| {

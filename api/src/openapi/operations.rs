@@ -102,7 +102,7 @@ mod tests {
 
     #[test]
     fn every_operation_has_a_summary_and_every_parameter_a_description_and_an_example() {
-        let paths = crate::openapi::published().get("paths").and_then(Value::as_object).expect("paths");
+        let paths = crate::openapi::committed().get("paths").and_then(Value::as_object).expect("paths");
         let mut incomplete = Vec::new();
         for (path, item) in paths {
             for (verb, operation) in item.as_object().expect("operations") {
