@@ -4,6 +4,7 @@
 
 mod columns;
 mod merge;
+mod numbers;
 mod vcard;
 mod write;
 
@@ -32,6 +33,8 @@ pub struct ContactList {
 #[derive(Debug, Default)]
 struct Entry {
     name: String,
+    /// Used if the entry has no name and no company.
+    nickname: String,
     company: String,
     email: String,
     numbers: Vec<(PhoneLabel, String)>,
@@ -73,17 +76,22 @@ impl Omissions {
         if contact.name == contact.company {
             contact.name.clear();
         }
+        if contact.display_name().is_empty() {
+            contact.name = line(&entry.nickname);
+        }
         let name = contact.display_name().to_owned();
         if name.is_empty() {
             self.nameless
                 .add(|| entry.numbers.first().map_or("an empty entry", |(_, one)| excerpt(one)).to_owned());
             return None;
         }
-        for (label, written) in &entry.numbers {
-            let number = self
-                .number(&name, written)
-                .filter(|one| contact.numbers.iter().all(|has| has.number != *one));
-            contact.numbers.extend(number.map(|number| ContactNumber { number, label: *label }));
+        for (label, cell) in &entry.numbers {
+            for written in numbers::split(cell) {
+                let number = self
+                    .number(&name, written)
+                    .filter(|one| contact.numbers.iter().all(|has| has.number != *one));
+                contact.numbers.extend(number.map(|number| ContactNumber { number, label: *label }));
+            }
         }
         if contact.numbers.is_empty() {
             self.numberless.add(|| name);
@@ -106,9 +114,10 @@ impl Omissions {
             ["ext", "x", ",", ";"].iter().filter_map(|mark| lower.find(mark)).min().unwrap_or(lower.len());
         // A spreadsheet that took a number for an amount writes it as 4,42E+11.
         let is_amount = lower.contains("e+");
-        let number = ContactNumber::plain(lower.get(..end).unwrap_or_default());
+        let dialled = lower.get(..end).unwrap_or_default();
+        let number = ContactNumber::plain(dialled);
         let example = || format!("{name} ({})", excerpt(written));
-        if is_amount || !ContactNumber::is_valid(&number) {
+        if is_amount || numbers::is_several(dialled) || !ContactNumber::is_valid(&number) {
             self.bad_numbers.add(example);
             return None;
         }

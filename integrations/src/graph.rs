@@ -18,6 +18,7 @@ const GRAPH_URL: &str = "https://graph.microsoft.com";
 const TIMEOUT: Duration = Duration::from_secs(20);
 const RESPONSE_BYTES_MAX: usize = 1024 * 1024;
 const PAGES_MAX: usize = 20;
+const DESCRIPTION_CHARS_MAX: usize = 160;
 /// The pause after a 429 without `Retry-After`, and the longest pause.
 const PAUSE: Duration = Duration::from_secs(60);
 const PAUSE_MAX: Duration = Duration::from_secs(3_600);
@@ -131,9 +132,10 @@ impl Graph {
             ("scope", scope.as_str()),
         ];
         let request = self.outside.request(mailbox.tenant, Method::POST, &url)?.form(&form);
-        AccessToken::from_response(self.send(mailbox, request).await?).map_err(|error| {
-            format!("{error}; check the Microsoft app's IDs, and whether its secret has expired")
-        })
+        let response = self.send(mailbox, request).await?;
+        let body = response.json().unwrap_or_default();
+        AccessToken::from_response(response)
+            .map_err(|error| format!("{error}; {}", login_advice(&body, &app.client_secret.0)))
     }
 
     /// Sends a request. After a 429, the tenant's requests pause for as long as `Retry-After` says.
@@ -159,6 +161,23 @@ impl Graph {
         let mut paused = self.paused.lock().unwrap_or_else(PoisonError::into_inner);
         paused.retain(|_, until| *until > Instant::now());
         paused
+    }
+}
+
+/// Microsoft's own explanation of a failed login, without the secret and the trace IDs that change with each request.
+fn login_advice(body: &Value, secret: &str) -> String {
+    let description = body.get("error_description").and_then(Value::as_str).unwrap_or_default();
+    let description =
+        if secret.is_empty() { description.to_owned() } else { description.replace(secret, "***") };
+    let line = description.lines().next().unwrap_or_default();
+    let sentence = line.split(". ").next().unwrap_or_default().trim().trim_end_matches('.');
+    let sentence: String = sentence.chars().filter(|c| !c.is_control()).take(DESCRIPTION_CHARS_MAX).collect();
+    if sentence.is_empty() {
+        "check the Microsoft app's IDs, and whether its secret has expired".to_owned()
+    } else if sentence.starts_with("AADSTS7000215") {
+        format!("{sentence}; enter the client secret's value, not its ID")
+    } else {
+        sentence
     }
 }
 
@@ -210,6 +229,19 @@ mod tests {
         {
             assert!(busy_periods_of(&page).is_err(), "{page}");
         }
+    }
+
+    #[test]
+    fn a_failed_login_quotes_the_first_sentence_of_microsoft_without_the_secret() {
+        let advice = |text: &str| login_advice(&json!({"error_description": text}), "s3cret");
+        assert_eq!(
+            advice(
+                "AADSTS7000215: Invalid client secret provided. Ensure the secret is the value. Trace ID: 1"
+            ),
+            "AADSTS7000215: Invalid client secret provided; enter the client secret's value, not its ID"
+        );
+        assert_eq!(advice("AADSTS1: s3cret has expired.\r\nTrace ID: 1"), "AADSTS1: *** has expired");
+        assert!(advice("").starts_with("check the Microsoft app's IDs"));
     }
 
     #[test]

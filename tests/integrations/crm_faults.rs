@@ -95,7 +95,8 @@ fn tryton_names_callers_and_gets_each_call_once_across_its_outage_and_a_new_lead
     let url = format!("http://{address}");
     let crm = |key: &str| json!([{"name": "erp", "template": "tryton", "url": url, "parameters": {"database": "crm"}, "secrets": {"key": key}}]);
     connect(&demo, &crm("wrong"));
-    assert_eq!(test_lookup(&demo, "erp", DANA)["error"], "the CRM responded with 401 Unauthorized");
+    let refused = "the CRM responded with 401 Unauthorized; check the key or the password";
+    assert_eq!(test_lookup(&demo, "erp", DANA)["error"], refused);
     connect(&demo, &crm(Tryton::KEY));
     let record = test_lookup(&demo, "erp", DANA)["record"].clone();
     assert_eq!(

@@ -158,7 +158,8 @@ fn failed(api: &Api, throttle_keys: &[ThrottleKey], error: LoginError) -> Proble
     let (result, problem) = match error {
         LoginError::Refused(why) => ("refused", Problem::unauthorized(why)),
         LoginError::Provider(why) => {
-            ("error", Problem::conflict(format!("single sign-on does not work at the moment: {why}")))
+            let advice = "single sign-on does not work at the moment; ask your administrator to check it";
+            ("error", Problem::conflict(format!("{advice} ({why})")))
         }
     };
     count(result);

@@ -111,7 +111,11 @@ impl ConversationView {
                 state.find::<ChatGroup>(tenant, name).map(|of| &of.title),
                 None,
             ),
-            ConversationKey::Sms { did, remote } => (ConversationKind::Sms, remote, None, Some(did.clone())),
+            ConversationKey::Sms { did, remote } => {
+                let contact = state.contact_with_number(tenant, remote);
+                let name = contact.map(|of| if of.name.is_empty() { &of.company } else { &of.name });
+                (ConversationKind::Sms, remote, name, Some(did.clone()))
+            }
         };
         let readable = state.readable_conversation(tenant, own, key);
         ConversationView {

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { useGet, useSession, useTenant } from "../api";
 import { EmptyState, ErrorAlert, Loading, Page, useUrlState } from "../kit";
 import classes from "./chat.module.css";
+import { useRecipients } from "./contacts";
 import { ConversationList, PAGE_SIZE } from "./ConversationList";
 import { type Person, unstarted } from "./model";
 import { NewSms } from "./NewSms";
@@ -19,7 +20,12 @@ function useConversation(id: string, own: string, people: Person[]) {
     query: { filter: `id:${id}` },
     enabled: Boolean(id && !listed && recent?.next_cursor),
   });
-  return listed ?? older.data?.items[0] ?? unstarted(id, own, people);
+  const stored = listed ?? older.data?.items[0];
+  const fresh = stored ? undefined : unstarted(id, own, people);
+  const contact = useRecipients(fresh?.kind === "sms" ? fresh.partner : "").find(
+    ({ number }) => number === fresh?.partner,
+  );
+  return stored ?? (fresh && { ...fresh, title: contact?.name ?? fresh.title });
 }
 
 export default function ChatPage() {

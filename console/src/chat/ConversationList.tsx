@@ -2,20 +2,22 @@ import { Badge, Button, Text, TextInput, UnstyledButton } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { Search } from "lucide-react";
 import { useState } from "react";
-import { Loaded } from "../kit";
+import { Loaded, formatPhone } from "../kit";
 import classes from "./chat.module.css";
 import { ChatAvatar } from "./ChatAvatar";
+import { useRecipients } from "./contacts";
 import {
   type Conversation,
   PRESENCE_LABELS,
   type Person,
   directId,
   isOwn,
+  smsId,
   timeOrDayOf,
   titleOf,
   unstarted,
 } from "./model";
-import { useConversations } from "./queries";
+import { useChat, useConversations } from "./queries";
 
 export const PAGE_SIZE = 100;
 const LIMIT_MAX = 1000;
@@ -37,7 +39,8 @@ function preview({ kind, last_message: last }: Conversation, own: string) {
 function Row({ conversation, own, people, selected, onSelect }: Props & { conversation: Conversation }) {
   const { id, kind, partner, unread, last_message: last } = conversation;
   const presence = kind === "direct" ? people.find(({ extension }) => extension === partner)?.presence : undefined;
-  const fallback = presence ? `${partner} · ${PRESENCE_LABELS[presence]}` : "No messages yet";
+  const empty = kind === "sms" ? `SMS to ${formatPhone(partner)}` : "No messages yet";
+  const fallback = presence ? `${partner} · ${PRESENCE_LABELS[presence]}` : empty;
   return (
     <UnstyledButton className={classes.row} aria-current={id === selected} onClick={() => onSelect(conversation)}>
       <ChatAvatar kind={kind} title={conversation.title} presence={presence} />
@@ -70,11 +73,28 @@ function colleagues({ own, people }: Props, listed: Conversation[], search: stri
     .flatMap(({ extension }) => unstarted(directId(own, extension), own, people) ?? []);
 }
 
+/** The contacts that match the search and have no listed conversation, if the user can send SMS. */
+function useContacts({ own }: Props, listed: Conversation[], search: string): Conversation[] {
+  const did = useChat().data?.sms_numbers[0];
+  const recipients = useRecipients(did ? search : "");
+  if (!did) return [];
+  // The phone book may have a number in national form.
+  const isListed = (number: string) =>
+    listed.some(({ kind, partner }) => kind === "sms" && partner.endsWith(number.replace(/^0+/, "")));
+  return recipients
+    .filter(({ number }, at) => !isListed(number) && recipients.findIndex((one) => one.number === number) === at)
+    .flatMap(({ name, number }) => {
+      const conversation = unstarted(smsId(did, number), own, []);
+      return conversation ? { ...conversation, title: name } : [];
+    });
+}
+
 export function ConversationList(props: Props) {
   const [typed, setTyped] = useState("");
   const [search] = useDebouncedValue(typed.trim(), 200);
   const [limit, setLimit] = useState(PAGE_SIZE);
   const query = useConversations(limit, search);
+  const contacts = useContacts(props, query.data?.items ?? [], search);
   const rows = (conversations: Conversation[]) =>
     conversations.map((one) => <Row key={one.id} conversation={one} {...props} />);
   return (
@@ -102,7 +122,9 @@ export function ConversationList(props: Props) {
                 )}
                 {others.length > 0 && <h2 className={classes.heading}>Colleagues</h2>}
                 {rows(others)}
-                {items.length + others.length === 0 && (
+                {contacts.length > 0 && <h2 className={classes.heading}>Phone book</h2>}
+                {rows(contacts)}
+                {items.length + others.length + contacts.length === 0 && (
                   <Text size="sm" c="dimmed" ta="center" p="md">
                     {search ? "Nobody matches your search." : "You have no colleagues here yet."}
                   </Text>

@@ -3,6 +3,7 @@ import { Check, CheckCheck, CircleAlert, CircleHelp, Clock, MessageSquare } from
 import { Fragment } from "react";
 import { EmptyState, Loaded, formatMoney, plural } from "../kit";
 import classes from "./chat.module.css";
+import { LinkedText } from "./LinkedText";
 import { type Conversation, type Message, dayOf, isOutgoing, isOwn, timeOf, titleOf } from "./model";
 import { useChat, useHistory, useLiveConversation, useMarkRead } from "./queries";
 
@@ -37,7 +38,7 @@ function Bubble({ message, conversation, own }: { message: Message; conversation
   return (
     <div className={classes.message} data-outgoing={isOut || undefined}>
       <div className={classes.bubble} dir="auto">
-        {message.text}
+        <LinkedText text={message.text} />
       </div>
       <Text size="xs" c="dimmed">
         {sender} · <time dateTime={message.at}>{timeOf(message.at)}</time>

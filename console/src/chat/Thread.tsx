@@ -18,8 +18,8 @@ interface Props {
   onOpen: (id: string | null) => void;
 }
 
-function subtitle({ kind, did, members }: Conversation, people: Person[], partner?: Person) {
-  if (kind === "sms") return `SMS through ${formatPhone(did)}`;
+function subtitle({ kind, did, members, title, partner: number }: Conversation, people: Person[], partner?: Person) {
+  if (kind === "sms") return `${title === number ? "" : `${formatPhone(number)} · `}SMS through ${formatPhone(did)}`;
   if (kind === "direct") return partner && `${partner.extension} · ${PRESENCE_LABELS[partner.presence]}`;
   return people
     .filter(({ extension }) => members.includes(extension))

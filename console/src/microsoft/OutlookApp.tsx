@@ -6,6 +6,7 @@ import { useState } from "react";
 import { type Schemas, api, useTenant } from "../api";
 import { ConfirmButton, DescriptionList, FormDialog, SecretField, Section, TextField, useForm } from "../kit";
 import { sentence } from "../webhooks/save";
+import { NationalCloud } from "./NationalCloud";
 
 type App = Schemas["MicrosoftApp"];
 
@@ -32,6 +33,13 @@ function AppDialog({ app, onClose }: { app?: App; onClose: () => void }) {
       <TextField name="directory_id" label="Directory (tenant) ID" required data-autofocus />
       <TextField name="client_id" label="Application (client) ID" required />
       <SecretField name="client_secret" label="Client secret" required={!app} placeholder={app && "Unchanged"} />
+      <NationalCloud isUsed={Boolean(app?.login_url || app?.graph_url)}>
+        <Text size="sm" c="dimmed">
+          Leave both empty for the global service. If you change one, enter the client secret again.
+        </Text>
+        <TextField name="login_url" label="Login URL" placeholder="https://login.microsoftonline.com" />
+        <TextField name="graph_url" label="Graph URL" placeholder="https://graph.microsoft.com" />
+      </NationalCloud>
     </FormDialog>
   );
 }

@@ -10,7 +10,7 @@ import { type Gateway, GatewayFields, KINDS } from "./GatewayFields";
 const PATH = "/v1/sms-gateways/{key}";
 
 function Status({ error }: { error: unknown }) {
-  if (typeof error !== "string") return <StatusBadge tone="good">No errors</StatusBadge>;
+  if (typeof error !== "string") return <StatusBadge tone="neutral">No failure reported</StatusBadge>;
   return (
     <>
       <StatusBadge tone="bad">Failing</StatusBadge>
@@ -36,7 +36,7 @@ export default function Gateways() {
       list="/v1/sms-gateways"
       label="SMS gateways"
       noun="gateway"
-      description="These carriers send and receive the SMS of your customers' DIDs. Rate decks set the prices."
+      description="These carriers send and receive the SMS of your customers' DIDs. Rate decks set the prices. A wrong password shows once an SMPP gateway has tried to bind, or an HTTP gateway to send."
       icon={MessageSquare}
       keyOf={(gateway) => gateway.name}
       columns={[

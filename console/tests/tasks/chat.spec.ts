@@ -19,6 +19,9 @@ test("two users chat live, and see their unread counts", async ({ page: ann, bro
   await ben.getByRole("textbox", { name: "Message" }).fill("Gladly");
   await ben.getByRole("button", { name: "Send" }).click();
   await expect(ann.getByRole("log")).toContainText("Gladly");
+  await ben.getByRole("textbox", { name: "Message" }).fill("Menu (https://cafe.example/a?b=1), not ftp://cafe.example");
+  await ben.getByRole("button", { name: "Send" }).click();
+  await expect(ann.getByRole("log").getByRole("link")).toHaveAttribute("href", "https://cafe.example/a?b=1");
   await ben.close();
 });
 
@@ -49,9 +52,12 @@ test("a user sends an SMS, and sees its parts and its delivery", async ({ page, 
   for (const [did, extension] of Object.entries({ [from]: "101", [to]: "102" })) {
     await api.put(`/v1/tenants/${tenant}/numbers/${did}`, { to: { extension }, sms: { extensions: [extension] } });
   }
+  await api.put(`/v1/tenants/${tenant}/contacts/dana`, { name: "Dana Reyes", numbers: [{ number: to }] });
   await logIn("user", { tenant, extension: "101", path: `/t/${tenant}/chat` });
   await page.getByRole("button", { name: "New SMS" }).click();
-  await page.getByRole("textbox", { name: "To" }).fill(to);
+  await page.getByRole("textbox", { name: "To" }).fill("Dana");
+  await page.getByRole("button", { name: /Dana Reyes/ }).click();
+  await expect(page.getByRole("textbox", { name: "To" })).toHaveValue(to);
   await page.getByRole("button", { name: "Write message" }).click();
   const message = page.getByRole("textbox", { name: "Message" });
   await message.fill("€".repeat(80));
@@ -60,4 +66,5 @@ test("a user sends an SMS, and sees its parts and its delivery", async ({ page, 
   await expect(page.getByText("2 SMS parts · 63 characters left")).toBeVisible();
   await page.getByRole("button", { name: "Send" }).click();
   await expect(page.getByRole("log")).toContainText(/2 parts.*Delivered/);
+  await expect(page.getByRole("button", { name: /Dana Reyes.*ж/ })).toBeVisible();
 });

@@ -12,6 +12,7 @@ enum Column {
     First,
     Middle,
     Last,
+    Nickname,
     Company,
     Email,
     Phone(PhoneLabel),
@@ -20,12 +21,13 @@ enum Column {
     Other,
 }
 
-const HEADERS: [(Column, &[&str]); 6] = [
+const HEADERS: [(Column, &[&str]); 7] = [
     (
         Column::Name,
         &["name", "fullname", "displayname", "contact", "contactname", "anzeigename", "nomcomplet"],
     ),
     (Column::First, &["firstname", "givenname", "first", "forename", "vorname", "prénom", "nombre"]),
+    (Column::Nickname, &["nickname", "fileas", "spitzname", "surnom", "apodo"]),
     (Column::Middle, &["middlename", "additionalname", "weiterevornamen"]),
     (
         Column::Last,
@@ -118,7 +120,8 @@ fn entry(columns: &[Column], row: Row<'_>) -> Entry {
         stated = (column == Column::PhoneType).then(|| label_of(&text.to_lowercase()));
     }
     let email = values(first(Column::Email)).next().unwrap_or_default().to_owned();
-    Entry { name, company: first(Column::Company).to_owned(), email, numbers }
+    let nickname = first(Column::Nickname).to_owned();
+    Entry { name, nickname, company: first(Column::Company).to_owned(), email, numbers }
 }
 
 /// Google puts several values into one cell.

@@ -89,3 +89,39 @@ fn a_second_import_adds_only_what_is_new() {
     assert!(second.added.is_empty());
     assert_eq!(second.updated.iter().map(show).collect::<Vec<_>>(), ["Dana Reyes|B||Work 102, Work 104"]);
 }
+
+#[test]
+fn the_numbers_of_one_cell_are_split_where_that_is_clear() {
+    for (cell, numbers) in [
+        ("020 7946 0007 / 020 7946 0008", "02079460007, Work 02079460008"),
+        ("020 7946 0013 020 7946 0014", "02079460013, Work 02079460014"),
+        ("020 7946 0013, 07700 900123", "02079460013, Work 07700900123"),
+        ("020 7946 0013 +44 7700 900123", "02079460013, Work +447700900123"),
+        ("030/1234567 / 030/7654321", "0301234567, Work 0307654321"),
+        ("030/1234567", "0301234567"),
+        ("+49 (0)33203 / 1234567", "+49332031234567"),
+        ("020 7946 0013,,12345678#", "02079460013"),
+    ] {
+        assert_eq!(
+            shown(format!("Name,Phone\nAnn,\"{cell}\"\n")),
+            [format!("Ann|||Work {numbers}")],
+            "{cell}"
+        );
+    }
+}
+
+#[test]
+fn numbers_that_cannot_be_told_apart_are_named_and_not_joined() {
+    for cell in ["020 7946 0011/12", "020 7946 0013 7946 0014"] {
+        let list = read(format!("Name,Phone,Mobile\nAnn,{cell},101\n").as_bytes()).unwrap();
+        assert_eq!(list.contacts.iter().map(show).collect::<Vec<_>>(), ["Ann|||Mobile 101"]);
+        assert_eq!(list.notes, [format!("numbers that cannot be dialled are left out: Ann ({cell})")]);
+    }
+}
+
+#[test]
+fn a_nickname_names_an_entry_that_has_no_other_name() {
+    let table = "First Name,Nickname,Organization Name,Phone 1 - Value\n,Sparky,,101\nAnn,Annie,,102\n";
+    assert_eq!(shown(table), ["Sparky|||Work 101", "Ann|||Work 102"]);
+    assert_eq!(shown("BEGIN:VCARD\nNICKNAME:Sparky\nTEL:101\nEND:VCARD\n"), ["Sparky|||Work 101"]);
+}

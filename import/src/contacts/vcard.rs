@@ -19,7 +19,7 @@ pub(super) fn read(text: &str) -> Vec<Entry> {
         // Apple groups properties, as in `item1.TEL`.
         match (name.rsplit('.').next().unwrap_or(name).trim_start_matches('\u{feff}'), entries.last_mut()) {
             ("begin", _) => entries.push(Entry::default()),
-            (name @ ("fn" | "n" | "org" | "email" | "tel"), Some(entry)) => {
+            (name @ ("fn" | "n" | "nickname" | "org" | "email" | "tel"), Some(entry)) => {
                 set(entry, name, parameters, &decoded(value, parameters));
             }
             _ => {}
@@ -34,6 +34,7 @@ fn set(entry: &mut Entry, name: &str, parameters: &str, value: &str) {
     match name {
         "fn" if !value.trim().is_empty() => entry.name = parts.join(";"),
         "n" if entry.name.is_empty() => entry.name = format!("{} {} {}", part(1), part(2), part(0)),
+        "nickname" => part(0).clone_into(&mut entry.nickname),
         "org" => part(0).clone_into(&mut entry.company),
         "email" if entry.email.is_empty() => part(0).clone_into(&mut entry.email),
         "tel" if !part(0).is_empty() => {

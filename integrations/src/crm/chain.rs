@@ -163,6 +163,29 @@ impl Session {
             let message = secrets.fold(message, |message, secret| message.replace(&secret.0, "***"));
             text = format!("{text}: {}", display_line(&message, MESSAGE_BYTES_MAX));
         }
+        let text = with_advice(text, response.status);
         Failure { text, status: Some(response.status.as_u16()), retry_after: response.retry_after() }
+    }
+}
+
+fn with_advice(text: String, status: StatusCode) -> String {
+    let advice = match status.as_u16() {
+        401 => "check the key or the password",
+        403 => "check the key and its permissions in the CRM",
+        _ => return text,
+    };
+    format!("{}; {advice}", text.trim_end_matches('.'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_of_the_credentials_says_what_to_check() {
+        let text = |status| with_advice("No.".to_owned(), status);
+        assert_eq!(text(StatusCode::UNAUTHORIZED), "No; check the key or the password");
+        assert_eq!(text(StatusCode::FORBIDDEN), "No; check the key and its permissions in the CRM");
+        assert_eq!(text(StatusCode::BAD_GATEWAY), "No.");
     }
 }

@@ -28,7 +28,8 @@ pub(super) async fn log_in(
     };
     let view = api.cluster.view();
     let user = view.user_in_reach(client.owner, &email).filter(|_| client.provider.admits(&email));
-    let (owner, user) = user.ok_or_else(|| Problem::forbidden(format!("{email} cannot log in here")))?;
+    let (owner, user) =
+        user.ok_or_else(|| Problem::forbidden(format!("the address {email} cannot log in here")))?;
     let tenant = view.tenant(client.owner).map(|tenant| format!("{}/", tenant.name)).unwrap_or_default();
     let action = format!("log in with identity provider {tenant}{}", client.provider.name);
     api.cluster.propose(Principal::Token(email.clone()), None, Command::Audit { action }).await?.outcome?;
@@ -49,7 +50,7 @@ async fn link(api: &Api, client: &Client<'_>, person: Person) -> Result<String, 
     match api.cluster.propose(Principal::Token(email.clone()), None, command).await?.outcome {
         Ok(_) => Ok(email),
         Err(Refusal::Invalid { field, why }) if field == "email" => {
-            Err(Problem::forbidden(format!("{email} {why}")))
+            Err(Problem::forbidden(format!("the address {email} {why}")))
         }
         Err(refusal) => Err(refusal.into()),
     }

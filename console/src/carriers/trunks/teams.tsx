@@ -3,11 +3,32 @@
 import { Alert } from "@mantine/core";
 import { Info, TriangleAlert } from "lucide-react";
 import { DescriptionList, FieldRow, PickerField, Section, TagsField, TextField, TextLink, tenantPath } from "../../kit";
+import { useField } from "../../kit";
+import { NationalCloud } from "../../microsoft/NationalCloud";
 import { sentence } from "../../webhooks/save";
 import { NameField } from "../fields";
 import type { Trunk } from "./model";
 
+function HostFields({ isNew }: { isNew?: boolean }) {
+  return (
+    <>
+      <TextField
+        name="proxy"
+        label="SIP proxy"
+        required={!isNew}
+        placeholder="sip:sip.pstnhub.microsoft.com:5061;transport=tls"
+        description={isNew && "Empty fields get the values of Microsoft's global service."}
+      />
+      <TagsField name="backup_proxies" label="Backup proxies" description="Tried in order if the proxy fails." />
+      <TagsField name="from" label="Source addresses" description="The networks from which Microsoft sends SIP." />
+    </>
+  );
+}
+
 export function TeamsSection({ isNew }: { isNew?: boolean }) {
+  // Values that were entered under another preset are sent too, so they must be visible.
+  const proxy = useField<string>("proxy").value;
+  const from = useField<string[]>("from").value;
   return (
     <Section title="Microsoft Teams" description="Tandem sets Microsoft's hosts and addresses, TLS, SRTP and pings.">
       <Alert role="note" icon={<Info size={18} />}>
@@ -32,12 +53,12 @@ export function TeamsSection({ isNew }: { isNew?: boolean }) {
         placeholder="acme.sbc.example.com"
         description="The FQDN in the customer's Teams admin center. It must resolve to the nodes, and their certificate must cover it."
       />
-      {!isNew && (
-        <>
-          <TextField name="proxy" label="SIP proxy" required />
-          <TagsField name="backup_proxies" label="Backup proxies" description="Tried in order if the proxy fails." />
-          <TagsField name="from" label="Source addresses" description="The networks from which Microsoft sends SIP." />
-        </>
+      {isNew ? (
+        <NationalCloud isUsed={Boolean(proxy || from?.length)}>
+          <HostFields isNew />
+        </NationalCloud>
+      ) : (
+        <HostFields />
       )}
     </Section>
   );
@@ -49,7 +70,7 @@ export function TeamsDetails({ trunk: { teams, proxy, backup_proxies = [], from,
   return (
     <Section title="Microsoft Teams" description="The calls of Teams users are in the customer's call records.">
       {Boolean(last_error) && (
-        <Alert color="red" icon={<TriangleAlert size={18} />} title="Teams does not accept this trunk">
+        <Alert color="red" icon={<TriangleAlert size={18} />} title="The connection to Teams fails">
           {sentence(last_error)}
         </Alert>
       )}

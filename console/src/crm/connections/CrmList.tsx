@@ -45,7 +45,10 @@ export default function CrmList() {
   const offers = useOffers(tenant);
   const [chosen, setChosen] = useState<Offer>();
   return (
-    <Page title="CRMs" description="A connected CRM names your callers, pops up their records and logs each call.">
+    <Page
+      title="CRMs"
+      description="A connected CRM names your callers, pops up their records and logs each call. Only a call or a test shows whether its key works."
+    >
       <Loaded query={crms}>{(rows) => <Connections tenant={tenant} crms={rows} offers={offers.data ?? []} />}</Loaded>
       <Section title="Connect a CRM" description="If yours is missing, ask your provider to add a template for it.">
         <Loaded query={offers}>

@@ -22,7 +22,9 @@ export const crmErrors = ({ url }: Crm): FormErrors => ({
 
 export function CrmStatus({ crm }: { crm: Crm }) {
   if (!crm.lookup && !crm.log_calls) return <StatusBadge tone="neutral">Off</StatusBadge>;
-  return crm.last_error ? <StatusBadge tone="bad">Failing</StatusBadge> : <StatusBadge tone="good">On</StatusBadge>;
+  if (crm.last_error) return <StatusBadge tone="bad">Failing</StatusBadge>;
+  // A CRM without an error may not have had a request yet.
+  return <StatusBadge tone="neutral">No failure reported</StatusBadge>;
 }
 
 /** The address and the credentials that a template asks for. The server drops stored secrets when the URL changes. */

@@ -18,7 +18,7 @@ function send(tenant: string, file: File, isPreview: boolean): Promise<Report> {
 
 function Preview({ report }: { report: Report }) {
   const { added, updated, unchanged, skipped, contacts, notes } = report;
-  const counts = Object.entries({ new: added, updated, "already known": unchanged, skipped });
+  const counts = Object.entries({ new: added, updated, "already known or merged with another entry": unchanged, skipped });
   const numbersOf = ({ numbers = [] }: Contact) => numbers.map(({ number = "" }) => formatPhone(number)).join(", ");
   return (
     <>

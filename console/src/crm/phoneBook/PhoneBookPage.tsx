@@ -9,6 +9,9 @@ import { type Contact, LABELS, nameOf } from "./contact";
 import { ContactDialog } from "./ContactDialog";
 import { ImportDialog } from "./ImportDialog";
 
+/** A contact without a name has its company in the first column already. */
+const companyOf = ({ name, company }: Contact) => (name && company !== name && company) || NO_VALUE;
+
 function Numbers({ contact, mayCall }: { contact: Contact; mayCall: boolean }) {
   return (
     <Stack gap={2}>
@@ -81,7 +84,7 @@ export default function PhoneBookPage() {
         onRowClick={mayEdit ? (contact) => setDialog({ contact }) : undefined}
         columns={[
           { header: "Name", sort: "name", cell: nameOf },
-          { header: "Company", sort: "company", secondary: true, cell: ({ company }) => company || NO_VALUE },
+          { header: "Company", sort: "company", secondary: true, cell: companyOf },
           { header: "Numbers", cell: (contact) => <Numbers contact={contact} mayCall={mayCall} /> },
           { header: "E-mail address", secondary: true, cell: ({ email }) => email || NO_VALUE },
         ]}

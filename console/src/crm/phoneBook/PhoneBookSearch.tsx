@@ -6,14 +6,13 @@ import { useDeferredValue, useState } from "react";
 import { useGet, useSession } from "../../api";
 import { ErrorAlert, formatPhone } from "../../kit";
 import classes from "../crm.module.css";
-import { LABELS, nameOf } from "./contact";
+import { LABELS, nameOf, searchTerm } from "./contact";
 
 const SHOWN = 8;
 
 function useMatches(text: string) {
   const { tenant, phone } = useSession();
-  // The server compares numbers as it stores them, without spaces.
-  const q = /^[\d\s+()./-]+$/.test(text) ? text.replace(/\D/g, "").replace(/^0+/, "") : text.trim();
+  const q = searchTerm(text);
   const input = { path: { tenant: tenant ?? "" }, query: { q: q || undefined, sort: "name", limit: SHOWN } };
   const options = { keepPrevious: true, live: false };
   const contacts = useGet("/v1/tenants/{tenant}/contacts", { ...input, ...options });
