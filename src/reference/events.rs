@@ -32,6 +32,7 @@ const GROUPS: &[(&str, &[Event])] = &[
     ("Calls", CALLS),
     ("Call control and handover", CONTROL),
     ("Call recording", RECORDING),
+    ("Voicemail", VOICEMAIL),
     ("Audio streams", STREAMS),
     ("Queues and agents", QUEUES),
     ("Conferences", CONFERENCES),
@@ -124,8 +125,13 @@ const CONTROL: &[Event] = &[
 const CALLS: &[Event] = &[
     ("call.created", "Tandem created a call.", &["call"]),
     ("call.ringing", "The call's destination is ringing.", &["call"]),
-    ("call.answered", "The call was answered.", &["call"]),
-    ("call.held", "A party put the call on hold.", &["call"]),
+    (
+        "call.answered",
+        "The call was answered. The event repeats when the target of a transfer answers, and for each leg of an \
+         originated call. `call.connected_from` and `call.connected_to` name the parties that are connected.",
+        &["call"],
+    ),
+    ("call.held", "The call was put on hold, at a phone or by call control.", &["call"]),
     ("call.resumed", "The call was taken off hold.", &["call"]),
     (
         "call.ended",
@@ -179,6 +185,12 @@ const RECORDING: &[Event] = &[
         &["voicemail", "recording"],
     ),
 ];
+
+const VOICEMAIL: &[Event] = &[(
+    "voicemail.received",
+    "A caller left a message in the mailbox of `extension`. A fax has no event.",
+    &["voicemail", "extension"],
+)];
 
 const QUEUES: &[Event] = &[
     ("queue.joined", "A caller joined the queue.", &["call", "queue"]),

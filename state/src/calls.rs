@@ -6,6 +6,7 @@ pub(crate) mod cause_response;
 pub(crate) mod cdr;
 pub(crate) mod control;
 pub(crate) mod control_order;
+pub(crate) mod event_parties;
 pub(crate) mod failover;
 pub(crate) mod invite;
 pub(crate) mod leg;

@@ -203,9 +203,39 @@ pub enum EventKind {
     /// `sms.received` and the other events of SMS
     #[n(46, since = 4)]
     Sms(#[n(1)] Box<crate::integrations::sms::SmsEvent>),
+    /// `voicemail.received`: a mailbox has a new voice message
+    #[n(48, since = 4)]
+    VoicemailReceived {
+        /// The ID of the message.
+        #[n(1)]
+        id: String,
+        #[n(2)]
+        extension: String,
+    },
 }
 
 impl EventKind {
+    /// The call that the event concerns.
+    pub(crate) fn call_mut(&mut self) -> Option<&mut CallInfo> {
+        match self {
+            EventKind::CallCreated(info)
+            | EventKind::CallRinging(info)
+            | EventKind::CallAnswered(info)
+            | EventKind::CallHeld(info)
+            | EventKind::CallResumed(info)
+            | EventKind::CallEnded(info, _)
+            | EventKind::CallRefused(info, _)
+            | EventKind::CallMoved(info, _) => Some(info),
+            EventKind::Queue(event) => Some(&mut event.call),
+            EventKind::Conference(event) => Some(&mut event.call),
+            EventKind::Recording(event) => Some(&mut event.call),
+            EventKind::Monitor(event) => Some(&mut event.call),
+            EventKind::Stream(event) => Some(&mut event.call),
+            EventKind::Control(event) => Some(&mut event.call),
+            _ => None,
+        }
+    }
+
     /// The name that subscribers see.
     pub fn name(&self) -> &'static str {
         match self {
@@ -257,6 +287,7 @@ impl EventKind {
             EventKind::Control(event) => event.kind.name(),
             EventKind::Chat(event) => event.kind.name(),
             EventKind::Sms(event) => event.name(),
+            EventKind::VoicemailReceived { .. } => "voicemail.received",
         }
     }
 }
@@ -503,5 +534,17 @@ pub struct CallInfo {
     #[n(4)]
     pub from: Party,
     #[n(5)]
+    pub to: Party,
+    /// The parties that are connected at the event, if they are not `from` and `to`.
+    #[n(6, since = 4)]
+    pub connected: Option<Box<ConnectedParties>>,
+}
+
+/// The two sides of a call after a transfer, pickup or forwarding.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct ConnectedParties {
+    #[n(1)]
+    pub from: Party,
+    #[n(2)]
     pub to: Party,
 }

@@ -28,7 +28,7 @@ pub enum HttpClientError {
     #[error("the URL is invalid or has no host")]
     Url,
     /// The host has only non-public addresses, and none is allowed.
-    #[error("the server has a private address that `inner_networks` does not allow")]
+    #[error("the server has a private address; use a public URL, or ask your provider to allow the address")]
     PrivateAddress,
     /// The connection failed, timed out or was interrupted.
     #[error("{0}")]
@@ -66,7 +66,7 @@ impl SafeHttpClient {
 
     /// Connects to the first allowed address of a host that accepts the connection.
     pub async fn connect(&self, host: &str, port: u16) -> Result<tokio::net::TcpStream, HttpClientError> {
-        let failed = |error: std::io::Error| HttpClientError::Connection(error.to_string());
+        let failed = |error: std::io::Error| connection_error(&error);
         let found = tokio::net::lookup_host((host.trim_matches(['[', ']']), port)).await.map_err(failed)?;
         let allowed: Vec<SocketAddr> = found.filter(|address| self.filter.allows(address.ip())).collect();
         if allowed.is_empty() {
@@ -147,8 +147,14 @@ pub fn root_cause(error: &reqwest::Error) -> HttpClientError {
     match cause.downcast_ref::<PrivateAddressError>() {
         Some(_) => HttpClientError::PrivateAddress,
         None if error.is_timeout() => HttpClientError::Connection("the request timed out".to_owned()),
-        None => HttpClientError::Connection(cause.to_string()),
+        None => connection_error(cause),
     }
+}
+
+/// Tenants read the text, so it omits the number of a system error.
+fn connection_error(cause: &dyn std::error::Error) -> HttpClientError {
+    let text = cause.to_string();
+    HttpClientError::Connection(text.split(" (os error ").next().unwrap_or_default().to_owned())
 }
 
 #[derive(Clone)]
@@ -234,6 +240,12 @@ mod tests {
     async fn post(web: &SafeHttpClient, url: &str, timeout: Duration) -> Result<Value, HttpClientError> {
         let request = web.request(Method::POST, url)?.json(&Value::Null).timeout(timeout);
         serde_json::from_slice(&read(request, 1024).await?).map_err(|_| HttpClientError::InvalidResponse)
+    }
+
+    #[test]
+    fn a_system_error_is_shown_without_its_number() {
+        let error = std::io::Error::from_raw_os_error(2);
+        assert_eq!(connection_error(&error).to_string(), "No such file or directory");
     }
 
     #[test]

@@ -59,6 +59,9 @@ pub struct CallView {
     /// Recording. The call is being recorded.
     #[serde(default)]
     pub recording: bool,
+    /// Recording available. The tenant has call recording, by its `recording` quota or an add-on.
+    #[serde(default)]
+    pub recording_available: bool,
 }
 
 /// A call that a request has originated.
@@ -151,6 +154,7 @@ impl CallView {
             epoch: call.epoch.0,
             legs: legs.map(|leg| LegView::of(state, call, leg)).collect(),
             recording: call.recording.as_ref().is_some_and(|status| status.since.is_some()),
+            recording_available: state.recording_quota(call.tenant).is_some(),
         }
     }
 }

@@ -54,8 +54,8 @@ pub struct EventView {
     /// Restarted. In `node.returned`, whether the node's process was restarted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restarted: Option<bool>,
-    /// Extension. The extension that fraud detection suspected, blocked or unblocked, or the agent whose state changed.
-    /// Example: `"101"`.
+    /// Extension. The extension that fraud detection suspected, blocked or unblocked, the agent whose state changed,
+    /// or the mailbox of a voicemail message. Example: `"101"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extension: Option<String>,
     /// Trunk. The trunk that was demoted or restored. Example: `"carrier-a"`.
@@ -107,7 +107,8 @@ pub struct EventView {
     /// State. The new state of the ported numbers, or the tenant's new standing. Example: `"scheduled"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
-    /// Voicemail message. The ID of the message that was transcribed. Example: `"01a2a7c3e50000000000000012670"`.
+    /// Voicemail message. The ID of the message that was left or transcribed.
+    /// Example: `"01a2a7c3e50000000000000012670"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub voicemail: Option<String>,
     /// Recording. The ID of the recording that was transcribed. Example: `"01a2a7c3e50000000000000012670e1p0"`.
@@ -142,6 +143,20 @@ pub struct EventCallView {
     pub to: String,
     /// Callee name. The callee's display name. Empty if unknown. Example: `"Ben"`.
     pub to_name: String,
+    /// Connected caller. The number on the calling side at this event, after any transfer. Otherwise it equals `from`.
+    /// Example: `"101"`.
+    #[serde(default)]
+    pub connected_from: String,
+    /// Connected caller's name. The display name of `connected_from`. Empty if unknown. Example: `"Ann"`.
+    #[serde(default)]
+    pub connected_from_name: String,
+    /// Connected callee. The number on the called side at this event, such as the target of a transfer or a queue's
+    /// agent. Otherwise it equals `to`. Example: `"103"`.
+    #[serde(default)]
+    pub connected_to: String,
+    /// Connected callee's name. The display name of `connected_to`. Empty if unknown. Example: `"Cat"`.
+    #[serde(default)]
+    pub connected_to_name: String,
 }
 
 /// The data of a `reset` event: the requested events are older than those retained. Reload the lists that you track,
@@ -292,6 +307,9 @@ impl EventView {
                     self.recording = Some(audio.id.clone())
                 }
             },
+            EventKind::VoicemailReceived { id, extension } => {
+                (self.voicemail, self.extension) = (Some(id.clone()), Some(extension.clone()));
+            }
             EventKind::Control(event) => self.fill_control(state, event),
             EventKind::Chat(event) => {
                 self.conversation = Some(event.conversation.to_string());
@@ -363,6 +381,8 @@ impl EventView {
 
 impl EventCallView {
     fn of(state: &State, info: &CallInfo) -> EventCallView {
+        let (from, to) =
+            info.connected.as_ref().map_or((&info.from, &info.to), |both| (&both.from, &both.to));
         EventCallView {
             id: info.id.to_string(),
             interaction: info.interaction.to_string(),
@@ -371,6 +391,10 @@ impl EventCallView {
             from_name: info.from.name.clone(),
             to: info.to.number.clone(),
             to_name: info.to.name.clone(),
+            connected_from: from.number.clone(),
+            connected_from_name: from.name.clone(),
+            connected_to: to.number.clone(),
+            connected_to_name: to.name.clone(),
         }
     }
 }

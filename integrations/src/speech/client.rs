@@ -92,7 +92,8 @@ impl SpeechClient {
     async fn request_speech(&self, text: &str) -> Result<Vec<u8>, SpeechError> {
         let model = &self.service.speech_model;
         let body = json!({"model": model, "voice": self.voice, "input": text, "response_format": "wav"});
-        let response = accepted(send(self.post("speech")?.json(&body), TIMEOUT, AUDIO_BYTES_MAX).await?)?;
+        let request = self.post("speech")?.json(&body);
+        let response = accepted(send(request, TIMEOUT, AUDIO_BYTES_MAX).await?, self.tenant)?;
         let converted = tokio::task::spawn_blocking(move || to_prompt(&response.body)).await;
         converted.ok().flatten().ok_or_else(|| "the response is not a WAV file with audio".to_owned().into())
     }
@@ -101,7 +102,7 @@ impl SpeechClient {
         let request =
             self.post("transcriptions")?.body(form(&self.service.transcription_model, self.language, wav));
         let request = request.header("content-type", format!("multipart/form-data; boundary={BOUNDARY}"));
-        let json = accepted(send(request, TIMEOUT, JSON_BYTES_MAX).await?)?.json()?;
+        let json = accepted(send(request, TIMEOUT, JSON_BYTES_MAX).await?, self.tenant)?.json()?;
         let text = json.get("text").and_then(|text| text.as_str());
         text.map(cleaned).ok_or_else(|| "the response has no text".to_owned().into())
     }
@@ -114,11 +115,14 @@ impl SpeechClient {
     }
 }
 
-fn accepted(response: Response) -> Result<Response, SpeechError> {
-    let (advice, is_final) = match response.status.as_u16() {
-        401 | 403 => ("; check the API key", false),
-        404 => ("; check the URL and the model", false),
-        400 | 413 | 415 | 422 => ("; check the model, the voice and the language", true),
+/// Only the provider can change the service, so a tenant gets other advice.
+fn accepted(response: Response, tenant: TenantId) -> Result<Response, SpeechError> {
+    let (advice, is_final) = match (response.status.as_u16(), tenant == TenantId::PROVIDER) {
+        (401 | 403, true) => ("; check the API key", false),
+        (404, true) => ("; check the URL and the model", false),
+        (401 | 403 | 404, false) => ("; ask your provider to check the speech service", false),
+        (400 | 413 | 415 | 422, true) => ("; check the model, the voice and the language", true),
+        (400 | 413 | 415 | 422, false) => ("; check the voice and the language, or ask your provider", true),
         _ => ("", false),
     };
     response.success().map_err(|error| SpeechError { text: error + advice, is_final })
@@ -155,6 +159,15 @@ mod tests {
     fn a_servers_text_becomes_one_bounded_line() {
         assert_eq!(cleaned(" Call\r\nme\0back. [BLANK_AUDIO]\n"), "Call me back.");
         assert_eq!(cleaned(&"é".repeat(5_000)).chars().count(), TEXT_CHARACTERS_MAX);
+    }
+
+    #[test]
+    fn only_the_provider_is_told_to_check_the_api_key() {
+        let (status, headers) = (reqwest::StatusCode::UNAUTHORIZED, reqwest::header::HeaderMap::new());
+        let response = Response { status, headers, body: Vec::new() };
+        let text = |tenant| accepted(response.clone(), tenant).unwrap_err().text;
+        assert!(text(TenantId::PROVIDER).ends_with("check the API key"));
+        assert!(text(TenantId(1)).ends_with("ask your provider to check the speech service"));
     }
 
     #[test]

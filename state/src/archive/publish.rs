@@ -23,7 +23,8 @@ impl State {
                     let record = AuditRecord { at: self.time, principal: principal.clone(), action };
                     (Stream::Audit, ArchivePayload::Audit(record))
                 }
-                Publication::Event(tenant, kind) => {
+                Publication::Event(tenant, mut kind) => {
+                    self.name_parties(&mut kind);
                     let index = u32::try_from(applied.events.len()).unwrap_or(u32::MAX);
                     let id = EventId { position: self.position, index };
                     let event = Event { id, at: self.time, tenant, kind };

@@ -14,14 +14,23 @@ use crate::tables::{FIRST_APPLY_VERSION, State};
 use crate::trunks::CarrierResponse;
 
 impl State {
-    /// Removes a call from the tables and writes its CDRs. Open attempts end now, with `cause` if it is given. Returns
-    /// the number of CDRs.
-    pub(crate) fn finish_call(&mut self, step: &mut ApplyStep<'_>, id: CallId, cause: Option<Cause>) -> u32 {
-        self.finish_call_at(step, id, cause, step.now)
+    /// Removes a call from the tables and writes its CDRs. Open attempts end at `at`, with `cause` if it is given.
+    /// Returns the number of CDRs.
+    pub(crate) fn finish_call_at(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        id: CallId,
+        cause: Option<Cause>,
+        at: ClusterTime,
+    ) -> u32 {
+        let parties = self.event_parties(id);
+        let count = self.close_call(step, id, cause, at);
+        step.name_last_parties(parties);
+        count
     }
 
-    /// Like [`State::finish_call`], but open attempts end at the earlier time `at`.
-    pub(crate) fn finish_call_at(
+    /// Like [`State::finish_call_at`], but the caller names the parties in the events.
+    pub(super) fn close_call(
         &mut self,
         step: &mut ApplyStep<'_>,
         id: CallId,
@@ -70,6 +79,7 @@ impl State {
         for attempt in call.attempts.values() {
             self.record_attempt_end(step, attempt);
             let mut cdr = cdr_of(&call, attempt, &currency, step.now);
+            self.name_originator(&call, &mut cdr);
             if self.apply_version < 3 {
                 cdr.carriers.clear();
             }
@@ -113,6 +123,7 @@ impl State {
             node: cdr.node,
             from: cdr.from.clone(),
             to: cdr.to.clone(),
+            connected: None,
         };
         let limit_hit = refused.cause == Cause::LimitReached && !self.is_at_calls_limit(refused.tenant);
         step.effects.push(Publication::Cdr(Box::new(cdr)));

@@ -143,8 +143,12 @@ impl State {
         }
         self.count_barred_attempts(step, &call);
         self.record_carrier_responses(step, &call);
+        // The stored call still has its open attempts, which name the destination of a party in a call flow.
+        let parties = self.event_parties(id);
         self.put_call(call);
-        Ok(Reply::Ended(self.finish_call(step, id, None)))
+        let count = self.close_call(step, id, None, step.now);
+        step.name_last_parties(parties);
+        Ok(Reply::Ended(count))
     }
 
     pub(crate) fn owned_call(
@@ -308,7 +312,7 @@ fn set_phase(call: &mut Call, phase: Option<CallPhase>, now: ClusterTime) {
     }
 }
 
-/// The fields of a call that events carry.
+/// The fields of a call that events carry. [`State::name_parties`] completes them when the event is published.
 pub(crate) fn call_info(call: &Call) -> CallInfo {
     CallInfo {
         id: call.id,
@@ -316,6 +320,7 @@ pub(crate) fn call_info(call: &Call) -> CallInfo {
         node: call.owner,
         from: call.from.clone(),
         to: call.to.clone(),
+        connected: None,
     }
 }
 

@@ -162,6 +162,7 @@ impl State {
             node: step.origin.node,
             from: callback.party.clone(),
             to: Party { number: one.by.clone(), name: String::new() },
+            connected: None,
         };
         self.emit_queue_event_for(step, (tenant, facts), &callback.queued, QueueEventKind::Abandoned);
     }

@@ -218,6 +218,9 @@ impl State {
             self.sync_plan_subscriptions(step, id);
         }
         self.follow_integration(id, T::KIND, submitted.key());
+        if T::KIND == Kind::VoicemailMessage && former.is_none() {
+            self.announce_voicemail(step, id, submitted.key());
+        }
         if T::KIND == Kind::CdrFeed {
             self.sync_feed_positions();
         }

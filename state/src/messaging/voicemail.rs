@@ -4,9 +4,15 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, MESSAGES_MAX, NAME_MAX, PARTY_NUMBER_MAX};
 use crate::config::{Kind, Reference, Resource, ValidationError};
-use crate::ids::{CallId, ClusterTime, FileHash};
+use crate::event::EventKind;
+use crate::ids::{CallId, ClusterTime, FileHash, TenantId};
+use crate::tables::State;
+
+/// The state machine version from which a new message has an event.
+const EVENT_SINCE: u16 = 4;
 
 /// A voicemail message or a received fax in an extension's mailbox.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -101,9 +107,40 @@ impl Resource for VoicemailMessage {
     }
 }
 
+impl State {
+    /// Emits `voicemail.received` for a new message, unless it is a fax.
+    pub(crate) fn announce_voicemail(&self, step: &mut ApplyStep<'_>, tenant: TenantId, id: &str) {
+        let message = self.find::<VoicemailMessage>(tenant, id);
+        if let Some(message) = message.filter(|one| one.pages == 0 && self.apply_version >= EVENT_SINCE) {
+            let (id, extension) = (message.id.clone(), message.extension.clone());
+            step.event(Some(tenant), EventKind::VoicemailReceived { id, extension });
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::ConfigChange;
+    use crate::fixture::{configure, propose, run, started};
+
+    fn is_announced(state: &mut State, messages: &[VoicemailMessage]) -> bool {
+        let changes = messages.iter().map(|one| ConfigChange::put("acme", one.clone())).collect();
+        let proposal = propose(1, 10 + state.position, configure(changes));
+        run(state, proposal).events.iter().any(|event| event.kind.name() == "voicemail.received")
+    }
+
+    #[test]
+    fn only_a_new_voice_message_has_an_event_from_version_4() {
+        let new =
+            |id: &str| VoicemailMessage { id: id.into(), extension: "101".into(), ..Default::default() };
+        let mut state = State { apply_version: 4, ..started() };
+        assert!(is_announced(&mut state, &[new("a")]));
+        assert!(!is_announced(&mut state, &[VoicemailMessage { heard: true, ..new("a") }]));
+        assert!(!is_announced(&mut state, &[VoicemailMessage { pages: 2, ..new("fax") }]));
+        assert!(!is_announced(&mut state, &[new("b"), new("not an ID")]), "the command is refused");
+        assert!(!is_announced(&mut State { apply_version: 3, ..started() }, &[new("a")]));
+    }
 
     #[test]
     fn message_ids_sort_by_call_time() {

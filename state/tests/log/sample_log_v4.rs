@@ -203,6 +203,7 @@ fn commands() -> Vec<Command> {
         crate::sample_crm::announced(4_202),
         crate::sample_crm::logged(4_201),
         crate::sample_crm::named(4_202),
+        put::<tandem_state::config::VoicemailMessage>("acme", json!({"id": "new", "extension": "101"})),
         // more commands
     ]
 }

@@ -171,6 +171,7 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::TranscriptReady(_)
         | EventKind::Chat(_)
         | EventKind::Sms(_)
+        | EventKind::VoicemailReceived { .. }
         | EventKind::ExtensionUnblocked(_)
         | EventKind::AccountLow(_)
         | EventKind::TrunkDemoted(..)
@@ -341,7 +342,7 @@ mod tests {
         let party = || Party { number: "101".into(), name: String::new() };
         let (id, interaction) = (CallId(id), InteractionId(id));
         EventKind::CallEnded(
-            CallInfo { id, interaction, node: NodeId(node), from: party(), to: party() },
+            CallInfo { id, interaction, node: NodeId(node), from: party(), to: party(), connected: None },
             cause,
         )
     }

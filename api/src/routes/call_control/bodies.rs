@@ -5,8 +5,8 @@ use axum::extract::{FromRequest, Request};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tandem_state::calls::{DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
-use tandem_state::config::{Callflow, Conference, Extension, Queue, ResourceTable};
-use tandem_state::{State, TenantId};
+use tandem_state::config::{Callflow, Conference, Extension, Number, Queue, ResourceTable};
+use tandem_state::{State, TenantId, e164};
 use utoipa::ToSchema;
 
 use crate::api::Api;
@@ -153,7 +153,21 @@ pub(super) fn dialled(view: &State, tenant: TenantId, field: &str, number: &str)
     if view.is_emergency(tenant, number) {
         return Err(Problem::invalid(field, "an emergency number can be dialled only from a phone"));
     }
+    if !is_routable(view, tenant, number) {
+        let advice =
+            "is no extension or number of the tenant; give an outside number in full, such as +442079460000";
+        return Err(Problem::invalid(field, advice));
+    }
     Ok(number.to_owned())
+}
+
+/// Whether routing can know the number. Only the call can tell whether a feature code or a PSTN number exists.
+fn is_routable(view: &State, tenant: TenantId, number: &str) -> bool {
+    let rules = view.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
+    number.starts_with('*')
+        || view.extension(tenant, number).is_some()
+        || view.find::<Number>(tenant, number).is_some()
+        || e164(rules, number).is_some()
 }
 
 /// Checks that the resource exists, if the body names one, and returns its name after `prefix`.
@@ -165,4 +179,17 @@ pub(super) fn named<T: ResourceTable>(
 ) -> Option<Result<String, Problem>> {
     let found = view.find::<T>(tenant, name?).map(|found| format!("{prefix}{}", found.key()));
     Some(found.ok_or_else(|| Problem::invalid(field, format!("the tenant has no such {}", T::NOUN))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_short_number_that_the_tenant_lacks_is_refused() {
+        let is_accepted = |number: &str| dialled(&State::default(), TenantId(1), "to", number).is_ok();
+        assert!(!is_accepted("555"));
+        assert!(is_accepted("+442079460000"));
+        assert!(is_accepted("*51"));
+    }
 }

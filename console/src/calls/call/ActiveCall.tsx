@@ -4,8 +4,21 @@ import { Group, SimpleGrid } from "@mantine/core";
 import { Section, SimpleTable, formatTime } from "../../kit";
 import { PartyCard } from "../control/PartyCard";
 import { RecordButton } from "../control/RecordButton";
+import type { Leg } from "../control/actions";
 import { Party } from "../display";
 import { Elapsed, HangUpButton, type LiveCall } from "../liveCall";
+
+/** Tandem dials both legs of an originated call, so a leg's direction does not tell its role. */
+function roleOf(call: LiveCall, leg: Leg): string {
+  const isIncoming = leg.direction === "in";
+  const callsItself = call.from === call.to && call.legs.some((other) => other.direction === "in");
+  const isCaller = callsItself ? isIncoming : leg.party === call.from || (isIncoming && leg.party !== call.to);
+  return isCaller ? "Caller" : "Callee";
+}
+
+function holdOf(leg: Leg): string {
+  return [leg.on_hold && "On hold", leg.held && "Holding at the phone"].filter(Boolean).join(", ") || "No";
+}
 
 export function ActiveCall({ call }: { call: LiveCall }) {
   const description = (
@@ -38,11 +51,11 @@ export function ActiveCall({ call }: { call: LiveCall }) {
         rowKey={(leg) => leg.id}
         columns={[
           { header: "Party", cell: (leg) => <Party number={leg.party} name={leg.party === call.from ? call.from_name : undefined} /> },
-          { header: "Role", cell: (leg) => (leg.direction === "in" ? "Caller" : "Callee") },
+          { header: "Role", cell: (leg) => roleOf(call, leg) },
           { header: "Address", cell: (leg) => leg.remote },
           { header: "Transport", cell: (leg) => leg.transport.toUpperCase() },
           { header: "Codec", cell: (leg) => leg.codec },
-          { header: "Holding", cell: (leg) => (leg.held ? "Yes" : "No") },
+          { header: "Hold", cell: holdOf },
         ]}
       />
     </Section>

@@ -2,7 +2,7 @@
 
 import { Code, SimpleGrid } from "@mantine/core";
 import { SearchX } from "lucide-react";
-import { ApiError, useAll, useGet, useMay } from "../../api";
+import { ApiError, useAll, useGet, useMay, useSession } from "../../api";
 import { DescriptionList, EmptyState, Loaded, Loading, Page, Section, useParam } from "../../kit";
 import { formatBytes, formatDateTime, formatDuration, humanize } from "../../kit";
 import { type Cdr, CustomerLink, Outcome, formatDelay, partyText } from "../display";
@@ -60,7 +60,7 @@ function useCall(tenant: string | undefined, id: string) {
 const UNKNOWN = { icon: SearchX, title: "Call not found", description: "There is no record of a call with this ID." };
 
 export default function CallPage() {
-  const [tenant, id, may] = [useScope(), useParam("id"), useMay()];
+  const [tenant, id, may, { role }] = [useScope(), useParam("id"), useMay(), useSession()];
   const { cdrs, attempts, active, isLoading } = useCall(tenant, id);
   const [first, decisive] = [attempts[0], active ? undefined : decisiveAttempt(attempts)];
   const parties = active ?? first;
@@ -68,10 +68,15 @@ export default function CallPage() {
   const withAudio = attempts.findLast((cdr) => cdr.answer && cdr.quality) ?? decisive;
   const isOutbound = !active && attempts.every((cdr) => cdr.direction === "outbound" && cdr.trunk);
   const carriers = isOutbound ? attempts.flatMap((cdr) => cdr.carriers ?? []).map(({ trunk }) => trunk) : undefined;
+  // The navigation offers no live calls to a user.
+  const list =
+    active && role !== "user"
+      ? { label: "Live calls", href: scopedPath(tenant, "live-calls") }
+      : { label: "Call records", href: scopedPath(tenant, "cdrs") };
   return (
     <Page
       title={parties ? `Call from ${partyText(parties.from)} to ${partyText(parties.to)}` : "Call"}
-      breadcrumbs={[{ label: "Call records", href: scopedPath(tenant, "cdrs") }]}
+      breadcrumbs={[list]}
       badge={active ? <CallState call={active} /> : decisive && <Outcome cdr={decisive} />}
     >
       {isBadId && <EmptyState {...UNKNOWN} />}

@@ -4,7 +4,7 @@ import { ApiError, api, useMay } from "../../api";
 import { useAction } from "../../kit";
 import { CALL, type LiveCall, pathOf } from "./actions";
 
-/** Starts or pauses the recording of a call between two parties. */
+/** Starts or pauses the recording of a call between two parties, if its tenant has call recording. */
 export function RecordButton({ call }: { call: LiveCall }) {
   const may = useMay();
   const record = useAction(async (recording: boolean) => {
@@ -12,6 +12,7 @@ export function RecordButton({ call }: { call: LiveCall }) {
     if (recording && !after.recording)
       throw new ApiError(409, "The recording did not start, because a quota is used up.");
   });
+  if (!call.recording_available && !call.recording) return null;
   if (!may(`PUT ${CALL}/recording`) || call.legs.filter((leg) => leg.connected).length < 2) return null;
   const Icon = call.recording ? Pause : Circle;
   return (

@@ -100,4 +100,5 @@ pub const EVENT_NAMES: &[&str] = &[
     "transcript.ready",
     "trunk.demoted",
     "trunk.restored",
+    "voicemail.received",
 ];

@@ -65,7 +65,7 @@ structs! {
     AttemptEnd { at, cause }
     Event { id, at, tenant, kind }
     EventId { position, index }
-    CallInfo { id, interaction, node, from, to }
+    CallInfo { id, interaction, node, from, to; connected }
     CallMove { from, epoch, exit_confirmed }
     NodeRecord {
         id, name, site, role, incarnation, epoch, cluster_address, sip_advertise, api_url, version, apply_version;
