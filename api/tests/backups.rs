@@ -1,9 +1,6 @@
 //! Tests the limit on concurrent backups.
-#![allow(clippy::unwrap_used, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::json;
 use tandem_api::Limits;
 

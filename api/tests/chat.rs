@@ -1,9 +1,6 @@
 //! Tests the chat's routes: history, unread counts, and that only a conversation's members read it.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::{Value, json};
 
 const CHAT: &str = "/v1/tenants/acme/chat";

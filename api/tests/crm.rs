@@ -1,9 +1,6 @@
 //! Tests the configuration of CRMs, and the phone book with its import, export and the desk phones' files.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::json;
 
 const SECRET: &str = "0123456789abcdef";

@@ -1,8 +1,6 @@
 //! Tests that the event stream (SSE) delivers each event once and in order, also across reconnects.
 
-mod node;
-
-use node::{Node, SseEvent};
+use crate::node::{Node, SseEvent};
 use serde_json::json;
 
 async fn touch(node: &Node, tenant: &str, number: u32) {

@@ -1,11 +1,9 @@
 //! Tests the HTTP API over real connections, against a real single-node cluster.
 
-mod node;
-
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use node::Node;
+use crate::node::Node;
 use serde_json::{Value, json};
 use tandem_api::Limits;
 use tandem_state::{

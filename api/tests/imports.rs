@@ -1,9 +1,6 @@
 //! Tests the imports of rate sheets and of lists of phones. The crate `tandem-import` tests the file formats.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::{Value, json};
 
 const VERSIONS: &str = "/v1/rate-decks/carrier/versions";

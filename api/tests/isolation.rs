@@ -1,9 +1,6 @@
 //! Tests tenant isolation and role-based access control: every role calls every route of the OpenAPI document.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::Node;
+use crate::node::Node;
 use serde_json::{Value, json};
 
 /// Routes that need no token (`/sip` uses SIP digest authentication, and the webhook a signature), and the tenant list,
@@ -152,7 +149,7 @@ async fn a_supervisor_sees_only_the_assigned_queues() {
     let token = token.body["token"].as_str().unwrap_or_default().to_owned();
     let read =
         async |path: &str| node.request("GET", &format!("/v1/tenants/acme/{path}"), &token, None, &[]).await;
-    let names = |reply: &node::Reply, field: &str| -> Vec<String> {
+    let names = |reply: &crate::node::Reply, field: &str| -> Vec<String> {
         let items = reply.body["items"].as_array().unwrap_or_else(|| panic!("{}", reply.text));
         items.iter().map(|one| one[field].as_str().unwrap_or_default().to_owned()).collect()
     };

@@ -1,9 +1,6 @@
 //! Tests search, filters, sorting and CSV export on lists.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
-mod node;
-
-use node::Node;
+use crate::node::Node;
 use serde_json::{Value, json};
 
 const EXTENSIONS: &str = "/v1/tenants/acme/extensions";

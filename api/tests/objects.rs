@@ -1,9 +1,6 @@
 //! Tests the upload of prompts and fax documents.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::{Value, json};
 
 const MP3: &[u8] = include_bytes!("data/tone.mp3");

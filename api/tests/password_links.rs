@@ -1,9 +1,6 @@
 //! Tests invitations and password resets.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::json;
 use tandem_state::config::{ConfigChange, Token};
 use tandem_state::{ClusterTime, Command, Principal};

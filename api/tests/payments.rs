@@ -1,11 +1,8 @@
 //! Tests who may pay, enter and refund payments, and what bad requests are told. No job runs, so no gateway is called.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
-
-mod node;
 
 use std::time::Duration;
 
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::{Value, json};
 use tandem_state::Principal;
 use tandem_state::commerce::{Action, GatewayReport, TenantAction};

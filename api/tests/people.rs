@@ -1,9 +1,6 @@
 //! Tests console login: passwords, back-off after failed logins, two-factor authentication (TOTP) and login links.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::{Value, json};
 
 const PASSWORD: &str = "a-long-one-please";

@@ -1,13 +1,10 @@
 //! Tests desk phone provisioning: the links, the device's permanent URL, and the file of each vendor.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
-
-mod node;
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use node::Node;
+use crate::node::Node;
 use serde_json::{Value, json};
 
 const MAC: &str = "001565aabbcc";

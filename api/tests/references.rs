@@ -1,9 +1,6 @@
 //! Tests what the API says about references between resources.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::{Value, json};
 
 const EXTENSION: &str = "/v1/tenants/acme/extensions/102";

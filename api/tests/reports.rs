@@ -1,10 +1,7 @@
 //! Tests CDR searches and traffic reports against sums that are taken from the CDRs themselves.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
-mod node;
-
-use node::Node;
-use node::cdrs::{MONTH_START, cdr};
+use crate::node::Node;
+use crate::node::cdrs::{MONTH_START, cdr};
 use serde_json::{Value, json};
 use tandem_state::billing::money::Money;
 use tandem_state::{Cause, Cdr, Charge, ClusterTime, NumberClass, ResellerCharge};

@@ -1,9 +1,6 @@
 //! Tests what a reseller may do with its customers, its DIDs and its brand.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::{Value, json};
 
 const PASSWORD: &str = "a-long-one-please";

@@ -1,9 +1,6 @@
 //! Tests the search box, alerts, a deck's rates, parking slots and a trunk's status.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::Node;
+use crate::node::Node;
 use serde_json::{Value, json};
 use tandem_state::{CallDirection, CallId, Cause, ClusterTime, Command, Party, Principal, RefusedCall};
 

@@ -1,9 +1,6 @@
 //! Tests the public sign-up routes.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::{Value, json};
 
 const ANN: &str = "ann@baker.example";

@@ -1,9 +1,6 @@
 //! Tests the speech settings, the access to transcripts, and prompt sets.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
-mod node;
-
-use node::{Node, Reply};
+use crate::node::{Node, Reply};
 use serde_json::{Value, json};
 use tandem_state::config::{ConfigChange, Recording, VoicemailMessage};
 use tandem_state::integrations::IntegrationAction;

@@ -1,5 +1,5 @@
 //! Test support: an in-process single-node cluster with its API, and a minimal HTTP client.
-#![allow(dead_code, unreachable_pub, missing_docs, reason = "each test binary uses a part of it")]
+#![allow(dead_code, unreachable_pub, missing_docs, reason = "the benchmark uses a part of it")]
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 pub mod cdrs;

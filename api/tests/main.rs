@@ -1,0 +1,27 @@
+//! The API's tests over HTTP. They are one binary, because each binary takes seconds to compile and link.
+//!
+//! Some of the API's limits apply to the whole process, so `tests/run` gives each module a process of its own.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
+
+mod backups;
+mod chat;
+mod commerce;
+mod crm;
+mod events;
+mod http;
+mod imports;
+mod isolation;
+mod lists;
+mod node;
+mod objects;
+mod password_links;
+mod payments;
+mod people;
+mod provision;
+mod references;
+mod reports;
+mod resellers;
+mod search;
+mod signup;
+mod speech;
+mod tenant_tokens;
