@@ -105,8 +105,14 @@ impl Talking {
         );
     }
 
+    fn await_bye(&mut self) {
+        let bye = self.phone.await_request("BYE");
+        assert_eq!(bye.get("Call-ID"), self.call.invite.get("Call-ID"));
+        self.phone.reply(&bye, 200, "OK");
+    }
+
     fn hung_up(mut self) -> Phone {
-        self.phone.await_bye(&self.call);
+        self.await_bye();
         self.phone
     }
 }
@@ -215,7 +221,7 @@ fn hands_over_and_back(call: &Controlled<'_>, ann: &Talking, mut ben: Talking, m
     let mut mobile = Talking::answer(pstn);
     let silence = silence_during(ann, [ben.rtp(), mobile.rtp()], || {
         mobile.press("1");
-        ben.phone.await_bye(&ben.call);
+        ben.await_bye();
     });
     println!("{silence:?} of silence");
     assert!(!silence.is_zero() && silence < timing::limit(Duration::from_millis(300)), "{silence:?}");

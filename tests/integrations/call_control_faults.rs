@@ -1,7 +1,7 @@
 //! Call control and the fixed-mobile handover with baresip as desk phone, other party and mobile, while nodes die.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
@@ -91,8 +91,13 @@ fn start_mobile(demo: &Demo) -> Baresip {
 fn move_to_mobile(call: &Controlled<'_>, mobile: &Baresip) {
     call.act(3, "handover", &json!({"party": "102"}));
     hears(mobile, "the confirmation prompt", |second| second.seconds_of_audio() > 0.1);
+    let mut pressed: Option<Instant> = None;
     eventually(HEARING_WAIT, "the mobile to take the call", || {
-        mobile.command("sndcode", "1");
+        // baresip queues its digits, and sends no audio until the queue is empty.
+        if pressed.is_none_or(|at| at.elapsed() > Duration::from_secs(1)) {
+            mobile.command("sndcode", "1");
+            pressed = Some(Instant::now());
+        }
         (leg(call.demo.items(3, "/v1/calls").first()?, "102")["at_mobile"] == true).then_some(())
     });
 }

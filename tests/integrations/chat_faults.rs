@@ -26,6 +26,7 @@ fn history_survives_the_loss_of_a_node_and_reaches_a_new_one() {
     }
     demo.restart(1);
     demo.join_node(4, 2);
+    demo.restart(4);
     for node in [1, 4] {
         ben.await_history(node, &pair, &["Before", "After"]);
         ben.await_unread(node, 2);
