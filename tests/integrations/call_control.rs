@@ -140,7 +140,7 @@ fn a_program_controls_a_call_at_every_node_and_hands_it_over_to_a_mobile_and_bac
         "the other party's session is unchanged"
     );
     let cat = transfers(&call, &mut ann, ben, cat);
-    ann.phone.hang_up(&mut ann.call);
+    assert_eq!(ann.phone.bye(&mut ann.call).status(), Some(200));
     cat.hung_up();
 
     let cdrs =
