@@ -294,6 +294,10 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/sms" => json!({"from": "+447700900001", "to": "+447700900002", "text": "none"}),
         "/v1/tenants/{tenant}/calls/{id}/play" => json!({"prompt": "beep"}),
         "/v1/tenants/{tenant}/calls/{id}/dtmf" => json!({"digits": "1"}),
+        "/v1/tenants/{tenant}/crms/{key}/lookup" => json!({"number": "+442079460321"}),
+        "/v1/tenants/{tenant}/objects/{name}/text" | "/v1/tenants/{tenant}/speech/preview" => {
+            json!({"text": "none"})
+        }
         "/v1/tenants/{tenant}/orders" => json!({"items": [{"product": "ivr"}]}),
         "/v1/tenants/{tenant}/port-orders" | "/v1/tenants/{tenant}/port-orders/{id}" => {
             json!({"numbers": ["+449"]})

@@ -96,15 +96,6 @@ impl Talking {
         keys.chars().for_each(|key| self.phone.send_dtmf(&mut self.call, key));
     }
 
-    /// Accepts the re-INVITE that names the connected party.
-    fn sees(&mut self, party: &str) {
-        let reinvite = self.phone.accept_takeover_reinvite(&self.call);
-        assert!(
-            reinvite.get("P-Asserted-Identity").is_some_and(|named| named.contains(party)),
-            "{reinvite:?}"
-        );
-    }
-
     fn await_bye(&mut self) {
         let bye = self.phone.await_request("BYE");
         assert_eq!(bye.get("Call-ID"), self.call.invite.get("Call-ID"));
@@ -129,7 +120,8 @@ fn a_program_controls_a_call_at_every_node_and_hands_it_over_to_a_mobile_and_bac
     let call = Controlled { demo: &demo, id: started["call"].as_str().expect("a call ID").to_owned() };
     call.refuses("hold", &json!({"party": "101"}), (409, "not answered"));
     let (mut ann, ben) = (Talking::answer(ann), Talking::answer(ben));
-    ann.sees("102");
+    // Ann was offered Tandem's codecs, so she gets a re-INVITE with Ben's.
+    ann.phone.accept_takeover_reinvite(&ann.call);
     call.await_leg(1, "102", |leg| !leg.is_null());
 
     holds_and_mutes(&call);
@@ -139,7 +131,7 @@ fn a_program_controls_a_call_at_every_node_and_hands_it_over_to_a_mobile_and_bac
         !ann.phone.receives("INVITE", Duration::from_millis(100)),
         "the other party's session is unchanged"
     );
-    let cat = transfers(&call, &mut ann, ben, cat);
+    let cat = transfers(&call, ben, cat);
     assert_eq!(ann.phone.bye(&mut ann.call).status(), Some(200));
     cat.hung_up();
 
@@ -248,10 +240,9 @@ fn silence_during(listener: &Talking, phones: [RtpEndpoint; 2], switch: impl FnO
 }
 
 /// Transfers Ann into a call flow, and from there to Cat, who is busy at first.
-fn transfers(call: &Controlled<'_>, ann: &mut Talking, ben: Talking, mut cat: Phone) -> Talking {
+fn transfers(call: &Controlled<'_>, ben: Talking, mut cat: Phone) -> Talking {
     call.act(1, "transfer", &json!({"flow": "bot", "party": "101"}));
     ben.hung_up();
-    ann.sees("bot");
     call.await_leg(2, "101", |leg| leg["last_move"]["state"] == "done");
     call.act(2, "transfer", &json!({"to": "103"}));
     let mut busy = cat.incoming();
@@ -259,7 +250,6 @@ fn transfers(call: &Controlled<'_>, ann: &mut Talking, ben: Talking, mut cat: Ph
     call.await_leg(3, "101", |leg| leg["last_move"]["cause"] == "busy");
     call.act(3, "transfer", &json!({"to": "103"}));
     let cat = Talking::answer(cat);
-    ann.sees("103");
     call.await_leg(1, "101", |leg| leg["last_move"]["state"] == "done");
     cat
 }

@@ -10,7 +10,7 @@ const ORIGIN: &str = "https://pbx.example";
 const ANN: &str = "1,ann@north.example,true";
 const PASSWORD: &str = "a-long-one-please";
 
-/// The tenants `north` and `south`, and the provider, each have the identity provider `work`. Ann is North's user.
+/// The tenants `north` and `south`, and the provider, each have the identity provider `staff`. Ann is North's user.
 struct Site {
     server: OidcServer,
     demo: Demo,
@@ -21,18 +21,18 @@ impl Site {
         let demo = Demo::start();
         let server = OidcServer::start(
             &demo,
-            &["north/work", "south/work", "work"].map(|path| format!("{ORIGIN}/sso/{path}")),
+            &["north/staff", "south/staff", "staff"].map(|path| format!("{ORIGIN}/sso/{path}")),
         );
-        let work = |client: &str| json!([{"name": "work", "issuer": server.issuer(), "client_id": client, "client_secret": CLIENT_SECRET}]);
+        let staff = |client: &str| json!([{"name": "staff", "issuer": server.issuer(), "client_id": client, "client_secret": CLIENT_SECRET}]);
         let ann = json!({"email": "ann@north.example", "role": "tenant_admin", "password": PASSWORD});
-        demo.apply(&json!({"identity_providers": work("ES256"), "tenants": [
-            {"name": "north", "domain": "north.example", "identity_providers": work("RS256"), "users": [ann]},
-            {"name": "south", "domain": "south.example", "identity_providers": work("PS256")}]}));
+        demo.apply(&json!({"identity_providers": staff("ES256"), "tenants": [
+            {"name": "north", "domain": "north.example", "identity_providers": staff("RS256"), "users": [ann]},
+            {"name": "south", "domain": "south.example", "identity_providers": staff("PS256")}]}));
         Site { server, demo }
     }
 
     fn set(&self, tenant: &str, mut fields: Value) {
-        fields["name"] = "work".into();
+        fields["name"] = "staff".into();
         self.demo.apply(&json!({"tenants": [{"name": tenant, "identity_providers": [fields]}]}));
     }
 
@@ -44,7 +44,7 @@ impl Site {
 
     /// The body of the callback after a login at the identity provider.
     fn authorize(&self, tenant: Option<&str>, account: &str) -> Value {
-        let body = json!({"tenant": tenant, "provider": "work", "origin": ORIGIN});
+        let body = json!({"tenant": tenant, "provider": "staff", "origin": ORIGIN});
         let (status, started) = self.post(1, "/v1/session/sso", &body);
         assert_eq!(status, 200, "{started}");
         let url = self.server.authorize(started["url"].as_str().expect("a URL"), account);
@@ -79,7 +79,7 @@ fn users_are_linked_by_a_verified_address_and_then_known_by_their_subject() {
     site.assert_logs_in(None, ANN, "ann@north.example");
     site.assert_logs_in(Some("north"), "1,renamed@north.example,false", "ann@north.example");
     site.assert_refused("north", "2,ann@north.example,true", "linked to another account");
-    let link = "/v1/tenants/north/identity-providers/work/links/ann@north.example";
+    let link = "/v1/tenants/north/identity-providers/staff/links/ann@north.example";
     assert_eq!(site.demo.request(1, "DELETE", link, "").unwrap().0, 204);
     site.assert_logs_in(Some("north"), "2,ann@north.example,true", "ann@north.example");
 
@@ -91,7 +91,7 @@ fn users_are_linked_by_a_verified_address_and_then_known_by_their_subject() {
     let sam = site.assert_logs_in(Some("south"), "3,Sam@south.example,", "sam@south.example");
     assert_eq!([&sam["role"], &sam["tenant"], &sam["name"]], ["supervisor", "south", "Sam Smith"]);
     let audited = site.demo.items(2, "/v1/audit");
-    assert!(audited.iter().any(|record| record["action"] == "log in with identity provider south/work"));
+    assert!(audited.iter().any(|record| record["action"] == "log in with identity provider south/staff"));
 
     let with_password =
         || site.post(3, "/v1/session", &json!({"email": "ann@north.example", "password": PASSWORD})).0;
@@ -118,13 +118,13 @@ fn a_login_survives_its_node_and_new_keys_and_works_only_once() {
 fn the_tenant_sees_why_its_identity_provider_fails() {
     let mut site = Site::open();
     let path = "/v1/tenants/north/identity-providers";
-    assert_eq!(site.post(1, &format!("{path}/work/test"), &json!({})), (200, json!({"error": null})));
+    assert_eq!(site.post(1, &format!("{path}/staff/test"), &json!({})), (200, json!({"error": null})));
     site.set("north", json!({"client_secret": "a wrong one"}));
     site.assert_refused("north", ANN, "does not accept the client ID and secret");
     eventually(SOON, "the last error", || {
-        site.demo.items(1, path).pop().filter(|work| work["last_error"].is_string())
+        site.demo.items(1, path).pop().filter(|staff| staff["last_error"].is_string())
     });
     site.server.stop();
-    let (_, tested) = site.demo.request(1, "POST", &format!("{path}/work/test"), "").unwrap();
+    let (_, tested) = site.demo.request(1, "POST", &format!("{path}/staff/test"), "").unwrap();
     assert!(tested.contains("cannot read the discovery document"), "{tested}");
 }
