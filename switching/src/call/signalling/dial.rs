@@ -401,7 +401,7 @@ impl Call {
             return self.send_cancel(id, cause);
         }
         if leg.control.is_handover_target {
-            // Nobody hears its early media, but its 200 need not repeat the SDP.
+            // Tandem discards its early media, but its 200 need not repeat the SDP.
             leg.media.remote = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
         }
         let status = message.status().unwrap_or(100);
